@@ -1,4 +1,4 @@
-import { decideTable } from './engines/auto.ts';
+import { decideWithBestEngine } from './engines/auto.ts';
 import { runToCompletion, type Step } from './engines/run.ts';
 import { collectEvidence } from './evidence/collect.ts';
 import { rowsToIds } from './evidence/stuck.ts';
@@ -107,13 +107,13 @@ export function* decideKey(
 ): Generator<Step, KeyVerdict> {
   const table = history instanceof Table ? history : Table.of(history, options.refused);
   const common = { key: table.key, operations: table.size };
-  const decided = yield* decideTable(table, model, budget, options.engine);
+  const decided = yield* decideWithBestEngine(table, model, budget, options.engine);
   const { engine } = decided;
   if (decided.type === 'unknown') {
     const { provenRank, reason } = decided;
     const progress = {
       completions: table.completed,
-      completionsProven: completionsBefore(table, provenRank),
+      completionsProven: countCompletionsBefore(table, provenRank),
     };
     return { ...common, valid: 'unknown', engine, reason, progress };
   }
@@ -125,7 +125,7 @@ export function* decideKey(
   return { ...common, valid: false, engine, ...evidence };
 }
 
-function completionsBefore(table: Table, rank: number): number {
+function countCompletionsBefore(table: Table, rank: number): number {
   const end = Math.min(rank, table.events.length);
   let count = 0;
   for (let i = 0; i < end; i++) count += (table.events[i] as number) & 1;

@@ -1,5 +1,5 @@
 // Exports for Gong's own commands. They are not part of the package `gong/checker`.
-export { isStrict } from './format/column-reader.ts';
+export { canUseStrictReader } from './format/column-reader.ts';
 export { isStrictJsonl } from './format/strict-jsonl.ts';
 export { strictMultiRegister } from './models/multi-register.ts';
 export { followsInSession, withProcessPerSession } from './sessions.ts';

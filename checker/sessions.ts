@@ -1,11 +1,11 @@
-import { ANONYMOUS, processNameOf } from './history/process-names.ts';
+import { ANONYMOUS_PROCESS_NAME, processNameOf } from './history/process-names.ts';
 import type { Columns } from './history/table.ts';
 
 /** The session of operations for which the history names no client. */
 export const NO_SESSION = -1;
 
 /** The last completed operation of a session. */
-interface Tail {
+interface SessionLastOperation {
   readonly session: number;
   start: number;
   end: number;
@@ -17,10 +17,13 @@ interface Tail {
  * new number after an `info`, and when an operation starts at the time at which the previous one ends.
  * Operations of one client that really overlap belong to different sessions.
  */
-export class Sessions {
+export class SessionAssigner {
   readonly #columns: Columns;
-  readonly #byName = new Map<string, Tail[]>();
-  readonly #byProcess = new Map<number, { readonly name: string; readonly tails: Tail[] }>();
+  readonly #byName = new Map<string, SessionLastOperation[]>();
+  readonly #byProcess = new Map<
+    number,
+    { readonly name: string; readonly tails: SessionLastOperation[] }
+  >();
   /** The name of the client of each session, such as `process 3` or `alice`. */
   readonly names: string[] = [];
 
@@ -35,7 +38,7 @@ export class Sessions {
    */
   next(process: number, start: number, end: number): number {
     const { name, tails } = this.#clientOf(process);
-    if (name === ANONYMOUS) return NO_SESSION;
+    if (name === ANONYMOUS_PROCESS_NAME) return NO_SESSION;
     // In a log of events, the reader has checked that each client runs one operation at a time.
     const mayOverlap = this.#columns.furtherProcesses !== undefined;
     let tail = tails.find((its) => !mayOverlap || followsInSession(its, start, end));
@@ -47,7 +50,7 @@ export class Sessions {
     return tail.session;
   }
 
-  #clientOf(process: number): { readonly name: string; readonly tails: Tail[] } {
+  #clientOf(process: number): { readonly name: string; readonly tails: SessionLastOperation[] } {
     const known = this.#byProcess.get(process);
     if (known !== undefined) return known;
     const name = clientNameOf(this.#columns, process);
@@ -61,7 +64,7 @@ export class Sessions {
 /** The same operations with one process for each session, for models in which a process owns something. */
 export function withProcessPerSession(columns: Columns): Columns {
   if (columns.furtherProcesses === undefined && columns.processNames === undefined) return columns;
-  const sessions = new Sessions(columns);
+  const sessions = new SessionAssigner(columns);
   const firsts: number[] = [];
   const process = columns.process.map((own, row) => {
     const session = sessions.next(
@@ -79,7 +82,7 @@ export function withProcessPerSession(columns: Columns): Columns {
  * which the other one ends. Two operations without duration at the same time have no known order.
  */
 export function followsInSession(
-  earlier: Pick<Tail, 'start' | 'end'>,
+  earlier: Pick<SessionLastOperation, 'start' | 'end'>,
   start: number,
   end: number,
 ): boolean {
@@ -89,6 +92,6 @@ export function followsInSession(
 /** The name of the client behind a process; ANONYMOUS if the history names none. */
 function clientNameOf(columns: Columns, process: number): string {
   const further = columns.furtherProcesses;
-  if (further?.of[process - further.from] === process) return ANONYMOUS;
+  if (further?.of[process - further.from] === process) return ANONYMOUS_PROCESS_NAME;
   return processNameOf(columns, process) ?? `process ${process}`;
 }

@@ -6,4 +6,4 @@ export {
   includes as includesIsolation,
   LEVELS as ISOLATION_LEVELS,
 } from './transactions/levels.ts';
-export { hasElleWrites, mayHaveTransactions } from './transactions/recognize.ts';
+export { usesElleWriteNotation, mayHaveTransactions } from './transactions/recognize.ts';

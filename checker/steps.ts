@@ -2,23 +2,28 @@ import type { Json } from './history/history.ts';
 import { canonicalJson, isArray } from './history/json.ts';
 
 /** One micro-operation in Elle's notation: `["r", key, result]` or `["append", key, value]`. */
-export type RecordedStep =
+export type RecordedTxnStep =
   readonly [verb: string, key: Json] | readonly [verb: string, key: Json, value: Json];
 
-const READ_VERBS: readonly Json[] = ['r', 'read'];
-const VERBS: readonly Json[] = [...READ_VERBS, 'w', 'write', 'append'];
+const READ_STEP_NAMES: readonly Json[] = ['r', 'read'];
+const TXN_STEP_NAMES: readonly Json[] = [...READ_STEP_NAMES, 'w', 'write', 'append'];
 
 /** Whether a value lists the steps of a transaction. An empty list does not count. */
-export function isSteps(value: Json | undefined): value is readonly RecordedStep[] {
-  return value !== undefined && isArray(value) && value.length > 0 && value.every(isStep);
+export function isSteps(value: Json | undefined): value is readonly RecordedTxnStep[] {
+  return value !== undefined && isArray(value) && value.length > 0 && value.every(isTxnStep);
 }
 
-function isStep(step: Json): boolean {
-  return isArray(step) && step.length >= 2 && step.length <= 3 && VERBS.includes(step[0] ?? null);
+function isTxnStep(step: Json): boolean {
+  return (
+    isArray(step) &&
+    step.length >= 2 &&
+    step.length <= 3 &&
+    TXN_STEP_NAMES.includes(step[0] ?? null)
+  );
 }
 
-export function isReadStep([verb]: RecordedStep): boolean {
-  return READ_VERBS.includes(verb);
+export function isReadStep([verb]: RecordedTxnStep): boolean {
+  return READ_STEP_NAMES.includes(verb);
 }
 
 /**
@@ -28,21 +33,24 @@ export function isReadStep([verb]: RecordedStep): boolean {
  *
  * @returns `invoked` itself if the completion adds nothing
  */
-export function requestedSteps(invoked: Json, completed: Json, isCommitted: boolean): Json {
+export function resolveRequestedSteps(invoked: Json, completed: Json, isCommitted: boolean): Json {
   if (!isSteps(completed)) return invoked;
   const isEmpty = invoked === null || (isArray(invoked) && invoked.length === 0);
-  if (!isEmpty && (isCommitted || !isSteps(invoked) || !addsWrite(invoked, completed))) {
+  if (!isEmpty && (isCommitted || !isSteps(invoked) || !completionAddsWrite(invoked, completed))) {
     return invoked;
   }
   return completed.map(([verb, key, value = null]) => [
     verb,
     key,
-    READ_VERBS.includes(verb) ? null : value,
+    READ_STEP_NAMES.includes(verb) ? null : value,
   ]);
 }
 
-function addsWrite(invoked: readonly RecordedStep[], completed: readonly RecordedStep[]): boolean {
-  const writesOf = (steps: readonly RecordedStep[]): ReadonlySet<string> =>
+function completionAddsWrite(
+  invoked: readonly RecordedTxnStep[],
+  completed: readonly RecordedTxnStep[],
+): boolean {
+  const writesOf = (steps: readonly RecordedTxnStep[]): ReadonlySet<string> =>
     new Set(
       steps
         .filter((step) => !isReadStep(step))

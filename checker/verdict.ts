@@ -40,7 +40,7 @@ export interface Candidate {
 }
 
 /** The maximum number of operations of a partial linearization that the evidence includes. */
-export const ORDER_MAX = 20;
+export const SHOWN_LINEARIZED_OPS_MAX = 20;
 
 /** The point at which a history stops being linearizable. */
 export interface Stuck {
@@ -53,7 +53,7 @@ export interface Stuck {
   readonly isExact: boolean;
   /** The length of the longest partial linearization found, which excludes `operation`. */
   readonly placed: number;
-  /** The ids of the last operations of that linearization, at most `ORDER_MAX`. */
+  /** The ids of the last operations of that linearization, at most `SHOWN_LINEARIZED_OPS_MAX`. */
   readonly order: readonly number[];
   /** The model state after that linearization. */
   readonly state: Json;

@@ -3,7 +3,7 @@ import type { AdminRequest } from '../src/contracts/cluster.ts';
 import { formatDuration } from '../src/lib/duration.ts';
 
 /** The hint that ends messages about a failed admin operation. */
-export const SEE_NODES = 'see the node logs and the node statuses in cluster.jsonl';
+export const SEE_NODE_LOGS_HINT = 'see the node logs and the node statuses in cluster.jsonl';
 
 export function findFailedRequest(requests: readonly AdminRequest[]): AdminRequest | undefined {
   return requests.find(({ outcome }) => outcome.type !== 'done');
@@ -34,7 +34,7 @@ export function requestedNodes(requested: AdminRequest['asked']): readonly strin
  * @param what - the requested action: `vote` or `lead`
  * @param done - the text for a successful request
  */
-export function describeRequest(request: AdminRequest, what: string, done: string): string {
+export function describeAdminOutcome(request: AdminRequest, what: string, done: string): string {
   const { asked: requested, outcome, startedNs, endedNs } = request;
   const names = requestedNodes(requested).join(', ');
   return outcome.type === 'done'

@@ -1,15 +1,15 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { MORE_REQUESTS, checkVictimsHadLoad } from './evidence.ts';
+import { INCREASE_LOAD_HINT, checkVictimsHadLoad } from './evidence.ts';
 import { readInteger } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
-const KIB = 1024;
+const BYTES_PER_KIB = 1024;
 /** This bandwidth is enough for heartbeats but not for the log entries of busy clients. */
 const KIB_PER_SECOND = { min: 8, max: 64 };
 /** The range that a schedule file may specify. */
-const BYTES_PER_SECOND = { min: KIB, max: 1024 ** 3 };
+const BYTES_PER_SECOND = { min: BYTES_PER_KIB, max: 1024 ** 3 };
 
 /** Evidence that the links throttled traffic while a victim had an operation in flight. */
 const trafficThrottled: Evidence = {
@@ -18,7 +18,7 @@ const trafficThrottled: Evidence = {
   missing: (fault) =>
     (fault.links?.throttledBytes ?? 0) > 0
       ? checkVictimsHadLoad(fault)
-      : `traffic on its links to be throttled, but it stayed below the limit: ${MORE_REQUESTS}`,
+      : `traffic on its links to be throttled, but it stayed below the limit: ${INCREASE_LOAD_HINT}`,
   seen: ({ links }) =>
     links === undefined ? [] : [`${links.throttledBytes ?? 0} bytes throttled`],
 };
@@ -31,7 +31,7 @@ export const bandwidth: Nemesis = linkNemesis({
   band: { label: 'bandwidth', light: '#4338ca', dark: '#a5b4fc' },
   evidence: trafficThrottled,
   draw: (random) => ({
-    bytesPerSecond: random.integer(KIB_PER_SECOND.min, KIB_PER_SECOND.max) * KIB,
+    bytesPerSecond: random.integer(KIB_PER_SECOND.min, KIB_PER_SECOND.max) * BYTES_PER_KIB,
   }),
   read: (value) => readInteger('bandwidth', value, { name: 'bytesPerSecond', ...BYTES_PER_SECOND }),
   async apply(control, links, bytesPerSecond) {

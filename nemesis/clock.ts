@@ -9,12 +9,12 @@ import { type FaultValue, readNanoseconds, requireVictims } from './fault-value.
 import { nodeShapes } from './node-shapes.ts';
 
 /** Clock jumps range from an operator's mistake (10 s) to a dead clock battery (30 days). */
-const JUMP_S = { min: 10, max: 30 * 24 * 3600 };
+const CLOCK_JUMP_RANGE_S = { min: 10, max: 30 * 24 * 3600 };
 /** A schedule file may specify a jump of up to ten years. */
-const JUMP_NS_MAX = 10 * 365 * 24 * 3600 * SECOND;
+const CLOCK_JUMP_NS_MAX = 10 * 365 * 24 * 3600 * SECOND;
 
 /** The tolerance for clock readings, which have one-second resolution and may be delayed. */
-const CLOCK_ERROR_NS = 3 * SECOND;
+const CLOCK_TOLERANCE_NS = 3 * SECOND;
 
 /** Evidence that each victim's clock moved by the requested offset and was restored by the heal. */
 const clockJumped: Evidence = {
@@ -22,7 +22,7 @@ const clockJumped: Evidence = {
   service: 'kept',
   missing: (fault) =>
     checkEveryVictim(fault, (node) => {
-      const requestedNs = readJumpNs(fault.value);
+      const requestedNs = readClockJumpNs(fault.value);
       const aheadNs = (moment: ObservationMoment): number | null | undefined =>
         lastObservation(fault, 'clock', node, moment)?.aheadNs;
       const beforeNs = aheadNs('before');
@@ -32,13 +32,13 @@ const clockJumped: Evidence = {
           return 'could not be read';
         }
         const movedNs = found - beforeNs;
-        return Math.abs(movedNs - expectedNs) <= CLOCK_ERROR_NS
+        return Math.abs(movedNs - expectedNs) <= CLOCK_TOLERANCE_NS
           ? undefined
-          : `moved by ${formatSigned(movedNs)}`;
+          : `moved by ${formatSignedDuration(movedNs)}`;
       };
       const inForce = wrong('in-force', requestedNs);
       if (inForce !== undefined) {
-        return `the clock of ${node} to move by ${formatSigned(requestedNs)}, but it ${inForce}`;
+        return `the clock of ${node} to move by ${formatSignedDuration(requestedNs)}, but it ${inForce}`;
       }
       // Until the fault is healed, there is no post-heal observation.
       const healed = aheadNs('healed') === undefined ? undefined : wrong('healed', 0);
@@ -66,31 +66,33 @@ export const clock: Nemesis = {
     evidence: [clockJumped],
     deposesLeader: false,
     nodesMin: 1,
-    valueOf: (victims, _nodes, random) => ({ nodes: victims, aheadNs: drawJump(random) }),
+    valueOf: (victims, _nodes, random) => ({ nodes: victims, aheadNs: randomClockJump(random) }),
   }),
   async inject(cluster, fault) {
     const clocks = defined(cluster.clocks, 'the clock fault requires clock control');
-    return clocks.jump(requireVictims(cluster, clock.kind, fault), readJumpNs(fault.value));
+    return clocks.jump(requireVictims(cluster, clock.kind, fault), readClockJumpNs(fault.value));
   },
   healAll: async (cluster) => cluster.clocks?.healAll(),
-  check: ({ value }) => void readJumpNs(value),
+  check: ({ value }) => void readClockJumpNs(value),
 };
 
 /** Draws a jump with a log-uniform size and a random direction. */
-function drawJump(random: Random): number {
-  const seconds = Math.round(JUMP_S.min * (JUMP_S.max / JUMP_S.min) ** random.float());
+function randomClockJump(random: Random): number {
+  const seconds = Math.round(
+    CLOCK_JUMP_RANGE_S.min * (CLOCK_JUMP_RANGE_S.max / CLOCK_JUMP_RANGE_S.min) ** random.float(),
+  );
   return random.pick([1, -1]) * seconds * SECOND;
 }
 
-function readJumpNs(value: FaultValue): number {
+function readClockJumpNs(value: FaultValue): number {
   const within = (min: number, max: number): number =>
     readNanoseconds(clock.kind, value, { name: 'aheadNs', min, max });
   // A shorter jump would be indistinguishable from the measurement error.
-  return within(-JUMP_NS_MAX, JUMP_NS_MAX) < 0
-    ? within(-JUMP_NS_MAX, -JUMP_S.min * SECOND)
-    : within(JUMP_S.min * SECOND, JUMP_NS_MAX);
+  return within(-CLOCK_JUMP_NS_MAX, CLOCK_JUMP_NS_MAX) < 0
+    ? within(-CLOCK_JUMP_NS_MAX, -CLOCK_JUMP_RANGE_S.min * SECOND)
+    : within(CLOCK_JUMP_RANGE_S.min * SECOND, CLOCK_JUMP_NS_MAX);
 }
 
-function formatSigned(ns: number): string {
+function formatSignedDuration(ns: number): string {
   return `${ns < 0 ? '-' : '+'}${formatDuration(Math.abs(ns))}`;
 }

@@ -10,7 +10,7 @@ import { fakeTarget } from '../src/clusters/local/testdata/fake-target.ts';
 import type { Link, NodeId } from '../src/contracts/names.ts';
 import { defined } from '../src/lib/assert.ts';
 import { makeRandom } from '../src/lib/prng.ts';
-import { readLinks } from './fault-value.ts';
+import { readAffectedLinks } from './fault-value.ts';
 import { partition } from './partition.ts';
 
 // The timeout is generous so that a busy machine does not fail the test.
@@ -205,7 +205,7 @@ async function tryShape(
     });
     const [arrived, held] = [await during.arrived(), await during.held()];
     expect(arrived.filter((link) => held.includes(link))).toEqual([]);
-    const isCut = new Set(readLinks('partition', fault.value).map(textOf));
+    const isCut = new Set(readAffectedLinks('partition', fault.value).map(textOf));
     expect(held.map(textOf)).toEqual(pairs.map(textOf).filter((text) => isCut.has(text)));
     for (const node of nodes) {
       const heard = arrived.filter(({ from }) => from === node).map(({ to }) => to);

@@ -2,11 +2,11 @@ import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { lastObservation, MORE_REQUESTS, checkEveryVictim } from './evidence.ts';
+import { lastObservation, INCREASE_LOAD_HINT, checkEveryVictim } from './evidence.ts';
 import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-const PERCENT = { min: 2, max: 10 };
+const CPU_LIMIT_PERCENT_RANGE = { min: 2, max: 10 };
 
 /** Evidence that the CPU limit throttled every victim's process. */
 const cpuThrottled: Evidence = {
@@ -16,7 +16,7 @@ const cpuThrottled: Evidence = {
     checkEveryVictim(fault, (node) =>
       measureThrottledNs(fault, node) > 0
         ? undefined
-        : `${node} to be throttled, but it stayed below its CPU limit; ${MORE_REQUESTS}`,
+        : `${node} to be throttled, but it stayed below its CPU limit; ${INCREASE_LOAD_HINT}`,
     ),
   seen: (fault) =>
     fault.victims.flatMap((node) =>
@@ -48,20 +48,20 @@ export const cpu: Nemesis = {
     nodesMin: 1,
     valueOf: (victims, _nodes, random) => ({
       nodes: victims,
-      percent: random.integer(PERCENT.min, PERCENT.max),
+      percent: random.integer(CPU_LIMIT_PERCENT_RANGE.min, CPU_LIMIT_PERCENT_RANGE.max),
     }),
   }),
   async inject(cluster, fault) {
     const resources = defined(cluster.resources, 'the cpu fault requires resource control');
     return resources.limitCpu(
       requireVictims(cluster, cpu.kind, fault),
-      readPercent(fault.value) / 100,
+      readCpuLimitPercent(fault.value) / 100,
     );
   },
   healAll: async (cluster) => cluster.resources?.healAll(),
-  check: ({ value }) => void readPercent(value),
+  check: ({ value }) => void readCpuLimitPercent(value),
 };
 
-function readPercent(value: FaultValue): number {
+function readCpuLimitPercent(value: FaultValue): number {
   return readInteger(cpu.kind, value, { name: 'percent', min: 1, max: 100 });
 }

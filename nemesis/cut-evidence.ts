@@ -94,7 +94,7 @@ function findIdleSide(
     'use more clients (--concurrency) than nodes, a higher --rate or a longer --nemesis-interval';
   const explanation = (side: string): string =>
     `operations on both sides of the cut, but none was sent to ${side}: ${change}`;
-  const partly = partialSides(fault);
+  const partly = partialPartitionSides(fault);
   if (partly !== undefined) {
     const idleSide = partly.find(
       (side) => !haveNoClients(fault, side) && !side.some((node) => fault.asked?.includes(node)),
@@ -117,7 +117,11 @@ function findIdleSide(
  * Returns the sides of a partition that has victims on every side, such as a bridge. Returns
  * undefined if the victims form one side or if the requested nodes were not recorded.
  */
-function partialSides({ required, value, asked }: InjectedFault): readonly string[][] | undefined {
+function partialPartitionSides({
+  required,
+  value,
+  asked,
+}: InjectedFault): readonly string[][] | undefined {
   if (!required.includes(linksCut.name) || asked === undefined) return undefined;
   if (typeof value !== 'object' || value === null || !('groups' in value)) return undefined;
   const { groups } = value;

@@ -1,11 +1,16 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { diskObservations, SEE_DISKS, describeDisks, checkEveryVictim } from './evidence.ts';
+import {
+  diskObservations,
+  SEE_DISK_LOGS_HINT,
+  describeDiskObservations,
+  checkEveryVictim,
+} from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
-import { largestMinority } from './node-shapes.ts';
+import { largestMinoritySize } from './node-shapes.ts';
 
-const SHAPES = [
+const FILE_DAMAGE_VARIANTS = [
   { shape: 'bit-flip', about: 'one synced byte is corrupted' },
   { shape: 'missing-file', about: 'a log file is deleted' },
   { shape: 'snapshot', about: 'one byte of a snapshot is corrupted' },
@@ -34,11 +39,11 @@ const damageEncountered: Evidence = {
           'raft.snapshotThreshold=500)'
         );
       },
-      SEE_DISKS,
+      SEE_DISK_LOGS_HINT,
     ),
   isShown: () => true,
   seen: (fault) =>
-    describeDisks(fault, 'damage', ({ file, answer, done }) => {
+    describeDiskObservations(fault, 'damage', ({ file, answer, done }) => {
       if (file === null || answer === 'silent') return undefined;
       const what = `${done === 'missing-file' ? 'missing' : 'damaged'} ${file}`;
       return `${answer === 'refused' ? 'rejected' : 'tolerated'} a ${what}`;
@@ -58,7 +63,7 @@ export const damage: Nemesis = {
   requires: 'damage',
   about: 'corrupts the files of stopped nodes, which must then refuse to start or repair them',
   band: { label: 'damage', light: '#57534e', dark: '#d6d3d1' },
-  shapes: SHAPES.map(makeShape),
+  shapes: FILE_DAMAGE_VARIANTS.map(makeDamageFaultShape),
   async inject(cluster, fault, shape) {
     const control = defined(cluster.damage, "the damage fault requires access to the nodes' files");
     return control.damage(requireVictims(cluster, damage.kind, fault), shape);
@@ -66,7 +71,10 @@ export const damage: Nemesis = {
   healAll: async (cluster) => cluster.damage?.healAll(),
 };
 
-function makeShape({ shape, about }: (typeof SHAPES)[number]): NemesisShape {
+function makeDamageFaultShape({
+  shape,
+  about,
+}: (typeof FILE_DAMAGE_VARIANTS)[number]): NemesisShape {
   return {
     shape,
     about: `${about}, on a random minority of nodes`,
@@ -74,7 +82,7 @@ function makeShape({ shape, about }: (typeof SHAPES)[number]): NemesisShape {
     nodesMin: 3,
     evidence: [damageEncountered],
     resolve({ voters }, random) {
-      const count = random.integer(1, Math.max(1, largestMinority(voters.length)));
+      const count = random.integer(1, Math.max(1, largestMinoritySize(voters.length)));
       const chosen = random.shuffle(voters).slice(0, count);
       const victims = voters.filter((node) => chosen.includes(node));
       return { victims, leader: undefined, value: { nodes: victims } };

@@ -4,7 +4,12 @@ import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/neme
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { diskObservations, SEE_DISKS, describeDisks, checkEveryVictim } from './evidence.ts';
+import {
+  diskObservations,
+  SEE_DISK_LOGS_HINT,
+  describeDiskObservations,
+  checkEveryVictim,
+} from './evidence.ts';
 import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
@@ -42,7 +47,7 @@ const diskSlowed: Evidence = {
   seen: describeTestWrites,
 };
 
-type Write = ReturnType<typeof diskObservations<'write'>>[number];
+type DiskWriteObservation = ReturnType<typeof diskObservations<'write'>>[number];
 
 /**
  * Checks that every victim had a test write during the fault and a successful one after the heal.
@@ -51,7 +56,7 @@ type Write = ReturnType<typeof diskObservations<'write'>>[number];
  */
 function checkTestWrites(
   fault: InjectedFault,
-  missing: (node: string, inForce: Write, isHealed: boolean) => string | undefined,
+  missing: (node: string, inForce: DiskWriteObservation, isHealed: boolean) => string | undefined,
 ): string | undefined {
   return checkEveryVictim(
     fault,
@@ -70,12 +75,12 @@ function checkTestWrites(
         ? undefined
         : `writes to the disk of ${node} to succeed after the heal, but they failed (${healed.error})`;
     },
-    SEE_DISKS,
+    SEE_DISK_LOGS_HINT,
   );
 }
 
 function describeTestWrites(fault: InjectedFault): readonly string[] {
-  return describeDisks(fault, 'write', ({ isHealed, error, tookNs }) => {
+  return describeDiskObservations(fault, 'write', ({ isHealed, error, tookNs }) => {
     if (isHealed) return undefined;
     return error === null
       ? `needed ${formatDuration(tookNs)} for a few small writes`
@@ -85,7 +90,7 @@ function describeTestWrites(fault: InjectedFault): readonly string[] {
 
 type FailureType = DiskFailure['type'];
 
-const FAILURES: readonly {
+const DISK_FAILURE_KINDS: readonly {
   readonly trouble: FailureType;
   readonly about: string;
   readonly evidence: Evidence;
@@ -100,7 +105,7 @@ const FAILURES: readonly {
 ];
 
 /** Maps each victim selection to the suffix of the shape name. */
-const SHAPE_SUFFIXES: ReadonlyMap<string, string> = new Map([
+const NAME_SUFFIX_BY_VICTIMS: ReadonlyMap<string, string> = new Map([
   ['minority', ''],
   ['leader', '-leader'],
   ['all', '-all'],
@@ -116,7 +121,7 @@ export const disk: Nemesis = {
   requires: 'disks',
   about: 'makes disks full, read-only or slow',
   band: { label: 'disk', light: '#92400e', dark: '#fdba74' },
-  shapes: FAILURES.flatMap(makeShapes),
+  shapes: DISK_FAILURE_KINDS.flatMap(makeDiskFaultShapes),
   async inject(cluster, fault, shape) {
     const disks = defined(cluster.disks, 'the disk fault requires disk control');
     const trouble = readDiskFailure(fault, shape);
@@ -125,22 +130,26 @@ export const disk: Nemesis = {
   healAll: async (cluster) => cluster.disks?.healAll(),
 };
 
-function makeShapes({ trouble, about, evidence }: (typeof FAILURES)[number]): NemesisShape[] {
+function makeDiskFaultShapes({
+  trouble,
+  about,
+  evidence,
+}: (typeof DISK_FAILURE_KINDS)[number]): NemesisShape[] {
   const shapes = nodeShapes({
     evidence: [evidence],
     // A leader with a failing disk may or may not step down.
     deposesLeader: false,
     nodesMin: 1,
-    valueOf: (victims, _nodes, random) => valueOf(trouble, victims, random),
+    valueOf: (victims, _nodes, random) => buildFaultParameters(trouble, victims, random),
   });
   return shapes.flatMap((shape) => {
-    const suffix = SHAPE_SUFFIXES.get(shape.shape);
+    const suffix = NAME_SUFFIX_BY_VICTIMS.get(shape.shape);
     if (suffix === undefined) return [];
     return [{ ...shape, shape: `${trouble}${suffix}`, about: `${about}: ${shape.about}` }];
   });
 }
 
-function valueOf(
+function buildFaultParameters(
   trouble: FailureType,
   nodes: ResolvedFault['victims'],
   random: Random,
@@ -151,7 +160,7 @@ function valueOf(
 }
 
 function readDiskFailure({ value }: ResolvedFault, shape: string): DiskFailure {
-  const found = FAILURES.find(({ trouble }) => shape.startsWith(trouble));
+  const found = DISK_FAILURE_KINDS.find(({ trouble }) => shape.startsWith(trouble));
   const { trouble } = defined(found, 'a disk shape starts with its failure type');
   if (trouble !== 'slow') return { type: trouble };
   return { type: trouble, writesPerSecond: readWritesPerSecond(value) };

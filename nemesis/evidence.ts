@@ -4,8 +4,8 @@ import type { ObservationMoment, NodeObservation } from '../src/contracts/machin
 import { selectServingNodes } from '../src/lib/roles.ts';
 
 /** The hint for a fault that had no effect because the load was too low. */
-export const MORE_REQUESTS = 'use a higher --rate or more clients (--concurrency)';
-export const MORE_TIME = 'use a longer --nemesis-interval';
+export const INCREASE_LOAD_HINT = 'use a higher --rate or more clients (--concurrency)';
+export const LONGER_INTERVAL_HINT = 'use a longer --nemesis-interval';
 
 /** Evidence that a node other than the victims became leader in a higher term. */
 export const election: Evidence = {
@@ -91,7 +91,7 @@ export function lastObservation<T extends NodeObservation['type']>(
 }
 
 /** The hint that ends messages about missing disk evidence. */
-export const SEE_DISKS = 'see disks in cluster.jsonl and the node logs';
+export const SEE_DISK_LOGS_HINT = 'see disks in cluster.jsonl and the node logs';
 
 /** Returns the disk observations of one type, optionally for one node only. */
 export function diskObservations<T extends DiskObservation['type']>(
@@ -106,7 +106,7 @@ export function diskObservations<T extends DiskObservation['type']>(
 }
 
 /** Describes the disk observations of one type. Nodes with the same description share a line. */
-export function describeDisks<T extends DiskObservation['type']>(
+export function describeDiskObservations<T extends DiskObservation['type']>(
   fault: InjectedFault,
   type: T,
   describe: (observation: OfType<DiskObservation, T>) => string | undefined,

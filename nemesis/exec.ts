@@ -2,7 +2,7 @@ import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { assert, defined } from '../src/lib/assert.ts';
 
-const SEED_MAX = 2 ** 31 - 1;
+const SCRIPT_SEED_MAX = 2 ** 31 - 1;
 
 /** Evidence that the script exited with 0 for both `start` and `heal`. Its output is recorded. */
 const hookOutput: Evidence = {
@@ -32,7 +32,7 @@ export const exec: Nemesis = {
   about: 'runs a custom script, as in exec:./cut.sh, with "start SEED" and later with "heal"',
   band: { label: 'script', light: '#7d4f96', dark: '#c9a0dc' },
   shapes: [],
-  shapeNamed,
+  shapeNamed: faultShapeForScript,
   async inject(cluster, fault, script) {
     const hooks = defined(cluster.hooks, 'the exec fault requires script hooks');
     return hooks.start(script, readSeed(fault));
@@ -41,7 +41,7 @@ export const exec: Nemesis = {
   check: (fault) => void readSeed(fault),
 };
 
-function shapeNamed(script: string): NemesisShape {
+function faultShapeForScript(script: string): NemesisShape {
   return {
     shape: script,
     about: 'defined by the script',
@@ -51,7 +51,7 @@ function shapeNamed(script: string): NemesisShape {
     resolve: (_view, random) => ({
       victims: [],
       leader: undefined,
-      value: { seed: String(random.integer(1, SEED_MAX)) },
+      value: { seed: String(random.integer(1, SCRIPT_SEED_MAX)) },
     }),
   };
 }

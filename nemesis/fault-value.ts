@@ -11,14 +11,14 @@ import { UserError } from '../src/lib/user-error.ts';
  */
 export type FaultValue = ResolvedFault['value'];
 
-type Groups = readonly (readonly NodeId[])[];
+type NodeGroups = readonly (readonly NodeId[])[];
 
 /**
  * Returns the links that a fault affects: at least one, without duplicates.
  *
  * @throws UserError (`usage`, GONG-E131) if the value is malformed or inconsistent
  */
-export function readLinks(kind: string, value: FaultValue): readonly Link[] {
+export function readAffectedLinks(kind: string, value: FaultValue): readonly Link[] {
   const { groups, links } = isRecord(value) ? value : {};
   const malformed = (why: string): UserError =>
     invalidValueError('GONG-E131', kind, {
@@ -29,7 +29,7 @@ export function readLinks(kind: string, value: FaultValue): readonly Link[] {
   if ((groups === undefined) === (links === undefined)) {
     throw malformed('it must have either "groups" of nodes or "links"');
   }
-  const found = groups === undefined ? parseLinks(links) : parseGroups(groups);
+  const found = groups === undefined ? parseLinks(links) : parseGroupsToLinks(groups);
   if (typeof found === 'string') throw malformed(found);
   return found;
 }
@@ -40,7 +40,7 @@ export function makeLinksValue(links: readonly Link[]): { readonly links: readon
 }
 
 /** Returns every directed link between two different groups. */
-export function linksAcross(groups: Groups): readonly Link[] {
+export function linksBetweenGroups(groups: NodeGroups): readonly Link[] {
   return groups.flatMap((group, i) =>
     groups.flatMap((other, j) =>
       i === j ? [] : group.flatMap((from) => other.map((to) => ({ from, to }))),
@@ -49,7 +49,10 @@ export function linksAcross(groups: Groups): readonly Link[] {
 }
 
 /** Returns one group for each node in `alone`, and one group for all other nodes. */
-export function isolateEach(nodes: readonly NodeId[], alone: readonly NodeId[]): Groups {
+export function groupsIsolatingNodes(
+  nodes: readonly NodeId[],
+  alone: readonly NodeId[],
+): NodeGroups {
   const rest = nodes.filter((node) => !alone.includes(node));
   return [...alone.map((node) => [node]), ...(rest.length === 0 ? [] : [rest])];
 }
@@ -102,7 +105,7 @@ function readNumber(
  */
 export function readNodes(kind: string, value: FaultValue, name: string): readonly NodeId[] {
   const field = isRecord(value) ? value[name] : undefined;
-  const found = field === undefined ? undefined : nodeList(field);
+  const found = field === undefined ? undefined : parseDistinctNodes(field);
   if (found !== undefined) return found;
   const why = `"${name}" must be a list of distinct nodes`;
   throw invalidValueError('GONG-E134', kind, { value, why, example: `"${name}":["n3"]` });
@@ -119,7 +122,7 @@ export function readNodeLists(
   name: string,
 ): readonly (readonly NodeId[])[] {
   const field = isRecord(value) ? value[name] : undefined;
-  const lists = field !== undefined && isList(field) ? field.map(nodeList) : [];
+  const lists = field !== undefined && isList(field) ? field.map(parseDistinctNodes) : [];
   const found = lists.filter((list) => list !== undefined);
   if (found.length > 0 && found.length === lists.length) return found;
   const why = `"${name}" must be a list of lists of distinct nodes`;
@@ -145,11 +148,11 @@ export function requireVictims(
   { victims }: ResolvedFault,
 ): readonly NodeId[] {
   if (victims.length === 0) throw unknownNodeError(cluster, kind, 'an empty list of nodes');
-  return requireKnown(cluster, kind, victims);
+  return requireKnownNodes(cluster, kind, victims);
 }
 
 /**
- * Like `readLinks`, but also checks that every node is in the cluster.
+ * Like `readAffectedLinks`, but also checks that every node is in the cluster.
  *
  * @throws UserError (`usage`, GONG-E131 or GONG-E132)
  */
@@ -158,8 +161,8 @@ export function readClusterLinks(
   kind: string,
   value: FaultValue,
 ): readonly Link[] {
-  const links = readLinks(kind, value);
-  requireKnown(
+  const links = readAffectedLinks(kind, value);
+  requireKnownNodes(
     cluster,
     kind,
     links.flatMap(({ from, to }) => [from, to]),
@@ -168,7 +171,7 @@ export function readClusterLinks(
 }
 
 /** @throws UserError (`usage`, GONG-E132) if a node is not in the cluster */
-export function requireKnown(
+export function requireKnownNodes(
   cluster: Cluster,
   kind: string,
   nodes: readonly NodeId[],
@@ -179,20 +182,20 @@ export function requireKnown(
 }
 
 /** Returns the links between the groups, or an error message if the groups are malformed. */
-function parseGroups(groups: FaultValue): readonly Link[] | string {
-  const lists = isList(groups) ? groups.map(parseNames) : [];
+function parseGroupsToLinks(groups: FaultValue): readonly Link[] | string {
+  const lists = isList(groups) ? groups.map(parseNodeNames) : [];
   const named = lists.filter((list) => list !== undefined);
   if (named.length === 0 || named.length < lists.length)
     return '"groups" must contain lists of nodes';
   const twice = named.flat().find((node, i, all) => all.indexOf(node) !== i);
   if (twice !== undefined) return `${twice} is listed twice`;
-  const links = linksAcross(named);
+  const links = linksBetweenGroups(named);
   return links.length === 0 ? 'a single group has no links to cut' : links;
 }
 
 /** Returns the listed links, or an error message if the list is malformed. */
 function parseLinks(links: FaultValue | undefined): readonly Link[] | string {
-  const texts = links === undefined ? undefined : parseNames(links);
+  const texts = links === undefined ? undefined : parseNodeNames(links);
   if (texts === undefined) return '"links" must be a list such as ["n1->n2","n2->n1"]';
   if (texts.length === 0) return '"links" is empty';
   const found = texts.map(parseLink);
@@ -213,7 +216,7 @@ function formatLink({ from, to }: Link): string {
   return `${from}->${to}`;
 }
 
-function parseNames(value: FaultValue): readonly NodeId[] | undefined {
+function parseNodeNames(value: FaultValue): readonly NodeId[] | undefined {
   if (!isList(value)) return undefined;
   const names = value.flatMap((name) =>
     typeof name === 'string' && name !== '' ? [nodeId(name)] : [],
@@ -222,8 +225,8 @@ function parseNames(value: FaultValue): readonly NodeId[] | undefined {
 }
 
 /** Returns undefined unless the value is a non-empty list of distinct names. */
-function nodeList(value: FaultValue): readonly NodeId[] | undefined {
-  const names = parseNames(value);
+function parseDistinctNodes(value: FaultValue): readonly NodeId[] | undefined {
+  const names = parseNodeNames(value);
   return names !== undefined && names.length > 0 && new Set(names).size === names.length
     ? names
     : undefined;

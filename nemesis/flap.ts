@@ -5,9 +5,9 @@ import { readNanoseconds } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
 /** Each interval is shorter than an election timeout, so nodes lose contact often but briefly. */
-const INTERVAL_MS = { min: 50, max: 200 };
+const FLAP_INTERVAL_RANGE_MS = { min: 50, max: 200 };
 /** The range that a schedule file may specify. */
-const INTERVAL_NS = { min: MILLISECOND, max: 60 * SECOND };
+const FLAP_INTERVAL_LIMITS_NS = { min: MILLISECOND, max: 60 * SECOND };
 
 /** Evidence that the links held traffic while cut and forwarded traffic between cuts. */
 const linksFlapped: Evidence = {
@@ -40,12 +40,12 @@ export const flap: Nemesis = linkNemesis({
   band: { label: 'flapping links', light: '#15803d', dark: '#4ade80' },
   evidence: linksFlapped,
   draw: (random) => ({
-    cutNs: random.integer(INTERVAL_MS.min, INTERVAL_MS.max) * MILLISECOND,
-    openNs: random.integer(INTERVAL_MS.min, INTERVAL_MS.max) * MILLISECOND,
+    cutNs: random.integer(FLAP_INTERVAL_RANGE_MS.min, FLAP_INTERVAL_RANGE_MS.max) * MILLISECOND,
+    openNs: random.integer(FLAP_INTERVAL_RANGE_MS.min, FLAP_INTERVAL_RANGE_MS.max) * MILLISECOND,
   }),
   read: (value) => ({
-    cutNs: readNanoseconds('flap', value, { name: 'cutNs', ...INTERVAL_NS }),
-    openNs: readNanoseconds('flap', value, { name: 'openNs', ...INTERVAL_NS }),
+    cutNs: readNanoseconds('flap', value, { name: 'cutNs', ...FLAP_INTERVAL_LIMITS_NS }),
+    openNs: readNanoseconds('flap', value, { name: 'openNs', ...FLAP_INTERVAL_LIMITS_NS }),
   }),
   async apply(control, links, { cutNs, openNs }, clock) {
     const healed = new AbortController();

@@ -5,7 +5,12 @@ import type { Link } from '../src/contracts/names.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { type FaultValue, isolateEach, readClusterLinks, readLinks } from './fault-value.ts';
+import {
+  type FaultValue,
+  groupsIsolatingNodes,
+  readClusterLinks,
+  readAffectedLinks,
+} from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 interface LinkFaultKind<T> extends Pick<Nemesis, 'kind' | 'requires' | 'about' | 'band'> {
@@ -33,7 +38,7 @@ export function linkNemesis<T>(definition: LinkFaultKind<T>): Nemesis {
       deposesLeader: false,
       nodesMin: 2,
       valueOf: (victims, nodes, random) => ({
-        groups: isolateEach(nodes, victims),
+        groups: groupsIsolatingNodes(nodes, victims),
         ...draw(random),
       }),
     }),
@@ -44,7 +49,7 @@ export function linkNemesis<T>(definition: LinkFaultKind<T>): Nemesis {
     healAll: async (cluster) => cluster.links?.healAll(),
     links({ value }) {
       read(value);
-      return readLinks(kind, value);
+      return readAffectedLinks(kind, value);
     },
   };
 }

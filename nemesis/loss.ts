@@ -1,12 +1,12 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { MORE_REQUESTS, checkVictimsHadLoad } from './evidence.ts';
+import { INCREASE_LOAD_HINT, checkVictimsHadLoad } from './evidence.ts';
 import { readInteger } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
 /** Loss above 25 % acts like a partition, because TCP doubles its timeout on every loss. */
-const PERCENT = { min: 5, max: 25 };
+const LOSS_PERCENT_RANGE = { min: 5, max: 25 };
 
 /** Evidence that the links dropped packets while a victim had an operation in flight. */
 const packetsLost: Evidence = {
@@ -15,7 +15,7 @@ const packetsLost: Evidence = {
   missing: (fault) =>
     (fault.links?.lostPackets ?? 0) > 0
       ? checkVictimsHadLoad(fault)
-      : `packets to be lost on its links, but none were: ${MORE_REQUESTS}, or a longer --nemesis-interval`,
+      : `packets to be lost on its links, but none were: ${INCREASE_LOAD_HINT}, or a longer --nemesis-interval`,
   seen: ({ links }) => (links === undefined ? [] : [`${links.lostPackets ?? 0} packets lost`]),
 };
 
@@ -29,7 +29,7 @@ export const loss: Nemesis = linkNemesis({
   about: 'drops 5 to 25 % of the packets between nodes',
   band: { label: 'loss', light: '#0369a1', dark: '#7dd3fc' },
   evidence: packetsLost,
-  draw: (random) => ({ percent: random.integer(PERCENT.min, PERCENT.max) }),
+  draw: (random) => ({ percent: random.integer(LOSS_PERCENT_RANGE.min, LOSS_PERCENT_RANGE.max) }),
   read: (value) => readInteger('loss', value, { name: 'percent', min: 1, max: 99 }),
   async apply(control, links, percent) {
     const fault = await control.lose?.(links, percent / 100);

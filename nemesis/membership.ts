@@ -9,20 +9,20 @@ import type {
 } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { election, MORE_TIME } from './evidence.ts';
+import { election, LONGER_INTERVAL_HINT } from './evidence.ts';
 import {
   type FaultValue,
   hasField,
   readNodeLists,
   readNodes,
-  requireKnown,
+  requireKnownNodes,
 } from './fault-value.ts';
-import { largestMinority } from './node-shapes.ts';
+import { largestMinoritySize } from './node-shapes.ts';
 import {
   requestedNodes,
   findFailedRequest,
-  SEE_NODES,
-  describeRequest,
+  SEE_NODE_LOGS_HINT,
+  describeAdminOutcome,
   describeFailedRequest,
 } from './admin-evidence.ts';
 
@@ -39,26 +39,28 @@ const membersChanged: Evidence = {
     const failedRequest = findFailedRequest(requests);
     if (failedRequest !== undefined) {
       const requested = requestedNodes(failedRequest.asked).join(', ');
-      return `the members to become ${requested}, but ${describeFailedRequest(failedRequest)}: ${SEE_NODES}`;
+      return `the members to become ${requested}, but ${describeFailedRequest(failedRequest)}: ${SEE_NODE_LOGS_HINT}`;
     }
     if (members === undefined) {
-      return `a membership change, but none was requested: ${SEE_NODES}`;
+      return `a membership change, but none was requested: ${SEE_NODE_LOGS_HINT}`;
     }
     const { before, asked: requested, after, joined, committed } = members;
-    if (after === null || !areSame(after, requested)) {
+    if (after === null || !haveSameMembers(after, requested)) {
       const now =
         after === null
           ? 'no leader reported a stable configuration'
           : `the voters were ${after.join(', ')}`;
       return (
         `the voters to stay ${requested.join(', ')} during the fault, but at its end ${now}: the ` +
-        `change was acknowledged but not applied, or another change followed; ${SEE_NODES}`
+        `change was acknowledged but not applied, or another change followed; ${SEE_NODE_LOGS_HINT}`
       );
     }
     // A replayed schedule may request the configuration that is already in effect.
-    const isChanged = requests.some(({ asked: one }) => !areSame(before, requestedNodes(one)));
+    const isChanged = requests.some(
+      ({ asked: one }) => !haveSameMembers(before, requestedNodes(one)),
+    );
     if (!isChanged && !isScheduled) {
-      return `the members to change, but the voters were already ${before.join(', ')}: ${SEE_NODES}`;
+      return `the members to change, but the voters were already ${before.join(', ')}: ${SEE_NODE_LOGS_HINT}`;
     }
     const behind = joined.filter(
       ({ lastApplied }) => committed !== null && lastApplied !== null && lastApplied < committed,
@@ -67,14 +69,15 @@ const membersChanged: Evidence = {
     const states = behind.map(({ node, lastApplied }) => `${node} had applied ${lastApplied}`);
     return (
       `the added nodes to apply index ${committed}, which was committed when the change ` +
-      `completed, but ${states.join(', ')}: ${MORE_TIME}, and check in their logs whether ` +
+      `completed, but ${states.join(', ')}: ${LONGER_INTERVAL_HINT}, and check in their logs whether ` +
       'they receive entries'
     );
   },
-  seen: ({ requests = [] }) => requests.map((request) => describeRequest(request, 'vote', 'voted')),
+  seen: ({ requests = [] }) =>
+    requests.map((request) => describeAdminOutcome(request, 'vote', 'voted')),
 };
 
-const SHAPES: readonly NemesisShape[] = [
+const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
   {
     shape: 'add',
     about: 'adds a spare node as a voter',
@@ -84,7 +87,7 @@ const SHAPES: readonly NemesisShape[] = [
     evidence: [membersChanged],
     resolve(view, random) {
       const from = votersLeavingSpares(view, 1);
-      const [joins] = random.shuffle(without(view.nodes, from));
+      const [joins] = random.shuffle(excludeNodes(view.nodes, from));
       return joins === undefined ? undefined : makeChangeFault(view, [from, [...from, joins]]);
     },
   },
@@ -97,7 +100,7 @@ const SHAPES: readonly NemesisShape[] = [
     resolve: (view, random) =>
       view.voters.length < 2
         ? undefined
-        : makeChangeFault(view, [without(view.voters, [random.pick(view.voters)])]),
+        : makeChangeFault(view, [excludeNodes(view.voters, [random.pick(view.voters)])]),
   },
   {
     shape: 'remove-leader',
@@ -108,7 +111,7 @@ const SHAPES: readonly NemesisShape[] = [
     resolve(view) {
       const { leader, voters } = view;
       if (leader === undefined || !voters.includes(leader) || voters.length < 2) return undefined;
-      return { ...makeChangeFault(view, [without(voters, [leader])]), leader };
+      return { ...makeChangeFault(view, [excludeNodes(voters, [leader])]), leader };
     },
   },
   {
@@ -139,8 +142,10 @@ const SHAPES: readonly NemesisShape[] = [
           replaceVoters(nodes, from, REPLACED_VOTERS_MAX, random),
         ]);
       }
-      const removed = random.shuffle(voters).slice(0, Math.max(1, largestMinority(voters.length)));
-      return makeChangeFault(view, [without(voters, removed), nodes]);
+      const removed = random
+        .shuffle(voters)
+        .slice(0, Math.max(1, largestMinoritySize(voters.length)));
+      return makeChangeFault(view, [excludeNodes(voters, removed), nodes]);
     },
   },
 ];
@@ -158,11 +163,11 @@ export const membership: Nemesis = {
   requires: 'membership',
   about: 'adds, removes and replaces members under load; a removed node keeps running',
   band: { label: 'membership', light: '#4d7c0f', dark: '#a3e635' },
-  shapes: SHAPES,
+  shapes: MEMBERSHIP_FAULT_SHAPES,
   async inject(cluster, fault) {
     const control = defined(cluster.membership, 'the membership fault requires membership control');
-    const { changes, heal } = readChanges(fault.value);
-    requireKnown(cluster, membership.kind, readNamedNodes(fault.value));
+    const { changes, heal } = readMembershipChanges(fault.value);
+    requireKnownNodes(cluster, membership.kind, readNamedNodes(fault.value));
     const requests: AdminRequest[] = [];
     for (const voters of changes) {
       const request = await control.change(voters);
@@ -184,7 +189,7 @@ export const membership: Nemesis = {
     if (outcome.type === 'done') return;
     throw new Error(`the initial configuration was not restored: ${outcome.error}`);
   },
-  check: ({ value }) => void readChanges(value),
+  check: ({ value }) => void readMembershipChanges(value),
   named: ({ value }) => readNamedNodes(value),
 };
 
@@ -194,7 +199,7 @@ export const membership: Nemesis = {
  *
  * @throws UserError (`usage`, GONG-E134)
  */
-function readChanges(value: FaultValue): {
+function readMembershipChanges(value: FaultValue): {
   readonly changes: readonly Voters[];
   readonly heal: Voters | undefined;
 } {
@@ -206,7 +211,7 @@ function readChanges(value: FaultValue): {
 }
 
 function readNamedNodes(value: FaultValue): readonly NodeId[] {
-  const { changes, heal = [] } = readChanges(value);
+  const { changes, heal = [] } = readMembershipChanges(value);
   return [...new Set([...changes.flat(), ...heal])];
 }
 
@@ -221,9 +226,11 @@ function votersLeavingSpares(
 
 /** Replaces up to `countMax` voters with spare nodes. */
 function replaceVoters(nodes: Voters, from: Voters, countMax: number, random: Random): Voters {
-  const joining = random.shuffle(without(nodes, from)).slice(0, Math.min(countMax, from.length));
+  const joining = random
+    .shuffle(excludeNodes(nodes, from))
+    .slice(0, Math.min(countMax, from.length));
   const leaving = random.shuffle(from).slice(0, joining.length);
-  return [...without(from, leaving), ...joining];
+  return [...excludeNodes(from, leaving), ...joining];
 }
 
 /** @param steps - the successive sets of voters; steps that change nothing are dropped */
@@ -232,7 +239,7 @@ function makeChangeFault(view: ClusterView, steps: readonly Voters[]): ResolvedF
   // Sort by node order so that equivalent faults have equal values.
   const inOrder = (some: Voters): Voters => nodes.filter((node) => some.includes(node));
   const all = [voters, ...steps.map(inOrder)];
-  const changes = all.slice(1).filter((step, i) => !areSame(step, all[i] ?? []));
+  const changes = all.slice(1).filter((step, i) => !haveSameMembers(step, all[i] ?? []));
   const victims = nodes.filter((node) =>
     all.some((one) => one.includes(node) !== all[0]?.includes(node)),
   );
@@ -242,10 +249,10 @@ function makeChangeFault(view: ClusterView, steps: readonly Voters[]): ResolvedF
   return { victims, leader: undefined, value: { changes, ...heal } };
 }
 
-function areSame(some: readonly string[], others: readonly string[]): boolean {
+function haveSameMembers(some: readonly string[], others: readonly string[]): boolean {
   return some.length === others.length && some.every((node) => others.includes(node));
 }
 
-function without(nodes: Voters, some: Voters): Voters {
+function excludeNodes(nodes: Voters, some: Voters): Voters {
   return nodes.filter((node) => !some.includes(node));
 }

@@ -1,15 +1,15 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { lastObservation, MORE_REQUESTS, checkEveryVictim } from './evidence.ts';
+import { lastObservation, INCREASE_LOAD_HINT, checkEveryVictim } from './evidence.ts';
 import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-const KIB = 1024;
+const BYTES_PER_KIB = 1024;
 /** A busy node exceeds this much spare memory within seconds. */
-const SPARE_KIB = { min: 512, max: 1024 };
+const SPARE_MEMORY_RANGE_KIB = { min: 512, max: 1024 };
 /** The maximum that a schedule file may specify. */
-const SPARE_BYTES_MAX = 2 ** 40;
+const SPARE_MEMORY_BYTES_MAX = 2 ** 40;
 
 /** The kernel charges memory in batches of this size, so a smaller remainder is unusable. */
 const CHARGE_BATCH_BYTES = 2 ** 18;
@@ -32,7 +32,7 @@ const memoryLimitReached: Evidence = {
     );
     if (!isShort) {
       const who = victims.length === 1 ? victims.join('') : `one of ${victims.join(', ')}`;
-      return `${who} to reach its memory limit, but none did: ${MORE_REQUESTS}`;
+      return `${who} to reach its memory limit, but none did: ${INCREASE_LOAD_HINT}`;
     }
     return checkEveryVictim(fault, (node) => {
       const isOver = lastObservation(fault, 'shortage', node, 'healed') !== undefined;
@@ -74,7 +74,8 @@ export const memory: Nemesis = {
     nodesMin: 1,
     valueOf: (victims, _nodes, random) => ({
       nodes: victims,
-      spareBytes: random.integer(SPARE_KIB.min, SPARE_KIB.max) * KIB,
+      spareBytes:
+        random.integer(SPARE_MEMORY_RANGE_KIB.min, SPARE_MEMORY_RANGE_KIB.max) * BYTES_PER_KIB,
     }),
   }),
   async inject(cluster, fault) {
@@ -89,5 +90,9 @@ export const memory: Nemesis = {
 };
 
 function readSpareBytes(value: FaultValue): number {
-  return readInteger(memory.kind, value, { name: 'spareBytes', min: 0, max: SPARE_BYTES_MAX });
+  return readInteger(memory.kind, value, {
+    name: 'spareBytes',
+    min: 0,
+    max: SPARE_MEMORY_BYTES_MAX,
+  });
 }

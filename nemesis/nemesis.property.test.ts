@@ -10,7 +10,7 @@ import type {
 import { defined } from '../src/lib/assert.ts';
 import { makeRandom } from '../src/lib/prng.ts';
 import { UserError } from '../src/lib/user-error.ts';
-import { readLinks } from './fault-value.ts';
+import { readAffectedLinks } from './fault-value.ts';
 import { nemeses } from './index.ts';
 
 const named = (count: number): NodeId[] =>
@@ -75,7 +75,7 @@ const partitions = (...shapes: readonly string[]) =>
 
 /** Which voters a node can send to, itself included, when the fault's links are cut. */
 function reachableFrom(node: NodeId, { nodes, fault }: ResolvedCase): readonly NodeId[] {
-  const cut = readLinks('partition', fault.value);
+  const cut = readAffectedLinks('partition', fault.value);
   return nodes.filter((to) => !cut.some((link) => link.from === node && link.to === to));
 }
 
@@ -243,7 +243,7 @@ test('every partition cuts at least one link, and all but one-way cut both direc
   const some = resolvedCases(({ kind }) => kind === 'partition');
   fc.assert(
     fc.property(some, ({ shape, fault }) => {
-      const cut = readLinks('partition', fault.value);
+      const cut = readAffectedLinks('partition', fault.value);
       expect(cut.length).toBeGreaterThan(0);
       const texts = new Set(cut.map(({ from, to }) => `${from}->${to}`));
       expect(texts.size).toBe(cut.length);
@@ -286,7 +286,7 @@ test('a partition also cuts its victims off from non-voting nodes', () => {
   const cutting = partitions('one', 'minority', 'majority', 'halves', 'leader', 'leader-minority');
   fc.assert(
     fc.property(cutting, ({ view: { nodes }, fault: { victims, value } }) => {
-      const cut = readLinks('partition', value).map(({ from, to }) => `${from}->${to}`);
+      const cut = readAffectedLinks('partition', value).map(({ from, to }) => `${from}->${to}`);
       for (const victim of victims) {
         for (const spare of nodes.filter((node) => !victims.includes(node))) {
           expect(cut).toContain(`${victim}->${spare}`);

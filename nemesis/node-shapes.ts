@@ -5,13 +5,13 @@ import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { election } from './evidence.ts';
 
-export function quorum(nodes: number): number {
+export function quorumSize(nodes: number): number {
   return Math.floor(nodes / 2) + 1;
 }
 
 /** Returns the number of nodes that can fail while the rest keep a quorum. */
-export function largestMinority(nodes: number): number {
-  return nodes - quorum(nodes);
+export function largestMinoritySize(nodes: number): number {
+  return nodes - quorumSize(nodes);
 }
 
 /** The properties of a fault kind that uses the standard victim selections. */
@@ -41,19 +41,19 @@ const randomVoters =
   ({ voters }, random) =>
     random.shuffle(voters).slice(0, count(voters.length));
 
-const SELECTIONS: readonly VictimSelection[] = [
+const VICTIM_SELECTIONS: readonly VictimSelection[] = [
   { shape: 'one', about: 'one random node', nodesMin: 1, choose: randomVoters(() => 1) },
   {
     shape: 'minority',
     about: 'a random minority of nodes',
     nodesMin: 3,
-    choose: randomVoters(largestMinority),
+    choose: randomVoters(largestMinoritySize),
   },
   {
     shape: 'majority',
     about: 'a random majority of nodes, so the rest has no quorum',
     nodesMin: 3,
-    choose: randomVoters(quorum),
+    choose: randomVoters(quorumSize),
   },
   { shape: 'all', about: 'every node', nodesMin: 2, choose: ({ voters }) => voters },
 ];
@@ -67,7 +67,7 @@ export function pickFollower(
   return leader === undefined || followers.length === 0 ? undefined : [random.pick(followers)];
 }
 
-const FOLLOWER: VictimSelection = {
+const FOLLOWER_SELECTION: VictimSelection = {
   shape: 'follower',
   about: 'one random follower',
   // With two nodes, the leader would lose its quorum.
@@ -91,7 +91,7 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
     choose: ({ leader, voters }) =>
       leader === undefined || !voters.includes(leader) ? undefined : [leader],
   };
-  return [...SELECTIONS, leader, FOLLOWER].map((choice) => {
+  return [...VICTIM_SELECTIONS, leader, FOLLOWER_SELECTION].map((choice) => {
     const isLeader = choice === leader;
     const hitsLeader = isLeader && deposesLeader;
     return {
@@ -99,7 +99,7 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
       about: choice.about,
       hitsLeader,
       ...(isLeader && { needsLeader: true }),
-      ...(choice === FOLLOWER && { needsLeader: true, isOnlyByName: true }),
+      ...(choice === FOLLOWER_SELECTION && { needsLeader: true, isOnlyByName: true }),
       nodesMin: Math.max(nodesMin, choice.nodesMin),
       evidence: hitsLeader ? [...evidence, election] : evidence,
       resolve(view, random) {

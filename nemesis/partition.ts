@@ -8,14 +8,19 @@ import type {
 } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { leavesMajorities } from '../src/lib/roles.ts';
+import { sparesMajorityOfEachRole } from '../src/lib/roles.ts';
 import { cutOffSide, linksCut } from './cut-evidence.ts';
 import { election } from './evidence.ts';
-import { isolateEach, readLinks, readClusterLinks, makeLinksValue } from './fault-value.ts';
-import { largestMinority, pickFollower, quorum } from './node-shapes.ts';
+import {
+  groupsIsolatingNodes,
+  readAffectedLinks,
+  readClusterLinks,
+  makeLinksValue,
+} from './fault-value.ts';
+import { largestMinoritySize, pickFollower, quorumSize } from './node-shapes.ts';
 
 /** The shapes that cut the victims off from every quorum. */
-const ISOLATING_SHAPES: readonly NemesisShape[] = [
+const ISOLATING_PARTITIONS: readonly NemesisShape[] = [
   {
     shape: 'one',
     about: 'isolates one random node',
@@ -23,7 +28,7 @@ const ISOLATING_SHAPES: readonly NemesisShape[] = [
     nodesMin: 3,
     evidence: [cutOffSide],
     valueOn: twoSidesValue,
-    resolve: ({ nodes, voters }, random) => splitInTwo(nodes, [random.pick(voters)]),
+    resolve: ({ nodes, voters }, random) => splitClusterInTwo(nodes, [random.pick(voters)]),
   },
   {
     shape: 'minority',
@@ -31,9 +36,9 @@ const ISOLATING_SHAPES: readonly NemesisShape[] = [
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
-    valueOn: isolatedValue,
+    valueOn: isolationParameters,
     resolve: (view, random) =>
-      isolateRandomVoters(view, random, largestMinority(view.voters.length)),
+      isolateRandomVoters(view, random, largestMinoritySize(view.voters.length)),
   },
   {
     shape: 'majority',
@@ -41,9 +46,9 @@ const ISOLATING_SHAPES: readonly NemesisShape[] = [
     hitsLeader: false,
     nodesMin: 3,
     evidence: [cutOffSide],
-    valueOn: isolatedValue,
+    valueOn: isolationParameters,
     // The remaining nodes have no quorum either, but only the isolated nodes count as victims.
-    resolve: (view, random) => isolateRandomVoters(view, random, quorum(view.voters.length)),
+    resolve: (view, random) => isolateRandomVoters(view, random, quorumSize(view.voters.length)),
   },
   {
     shape: 'halves',
@@ -55,7 +60,7 @@ const ISOLATING_SHAPES: readonly NemesisShape[] = [
     // With an even node count, the larger side gets half plus one. Equal halves would only show
     // that a store without a quorum waits.
     resolve: ({ nodes, voters }, random) =>
-      splitInTwo(nodes, random.shuffle(voters).slice(quorum(voters.length))),
+      splitClusterInTwo(nodes, random.shuffle(voters).slice(quorumSize(voters.length))),
   },
   {
     shape: 'leader',
@@ -65,7 +70,7 @@ const ISOLATING_SHAPES: readonly NemesisShape[] = [
     evidence: [cutOffSide, election],
     valueOn: twoSidesValue,
     resolve: ({ nodes, leader }) =>
-      leader === undefined ? undefined : splitInTwo(nodes, [leader], leader),
+      leader === undefined ? undefined : splitClusterInTwo(nodes, [leader], leader),
   },
   {
     shape: 'leader-minority',
@@ -77,7 +82,11 @@ const ISOLATING_SHAPES: readonly NemesisShape[] = [
     resolve(view, random) {
       const { nodes, leader } = view;
       if (leader === undefined) return undefined;
-      return splitInTwo(nodes, [leader, ...pickLeaderCompanions(view, leader, random)], leader);
+      return splitClusterInTwo(
+        nodes,
+        [leader, ...pickLeaderCompanions(view, leader, random)],
+        leader,
+      );
     },
   },
   {
@@ -91,7 +100,7 @@ const ISOLATING_SHAPES: readonly NemesisShape[] = [
     valueOn: twoSidesValue,
     resolve(view, random) {
       const follower = pickFollower(view, random);
-      return follower && splitInTwo(view.nodes, follower);
+      return follower && splitClusterInTwo(view.nodes, follower);
     },
   },
 ];
@@ -100,7 +109,7 @@ const ISOLATING_SHAPES: readonly NemesisShape[] = [
  * The shapes that leave indirect or one-way paths. The victims are the endpoints of the cut links,
  * and their clients need not be affected.
  */
-const PARTIAL_SHAPES: readonly NemesisShape[] = [
+const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
   {
     shape: 'ring',
     about: 'each node reaches a different majority: its neighbours on a random ring',
@@ -164,15 +173,18 @@ export const partition: Nemesis = {
   requires: 'links',
   about: 'cuts links between nodes; clients still reach every node',
   band: { label: 'partition', light: '#b45309', dark: '#fbbf24' },
-  shapes: [...ISOLATING_SHAPES, ...PARTIAL_SHAPES],
-  inject,
+  shapes: [...ISOLATING_PARTITIONS, ...PARTIAL_PARTITIONS],
+  inject: injectPartition,
   async healAll(cluster) {
     await cluster.links?.healAll();
   },
-  links: ({ value }) => readLinks(partition.kind, value),
+  links: ({ value }) => readAffectedLinks(partition.kind, value),
 };
 
-async function inject(cluster: Cluster, { value }: ResolvedFault): Promise<AsyncDisposable> {
+async function injectPartition(
+  cluster: Cluster,
+  { value }: ResolvedFault,
+): Promise<AsyncDisposable> {
   const control = defined(cluster.links, 'the partition fault requires link control');
   return control.cut(readClusterLinks(cluster, partition.kind, value));
 }
@@ -187,13 +199,13 @@ function pickLeaderCompanions(
   const chosen: NodeId[] = [];
   for (const node of others) {
     // An election may need a majority of each role.
-    if (leavesMajorities([leader, ...chosen, node], roles)) chosen.push(node);
+    if (sparesMajorityOfEachRole([leader, ...chosen, node], roles)) chosen.push(node);
   }
-  return chosen.slice(0, largestMinority(voters.length) - 1);
+  return chosen.slice(0, largestMinoritySize(voters.length) - 1);
 }
 
 /** Splits the nodes into two sides. Non-voters join the majority, so they cannot relay traffic. */
-function splitInTwo(
+function splitClusterInTwo(
   nodes: readonly NodeId[],
   minority: readonly NodeId[],
   leader?: NodeId,
@@ -209,15 +221,15 @@ function twoSidesValue(
   victims: readonly NodeId[],
   nodes: readonly NodeId[],
 ): ResolvedFault['value'] {
-  return splitInTwo(nodes, victims).value;
+  return splitClusterInTwo(nodes, victims).value;
 }
 
 /** Returns the fault value that isolates each victim. */
-function isolatedValue(
+function isolationParameters(
   victims: readonly NodeId[],
   nodes: readonly NodeId[],
 ): ResolvedFault['value'] {
-  return { groups: isolateEach(nodes, victims) };
+  return { groups: groupsIsolatingNodes(nodes, victims) };
 }
 
 /** Isolates `count` random voters and leaves the other nodes connected. */
@@ -228,7 +240,11 @@ function isolateRandomVoters(
 ): ResolvedFault {
   const chosen = random.shuffle(voters).slice(0, count);
   const alone = nodes.filter((node) => chosen.includes(node));
-  return { victims: alone, leader: undefined, value: { groups: isolateEach(nodes, alone) } };
+  return {
+    victims: alone,
+    leader: undefined,
+    value: { groups: groupsIsolatingNodes(nodes, alone) },
+  };
 }
 
 /**
@@ -238,7 +254,7 @@ function isolateRandomVoters(
  * @param nodes - the nodes of `ring`, in the order in which to list the links
  */
 function nonNeighbourLinks(ring: readonly NodeId[], nodes: readonly NodeId[]): readonly Link[] {
-  const reach = Math.ceil((quorum(ring.length) - 1) / 2);
+  const reach = Math.ceil((quorumSize(ring.length) - 1) / 2);
   const areApart = (from: NodeId, to: NodeId): boolean => {
     const steps = Math.abs(ring.indexOf(from) - ring.indexOf(to));
     return Math.min(steps, ring.length - steps) > reach;

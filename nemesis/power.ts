@@ -1,7 +1,12 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { diskObservations, SEE_DISKS, describeDisks, checkEveryVictim } from './evidence.ts';
+import {
+  diskObservations,
+  SEE_DISK_LOGS_HINT,
+  describeDiskObservations,
+  checkEveryVictim,
+} from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
 import { newProcess } from './kill.ts';
 import { nodeShapes } from './node-shapes.ts';
@@ -27,11 +32,11 @@ const unsyncedLost: Evidence = {
           ? `${node} to lose its unsynced data as in a power failure, but the data survived`
           : undefined;
       },
-      SEE_DISKS,
+      SEE_DISK_LOGS_HINT,
     ),
   isShown: () => true,
   seen: (fault) =>
-    describeDisks(fault, 'power-failure', ({ hasUnsynced }) =>
+    describeDiskObservations(fault, 'power-failure', ({ hasUnsynced }) =>
       hasUnsynced ? undefined : 'lost unsynced data',
     ),
 };

@@ -4,9 +4,9 @@ import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
 import { readNanoseconds } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
-const EVERY_MS = { min: 200, max: 500 };
+const RESET_INTERVAL_RANGE_MS = { min: 200, max: 500 };
 /** The range that a schedule file may specify. */
-const EVERY_NS = { min: MILLISECOND, max: 60 * SECOND };
+const RESET_INTERVAL_LIMITS_NS = { min: MILLISECOND, max: 60 * SECOND };
 
 /** Evidence that connections were reset and that nodes reconnected before the fault ended. */
 const connectionsReset: Evidence = {
@@ -38,7 +38,10 @@ export const reset: Nemesis = linkNemesis({
   about: 'resets the connections between nodes (RST) every 200 to 500 ms',
   band: { label: 'reset', light: '#0f766e', dark: '#2dd4bf' },
   evidence: connectionsReset,
-  draw: (random) => ({ everyNs: random.integer(EVERY_MS.min, EVERY_MS.max) * MILLISECOND }),
-  read: (value) => readNanoseconds('reset', value, { name: 'everyNs', ...EVERY_NS }),
+  draw: (random) => ({
+    everyNs: random.integer(RESET_INTERVAL_RANGE_MS.min, RESET_INTERVAL_RANGE_MS.max) * MILLISECOND,
+  }),
+  read: (value) =>
+    readNanoseconds('reset', value, { name: 'everyNs', ...RESET_INTERVAL_LIMITS_NS }),
   apply: (control, links, everyNs) => control.resetEvery(links, everyNs),
 });

@@ -7,7 +7,7 @@ import { defined } from '../src/lib/assert.ts';
 import { formatDuration } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { lastObservation, checkEveryVictim } from './evidence.ts';
-import { type FaultValue, readNodes, requireKnown } from './fault-value.ts';
+import { type FaultValue, readNodes, requireKnownNodes } from './fault-value.ts';
 
 /** Returns a message unless the node was restarted and is serving again. */
 function checkRestart(fault: InjectedFault, node: string): string | undefined {
@@ -79,7 +79,7 @@ function checkVersionChange(fault: InjectedFault, node: string): string | undefi
     : undefined;
 }
 
-const KINDS: readonly RestartKind[] = ['stop', 'kill', 'upgrade', 'downgrade'];
+const RESTART_KINDS: readonly RestartKind[] = ['stop', 'kill', 'upgrade', 'downgrade'];
 
 /**
  * Restarts every node in random order, as in an upgrade. Each restart waits until all nodes are
@@ -91,18 +91,18 @@ export const rolling: Nemesis = {
   about: 'restarts one node at a time, waiting until all are serving again',
   band: { label: 'rolling restart', light: '#854d0e', dark: '#fcd34d' },
   shapes: [
-    restartShape('stop', 'each node is stopped gracefully (SIGTERM)'),
-    restartShape('kill', 'each node is killed (SIGKILL)'),
-    versionShape('upgrade', 'each node restarts with a newer version (--from, --to)'),
-    versionShape('downgrade', 'each node restarts with an older version (--from, --to)'),
+    rollingRestartShape('stop', 'each node is stopped gracefully (SIGTERM)'),
+    rollingRestartShape('kill', 'each node is killed (SIGKILL)'),
+    versionChangeShape('upgrade', 'each node restarts with a newer version (--from, --to)'),
+    versionChangeShape('downgrade', 'each node restarts with an older version (--from, --to)'),
   ],
-  inject,
+  inject: injectRollingRestart,
   healAll: async (cluster) => cluster.restarts?.healAll(),
-  check: ({ value }) => void readOrder(value),
-  named: ({ value }) => readOrder(value),
+  check: ({ value }) => void readRestartOrder(value),
+  named: ({ value }) => readRestartOrder(value),
 };
 
-function restartShape(shape: 'stop' | 'kill', about: string): NemesisShape {
+function rollingRestartShape(shape: 'stop' | 'kill', about: string): NemesisShape {
   const valueOf = (victims: readonly NodeId[], random: Random): FaultValue => ({
     order: random.shuffle(victims),
   });
@@ -123,7 +123,7 @@ function restartShape(shape: 'stop' | 'kill', about: string): NemesisShape {
 }
 
 /** Returns the shape for one step of an upgrade or downgrade. The fault plan chooses the nodes. */
-function versionShape(shape: 'upgrade' | 'downgrade', about: string): NemesisShape {
+function versionChangeShape(shape: 'upgrade' | 'downgrade', about: string): NemesisShape {
   return {
     shape,
     about,
@@ -140,16 +140,16 @@ function versionShape(shape: 'upgrade' | 'downgrade', about: string): NemesisSha
   };
 }
 
-async function inject(
+async function injectRollingRestart(
   cluster: Cluster,
   fault: ResolvedFault,
   shape: string,
 ): Promise<ObservedFault> {
   const restarts = defined(cluster.restarts, 'the rolling fault requires restart control');
-  const order = requireKnown(cluster, rolling.kind, readOrder(fault.value));
-  return restarts.restartInOrder(order, KINDS.find((kind) => kind === shape) ?? 'stop');
+  const order = requireKnownNodes(cluster, rolling.kind, readRestartOrder(fault.value));
+  return restarts.restartInOrder(order, RESTART_KINDS.find((kind) => kind === shape) ?? 'stop');
 }
 
-function readOrder(value: FaultValue): readonly NodeId[] {
+function readRestartOrder(value: FaultValue): readonly NodeId[] {
   return readNodes(rolling.kind, value, 'order');
 }

@@ -7,9 +7,9 @@ import { type FaultValue, readNanoseconds } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
 /** A delayed round trip stays below a one-second election timeout, so it deposes no leader. */
-const DELAY_MS = { min: 50, max: 200 };
+const LINK_DELAY_RANGE_MS = { min: 50, max: 200 };
 /** The maximum that a schedule file may specify. */
-const DELAY_NS_MAX = 60 * SECOND;
+const LINK_DELAY_NS_MAX = 60 * SECOND;
 
 /** Evidence that the links delayed traffic and that an operation on a victim was slowed. */
 const trafficDelayed: Evidence = {
@@ -35,7 +35,7 @@ const trafficDelayed: Evidence = {
     links === undefined
       ? []
       : [`${links.links} links slow, ${links.delayedBytes ?? 0} bytes delayed`],
-  delayNs: (value) => readDelay(value).delayNs,
+  delayNs: (value) => readLinkDelay(value).delayNs,
 };
 
 /**
@@ -49,16 +49,16 @@ export const slow: Nemesis = linkNemesis({
   band: { label: 'slow', light: '#1d4ed8', dark: '#60a5fa' },
   evidence: trafficDelayed,
   draw(random) {
-    const delayMs = random.integer(DELAY_MS.min, DELAY_MS.max);
+    const delayMs = random.integer(LINK_DELAY_RANGE_MS.min, LINK_DELAY_RANGE_MS.max);
     const jitterMs = random.integer(Math.floor(delayMs / 10), Math.floor(delayMs / 2));
     return { delayNs: delayMs * MILLISECOND, jitterNs: jitterMs * MILLISECOND };
   },
-  read: readDelay,
+  read: readLinkDelay,
   apply: (control, links, delay) => control.slow(links, delay),
 });
 
-function readDelay(value: FaultValue): LinkDelay {
-  const max = DELAY_NS_MAX;
+function readLinkDelay(value: FaultValue): LinkDelay {
+  const max = LINK_DELAY_NS_MAX;
   const delayNs = readNanoseconds(slow.kind, value, { name: 'delayNs', min: 1, max });
   const half = Math.floor(delayNs / 2);
   return {

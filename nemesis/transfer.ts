@@ -3,12 +3,12 @@ import type { Evidence } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
-import { readNodes, requireKnown } from './fault-value.ts';
+import { readNodes, requireKnownNodes } from './fault-value.ts';
 import {
   requestedNodes,
   findFailedRequest,
-  SEE_NODES,
-  describeRequest,
+  SEE_NODE_LOGS_HINT,
+  describeAdminOutcome,
   describeFailedRequest,
 } from './admin-evidence.ts';
 
@@ -18,27 +18,27 @@ const ledByTarget: Evidence = {
   service: 'kept',
   missing({ requests = [] }, { isScheduled }) {
     if (requests.length === 0) {
-      return `a leadership transfer, but none was requested: ${SEE_NODES}`;
+      return `a leadership transfer, but none was requested: ${SEE_NODE_LOGS_HINT}`;
     }
     const failedRequest = findFailedRequest(requests);
     if (failedRequest !== undefined) {
       const who = requestedNodes(failedRequest.asked).join(', ');
-      return `${who} to become leader on request, but ${describeFailedRequest(failedRequest)}: ${SEE_NODES}`;
+      return `${who} to become leader on request, but ${describeFailedRequest(failedRequest)}: ${SEE_NODE_LOGS_HINT}`;
     }
     const unmoved = requests.find(({ led }) => led === undefined || led.term <= led.termBefore);
     if (unmoved === undefined || isScheduled) return undefined;
     return (
       `${requestedNodes(unmoved.asked).join(', ')} to lead a higher term than the previous leader, ` +
-      `but it already led term ${unmoved.led?.term ?? 'unknown'}: ${SEE_NODES}`
+      `but it already led term ${unmoved.led?.term ?? 'unknown'}: ${SEE_NODE_LOGS_HINT}`
     );
   },
   seen: ({ requests = [] }) =>
     requests.map((request) =>
-      describeRequest(request, 'lead', `led term ${request.led?.term ?? 'unknown'}`),
+      describeAdminOutcome(request, 'lead', `led term ${request.led?.term ?? 'unknown'}`),
     ),
 };
 
-const SHAPES: readonly NemesisShape[] = [
+const LEADER_TRANSFER_SHAPES: readonly NemesisShape[] = [
   {
     shape: 'to-follower',
     about: 'transfers leadership to a random follower',
@@ -75,12 +75,12 @@ export const transfer: Nemesis = {
   requires: 'leadership',
   about: 'transfers leadership to another voter, or to all voters in turn',
   band: { label: 'transfer', light: '#be185d', dark: '#f472b6' },
-  shapes: SHAPES,
+  shapes: LEADER_TRANSFER_SHAPES,
   async inject(cluster, { value }) {
     const control = defined(cluster.leadership, 'the transfer fault requires leadership control');
     const targets = readNodes(transfer.kind, value, 'to');
     const requests: AdminRequest[] = [];
-    for (const to of requireKnown(cluster, transfer.kind, targets)) {
+    for (const to of requireKnownNodes(cluster, transfer.kind, targets)) {
       requests.push(await control.transfer(to));
     }
     return { requests, [Symbol.asyncDispose]: async () => {} };

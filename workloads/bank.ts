@@ -3,9 +3,9 @@ import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
-import { GROUP_OPS, keyGroupWorkload, type MicroOp } from './transactions.ts';
+import { TXNS_PER_GROUP_SETTING, keyGroupWorkload, type MicroOp } from './transactions.ts';
 
-const ACCOUNTS: WorkloadSetting = {
+const ACCOUNT_COUNT_SETTING: WorkloadSetting = {
   name: 'accounts',
   what: 'the number of accounts per bank',
   fallback: 5,
@@ -14,7 +14,7 @@ const ACCOUNTS: WorkloadSetting = {
   isWhole: true,
 };
 
-const BALANCE: WorkloadSetting = {
+const INITIAL_BALANCE_SETTING: WorkloadSetting = {
   name: 'balance',
   what: 'the initial balance of each account',
   fallback: 20,
@@ -35,17 +35,25 @@ export const bank: Workload = keyGroupWorkload({
   about: 'transfers between bank accounts in transactions, and reads of all accounts at once',
   finds: 'a changing total or negative balances, from partial, lost or duplicated transfers',
   isolationBy: 'balances',
-  settings: [READ_SHARE, KEYS, ACCOUNTS, BALANCE, GROUP_OPS],
-  size: ACCOUNTS,
+  settings: [
+    READ_SHARE,
+    KEYS,
+    ACCOUNT_COUNT_SETTING,
+    INITIAL_BALANCE_SETTING,
+    TXNS_PER_GROUP_SETTING,
+  ],
+  size: ACCOUNT_COUNT_SETTING,
   // Include the account: the same balance may occur several times.
   effectValue: (letter, amount) => `${letter} ${JSON.stringify(amount)}`,
   createGroup(letters, options, random) {
-    const opening = settingOf(options, BALANCE);
+    const opening = settingOf(options, INITIAL_BALANCE_SETTING);
     /** The latest known balances; empty until a client has seen the accounts open. */
     const balances = new Map<string, number>();
     return {
       draw: () =>
-        balances.size < letters.length ? open(letters, opening) : transfer(balances, random),
+        balances.size < letters.length
+          ? openAccountsTxn(letters, opening)
+          : drawTransferTxn(balances, random),
       observe(parts) {
         for (const [kind, letter, value] of parts) {
           if (kind !== 'if' && typeof value === 'number') balances.set(letter, value);
@@ -56,7 +64,7 @@ export const bank: Workload = keyGroupWorkload({
 });
 
 /** Opens all accounts in one transaction, if none exists yet. */
-function open(letters: readonly string[], balance: number): readonly MicroOp[] {
+function openAccountsTxn(letters: readonly string[], balance: number): readonly MicroOp[] {
   return [
     ...letters.map((letter): MicroOp => ['if', letter, null]),
     ...letters.map((letter): MicroOp => ['write', letter, balance]),
@@ -64,7 +72,10 @@ function open(letters: readonly string[], balance: number): readonly MicroOp[] {
 }
 
 /** Moves some or all money from an account that has any to another account. */
-function transfer(balances: ReadonlyMap<string, number>, random: Random): readonly MicroOp[] {
+function drawTransferTxn(
+  balances: ReadonlyMap<string, number>,
+  random: Random,
+): readonly MicroOp[] {
   const accounts = random.shuffle([...balances]);
   const [from, has] = defined(
     accounts.find(([, balance]) => balance > 0) ?? accounts[0],

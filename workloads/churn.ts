@@ -5,12 +5,12 @@ import type {
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
-import { invoke } from './generator/base.ts';
+import { invokeInstruction } from './generator/base.ts';
 import { READ_SHARE } from './keys.ts';
-import { ValueGenerator, READ, finalRead, registerEffects } from './register-keys.ts';
+import { ValueGenerator, readInvocation, finalRead, registerEffects } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
-const REGISTERS: WorkloadSetting = {
+const REGISTER_COUNT_SETTING: WorkloadSetting = {
   name: 'registers',
   what: 'the final number of registers, all of which stay in use',
   fallback: 100,
@@ -20,11 +20,11 @@ const REGISTERS: WorkloadSetting = {
 };
 
 /** The number of hot registers, which are written repeatedly. They are the first ones created. */
-const HOT_REGISTERS = 4;
+const HOT_REGISTER_COUNT = 4;
 /** The fraction of reads that go to hot registers. The other reads cycle through all registers. */
-const HOT_SHARE = 0.4;
+const HOT_READ_FRACTION = 0.4;
 /** The fraction of writes that create a register, until the limit is reached. */
-const NEW_SHARE = 0.1;
+const NEW_REGISTER_FRACTION = 0.1;
 
 /**
  * Registers that live for the entire run, for testing membership changes.
@@ -44,41 +44,43 @@ export const churn: Workload = {
   model: 'register',
   functions: ['read', 'write'],
   mutations: ['write'],
-  settings: [READ_SHARE, REGISTERS],
+  settings: [READ_SHARE, REGISTER_COUNT_SETTING],
   hasLastingKeys: true,
   effects: registerEffects,
   finalReadsFor: finalRead,
   generator(options, random): Generator {
     const readShare = settingOf(options, READ_SHARE);
-    const registersMax = settingOf(options, REGISTERS);
+    const registersMax = settingOf(options, REGISTER_COUNT_SETTING);
     const registers: { readonly key: string; readonly values: ValueGenerator }[] = [];
     /** The register that each client reads next. */
     const nextRead = new Map<number, number>();
     const read = ({ client }: DrawRequest) => {
-      if (random.float() < HOT_SHARE) {
-        return READ(random.pick(registers.slice(0, HOT_REGISTERS)).key);
+      if (random.float() < HOT_READ_FRACTION) {
+        return readInvocation(random.pick(registers.slice(0, HOT_REGISTER_COUNT)).key);
       }
       const known = nextRead.get(client) ?? random.integer(0, registers.length - 1);
       const at = known < registers.length ? known : 0;
       nextRead.set(client, at + 1);
-      return READ(defined(registers[at], 'the register exists').key);
+      return readInvocation(defined(registers[at], 'the register exists').key);
     };
     const write = () => {
       const isNew =
-        registers.length < HOT_REGISTERS ||
-        (registers.length < registersMax && random.float() < NEW_SHARE);
+        registers.length < HOT_REGISTER_COUNT ||
+        (registers.length < registersMax && random.float() < NEW_REGISTER_FRACTION);
       if (isNew) {
         const values = new ValueGenerator({ ...options, values: undefined }, random);
         registers.push({ key: `k${registers.length}`, values });
       }
-      const at = isNew ? registers.length - 1 : random.integer(0, HOT_REGISTERS - 1);
+      const at = isNew ? registers.length - 1 : random.integer(0, HOT_REGISTER_COUNT - 1);
       const { key, values } = defined(registers[at], 'the register exists');
       return { f: 'write', key, value: values.draw() };
     };
     return {
       next: (request) =>
-        invoke(registers.length > 0 && random.float() < readShare ? read(request) : write()),
-      finalReads: () => registers.map(({ key }) => READ(key)),
+        invokeInstruction(
+          registers.length > 0 && random.float() < readShare ? read(request) : write(),
+        ),
+      finalReads: () => registers.map(({ key }) => readInvocation(key)),
       takeFinishedKeys: () => [],
     };
   },

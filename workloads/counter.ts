@@ -2,7 +2,7 @@ import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload } from '../src/contracts/workload.ts';
 import { either } from './generator/mix.ts';
 import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
-import { READ, finalRead } from './register-keys.ts';
+import { readInvocation, finalRead } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /**
@@ -10,7 +10,7 @@ import { settingOf } from './settings.ts';
  * increment that produced it and a history can be checked in linear time. Mixed increments would
  * make that a subset-sum problem.
  */
-const STEPS = [1, 1, 2, 7, -3];
+const INCREMENT_AMOUNTS = [1, 1, 2, 7, -3];
 
 /** Counters whose increments return the new sum. */
 export const counter: Workload = {
@@ -29,9 +29,9 @@ export const counter: Workload = {
     const readShare = settingOf(options, READ_SHARE);
     return keyedGenerator(options, random, {
       source: (key) => {
-        const by = random.pick(STEPS);
+        const by = random.pick(INCREMENT_AMOUNTS);
         const increment = (): Invocation => ({ f: 'incr', key, value: by });
-        return either(readShare, () => READ(key), increment, random);
+        return either(readShare, () => readInvocation(key), increment, random);
       },
       lookAt: finalRead,
     });

@@ -5,7 +5,7 @@ import { either } from './generator/mix.ts';
 import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
 
-export const ELEMENTS: WorkloadSetting = {
+export const COLLECTION_SIZE_SETTING: WorkloadSetting = {
   name: 'elements',
   what: 'the approximate number of elements per collection before a new one replaces it',
   fallback: 50,
@@ -33,7 +33,7 @@ export function growingWorkload({ put, read, ...named }: GrowingCollections): Wo
     ...named,
     functions: [read, put],
     mutations: [put],
-    settings: [READ_SHARE, KEYS, ELEMENTS],
+    settings: [READ_SHARE, KEYS, COLLECTION_SIZE_SETTING],
     effects({ f, value }, ok) {
       if (f !== 'read' && f !== 'watch') return [{ type: 'wrote', value }];
       return Array.isArray(ok.value) ? ok.value.map((one) => ({ type: 'read', value: one })) : [];
@@ -41,7 +41,7 @@ export function growingWorkload({ put, read, ...named }: GrowingCollections): Wo
     finalReadsFor: lookAt,
     generator(options, random) {
       const readShare = settingOf(options, READ_SHARE);
-      const operations = Math.ceil(settingOf(options, ELEMENTS) / (1 - readShare));
+      const operations = Math.ceil(settingOf(options, COLLECTION_SIZE_SETTING) / (1 - readShare));
       return keyedGenerator(options, random, {
         source: (key) => {
           let next = 0;

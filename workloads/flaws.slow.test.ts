@@ -4,14 +4,14 @@ import { defined } from '../src/lib/assert.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import { workloads } from './index.ts';
 import { recordInProcess } from '../src/dev/testing/in-process.ts';
-import { FLAWS } from './testing/objects.ts';
+import { STORE_BUGS_BY_WORKLOAD } from './testing/objects.ts';
 
 /** The workloads that are checked per key. The others are tested against the planted stores. */
 const BY_KEY = [...workloads.values()].filter(({ isolationBy }) => isolationBy !== 'dependencies');
 const NAMES = BY_KEY.map(({ name }) => name);
 
 test('every workload that is checked per key has a list of flaws to find', () => {
-  expect(NAMES.toSorted()).toEqual(Object.keys(FLAWS).toSorted());
+  expect(NAMES.toSorted()).toEqual(Object.keys(STORE_BUGS_BY_WORKLOAD).toSorted());
 });
 
 test('only churn finds a store that forgets old writes, because others soon stop using old keys', async () => {
@@ -44,7 +44,7 @@ describe.each(BY_KEY)('the $name workload', (workload) => {
     }
   });
 
-  test.each(FLAWS[name] ?? [])('finds a store with the flaw %s', async (flaw) => {
+  test.each(STORE_BUGS_BY_WORKLOAD[name] ?? [])('finds a store with the flaw %s', async (flaw) => {
     const seeds = ['1', '2', '3'];
     const found: boolean[] = [];
     for (const seed of seeds) {

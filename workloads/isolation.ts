@@ -1,7 +1,7 @@
 import type { Json } from '../checker/index.ts';
 import type { Invocation } from '../src/contracts/client.ts';
 import type {
-  Effect,
+  ReadOrWriteEffect,
   Generator,
   Workload,
   WorkloadOptions,
@@ -16,7 +16,7 @@ import { type MicroOp, microOpsOf } from './transactions.ts';
 /** The number of keys per final read transaction. etcd and the Raft node accept at most 128. */
 const FINAL_KEYS_AT_ONCE = 32;
 
-const KEY_WRITES: WorkloadSetting = {
+const WRITES_PER_KEY_SETTING: WorkloadSetting = {
   name: 'keyWrites',
   what: 'the number of writes per key before a new key replaces it',
   fallback: 32,
@@ -25,7 +25,7 @@ const KEY_WRITES: WorkloadSetting = {
   isWhole: true,
 };
 
-const LENGTH: WorkloadSetting = {
+const TXN_LENGTH_SETTING: WorkloadSetting = {
   name: 'length',
   what: 'the maximum number of reads and writes per transaction',
   fallback: 4,
@@ -35,24 +35,24 @@ const LENGTH: WorkloadSetting = {
 };
 
 /** One read or write in a transaction. A slot refers to one of the active keys. */
-export interface Access {
+export interface KeyAccess {
   readonly type: 'read' | 'write';
   readonly slot: number;
 }
 
 /** The definition of a workload whose transactions are checked by their dependency graph. */
-interface IsolationPattern extends Pick<Workload, 'name' | 'about' | 'finds'> {
+interface IsolationWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds'> {
   readonly model: 'list-append' | 'rw-transactions';
   readonly settings: readonly WorkloadSetting[];
   /** Draws one transaction. */
-  readonly draw: (options: WorkloadOptions, random: Random) => readonly Access[];
+  readonly draw: (options: WorkloadOptions, random: Random) => readonly KeyAccess[];
 }
 
 /** Transactions of random length that read and write random active keys. */
-const RANDOM_ACCESSES: Pick<IsolationPattern, 'settings' | 'draw'> = {
-  settings: [READ_SHARE, KEYS, LENGTH],
+const RANDOM_TXN_PATTERN: Pick<IsolationWorkloadSpec, 'settings' | 'draw'> = {
+  settings: [READ_SHARE, KEYS, TXN_LENGTH_SETTING],
   draw: (options, random) =>
-    Array.from({ length: random.integer(1, settingOf(options, LENGTH)) }, () => ({
+    Array.from({ length: random.integer(1, settingOf(options, TXN_LENGTH_SETTING)) }, () => ({
       type: random.float() < settingOf(options, READ_SHARE) ? 'read' : 'write',
       slot: random.integer(0, settingOf(options, KEYS) - 1),
     })),
@@ -62,16 +62,16 @@ const RANDOM_ACCESSES: Pick<IsolationPattern, 'settings' | 'draw'> = {
  * Creates a workload of multi-key transactions. No value is written twice to a key, so a read
  * identifies the transaction that it saw. Every written key is read at the end.
  */
-function isolationWorkload({ draw, settings, ...named }: IsolationPattern): Workload {
+function isolationWorkload({ draw, settings, ...named }: IsolationWorkloadSpec): Workload {
   const writeKind = named.model === 'list-append' ? 'append' : 'w';
   return {
     ...named,
     isolationBy: 'dependencies',
     functions: ['txn'],
     mutations: ['txn'],
-    settings: [...settings, KEY_WRITES],
-    effects: (_, { value }) => microOpsOf(value).map(effectOf),
-    finalReadsFor: (key) => [readAll([key])],
+    settings: [...settings, WRITES_PER_KEY_SETTING],
+    effects: (_, { value }) => microOpsOf(value).map(effectOfMicroOp),
+    finalReadsFor: (key) => [readAllKeysTxn([key])],
     generator(options, random): Generator {
       const keys = new ActiveKeys(writeKind, options);
       return {
@@ -84,12 +84,12 @@ function isolationWorkload({ draw, settings, ...named }: IsolationPattern): Work
   };
 }
 
-function effectOf([kind, key, value]: MicroOp): Effect {
+function effectOfMicroOp([kind, key, value]: MicroOp): ReadOrWriteEffect {
   const latest: Json = Array.isArray(value) ? (value.at(-1) ?? null) : value;
   return { type: kind === 'r' ? 'read' : 'wrote', key, value: latest };
 }
 
-function readAll(keys: readonly string[]): Invocation {
+function readAllKeysTxn(keys: readonly string[]): Invocation {
   return { f: 'txn', value: keys.map((key): MicroOp => ['r', key, null]) };
 }
 
@@ -111,9 +111,9 @@ class ActiveKeys {
     this.#options = options;
   }
 
-  transaction(accesses: readonly Access[]): Invocation {
+  transaction(accesses: readonly KeyAccess[]): Invocation {
     // Replace keys first, so that a slot refers to one key throughout a transaction.
-    for (const { slot } of accesses) this.#renew(slot);
+    for (const { slot } of accesses) this.#replaceExhaustedKey(slot);
     const value = accesses.map(({ type, slot }): MicroOp => {
       const key = defined(this.#bySlot.get(slot), 'the slot has a key');
       key.accesses++;
@@ -126,13 +126,17 @@ class ActiveKeys {
   finalReads(): readonly Invocation[] {
     const names = Array.from({ length: this.#count }, (_, i) => `k${this.#count - 1 - i}`);
     return Array.from({ length: Math.ceil(names.length / FINAL_KEYS_AT_ONCE) }, (_, i) =>
-      readAll(names.slice(i * FINAL_KEYS_AT_ONCE, (i + 1) * FINAL_KEYS_AT_ONCE)),
+      readAllKeysTxn(names.slice(i * FINAL_KEYS_AT_ONCE, (i + 1) * FINAL_KEYS_AT_ONCE)),
     );
   }
 
-  #renew(slot: number): void {
+  #replaceExhaustedKey(slot: number): void {
     const { writes = Infinity, accesses = Infinity } = this.#bySlot.get(slot) ?? {};
-    if (writes < settingOf(this.#options, KEY_WRITES) && accesses < this.#options.keyOps) return;
+    if (
+      writes < settingOf(this.#options, WRITES_PER_KEY_SETTING) &&
+      accesses < this.#options.keyOps
+    )
+      return;
     this.#bySlot.set(slot, { name: `k${this.#count++}`, writes: 0, accesses: 0 });
   }
 }
@@ -143,7 +147,7 @@ export const listAppend: Workload = isolationWorkload({
   about: 'transactions that append to several lists and read them',
   finds: 'isolation anomalies: dirty reads, lost updates, read skew, write skew, stale reads',
   model: 'list-append',
-  ...RANDOM_ACCESSES,
+  ...RANDOM_TXN_PATTERN,
 });
 
 /** A write hides the one before it, so the checker has to infer the order of writes. */
@@ -152,10 +156,10 @@ export const rwTransactions: Workload = isolationWorkload({
   about: 'transactions that read and overwrite several registers',
   finds: 'isolation anomalies, mainly lost updates, in stores that cannot append',
   model: 'rw-transactions',
-  ...RANDOM_ACCESSES,
+  ...RANDOM_TXN_PATTERN,
 });
 
-const KEYS_READ: WorkloadSetting = { ...KEYS, fallback: 4, min: 2, max: 32 };
+const KEYS_PER_READ_SETTING: WorkloadSetting = { ...KEYS, fallback: 4, min: 2, max: 32 };
 
 /**
  * Writers append to one key, and readers read all active keys. In a long fork two readers see two
@@ -166,9 +170,12 @@ export const longFork: Workload = isolationWorkload({
   about: 'transactions that append to one list, and others that read all lists at once',
   finds: 'readers that disagree on the order of independent writes',
   model: 'list-append',
-  settings: [READ_SHARE, KEYS_READ],
+  settings: [READ_SHARE, KEYS_PER_READ_SETTING],
   draw(options, random) {
-    const slots = Array.from({ length: settingOf(options, KEYS_READ) }, (_, slot) => slot);
+    const slots = Array.from(
+      { length: settingOf(options, KEYS_PER_READ_SETTING) },
+      (_, slot) => slot,
+    );
     return random.float() < settingOf(options, READ_SHARE)
       ? random.shuffle(slots).map((slot) => ({ type: 'read', slot }))
       : [{ type: 'write', slot: random.pick(slots) }];

@@ -10,7 +10,7 @@ import type { Random } from '../src/lib/prng.ts';
 import { settingOf } from './settings.ts';
 
 /** The number of keys that are read at the end, unless more are active. */
-const FINAL_KEYS = 32;
+const FINAL_READ_KEY_COUNT = 32;
 
 export const READ_SHARE: WorkloadSetting = {
   name: 'readShare',
@@ -55,7 +55,7 @@ export function keyedGenerator(
   random: Random,
   keyed: KeyedWorkloadOptions,
 ): Generator {
-  const { source, lookAt, finalKeys = FINAL_KEYS, finished } = keyed;
+  const { source, lookAt, finalKeys = FINAL_READ_KEY_COUNT, finished } = keyed;
   const keys = keyed.keys ?? settingOf(options, KEYS);
   const rotation = new KeyRotation(
     {

@@ -7,18 +7,18 @@ import type {
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { invoke } from './generator/base.ts';
+import { invokeInstruction } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
-const NAMESPACES: WorkloadSetting = {
+const NAMESPACE_COUNT_SETTING: WorkloadSetting = {
   ...KEYS,
   what: 'the number of namespaces that are active at a time',
   fallback: 4,
 };
 
-const OBJECTS: WorkloadSetting = {
+const OBJECT_COUNT_SETTING: WorkloadSetting = {
   name: 'objects',
   what: 'the maximum number of objects per namespace',
   fallback: 4,
@@ -28,14 +28,14 @@ const OBJECTS: WorkloadSetting = {
 };
 
 /** The limit per namespace, since the checker compares its operations pairwise. */
-const OPERATIONS_MAX = 200;
+const OPS_PER_NAMESPACE_MAX = 200;
 /** The time to live of leases that expire. etcd grants no less with its default election timeout. */
-const LEASE_SECONDS = 2;
+const LEASE_TTL_SECONDS = 2;
 
 /** The fractions of all operations. The remainder are writes. */
-const SHARES = { list: 0.1, lease: 0.12, watch: 0.25 };
+const OPERATION_FRACTIONS = { list: 0.1, lease: 0.12, watch: 0.25 };
 /** The fractions of writes that use a possibly stale cache, delete, or attach a lease. */
-const WRITES = { cached: 0.3, deleting: 0.25, leased: 0.6 };
+const WRITE_KIND_FRACTIONS = { cached: 0.3, deleting: 0.25, leased: 0.6 };
 
 /**
  * Models how Kubernetes uses etcd. Each history key is a namespace. Each client is a controller
@@ -50,7 +50,7 @@ export const kubernetes: Workload = {
   model: 'kubernetes',
   functions: ['list', 'watch', 'create', 'update', 'delete', 'grant', 'revoke'],
   mutations: ['create', 'update', 'delete', 'grant', 'revoke'],
-  settings: [NAMESPACES, OBJECTS],
+  settings: [NAMESPACE_COUNT_SETTING, OBJECT_COUNT_SETTING],
   effects(invocation, ok) {
     const type = isAppliedWrite(invocation, ok) ? 'wrote' : 'read';
     return extractVersions(invocation, ok).flatMap(({ value }) =>
@@ -59,15 +59,18 @@ export const kubernetes: Workload = {
   },
   finalReadsFor: (key) => [{ f: 'list', key, value: null }],
   generator(options, random) {
-    const names = Array.from({ length: settingOf(options, OBJECTS) }, (_, i) => `pod-${i}`);
-    const sources = new Map<string, Controllers>();
-    const keys = settingOf(options, NAMESPACES);
-    const keyOps = Math.min(options.keyOps, OPERATIONS_MAX);
+    const names = Array.from(
+      { length: settingOf(options, OBJECT_COUNT_SETTING) },
+      (_, i) => `pod-${i}`,
+    );
+    const sources = new Map<string, NamespaceOperationSource>();
+    const keys = settingOf(options, NAMESPACE_COUNT_SETTING);
+    const keyOps = Math.min(options.keyOps, OPS_PER_NAMESPACE_MAX);
     return keyedGenerator({ ...options, keyOps }, random, {
       keys,
       finalKeys: 2 * keys,
       source(key) {
-        const source = new Controllers(key, names, random);
+        const source = new NamespaceOperationSource(key, names, random);
         sources.set(key, source);
         return source;
       },
@@ -80,28 +83,28 @@ export const kubernetes: Workload = {
   },
 };
 
-type Ok = Extract<Completion, { type: 'ok' }>;
+type OkCompletion = Extract<Completion, { type: 'ok' }>;
 /** An object as of revision `mod`. Its value is null when it is absent. */
-type Version = { readonly name: string; readonly mod: number; readonly value: Json };
-type ListResponse = { readonly revision?: number; readonly objects?: readonly Version[] };
-type Cache = Map<string, Version>;
+type ObjectVersion = { readonly name: string; readonly mod: number; readonly value: Json };
+type ListResponse = { readonly revision?: number; readonly objects?: readonly ObjectVersion[] };
+type ObjectCache = Map<string, ObjectVersion>;
 
-function isAppliedWrite({ f }: Invocation, { applied }: Ok): boolean {
+function isAppliedWrite({ f }: Invocation, { applied }: OkCompletion): boolean {
   return ['create', 'update', 'delete'].includes(f) && applied !== false;
 }
 
 /** Returns the object versions in a response. The checker reports malformed responses. */
-function extractVersions(invocation: Invocation, ok: Ok): readonly Version[] {
+function extractVersions(invocation: Invocation, ok: OkCompletion): readonly ObjectVersion[] {
   const { revision = 0, objects } = (ok.value ?? {}) as ListResponse;
   if (isAppliedWrite(invocation, ok)) {
     const { name, value = null } = invocation.value as { name: string; value?: Json };
     return [{ name, mod: revision, value }];
   }
   const versions = invocation.f === 'watch' ? ok.value : objects;
-  return Array.isArray(versions) ? (versions.filter(Boolean) as readonly Version[]) : [];
+  return Array.isArray(versions) ? (versions.filter(Boolean) as readonly ObjectVersion[]) : [];
 }
 
-function updateCache(cache: Cache, versions: readonly Version[]): Cache {
+function updateCache(cache: ObjectCache, versions: readonly ObjectVersion[]): ObjectCache {
   for (const version of versions) {
     if (version.mod > (cache.get(version.name)?.mod ?? 0)) cache.set(version.name, version);
   }
@@ -109,16 +112,16 @@ function updateCache(cache: Cache, versions: readonly Version[]): Cache {
 }
 
 /** Makes the operations on one namespace. */
-class Controllers implements OperationSource {
+class NamespaceOperationSource implements OperationSource {
   readonly #key: string;
   readonly #names: readonly string[];
   readonly #random: Random;
   /** The informer of each client: its cache and the revision that it has reached. */
-  readonly #informers = new Map<number, { revision: number; readonly cache: Cache }>();
+  readonly #informers = new Map<number, { revision: number; readonly cache: ObjectCache }>();
   /** The client of each process that has a pending operation. */
   readonly #clientByProcess = new Map<number, number>();
   /** The newest versions that any client has seen. */
-  readonly #newest: Cache = new Map();
+  readonly #newest: ObjectCache = new Map();
   /** The revisions of the first and the last change that any client has seen. */
   #first = Infinity;
   #last = 0;
@@ -134,7 +137,7 @@ class Controllers implements OperationSource {
 
   next({ client, process }: DrawRequest): Draw {
     this.#clientByProcess.set(process, client);
-    return invoke({ ...this.#draw(client), key: this.#key });
+    return invokeInstruction({ ...this.#drawOperation(client), key: this.#key });
   }
 
   /** Returns a watch over all known changes, if there are any. */
@@ -148,7 +151,7 @@ class Controllers implements OperationSource {
     const client = this.#clientByProcess.get(process);
     if (key !== this.#key || client === undefined) return;
     this.#clientByProcess.delete(process);
-    if (completion.type === 'ok') this.#answered(client, invocation, completion);
+    if (completion.type === 'ok') this.#handleOkResponse(client, invocation, completion);
     // After any other error, the informer resumes from its revision.
     else if (f === 'watch' && completion.error.includes('compacted'))
       this.#informers.delete(client);
@@ -158,7 +161,7 @@ class Controllers implements OperationSource {
     }
   }
 
-  #answered(client: number, invocation: Invocation, ok: Ok): void {
+  #handleOkResponse(client: number, invocation: Invocation, ok: OkCompletion): void {
     const { f, value } = invocation;
     const versions = extractVersions(invocation, ok);
     const { revision = 0 } = (ok.value ?? {}) as ListResponse;
@@ -168,7 +171,9 @@ class Controllers implements OperationSource {
       this.#last = Math.max(this.#last, mod);
     }
     if (ok.applied === false && versions.length === 0) {
-      updateCache(this.#newest, [{ name: (value as Version).name, mod: revision, value: null }]);
+      updateCache(this.#newest, [
+        { name: (value as ObjectVersion).name, mod: revision, value: null },
+      ]);
     }
     if (f === 'grant') this.#leases.push({ lease: ok.value, expires: value !== null });
     if (f === 'list')
@@ -180,38 +185,39 @@ class Controllers implements OperationSource {
     }
   }
 
-  #draw(client: number): Invocation {
+  #drawOperation(client: number): Invocation {
     const informer = this.#informers.get(client);
-    const { list, lease, watch } = SHARES;
+    const { list, lease, watch } = OPERATION_FRACTIONS;
     const drawn = this.#random.float();
     if (drawn < list) return { f: 'list', value: null };
-    if (drawn < list + lease) return this.#lease();
+    if (drawn < list + lease) return this.#drawLeaseOperation();
     if (drawn < list + lease + watch) {
       if (informer === undefined) return { f: 'list', value: null };
       // A watch waits for an event, so there must be one.
       const value = { after: informer.revision, until: this.#last };
       if (value.until > value.after) return { f: 'watch', value };
     }
-    const isCached = informer !== undefined && this.#random.float() < WRITES.cached;
-    return this.#write(isCached ? informer.cache : this.#newest);
+    const isCached = informer !== undefined && this.#random.float() < WRITE_KIND_FRACTIONS.cached;
+    return this.#drawWriteOperation(isCached ? informer.cache : this.#newest);
   }
 
   /** Revokes a lease that would not expire, or grants a new one. */
-  #lease(): Invocation {
+  #drawLeaseOperation(): Invocation {
     const lasting = this.#leases.find(({ expires }) => !expires);
     if (lasting === undefined)
-      return { f: 'grant', value: this.#random.pick([null, null, LEASE_SECONDS]) };
+      return { f: 'grant', value: this.#random.pick([null, null, LEASE_TTL_SECONDS]) };
     this.#leases = this.#leases.filter((one) => one !== lasting);
     return { f: 'revoke', value: lasting.lease };
   }
 
-  #write(cache: Cache): Invocation {
+  #drawWriteOperation(cache: ObjectCache): Invocation {
     const name = this.#random.pick(this.#names);
     const { mod = 0, value: known = null } = cache.get(name) ?? {};
-    if (known !== null && this.#random.float() < WRITES.deleting) {
+    if (known !== null && this.#random.float() < WRITE_KIND_FRACTIONS.deleting) {
       return { f: 'delete', value: { name, mod } };
     }
-    const lease = this.#random.float() < WRITES.leased ? this.#leases.at(-1) : undefined;
+    const lease =
+      this.#random.float() < WRITE_KIND_FRACTIONS.leased ? this.#leases.at(-1) : undefined;
     const put = { name, value: ++this.#written, ...lease };
     return known === null ? { f: 'create', value: put } : { f: 'update', value: { ...put, mod } };
   }

@@ -6,25 +6,25 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { atMost, each, limit } from './generator/base.ts';
-import { mix } from './generator/mix.ts';
+import { limitConcurrency, each, limit } from './generator/base.ts';
+import { mixSourcesByWeight } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
 import { singleValueEffects, ValueGenerator } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The fractions of the mutations on keys without appends. */
-const OVERWRITING = { put: 0.6, cas: 0.3, delete: 0.1 };
+const PLAIN_KEY_WRITE_MIX = { put: 0.6, cas: 0.3, delete: 0.1 };
 /** The fractions of the mutations on keys with appends. */
-const APPENDING = { put: 0.3, append: 0.5, cas: 0.1, delete: 0.1 };
+const APPEND_KEY_WRITE_MIX = { put: 0.3, append: 0.5, cas: 0.1, delete: 0.1 };
 /**
  * The limits for keys with appends. Concurrent or indeterminate appends may appear in any order,
  * which multiplies the possible values, so such a key gets few operations from few clients.
  */
-const APPENDED_OPS_MAX = 40;
-const APPENDED_CLIENTS_MAX = 5;
+const OPS_PER_APPEND_KEY_MAX = 40;
+const APPEND_KEY_CLIENTS_MAX = 5;
 
-const APPENDED_SHARE: WorkloadSetting = {
+const APPEND_KEY_SHARE_SETTING: WorkloadSetting = {
   name: 'appendedShare',
   what: 'the fraction of keys that get appends; each lives for at most 40 operations',
   fallback: 0.6,
@@ -33,9 +33,9 @@ const APPENDED_SHARE: WorkloadSetting = {
 };
 
 /** The number of recently seen values that are remembered for CAS. */
-const SEEN_REMEMBERED = 4;
+const RECENT_CAS_VALUES_MAX = 4;
 
-const GET = (key: string): Invocation => ({ f: 'get', key, value: null });
+const getInvocation = (key: string): Invocation => ({ f: 'get', key, value: null });
 
 /** Single keys with all key-value operations. Values are strings, which allows appends. */
 export const kv: Workload = {
@@ -45,25 +45,25 @@ export const kv: Workload = {
   model: 'kv',
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   mutations: ['put', 'delete', 'cas', 'append'],
-  settings: [READ_SHARE, KEYS, APPENDED_SHARE],
+  settings: [READ_SHARE, KEYS, APPEND_KEY_SHARE_SETTING],
   // The value after an append is unknown, and a read cannot identify which delete it saw.
   effects: singleValueEffects({ read: 'get', write: 'put' }),
-  finalReadsFor: (key) => [GET(key)],
+  finalReadsFor: (key) => [getInvocation(key)],
   generator(options, random) {
-    const appendedShare = settingOf(options, APPENDED_SHARE);
+    const appendedShare = settingOf(options, APPEND_KEY_SHARE_SETTING);
     return keyedGenerator(options, random, {
       source: (key) => {
         const isAppended = random.float() < appendedShare;
-        const all = operations(key, isAppended, options, random);
+        const all = keyOperationSource(key, isAppended, options, random);
         if (!isAppended) return all;
-        return limit(APPENDED_OPS_MAX, atMost(APPENDED_CLIENTS_MAX, all));
+        return limit(OPS_PER_APPEND_KEY_MAX, limitConcurrency(APPEND_KEY_CLIENTS_MAX, all));
       },
-      lookAt: (key) => [GET(key)],
+      lookAt: (key) => [getInvocation(key)],
     });
   },
 };
 
-function operations(
+function keyOperationSource(
   key: string,
   isAppended: boolean,
   options: WorkloadOptions,
@@ -75,23 +75,28 @@ function operations(
   const text = (letter: string): string => `${letter}${numbers.draw()} `;
   // Appends make values unpredictable, so a CAS expects one that was seen recently.
   const seen: Json[] = [null];
-  const draws: Readonly<Record<keyof typeof APPENDING, () => Invocation>> = {
+  const draws: Readonly<Record<keyof typeof APPEND_KEY_WRITE_MIX, () => Invocation>> = {
     put: () => ({ f: 'put', key, value: text('p') }),
     append: () => ({ f: 'append', key, value: text('a') }),
     cas: () => ({ f: 'cas', key, value: [seen.at(-1) ?? null, text('c')] }),
     delete: () => ({ f: 'delete', key, value: null }),
   };
-  const shares = Object.entries(isAppended ? APPENDING : OVERWRITING).map(([f, share]) => ({
-    weight: (1 - readShare) * share,
-    source: each(draws[f as keyof typeof APPENDING]),
-  }));
+  const shares = Object.entries(isAppended ? APPEND_KEY_WRITE_MIX : PLAIN_KEY_WRITE_MIX).map(
+    ([f, share]) => ({
+      weight: (1 - readShare) * share,
+      source: each(draws[f as keyof typeof APPEND_KEY_WRITE_MIX]),
+    }),
+  );
   return {
-    ...mix([{ weight: readShare, source: each(() => GET(key)) }, ...shares], random),
+    ...mixSourcesByWeight(
+      [{ weight: readShare, source: each(() => getInvocation(key)) }, ...shares],
+      random,
+    ),
     completed(_, invocation, completion) {
       if (invocation.key !== key || completion.type !== 'ok') return;
       if (invocation.f === 'get') seen.push(completion.value);
       if (invocation.f === 'put') seen.push(invocation.value);
-      if (seen.length > SEEN_REMEMBERED) seen.shift();
+      if (seen.length > RECENT_CAS_VALUES_MAX) seen.shift();
     },
   };
 }

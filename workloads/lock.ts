@@ -7,12 +7,12 @@ import type {
   Workload,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { DONE, invoke } from './generator/base.ts';
+import { DONE, invokeInstruction } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
-const EXPIRING_SHARE: WorkloadSetting = {
+const EXPIRING_LOCKS_SETTING: WorkloadSetting = {
   name: 'expiringShare',
   what: 'the fraction of locks that expire; the others are held until released',
   fallback: 0.5,
@@ -20,7 +20,7 @@ const EXPIRING_SHARE: WorkloadSetting = {
   max: 1,
 };
 
-const LEASE_MS: WorkloadSetting = {
+const LEASE_MS_SETTING: WorkloadSetting = {
   name: 'leaseMs',
   what: "the time to live of an expiring lock, in milliseconds on the store's clock",
   fallback: 1_000,
@@ -30,13 +30,13 @@ const LEASE_MS: WorkloadSetting = {
 };
 
 /** The probabilities that a holder releases or renews its lock instead of acquiring again. */
-const RELEASE_SHARE = 0.6;
-const RENEW_SHARE = 0.2;
+const RELEASE_PROBABILITY = 0.6;
+const RENEW_PROBABILITY = 0.2;
 /** The probability that a client without the lock uses an old token. */
 const OLD_TOKEN_SHARE = 0.15;
-const TOKENS_REMEMBERED = 4;
+const RECENT_TOKENS_MAX = 4;
 /** A non-expiring lock with no known holder is lost after this many failed acquires in a row. */
-const REFUSED_MAX = 8;
+const FAILED_ACQUIRES_MAX = 8;
 
 /**
  * Locks with fencing tokens. Each lock is either always expiring or never expiring.
@@ -55,17 +55,17 @@ export const lock: Workload = {
   model: 'lease-lock',
   functions: ['acquire', 'renew', 'release'],
   mutations: ['acquire', 'renew', 'release'],
-  settings: [EXPIRING_SHARE, LEASE_MS, KEYS],
+  settings: [EXPIRING_LOCKS_SETTING, LEASE_MS_SETTING, KEYS],
   finalReadsFor: (key) => [{ f: 'acquire', key, value: null }],
   generator(options, random) {
-    const share = settingOf(options, EXPIRING_SHARE);
-    const leaseMs = settingOf(options, LEASE_MS);
+    const share = settingOf(options, EXPIRING_LOCKS_SETTING);
+    const leaseMs = settingOf(options, LEASE_MS_SETTING);
     const leases = new Map<string, number | null>();
     return keyedGenerator(options, random, {
       source: (key) => {
         const lease = random.float() < share ? leaseMs : null;
         leases.set(key, lease);
-        return new LockSource(key, lease, random);
+        return new LockOperationSource(key, lease, random);
       },
       // A client that acquires the lock now must get a greater token than all before.
       lookAt: (key) => [{ f: 'acquire', key, value: leases.get(key) ?? null }],
@@ -75,7 +75,7 @@ export const lock: Workload = {
 };
 
 /** Makes the operations on one lock. */
-class LockSource implements OperationSource {
+class LockOperationSource implements OperationSource {
   readonly #key: string;
   readonly #lease: Json;
   readonly #random: Random;
@@ -95,13 +95,13 @@ class LockSource implements OperationSource {
   }
 
   next({ client, process }: DrawRequest): Draw {
-    if (this.#isLost()) return DONE;
+    if (this.#isLockOrphaned()) return DONE;
     this.#clientByProcess.set(process, client);
     const token = this.#held.get(client);
     const draw = this.#random.float();
     if (token !== undefined) {
-      if (draw < RELEASE_SHARE) return this.#release(token);
-      return draw < RELEASE_SHARE + RENEW_SHARE ? this.#renew(token) : this.#acquire();
+      if (draw < RELEASE_PROBABILITY) return this.#release(token);
+      return draw < RELEASE_PROBABILITY + RENEW_PROBABILITY ? this.#renew(token) : this.#acquire();
     }
     if (this.#given.length === 0 || draw >= OLD_TOKEN_SHARE) return this.#acquire();
     const old = this.#random.pick(this.#given);
@@ -120,7 +120,7 @@ class LockSource implements OperationSource {
       if (!isDone || typeof completion.value !== 'number') return;
       this.#held.set(client, completion.value);
       this.#given.push(completion.value);
-      if (this.#given.length > TOKENS_REMEMBERED) this.#given.shift();
+      if (this.#given.length > RECENT_TOKENS_MAX) this.#given.shift();
       return;
     }
     // The token is released or invalid. After an unknown outcome, other clients will find out.
@@ -129,19 +129,19 @@ class LockSource implements OperationSource {
     for (const [holder, token] of this.#held) if (token === named) this.#held.delete(holder);
   }
 
-  #isLost(): boolean {
-    return this.#lease === null && this.#held.size === 0 && this.#refused >= REFUSED_MAX;
+  #isLockOrphaned(): boolean {
+    return this.#lease === null && this.#held.size === 0 && this.#refused >= FAILED_ACQUIRES_MAX;
   }
 
   #acquire(): Draw {
-    return invoke({ f: 'acquire', key: this.#key, value: this.#lease });
+    return invokeInstruction({ f: 'acquire', key: this.#key, value: this.#lease });
   }
 
   #renew(token: number): Draw {
-    return invoke({ f: 'renew', key: this.#key, value: [token, this.#lease] });
+    return invokeInstruction({ f: 'renew', key: this.#key, value: [token, this.#lease] });
   }
 
   #release(token: number): Draw {
-    return invoke({ f: 'release', key: this.#key, value: token });
+    return invokeInstruction({ f: 'release', key: this.#key, value: token });
   }
 }

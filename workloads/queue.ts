@@ -6,11 +6,11 @@ import { KEYS, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The number of queues that are drained at the end, through every node. */
-const FINAL_QUEUES = 8;
+const FINAL_DRAIN_QUEUE_COUNT = 8;
 /** The most final dequeues per queue and node. */
 const FINAL_DEQUEUES_MAX = 40;
 
-const ENQUEUE_SHARE: WorkloadSetting = {
+const ENQUEUE_SHARE_SETTING: WorkloadSetting = {
   name: 'enqueueShare',
   what: 'the fraction of operations that are enqueues',
   fallback: 0.5,
@@ -18,7 +18,7 @@ const ENQUEUE_SHARE: WorkloadSetting = {
   max: 0.9,
 };
 
-const DEQUEUE = (key: string): Invocation => ({ f: 'dequeue', key, value: null });
+const dequeueInvocation = (key: string): Invocation => ({ f: 'dequeue', key, value: null });
 
 /**
  * FIFO queues of unique elements. A dequeue whose response is lost ends as `info` and may have
@@ -31,34 +31,34 @@ export const queue: Workload = {
   model: 'queue',
   functions: ['enqueue', 'dequeue'],
   mutations: ['enqueue', 'dequeue'],
-  settings: [ENQUEUE_SHARE, KEYS],
+  settings: [ENQUEUE_SHARE_SETTING, KEYS],
   effects({ f, value }, ok) {
     if (f === 'enqueue') return [{ type: 'wrote', value }];
     return ok.value === null ? [] : [{ type: 'read', value: ok.value }];
   },
-  finalReadsFor: (key) => [DEQUEUE(key)],
+  finalReadsFor: (key) => [dequeueInvocation(key)],
   generator(options, random) {
-    const enqueueShare = settingOf(options, ENQUEUE_SHARE);
+    const enqueueShare = settingOf(options, ENQUEUE_SHARE_SETTING);
     const lengths = new Map<string, { most: number }>();
     return keyedGenerator(options, random, {
       source: (key) => {
         const queueLength = { most: 0 };
         lengths.set(key, queueLength);
-        return operations(key, enqueueShare, queueLength, random);
+        return queueOperationSource(key, enqueueShare, queueLength, random);
       },
       // Dequeue once more than the possible length, so that the last dequeue finds the queue empty.
       lookAt: (key) => {
         const most = Math.min(lengths.get(key)?.most ?? 0, FINAL_DEQUEUES_MAX);
-        return Array.from({ length: most + 1 }, () => DEQUEUE(key));
+        return Array.from({ length: most + 1 }, () => dequeueInvocation(key));
       },
-      finalKeys: FINAL_QUEUES,
+      finalKeys: FINAL_DRAIN_QUEUE_COUNT,
       finished: (key) => lengths.delete(key),
     });
   },
 };
 
 /** @param queueLength - the upper bound on the queue's length, which this source updates */
-function operations(
+function queueOperationSource(
   key: string,
   enqueueShare: number,
   queueLength: { most: number },
@@ -70,7 +70,7 @@ function operations(
     return { f: 'enqueue', key, value: next++ };
   };
   return {
-    ...either(enqueueShare, enqueue, () => DEQUEUE(key), random),
+    ...either(enqueueShare, enqueue, () => dequeueInvocation(key), random),
     completed(_, invocation, completion) {
       if (invocation.key !== key) return;
       const isTaken =

@@ -6,12 +6,12 @@ import type { Random } from '../src/lib/prng.ts';
 type Effects = NonNullable<Workload['effects']>;
 
 /** The number of written values per key that are remembered for CAS. */
-const VALUES_REMEMBERED = 8;
+const RECENT_CAS_VALUES_MAX = 8;
 
-export const READ = (key: string): Invocation => ({ f: 'read', key, value: null });
+export const readInvocation = (key: string): Invocation => ({ f: 'read', key, value: null });
 
 export function finalRead(key: string): readonly Invocation[] {
-  return [READ(key)];
+  return [readInvocation(key)];
 }
 
 /** Draws the values that are written to one key. */
@@ -34,7 +34,7 @@ export class ValueGenerator {
         ? this.#next++
         : this.#random.integer(0, Math.max(this.#values, 1) - 1);
     this.recent.push(value);
-    if (this.recent.length > VALUES_REMEMBERED) this.recent.shift();
+    if (this.recent.length > RECENT_CAS_VALUES_MAX) this.recent.shift();
     return value;
   }
 }

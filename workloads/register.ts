@@ -1,17 +1,17 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload } from '../src/contracts/workload.ts';
 import { each } from './generator/base.ts';
-import { mix, either } from './generator/mix.ts';
+import { mixSourcesByWeight, either } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
-import { ValueGenerator, READ, finalRead, registerEffects } from './register-keys.ts';
+import { ValueGenerator, readInvocation, finalRead, registerEffects } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The fraction of mutations that are writes. The rest are CAS operations. */
-const WRITE_SHARE = 0.7;
+const PLAIN_WRITE_FRACTION = 0.7;
 /** The probability that a CAS expects the most recently drawn value rather than an older one. */
-const LATEST_SHARE = 0.8;
+const CAS_ON_LATEST_PROBABILITY = 0.8;
 
 /** Independent registers with read, write and compare-and-set. */
 export const register: Workload = {
@@ -29,14 +29,16 @@ export const register: Workload = {
     const source = (key: string): OperationSource => {
       const values = new ValueGenerator(options, random);
       const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
-      return mix(
+      return mixSourcesByWeight(
         [
-          { weight: readShare, source: each(() => READ(key)) },
-          { weight: (1 - readShare) * WRITE_SHARE, source: each(write) },
+          { weight: readShare, source: each(() => readInvocation(key)) },
+          { weight: (1 - readShare) * PLAIN_WRITE_FRACTION, source: each(write) },
           {
-            weight: (1 - readShare) * (1 - WRITE_SHARE),
+            weight: (1 - readShare) * (1 - PLAIN_WRITE_FRACTION),
             // Before the first write, a CAS has no known value to expect, so write instead.
-            source: each(() => (values.recent.length === 0 ? write() : cas(key, values, random))),
+            source: each(() =>
+              values.recent.length === 0 ? write() : drawCasInvocation(key, values, random),
+            ),
           },
         ],
         random,
@@ -46,9 +48,9 @@ export const register: Workload = {
   },
 };
 
-function cas(key: string, values: ValueGenerator, random: Random): Invocation {
+function drawCasInvocation(key: string, values: ValueGenerator, random: Random): Invocation {
   const latest = defined(values.recent.at(-1), 'a value has been drawn');
-  const from = random.float() < LATEST_SHARE ? latest : random.pick(values.recent);
+  const from = random.float() < CAS_ON_LATEST_PROBABILITY ? latest : random.pick(values.recent);
   return { f: 'cas', key, value: [from, values.draw()] };
 }
 
@@ -68,7 +70,7 @@ export const rwRegister: Workload = {
     const source = (key: string): OperationSource => {
       const values = new ValueGenerator(options, random);
       const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
-      return either(readShare, () => READ(key), write, random);
+      return either(readShare, () => readInvocation(key), write, random);
     };
     return keyedGenerator(options, random, { source, lookAt: finalRead });
   },

@@ -22,14 +22,17 @@ export function resolveWorkloadSettings(
       why:
         settings.length === 0
           ? 'it has no settings'
-          : `its settings are ${settings.map(describe).join('; ')}`,
+          : `its settings are ${settings.map(describeSetting).join('; ')}`,
       fix: 'correct the name or remove the setting',
     });
   }
   return Object.fromEntries(
     settings.map((one) => {
       const text = texts[one.name];
-      return [one.name, text === undefined ? one.fallback : readNumber(workload.name, one, text)];
+      return [
+        one.name,
+        text === undefined ? one.fallback : parseNumericSetting(workload.name, one, text),
+      ];
     }),
   );
 }
@@ -42,7 +45,7 @@ export function settingOf(
   return settings[name] ?? fallback;
 }
 
-function readNumber(workload: string, setting: WorkloadSetting, text: string): number {
+function parseNumericSetting(workload: string, setting: WorkloadSetting, text: string): number {
   const { name, min, max, isWhole = false } = setting;
   const value = /^\d+(\.\d+)?$/.test(text) ? Number(text) : NaN;
   if (value >= min && value <= max && (!isWhole || Number.isInteger(value))) return value;
@@ -50,11 +53,11 @@ function readNumber(workload: string, setting: WorkloadSetting, text: string): n
     kind: 'usage',
     code: 'GONG-E161',
     what: `invalid value: workload.${name}=${text}`,
-    why: `the ${workload} workload expects ${describe(setting)}`,
+    why: `the ${workload} workload expects ${describeSetting(setting)}`,
     fix: `pass for example --set workload.${name}=${setting.fallback}`,
   });
 }
 
-function describe({ name, what, min, max, isWhole = false }: WorkloadSetting): string {
+function describeSetting({ name, what, min, max, isWhole = false }: WorkloadSetting): string {
   return `${name}, ${what}: ${isWhole ? 'an integer' : 'a number'} from ${min} to ${max}`;
 }

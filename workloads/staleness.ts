@@ -1,14 +1,14 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type { DrawRequest, Draw, Generator, Workload } from '../src/contracts/workload.ts';
-import { invoke } from './generator/base.ts';
+import { invokeInstruction } from './generator/base.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { READ, finalRead, registerEffects } from './register-keys.ts';
+import { readInvocation, finalRead, registerEffects } from './register-keys.ts';
 
 /** A value that the counter never has, so a CAS that expects it must fail. */
-const NEVER = -1;
-const NEVER_EVERY_NS = SECOND;
+const IMPOSSIBLE_COUNTER_VALUE = -1;
+const FAILING_CAS_INTERVAL_NS = SECOND;
 
 /**
  * One client increments a register while all others read it from every node, so each value shows
@@ -59,19 +59,24 @@ class StalenessGenerator implements Generator {
 
   next({ client, nowNs }: DrawRequest): Draw {
     const isAlone = this.#concurrency === 1 && this.#random.float() < 0.5;
-    if (client === this.#writer && !isAlone) return invoke(this.#step(this.#value));
-    const dueNs = this.#dueNs.get(client) ?? nowNs + this.#random.integer(1, NEVER_EVERY_NS);
+    if (client === this.#writer && !isAlone)
+      return invokeInstruction(this.#incrementByCas(this.#value));
+    const dueNs =
+      this.#dueNs.get(client) ?? nowNs + this.#random.integer(1, FAILING_CAS_INTERVAL_NS);
     const isDue = nowNs >= dueNs;
-    this.#dueNs.set(client, isDue ? nowNs + NEVER_EVERY_NS : dueNs);
-    return invoke(isDue ? this.#step(NEVER) : READ(this.#key));
+    this.#dueNs.set(client, isDue ? nowNs + FAILING_CAS_INTERVAL_NS : dueNs);
+    return invokeInstruction(
+      isDue ? this.#incrementByCas(IMPOSSIBLE_COUNTER_VALUE) : readInvocation(this.#key),
+    );
   }
 
-  #step(from: number): Invocation {
+  #incrementByCas(from: number): Invocation {
     return { f: 'cas', key: this.#key, value: [from === 0 ? null : from, from + 1] };
   }
 
   completed(_: number, { f, key, value }: Invocation, completion: Completion): void {
-    if (f !== 'cas' || key !== this.#key || fromOf(value) === NEVER) return;
+    if (f !== 'cas' || key !== this.#key || casExpectedValue(value) === IMPOSSIBLE_COUNTER_VALUE)
+      return;
     if (completion.type !== 'ok') {
       this.#writer = (this.#writer + 1) % this.#concurrency;
       return;
@@ -87,7 +92,7 @@ class StalenessGenerator implements Generator {
   }
 
   finalReads(): readonly Invocation[] {
-    return Array.from({ length: this.#counters }, (_, i) => READ(`k${i}`)).slice(-32);
+    return Array.from({ length: this.#counters }, (_, i) => readInvocation(`k${i}`)).slice(-32);
   }
 
   takeFinishedKeys(): readonly string[] {
@@ -95,6 +100,6 @@ class StalenessGenerator implements Generator {
   }
 }
 
-function fromOf(value: Json): Json {
+function casExpectedValue(value: Json): Json {
   return Array.isArray(value) ? ((value as readonly Json[])[0] ?? null) : null;
 }

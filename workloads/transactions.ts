@@ -1,7 +1,7 @@
 import type { Json } from '../checker/index.ts';
 import type { Invocation } from '../src/contracts/client.ts';
 import type {
-  Effect,
+  ReadOrWriteEffect,
   Workload,
   WorkloadOptions,
   WorkloadSetting,
@@ -12,7 +12,7 @@ import { either } from './generator/mix.ts';
 import { keyedGenerator, READ_SHARE } from './keys.ts';
 import { settingOf } from './settings.ts';
 
-export const GROUP_OPS: WorkloadSetting = {
+export const TXNS_PER_GROUP_SETTING: WorkloadSetting = {
   name: 'groupOps',
   what: 'the maximum number of transactions per key group before a new group replaces it',
   fallback: 100,
@@ -24,10 +24,10 @@ export const GROUP_OPS: WorkloadSetting = {
 /** One micro-operation of a transaction, such as `["write","a",5]`. */
 export type MicroOp = readonly [kind: string, letter: string, value: Json];
 
-export const READ = (letter: string): MicroOp => ['read', letter, null];
+export const readMicroOp = (letter: string): MicroOp => ['read', letter, null];
 
 /** @param key - the name of the key group, whose keys the micro-operations name by letter */
-function transaction(key: string, parts: readonly MicroOp[]): Invocation {
+function txnInvocation(key: string, parts: readonly MicroOp[]): Invocation {
   return { f: 'txn', key, value: parts };
 }
 
@@ -36,7 +36,7 @@ export function microOpsOf(value: Json): readonly MicroOp[] {
 }
 
 /** Returns the letters that name the keys of a group. */
-function lettersOf(count: number): readonly string[] {
+function groupKeyNames(count: number): readonly string[] {
   return Array.from({ length: count }, (_, i) => String.fromCodePoint(97 + i));
 }
 
@@ -72,22 +72,24 @@ export function keyGroupWorkload(pattern: KeyGroupPattern): Workload {
     mutations: ['txn'],
     effects({ value }, ok) {
       if (ok.applied === false) return [];
-      return microOpsOf(ok.value ?? value).flatMap(([kind, letter, one]): readonly Effect[] => {
-        if (one === null || kind === 'if') return [];
-        return [{ type: kind === 'read' ? 'read' : 'wrote', value: effectValue(letter, one) }];
-      });
+      return microOpsOf(ok.value ?? value).flatMap(
+        ([kind, letter, one]): readonly ReadOrWriteEffect[] => {
+          if (one === null || kind === 'if') return [];
+          return [{ type: kind === 'read' ? 'read' : 'wrote', value: effectValue(letter, one) }];
+        },
+      );
     },
-    finalReadsFor: (key) => [transaction(key, lettersOf(size.fallback).map(READ))],
+    finalReadsFor: (key) => [txnInvocation(key, groupKeyNames(size.fallback).map(readMicroOp))],
     generator(options, random) {
-      const letters = lettersOf(settingOf(options, size));
-      const readAll = (key: string): Invocation => transaction(key, letters.map(READ));
+      const letters = groupKeyNames(settingOf(options, size));
+      const readAll = (key: string): Invocation => txnInvocation(key, letters.map(readMicroOp));
       return keyedGenerator(options, random, {
         source: (key) => {
           const group = createGroup(letters, options, random);
-          const change = (): Invocation => transaction(key, group.draw());
+          const change = (): Invocation => txnInvocation(key, group.draw());
           const all = either(settingOf(options, READ_SHARE), () => readAll(key), change, random);
           return {
-            ...limit(settingOf(options, GROUP_OPS), all),
+            ...limit(settingOf(options, TXNS_PER_GROUP_SETTING), all),
             completed(_, invocation, completion) {
               if (invocation.key !== key || completion.type !== 'ok') return;
               if (completion.applied !== false) group.observe(microOpsOf(completion.value));

@@ -3,9 +3,15 @@ import type { Workload, WorkloadOptions, WorkloadSetting } from '../src/contract
 import type { Random } from '../src/lib/prng.ts';
 import { KEYS, READ_SHARE } from './keys.ts';
 import { ValueGenerator } from './register-keys.ts';
-import { GROUP_OPS, type KeyGroup, keyGroupWorkload, type MicroOp, READ } from './transactions.ts';
+import {
+  TXNS_PER_GROUP_SETTING,
+  type KeyGroup,
+  keyGroupWorkload,
+  type MicroOp,
+  readMicroOp,
+} from './transactions.ts';
 
-const GROUP_KEYS: WorkloadSetting = {
+const KEYS_PER_GROUP_SETTING: WorkloadSetting = {
   name: 'groupKeys',
   what: 'the number of keys per group that transactions share',
   fallback: 3,
@@ -15,9 +21,9 @@ const GROUP_KEYS: WorkloadSetting = {
 };
 
 /** The fraction of mutating transactions that are conditional on a comparison. */
-const CONDITIONAL_SHARE = 0.5;
+const CONDITIONAL_TXN_FRACTION = 0.5;
 /** The fraction of single-key changes that are deletes. The others are writes. */
-const DELETE_SHARE = 0.1;
+const DELETE_FRACTION = 0.1;
 
 /**
  * Multi-key transactions. Any two transactions in a key group may conflict, so the entire group is
@@ -28,8 +34,8 @@ export const txn: Workload = keyGroupWorkload({
   name: 'txn',
   about: 'transactions that compare, read and write several keys at once',
   finds: 'partial, lost or duplicated transactions, comparisons against stale state',
-  settings: [READ_SHARE, KEYS, GROUP_KEYS, GROUP_OPS],
-  size: GROUP_KEYS,
+  settings: [READ_SHARE, KEYS, KEYS_PER_GROUP_SETTING, TXNS_PER_GROUP_SETTING],
+  size: KEYS_PER_GROUP_SETTING,
   effectValue: (_letter, value) => value,
   createGroup,
 });
@@ -47,14 +53,14 @@ function createGroup(group: readonly string[], options: WorkloadOptions, random:
     // A transaction changes two or three keys, and reads one.
     draw() {
       const letters = random.shuffle(group);
-      const isConditional = random.float() < CONDITIONAL_SHARE;
+      const isConditional = random.float() < CONDITIONAL_TXN_FRACTION;
       const changed = letters.slice(0, random.integer(2, Math.min(3, letters.length)));
       const compared = isConditional ? letters.slice(0, random.integer(1, 2)) : [];
       return [
         ...compared.map((letter): MicroOp => ['if', letter, latest.get(letter) ?? null]),
-        READ(random.pick(letters)),
+        readMicroOp(random.pick(letters)),
         ...changed.map((letter): MicroOp => {
-          if (random.float() < DELETE_SHARE) return ['delete', letter, null];
+          if (random.float() < DELETE_FRACTION) return ['delete', letter, null];
           return ['write', letter, values.draw()];
         }),
       ];

@@ -7,7 +7,7 @@ import { makeRandom } from '../src/lib/prng.ts';
 import { workloads } from './index.ts';
 import { lock } from './lock.ts';
 import { queue } from './queue.ts';
-import { Objects } from './testing/objects.ts';
+import { InMemoryStore } from './testing/objects.ts';
 import { txn } from './txn.ts';
 
 const CLIENTS = 6;
@@ -34,7 +34,7 @@ function draw(
     makeRandom(seed),
   );
   const losses = makeRandom(`losses ${seed}`);
-  const objects = new Objects({ now: () => 0, isDue: () => false });
+  const objects = new InMemoryStore({ now: () => 0, isDue: () => false });
   const drawn = Array.from({ length: count }, (_, nowNs): Drawn => {
     const client = nowNs % CLIENTS;
     const next = generator.next({ process: client, client, nowNs });

@@ -4,7 +4,7 @@ import { ABSENT, type Columns } from '../history/table.ts';
 /** A count of elements, with the first few as examples. */
 export interface SomeElements {
   readonly count: number;
-  /** At most `EXAMPLES_MAX` distinct elements. */
+  /** At most `EXAMPLE_ELEMENTS_MAX` distinct elements. */
   readonly first: readonly {
     /** The key of the collection that holds the element; null if the history has no keys. */
     readonly key: string | null;
@@ -12,7 +12,7 @@ export interface SomeElements {
   }[];
 }
 
-const EXAMPLES_MAX = 8;
+const EXAMPLE_ELEMENTS_MAX = 8;
 
 /** Counts elements and keeps the first few as examples. */
 export class ElementCount {
@@ -23,7 +23,7 @@ export class ElementCount {
   add(columns: Columns, id: number, times: number = 1): void {
     if (times <= 0) return;
     this.#count += times;
-    if (this.#first.length === EXAMPLES_MAX) return;
+    if (this.#first.length === EXAMPLE_ELEMENTS_MAX) return;
     const key = columns.key[0] ?? ABSENT;
     const name = key === ABSENT ? null : (columns.keys[key] ?? null);
     this.#first.push({ key: name, element: columns.values.value(id) });

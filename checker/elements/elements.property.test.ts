@@ -4,7 +4,7 @@ import { groupByKey } from '../history/by-key.ts';
 import { checkKey } from '../check.ts';
 import { pair, type Json } from '../history/history.ts';
 import { columnsOf } from '../history/table.ts';
-import { largerOptions, modelNamed } from '../testing/agreement.ts';
+import { largeHistoryArbitrary, modelNamed } from '../testing/agreement.ts';
 import { scaleRuns } from '../testing/runs.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';
 import { queueElements, type QueueElements } from './queue-elements.ts';
@@ -30,7 +30,7 @@ test.each(['queue', 'unordered-queue', 'set'])(
   '%s: a history with lost, stale, unexpected or duplicated elements is not linearizable',
   (name) => {
     const met = { wrong: 0, right: 0 };
-    const options = largerOptions(name).map(withUniqueValues);
+    const options = largeHistoryArbitrary(name).map(withUniqueValues);
     fc.assert(
       fc.property(options, (its) => {
         const operations = simulate(its);

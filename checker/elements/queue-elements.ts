@@ -37,7 +37,7 @@ export function queueElements({ columns, starts }: GroupedColumns): QueueElement
   };
   for (let part = 0; part < starts.length - 1; part++) {
     const queue = sliceColumns(columns, starts[part] as number, starts[part + 1] as number);
-    countQueue(queue, sum, kinds);
+    countSingleQueue(queue, sum, kinds);
   }
   const { lost, left, duplicated, recovered, unexpected } = kinds;
   return {
@@ -51,7 +51,7 @@ export function queueElements({ columns, starts }: GroupedColumns): QueueElement
   };
 }
 
-function countQueue(
+function countSingleQueue(
   queue: Columns,
   sum: { attempted: number; acknowledged: number },
   kinds: Readonly<Record<Exclude<keyof QueueElements, 'type' | keyof typeof sum>, ElementCount>>,

@@ -41,7 +41,7 @@ export interface SetElements {
  * linearizable set has no lost, stale or unexpected elements.
  */
 export function setElements({ columns, starts }: GroupedColumns): SetElements {
-  const counts: Counts = {
+  const counts: RunningSetCounts = {
     attempted: 0,
     acknowledged: 0,
     stable: 0,
@@ -53,7 +53,10 @@ export function setElements({ columns, starts }: GroupedColumns): SetElements {
     lostNs: [],
   };
   for (let part = 0; part < starts.length - 1; part++) {
-    countSet(sliceColumns(columns, starts[part] as number, starts[part + 1] as number), counts);
+    countSingleSet(
+      sliceColumns(columns, starts[part] as number, starts[part + 1] as number),
+      counts,
+    );
   }
   const { attempted, acknowledged, stable, stableNs, lostNs } = counts;
   // A history without timestamps has positions in its time columns.
@@ -72,7 +75,7 @@ export function setElements({ columns, starts }: GroupedColumns): SetElements {
   };
 }
 
-interface Counts {
+interface RunningSetCounts {
   attempted: number;
   acknowledged: number;
   stable: number;
@@ -96,7 +99,7 @@ interface ElementTrace {
   lastMissed: number;
 }
 
-function countSet(set: Columns, counts: Counts): void {
+function countSingleSet(set: Columns, counts: RunningSetCounts): void {
   const { invoke, return: returns, invokeTime, returnTime } = set;
   const traces = traceElements(set);
   for (const { id, isAdded, isAcknowledged, known, lastSeen, lastMissed } of traces) {

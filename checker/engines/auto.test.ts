@@ -4,7 +4,7 @@ import { queue } from '../models/queue.ts';
 import { casRegister } from '../models/register.ts';
 import { Table } from '../history/table.ts';
 import type { Budget, EngineName } from '../verdict.ts';
-import { decideTable, ENGINES } from './auto.ts';
+import { decideWithBestEngine, ENGINES } from './auto.ts';
 import type { EngineDecision } from './decision.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
@@ -15,7 +15,7 @@ function decideToEnd(
   model = casRegister,
   engine?: EngineName,
 ): EngineDecision {
-  const work = decideTable(table, model, budget, engine);
+  const work = decideWithBestEngine(table, model, budget, engine);
   for (;;) {
     const step = work.next();
     if (step.done === true) return step.value;

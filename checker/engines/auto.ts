@@ -46,7 +46,7 @@ export const ENGINES: ReadonlyMap<EngineName, Engine> = new Map<EngineName, Engi
  * @param forced - the only engine to use. The result is `unknown` if it does not support the
  *   history.
  */
-export function* decideTable(
+export function* decideWithBestEngine(
   table: Table,
   model: Model,
   budget: Budget,

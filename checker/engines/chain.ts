@@ -52,12 +52,12 @@ export type ChainWalkResult =
  *
  * The running time is linear if few operations are pending at once.
  */
-export function* walkChain(
+export function* walkStateChain(
   table: Table,
   chain: StateChain,
   budget: Budget,
 ): Generator<Slice, ChainWalkResult> {
-  const walk = new ChainWalk(table, chain);
+  const walk = new StateChainWalker(table, chain);
   const { events } = table;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
@@ -70,7 +70,7 @@ export function* walkChain(
   return { type: 'order', order: walk.order };
 }
 
-class ChainWalk {
+class StateChainWalker {
   readonly #returns: Int32Array;
   readonly #chain: StateChain;
   readonly #isLinearized: Uint8Array;
@@ -117,11 +117,14 @@ class ChainWalk {
       this.#next[row] = this.#crashed[mutationClass] as number;
       this.#crashed[mutationClass] = row;
     } else if (mutationClass !== NONE) {
-      this.#completed[mutationClass] = this.#merge(this.#completed[mutationClass] as number, row);
+      this.#completed[mutationClass] = this.#mergeSkewHeaps(
+        this.#completed[mutationClass] as number,
+        row,
+      );
     } else if (!isCrashed) {
       const expected = expectedState[row] as number;
       if (expected === this.#state || Number.isNaN(expected)) {
-        this.#linearize(row);
+        this.#appendToOrder(row);
       } else {
         this.#next[row] = this.#reads.get(expected) ?? NONE;
         this.#reads.set(expected, row);
@@ -134,20 +137,20 @@ class ChainWalk {
     const { classOf, steps } = this.#chain;
     while (this.#isLinearized[row] === 0) {
       if (this.#position < steps.length) {
-        if (!this.#step(steps[this.#position] as number)) return false;
+        if (!this.#advanceState(steps[this.#position] as number)) return false;
       } else {
         // Only mutations can follow the last step, because no read expects a later state.
         const mutationClass = classOf[row] as number;
         if (mutationClass === NONE) return false;
-        this.#take(mutationClass);
+        this.#linearizeMutation(mutationClass);
         this.#state = NaN;
       }
     }
     return true;
   }
 
-  #step(mutationClass: number): boolean {
-    if (!this.#take(mutationClass)) return false;
+  #advanceState(mutationClass: number): boolean {
+    if (!this.#linearizeMutation(mutationClass)) return false;
     this.#position++;
     this.#state = this.#chain.stateAfter[this.#position] as number;
     this.#linearizeReads();
@@ -155,25 +158,25 @@ class ChainWalk {
   }
 
   /** Linearizes the class's pending mutation that returns first. Returns false if it has none. */
-  #take(mutationClass: number): boolean {
+  #linearizeMutation(mutationClass: number): boolean {
     const first = this.#completed[mutationClass] as number;
     if (first === NONE) {
       const crashed = this.#crashed[mutationClass] as number;
       if (crashed === NONE) return false;
       this.#crashed[mutationClass] = this.#next[crashed] as number;
-      this.#linearize(crashed);
+      this.#appendToOrder(crashed);
       return true;
     }
-    this.#completed[mutationClass] = this.#merge(
+    this.#completed[mutationClass] = this.#mergeSkewHeaps(
       this.#next[first] as number,
       this.#right[first] as number,
     );
-    this.#linearize(first);
+    this.#appendToOrder(first);
     return true;
   }
 
   /** Merges two skew heaps (Sleator & Tarjan 1986). Returns the root, or NONE if both are empty. */
-  #merge(one: number, other: number): number {
+  #mergeSkewHeaps(one: number, other: number): number {
     let [a, b] = [one, other];
     let root = NONE;
     let parent = NONE;
@@ -196,10 +199,10 @@ class ChainWalk {
     const first = this.#reads.get(this.#state);
     if (first === undefined) return;
     this.#reads.delete(this.#state);
-    for (let row = first; row !== NONE; row = this.#next[row] as number) this.#linearize(row);
+    for (let row = first; row !== NONE; row = this.#next[row] as number) this.#appendToOrder(row);
   }
 
-  #linearize(row: number): void {
+  #appendToOrder(row: number): void {
     this.#isLinearized[row] = 1;
     this.#order[this.#linearizedCount++] = row;
   }

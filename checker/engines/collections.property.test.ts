@@ -2,7 +2,12 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { verifyWitness } from '../evidence/verify-witness.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { findDisagreement, modelNamed, emptyCoverage, smallOptions } from '../testing/agreement.ts';
+import {
+  findEngineDisagreement,
+  modelNamed,
+  emptyCoverage,
+  smallHistoryArbitrary,
+} from '../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { simulate } from '../testing/simulate.ts';
 import { Table } from '../history/table.ts';
@@ -62,7 +67,7 @@ describe.each(['set', 'append-list', 'counter', 'grow-counter'])('the engine for
     // Each order of the crashed appends gives a different list, so lists get fewer crashes.
     const isOrdered = model === 'append-list';
     const options = fc
-      .tuple(smallOptions(model), fc.integer({ min: 8, max: isOrdered ? 10 : 14 }))
+      .tuple(smallHistoryArbitrary(model), fc.integer({ min: 8, max: isOrdered ? 10 : 14 }))
       .map(([each, operations]) => ({
         ...each,
         operations,
@@ -71,7 +76,7 @@ describe.each(['set', 'append-list', 'counter', 'grow-counter'])('the engine for
       }));
     fc.assert(
       fc.property(options, (each) => {
-        expect(findDisagreement(each, coverage, 'brute force')).toBeUndefined();
+        expect(findEngineDisagreement(each, coverage, 'brute force')).toBeUndefined();
       }),
       { numRuns: RUNS },
     );

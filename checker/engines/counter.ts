@@ -1,6 +1,6 @@
 import { assertNever } from '../assert.ts';
 import { NEVER, type Table } from '../history/table.ts';
-import { walkChain, type StateChain } from './chain.ts';
+import { walkStateChain, type StateChain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
 import { NONE } from './numbering.ts';
 import { unknownDecision, fitsMemoryBudget, refutationFromConflict } from './wgl/slots.ts';
@@ -16,7 +16,7 @@ const ANY_POSITION_CLASS = 0;
  * If two adds have different amounts, one returned before the other was invoked, and every legal
  * order preserves that. So the invocations alone determine the sequence of amounts. A crashed add
  * overlaps every later add, so they all have the same amount, and the sequence is the same whether
- * or not the crashed add took effect. The possible sums thus form a chain, and `walkChain` decides
+ * or not the crashed add took effect. The possible sums thus form a chain, and `walkStateChain` decides
  * the history.
  *
  * The result of a completed incr identifies its step, because equal amounts never lead to the same
@@ -31,14 +31,15 @@ export const counterEngine: Engine = {
   name: 'counter',
   prepare(table, model) {
     if (model.structure !== 'counter' && model.structure !== 'grow-counter') return undefined;
-    const amounts = readAmounts(table);
+    const amounts = collectIncrements(table);
     const returnsSum = table.columns.f.includes(table.columns.functions.indexOf('incr'));
-    if (!(returnsSum ? isUniform(amounts) : isAmountOrderFixed(table, amounts))) return undefined;
+    if (!(returnsSum ? areIncrementsEqual(amounts) : isAmountOrderFixed(table, amounts)))
+      return undefined;
     return function* (budget): Generator<'running', Decision> {
       if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
-      const chain = returnsSum ? buildIncrChain(table, amounts) : buildChain(table, amounts);
+      const chain = returnsSum ? buildIncrChain(table, amounts) : buildStateChain(table, amounts);
       if ('conflict' in chain) return refutationFromConflict(table, chain.conflict);
-      const result = yield* walkChain(table, chain, budget);
+      const result = yield* walkStateChain(table, chain, budget);
       switch (result.type) {
         case 'order':
           return { type: 'linearizable', order: result.order };
@@ -58,7 +59,7 @@ export const counterEngine: Engine = {
 };
 
 /** Returns the amount that each operation adds, which is 0 for a read. */
-function readAmounts(table: Table): Float64Array {
+function collectIncrements(table: Table): Float64Array {
   const { columns, size } = table;
   const read = columns.functions.indexOf('read');
   const amounts = new Float64Array(size);
@@ -70,7 +71,7 @@ function readAmounts(table: Table): Float64Array {
 }
 
 /** Returns true if all nonzero amounts are equal. */
-function isUniform(amounts: Float64Array): boolean {
+function areIncrementsEqual(amounts: Float64Array): boolean {
   const size = amounts.find((amount) => amount !== 0);
   return amounts.every((amount) => amount === 0 || amount === size);
 }
@@ -93,7 +94,7 @@ function isAmountOrderFixed(table: Table, amounts: Float64Array): boolean {
   return true;
 }
 
-function buildChain(table: Table, amounts: Float64Array): StateChain {
+function buildStateChain(table: Table, amounts: Float64Array): StateChain {
   const { columns, size } = table;
   const classes = new Map<number, number>();
   const classOf = new Int32Array(size).fill(NONE);

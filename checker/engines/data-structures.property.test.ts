@@ -1,10 +1,10 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MinimumHeap } from './minimum-heap.ts';
-import { MinimumTree } from './queues/minimum-tree.ts';
+import { RangeMinimumTree } from './queues/minimum-tree.ts';
 import { Numbering } from './numbering.ts';
-import { PointSet } from './queues/point-set.ts';
-import { SpanTree } from './queues/span-tree.ts';
+import { PredecessorBitSet } from './queues/point-set.ts';
+import { IntervalTree } from './queues/span-tree.ts';
 
 const small = fc.integer({ min: 0, max: 70 });
 
@@ -47,7 +47,7 @@ test('MinimumTree finds the same range minima as a linear scan', () => {
   const numbers = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: 1, maxLength: 70 });
   fc.assert(
     fc.property(numbers, fc.array(change, { maxLength: 40 }), (initial, changes) => {
-      const tree = new MinimumTree(Int32Array.from(initial));
+      const tree = new RangeMinimumTree(Int32Array.from(initial));
       const array = [...initial];
       for (const [one, other, amount, takesOut] of changes) {
         const begin = Math.min(one, other, array.length - 1);
@@ -79,7 +79,7 @@ test('PointSet finds the greatest member below a bound', () => {
       fc.array(point),
       fc.array(fc.integer({ min: 0, max: 40_000 })),
       (points, bounds) => {
-        const set = new PointSet(40_000);
+        const set = new PredecessorBitSet(40_000);
         for (const each of points) set.add(each);
         for (const bound of [...bounds, ...points, 0, 40_000]) {
           expect(set.predecessor(bound)).toBe(
@@ -97,7 +97,7 @@ test('SpanTree returns every interval that covers a point exactly once', () => {
     fc.property(fc.array(span, { maxLength: 30 }), fc.array(small), (spans, points) => {
       const ends = new Int32Array(71);
       for (const [begin, length] of spans) ends[begin] = begin + length;
-      const tree = new SpanTree(ends.slice());
+      const tree = new IntervalTree(ends.slice());
       for (const point of points) {
         const expected: number[] = [];
         for (const [begin, end] of ends.entries()) {

@@ -13,14 +13,14 @@ export interface CollectionIndex {
   /** True if no element is inserted twice. */
   readonly isUnique: boolean;
   /** The distinct results of completed reads. */
-  readonly results: readonly ReadResult[];
+  readonly results: readonly CollectionReadResult[];
   /** The index in `results` for each completed read, or NONE for other rows. */
   readonly resultOf: Int32Array;
   /** Converts a value id to an element number. Returns NONE if the value is never inserted. */
   readonly numberOf: (id: number) => number;
 }
 
-export interface ReadResult {
+export interface CollectionReadResult {
   /** The value ids of the elements that the read returned. */
   readonly ids: Int32Array;
   readonly firstToReturn: number;

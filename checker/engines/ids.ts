@@ -15,12 +15,12 @@ export const idsEngine: Engine = {
     if (model.structure !== 'ids') return undefined;
     // oxlint-disable-next-line require-yield -- even a million operations take only milliseconds
     return function* (budget): Generator<'running', Decision> {
-      return fitsMemoryBudget(table, budget) ? decide(table) : unknownDecision('memory');
+      return fitsMemoryBudget(table, budget) ? decideUniqueIds(table) : unknownDecision('memory');
     };
   },
 };
 
-function decide(table: Table): Decision {
+function decideUniqueIds(table: Table): Decision {
   const { events, completed } = table;
   const { output } = table.columns;
   const numbers = new Numbering([output], NULL);
@@ -37,14 +37,14 @@ function decide(table: Table): Decision {
       continue;
     }
     const conflict = [givenTo[number] as number, row];
-    const orderBefore = (): Int32Array => completedBefore(table, rank);
+    const orderBefore = (): Int32Array => rowsCompletedBefore(table, rank);
     return { type: 'not-linearizable', byRank: rank, conflict, orderBefore };
   }
-  return { type: 'linearizable', order: completedBefore(table, events.length) };
+  return { type: 'linearizable', order: rowsCompletedBefore(table, events.length) };
 }
 
 /** Returns the operations that completed before the rank `end`, in invocation order. */
-function completedBefore(table: Table, end: number): Int32Array {
+function rowsCompletedBefore(table: Table, end: number): Int32Array {
   const rows = new Int32Array(table.completed);
   let next = 0;
   for (let row = 0; row < table.size; row++) {

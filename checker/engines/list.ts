@@ -1,16 +1,16 @@
 import { assertNever } from '../assert.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
-import { walkChain } from './chain.ts';
+import { walkStateChain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
-import { indexCollection, type CollectionIndex, type ReadResult } from './elements.ts';
+import { indexCollection, type CollectionIndex, type CollectionReadResult } from './elements.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
 import {
   unknownDecision,
   fitsMemoryBudget,
-  LEFT_OUT,
-  placeInSlots,
+  OMITTED_OPERATION_SLOT,
+  findOrderBySlots,
   refutationFromConflict,
 } from './wgl/slots.ts';
 
@@ -28,21 +28,21 @@ const ELEMENTS_PER_SLICE = 1 << 19;
  * - If the appended elements are unique, every operation has a slot. The append of the p-th element
  *   of L (from 1) has slot 2p-1, a read of k elements has slot 2k, and all operations after the
  *   last read have slot 2|L|+1. An order is legal iff its slots never decrease, which
- *   `placeInSlots` decides.
+ *   `findOrderBySlots` decides.
  * - If elements repeat, L is a chain of steps, and any append of the right element can take a step.
- *   `walkChain` decides that case.
+ *   `walkStateChain` decides that case.
  */
 export const listEngine: Engine = {
   name: 'list',
   prepare: (table, model) =>
-    model.structure === 'list' ? (budget) => decide(table, budget) : undefined,
+    model.structure === 'list' ? (budget) => decideListHistory(table, budget) : undefined,
 };
 
-function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
+function* decideListHistory(table: Table, budget: Budget): Generator<Slice, Decision> {
   if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
   const contents = indexCollection(table, 'append');
   const { results } = contents;
-  const none: ReadResult = { ids: new Int32Array(0), firstToReturn: NONE };
+  const none: CollectionReadResult = { ids: new Int32Array(0), firstToReturn: NONE };
   let longest = none;
   for (const each of results) if (each.ids.length > longest.ids.length) longest = each;
   let work = 0;
@@ -57,15 +57,15 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
     work = 0;
     yield 'running';
   }
-  const final = numberElements(contents, longest.ids);
+  const final = toElementNumbers(contents, longest.ids);
   // The read returned an element more often than it was appended.
   if (final === undefined) return refutationFromConflict(table, [longest.firstToReturn]);
-  if (contents.isUnique) return decideUnique(table, contents, final);
-  return yield* decideRepeated({ table, contents, final, longest, budget });
+  if (contents.isUnique) return decideUniqueAppends(table, contents, final);
+  return yield* decideRepeatedAppends({ table, contents, final, longest, budget });
 }
 
 /** Maps value ids to element numbers, or to undefined if one occurs more often than appended. */
-function numberElements(contents: CollectionIndex, ids: Int32Array): Int32Array | undefined {
+function toElementNumbers(contents: CollectionIndex, ids: Int32Array): Int32Array | undefined {
   const { elements, elementOf, numberOf } = contents;
   const left = new Int32Array(elements);
   for (const element of elementOf) {
@@ -81,12 +81,12 @@ function numberElements(contents: CollectionIndex, ids: Int32Array): Int32Array 
   return final;
 }
 
-function decideUnique(table: Table, contents: CollectionIndex, final: Int32Array): Decision {
+function decideUniqueAppends(table: Table, contents: CollectionIndex, final: Int32Array): Decision {
   const { elements, elementOf, resultOf, results } = contents;
   const last = 2 * final.length + 1;
   const slotOfElement = new Int32Array(elements).fill(last);
   for (let i = 0; i < final.length; i++) slotOfElement[final[i] as number] = 2 * i + 1;
-  const slot = new Int32Array(table.size).fill(LEFT_OUT);
+  const slot = new Int32Array(table.size).fill(OMITTED_OPERATION_SLOT);
   for (let row = 0; row < table.size; row++) {
     const element = elementOf[row] as number;
     const result = resultOf[row] as number;
@@ -94,10 +94,10 @@ function decideUnique(table: Table, contents: CollectionIndex, final: Int32Array
       const elementSlot = slotOfElement[element] as number;
       if (elementSlot < last || table.isCompleted(row)) slot[row] = elementSlot;
     } else if (result !== NONE) {
-      slot[row] = 2 * (results[result] as ReadResult).ids.length;
+      slot[row] = 2 * (results[result] as CollectionReadResult).ids.length;
     }
   }
-  const placed = placeInSlots(table, { slot, isFlexible: new Uint8Array(table.size), last });
+  const placed = findOrderBySlots(table, { slot, isFlexible: new Uint8Array(table.size), last });
   if (placed.type === 'order') return { type: 'linearizable', order: placed.order };
   const { before, after } = placed;
   // The read misses an element that was read or acknowledged earlier.
@@ -126,11 +126,11 @@ interface RepeatedElementsOptions {
   readonly table: Table;
   readonly contents: CollectionIndex;
   readonly final: Int32Array;
-  readonly longest: ReadResult;
+  readonly longest: CollectionReadResult;
   readonly budget: Budget;
 }
 
-function* decideRepeated(options: RepeatedElementsOptions): Generator<Slice, Decision> {
+function* decideRepeatedAppends(options: RepeatedElementsOptions): Generator<Slice, Decision> {
   const { table, contents, final, longest, budget } = options;
   const { elements, elementOf, resultOf, results } = contents;
   const expectedState = new Float64Array(table.size);
@@ -138,7 +138,7 @@ function* decideRepeated(options: RepeatedElementsOptions): Generator<Slice, Dec
     const result = results[resultOf[row] as number];
     if (result !== undefined) expectedState[row] = result.ids.length;
   }
-  const walkResult = yield* walkChain(
+  const walkResult = yield* walkStateChain(
     table,
     {
       classOf: elementOf,

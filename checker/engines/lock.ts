@@ -6,7 +6,7 @@ import type { Decision, Engine } from './decision.ts';
 import { MinimumHeap } from './minimum-heap.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
-import { findSessions, findSessionOverlap, type LockSessions } from './sessions.ts';
+import { splitIntoLockSessions, findSessionOverlap, type LockSessions } from './sessions.ts';
 
 /**
  * Decides lock histories. It supports every history of a lock without owners (`mutex`). For locks
@@ -19,9 +19,9 @@ export const lockEngine: Engine = {
     const { structure } = model;
     if (structure === 'mutex') return (budget) => decideMutex(table, budget);
     if (structure !== 'reentrant-mutex' && structure !== 'fenced-lock') return undefined;
-    const sessions = findSessions(table, structure === 'fenced-lock');
+    const sessions = splitIntoLockSessions(table, structure === 'fenced-lock');
     if (sessions === undefined) return undefined;
-    return (budget) => decideSessions(table, sessions, budget);
+    return (budget) => decideOwnedLock(table, sessions, budget);
   },
 };
 
@@ -123,7 +123,7 @@ function* decideMutex(table: Table, budget: Budget): Generator<Slice, Decision> 
 }
 
 /** Decides locks with owners. `sessions.ts` has the proof. */
-function* decideSessions(
+function* decideOwnedLock(
   table: Table,
   sessions: LockSessions,
   budget: Budget,

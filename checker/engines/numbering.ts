@@ -44,14 +44,14 @@ export class Numbering {
 
   /** Returns the number of an id, or NONE if the id was not added. */
   get(id: number): number {
-    const at = this.#isDense ? id - this.#least : this.#slot(id);
+    const at = this.#isDense ? id - this.#least : this.#findHashSlot(id);
     return at >= 0 && at < this.#numbers.length ? (this.#numbers[at] as number) - 1 : NONE;
   }
 
   /** Returns the number of an id. A new id is first added with the given `number`. */
   add(id: number, number: number = this.#size): number {
     const numbers = this.#numbers;
-    const at = this.#isDense ? id - this.#least : this.#slot(id);
+    const at = this.#isDense ? id - this.#least : this.#findHashSlot(id);
     const known = numbers[at] as number;
     if (known !== 0) return known - 1;
     numbers[at] = number + 1;
@@ -61,7 +61,7 @@ export class Numbering {
   }
 
   /** Returns the hash slot that holds the id, or the free slot where it belongs. */
-  #slot(id: number): number {
+  #findHashSlot(id: number): number {
     const mask = this.#ids.length - 1;
     let slot = Math.imul(id, 0x9e37_79b1) >>> this.#shift;
     while (this.#numbers[slot] !== 0 && this.#ids[slot] !== id) slot = (slot + 1) & mask;

@@ -5,10 +5,10 @@ import { verifyWitness } from '../evidence/verify-witness.ts';
 import type { Operation } from '../history/history.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import { mulberry32 } from '../testing/generate.ts';
-import { NAMESPACE_FLAWS, namespaceKind } from '../testing/namespace.ts';
+import { INJECTABLE_BUG_NAMES, namespaceSimulation } from '../testing/namespace.ts';
 import { scaleRuns } from '../testing/runs.ts';
 import { simulate } from '../testing/simulate.ts';
-import { counterexampleHistory, weaken } from '../testing/weaken.ts';
+import { counterexampleHistory, forgetOutcome } from '../testing/weaken.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const OPTIONS = { model: 'kubernetes', processes: 3, crashRate: 0.1 };
@@ -22,7 +22,7 @@ test('histories of a correct Kubernetes store are accepted despite lost response
     const random = mulberry32(seed);
     const values = seed % 3 === 0 ? { values: 2 } : {};
     const operations = simulate({ ...OPTIONS, ...values, seed, operations: 50 }).flatMap((one) =>
-      random() < (seed % 4) / 5 ? weaken(one, kubernetes) : [one],
+      random() < (seed % 4) / 5 ? forgetOutcome(one, kubernetes) : [one],
     );
     const verdict = checkKey(operations, kubernetes, UNLIMITED);
     const wrong =
@@ -35,8 +35,8 @@ test('on a buggy Kubernetes store, the revisions engine agrees with the general 
   let refuted = 0;
   for (let seed = 1; seed <= scaleRuns(600); seed++) {
     const random = mulberry32(seed);
-    const flaw = NAMESPACE_FLAWS[seed % NAMESPACE_FLAWS.length];
-    const kind = namespaceKind((name) => name === flaw && random() < 0.5);
+    const flaw = INJECTABLE_BUG_NAMES[seed % INJECTABLE_BUG_NAMES.length];
+    const kind = namespaceSimulation((name) => name === flaw && random() < 0.5);
     const operations = simulate({ ...OPTIONS, seed, kind, operations: 10 });
     const verdict = checkKey(operations, kubernetes, UNLIMITED);
     expect(verdict.valid, `seed ${seed}`).toBe(isLegalBySearch(operations));

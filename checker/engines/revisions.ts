@@ -3,7 +3,11 @@ import { fieldsOf } from '../history/json.ts';
 import type { RuleViolation } from '../models/kubernetes/violation.ts';
 import { extractFacts } from '../models/kubernetes/facts.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
-import { findRuleViolations, Ledger, type RecordedFacts } from '../models/kubernetes/ledger.ts';
+import {
+  findRuleViolations,
+  OperationLedger,
+  type RecordedFacts,
+} from '../models/kubernetes/ledger.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
@@ -21,10 +25,11 @@ const OPERATIONS_PER_SLICE = 64;
  */
 export const revisionsEngine: Engine = {
   name: 'revisions',
-  prepare: (table, model) => (model === kubernetes ? (budget) => decide(table, budget) : undefined),
+  prepare: (table, model) =>
+    model === kubernetes ? (budget) => decideByRevisionRules(table, budget) : undefined,
 };
 
-function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
+function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, Decision> {
   const all = table.operations().map(extractFacts);
   const rowOf = ({ call }: RecordedFacts): number =>
     defined(table.rowOf(call.id), 'the row of an operation');
@@ -36,7 +41,7 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
   }
 
   const order = sortByRevision(table, all);
-  const ledger = new Ledger();
+  const ledger = new OperationLedger();
   for (const one of order) {
     if (ledger.check(one) !== undefined) break;
     ledger.add(one);
@@ -48,7 +53,7 @@ function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
   }
   for (const breach of findRuleViolations(all, all)) {
     if (breach !== undefined)
-      return refutationFromConflict(table, buildConflict(breach, all).map(rowOf));
+      return refutationFromConflict(table, collectConflictingOps(breach, all).map(rowOf));
     if (yield* isOutOfTime()) return unknownDecision('time');
   }
   return yield* defined(
@@ -88,7 +93,7 @@ function sortByRevision(table: Table, all: readonly RecordedFacts[]): readonly R
  * Returns the operations that violate a rule, and those that could excuse the violation if their
  * outcomes were unknown.
  */
-function buildConflict(
+function collectConflictingOps(
   { statements, unexplained }: RuleViolation,
   all: readonly RecordedFacts[],
 ): readonly RecordedFacts[] {

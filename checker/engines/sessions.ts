@@ -52,7 +52,7 @@ export interface LockSessions {
  * Splits a lock history into sessions. Returns undefined if a process continues after a crash, has
  * overlapping operations, or has an id that is not a 32-bit integer.
  */
-export function findSessions(table: Table, isFenced: boolean): LockSessions | undefined {
+export function splitIntoLockSessions(table: Table, isFenced: boolean): LockSessions | undefined {
   const { columns, size, invoke, return: returns } = table;
   const processes = numberProcesses(columns.process);
   if (processes === undefined) return undefined;

@@ -1,16 +1,16 @@
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
-import { indexCollection, type CollectionIndex, type ReadResult } from './elements.ts';
+import { indexCollection, type CollectionIndex, type CollectionReadResult } from './elements.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
 import {
   unknownDecision,
   fitsMemoryBudget,
-  LEFT_OUT,
-  placeInSlots,
+  OMITTED_OPERATION_SLOT,
+  findOrderBySlots,
   refutationFromConflict,
-  type Slots,
+  type OrderSlotAssignment,
 } from './wgl/slots.ts';
 
 /** The number of result elements between two deadline checks: a few milliseconds of work. */
@@ -23,7 +23,7 @@ const ELEMENTS_PER_SLICE = 1 << 19;
  * The set only grows, so the read results must form a chain S₁ ⊂ S₂ ⊂ … ⊂ Sₘ (S₀ is the empty set).
  * The chain gives every operation a slot. A read of Sₖ has slot 2k. An element of Sₖ that is not in
  * Sₖ₋₁ is added in slot 2k-1. An acknowledged element that no read returned is added in slot 2m+1,
- * after all reads. An order is legal iff its slots never decrease, which `placeInSlots` decides.
+ * after all reads. An order is legal iff its slots never decrease, which `findOrderBySlots` decides.
  *
  * Several operations may add the same element:
  *
@@ -39,15 +39,15 @@ const ELEMENTS_PER_SLICE = 1 << 19;
 export const setEngine: Engine = {
   name: 'set',
   prepare: (table, model) =>
-    model.structure === 'set' ? (budget) => decide(table, budget) : undefined,
+    model.structure === 'set' ? (budget) => decideSetHistory(table, budget) : undefined,
 };
 
-function returnOf(table: Table, row: number): number {
+function returnRankOf(table: Table, row: number): number {
   return table.return[row] as number;
 }
 
 /** The distinct read results, ordered so that each contains the previous one. */
-interface SubsetChain {
+interface NestedReadResults {
   /** The level (position in the chain) of the largest result, called m in the proof above. */
   readonly last: number;
   /** The level of the first result that contains each element, or NONE. */
@@ -58,16 +58,19 @@ interface SubsetChain {
   readonly firstRead: readonly number[];
 }
 
-function* decide(table: Table, budget: Budget): Generator<Slice, Decision> {
+function* decideSetHistory(table: Table, budget: Budget): Generator<Slice, Decision> {
   if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
   const contents = indexCollection(table, 'add');
   const chain = yield* buildSubsetChain(table, contents, budget);
   if (chain === undefined) return unknownDecision('time');
   if ('conflict' in chain) return refutationFromConflict(table, chain.conflict);
-  const slots = assignSlots(table, contents, chain);
-  const placed = placeInSlots(table, slots);
+  const slots = assignOrderSlots(table, contents, chain);
+  const placed = findOrderBySlots(table, slots);
   if (placed.type === 'order') return { type: 'linearizable', order: placed.order };
-  return refutationFromConflict(table, buildConflict(placed.before, placed.after, contents, chain));
+  return refutationFromConflict(
+    table,
+    collectConflictingOps(placed.before, placed.after, contents, chain),
+  );
 }
 
 /**
@@ -79,7 +82,7 @@ function* buildSubsetChain(
   table: Table,
   contents: CollectionIndex,
   budget: Budget,
-): Generator<Slice, SubsetChain | { readonly conflict: readonly number[] } | undefined> {
+): Generator<Slice, NestedReadResults | { readonly conflict: readonly number[] } | undefined> {
   const { elements, numberOf, results } = contents;
   const levelOf = new Int32Array(elements).fill(NONE);
   const levelOfResult = new Int32Array(results.length);
@@ -90,7 +93,7 @@ function* buildSubsetChain(
     .toSorted((a, b) => a.ids.length - b.ids.length);
   const firstRead: number[] = [NONE];
   let level = 0;
-  let before: ReadResult | undefined;
+  let before: CollectionReadResult | undefined;
   let work = 0;
   for (const result of bySize) {
     const { ids, number, firstToReturn } = result;
@@ -112,7 +115,8 @@ function* buildSubsetChain(
     if (fresh > 0) level++;
     levelOfResult[number] = level;
     const first = firstRead[level] ?? NONE;
-    const isFirst = first === NONE || returnOf(table, firstToReturn) < returnOf(table, first);
+    const isFirst =
+      first === NONE || returnRankOf(table, firstToReturn) < returnRankOf(table, first);
     if (isFirst) firstRead[level] = firstToReturn;
     before = result;
     work += ids.length;
@@ -124,10 +128,14 @@ function* buildSubsetChain(
   return { last: level, levelOf, levelOfResult, firstRead };
 }
 
-function assignSlots(table: Table, contents: CollectionIndex, chain: SubsetChain): Slots {
+function assignOrderSlots(
+  table: Table,
+  contents: CollectionIndex,
+  chain: NestedReadResults,
+): OrderSlotAssignment {
   const { elementOf, firstPut, resultOf } = contents;
   const { last, levelOf, levelOfResult } = chain;
-  const slot = new Int32Array(table.size).fill(LEFT_OUT);
+  const slot = new Int32Array(table.size).fill(OMITTED_OPERATION_SLOT);
   const isFlexible = new Uint8Array(table.size);
   for (let row = 0; row < table.size; row++) {
     const element = elementOf[row] as number;
@@ -157,11 +165,11 @@ function assignSlots(table: Table, contents: CollectionIndex, chain: SubsetChain
  * @param after - the operation invoked after that return. If it is an add, so were all other adds
  *   of its element.
  */
-function buildConflict(
+function collectConflictingOps(
   before: number,
   after: number,
   { elementOf, resultOf }: CollectionIndex,
-  { levelOf, firstRead }: SubsetChain,
+  { levelOf, firstRead }: NestedReadResults,
 ): readonly number[] {
   const element = elementOf[after] as number;
   // The read misses an element that was read or acknowledged earlier.

@@ -47,7 +47,7 @@ export function inferAccountInvariants(
   return { ...opened, balances };
 }
 
-interface Transfer {
+interface AccountTransfer {
   /** The previous sum of the changed accounts, or null if they were all absent. */
   readonly before: number | null;
   readonly after: number;
@@ -55,7 +55,7 @@ interface Transfer {
 }
 
 /** Interprets a transaction as a transfer. Returns undefined if it changes nothing. */
-function parseTransfer(operation: Operation): Transfer | 'not-a-transfer' | undefined {
+function parseTransfer(operation: Operation): AccountTransfer | 'not-a-transfer' | undefined {
   if (operation.outcome === 'ok' && !operation.applied) return undefined;
   const parts = parseSteps(operation);
   const written = parts.filter(({ kind }) => kind === 'write');

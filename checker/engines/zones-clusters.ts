@@ -3,19 +3,19 @@ import { NONE, Numbering } from './numbering.ts';
 import { NO_VALUE, type Overwrites } from './wgl/problem.ts';
 
 /** The predecessor of a cluster whose writer is an unconditional write rather than a CAS. */
-export const ROOT = -2;
+export const NO_PREDECESSOR_CLUSTER = -2;
 /** The cluster number of a value that is never written. */
-export const NEVER_WRITTEN = -3;
+export const UNWRITTEN_VALUE_CLUSTER = -3;
 /** The cluster number of an operation that the check ignores. */
-export const IGNORED = -4;
+export const IGNORED_OP_CLUSTER = -4;
 /** The cluster number of the initial value. */
-export const INITIAL_CLUSTER = 0;
+export const INITIAL_VALUE_CLUSTER = 0;
 
 /**
  * A history grouped into clusters. A cluster is one value with its writer and its reads. Cluster 0
  * is the initial value, and the others are numbered in the order of their writers.
  */
-export interface Clusters {
+export interface ValueClusters {
   readonly count: number;
   /** The row of the writer of each cluster, or NONE for the initial value. */
   readonly writer: Int32Array;
@@ -43,41 +43,41 @@ export interface Clusters {
  * @param initial - the id of the initial value
  * @returns undefined if most values repeat, because few constraints would remain
  */
-export function buildClusters(
+export function buildValueClusters(
   table: Table,
   overwrites: Overwrites,
   initial: number,
-): Clusters | undefined {
-  const writers = indexWriters(overwrites, initial);
+): ValueClusters | undefined {
+  const writers = indexValueWriters(overwrites, initial);
   if (writers === undefined) return undefined;
   const { requires, isReadOnly } = overwrites;
   const { of, writer, count, map, isRepeated } = writers;
-  const from = new Int32Array(count).fill(ROOT);
+  const from = new Int32Array(count).fill(NO_PREDECESSOR_CLUSTER);
   let isExact = true;
   for (let row = 0; row < table.size; row++) {
     const required = requires[row] as number;
     const isRead = isReadOnly[row] === 1;
     // A crashed read returned nothing.
     if (isRead && !table.isCompleted(row)) continue;
-    let found = IGNORED;
+    let found = IGNORED_OP_CLUSTER;
     if (required !== NO_VALUE) {
       found = map.get(required);
-      if (found === NONE) found = NEVER_WRITTEN;
-      else if (isRepeated[found] === 1) found = IGNORED;
+      if (found === NONE) found = UNWRITTEN_VALUE_CLUSTER;
+      else if (isRepeated[found] === 1) found = IGNORED_OP_CLUSTER;
     } else if (!isRead && overwrites.forbids[row] === NO_VALUE) {
       continue;
     }
-    if (found === IGNORED) isExact = false;
+    if (found === IGNORED_OP_CLUSTER) isExact = false;
     if (isRead) of[row] = found;
-    else if (found !== IGNORED) from[of[row] as number] = found;
+    else if (found !== IGNORED_OP_CLUSTER) from[of[row] as number] = found;
   }
   return { count, writer, from, of, isRead: isReadOnly, isExact };
 }
 
-interface Writers {
+interface ValueWriterIndex {
   readonly count: number;
   readonly writer: Int32Array;
-  /** The cluster that each mutation writes. `buildClusters` assigns the reads later. */
+  /** The cluster that each mutation writes. `buildValueClusters` assigns the reads later. */
   readonly of: Int32Array;
   /** Maps each value to its first cluster. */
   readonly map: Numbering;
@@ -86,7 +86,7 @@ interface Writers {
 }
 
 /** Assigns a cluster to each mutation. Returns undefined if more than half repeat a value. */
-function indexWriters(overwrites: Overwrites, initial: number): Writers | undefined {
+function indexValueWriters(overwrites: Overwrites, initial: number): ValueWriterIndex | undefined {
   const { produces, isReadOnly } = overwrites;
   const size = produces.length;
   // Reads and mutations are mixed at random, so subtracting is faster than branching.
@@ -95,7 +95,7 @@ function indexWriters(overwrites: Overwrites, initial: number): Writers | undefi
   const map = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
   const writer = new Int32Array(mutations + 1);
   const isRepeated = new Uint8Array(mutations + 1);
-  const of = new Int32Array(size).fill(IGNORED);
+  const of = new Int32Array(size).fill(IGNORED_OP_CLUSTER);
   let count = 0;
   let repeated = 0;
   map.add(initial, count);

@@ -1,21 +1,21 @@
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine, NotLinearizable } from './decision.ts';
-import { collectOverwrites, type Overwrites } from './wgl/problem.ts';
+import { collectRowEffects, type Overwrites } from './wgl/problem.ts';
 import type { Slice } from './run.ts';
 import { unknownDecision, yieldDecision } from './wgl/slots.ts';
 import { findWriteShortage } from './wgl/visits.ts';
 import { NONE } from './numbering.ts';
 import {
-  buildClusters,
-  INITIAL_CLUSTER,
-  NEVER_WRITTEN,
-  ROOT,
-  type Clusters,
+  buildValueClusters,
+  INITIAL_VALUE_CLUSTER,
+  UNWRITTEN_VALUE_CLUSTER,
+  NO_PREDECESSOR_CLUSTER,
+  type ValueClusters,
 } from './zones-clusters.ts';
 
 /** Marks a cluster while a CAS chain is followed backwards, to detect cycles. */
-const VISITED = -2;
+const VISITED_CLUSTER_MARK = -2;
 
 /** The number of events between two deadline checks: a few milliseconds of work. */
 const EVENTS_PER_SLICE = 100_000;
@@ -32,13 +32,14 @@ const EVENTS_PER_SLICE = 100_000;
 export const zonesEngine: Engine = {
   name: 'zones',
   prepare(table, model) {
-    const overwrites = collectOverwrites(table, model);
+    const overwrites = collectRowEffects(table, model);
     if (overwrites === undefined) return undefined;
     const initial = table.columns.values.id(model.initial);
-    const clusters = buildClusters(table, overwrites, initial);
-    if (clusters?.isExact === true) return (budget) => decide(table, clusters, budget);
+    const clusters = buildValueClusters(table, overwrites, initial);
+    if (clusters?.isExact === true) return (budget) => decideByZones(table, clusters, budget);
     const found =
-      (clusters && refuteRelaxed(table, clusters)) ?? refuteByVisits(table, overwrites, initial);
+      (clusters && refuteRelaxedHistory(table, clusters)) ??
+      refuteByVisits(table, overwrites, initial);
     return found && (() => yieldDecision(found));
   },
 };
@@ -47,8 +48,8 @@ export const zonesEngine: Engine = {
  * Refutes a history from which constraints were dropped. The dropped constraints might refute it
  * earlier, so the reported prefix need not be the shortest.
  */
-function refuteRelaxed(table: Table, clusters: Clusters): NotLinearizable | undefined {
-  const pass = new ZonePass(table, clusters);
+function refuteRelaxedHistory(table: Table, clusters: ValueClusters): NotLinearizable | undefined {
+  const pass = new SinglePassZoneChecker(table, clusters);
   const conflict = pass.advance(table.events.length);
   if (conflict === undefined) return undefined;
   return { type: 'not-linearizable', byRank: pass.rank, conflict };
@@ -65,8 +66,12 @@ function refuteByVisits(
   return { type: 'not-linearizable', byRank: rank, conflict };
 }
 
-function* decide(table: Table, clusters: Clusters, budget: Budget): Generator<Slice, Decision> {
-  const pass = new ZonePass(table, clusters);
+function* decideByZones(
+  table: Table,
+  clusters: ValueClusters,
+  budget: Budget,
+): Generator<Slice, Decision> {
+  const pass = new SinglePassZoneChecker(table, clusters);
   const events = table.events.length;
   if (pass.bytes > budget.memoryBytesMax) return unknownDecision('memory');
   while (pass.rank < events) {
@@ -74,7 +79,7 @@ function* decide(table: Table, clusters: Clusters, budget: Budget): Generator<Sl
     if (conflict !== undefined) {
       const byRank = pass.rank;
       const orderBefore = (): Int32Array => {
-        const again = new ZonePass(table, clusters);
+        const again = new SinglePassZoneChecker(table, clusters);
         again.advance(byRank);
         return again.order();
       };
@@ -139,9 +144,9 @@ function* decide(table: Table, clusters: Clusters, budget: Budget): Generator<Sl
  * those that extended an `end`. If all other outcomes were unknown, the same clusters would be
  * needed, with the same writers, so the same rules would refute the history.
  */
-class ZonePass {
+class SinglePassZoneChecker {
   readonly #table: Table;
-  readonly #clusters: Clusters;
+  readonly #clusters: ValueClusters;
   /** The rank of the next event to handle or, after a conflict, of the conflicting completion. */
   rank = 0;
 
@@ -162,7 +167,7 @@ class ZonePass {
   readonly #coveredBy: Int32Array;
   readonly #firstUnexamined: Int32Array;
 
-  constructor(table: Table, clusters: Clusters) {
+  constructor(table: Table, clusters: ValueClusters) {
     const { count } = clusters;
     this.#table = table;
     this.#clusters = clusters;
@@ -176,8 +181,8 @@ class ZonePass {
     this.#endBy = new Int32Array(count);
     this.#coveredBy = new Int32Array(count).fill(NONE);
     this.#firstUnexamined = new Int32Array(count);
-    this.#chain[INITIAL_CLUSTER] = this.#newChain({
-      root: INITIAL_CLUSTER,
+    this.#chain[INITIAL_VALUE_CLUSTER] = this.#createCasChain({
+      root: INITIAL_VALUE_CLUSTER,
       begin: -1,
       end: -1,
       by: NONE,
@@ -208,12 +213,12 @@ class ZonePass {
       const row = event >>> 1;
       const cluster = of[row] as number;
       if (cluster < 0) {
-        if (cluster === NEVER_WRITTEN) return [row];
+        if (cluster === UNWRITTEN_VALUE_CLUSTER) return [row];
         continue;
       }
       let conflict: readonly number[] | undefined;
       if (chain[cluster] === NONE) {
-        conflict = this.#markNeeded(cluster, row);
+        conflict = this.#markWriteObserved(cluster, row);
       } else {
         const invoked = invoke[row] as number;
         const after = next[cluster] as number;
@@ -231,7 +236,7 @@ class ZonePass {
   }
 
   /** Handles the first completed operation that proves that a value was written. */
-  #markNeeded(cluster: number, row: number): readonly number[] | undefined {
+  #markWriteObserved(cluster: number, row: number): readonly number[] | undefined {
     const { writer, from } = this.#clusters;
     const { invoke } = this.#table;
     let end = invoke[row] as number;
@@ -241,14 +246,15 @@ class ZonePass {
       const invoked = invoke[writer[at] as number] as number;
       if (invoked > this.rank) return [row];
       if (invoked > end) end = invoked;
-      this.#chain[at] = VISITED;
+      this.#chain[at] = VISITED_CLUSTER_MARK;
       this.#neededBy[at] = row;
       const before = from[at] as number;
-      if (before === ROOT) {
-        chain = this.#newChain({ root: at, begin: this.rank, end, by: row });
+      if (before === NO_PREDECESSOR_CLUSTER) {
+        chain = this.#createCasChain({ root: at, begin: this.rank, end, by: row });
         break;
       }
-      if (before === NEVER_WRITTEN || this.#chain[before] === VISITED) return [row];
+      if (before === UNWRITTEN_VALUE_CLUSTER || this.#chain[before] === VISITED_CLUSTER_MARK)
+        return [row];
       const rival = this.#next[before] as number;
       if (rival !== NONE) return sortUniqueRows(this.#neededBy[rival] as number, row);
       this.#next[before] = at;
@@ -263,7 +269,7 @@ class ZonePass {
     return this.#extendZone(chain, end, row);
   }
 
-  #newChain(options: { root: number; begin: number; end: number; by: number }): number {
+  #createCasChain(options: { root: number; begin: number; end: number; by: number }): number {
     const chain = this.#chains++;
     this.#root[chain] = options.root;
     this.#begin[chain] = options.begin;
@@ -279,13 +285,13 @@ class ZonePass {
     this.#endBy[chain] = row;
     const covering = this.#coveredBy[chain] as number;
     if (covering !== NONE && (this.#begin[covering] as number) < end) {
-      return this.#conflict(covering, chain);
+      return this.#collectConflictRows(covering, chain);
     }
     const begin = this.#begin[chain] as number;
     if (end < begin) return undefined;
     let other = this.#firstUnexamined[chain] as number;
     for (; other < this.#chains && (this.#begin[other] as number) < end; other++) {
-      if ((this.#end[other] as number) > begin) return this.#conflict(chain, other);
+      if ((this.#end[other] as number) > begin) return this.#collectConflictRows(chain, other);
       this.#coveredBy[other] = chain;
     }
     this.#firstUnexamined[chain] = other;
@@ -296,11 +302,11 @@ class ZonePass {
    * Returns the rows that prove that each of two chains must precede the other. The chain of the
    * initial value begins before all events, which needs no proof.
    */
-  #conflict(earlier: number, later: number): readonly number[] {
+  #collectConflictRows(earlier: number, later: number): readonly number[] {
     const firstNeededBy = (chain: number): number =>
       this.#neededBy[this.#root[chain] as number] as number;
     const overlap = [this.#endBy[earlier] as number, firstNeededBy(later)];
-    return earlier === INITIAL_CLUSTER
+    return earlier === INITIAL_VALUE_CLUSTER
       ? sortUniqueRows(...overlap)
       : sortUniqueRows(...overlap, firstNeededBy(earlier), this.#endBy[later] as number);
   }
@@ -324,11 +330,11 @@ class ZonePass {
     const nextReadPosition = new Int32Array(count);
     let length = 0;
     for (let at = -1; at < rank; at++) {
-      const chain = at < 0 ? INITIAL_CLUSTER : (chainAt[at] as number);
+      const chain = at < 0 ? INITIAL_VALUE_CLUSTER : (chainAt[at] as number);
       if (chain === NONE) continue;
       let cluster = root[chain] as number;
       for (; cluster !== NONE; cluster = next[cluster] as number) {
-        if (cluster !== INITIAL_CLUSTER) order[length++] = writer[cluster] as number;
+        if (cluster !== INITIAL_VALUE_CLUSTER) order[length++] = writer[cluster] as number;
         nextReadPosition[cluster] = length;
         length += reads[cluster] as number;
       }

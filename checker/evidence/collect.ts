@@ -10,7 +10,7 @@ import { findStaleReads, type StaleRead } from './stale-read.ts';
 import { locateFirstViolation } from './stuck.ts';
 
 /** The evidence that the history of an object is not linearizable. */
-export interface Evidence {
+export interface ViolationEvidence {
   readonly stuck: Stuck;
   readonly counterexample: Counterexample | undefined;
   readonly staleReads: readonly StaleRead[];
@@ -23,7 +23,7 @@ export function* collectEvidence(
   model: Model,
   budget: Budget,
   refuted: NotLinearizable,
-): Generator<Slice, Evidence> {
+): Generator<Slice, ViolationEvidence> {
   const staleReads = findStaleReads(table, model);
   yield 'running';
   const first = staleReads[0]?.read;

@@ -7,7 +7,7 @@ import type { StateGraph } from './state-graph.ts';
  * prefix can then be summarized as one write of that state, and only the operations pending at the
  * cut still matter. Pending operations that have taken effect in every execution are omitted.
  */
-export interface Cut {
+export interface KnownStateCut {
   /** The rank of the first event after the cut. */
   readonly rank: number;
   readonly state: Json;
@@ -18,12 +18,12 @@ export interface Cut {
 }
 
 /** The maximum number of configurations to track before giving up. */
-const CONFIGURATIONS_MAX = 2_000;
+const TRACKED_CONFIGS_MAX = 2_000;
 /** The maximum number of pending operations to track. Each takes one bit of an integer. */
-const SLOTS_MAX = 31;
+const PENDING_OPERATIONS_MAX = 31;
 
 /** A possible state of the object, with bit sets that describe the pending operations. */
-interface Configuration {
+interface ExecutionConfiguration {
   readonly state: number;
   /** The pending operations that have taken effect. */
   readonly placed: number;
@@ -57,7 +57,7 @@ export class ConfigurationTracker {
   /** All crashed mutations, and one representative per effect number. */
   readonly #crashed: number[] = [];
   readonly #supply = new Map<number, number>();
-  #all: readonly Configuration[] = [{ state: 0, placed: 0, open: 0 }];
+  #all: readonly ExecutionConfiguration[] = [{ state: 0, placed: 0, open: 0 }];
 
   constructor(states: StateGraph) {
     this.#states = states;
@@ -67,7 +67,7 @@ export class ConfigurationTracker {
   invoke(row: number, isRead: boolean): boolean {
     const free = this.#slots.indexOf(undefined);
     const slot = free < 0 ? this.#slots.length : free;
-    if (slot >= SLOTS_MAX) return false;
+    if (slot >= PENDING_OPERATIONS_MAX) return false;
     this.#slots[slot] = row;
     const bit = 1 << slot;
     if (isRead) {
@@ -97,15 +97,15 @@ export class ConfigurationTracker {
 
   /** Handles a completion. Returns false if too many configurations are possible, or none. */
   complete(row: number): boolean {
-    if (this.#supply.size > CONFIGURATIONS_MAX) return false;
+    if (this.#supply.size > TRACKED_CONFIGS_MAX) return false;
     const slot = this.#slots.indexOf(row);
     const bit = 1 << slot;
-    const found = new Antichain(this.#reads);
-    const after = new Antichain(this.#reads);
+    const found = new ConfigurationAntichain(this.#reads);
+    const after = new ConfigurationAntichain(this.#reads);
     for (const each of this.#all) found.add(each);
     for (let i = 0; i < found.items.length; i++) {
-      if (found.items.length > CONFIGURATIONS_MAX) return false;
-      const each = found.items[i] as Configuration;
+      if (found.items.length > TRACKED_CONFIGS_MAX) return false;
+      const each = found.items[i] as ExecutionConfiguration;
       const { state, placed, open } = each;
       if (((placed | open) & bit) !== 0)
         after.add({ state, placed: placed & ~bit, open: open & ~bit });
@@ -137,7 +137,7 @@ export class ConfigurationTracker {
   }
 
   /** Splits the pending operations into certainly unapplied ones and possibly applied writes. */
-  pendingOperations(): Pick<Cut, 'open' | 'maybe'> {
+  pendingOperations(): Pick<KnownStateCut, 'open' | 'maybe'> {
     const open: number[] = [];
     const maybe = [...this.#crashed];
     for (const [slot, row] of this.#slots.entries()) {
@@ -153,18 +153,18 @@ export class ConfigurationTracker {
 
   /** Returns the configuration after the mutation with this bit (0 for a crashed mutation). */
   #applyMutation(
-    { placed, open }: Configuration,
+    { placed, open }: ExecutionConfiguration,
     state: number,
     bit: number,
     isWrite = (this.#writes & bit) !== 0,
-  ): Configuration {
+  ): ExecutionConfiguration {
     const done = placed | bit;
     const unseen = isWrite ? this.#writes & ~done : 0;
     return this.#applyReads({ state, placed: done, open: (open & ~bit) | unseen });
   }
 
   /** Applies all pending reads that match the state. */
-  #applyReads({ state, placed, open }: Configuration): Configuration {
+  #applyReads({ state, placed, open }: ExecutionConfiguration): ExecutionConfiguration {
     let served = placed;
     for (const [slot, row] of this.#slots.entries()) {
       const bit = 1 << slot;
@@ -176,16 +176,16 @@ export class ConfigurationTracker {
 }
 
 /** A set of configurations that rejects any configuration subsumed by a member. */
-class Antichain {
+class ConfigurationAntichain {
   readonly #reads: number;
-  readonly items: Configuration[] = [];
-  readonly #byState = new Map<number, Configuration[]>();
+  readonly items: ExecutionConfiguration[] = [];
+  readonly #byState = new Map<number, ExecutionConfiguration[]>();
 
   constructor(reads: number) {
     this.#reads = reads;
   }
 
-  add(configuration: Configuration): void {
+  add(configuration: ExecutionConfiguration): void {
     const others = this.#byState.get(configuration.state);
     if (others === undefined) {
       this.#byState.set(configuration.state, [configuration]);
@@ -197,7 +197,7 @@ class Antichain {
   }
 
   /** Returns true if every continuation of `b` is also one of `a`. Both have the same state. */
-  #subsumes(a: Configuration, b: Configuration): boolean {
+  #subsumes(a: ExecutionConfiguration, b: ExecutionConfiguration): boolean {
     const isOpenToo = (b.open & ~a.open) === 0;
     const isPlacedToo = (b.placed & ~(a.placed | a.open)) === 0;
     // Only reads may have taken effect in `a` but not in `b`.

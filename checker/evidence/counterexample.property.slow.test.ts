@@ -9,14 +9,14 @@ import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateHistory, mulberry32 } from '../testing/generate.ts';
 import { scaleRuns } from '../testing/runs.ts';
 import { Table } from '../history/table.ts';
-import { generateLagging } from '../testing/lagging.ts';
+import { generateStaleReadHistory } from '../testing/lagging.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';
-import { counterexampleHistory, weaken } from '../testing/weaken.ts';
+import { counterexampleHistory, forgetOutcome } from '../testing/weaken.ts';
 import type { Counterexample } from '../verdict.ts';
 import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
 import { StateGraph } from './state-graph.ts';
 import { WorkBudget } from './work-budget.ts';
-import { traceCuts } from './trace-cuts.ts';
+import { findKnownStateCuts } from './trace-cuts.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 /** The maximum number of operations for which brute force is feasible. */
@@ -66,7 +66,7 @@ function isProofOf(
   const weakened = history.flatMap((operation) =>
     strong.has(operation.id) || operation.outcome === 'info'
       ? [operation]
-      : weaken(operation, model),
+      : forgetOutcome(operation, model),
   );
   return checkKey(weakened, model, UNLIMITED).valid === false;
 }
@@ -130,7 +130,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
         const rest = operations.flatMap((operation) => {
           if (operation.outcome === 'info' || random() < 0.6) return [operation];
           weakened++;
-          return weaken(operation, model);
+          return forgetOutcome(operation, model);
         });
         expect(isLegal(rest, model)).toBe(true);
       }
@@ -147,7 +147,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
         const first = seed % 2 === 0 ? 0 : Math.floor(last * random());
         const effort = WorkBudget.of(UNLIMITED, 1e6);
         const states = new StateGraph(table, model);
-        for (const found of runToEnd(traceCuts(table, states, { first, last }, effort))) {
+        for (const found of runToEnd(findKnownStateCuts(table, states, { first, last }, effort))) {
           for (const begin of [suffixAfterCut, suffixWithOverlappingWrite]) {
             const rest = begin(found, table, model, table.events.length - 1);
             if (rest === undefined) continue;
@@ -156,7 +156,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
             const operations = rest.table
               .operations()
               .flatMap((operation, row) =>
-                rest.isWeak(row) ? weaken(operation, model) : [operation],
+                rest.isWeak(row) ? forgetOutcome(operation, model) : [operation],
               );
             expect(isLegal(operations, model), `seed ${seed}, rank ${found.rank}`).toBe(true);
           }
@@ -217,7 +217,7 @@ test('a stale read among unique writes has a counterexample of at most 12 operat
 test('histories of lagging replicas have minimal counterexamples, even with crashed writes', () => {
   let found = 0;
   for (let seed = 1; seed <= 120; seed++) {
-    const { events } = generateLagging({
+    const { events } = generateStaleReadHistory({
       seed,
       operations: 60,
       processes: 4,

@@ -1,13 +1,13 @@
-import type { Cut } from './configurations.ts';
+import type { KnownStateCut } from './configurations.ts';
 import { isBlindWrite } from './state-graph.ts';
 import type { Json } from '../history/history.ts';
 import { isArray, sameJson } from '../history/json.ts';
 import { REJECTED, type Model } from '../models/model.ts';
-import { CONTAINERS } from './relevance.ts';
+import { CONTAINER_FUNCTIONS } from './relevance.ts';
 import { ABSENT, Cursor, pickColumns, Table, type Columns } from '../history/table.ts';
 
 /** The suffix of a history after a cut: a point where the state of the object is certain. */
-export interface CutSuffix {
+export interface HistoryAfterCut {
   /**
    * The operations after the cut, preceded by synthetic operations that establish the state at the
    * cut unless it is the initial state.
@@ -32,15 +32,15 @@ export interface CutSuffix {
  * @returns undefined if no short sequence of operations is known to reach that state
  */
 export function suffixAfterCut(
-  cut: Cut,
+  cut: KnownStateCut,
   table: Table,
   model: Model,
   last: number,
-): CutSuffix | undefined {
-  const synthetic = synthesizeSetup(cut, table, model);
+): HistoryAfterCut | undefined {
+  const synthetic = synthesizeSetupOps(cut, table, model);
   if (synthetic === undefined) return undefined;
   const isMaybe = new Set(cut.maybe);
-  return buildSuffix({
+  return buildHistoryAfterCut({
     cut,
     table,
     last,
@@ -59,11 +59,11 @@ export function suffixAfterCut(
  * @returns undefined if the construction is impossible or no stronger than `suffixAfterCut`
  */
 export function suffixWithOverlappingWrite(
-  cut: Cut,
+  cut: KnownStateCut,
   table: Table,
   model: Model,
   last: number,
-): CutSuffix | undefined {
+): HistoryAfterCut | undefined {
   const write = model.assign?.(cut.state);
   const event = table.events[cut.rank - 1] ?? 0;
   // The last operation to complete before the cut is omitted, so its position can be reused.
@@ -73,11 +73,18 @@ export function suffixWithOverlappingWrite(
   const others = new Set(cut.maybe.filter((row) => !isBlindWrite(cursor.at(row), model)));
   if (cut.maybe.every((row) => others.has(row) || !table.isCompleted(row))) return undefined;
   const synthetic = [{ ...write, output: write.input, process: -1 }];
-  return buildSuffix({ cut, table, last, synthetic, isWeak: (row) => others.has(row), until });
+  return buildHistoryAfterCut({
+    cut,
+    table,
+    last,
+    synthetic,
+    isWeak: (row) => others.has(row),
+    until,
+  });
 }
 
 interface SuffixOptions {
-  readonly cut: Cut;
+  readonly cut: KnownStateCut;
   readonly table: Table;
   readonly last: number;
   readonly synthetic: readonly SyntheticOperation[];
@@ -86,7 +93,14 @@ interface SuffixOptions {
   readonly until: number | undefined;
 }
 
-function buildSuffix({ cut, table, last, synthetic, isWeak, until }: SuffixOptions): CutSuffix {
+function buildHistoryAfterCut({
+  cut,
+  table,
+  last,
+  synthetic,
+  isWeak,
+  until,
+}: SuffixOptions): HistoryAfterCut {
   const rows = [...cut.open, ...cut.maybe];
   for (let rank = cut.rank; rank <= last; rank++) {
     const event = table.events[rank] as number;
@@ -97,10 +111,10 @@ function buildSuffix({ cut, table, last, synthetic, isWeak, until }: SuffixOptio
     const row = rows[i - synthetic.length];
     return row !== undefined && (isWeak(row) || (table.return[row] as number) > last) ? 1 : 0;
   });
-  const columns = prependSynthetic(
+  const columns = prependSyntheticRows(
     pickColumns(table.columns, rows),
     synthetic,
-    timeOf(table, cut.rank - 1),
+    eventTimeAtRank(table, cut.rank - 1),
   );
   if (until !== undefined) columns.return[synthetic.length - 1] = until;
   const rest = new Table(columns);
@@ -118,15 +132,15 @@ interface SyntheticOperation {
 /** The number of events before a cut that are searched for an operation that produces its state. */
 const EVENTS_SEARCHED_MAX = 64;
 /** The maximum number of container elements that are restored by synthetic insertions. */
-const ELEMENTS_MAX = 100;
+const RESTORED_ELEMENTS_MAX = 100;
 
 /**
  * Returns operations that lead from the initial state to the state at the cut: the model's own
  * assignment, or one insertion per container element, or a copy of one of the last operations
  * before the cut, such as the `acquire` of a lock.
  */
-function synthesizeSetup(
-  cut: Cut,
+function synthesizeSetupOps(
+  cut: KnownStateCut,
   table: Table,
   model: Model,
 ): readonly SyntheticOperation[] | undefined {
@@ -134,10 +148,10 @@ function synthesizeSetup(
   if (sameJson(state, model.initial)) return [];
   const write = model.assign?.(state);
   if (write !== undefined) return [{ ...write, output: write.input, process: -1 }];
-  const put = CONTAINERS[model.structure ?? '']?.put;
+  const put = CONTAINER_FUNCTIONS[model.structure ?? '']?.put;
   if (put !== undefined && isArray(state)) {
     const synthetic = state.map((input) => ({ f: put, input, output: input, process: -1 }));
-    return synthetic.length <= ELEMENTS_MAX ? synthetic : undefined;
+    return synthetic.length <= RESTORED_ELEMENTS_MAX ? synthetic : undefined;
   }
   const cursor = new Cursor(table.columns);
   for (let rank = cut.rank - 1; rank >= Math.max(0, cut.rank - EVENTS_SEARCHED_MAX); rank--) {
@@ -153,14 +167,14 @@ function synthesizeSetup(
   return undefined;
 }
 
-function timeOf(table: Table, rank: number): number {
+function eventTimeAtRank(table: Table, rank: number): number {
   const event = table.events[Math.max(rank, 0)] as number;
   const { invokeTime, returnTime } = table.columns;
   return ((event & 1) === 1 ? returnTime : invokeTime)[event >>> 1] as number;
 }
 
 /** Prepends rows for the synthetic operations. */
-function prependSynthetic(
+function prependSyntheticRows(
   columns: Columns,
   synthetic: readonly SyntheticOperation[],
   time: number,

@@ -28,7 +28,7 @@ export function formatOnlyFailedWriters(
   what?: string,
 ): string {
   const done = PAST_PARTICIPLES[failed[0]?.f ?? ''] ?? 'written';
-  return `only ${describeFailed(failed)} had ${done}${what === undefined ? '' : ` ${what}`}${formatFirstInvoker(failed, phrases)}${FAILED_WRITE_CAUSES}`;
+  return `only ${describeFailedWrites(failed)} had ${done}${what === undefined ? '' : ` ${what}`}${formatFirstInvoker(failed, phrases)}${FAILED_WRITE_CAUSES}`;
 }
 
 /** Returns `, not counting 1 that failed (by process 3 at 0.002 s): …`, or an empty string. */
@@ -39,7 +39,7 @@ export function formatUncountedFailures(failed: readonly Operation[], phrases: P
 }
 
 /** Returns `a failed write`, `failed write operations` or `an unapplied cas`. */
-export function describeFailed(failed: readonly Operation[]): string {
+export function describeFailedWrites(failed: readonly Operation[]): string {
   const isUnapplied = failed.every(({ applied }) => !applied);
   const [f, ...others] = new Set(failed.map((each) => each.f));
   if (failed.length === 1) return `${isUnapplied ? 'an unapplied' : 'a failed'} ${f}`;

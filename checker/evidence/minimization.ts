@@ -1,7 +1,7 @@
 import { runInSlices, type Slice } from '../engines/run.ts';
 import type { Counterexample, CounterexampleOperation } from '../verdict.ts';
 import type { WorkBudget } from './work-budget.ts';
-import type { StartingPoint } from './starting-points.ts';
+import type { MinimizationStart } from './starting-points.ts';
 import { asOpen, type WeakenedHistory } from './weakening.ts';
 
 /** A counterexample in two forms: one to display and one to derive the explanation from. */
@@ -24,16 +24,16 @@ export interface CounterexampleCandidate {
 }
 
 /** The maximum number of weak operations for which minimization tries to omit some. */
-const PRUNABLE_WEAK_MAX = 40;
+const PRUNABLE_WEAK_OPS_MAX = 40;
 
-interface SubsetResult {
+interface SubsetCheckResult {
   readonly isRefuted: boolean;
   /** The rows of the weak operations that the legal order used. */
   readonly used: readonly number[];
 }
 
 /** A counterexample up to this size fits on a screen, so all relevant operations are shown. */
-export const SCREENFUL_SIZE = 12;
+export const OPERATIONS_PER_SCREEN = 12;
 
 /**
  * Shrinks a refutation to a minimal set of *strong* operations: the history stays refuted if all
@@ -49,7 +49,7 @@ export class CounterexampleMinimizer {
   #weakening: WeakenedHistory;
   #pool: number[];
   readonly #isKnown: boolean;
-  readonly #before: StartingPoint['before'];
+  readonly #before: MinimizationStart['before'];
   readonly #effort: WorkBudget;
   #kept: number[] = [];
   /** False once a subset could not be decided. The result may then not be minimal. */
@@ -57,7 +57,7 @@ export class CounterexampleMinimizer {
   /** The rows of the weak operations that some legal order needed. */
   readonly #needed = new Set<number>();
 
-  constructor({ weakening, pool, isKnown, before }: StartingPoint, effort: WorkBudget) {
+  constructor({ weakening, pool, isKnown, before }: MinimizationStart, effort: WorkBudget) {
     this.#before = before;
     this.#weakening = weakening;
     this.#pool = pool;
@@ -66,8 +66,9 @@ export class CounterexampleMinimizer {
   }
 
   *run(): Generator<Slice, CounterexampleCandidate | undefined> {
-    if (!this.#isKnown && !(yield* this.#refutes(this.#pool))) return undefined;
-    const isMinimal = (yield* this.#reduce()) && (yield* this.#verify()) && this.#isCertain;
+    if (!this.#isKnown && !(yield* this.#isSubsetRefuted(this.#pool))) return undefined;
+    const isMinimal =
+      (yield* this.#keepNecessaryOps()) && (yield* this.#verifyMinimality()) && this.#isCertain;
     return this.#toCandidate(isMinimal);
   }
 
@@ -75,10 +76,10 @@ export class CounterexampleMinimizer {
    * Moves the necessary operations from the pool to the kept set. Returns false if the budget ran
    * out, in which case their union still refutes the history.
    */
-  *#reduce(): Generator<Slice, boolean> {
+  *#keepNecessaryOps(): Generator<Slice, boolean> {
     while (this.#pool.length > 0) {
-      this.#narrow();
-      if (!(yield* this.#shorten())) return false;
+      this.#switchToSmallerHistory();
+      if (!(yield* this.#truncateToRefutingPrefix())) return false;
       const last = this.#pool.pop();
       if (last !== undefined) this.#kept.push(last);
     }
@@ -86,7 +87,7 @@ export class CounterexampleMinimizer {
   }
 
   /** Truncates the pool to its shortest prefix that still refutes the history. */
-  *#shorten(): Generator<Slice, boolean> {
+  *#truncateToRefutingPrefix(): Generator<Slice, boolean> {
     // Invariant: the first `high` candidates suffice and the first `low` do not (-1 if unknown).
     const isFirst = this.#kept.length === 0;
     let low = isFirst ? 0 : -1;
@@ -103,7 +104,7 @@ export class CounterexampleMinimizer {
       if (isFirst && low < step) count = Math.min(count, step);
       if (!isFirst && low < 0) count = Math.max(0, high - step);
       step *= 2;
-      const isEnough = yield* this.#refutes([...this.#kept, ...this.#pool.slice(0, count)]);
+      const isEnough = yield* this.#isSubsetRefuted([...this.#kept, ...this.#pool.slice(0, count)]);
       if (isEnough) high = count;
       else low = count;
     }
@@ -112,7 +113,7 @@ export class CounterexampleMinimizer {
   }
 
   /** Switches to a smaller history if one suffices. */
-  #narrow(): void {
+  #switchToSmallerHistory(): void {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);
     this.#effort.spend(this.#weakening.table.size >>> 2);
     const narrowed = this.#weakening.narrow(strong);
@@ -129,21 +130,21 @@ export class CounterexampleMinimizer {
    * Verifies that every kept operation is necessary: a legal order must exist without its outcome.
    * Those orders also reveal which weak operations are needed.
    */
-  *#verify(): Generator<Slice, boolean> {
+  *#verifyMinimality(): Generator<Slice, boolean> {
     const orders = new Map<number, readonly number[]>();
     const kept = this.#kept;
     for (const row of kept) {
       if (this.#effort.isOverdue) return false;
       const others = this.#kept.filter((each) => each !== row);
-      const decided = yield* this.#decide(others);
+      const decided = yield* this.#decideSubset(others);
       if (decided === undefined) return false;
       if (decided.isRefuted) this.#kept = others;
       else orders.set(row, decided.used);
     }
     const used = new Set([...orders.values()].flat());
     for (const row of this.#kept) used.delete(row);
-    const isTooLarge = this.#kept.length + used.size > SCREENFUL_SIZE;
-    if (isTooLarge && used.size <= PRUNABLE_WEAK_MAX) yield* this.#pruneWeak(orders);
+    const isTooLarge = this.#kept.length + used.size > OPERATIONS_PER_SCREEN;
+    if (isTooLarge && used.size <= PRUNABLE_WEAK_OPS_MAX) yield* this.#pruneWeakOperations(orders);
     else for (const row of used) this.#needed.add(row);
     return true;
   }
@@ -155,7 +156,7 @@ export class CounterexampleMinimizer {
    * @param orders - for each strong operation: the weak ones in a legal order that exists without
    *   its outcome
    */
-  *#pruneWeak(orders: ReadonlyMap<number, readonly number[]>): Generator<Slice, void> {
+  *#pruneWeakOperations(orders: ReadonlyMap<number, readonly number[]>): Generator<Slice, void> {
     for (const row of this.#kept) {
       if (this.#effort.isOverdue) {
         this.#isCertain = false;
@@ -169,7 +170,7 @@ export class CounterexampleMinimizer {
       ): Generator<Slice, boolean> {
         const all = new Set([...this.#needed, ...weak, ...own]);
         for (const each of others) all.delete(each);
-        const decided = yield* this.#decideWith(others, [...all]);
+        const decided = yield* this.#decideWithWeakOps(others, [...all]);
         return decided?.isRefuted === false;
       }.bind(this);
       if (yield* isEnough([])) continue;
@@ -183,22 +184,22 @@ export class CounterexampleMinimizer {
     }
   }
 
-  *#refutes(strong: readonly number[]): Generator<Slice, boolean> {
-    const decided = yield* this.#decide(strong);
+  *#isSubsetRefuted(strong: readonly number[]): Generator<Slice, boolean> {
+    const decided = yield* this.#decideSubset(strong);
     if (decided === undefined) this.#isCertain = false;
     return decided?.isRefuted === true;
   }
 
-  *#decide(strong: readonly number[]): Generator<Slice, SubsetResult | undefined> {
+  *#decideSubset(strong: readonly number[]): Generator<Slice, SubsetCheckResult | undefined> {
     const sorted = [...strong].sort((a, b) => a - b);
-    return yield* this.#decideWith(sorted, this.#weakening.relevantWeakRows(sorted));
+    return yield* this.#decideWithWeakOps(sorted, this.#weakening.relevantWeakRows(sorted));
   }
 
   /** Returns undefined if the subset could not be decided within the budget. */
-  *#decideWith(
+  *#decideWithWeakOps(
     strong: readonly number[],
     weak: readonly number[],
-  ): Generator<Slice, SubsetResult | undefined> {
+  ): Generator<Slice, SubsetCheckResult | undefined> {
     const weakening = this.#weakening;
     const table = weakening.selectTable(strong, weak);
     const decided = yield* this.#effort.decide(table, weakening.model);
@@ -220,15 +221,15 @@ export class CounterexampleMinimizer {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);
     const relevant = this.#weakening.relevantWeakRows(strong);
     const needed = [...this.#needed];
-    const isScreenful = strong.length + relevant.length <= SCREENFUL_SIZE;
+    const isScreenful = strong.length + relevant.length <= OPERATIONS_PER_SCREEN;
     const shown = isScreenful || !isMinimal ? [...relevant, ...needed] : needed;
     const size = strong.length + new Set(shown).difference(new Set(this.#kept)).size;
     const build = (): Generator<Slice, CounterexampleResult> =>
-      this.#build(isMinimal, strong, shown, relevant);
+      this.#buildResult(isMinimal, strong, shown, relevant);
     return { isMinimal, size, strong: strong.length, build };
   }
 
-  *#build(
+  *#buildResult(
     isMinimal: boolean,
     strong: readonly number[],
     shown: readonly number[],

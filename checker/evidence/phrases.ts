@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
-import { shortKey, show } from '../models/register.ts';
+import { truncateKey, show } from '../models/register.ts';
 import { processNameOf } from '../history/process-names.ts';
 import type { Columns } from '../history/table.ts';
 
@@ -44,25 +44,25 @@ export class Phrases {
   /** Formats the invocation: `by process 4 at 31.180 s on n2`. */
   begunBy({ process, invoke, invokeTime, node }: Operation): string {
     if (invoke < 0) return AT_HISTORY_START;
-    return `by ${this.process(process)} ${this.#at(invoke, invokeTime)}${formatNode(node)}`;
+    return `by ${this.process(process)} ${this.#formatTimePhrase(invoke, invokeTime)}${formatNodeSuffix(node)}`;
   }
 
   /** Formats the completion: `at 31.180 s by process 2 on n3`. */
   completedBy(operation: Operation): string {
     const { process, node, returnTime } = operation;
     if (operation.return < 0) return AT_HISTORY_START;
-    return `${this.#at(operation.return, returnTime)} by ${this.process(process)}${formatNode(node)}`;
+    return `${this.#formatTimePhrase(operation.return, returnTime)} by ${this.process(process)}${formatNodeSuffix(node)}`;
   }
 
   /** Formats the completion time: `31.180 s`, or `line 7`. */
   completion(operation: Operation): string {
-    return this.#timestamp(operation.return, operation.returnTime);
+    return this.#formatEventTime(operation.return, operation.returnTime);
   }
 
   /** Formats the interval of an operation: `31.180 s to 31.207 s`, or `line 7 to line 9`. */
   span(operation: Operation): string {
     if (operation.return < 0) return AT_HISTORY_START;
-    return `${this.#timestamp(operation.invoke, operation.invokeTime)} to ${this.completion(operation)}`;
+    return `${this.#formatEventTime(operation.invoke, operation.invokeTime)} to ${this.completion(operation)}`;
   }
 
   /** Formats the gap between two operations, with a leading space: ` (27.0 ms earlier)`. */
@@ -75,7 +75,7 @@ export class Phrases {
 
   /** Formats the result: `returned 3`, or `of 5 was acknowledged at 1.002 s`. */
   result(operation: Operation): string {
-    const until = this.#at(operation.return, operation.returnTime);
+    const until = this.#formatTimePhrase(operation.return, operation.returnTime);
     if (['read', 'get', 'watch'].includes(operation.f)) return `returned ${show(operation.output)}`;
     if (!operation.applied) return `of ${show(operation.input)} found a different value ${until}`;
     return operation.input === null
@@ -89,31 +89,31 @@ export class Phrases {
     return text.replaceAll(/\bprocess (\d+)/g, (_, number: string) => this.process(Number(number)));
   }
 
-  #at(position: number, time: number): string {
+  #formatTimePhrase(position: number, time: number): string {
     if (position < 0) return AT_HISTORY_START;
-    return `${this.#lines === undefined ? 'at' : 'in'} ${this.#timestamp(position, time)}`;
+    return `${this.#lines === undefined ? 'at' : 'in'} ${this.#formatEventTime(position, time)}`;
   }
 
-  #timestamp(position: number, time: number): string {
+  #formatEventTime(position: number, time: number): string {
     if (position < 0) return 'the start of the history';
     if (this.#lines === undefined) return formatTimestamp(time, this.#form);
     return `line ${this.#lines[position] ?? position + 1}`;
   }
 }
 
-function formatNode(node: string | undefined): string {
+function formatNodeSuffix(node: string | undefined): string {
   return node === undefined ? '' : ` on ${node}`;
 }
 
 /** Returns `process 4`, or the name of the process if it is not just a number. */
 export function processName(number: number, name: string | null | undefined): string {
   if (name === undefined || name === null) return `process ${number}`;
-  return /^\d*$/.test(name) ? `process ${name}` : shortKey(name);
+  return /^\d*$/.test(name) ? `process ${name}` : truncateKey(name);
 }
 
 /** Returns ` of key k17`, or an empty string if the operation has no key. */
 export function formatKeySuffix({ key }: Operation): string {
-  return key === undefined ? '' : ` of key ${shortKey(key)}`;
+  return key === undefined ? '' : ` of key ${truncateKey(key)}`;
 }
 
 /** A timestamp format: the number of decimals of a second, or a unit for whole numbers. */

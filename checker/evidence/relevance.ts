@@ -6,19 +6,21 @@ import { txnKv } from '../models/txn-kv.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
 /** The insert and remove functions of each container. A removal returns null if it is empty. */
-export const CONTAINERS: Partial<Record<string, { readonly put: string; readonly take: string }>> =
-  {
-    queue: { put: 'enqueue', take: 'dequeue' },
-    bag: { put: 'enqueue', take: 'dequeue' },
-    stack: { put: 'push', take: 'pop' },
-  };
+export const CONTAINER_FUNCTIONS: Partial<
+  Record<string, { readonly put: string; readonly take: string }>
+> = {
+  queue: { put: 'enqueue', take: 'dequeue' },
+  bag: { put: 'enqueue', take: 'dequeue' },
+  stack: { put: 'push', take: 'pop' },
+};
 
 /** The insert and read-all functions of each grow-only collection. */
-export const COLLECTIONS: Partial<Record<string, { readonly put: string; readonly read: string }>> =
-  {
-    set: { put: 'add', read: 'read' },
-    list: { put: 'append', read: 'read' },
-  };
+export const COLLECTION_FUNCTIONS: Partial<
+  Record<string, { readonly put: string; readonly read: string }>
+> = {
+  set: { put: 'add', read: 'read' },
+  list: { put: 'append', read: 'read' },
+};
 
 /**
  * Returns the weak mutations that can affect an order of the strong operations. A weak operation
@@ -47,12 +49,12 @@ export function findRelevantMutations(
   weak: number[],
 ): number[] {
   const structure = model.structure ?? '';
-  const collection = COLLECTIONS[structure];
-  if (collection !== undefined) return relevantToCollection(table, strong, weak);
+  const collection = COLLECTION_FUNCTIONS[structure];
+  if (collection !== undefined) return relevantCollectionOps(table, strong, weak);
   if (structure === 'ids') return [];
-  if (model.name === multiRegister.name) return relevantToRegisters(table, strong, weak);
-  const container = CONTAINERS[structure];
-  if (container !== undefined) return relevantToContainer(table, strong, weak, container.put);
+  if (model.name === multiRegister.name) return relevantRegisterOps(table, strong, weak);
+  const container = CONTAINER_FUNCTIONS[structure];
+  if (container !== undefined) return relevantContainerOps(table, strong, weak, container.put);
   return weak;
 }
 
@@ -72,12 +74,12 @@ export function findRelevantProducers(
   }
   const structure = model.structure ?? '';
   if (structure === 'counter' || structure === 'grow-counter') return relevant;
-  const put = (CONTAINERS[structure] ?? COLLECTIONS[structure])?.put;
+  const put = (CONTAINER_FUNCTIONS[structure] ?? COLLECTION_FUNCTIONS[structure])?.put;
   const { f, functions } = table.columns;
   return relevant.filter((row) => functions[f[row] as number] === put);
 }
 
-function relevantToCollection(table: Table, strong: readonly number[], weak: number[]): number[] {
+function relevantCollectionOps(table: Table, strong: readonly number[], weak: number[]): number[] {
   const { output, input, values } = table.columns;
   const seen = new Set<number>();
   for (const row of strong) {
@@ -86,7 +88,7 @@ function relevantToCollection(table: Table, strong: readonly number[], weak: num
   return weak.filter((row) => seen.has(input[row] as number));
 }
 
-function relevantToRegisters(table: Table, strong: readonly number[], weak: number[]): number[] {
+function relevantRegisterOps(table: Table, strong: readonly number[], weak: number[]): number[] {
   const cursor = new Cursor(table.columns);
   const registers = (row: number, isWrite: boolean): readonly string[] =>
     parseMicroOperations(cursor.at(row))
@@ -96,7 +98,7 @@ function relevantToRegisters(table: Table, strong: readonly number[], weak: numb
   return weak.filter((row) => registers(row, true).some((written) => read.has(written)));
 }
 
-function relevantToContainer(
+function relevantContainerOps(
   table: Table,
   strong: readonly number[],
   weak: number[],

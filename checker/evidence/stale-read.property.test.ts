@@ -5,13 +5,13 @@ import { pair, type HistoryEvent, type Json, type Operation } from '../history/h
 import { casRegister } from '../models/register.ts';
 import { Table } from '../history/table.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
-import { generateLagging, type LaggingOptions } from '../testing/lagging.ts';
+import { generateStaleReadHistory, type StaleReadSimOptions } from '../testing/lagging.ts';
 import { findStaleReads } from './stale-read.ts';
 
 function laggingOptions(size: {
   readonly min: number;
   readonly max: number;
-}): fc.Arbitrary<LaggingOptions> {
+}): fc.Arbitrary<StaleReadSimOptions> {
   return fc.record({
     seed: fc.integer({ min: 0, max: 1_000_000_000 }),
     operations: fc.integer(size),
@@ -33,7 +33,7 @@ describe('findStaleReads on a register with lagging replicas', () => {
     const seen = { named: 0, fresh: 0, stale: 0, late: 0, lateNamed: 0 };
     fc.assert(
       fc.property(laggingOptions({ min: 20, max: 120 }), (options) => {
-        const { events, indexOf, seenBy } = generateLagging(options);
+        const { events, indexOf, seenBy } = generateStaleReadHistory(options);
         const operations = pairOperations(events);
         const named = findStaleReads(operations, casRegister);
         for (const { read, overwrittenBy } of named) {
@@ -70,7 +70,7 @@ describe('findStaleReads on a register with lagging replicas', () => {
     let claims = 0;
     fc.assert(
       fc.property(laggingOptions({ min: 10, max: 25 }), (options) => {
-        const operations = pairOperations(generateLagging(options).events);
+        const operations = pairOperations(generateStaleReadHistory(options).events);
         for (const { read, value, overwrittenBy } of findStaleReads(operations, casRegister)) {
           claims++;
           const evidence = operations.filter(
@@ -91,7 +91,7 @@ describe('findStaleReads on a register with lagging replicas', () => {
     const seen = { named: 0, unnamed: 0 };
     fc.assert(
       fc.property(laggingOptions({ min: 10, max: 80 }), (options) => {
-        const operations = pairOperations(generateLagging(options).events);
+        const operations = pairOperations(generateStaleReadHistory(options).events);
         const named = findStaleReads(operations, casRegister);
         const expected = operations
           .filter(({ f, outcome }) => f === 'read' && outcome === 'ok')

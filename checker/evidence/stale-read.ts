@@ -1,6 +1,6 @@
 import { defined } from '../assert.ts';
 import { NONE, Numbering } from '../engines/numbering.ts';
-import { NO_VALUE, collectOverwrites, type Overwrites } from '../engines/wgl/problem.ts';
+import { NO_VALUE, collectRowEffects, type Overwrites } from '../engines/wgl/problem.ts';
 import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { NEVER, Table } from '../history/table.ts';
@@ -63,14 +63,14 @@ export function findStaleReads(
   model: Model,
 ): readonly StaleRead[] {
   const table = history instanceof Table ? history : Table.of(history);
-  const overwrites = collectOverwrites(table, model);
+  const overwrites = collectRowEffects(table, model);
   if (overwrites === undefined) return [];
   const { values } = table.columns;
   const operation = (row: number): Operation =>
     history instanceof Table
       ? table.operation(row)
       : defined(history[row], 'the operation of a row');
-  const lifetimes = indexLifetimes(table, overwrites, values.id(model.initial));
+  const lifetimes = indexValueLifetimes(table, overwrites, values.id(model.initial));
   return findStaleRows(table, overwrites, lifetimes).map(([row, by]) => {
     const read = operation(row);
     const overwrittenBy = operation(by);
@@ -85,7 +85,7 @@ export function findStaleReads(
 }
 
 /** The distinct values, numbered by first write. A value that was written once has one lifetime. */
-interface Lifetimes {
+interface ValueLifetimes {
   readonly count: number;
   /** The value that each row writes or proves to be written, or NONE. */
   readonly shown: Int32Array;
@@ -100,7 +100,11 @@ interface Lifetimes {
   readonly isUnique: Uint8Array;
 }
 
-function indexLifetimes(table: Table, overwrites: Overwrites, initial: number): Lifetimes {
+function indexValueLifetimes(
+  table: Table,
+  overwrites: Overwrites,
+  initial: number,
+): ValueLifetimes {
   const { requires, produces, isReadOnly } = overwrites;
   const { size, invoke, return: returns } = table;
   const lifetimes = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
@@ -136,12 +140,12 @@ function indexLifetimes(table: Table, overwrites: Overwrites, initial: number): 
 function findStaleRows(
   table: Table,
   { isReadOnly }: Overwrites,
-  lifetimes: Lifetimes,
+  lifetimes: ValueLifetimes,
 ): readonly (readonly [read: number, by: number])[] {
   const { events, invoke, return: returns } = table;
   const { shown } = lifetimes;
-  const { invokedSince, endedBy } = boundLifetimes(table, lifetimes);
-  const firstFrom = firstCompletions(table, isReadOnly);
+  const { invokedSince, endedBy } = computeLifetimeBounds(table, lifetimes);
+  const firstFrom = indexNextCompletedWrites(table, isReadOnly);
   const found: [number, number][] = [];
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
@@ -150,20 +154,23 @@ function findStaleRows(
     const lifetime = shown[row] as number;
     if (lifetime === NONE) continue;
     const later = firstFrom[invokedSince[lifetime] as number] as number;
-    const by = firstToComplete(returns, endedBy[lifetime] as number, later);
+    const by = earlierCompletedRow(returns, endedBy[lifetime] as number, later);
     if (by !== NONE && (returns[by] as number) < (invoke[row] as number)) found.push([row, by]);
   }
   return found;
 }
 
 /** Returns, for each row and the end, the first acknowledged mutation to return from there on. */
-function firstCompletions({ size, return: returns }: Table, isReadOnly: Uint8Array): Int32Array {
+function indexNextCompletedWrites(
+  { size, return: returns }: Table,
+  isReadOnly: Uint8Array,
+): Int32Array {
   const firstFrom = new Int32Array(size + 1);
   let first = NONE;
   firstFrom[size] = first;
   for (let row = size - 1; row >= 0; row--) {
     const isAcknowledged = isReadOnly[row] === 0 && returns[row] !== NEVER;
-    if (isAcknowledged) first = firstToComplete(returns, first, row);
+    if (isAcknowledged) first = earlierCompletedRow(returns, first, row);
     firstFrom[row] = first;
   }
   return firstFrom;
@@ -177,7 +184,7 @@ interface LifetimeBounds {
 }
 
 /** Bounds the start and the end of each value's lifetime, in one pass over the completions. */
-function boundLifetimes(table: Table, lifetimes: Lifetimes): LifetimeBounds {
+function computeLifetimeBounds(table: Table, lifetimes: ValueLifetimes): LifetimeBounds {
   const { events } = table;
   const { count, shown, expected, writer, isUnique } = lifetimes;
   const invokedSince = new Int32Array(count).fill(NONE);
@@ -209,7 +216,7 @@ function boundLifetimes(table: Table, lifetimes: Lifetimes): LifetimeBounds {
 }
 
 /** Returns the row that completed first, or NONE if both are NONE. */
-function firstToComplete(returns: Int32Array, a: number, b: number): number {
+function earlierCompletedRow(returns: Int32Array, a: number, b: number): number {
   if (a === NONE || b === NONE) return a === NONE ? b : a;
   return (returns[a] as number) <= (returns[b] as number) ? a : b;
 }

@@ -6,11 +6,11 @@ import { kubernetes } from '../models/kubernetes/index.ts';
 import type { Model } from '../models/model.ts';
 import type { Table } from '../history/table.ts';
 import { suffixAfterCut, suffixWithOverlappingWrite } from './cut-suffix.ts';
-import type { Cut } from './configurations.ts';
+import type { KnownStateCut } from './configurations.ts';
 import { StateGraph } from './state-graph.ts';
 import type { WorkBudget } from './work-budget.ts';
 import type { StaleRead } from './stale-read.ts';
-import { traceCuts } from './trace-cuts.ts';
+import { findKnownStateCuts } from './trace-cuts.ts';
 import { WeakenedHistory } from './weakening.ts';
 
 /**
@@ -19,7 +19,7 @@ import { WeakenedHistory } from './weakening.ts';
  */
 const CUT_SEARCH_WINDOWS = [256, 2_048, 16_384, Infinity] as const;
 /** The share of the remaining work budget that the search for cuts may use. */
-const CUTS_SHARE = 0.4;
+const CUT_SEARCH_BUDGET_SHARE = 0.4;
 /** A cut with the preferred state is tried first if it is fewer than this many events away. */
 const NEARBY_CUT_EVENTS = 200;
 
@@ -34,7 +34,7 @@ export interface ViolationFacts extends Pick<NotLinearizable, 'conflict'> {
 }
 
 /** A starting point for minimization: an illegal history and its candidate operations. */
-export interface StartingPoint {
+export interface MinimizationStart {
   readonly weakening: WeakenedHistory;
   /** The rows of the operations that may keep their outcomes, in order of preference. */
   readonly pool: number[];
@@ -55,7 +55,7 @@ export interface StartingPoint {
 /** A strategy that finds starting points for minimization. */
 export type StartingPointStrategy = (
   effort: WorkBudget,
-) => Generator<Slice, Iterable<StartingPoint>>;
+) => Generator<Slice, Iterable<MinimizationStart>>;
 
 /**
  * Returns the strategies for finding starting points, from the cheapest to the fallback:
@@ -66,7 +66,7 @@ export type StartingPointStrategy = (
  *   read of it, so a counterexample from the start of the history would keep almost everything.
  * - All completed operations.
  */
-export function listStrategies(
+export function listStartStrategies(
   table: Table,
   model: Model,
   known: ViolationFacts,
@@ -91,23 +91,28 @@ export function listStrategies(
     const first = Math.max(0, byRank + 1 - window);
     stages.push(function* (effort) {
       const range = { first, last: byRank };
-      const found = yield* traceCuts(table, states, range, effort.subBudget(CUTS_SHARE));
+      const found = yield* findKnownStateCuts(
+        table,
+        states,
+        range,
+        effort.subBudget(CUT_SEARCH_BUDGET_SHARE),
+      );
       return startingPointsAfterCuts(found, table, model, known);
     });
     if (first === 0) break;
   }
-  fromWhole(() => completedBy(table, byRank), true);
+  fromWhole(() => rowsCompletedByRank(table, byRank), true);
   return stages;
 }
 
 /** Yields the history after each cut: nearby cuts with the preferred state, then the latest. */
 function* startingPointsAfterCuts(
-  cuts: readonly Cut[],
+  cuts: readonly KnownStateCut[],
   table: Table,
   model: Model,
   { byRank, wanted }: ViolationFacts,
-): Generator<StartingPoint> {
-  const isMatch = ({ rank, state }: Cut): boolean =>
+): Generator<MinimizationStart> {
+  const isMatch = ({ rank, state }: KnownStateCut): boolean =>
     wanted !== undefined && byRank - rank < NEARBY_CUT_EVENTS && sameJson(state, wanted);
   const sorted = cuts
     .filter(({ rank }) => rank <= byRank)
@@ -117,17 +122,17 @@ function* startingPointsAfterCuts(
       const rest = begin(cut, table, model, byRank);
       if (rest === undefined) continue;
       const isOwn = (row: number): boolean => rest.syntheticIds.has(rest.table.id(row));
-      const rows = completedBy(rest.table, undefined).filter((row) => !rest.isWeak(row));
+      const rows = rowsCompletedByRank(rest.table, undefined).filter((row) => !rest.isWeak(row));
       // Synthetic operations have the lowest preference.
       const pool = [...rows.filter((row) => !isOwn(row)), ...rows.filter(isOwn)];
-      const position = positionOf(table, cut.rank - 1);
+      const position = historyPositionOfRank(table, cut.rank - 1);
       const before = { state: cut.state, position, syntheticIds: rest.syntheticIds };
       yield { weakening: new WeakenedHistory(rest.table, model), pool, isKnown: false, before };
     }
   }
 }
 
-function positionOf(table: Table, rank: number): number {
+function historyPositionOfRank(table: Table, rank: number): number {
   const event = table.events[rank];
   if (event === undefined) return -1;
   const { invoke, return: returns } = table.columns;
@@ -152,7 +157,7 @@ function rowsAroundStaleRead({ table, overwrites }: WeakenedHistory, stale: Stal
 }
 
 /** Returns the operations that had completed by a rank, latest first. */
-function completedBy(table: Table, byRank: number | undefined): number[] {
+function rowsCompletedByRank(table: Table, byRank: number | undefined): number[] {
   const { events } = table;
   const rows: number[] = [];
   for (let rank = byRank ?? events.length - 1; rank >= 0; rank--) {

@@ -1,6 +1,6 @@
 import { defined } from '../assert.ts';
 import type { Decision, NotLinearizable } from '../engines/decision.ts';
-import { compileSearchProblem, toRows } from '../engines/wgl/problem.ts';
+import { compileSearchProblem, operationsToRows } from '../engines/wgl/problem.ts';
 import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
 import { unknownDecision } from '../engines/wgl/slots.ts';
 import { WglSearch } from '../engines/wgl/wgl.ts';
@@ -10,18 +10,18 @@ import { REJECTED, type Model } from '../models/model.ts';
 import { show } from '../models/register.ts';
 import { createReplay } from '../models/replay.ts';
 import { Cursor, type Table } from '../history/table.ts';
-import { ORDER_MAX, type Budget, type Candidate, type Stuck } from '../verdict.ts';
+import { SHOWN_LINEARIZED_OPS_MAX, type Budget, type Candidate, type Stuck } from '../verdict.ts';
 import { WorkBudget } from './work-budget.ts';
 import { Phrases } from './phrases.ts';
 import { formatOnlyFailedWriters } from './failed-writes.ts';
 import { REPLAYED_PER_SLICE } from './verify-witness.ts';
-import { asOpen, takePrefix } from './weakening.ts';
+import { asOpen, takeHistoryPrefix } from './weakening.ts';
 import { WholeHistory } from './whole-history.ts';
 
 /** The maximum number of concurrent operations that a verdict lists. */
-const CANDIDATES_MAX = 50;
+const LISTED_CANDIDATES_MAX = 50;
 /** Past this many events, optional details are skipped: other final states and unwritten values. */
-const DETAILS_EVENTS_MAX = 40_000;
+const EVENTS_FOR_DETAILS_MAX = 40_000;
 
 /**
  * Finds where a history stops being linearizable. Every prefix of a linearizable history is
@@ -44,12 +44,20 @@ export function* locateFirstViolation(
     const states = yield* findFinalStates(table, provedBy + 1, model, budget);
     const order = { table, rows: orderBefore() };
     const row = (table.events[provedBy] as number) >>> 1;
-    return yield* describeStuck({ table, row, order, states, isExact: true, model, effort });
+    return yield* describeStuckOperation({
+      table,
+      row,
+      order,
+      states,
+      isExact: true,
+      model,
+      effort,
+    });
   }
   const completions = completionRanks(table);
   function* decidePrefix(count: number): Generator<Slice, { prefix: Table; decided: Decision }> {
     if (effort.isOverdue) return { prefix: table, decided: unknownDecision('time') };
-    const prefix = takePrefix(table, endOf(completions, count), model);
+    const prefix = takeHistoryPrefix(table, rankAfterCompletions(completions, count), model);
     return { prefix, decided: yield* effort.decide(prefix, model) };
   }
   // Invariant: the first `low` completions are linearizable (see `order`), the first `high` are
@@ -57,15 +65,23 @@ export function* locateFirstViolation(
   let high = provedBy === undefined ? completions.length : completions.indexOf(provedBy) + 1;
   const proven = completions.findLastIndex((rank) => rank < provenRank) + 1;
   let low = Math.min(proven, high - 1);
-  let order: Order | undefined;
+  let order: PrefixLinearization | undefined;
   // An engine's own refutation usually ends at the first violation, so try just before it.
   // Otherwise double the prefix each time, because longer prefixes cost more.
   let middle = provedBy === undefined ? low + 1 : high - 1;
   while (high - low > 1) {
     const { prefix, decided } = yield* decidePrefix(middle);
     if (decided.type === 'unknown') {
-      const row = rowOf(table, completions, high);
-      return yield* describeStuck({ table, row, order, states: [], isExact: false, model, effort });
+      const row = rowOfNthCompletion(table, completions, high);
+      return yield* describeStuckOperation({
+        table,
+        row,
+        order,
+        states: [],
+        isExact: false,
+        model,
+        effort,
+      });
     }
     if (decided.type === 'linearizable') {
       low = middle;
@@ -81,16 +97,21 @@ export function* locateFirstViolation(
     const { prefix, decided } = yield* decidePrefix(low);
     if (decided.type === 'linearizable') order = { table: prefix, rows: decided.order };
   }
-  const states = yield* findFinalStates(table, endOf(completions, high), model, budget);
-  const row = rowOf(table, completions, high);
-  return yield* describeStuck({ table, row, order, states, isExact: true, model, effort });
+  const states = yield* findFinalStates(
+    table,
+    rankAfterCompletions(completions, high),
+    model,
+    budget,
+  );
+  const row = rowOfNthCompletion(table, completions, high);
+  return yield* describeStuckOperation({ table, row, order, states, isExact: true, model, effort });
 }
 
 /** An engine's bounds on where the history stops being linearizable. */
 type ViolationBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'>;
 
 /** A legal order, as rows of a table that may hold only a prefix of the history. */
-interface Order {
+interface PrefixLinearization {
   readonly table: Table;
   readonly rows: Int32Array;
 }
@@ -105,14 +126,14 @@ function completionRanks(table: Table): Int32Array {
 }
 
 /** Returns the rank that follows the first `count` completions. */
-function endOf(completions: Int32Array, count: number): number {
+function rankAfterCompletions(completions: Int32Array, count: number): number {
   return (
     defined(completions[count - 1], 'a completion, which every non-linearizable history has') + 1
   );
 }
 
-function rowOf(table: Table, completions: Int32Array, count: number): number {
-  return (table.events[endOf(completions, count) - 1] as number) >>> 1;
+function rowOfNthCompletion(table: Table, completions: Int32Array, count: number): number {
+  return (table.events[rankAfterCompletions(completions, count) - 1] as number) >>> 1;
 }
 
 /** Samples the states in which legal orders of all but the last completion end. */
@@ -122,8 +143,8 @@ function* findFinalStates(
   model: Model,
   budget: Budget,
 ): Generator<Slice, readonly Json[]> {
-  if (end > DETAILS_EVENTS_MAX || budget.now() >= budget.deadlineNs + GRACE_NS) return [];
-  const prefix = takePrefix(table, end, model);
+  if (end > EVENTS_FOR_DETAILS_MAX || budget.now() >= budget.deadlineNs + GRACE_NS) return [];
+  const prefix = takeHistoryPrefix(table, end, model);
   const problem = compileSearchProblem(prefix, model);
   const search = new WglSearch(problem, { isLookingAhead: false });
   // These states are only illustrative, so the search is short. Computed states make steps slowest.
@@ -135,18 +156,21 @@ function* findFinalStates(
   }
   const states: Json[] = [];
   for (const order of search.ends) {
-    const replaying = replay({ table: prefix, rows: toRows(problem, order) }, model);
+    const replaying = replayLinearization(
+      { table: prefix, rows: operationsToRows(problem, order) },
+      model,
+    );
     const replayed = yield* within(withGrace(budget), replaying);
     if (replayed !== undefined) states.push(replayed.result);
   }
   return states;
 }
 
-function* describeStuck(options: {
+function* describeStuckOperation(options: {
   readonly table: Table;
   /** The row of the stuck operation. Operations that complete later count as pending. */
   readonly row: number;
-  readonly order: Order | undefined;
+  readonly order: PrefixLinearization | undefined;
   readonly states: readonly Json[];
   readonly isExact: boolean;
   readonly model: Model;
@@ -155,13 +179,14 @@ function* describeStuck(options: {
   const { table, row, isExact, model, effort } = options;
   const operation = table.operation(row);
   const phrases = new Phrases(table.columns);
-  const reached = options.order && (yield* effort.complete(replay(options.order, model)));
+  const reached =
+    options.order && (yield* effort.complete(replayLinearization(options.order, model)));
   const order = reached === undefined ? undefined : options.order;
   const state = reached === undefined ? model.initial : reached;
   // Without an order, the state is known only if no operation had completed earlier.
   const isKnown = order !== undefined || isFirstCompletion(table, row);
   const reject = (each: Operation): string | undefined =>
-    isKnown && !effort.isOverdue ? rejection(state, each, model, phrases) : undefined;
+    isKnown && !effort.isOverdue ? explainRejection(state, each, model, phrases) : undefined;
   const rows = order?.rows ?? new Int32Array(0);
   const states = [state, ...options.states].filter(
     (each, i, all) => all.findIndex((other) => sameJson(each, other)) === i,
@@ -171,11 +196,13 @@ function* describeStuck(options: {
     operation,
     isExact,
     placed: rows.length,
-    order: Array.from(rows.subarray(-ORDER_MAX), (each) => defined(order, 'it').table.id(each)),
+    order: Array.from(rows.subarray(-SHOWN_LINEARIZED_OPS_MAX), (each) =>
+      defined(order, 'it').table.id(each),
+    ),
     state,
     rejection: reject(operation),
     states,
-    candidates: yield* candidates({ table, row, order, model, reject }),
+    candidates: yield* findConcurrentOps({ table, row, order, model, reject }),
     note: explainUnwrittenValue(table, row, model, phrases),
   };
 }
@@ -185,10 +212,10 @@ function isFirstCompletion(table: Table, row: number): boolean {
 }
 
 /** Returns the operations concurrent with the stuck one. Later completions count as pending. */
-function* candidates(options: {
+function* findConcurrentOps(options: {
   readonly table: Table;
   readonly row: number;
-  readonly order: Order | undefined;
+  readonly order: PrefixLinearization | undefined;
   readonly model: Model;
   readonly reject: (operation: Operation) => string | undefined;
 }): Generator<Slice, readonly Candidate[]> {
@@ -196,7 +223,7 @@ function* candidates(options: {
   const { invoke, return: returns } = table;
   const end = returns[row] as number;
   const concurrent: Operation[] = [];
-  for (let each = table.size - 1; each >= 0 && concurrent.length < CANDIDATES_MAX; each--) {
+  for (let each = table.size - 1; each >= 0 && concurrent.length < LISTED_CANDIDATES_MAX; each--) {
     if (each === row || (invoke[each] as number) > end) continue;
     if ((returns[each] as number) < (invoke[row] as number)) continue;
     const operation = table.operation(each);
@@ -227,7 +254,7 @@ function explainUnwrittenValue(
   const required = model.overwrite?.(cursor.at(row))?.requires;
   if (required === undefined || sameJson(required, model.initial)) return undefined;
   const end = table.return[row] as number;
-  if (end > DETAILS_EVENTS_MAX) return undefined;
+  if (end > EVENTS_FOR_DETAILS_MAX) return undefined;
   for (let each = 0; each < table.size && (table.invoke[each] as number) < end; each++) {
     if (model.isReadOnly(cursor.at(each))) continue;
     const effect = model.overwrite?.(cursor);
@@ -244,7 +271,7 @@ function explainUnwrittenValue(
     : `no write of ${show(required)} had been invoked by then`;
 }
 
-function rejection(
+function explainRejection(
   state: Json,
   operation: Operation,
   model: Model,
@@ -256,7 +283,10 @@ function rejection(
 }
 
 /** Returns the state after a legal order. */
-function* replay({ table, rows }: Order, model: Model): Generator<Slice, Json> {
+function* replayLinearization(
+  { table, rows }: PrefixLinearization,
+  model: Model,
+): Generator<Slice, Json> {
   const cursor = new Cursor(table.columns);
   if (model.overwrite !== undefined) {
     // If no effect depends on the state, the last write determines the state.

@@ -1,14 +1,14 @@
 import type { Slice } from '../engines/run.ts';
 import type { Table } from '../history/table.ts';
-import { ConfigurationTracker, type Cut } from './configurations.ts';
+import { ConfigurationTracker, type KnownStateCut } from './configurations.ts';
 import type { WorkBudget } from './work-budget.ts';
 import type { StateGraph } from './state-graph.ts';
 
 /** The maximum number of cuts to keep. The latest are kept. */
-const CUTS_MAX = 64;
+const RETAINED_CUTS_MAX = 64;
 /** An object with more states or effects is tracked only from the start of its history. */
-const STATES_MAX = 64;
-const EFFECTS_MAX = 256;
+const ENUMERATED_STATES_MAX = 64;
+const ENUMERATED_EFFECTS_MAX = 256;
 
 /** An inclusive range of event ranks in which to look for cuts. */
 export interface RankRange {
@@ -25,16 +25,16 @@ export interface RankRange {
  * @returns the latest cuts found, in order. The scan ends early if there are too many
  *   configurations or the budget runs out.
  */
-export function* traceCuts(
+export function* findKnownStateCuts(
   table: Table,
   states: StateGraph,
   { first, last }: RankRange,
   effort: WorkBudget,
-): Generator<Slice, readonly Cut[]> {
+): Generator<Slice, readonly KnownStateCut[]> {
   const trace = new CutTracker(table, states);
   const isStarted = first === 0 || trace.startMidHistory(first);
   effort.spend(states.takeWork());
-  const cuts: Cut[] = [];
+  const cuts: KnownStateCut[] = [];
   if (!isStarted) return cuts;
   for (let rank = first; rank <= last; rank++) {
     if ((rank & 0xff) === 0xff) yield 'running';
@@ -44,7 +44,7 @@ export function* traceCuts(
     const cut = trace.cut(rank + 1);
     if (cut === undefined) continue;
     cuts.push(cut);
-    if (cuts.length > CUTS_MAX) cuts.shift();
+    if (cuts.length > RETAINED_CUTS_MAX) cuts.shift();
   }
   return cuts;
 }
@@ -66,21 +66,21 @@ class CutTracker {
     this.#hasCompleted = (event & 1) === 1;
     return this.#hasCompleted
       ? this.#configurations.complete(event >>> 1)
-      : this.#invoke(event >>> 1);
+      : this.#trackInvocation(event >>> 1);
   }
 
   /**
    * Returns the cut before the event at `rank`, if the last event was a completion and all
    * configurations agree on the state.
    */
-  cut(rank: number): Cut | undefined {
+  cut(rank: number): KnownStateCut | undefined {
     if (!this.#hasCompleted) return undefined;
     const state = this.#configurations.agreedState();
     if (state === undefined) return undefined;
     return { rank, state: this.#states.value(state), ...this.#configurations.pendingOperations() };
   }
 
-  #invoke(row: number): boolean {
+  #trackInvocation(row: number): boolean {
     const isRead = this.#states.isReadOnly(row);
     if (this.#table.isCompleted(row)) return this.#configurations.invoke(row, isRead);
     if (!isRead) this.#configurations.crash(row);
@@ -89,10 +89,10 @@ class CutTracker {
 
   /** Starts mid-history. Returns false if there are too many states or pending operations. */
   startMidHistory(first: number): boolean {
-    if (!this.#states.enumerateStates(STATES_MAX, EFFECTS_MAX)) return false;
+    if (!this.#states.enumerateStates(ENUMERATED_STATES_MAX, ENUMERATED_EFFECTS_MAX)) return false;
     const { invoke, return: returns, size } = this.#table;
     for (let row = 0; row < size && (invoke[row] as number) < first; row++) {
-      if ((returns[row] as number) >= first && !this.#invoke(row)) return false;
+      if ((returns[row] as number) >= first && !this.#trackInvocation(row)) return false;
     }
     this.#configurations.resetToUnknown(this.#states.count);
     return true;

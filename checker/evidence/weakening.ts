@@ -1,5 +1,5 @@
 import { NONE, Numbering } from '../engines/numbering.ts';
-import { NO_VALUE, collectOverwrites, type Overwrites } from '../engines/wgl/problem.ts';
+import { NO_VALUE, collectRowEffects, type Overwrites } from '../engines/wgl/problem.ts';
 import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { Cursor, NEVER, Table } from '../history/table.ts';
@@ -18,12 +18,12 @@ export class WeakenedHistory {
   readonly #isReadOnly: Uint8Array;
   /** Scratch space that marks the rows selected during one call. */
   readonly #isTaken: Uint8Array;
-  #producers: Producers | undefined;
+  #producers: ValueProducerIndex | undefined;
 
   constructor(table: Table, model: Model) {
     this.table = table;
     this.model = model;
-    this.#overwrites = collectOverwrites(table, model);
+    this.#overwrites = collectRowEffects(table, model);
     this.#isReadOnly = this.#overwrites?.isReadOnly ?? readOnlyRows(table, model);
     this.#isTaken = new Uint8Array(table.size);
   }
@@ -130,7 +130,7 @@ export class WeakenedHistory {
       if (leaves || required.has(produces[row] as number)) take(row);
     }
     for (let value = open.pop(); value !== undefined; value = open.pop()) {
-      const { numbers, first, next } = (this.#producers ??= indexProducers(produces));
+      const { numbers, first, next } = (this.#producers ??= indexValueProducers(produces));
       for (let row = first[numbers.get(value)] ?? NONE; row !== NONE; row = next[row] as number) {
         if (isLeft(row)) take(row);
       }
@@ -149,13 +149,13 @@ export class WeakenedHistory {
 }
 
 /** The rows that produce each value, as linked lists. */
-interface Producers {
+interface ValueProducerIndex {
   readonly numbers: Numbering;
   readonly first: Int32Array;
   readonly next: Int32Array;
 }
 
-function indexProducers(produces: Int32Array): Producers {
+function indexValueProducers(produces: Int32Array): ValueProducerIndex {
   const numbers = new Numbering([produces], NO_VALUE);
   const first = new Int32Array(produces.length).fill(NONE);
   const next = new Int32Array(produces.length);
@@ -184,7 +184,7 @@ export function asOpen(operation: Operation): Operation {
 }
 
 /** Returns the history before the rank `end`. Operations that complete later are pending. */
-export function takePrefix(table: Table, end: number, model: Model): Table {
+export function takeHistoryPrefix(table: Table, end: number, model: Model): Table {
   const cursor = new Cursor(table.columns);
   const rows: number[] = [];
   for (let row = 0; row < table.size && (table.invoke[row] as number) < end; row++) {

@@ -1,4 +1,4 @@
-import { decideTable } from '../engines/auto.ts';
+import { decideWithBestEngine } from '../engines/auto.ts';
 import type { Decision } from '../engines/decision.ts';
 import { GRACE_NS, withGrace, within, type Slice } from '../engines/run.ts';
 import { unknownDecision } from '../engines/wgl/slots.ts';
@@ -7,13 +7,13 @@ import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 
 /** The simulated time that passes with each clock read by an engine: one slice of work. */
-const SLICE_NS = 2e6;
+const SIMULATED_SLICE_NS = 2e6;
 /** The cost of a slice, a decision and a row, in work units of about half a microsecond. */
-const SLICE_WORK = 4_000;
-const DECISION_WORK = 200;
-const ROW_WORK = 4;
+const WORK_UNITS_PER_SLICE = 4_000;
+const WORK_UNITS_PER_DECISION = 200;
+const WORK_UNITS_PER_ROW = 4;
 /** The maximum number of slices per decision. Decisions during minimization take one or two. */
-const SLICES_MAX = 60;
+const SLICES_PER_DECISION_MAX = 60;
 /**
  * The work budgets for a small and a large history. A large history was either decided quickly or
  * has already used much time.
@@ -49,7 +49,7 @@ export class WorkBudget {
   /** Returns the budget for `rows` operations. Evidence must cost little more than the verdict. */
   static of(budget: Budget, rows: number): WorkBudget {
     const work = rows < LARGE_HISTORY_ROWS ? SMALL_HISTORY_WORK : LARGE_HISTORY_WORK;
-    return new WorkBudget(budget, work + ROW_WORK * rows, SLICES_MAX);
+    return new WorkBudget(budget, work + WORK_UNITS_PER_ROW * rows, SLICES_PER_DECISION_MAX);
   }
 
   /** Returns the budget for locating the first violation. A single decision may use all of it. */
@@ -87,7 +87,7 @@ export class WorkBudget {
   }
 
   *decide(table: Table, model: Model): Generator<Slice, Decision> {
-    return yield* this.run(table.size, (budget) => decideTable(table, model, budget));
+    return yield* this.run(table.size, (budget) => decideWithBestEngine(table, model, budget));
   }
 
   /**
@@ -98,20 +98,20 @@ export class WorkBudget {
     rows: number,
     engine: (budget: Budget) => Generator<Slice, Decision>,
   ): Generator<Slice, Decision> {
-    this.spend(DECISION_WORK + ROW_WORK * rows);
+    this.spend(WORK_UNITS_PER_DECISION + WORK_UNITS_PER_ROW * rows);
     // A linear-time engine may never yield or read its clock.
     yield 'running';
     if (rows >= LARGE_HISTORY_ROWS && this.#isLate) return unknownDecision('time');
     let elapsedNs = 0;
     const now = (): number => {
       if (this.isExhausted) return Infinity;
-      elapsedNs += SLICE_NS;
+      elapsedNs += SIMULATED_SLICE_NS;
       // The cost of the rows already covers the first slice.
-      if (elapsedNs > SLICE_NS) this.spend(SLICE_WORK);
+      if (elapsedNs > SIMULATED_SLICE_NS) this.spend(WORK_UNITS_PER_SLICE);
       return elapsedNs;
     };
     const { memoryBytesMax } = this.#budget;
-    const budget = { now, deadlineNs: this.#slicesMax * SLICE_NS, memoryBytesMax };
+    const budget = { now, deadlineNs: this.#slicesMax * SIMULATED_SLICE_NS, memoryBytesMax };
     return yield* engine(budget);
   }
 }

@@ -13,10 +13,10 @@ import { LINE_BYTES_MAX } from './json/jsonl.ts';
 const NEWLINE = 10;
 const TRAILING_TEXT_MESSAGE = 'unexpected text after the end of the history';
 /** The characters that affect nesting. Inside brackets, all others are left to the parser. */
-const IS_STRUCTURAL = buildCharacterTable('\n;"\\()[]{}#');
-const IS_WHITESPACE = buildCharacterTable(' ,\t\n\v\f\r');
+const STRUCTURAL_CHAR_TABLE = buildCharacterTable('\n;"\\()[]{}#');
+const WHITESPACE_TABLE = buildCharacterTable(' ,\t\n\v\f\r');
 /** The characters that end a number or a symbol. */
-const ENDS_TOKEN = buildCharacterTable(' ,\t\n\v\f\r;"()[]{}\\');
+const TOKEN_DELIMITER_TABLE = buildCharacterTable(' ,\t\n\v\f\r;"()[]{}\\');
 
 /** The lexical context of the next character. */
 type LexerState =
@@ -47,7 +47,7 @@ class PositionedError extends Error {
  * list or array. It buffers at most one incomplete entry and examines each character twice,
  * regardless of the chunk size.
  */
-export class BracketReader implements EntryReader {
+export class BracketedEntryReader implements EntryReader {
   readonly remarks: readonly string[] = [];
   readonly #parse: (text: string) => Json | undefined;
   /** The current chunk and the offset of its next character. */
@@ -100,7 +100,7 @@ export class BracketReader implements EntryReader {
     this.#from = 0;
     const entries: Entry[] = [];
     try {
-      this.#read(entries);
+      this.#scanChunk(entries);
     } catch (error) {
       if (!(error instanceof PositionedError)) throw error;
       return { entries, error: error.error };
@@ -115,11 +115,11 @@ export class BracketReader implements EntryReader {
   }
 
   end(): Entries {
-    const end = this.#position();
+    const end = this.#currentPosition();
     // The end of the file also ends an atom.
     const last = this.push('\n');
     if (last.error !== undefined) return last;
-    if (this.#opening !== undefined) this.#open(this.#opening);
+    if (this.#opening !== undefined) this.#openOuterList(this.#opening);
     const isOpen =
       this.#begin !== undefined || this.#state !== 'value' || this.#close !== undefined;
     if (!isOpen && this.#second !== undefined) {
@@ -142,22 +142,22 @@ export class BracketReader implements EntryReader {
     return isTorn ? { ...last, error, flaw: 'torn' } : { ...last, error };
   }
 
-  #read(entries: Entry[]): void {
+  #scanChunk(entries: Entry[]): void {
     const text = this.#text;
     for (; this.#at < text.length; this.#at++) {
       const code = text.charCodeAt(this.#at);
-      const isPlain = code >= 128 || IS_STRUCTURAL[code] === 0;
+      const isPlain = code >= 128 || STRUCTURAL_CHAR_TABLE[code] === 0;
       if (isPlain && this.#state === 'value' && this.#depth > 0 && this.#opening === undefined) {
         continue;
       }
-      this.#consume(text[this.#at] ?? '', entries);
+      this.#consumeCharacter(text[this.#at] ?? '', entries);
       if (code !== NEWLINE) continue;
       this.#line++;
       this.#lineBegin = this.#at + 1;
     }
   }
 
-  #consume(character: string, entries: Entry[]): void {
+  #consumeCharacter(character: string, entries: Entry[]): void {
     switch (this.#state) {
       case 'text':
         if (character === '"') this.#endValue(this.#at + 1, entries);
@@ -178,14 +178,14 @@ export class BracketReader implements EntryReader {
         break;
       case 'word':
       case 'tag':
-        if (!isInTable(ENDS_TOKEN, character)) break;
+        if (!isCharacterInTable(TOKEN_DELIMITER_TABLE, character)) break;
         if (this.#state === 'word') this.#endValue(this.#at, entries);
         this.#state = 'value';
         this.#readValue(character, entries);
         break;
       case 'behind #':
         this.#state = 'value';
-        this.#readDispatched(character, entries);
+        this.#readAfterHashSign(character, entries);
         break;
       case 'value':
         this.#readValue(character, entries);
@@ -196,23 +196,23 @@ export class BracketReader implements EntryReader {
   }
 
   #readValue(character: string, entries: Entry[]): void {
-    if (isInTable(IS_WHITESPACE, character)) return;
+    if (isCharacterInTable(WHITESPACE_TABLE, character)) return;
     if (character === ';') {
       this.#state = 'comment';
       return;
     }
     if (this.#opening !== undefined) {
       // An operation is a map, or a vector that starts with a process name.
-      if ('()[]{}#^'.includes(character)) this.#open(this.#opening);
+      if ('()[]{}#^'.includes(character)) this.#openOuterList(this.#opening);
       this.#opening = undefined;
     }
     if (character === ')' || character === ']' || character === '}') {
-      this.#closeOne(character, entries);
+      this.#closeBracket(character, entries);
       return;
     }
     const isFirst = this.#begin === undefined;
     if (this.#isOver && character === '[') {
-      this.#second ??= this.#position();
+      this.#second ??= this.#currentPosition();
       [this.#isOver, this.#hasStarted] = [false, false];
     }
     if (isFirst) this.#beginEntry();
@@ -251,10 +251,12 @@ export class BracketReader implements EntryReader {
   /** Whether a `#` inside brackets is part of a symbol, judging by the previous character. */
   #isWithinWord(): boolean {
     const before = this.#at === 0 ? this.#buffered.at(-1) : this.#text[this.#at - 1];
-    return this.#depth > 0 && before !== undefined && !isInTable(ENDS_TOKEN, before);
+    return (
+      this.#depth > 0 && before !== undefined && !isCharacterInTable(TOKEN_DELIMITER_TABLE, before)
+    );
   }
 
-  #readDispatched(character: string, entries: Entry[]): void {
+  #readAfterHashSign(character: string, entries: Entry[]): void {
     const isFirst = this.#buffered.length + this.#at - this.#from === 1;
     switch (character) {
       case '_':
@@ -274,14 +276,14 @@ export class BracketReader implements EntryReader {
         if (this.#depth === 0) this.#state = 'word';
         break;
       default:
-        if (character === '^' || isInTable(ENDS_TOKEN, character))
+        if (character === '^' || isCharacterInTable(TOKEN_DELIMITER_TABLE, character))
           this.#readValue(character, entries);
         else if (this.#depth === 0) this.#state = 'tag';
     }
   }
 
   #beginEntry(): void {
-    const position = this.#position();
+    const position = this.#currentPosition();
     if (this.#isOver) throw new PositionedError(TRAILING_TEXT_MESSAGE, position);
     this.#begin = position;
     this.#from = this.#at;
@@ -289,7 +291,7 @@ export class BracketReader implements EntryReader {
   }
 
   /** Reinterprets the current entry as the outer list that holds all entries. */
-  #open(close: string): void {
+  #openOuterList(close: string): void {
     this.#begin = undefined;
     this.#opening = undefined;
     this.#buffered = '';
@@ -298,14 +300,14 @@ export class BracketReader implements EntryReader {
     this.#close = close;
   }
 
-  #closeOne(character: string, entries: Entry[]): void {
+  #closeBracket(character: string, entries: Entry[]): void {
     if (this.#depth > 0) {
       if (--this.#depth === 0) this.#endValue(this.#at + 1, entries);
       return;
     }
     if (this.#begin !== undefined) this.#endEntry(this.#at, entries);
     if (character !== this.#close) {
-      throw new PositionedError(`unmatched "${character}"`, this.#position());
+      throw new PositionedError(`unmatched "${character}"`, this.#currentPosition());
     }
     this.#close = undefined;
     this.#isOver = true;
@@ -329,17 +331,17 @@ export class BracketReader implements EntryReader {
       entries.push({ value, ...begin });
     } catch (error) {
       if (!(error instanceof EntryError)) throw error;
-      throw new PositionedError(error.message, positionWithin(text, error.at, begin));
+      throw new PositionedError(error.message, positionAtOffset(text, error.at, begin));
     }
   }
 
-  #position(): Position {
+  #currentPosition(): Position {
     return { line: this.#line, column: this.#at - this.#lineBegin + 1 };
   }
 }
 
 /** Returns the file position of offset `at` in a text that starts at the given position. */
-function positionWithin(text: string, at: number, { line, column }: Position): Position {
+function positionAtOffset(text: string, at: number, { line, column }: Position): Position {
   const lines = text.slice(0, at).split('\n');
   const before = lines.at(-1)?.length ?? 0;
   return lines.length === 1
@@ -353,6 +355,6 @@ function buildCharacterTable(characters: string): Uint8Array {
   );
 }
 
-function isInTable(flags: Uint8Array, character: string): boolean {
+function isCharacterInTable(flags: Uint8Array, character: string): boolean {
   return flags[character.charCodeAt(0)] === 1;
 }

@@ -3,7 +3,7 @@ import { completionsOf, type Completions } from './completions.ts';
 import { orderEvents, type EventOrder } from './event-order.ts';
 import { EdnColumnReader } from './edn/edn-columns.ts';
 import {
-  finishColumns,
+  finishColumnReading,
   toColumnError,
   type ColumnError,
   type ColumnReader,
@@ -11,7 +11,7 @@ import {
 } from './column-result.ts';
 import type { HistoryReader } from './history-reader.ts';
 import { openHistory, type FormatName, type ReadOptions } from './formats.ts';
-import type { Clock } from './timestamps.ts';
+import type { TimeOriginAndUnit } from './timestamps.ts';
 import { JsonColumnReader } from './json/json-columns.ts';
 import { HistoryScanner, type ScanOptions } from './json/scan.ts';
 import { CsvColumnReader } from './csv/table-columns.ts';
@@ -22,7 +22,7 @@ export function openColumns(
   reading: ReadOptions,
   options: ScanOptions = {},
 ): ColumnReader {
-  if (format === 'jsonl' && isStrict(reading)) return new NativeColumnReader(options);
+  if (format === 'jsonl' && canUseStrictReader(reading)) return new NativeColumnReader(options);
   if (reading.mapping === undefined && (format === 'json' || format === 'jsonl')) {
     return new JsonColumnReader(format, reading, options);
   }
@@ -35,13 +35,13 @@ export function openColumns(
 }
 
 /** Whether the options leave Gong's format as it is defined, so that its strict reader applies. */
-export function isStrict(reading: ReadOptions): boolean {
+export function canUseStrictReader(reading: ReadOptions): boolean {
   const { isAnswerApart: _, ...others } = reading;
   return Object.values(others).every((value) => value === undefined || value === false);
 }
 
 /** Gong's runs count nanoseconds from the start of the run. */
-const NATIVE_CLOCK: Clock = { zeroNs: 0n, nsPerUnit: 1, isTold: true };
+const NATIVE_FORMAT_CLOCK: TimeOriginAndUnit = { zeroNs: 0n, nsPerUnit: 1, isTold: true };
 
 class NativeColumnReader implements ColumnReader {
   readonly #scanner: HistoryScanner;
@@ -57,7 +57,12 @@ class NativeColumnReader implements ColumnReader {
   finish(): ColumnResult {
     const scanned = this.#scanner.finish();
     if (!scanned.ok) return scanned;
-    const history = { lines: undefined, ...scanned.history, remarks: [], clock: NATIVE_CLOCK };
+    const history = {
+      lines: undefined,
+      ...scanned.history,
+      remarks: [],
+      clock: NATIVE_FORMAT_CLOCK,
+    };
     return {
       ok: true,
       history: orderEvents(history, { infoPositions: this.#scanner.infoPositions }),
@@ -83,7 +88,7 @@ class ForeignColumnReader implements ColumnReader {
   }
 
   finish(isWhole?: boolean): ColumnResult {
-    return finishColumns(this.#reader, this.#pairing, {
+    return finishColumnReading(this.#reader, this.#pairing, {
       isWhole,
       completions: this.#completions,
       order: this.#order,

@@ -1,10 +1,10 @@
-import type { Clock } from './timestamps.ts';
+import type { TimeOriginAndUnit } from './timestamps.ts';
 import type { Completions } from './completions.ts';
 import { orderEvents, type EventOrder } from './event-order.ts';
 import type { ColumnPairing } from '../history/column-pairing.ts';
 import type { HistoryReader, ReadError } from './history-reader.ts';
 import type { ScanError, ScannedHistory } from './json/scan.ts';
-import type { Shape } from './shape.ts';
+import type { HistoryValueShape } from './shape.ts';
 
 /** An error in the input. `column` is set if the format allows several entries per line. */
 export interface ColumnError {
@@ -22,11 +22,11 @@ export interface ReadColumns extends ScannedHistory {
   /** Human-readable notes on input that was skipped or ambiguous. */
   readonly remarks: readonly string[];
   /** The origin and unit of the timestamps; undefined if they are missing or not comparable. */
-  readonly clock?: Clock | undefined;
+  readonly clock?: TimeOriginAndUnit | undefined;
   /** Set if the events were reordered relative to the file. */
   readonly isRearranged?: true;
   /** Absent if the format fixes what its values are. */
-  readonly shape?: Shape | undefined;
+  readonly shape?: HistoryValueShape | undefined;
 }
 
 /** The parsed history, or the first error in the input. */
@@ -57,7 +57,7 @@ export interface FinishOptions {
 }
 
 /** Finishes a reader that feeds `pairing`, and returns the history in columns. */
-export function finishColumns(
+export function finishColumnReading(
   reader: HistoryReader,
   pairing: ColumnPairing,
   { isWhole, completions, order }: FinishOptions,
@@ -81,12 +81,12 @@ export function finishColumns(
   const evidence = { order, isNumbered, infoPositions: pairing.infoPositions };
   return {
     ok: true,
-    history: hasTimes && !isOrdered ? orderEvents(shiftToEarliest(whole), evidence) : whole,
+    history: hasTimes && !isOrdered ? orderEvents(rebaseTimesToEarliest(whole), evidence) : whole,
   };
 }
 
 /** Moves the time origin, in place, to the earliest event: in joined logs it may come late. */
-function shiftToEarliest(history: ReadColumns): ReadColumns {
+function rebaseTimesToEarliest(history: ReadColumns): ReadColumns {
   const { columns, clock, nemesis } = history;
   const all = columns.refused === undefined ? [columns] : [columns, columns.refused];
   const times = all.flatMap(({ invokeTime, returnTime }) => [invokeTime, returnTime]);

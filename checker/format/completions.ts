@@ -1,19 +1,19 @@
 import type { Json } from '../history/history.ts';
 import { fieldsOf, isArray, sameJson } from '../history/json.ts';
 import { FORMATS, type FormatName, type ReadOptions } from './formats.ts';
-import { WRITES } from './functions.ts';
+import { WRITE_FUNCTIONS } from './functions.ts';
 
 /** The names of write and read steps within a transaction. */
-const WRITE_STEPS = ['write', 'w', 'append'];
-const READ_STEPS = ['read', 'r'];
+const WRITE_STEP_NAMES = ['write', 'w', 'append'];
+const READ_STEP_NAMES = ['read', 'r'];
 /** Jepsen's formats, in which the completion's value overrides the invocation's. */
 const JEPSEN_FORMATS: readonly FormatName[] = ['edn', 'txt', 'log'];
 /** Response values that only acknowledge a write. */
-const ACKNOWLEDGEMENT =
+const WRITE_ACK_PATTERN =
   /^(?:ok|success|done|true|ack|acknowledged|applied|committed|created|stored|written)$/i;
 
 /** The final input and output of a completed operation. */
-export interface Settled {
+export interface FinalInputOutput {
   readonly input: Json;
   readonly output: Json;
 }
@@ -39,14 +39,18 @@ export class Completions {
 
   /** Whether a completion can change an operation with this function. */
   concerns(f: string): boolean {
-    return f === 'txn' || (this.#isFinal && WRITES.includes(f));
+    return f === 'txn' || (this.#isFinal && WRITE_FUNCTIONS.includes(f));
   }
 
   /** Applies the `ok` completion at `index`. Returns undefined if the operation is unchanged. */
-  settle(f: string, { input, output }: Settled, index: number): Settled | undefined {
-    if (f === 'txn') return this.#settleSteps(input, output, index);
-    if (!replacesValue(input, output)) return undefined;
-    this.#count(index);
+  settle(
+    f: string,
+    { input, output }: FinalInputOutput,
+    index: number,
+  ): FinalInputOutput | undefined {
+    if (f === 'txn') return this.#resolveTxnSteps(input, output, index);
+    if (!overridesRequestedValue(input, output)) return undefined;
+    this.#countChangedValue(index);
     return { input: output, output };
   }
 
@@ -71,30 +75,32 @@ export class Completions {
     ];
   }
 
-  #count(index: number): void {
+  #countChangedValue(index: number): void {
     if (this.#changed++ === 0) this.#first = index;
   }
 
-  #settleSteps(input: Json, output: Json, index: number): Settled | undefined {
+  #resolveTxnSteps(input: Json, output: Json, index: number): FinalInputOutput | undefined {
     if (!isArray(input) || !isArray(output) || input.length !== output.length) return undefined;
     const requested: Json[] = [];
     const done: Json[] = [];
     let isChanged = false;
     for (const [i, end] of output.entries()) {
       const begin = input[i] ?? null;
-      const value = matchStep(begin, end);
+      const value = matchTxnStep(begin, end);
       // The steps do not match. The checker reports that later.
       if (value === undefined) return undefined;
       const [f, key, before] = value.requested;
-      if (this.#isNilUnknown && READ_STEPS.includes(f) && value.done === null) continue;
+      if (this.#isNilUnknown && READ_STEP_NAMES.includes(f) && value.done === null) continue;
       const isOtherWrite =
-        this.#isFinal && WRITE_STEPS.includes(f) && replacesValue(before, value.done);
+        this.#isFinal &&
+        WRITE_STEP_NAMES.includes(f) &&
+        overridesRequestedValue(before, value.done);
       if (isOtherWrite) isChanged = true;
       requested.push(isOtherWrite ? [f, key, value.done] : begin);
       done.push(end);
     }
     this.#unknownReads += output.length - done.length;
-    if (isChanged) this.#count(index);
+    if (isChanged) this.#countChangedValue(index);
     return isChanged || done.length < output.length
       ? { input: requested, output: done }
       : undefined;
@@ -113,14 +119,14 @@ export function completionsOf(
   return isFinal || isNilUnknown ? new Completions({ isFinal, isNilUnknown }) : undefined;
 }
 
-interface MatchedStep {
+interface MatchedTxnStep {
   readonly requested: readonly [f: string, key: Json, value: Json];
   /** The step's value in the completion. */
   readonly done: Json;
 }
 
 /** Returns undefined unless both steps have the same function and key. */
-function matchStep(begin: Json, end: Json): MatchedStep | undefined {
+function matchTxnStep(begin: Json, end: Json): MatchedTxnStep | undefined {
   if (!isArray(begin) || !isArray(end) || begin.length !== 3 || end.length !== 3) return undefined;
   const [f, key = null, value = null] = begin;
   const [endF, endKey = null, done = null] = end;
@@ -129,19 +135,19 @@ function matchStep(begin: Json, end: Json): MatchedStep | undefined {
 }
 
 /** Whether the completion's value replaces the requested value. */
-function replacesValue(requested: Json, done: Json): boolean {
+function overridesRequestedValue(requested: Json, done: Json): boolean {
   if (done === null || sameJson(requested, done)) return false;
-  if (typeof done === 'boolean' || (typeof done === 'string' && ACKNOWLEDGEMENT.test(done)))
+  if (typeof done === 'boolean' || (typeof done === 'string' && WRITE_ACK_PATTERN.test(done)))
     return false;
   if (requested === null) return true;
-  if (kindOf(requested) !== kindOf(done)) return false;
+  if (jsonTypeOf(requested) !== jsonTypeOf(done)) return false;
   if (isArray(requested) && isArray(done)) return requested.length === done.length;
   if (typeof requested !== 'object') return true;
   return sameJson(Object.keys(requested).toSorted(), Object.keys(fieldsOf(done)).toSorted());
 }
 
 /** Integers too large for a double are stored as strings, but count as numbers. */
-function kindOf(value: Json): string {
+function jsonTypeOf(value: Json): string {
   if (typeof value === 'string' && /^-?\d{16,}$/.test(value)) return 'number';
   return isArray(value) ? 'array' : typeof value;
 }

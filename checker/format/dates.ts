@@ -16,24 +16,25 @@ const NS_PER_MS = 1_000_000n;
 const MS_PER_MINUTE = 60_000;
 
 /** Matches hours and minutes, with optional seconds, fraction and AM/PM. */
-const TIME = /(?:^|[T\s])(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?:\s*([AaPp])\.?[Mm]\.?)?/;
-const COMPACT = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(.*)$/;
+const TIME_OF_DAY_PATTERN =
+  /(?:^|[T\s])(\d{1,2}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?(?:\s*([AaPp])\.?[Mm]\.?)?/;
+const COMPACT_ISO_PATTERN = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)(.*)$/;
 /** Matches a UTC offset after the time. Zone names are ignored, since a file uses only one. */
-const OFFSET = /^\s*([+-])(\d\d):?(\d\d)?(?![\d.])/;
-const YEAR_FIRST = /^(\d{4})[-/.](\d{1,2})[-/.](\d{1,2})$/;
-const YEAR_LAST = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d{2})$/;
+const UTC_OFFSET_PATTERN = /^\s*([+-])(\d\d):?(\d\d)?(?![\d.])/;
+const YEAR_FIRST_PATTERN = /^(\d{4})[-/.](\d{1,2})[-/.](\d{1,2})$/;
+const YEAR_LAST_PATTERN = /^(\d{1,2})([-/.])(\d{1,2})\2(\d{4}|\d{2})$/;
 
 /** Parses ISO 8601, spreadsheet, Python, Go and log dates. `order` resolves ambiguous ones. */
 export function parseDate(text: string, order: DateOrder): ParsedDate | undefined {
-  const plain = text.trim().replace(COMPACT, '$1-$2-$3T$4:$5:$6$7');
-  const time = TIME.exec(plain);
+  const plain = text.trim().replace(COMPACT_ISO_PATTERN, '$1-$2-$3T$4:$5:$6$7');
+  const time = TIME_OF_DAY_PATTERN.exec(plain);
   if (time === null) return undefined;
   const [whole, hours, minutes, seconds, fraction = '', half = ''] = time;
   const before = plain.slice(0, time.index).trim();
   const after = plain.slice(time.index + whole.length);
   const day = parseDay(before, after, order);
   if (day === undefined) return undefined;
-  const [, sign, offsetHours = '0', offsetMinutes = '0'] = OFFSET.exec(after) ?? [];
+  const [, sign, offsetHours = '0', offsetMinutes = '0'] = UTC_OFFSET_PATTERN.exec(after) ?? [];
   const offset = (sign === '-' ? -1 : 1) * (60 * Number(offsetHours) + Number(offsetMinutes));
   const isLate = half.toLowerCase() === 'p';
   const hour = half === '' ? Number(hours) : (Number(hours) % 12) + (isLate ? 12 : 0);
@@ -49,17 +50,17 @@ export function parseDate(text: string, order: DateOrder): ParsedDate | undefine
   };
 }
 
-interface Day {
+interface CalendarDate {
   readonly year: number;
   readonly month: number;
   readonly day: number;
   readonly isAmbiguous: boolean;
 }
 
-function parseDay(before: string, after: string, order: DateOrder): Day | undefined {
-  const first = YEAR_FIRST.exec(before);
+function parseDay(before: string, after: string, order: DateOrder): CalendarDate | undefined {
+  const first = YEAR_FIRST_PATTERN.exec(before);
   if (first !== null) return validateDay(Number(first[1]), Number(first[2]), Number(first[3]));
-  const last = YEAR_LAST.exec(before);
+  const last = YEAR_LAST_PATTERN.exec(before);
   if (last !== null) {
     const [, a, sign, b, year] = last;
     // Dates with dots always put the day first.
@@ -72,7 +73,7 @@ function parseDay(before: string, after: string, order: DateOrder): Day | undefi
 }
 
 /** Parses `1 Mar 2026`, `Mar 1, 2026`, or `Sun Mar  1` with the year after the time. */
-function parseDayWithMonthName(before: string, after: string): Day | undefined {
+function parseDayWithMonthName(before: string, after: string): CalendarDate | undefined {
   const name = /[A-Za-z]{3,9}/g;
   const names = before.match(name) ?? [];
   const month = names
@@ -96,7 +97,7 @@ function validateDay(
   month: number,
   day: number,
   isAmbiguous = false,
-): Day | undefined {
+): CalendarDate | undefined {
   const isDay = month >= 1 && month <= 12 && day >= 1 && day <= 31;
   return isDay ? { year, month, day, isAmbiguous } : undefined;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Json } from '../history/history.ts';
-import { BracketReader } from './bracket-reader.ts';
+import { BracketedEntryReader } from './bracket-reader.ts';
 import { parseEdn } from './edn/edn-value.ts';
 import { readAs } from './testing/read-as.ts';
 
@@ -111,7 +111,7 @@ test.each([
   ['with symbols that contain #', '{:f a#<b} {:f a#_} {:f #_b c}', ['a#<b', 'a#_', 'c']],
 ])('an EDN history %s yields the same entries for any chunk size', (_, text, functions) => {
   for (const chunks of [[text], Array.from(text)]) {
-    const reader = new BracketReader(parseEdn);
+    const reader = new BracketedEntryReader(parseEdn);
     const parts = [...chunks.map((chunk) => reader.push(chunk)), reader.end()];
     expect(parts.map(({ error }) => error).filter((error) => error !== undefined)).toEqual([]);
     const values = parts.flatMap(({ entries }) => entries.map(({ value }) => value));

@@ -18,7 +18,7 @@ export function extractMetadata(fields: Fields, type: EventType): EventMetadata 
   });
   const hasError = error !== undefined && error !== null && (type === 'fail' || type === 'info');
   return {
-    ...nodeOf(fields),
+    ...extractNodeField(fields),
     ...Object.fromEntries(numbers),
     ...(typeof servedBy === 'string' ? { servedBy } : {}),
     ...(type === 'ok' && typeof applied === 'boolean' ? { applied } : {}),
@@ -26,6 +26,6 @@ export function extractMetadata(fields: Fields, type: EventType): EventMetadata 
   };
 }
 
-export function nodeOf({ node }: Fields): Pick<HistoryEvent, 'node'> {
+export function extractNodeField({ node }: Fields): Pick<HistoryEvent, 'node'> {
   return typeof node === 'string' ? { node } : {};
 }

@@ -1,4 +1,4 @@
-import { joinedLogs, orderByTime, type LogEvidence } from '../history/order-by-time.ts';
+import { joinedLogs, orderByTime, type LogOrderHints } from '../history/order-by-time.ts';
 import type { ReadColumns } from './column-result.ts';
 
 /** The source of the event order: the line order of the file, or the timestamps. */
@@ -12,7 +12,7 @@ export type EventOrder = 'lines' | 'time';
  */
 export function orderEvents(
   history: ReadColumns,
-  { order, ...evidence }: LogEvidence & { readonly order?: EventOrder | undefined },
+  { order, ...evidence }: LogOrderHints & { readonly order?: EventOrder | undefined },
 ): ReadColumns {
   if (order === 'time') return { ...orderByTime(history, { slackNs: 0 }), isRearranged: true };
   const found = order === undefined ? joinedLogs(history.columns, evidence) : undefined;

@@ -15,7 +15,7 @@ const EVENT_TYPE_ALIASES: Readonly<Record<EventType, readonly string[]>> = {
   info: 'info unknown timeout timedout indeterminate ambiguous crashed pending'.split(' '),
 };
 
-const TYPES: ReadonlyMap<string, EventType> = new Map(
+const EVENT_TYPE_BY_ALIAS: ReadonlyMap<string, EventType> = new Map(
   Object.entries(EVENT_TYPE_ALIASES).flatMap(([type, words]) =>
     words.map((word) => [word, type as EventType] as const),
   ),
@@ -23,7 +23,7 @@ const TYPES: ReadonlyMap<string, EventType> = new Map(
 
 /** Returns the event type for an alias. `error` is none: it could mean `fail` or `info`. */
 export function eventTypeOf(word: string): EventType | undefined {
-  return TYPES.get(normalizeName(word));
+  return EVENT_TYPE_BY_ALIAS.get(normalizeName(word));
 }
 
 /** Maps HTTP 2xx to `ok` and 5xx to `info`. The meaning of other codes depends on the server. */

@@ -1,5 +1,5 @@
 import type { ColumnPairing } from '../history/column-pairing.ts';
-import { finishColumns, toColumnError } from './column-result.ts';
+import { finishColumnReading, toColumnError } from './column-result.ts';
 import type { ColumnError, ColumnResult, FinishOptions } from './column-result.ts';
 import type { HistoryReader } from './history-reader.ts';
 import { UNKNOWN } from './json/json-bytes.ts';
@@ -29,29 +29,31 @@ export class FastPathLines {
   /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
   push(chunk: Uint8Array): ColumnError | undefined {
     const last = chunk.lastIndexOf(NEWLINE);
-    if (last < 0) return this.#hold(chunk);
+    if (last < 0) return this.#bufferPartialLine(chunk);
     let at = 0;
     if (this.#partialBytes > 0) {
       at = chunk.indexOf(NEWLINE) + 1;
-      const error = this.#hold(chunk.subarray(0, at)) ?? this.#endPartial();
+      const error = this.#bufferPartialLine(chunk.subarray(0, at)) ?? this.#flushPartialLine();
       if (error !== undefined) return error;
     }
-    return this.#lines(chunk, at, last + 1) ?? this.#hold(chunk.subarray(last + 1));
+    return (
+      this.#parseLines(chunk, at, last + 1) ?? this.#bufferPartialLine(chunk.subarray(last + 1))
+    );
   }
 
   /** Ends the input and returns the history that `pairing` has collected. */
   finish(pairing: ColumnPairing, options: FinishOptions): ColumnResult {
-    const error = this.#endPartial();
+    const error = this.#flushPartialLine();
     return error === undefined
-      ? finishColumns(this.#reader, pairing, options)
+      ? finishColumnReading(this.#reader, pairing, options)
       : { ok: false, error };
   }
 
-  #hold(chunk: Uint8Array): ColumnError | undefined {
+  #bufferPartialLine(chunk: Uint8Array): ColumnError | undefined {
     const length = this.#partialBytes + chunk.length;
     // The line is too long for an operation. The general reader reports that with less buffering.
     if (length > LINE_BYTES_MAX)
-      return this.#endPartial() ?? toColumnError(this.#reader.push(chunk));
+      return this.#flushPartialLine() ?? toColumnError(this.#reader.push(chunk));
     if (length > this.#partial.length) {
       const grown = new Uint8Array(2 * length);
       grown.set(this.#partial.subarray(0, this.#partialBytes));
@@ -62,13 +64,13 @@ export class FastPathLines {
     return undefined;
   }
 
-  #endPartial(): ColumnError | undefined {
+  #flushPartialLine(): ColumnError | undefined {
     const length = this.#partialBytes;
     this.#partialBytes = 0;
-    return this.#lines(this.#partial, 0, length);
+    return this.#parseLines(this.#partial, 0, length);
   }
 
-  #lines(bytes: Uint8Array, start: number, end: number): ColumnError | undefined {
+  #parseLines(bytes: Uint8Array, start: number, end: number): ColumnError | undefined {
     const isEnded = bytes[end - 1] === NEWLINE;
     for (let at = start; at < end;) {
       let next = isEnded && this.#reader.isBetween ? this.#take(bytes, at) : UNKNOWN;

@@ -29,7 +29,7 @@ export type FieldName =
   | 'appliedIndex';
 
 /** Alternative names for each field, normalized by `normalizeName`, in order of preference. */
-const ALIASES: Readonly<Record<FieldName, string>> = {
+const FIELD_ALIASES: Readonly<Record<FieldName, string>> = {
   process:
     'client clientid clientname processid proc pid thread threadid worker workerid session ' +
     'sessionid goroutine actor',
@@ -59,17 +59,17 @@ const ALIASES: Readonly<Record<FieldName, string>> = {
   term: '',
   appliedIndex: '',
 };
-const NAMES = Object.keys(ALIASES) as readonly FieldName[];
+const CANONICAL_FIELD_NAMES = Object.keys(FIELD_ALIASES) as readonly FieldName[];
 const FIELD_BY_NORMALIZED_NAME: ReadonlyMap<string, FieldName> = new Map(
-  NAMES.map((name) => [normalizeName(name), name] as const),
+  CANONICAL_FIELD_NAMES.map((name) => [normalizeName(name), name] as const),
 );
 /** Outcome fields, accepted with any values: ignoring one would turn failures into successes. */
-const OUTCOMES = ['status', 'outcome', 'statuscode', 'httpstatus'];
+const OUTCOME_FIELD_NAMES = ['status', 'outcome', 'statuscode', 'httpstatus'];
 /** Matches field names that are not key aliases but may still identify an object. */
 const KEY_LIKE_NAME = /key|object|register|account|item|resource|entity|record|row|path|topic|^id$/;
 
 /** Boolean fields, each with the value that denies the success of an operation. */
-export const SUCCESS_FLAGS: readonly (readonly [field: FieldName, denial: boolean])[] = [
+export const SUCCESS_FLAG_FIELDS: readonly (readonly [field: FieldName, denial: boolean])[] = [
   ['success', false],
   ['failed', true],
   ['timedOut', true],
@@ -87,7 +87,7 @@ export const ESSENTIAL_FIELDS: readonly FieldName[] = [
 ];
 
 /** A field or column of a file, with sample values. */
-export interface Column {
+export interface SampledColumn {
   readonly name: string;
   readonly samples: readonly Json[];
 }
@@ -118,27 +118,29 @@ export class FieldNames {
   }
 
   /** Assigns all columns at once, so that the best match for each field wins. */
-  learn(columns: readonly Column[]): void {
-    const isExact = (name: string): boolean => NAMES.some((ours) => ours === name);
+  learn(columns: readonly SampledColumn[]): void {
+    const isExact = (name: string): boolean => CANONICAL_FIELD_NAMES.some((ours) => ours === name);
     const first = columns.toSorted((a, b) => Number(isExact(b.name)) - Number(isExact(a.name)));
     for (const { name } of first) this.#matchCanonicalName(name);
     this.#reassignTypeColumn(columns);
-    for (const ours of NAMES) {
-      for (const alias of ALIASES[ours].split(' ')) {
+    for (const ours of CANONICAL_FIELD_NAMES) {
+      for (const alias of FIELD_ALIASES[ours].split(' ')) {
         if (alias === '' || this.#taken.has(ours)) break;
         const found = columns.find(
           ({ name }) => !this.#known.has(name) && matchesAlias(name, alias),
         );
-        if (found !== undefined && isPlausibleColumn(ours, found)) this.#take(found.name, ours);
+        if (found !== undefined && isPlausibleColumn(ours, found))
+          this.#assignCanonicalName(found.name, ours);
       }
     }
     const outcome = columns.find(
       ({ name, samples }) =>
         !this.#known.has(name) &&
-        OUTCOMES.includes(normalizeName(name)) &&
+        OUTCOME_FIELD_NAMES.includes(normalizeName(name)) &&
         samples.some(isNonEmpty),
     );
-    if (outcome !== undefined && !this.#taken.has('type')) this.#take(outcome.name, 'type');
+    if (outcome !== undefined && !this.#taken.has('type'))
+      this.#assignCanonicalName(outcome.name, 'type');
     for (const { name } of columns) if (!this.#known.has(name)) this.#known.set(name, undefined);
   }
 
@@ -181,21 +183,21 @@ export class FieldNames {
       FIELD_BY_NORMALIZED_NAME.get(normalizeName(name)) ??
       FIELD_BY_NORMALIZED_NAME.get(plain);
     if (ours !== undefined && (mapped !== undefined || !this.#taken.has(ours))) {
-      this.#take(name, ours);
+      this.#assignCanonicalName(name, ours);
     }
   }
 
   /** Reassigns a column named `type` to `f` if it holds function names instead of outcomes. */
-  #reassignTypeColumn(columns: readonly Column[]): void {
+  #reassignTypeColumn(columns: readonly SampledColumn[]): void {
     if (this.#taken.has('f')) return;
     const type = columns.find(({ name }) => this.#known.get(name) === 'type');
     if (type === undefined || this.#mapped.has(normalizeName(type.name))) return;
     if (type.samples.length === 0 || isPlausibleColumn('type', type)) return;
     this.#taken.delete('type');
-    this.#take(type.name, 'f');
+    this.#assignCanonicalName(type.name, 'f');
   }
 
-  #take(name: string, ours: FieldName): void {
+  #assignCanonicalName(name: string, ours: FieldName): void {
     this.#known.set(name, ours);
     this.#taken.add(ours);
     const { unit } = splitUnitSuffix(name);
@@ -210,7 +212,7 @@ const SEMANTIC_FIELDS: readonly (FieldName | undefined)[] = [
   'input',
   'output',
   'applied',
-  ...SUCCESS_FLAGS.map(([field]) => field),
+  ...SUCCESS_FLAG_FIELDS.map(([field]) => field),
 ];
 
 /** Returns the canonical field for a name, or undefined if it cannot affect the operation. */
@@ -228,9 +230,9 @@ function isNonEmpty(sample: Json): boolean {
 }
 
 /** Whether the sample values are plausible for the field, such as known outcomes for `type`. */
-function isPlausibleColumn(ours: FieldName, { name, samples }: Column): boolean {
+function isPlausibleColumn(ours: FieldName, { name, samples }: SampledColumn): boolean {
   const present = samples.filter(isNonEmpty);
-  if (SUCCESS_FLAGS.some(([field]) => field === ours)) {
+  if (SUCCESS_FLAG_FIELDS.some(([field]) => field === ours)) {
     // A numeric `timeout` is a duration, not a flag.
     const isDuration =
       matchesAlias(name, 'timeout') && present.some((sample) => /\d/.test(JSON.stringify(sample)));
@@ -251,12 +253,12 @@ const UNIT_SUFFIXES: ReadonlyMap<string, TimeUnit> = new Map<string, TimeUnit>([
   ...['nano', 'nanos', 'nanoseconds'].map((word) => [word, 'ns'] as const),
 ]);
 
-const NAME_MAX = 100;
+const FIELD_NAME_LENGTH_MAX = 100;
 
 /** Splits a name such as `start_ms`, `start (ms)` or `StartUnixNano` into base name and unit. */
 function splitUnitSuffix(name: string): { readonly plain: string; readonly unit?: TimeUnit } {
   // Real column names are shorter, and the patterns below take quadratic time.
-  if (name.length > NAME_MAX) return { plain: normalizeName(name) };
+  if (name.length > FIELD_NAME_LENGTH_MAX) return { plain: normalizeName(name) };
   const [, rest = '', word = ''] =
     /^(.*?)[^\p{L}\p{N}]+(\p{L}+)[^\p{L}\p{N}]*$/u.exec(name) ??
     /^(.*\p{Ll})(\p{Lu}+\p{Ll}*)$/u.exec(name) ??

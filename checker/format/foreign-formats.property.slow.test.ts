@@ -8,8 +8,8 @@ import { Table } from '../history/table.ts';
 import { scaleRuns } from '../testing/runs.ts';
 import { openColumns } from './column-reader.ts';
 import { detectFormat, type ReadOptions } from './formats.ts';
-import { SeededRandom, record, RECORDED_MODELS } from './testing/recordings.ts';
-import { FOREIGN_WRITERS } from './testing/foreign-writers.ts';
+import { SeededRandom, generateRecording, RECORDABLE_MODEL_NAMES } from './testing/recordings.ts';
+import { THIRD_PARTY_LOG_WRITERS } from './testing/foreign-writers.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
@@ -39,20 +39,20 @@ const REFUSED_DELETE = { seed: 644_402_675, model: 'kv', operations: 8, changes:
 /** Totals over all writers. */
 const tried = { files: 0, refused: 0 };
 
-test.each(FOREIGN_WRITERS)(
+test.each(THIRD_PARTY_LOG_WRITERS)(
   'a history written by $name has the same verdict after it is read back',
   ({ write, options }) => {
     const seen = { valid: 0, invalid: 0, refused: 0 };
     const recordings = fc.record({
       seed: fc.integer({ min: 0, max: 1_000_000_000 }),
-      model: fc.constantFrom(...RECORDED_MODELS),
+      model: fc.constantFrom(...RECORDABLE_MODEL_NAMES),
       operations: fc.integer({ min: 2, max: 10 }),
       changes: fc.constantFrom(0, 1, 4),
     });
     const numRuns = scaleRuns(600);
     fc.assert(
       fc.property(recordings, (chosen) => {
-        const recording = record(chosen);
+        const recording = generateRecording(chosen);
         // Jepsen's formats record a rejected condition as `fail`, which loses information.
         const written = recording.events.map((event) =>
           options !== undefined && event.applied === false

@@ -1,9 +1,9 @@
-import { BracketReader } from './bracket-reader.ts';
+import { BracketedEntryReader } from './bracket-reader.ts';
 import type { DecimalSign } from './csv/cells.ts';
 import { CsvReader } from './csv/csv-reader.ts';
 import { parseEdnOperation } from './edn/edn-operation.ts';
 import type { EntryReader } from './entries.ts';
-import { EtcdOperations } from './etcd/etcd-operations.ts';
+import { EtcdOperationConverter } from './etcd/etcd-operations.ts';
 import type { EventOrder } from './event-order.ts';
 import { HistoryReader, type EventSink } from './history-reader.ts';
 import {
@@ -12,12 +12,12 @@ import {
   isJepsenLogLine,
   createJepsenLogParser,
 } from './edn/jepsen-lines.ts';
-import type { Interpreter } from './interpreter.ts';
+import type { EntryInterpreter } from './interpreter.ts';
 import { parseJson } from './json/json-value.ts';
 import { LineReader } from './line-reader.ts';
 import type { Mapping } from './mapping.ts';
 import { OperationInterpreter, type OperationOptions } from './operations.ts';
-import { findTable, looksLikeTable } from './csv/table-shape.ts';
+import { detectTableShape, looksLikeTable } from './csv/table-shape.ts';
 
 /** The name of a supported history file format. */
 export type FormatName = 'jsonl' | 'etcd' | 'json' | 'edn' | 'txt' | 'log' | 'csv';
@@ -31,10 +31,10 @@ export interface Format {
   fits(head: string): boolean;
   entries(mapping: Mapping | undefined): EntryReader;
   /** Creates the interpreter for a format whose entries are not Jepsen-style operations. */
-  readonly interpreter?: () => Interpreter;
+  readonly interpreter?: () => EntryInterpreter;
 }
 
-const OPERATION_LINE = /^(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/m;
+const OPERATION_LINE_PATTERN = /^(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/m;
 
 /** The supported history formats, by name. */
 export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Format>([
@@ -44,7 +44,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       about: "Gong's format: one JSON event per line, with index, time, type, process, f and value",
       nil: 'absent',
       fits: (head) => isNativeFormat(head),
-      entries: () => new BracketReader(parseJson),
+      entries: () => new BracketedEntryReader(parseJson),
     },
   ],
   [
@@ -54,8 +54,8 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
         "operations.json of etcd's robustness tests: one client's file, or the whole directory",
       nil: 'absent',
       fits: (head) => /^\s*\{\s*"ClientId"\s*:/.test(head),
-      entries: () => new BracketReader(parseJson),
-      interpreter: () => new EtcdOperations(),
+      entries: () => new BracketedEntryReader(parseJson),
+      interpreter: () => new EtcdOperationConverter(),
     },
   ],
   [
@@ -64,7 +64,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       about: 'JSON objects with other or missing fields, in an array or concatenated',
       nil: 'absent',
       fits: (head) => /^\s*(?:\[\s*)*\{\s*(?:"|\})/.test(head) && !isJsonLog(head),
-      entries: () => new BracketReader(parseJson),
+      entries: () => new BracketedEntryReader(parseJson),
     },
   ],
   [
@@ -76,7 +76,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       fits: (head) =>
         /^(?:[\s,]|;[^\n]*(?:\n|$))*(?:#(?:[{_]|[\w./-]+\s*[[({"])|['^]*[[({])/.test(head) &&
         !isJsonLog(head),
-      entries: () => new BracketReader(parseEdnOperation),
+      entries: () => new BracketedEntryReader(parseEdnOperation),
     },
   ],
   [
@@ -103,7 +103,8 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
       about: 'a table with process, type, f, key and value; start and end if a row is an operation',
       nil: 'absent',
       fits: (head) =>
-        !OPERATION_LINE.test(head) && (findTable(head) ?? looksLikeTable(head)) !== undefined,
+        !OPERATION_LINE_PATTERN.test(head) &&
+        (detectTableShape(head) ?? looksLikeTable(head)) !== undefined,
       entries: (mapping) => new CsvReader({ mapping }),
     },
   ],
@@ -127,11 +128,11 @@ export function detectFormat(head: string): FormatName | undefined {
 }
 
 /** The leading comment that marks an EDN history in which nil means "absent". */
-export const NIL_IS_ABSENT = '; a read of nil found no value';
+export const NIL_IS_ABSENT_COMMENT = '; a read of nil found no value';
 
 /** Returns the meaning of nil that a file declares in its leading comment, if any. */
 export function toldNil(head: string): 'absent' | undefined {
-  return head.startsWith(NIL_IS_ABSENT) ? 'absent' : undefined;
+  return head.startsWith(NIL_IS_ABSENT_COMMENT) ? 'absent' : undefined;
 }
 
 /** Options that resolve what a file's format leaves ambiguous. */
@@ -166,7 +167,7 @@ export function openHistory(
   if (interpreter !== undefined) {
     return new HistoryReader(format.entries(mapping), interpreter, sink);
   }
-  if (name === 'csv') return openTable(options, sink, isShared).reader;
+  if (name === 'csv') return openCsvPipeline(options, sink, isShared).reader;
   const meaning = { nil: format.nil, ...options };
   const fields = name === 'json' ? 'fields' : name === 'jsonl' ? 'own' : 'exact';
   const operations = new OperationInterpreter(meaning, { fields, isShared });
@@ -180,7 +181,7 @@ export interface CsvPipeline {
   readonly operations: OperationInterpreter;
 }
 
-export function openTable(
+export function openCsvPipeline(
   { mapping, decimal, ...options }: ReadOptions,
   sink: EventSink,
   isShared: boolean,

@@ -1,9 +1,9 @@
 /** The functions that read an object. */
-export const READS: readonly string[] = ['read', 'get'];
+export const READ_FUNCTIONS: readonly string[] = ['read', 'get'];
 
 /** The functions that take no argument and return their value in the response. */
 export const NULLARY_FUNCTIONS: readonly string[] = [
-  ...READS,
+  ...READ_FUNCTIONS,
   'dequeue',
   'pop',
   'acquire',
@@ -12,10 +12,10 @@ export const NULLARY_FUNCTIONS: readonly string[] = [
 ];
 
 /** The conditional functions. A boolean response indicates whether the condition held. */
-export const CONDITIONAL: readonly string[] = ['cas', 'delete', 'acquire'];
+export const CONDITIONAL_FUNCTIONS: readonly string[] = ['cas', 'delete', 'acquire'];
 
 /** Functions that store their argument. */
-export const WRITES: readonly string[] = [
+export const WRITE_FUNCTIONS: readonly string[] = [
   'write',
   'put',
   'add',

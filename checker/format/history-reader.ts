@@ -1,10 +1,10 @@
 import type { HistoryError, HistoryErrorCode, LineOfEvent } from '../history/history-error.ts';
 import type { HistoryEvent } from '../history/history.ts';
 import type { Entries, Entry, EntryReader, InputError, Position } from './entries.ts';
-import type { Clock } from './timestamps.ts';
-import type { Emit, Interpreter } from './interpreter.ts';
+import type { TimeOriginAndUnit } from './timestamps.ts';
+import type { Emit, EntryInterpreter } from './interpreter.ts';
 import type { IntervalHistory } from './intervals.ts';
-import type { Shape } from './shape.ts';
+import type { HistoryValueShape } from './shape.ts';
 import { concatBytes } from './text-encoding.ts';
 
 /** A consumer of history events, in order. */
@@ -24,7 +24,7 @@ const CHARACTERS_WITHOUT_ENTRY_MAX = 16 * 1024 * 1024;
 /** The number of leading characters from which the meaning of the fields is inferred. */
 const SAMPLE_CHARACTERS = 1 << 15;
 /** The minimum number of entries to sample, even if they exceed `SAMPLE_CHARACTERS`. */
-const SAMPLES_MIN = 8;
+const SAMPLED_ENTRIES_MIN = 8;
 const NEWLINE = 10;
 
 /**
@@ -33,10 +33,10 @@ const NEWLINE = 10;
  */
 export class HistoryReader {
   readonly #entries: EntryReader;
-  readonly #interpreter: Interpreter;
+  readonly #interpreter: EntryInterpreter;
   readonly #sink: EventSink;
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-  readonly #lines = new Lines();
+  readonly #lines = new EventLineNumbers();
   /** The bytes of an incomplete UTF-8 character at the end of the last chunk. */
   #rest: Uint8Array = new Uint8Array(0);
   #line = 1;
@@ -53,7 +53,7 @@ export class HistoryReader {
   #isTorn = false;
 
   /** @param isOwn - true for Gong's format, in which the last line may be torn */
-  constructor(entries: EntryReader, interpreter: Interpreter, sink: EventSink, isOwn = false) {
+  constructor(entries: EntryReader, interpreter: EntryInterpreter, sink: EventSink, isOwn = false) {
     this.#isNativeFormat = isOwn;
     if (interpreter.probe !== undefined) this.#probed = [];
     this.#entries = entries;
@@ -69,7 +69,7 @@ export class HistoryReader {
 
   /** Like `lines`, but never undefined. */
   get allLines(): Int32Array {
-    return this.#lines.all() ?? createSequence(this.#lines.length);
+    return this.#lines.all() ?? consecutiveIntegers(this.#lines.length);
   }
 
   /** Whether the reader is between entries and has nothing buffered. */
@@ -79,7 +79,7 @@ export class HistoryReader {
   }
 
   /** Final after the end of the input. */
-  get shape(): Shape | undefined {
+  get shape(): HistoryValueShape | undefined {
     return this.#interpreter.shape;
   }
 
@@ -119,7 +119,7 @@ export class HistoryReader {
   }
 
   /** The origin and unit of the timestamps; undefined if they are not comparable across files. */
-  get clock(): Clock | undefined {
+  get clock(): TimeOriginAndUnit | undefined {
     return this.#interpreter.clock;
   }
 
@@ -143,15 +143,15 @@ export class HistoryReader {
     } catch {
       // An error in an earlier line takes precedence over the encoding error.
       const before = decodeValidLines(bytes);
-      return this.#read(before) ?? this.#release() ?? this.#encodingError();
+      return this.#readDecodedText(before) ?? this.#flushBufferedEntries() ?? this.#encodingError();
     }
     this.#rest = new Uint8Array(bytes.subarray(end));
-    return this.#read(text);
+    return this.#readDecodedText(text);
   }
 
   /** Ends the input. If reading stopped early (`isWhole` false), a partial entry is dropped. */
   end(isWhole: boolean = true): ReadError | undefined {
-    const error = this.#endEntries(isWhole);
+    const error = this.#flushFinalEntries(isWhole);
     if (error !== undefined) return error;
     this.#interpreter.end(this.#emit);
     return this.#error;
@@ -162,7 +162,7 @@ export class HistoryReader {
     readonly error?: ReadError | undefined;
     readonly history?: IntervalHistory | undefined;
   } {
-    const error = this.#endEntries(isWhole);
+    const error = this.#flushFinalEntries(isWhole);
     if (error !== undefined) return { error };
     const history = this.#interpreter.columns?.();
     if (history !== undefined) return { history };
@@ -170,12 +170,12 @@ export class HistoryReader {
     return { error: this.#error };
   }
 
-  #endEntries(isWhole: boolean = true): ReadError | undefined {
+  #flushFinalEntries(isWhole: boolean = true): ReadError | undefined {
     const last: Entries = isWhole ? this.#entries.end() : { entries: [] };
     const error =
-      this.#take({ entries: last.entries }) ??
-      (isWhole ? this.#release() : this.#learn()) ??
-      (this.#tolerates(last)
+      this.#acceptEntries({ entries: last.entries }) ??
+      (isWhole ? this.#flushBufferedEntries() : this.#finishSampling()) ??
+      (this.#toleratesLogFlaw(last)
         ? undefined
         : isWhole && this.#rest.length > 0
           ? this.#encodingError()
@@ -186,14 +186,14 @@ export class HistoryReader {
   }
 
   /** Logs of transactions may be torn or joined. Gong's own logs may be torn. */
-  #tolerates({ flaw }: Entries): boolean {
+  #toleratesLogFlaw({ flaw }: Entries): boolean {
     const isOfTransactions = this.shape?.isTransactional === true && this.#lines.length > 0;
     this.#isTorn = flaw === 'torn' && (isOfTransactions || this.#isNativeFormat);
     return this.#isTorn || (flaw === 'joined' && isOfTransactions);
   }
 
   /** Splits the text at the sample boundary, so that the sample does not depend on chunk sizes. */
-  #read(text: string): ReadError | undefined {
+  #readDecodedText(text: string): ReadError | undefined {
     const remaining = SAMPLE_CHARACTERS - this.#characters;
     if (this.#first === undefined || remaining <= 0 || text.length <= remaining)
       return this.#readChunk(text);
@@ -209,7 +209,7 @@ export class HistoryReader {
       if (this.#characters < SAMPLE_CHARACTERS) this.#samples += read.entries.length;
       this.#characters += text.length;
     }
-    const error = this.#take(read);
+    const error = this.#acceptEntries(read);
     this.#charactersWithoutEntry =
       read.entries.length === 0 ? this.#charactersWithoutEntry + text.length : 0;
     if (error !== undefined || this.#charactersWithoutEntry <= CHARACTERS_WITHOUT_ENTRY_MAX)
@@ -222,47 +222,48 @@ export class HistoryReader {
     return { line: this.#line, column: 1, message: 'the line is not UTF-8' };
   }
 
-  #take({ entries, error }: Entries): ReadError | undefined {
+  #acceptEntries({ entries, error }: Entries): ReadError | undefined {
     if (this.#first === undefined) {
-      const wrong = this.#probe(entries);
-      return wrong ?? (error && (this.#release() ?? error));
+      const wrong = this.#bufferUntilShapeKnown(entries);
+      return wrong ?? (error && (this.#flushBufferedEntries() ?? error));
     }
     for (const entry of entries) this.#first.push(entry);
-    if (error !== undefined) return this.#release() ?? error;
-    const isEnough = this.#characters >= SAMPLE_CHARACTERS && this.#first.length >= SAMPLES_MIN;
-    return isEnough ? this.#learn() : undefined;
+    if (error !== undefined) return this.#flushBufferedEntries() ?? error;
+    const isEnough =
+      this.#characters >= SAMPLE_CHARACTERS && this.#first.length >= SAMPLED_ENTRIES_MIN;
+    return isEnough ? this.#finishSampling() : undefined;
   }
 
   /** Ends sampling and passes the sample to the interpreter. */
-  #learn(): ReadError | undefined {
+  #finishSampling(): ReadError | undefined {
     const first = this.#first;
     if (first === undefined) return undefined;
     this.#first = undefined;
     const isShort = this.#characters < SAMPLE_CHARACTERS;
     this.#interpreter.learn?.(
-      isShort ? first : first.slice(0, Math.max(this.#samples, SAMPLES_MIN)),
+      isShort ? first : first.slice(0, Math.max(this.#samples, SAMPLED_ENTRIES_MIN)),
     );
-    return this.#probe(first);
+    return this.#bufferUntilShapeKnown(first);
   }
 
   /** Holds entries back until the shape is decided, and interprets them then. */
-  #probe(entries: readonly Entry[]): ReadError | undefined {
+  #bufferUntilShapeKnown(entries: readonly Entry[]): ReadError | undefined {
     const probed = this.#probed;
-    if (probed === undefined) return this.#interpret(entries);
+    if (probed === undefined) return this.#interpretEntries(entries);
     const isSettled = entries.some((entry) => this.#interpreter.probe?.(entry));
     for (const entry of entries) probed.push(entry);
-    return isSettled ? this.#release() : undefined;
+    return isSettled ? this.#flushBufferedEntries() : undefined;
   }
 
   /** Interprets all buffered entries, based on the input so far. */
-  #release(): ReadError | undefined {
-    const error = this.#learn();
+  #flushBufferedEntries(): ReadError | undefined {
+    const error = this.#finishSampling();
     const probed = this.#probed ?? [];
     this.#probed = undefined;
-    return error ?? this.#interpret(probed);
+    return error ?? this.#interpretEntries(probed);
   }
 
-  #interpret(entries: readonly Entry[]): ReadError | undefined {
+  #interpretEntries(entries: readonly Entry[]): ReadError | undefined {
     for (const entry of entries) {
       const wrong = this.#interpreter.take(entry, this.#emit);
       if (this.#error !== undefined) return this.#error;
@@ -285,7 +286,7 @@ export class HistoryReader {
 }
 
 /** A growable list of the 1-based line of each event. */
-class Lines {
+class EventLineNumbers {
   /** Undefined while event i is on line i + 1, as in most files. */
   #lines: Int32Array | undefined;
   length = 0;
@@ -296,7 +297,7 @@ class Lines {
         this.length++;
         return;
       }
-      this.#lines = createSequence(this.length, 2 * this.length + 1024);
+      this.#lines = consecutiveIntegers(this.length, 2 * this.length + 1024);
     } else if (this.length === this.#lines.length) {
       const larger = new Int32Array(2 * this.length);
       larger.set(this.#lines);
@@ -315,7 +316,7 @@ class Lines {
 }
 
 /** Returns an array of the given length that starts with 1 to `count`. */
-function createSequence(count: number, length: number = count): Int32Array {
+function consecutiveIntegers(count: number, length: number = count): Int32Array {
   const numbers = new Int32Array(length);
   for (let i = 0; i < count; i++) numbers[i] = i + 1;
   return numbers;

@@ -1,8 +1,8 @@
 import type { HistoryEvent } from '../history/history.ts';
 import type { Entry, Position } from './entries.ts';
-import type { Clock } from './timestamps.ts';
+import type { TimeOriginAndUnit } from './timestamps.ts';
 import type { IntervalHistory } from './intervals.ts';
-import type { Shape } from './shape.ts';
+import type { HistoryValueShape } from './shape.ts';
 
 /** An event as parsed from a file. Its time is undefined if the file has no timestamps. */
 export type ParsedEvent = Omit<HistoryEvent, 'index' | 'time'> & {
@@ -13,14 +13,14 @@ export type ParsedEvent = Omit<HistoryEvent, 'index' | 'time'> & {
 export type Emit = (event: ParsedEvent, location: Position) => void;
 
 /** Converts the entries of one file into events. */
-export interface Interpreter {
+export interface EntryInterpreter {
   /** Interprets one entry. Returns an error message if the entry is invalid. */
   take(entry: Entry, emit: Emit): string | undefined;
   /** Called once, first, with a sample of entries from which to infer fields and time units. */
   learn?(entries: readonly Entry[]): void;
   /** Inspects an entry before `take` to infer the shape. Returns true once that is decided. */
   probe?(entry: Entry): boolean;
-  readonly shape?: Shape;
+  readonly shape?: HistoryValueShape;
   /** The `index` of the last event. Not finite unless every event has an index above the previous one. */
   readonly lastIndex?: number;
   /** Whether the events of one client have more than one process number. Final after `end`. */
@@ -34,7 +34,7 @@ export interface Interpreter {
   /** Whether any event has a timestamp. Defaults to true. */
   readonly hasTimes?: boolean;
   /** The origin and unit of the timestamps; undefined if they are not comparable across files. */
-  readonly clock?: Clock | undefined;
+  readonly clock?: TimeOriginAndUnit | undefined;
   /** The original names of processes that had to be renumbered. */
   readonly processNames?: ReadonlyMap<number, string>;
   /** Human-readable notes on input that was skipped or ambiguous. */

@@ -8,7 +8,7 @@ import { processNameOf } from '../history/process-names.ts';
 import { Table } from '../history/table.ts';
 import { scaleRuns } from '../testing/runs.ts';
 import type { Timestamp } from './timestamps.ts';
-import { Intervals, type Interval } from './intervals.ts';
+import { IntervalStore, type OperationInterval } from './intervals.ts';
 
 /** Few distinct values cause ties, and large ones would collide if both parts were added. */
 const timestamp = fc.record({
@@ -40,17 +40,30 @@ const interval = fc
     servedBy: some(name),
     term: some(fc.nat(3)),
   })
-  .map(({ times, f, key, node, applied, error, servedBy, term, isOpen, ...its }): Interval => {
-    const [start, end] = times.toSorted(compare) as [Timestamp, Timestamp];
-    return {
-      ...its,
-      start,
-      end: its.outcome === 'info' && isOpen ? undefined : end,
-      common: { f, ...defined({ key, node }) },
-      more: defined({ applied, error, servedBy, term }),
-      location: { line: 1, column: 1 },
-    };
-  });
+  .map(
+    ({
+      times,
+      f,
+      key,
+      node,
+      applied,
+      error,
+      servedBy,
+      term,
+      isOpen,
+      ...its
+    }): OperationInterval => {
+      const [start, end] = times.toSorted(compare) as [Timestamp, Timestamp];
+      return {
+        ...its,
+        start,
+        end: its.outcome === 'info' && isOpen ? undefined : end,
+        common: { f, ...defined({ key, node }) },
+        more: defined({ applied, error, servedBy, term }),
+        location: { line: 1, column: 1 },
+      };
+    },
+  );
 
 const intervals = fc
   .array(interval, { maxLength: 40 })
@@ -67,15 +80,15 @@ function compare(a: Timestamp, b: Timestamp): number {
   return a.whole - b.whole || a.rest - b.rest;
 }
 
-function buildIntervals(all: readonly Interval[]): Intervals {
-  const intervals = new Intervals();
+function buildIntervals(all: readonly OperationInterval[]): IntervalStore {
+  const intervals = new IntervalStore();
   for (const each of all) intervals.add(each);
   return intervals;
 }
 
 /** Returns the emitted events, each with the line of its interval. */
 function collectEvents(
-  all: readonly Interval[],
+  all: readonly OperationInterval[],
   nsPerUnit: number,
 ): readonly (HistoryEvent & { line: number })[] {
   const events: (HistoryEvent & { line: number })[] = [];
@@ -127,7 +140,7 @@ test('emitted events carry all fields of their interval', () => {
   fc.assert(
     fc.property(intervals, (all) => {
       for (const { index: _, time: _t, process: _p, line, ...event } of collectEvents(all, 1)) {
-        const { common, more, outcome, input, output } = all[line - 1] as Interval;
+        const { common, more, outcome, input, output } = all[line - 1] as OperationInterval;
         expect(event).toEqual(
           event.type === 'invoke'
             ? { ...common, type: 'invoke', value: input }

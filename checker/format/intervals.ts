@@ -1,8 +1,12 @@
-import { FAILED, NameNumberCache, type ColumnHistory } from '../history/column-pairing.ts';
+import {
+  FAILED_OPERATION_MARK,
+  NameNumberCache,
+  type ColumnHistory,
+} from '../history/column-pairing.ts';
 import { DoubleColumn, IntegerColumn } from '../history/growable-columns.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
 import { canonicalJson, listOf } from '../history/json.ts';
-import { separateFailed } from '../history/failed.ts';
+import { separateFailedOps } from '../history/failed.ts';
 import type { FurtherProcesses } from '../history/process-names.ts';
 import { ABSENT, allocateColumns, NameTable, NEVER, type Columns } from '../history/table.ts';
 import { eventsByTime } from '../history/time-order.ts';
@@ -13,7 +17,7 @@ import type { Emit } from './interpreter.ts';
 import { ProcessNumbers } from './process-numbers.ts';
 
 /** An operation recorded as one entry with a start and an end time. */
-export interface Interval<Time = Timestamp> {
+export interface OperationInterval<Time = Timestamp> {
   readonly start: Time;
   /** Undefined if the outcome and the end time are unknown. */
   readonly end: Time | undefined;
@@ -58,12 +62,12 @@ export interface FastPathInterval {
   readonly line: number;
 }
 
-export const OUTCOMES: readonly Interval['outcome'][] = ['ok', 'fail', 'info'];
+export const OUTCOMES: readonly OperationInterval['outcome'][] = ['ok', 'fail', 'info'];
 const [OK, FAIL, INFO] = [0, 1, 2];
 /** The three states of a completion's `applied` field. */
 const [APPLIED_UNSET, APPLIED, NOT_APPLIED] = [0, 1, 2];
 const NUMERIC_FIELDS = ['intended', 'term', 'appliedIndex'] as const;
-const FUNCTIONS_MAX = 0x1_0000;
+const DISTINCT_FUNCTIONS_MAX = 0x1_0000;
 
 /**
  * Stores operations with start and end times, in any order. It uses columns because objects may not
@@ -72,7 +76,7 @@ const FUNCTIONS_MAX = 0x1_0000;
  * An operation that overlaps another of its process, or follows an indeterminate one, gets a new
  * process number. This cannot change the verdict, which depends only on start and end times.
  */
-export class Intervals {
+export class IntervalStore {
   readonly values: Values;
   readonly #isShared: boolean;
   #size = 0;
@@ -109,7 +113,17 @@ export class Intervals {
   }
 
   /** Copies an interval into the columns. */
-  add({ start, end, outcome, process, input, output, common, more, location }: Interval): void {
+  add({
+    start,
+    end,
+    outcome,
+    process,
+    input,
+    output,
+    common,
+    more,
+    location,
+  }: OperationInterval): void {
     const { values } = this;
     const row = this.#size;
     this.addFastPath({
@@ -158,10 +172,10 @@ export class Intervals {
   /** Emits the events of all operations in time order. */
   emit(nsPerUnit: number, emit: Emit): void {
     const { values } = this;
-    const events = this.#events();
-    const { processes, furtherProcesses } = this.#processes(events);
+    const events = this.#sortEventsByTime();
+    const { processes, furtherProcesses } = this.#assignProcessNumbers(events);
     this.hasSplitClients = furtherProcesses.of.some((its, i) => its !== furtherProcesses.from + i);
-    const timeOf = this.#clock(events, nsPerUnit);
+    const timeOf = this.#createEventTimeLookup(events, nsPerUnit);
     const text = (id: number): string | undefined =>
       id === NULL ? undefined : (values.value(id) as string);
     for (const event of events) {
@@ -182,15 +196,15 @@ export class Intervals {
       }
       const type = OUTCOMES[this.#outcome.get(row)] ?? 'info';
       const value = type === 'ok' ? values.value(this.#output.get(row)) : input;
-      emit({ ...its, ...this.#metadata(row), type, value }, location);
+      emit({ ...its, ...this.#metadataOfRow(row), type, value }, location);
     }
   }
 
   /** Returns the history that `emit` would produce, as columns. Nothing may be added afterwards. */
   columns(nsPerUnit: number): IntervalHistory {
-    const events = this.#events();
-    const { processes, ...names } = this.#processes(events);
-    const timeOf = this.#clock(events, nsPerUnit);
+    const events = this.#sortEventsByTime();
+    const { processes, ...names } = this.#assignProcessNumbers(events);
+    const timeOf = this.#createEventTimeLookup(events, nsPerUnit);
     const [functions, keys, nodes] = [new NameTable(), new NameTable(), new NameTable()];
     const functionOf = new NameNumberCache(functions);
     const keyOf = new NameNumberCache(keys);
@@ -223,7 +237,10 @@ export class Intervals {
         const at = next++;
         resultRows[row] = at;
         // No model has this many functions, so an earlier one is already reported as unknown.
-        columns.f[at] = Math.min(numberOf(functionOf, this.#f.get(row)), FUNCTIONS_MAX - 1);
+        columns.f[at] = Math.min(
+          numberOf(functionOf, this.#f.get(row)),
+          DISTINCT_FUNCTIONS_MAX - 1,
+        );
         columns.input[at] = this.#input.get(row);
         columns.invoke[at] = position;
         columns.process[at] = processes[row] as number;
@@ -238,11 +255,11 @@ export class Intervals {
         columns.returnTime[at] = timeOf(event);
         columns.servedBy[at] = numberOf(nodeOf, this.#servedBy.get(row));
       } else if (outcome === FAIL) {
-        columns.return[resultRows[row] as number] = FAILED;
+        columns.return[resultRows[row] as number] = FAILED_OPERATION_MARK;
       }
     }
     return {
-      columns: this.#failed === 0 ? columns : separateFailed(columns, FAILED),
+      columns: this.#failed === 0 ? columns : separateFailedOps(columns, FAILED_OPERATION_MARK),
       failed: this.#failed,
       nemesis: [],
       events: events.length,
@@ -250,7 +267,7 @@ export class Intervals {
     };
   }
 
-  #metadata(row: number): Interval['more'] {
+  #metadataOfRow(row: number): OperationInterval['more'] {
     const { values } = this;
     const applied = this.#applied.get(row);
     const servedBy = values.value(this.#servedBy.get(row));
@@ -269,7 +286,7 @@ export class Intervals {
     };
   }
 
-  #events(): Int32Array {
+  #sortEventsByTime(): Int32Array {
     const count = 2 * this.#size;
     return eventsByTime(
       this.#whole.first(count),
@@ -288,7 +305,7 @@ export class Intervals {
   }
 
   /** Returns a function that gives an event's time in nanoseconds since the first event. */
-  #clock(events: Int32Array, nsPerUnit: number): (event: number) => number {
+  #createEventTimeLookup(events: Int32Array, nsPerUnit: number): (event: number) => number {
     const first = events[0] ?? 0;
     const [whole, rest] = [this.#whole.get(first), this.#rest.get(first)];
     return (event) =>
@@ -297,7 +314,7 @@ export class Intervals {
   }
 
   /** Assigns a process number to each operation and collects the original process names. */
-  #processes(events: Int32Array): {
+  #assignProcessNumbers(events: Int32Array): {
     readonly processes: Float64Array;
     readonly processNames: ReadonlyMap<number, string>;
     readonly furtherProcesses: FurtherProcesses;
@@ -354,12 +371,12 @@ class ProcessAllocator {
 
   /** Returns the process for an operation of the client that starts now. */
   begin(source: number): number {
-    if (source === ANONYMOUS_CLIENT) return this.#allocate();
+    if (source === ANONYMOUS_CLIENT) return this.#allocateExtraProcess();
     const own = this.#primary[source] as number;
     if (this.#isBusy[source] === true) {
       const idle = this.#idle.get(source)?.pop();
       if (idle !== undefined) return idle;
-      return this.#allocate(own);
+      return this.#allocateExtraProcess(own);
     }
     this.#isBusy[source] = true;
     return own;
@@ -370,7 +387,7 @@ class ProcessAllocator {
   }
 
   /** Allocates an extra process, which shares the name of `namesake` if that is given. */
-  #allocate(namesake?: number): number {
+  #allocateExtraProcess(namesake?: number): number {
     const process = this.#numbers.allocate();
     this.#from ??= process;
     this.#primaryByProcess.set(process - this.#from, namesake ?? process);
@@ -395,12 +412,12 @@ function formatProcessName(process: Json): string {
 }
 
 /** Emits the events of intervals whose times are in nanoseconds. */
-export function emitIntervals(intervals: readonly Interval<number>[], emit: Emit): void {
+export function emitIntervals(intervals: readonly OperationInterval<number>[], emit: Emit): void {
   const instant = (time: number): Timestamp => {
     const whole = Math.floor(time);
     return { whole, rest: time - whole };
   };
-  const all = new Intervals();
+  const all = new IntervalStore();
   for (const interval of intervals) {
     const { start, end } = interval;
     all.add({ ...interval, start: instant(start), end: end === undefined ? end : instant(end) });

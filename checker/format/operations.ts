@@ -1,20 +1,30 @@
 import type { EventType, HistoryEvent, Json } from '../history/history.ts';
 import { canonicalJson, isArray, sameJson, type Fields } from '../history/json.ts';
-import { ANONYMOUS } from '../history/process-names.ts';
-import { isSteps, requestedSteps } from '../steps.ts';
+import { ANONYMOUS_PROCESS_NAME } from '../history/process-names.ts';
+import { isSteps, resolveRequestedSteps } from '../steps.ts';
 import type { DateOrder } from './dates.ts';
-import { extractMetadata, nodeOf } from './event-metadata.ts';
+import { extractMetadata, extractNodeField } from './event-metadata.ts';
 import { EntryError, formatValue, type Entry } from './entries.ts';
-import { FieldNames, SUCCESS_FLAGS } from './field-names.ts';
-import { NULLARY_FUNCTIONS, CONDITIONAL, READS } from './functions.ts';
-import { TimestampParser, type Clock, isUnended, type TimeUnit } from './timestamps.ts';
-import type { Emit, Interpreter, ParsedEvent } from './interpreter.ts';
-import { Intervals, type IntervalHistory } from './intervals.ts';
-import { KeyNames } from './key-names.ts';
+import { FieldNames, SUCCESS_FLAG_FIELDS } from './field-names.ts';
+import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
+import {
+  TimestampParser,
+  type TimeOriginAndUnit,
+  lacksEndTime,
+  type TimeUnit,
+} from './timestamps.ts';
+import type { Emit, EntryInterpreter, ParsedEvent } from './interpreter.ts';
+import { IntervalStore, type IntervalHistory } from './intervals.ts';
+import { KeyNameAssigner } from './key-names.ts';
 import type { Mapping } from './mapping.ts';
 import { ProcessNumbers } from './process-numbers.ts';
-import { ShapeProbe, parseTuple, type Shape, type ShapeOptions } from './shape.ts';
-import { Translation } from './translation.ts';
+import {
+  ValueShapeDetector,
+  parseTuple,
+  type HistoryValueShape,
+  type ShapeOptions,
+} from './shape.ts';
+import { EntryNameTranslator } from './translation.ts';
 import { parseBoolean } from './csv/booleans.ts';
 import { eventTypeOf } from './event-type-aliases.ts';
 
@@ -46,9 +56,9 @@ export interface EntrySource {
 }
 
 /** The process number of the synthetic writes that set initial values. */
-const INITIAL_WRITER = -1;
+const INITIAL_WRITE_PROCESS = -1;
 
-const TYPES: readonly EventType[] = ['invoke', 'ok', 'fail', 'info'];
+const EVENT_TYPE_NAMES: readonly EventType[] = ['invoke', 'ok', 'fail', 'info'];
 /** The functions of key-value stores, whose initial value is set with `put` instead of `write`. */
 const KEY_VALUE_FUNCTIONS = ['get', 'put', 'append', 'delete'];
 
@@ -60,25 +70,25 @@ type KeyedValue = { readonly key: string | undefined; readonly value: Json };
  * either events in real-time order, or operations with `start` and `end` in any order. A failed
  * compare-and-set had no effect and reveals nothing about the current value.
  */
-export class OperationInterpreter implements Interpreter {
+export class OperationInterpreter implements EntryInterpreter {
   readonly #options: OperationOptions;
   /** Undefined if the format fixes the field names and the time unit. */
   readonly learn?: (entries: readonly Entry[]) => void;
-  readonly #translation: Translation;
+  readonly #translation: EntryNameTranslator;
   readonly #names: () => FieldNames | undefined;
   readonly processes: ProcessNumbers = new ProcessNumbers();
-  readonly keys: KeyNames = new KeyNames();
+  readonly keys: KeyNameAssigner = new KeyNameAssigner();
   readonly instants: TimestampParser;
   /** The keys whose initial value has been written. */
   readonly #known = new Set<string | undefined>();
-  readonly intervals: Intervals;
+  readonly intervals: IntervalStore;
   /** Whether any entry was a single event. */
   hasEvents = false;
   #isNewestFirst = false;
   /** Whether any operation has a timestamp. */
   hasTimes = false;
-  readonly #probe: ShapeProbe;
-  #shape: Shape;
+  readonly #probe: ValueShapeDetector;
+  #shape: HistoryValueShape;
   readonly #isNativeFormat: boolean;
   /** Functions that transactions were invoked with. */
   readonly #invoked = new Set<Json | undefined>(['txn']);
@@ -100,20 +110,21 @@ export class OperationInterpreter implements Interpreter {
 
   constructor(options: OperationOptions, { fields, isShared }: EntrySource = { fields: 'exact' }) {
     this.#options = options;
-    this.intervals = new Intervals(isShared);
+    this.intervals = new IntervalStore(isShared);
     const { mapping, timeUnit = mapping?.timeUnit, dates } = options;
     const names = fields === 'fields' || fields === 'own' ? new FieldNames(mapping) : undefined;
     this.#names = typeof fields === 'function' ? fields : () => names;
     this.#isNativeFormat = fields === 'own';
-    this.#translation = new Translation(
+    this.#translation = new EntryNameTranslator(
       mapping,
       typeof fields === 'function' ? 'renamed' : fields,
       names,
     );
-    this.#probe = new ShapeProbe(options);
+    this.#probe = new ValueShapeDetector(options);
     this.#shape = this.#probe.shape;
     this.instants = new TimestampParser({ unit: timeUnit, dates });
-    if (fields !== 'exact' || mapping !== undefined) this.learn = (entries) => this.#learn(entries);
+    if (fields !== 'exact' || mapping !== undefined)
+      this.learn = (entries) => this.#learnFromSample(entries);
   }
 
   get remarks(): readonly string[] {
@@ -173,7 +184,7 @@ export class OperationInterpreter implements Interpreter {
     return remarks;
   }
 
-  get clock(): Clock | undefined {
+  get clock(): TimeOriginAndUnit | undefined {
     if (this.intervals.size === 0) return this.hasTimes ? this.instants.clock : undefined;
     const { clock } = this.instants;
     const { whole, rest } = this.intervals.first;
@@ -190,7 +201,7 @@ export class OperationInterpreter implements Interpreter {
     return this.processes.hasSplitClients || this.intervals.hasSplitClients;
   }
 
-  get shape(): Shape {
+  get shape(): HistoryValueShape {
     return this.#shape;
   }
 
@@ -228,7 +239,7 @@ export class OperationInterpreter implements Interpreter {
   #lacksResult({ f, value, output }: FieldsWithFunction): boolean {
     const { nil, isMissingValueNil = false } = this.#options;
     if (value !== undefined || output !== undefined) return false;
-    if (!READS.includes(f) || nil !== 'absent') return false;
+    if (!READ_FUNCTIONS.includes(f) || nil !== 'absent') return false;
     if (!isMissingValueNil && this.#translation.resultField === undefined) return true;
     this.#valueless++;
     return false;
@@ -251,7 +262,7 @@ export class OperationInterpreter implements Interpreter {
     return this.#translation.of(names);
   }
 
-  #learn(entries: readonly Entry[]): void {
+  #learnFromSample(entries: readonly Entry[]): void {
     const objects = entries.flatMap(({ value }) => (isObject(value) ? [value] : []));
     this.#translation.learn(objects);
     const names = this.#names();
@@ -296,7 +307,8 @@ export class OperationInterpreter implements Interpreter {
     const translate = this.#translation.of(value);
     const fields = this.#shape.isTransactional ? this.#asTransaction(translate) : translate;
     const { f } = fields;
-    if (typeof f !== 'string') return `f is ${formatValue(f)}, expected a name${functionHint(f)}`;
+    if (typeof f !== 'string')
+      return `f is ${formatValue(f)}, expected a name${suggestFunctionMapping(f)}`;
     // Gong's format and logs of transactions allow any additional fields in events.
     const isEvent =
       (this.#isNativeFormat || this.#shape.isTransactional) &&
@@ -314,15 +326,15 @@ export class OperationInterpreter implements Interpreter {
       return `applied is ${formatValue(applied)}, expected true or false`;
     }
     // A literal type `ok` is unambiguous and overrides any flags.
-    const isDenied = value['type'] !== 'ok' && this.#isDenied(fields);
+    const isDenied = value['type'] !== 'ok' && this.#isSuccessDenied(fields);
     const named = isDenied ? { ...fields, f, type: 'info' } : { ...fields, f };
     try {
-      if (isInterval) return this.#takeInterval(named, entry);
-      if (fields['process'] === 'nemesis') return this.#takeEvent(named, entry, emit);
+      if (isInterval) return this.#interpretInterval(named, entry);
+      if (fields['process'] === 'nemesis') return this.#interpretEvent(named, entry, emit);
       this.number(typeof value['index'] === 'number' ? value['index'] : Number.NaN);
       return this.#shape.hasCompletionsOnly
-        ? this.#takeCompletion(named, entry, emit)
-        : this.#takeEvent(named, entry, emit);
+        ? this.#interpretCompletion(named, entry, emit)
+        : this.#interpretEvent(named, entry, emit);
     } catch (error) {
       // The timestamp was ambiguous.
       if (error instanceof EntryError) return error.message;
@@ -331,12 +343,12 @@ export class OperationInterpreter implements Interpreter {
   }
 
   /** Whether a field such as `success` or `timed_out` denies the success of a completion. */
-  #isDenied(fields: Fields): boolean {
+  #isSuccessDenied(fields: Fields): boolean {
     const isTypeFixed = this.#options.mapping?.fields?.['type'] !== undefined;
     if (isTypeFixed || this.#names() === undefined || (fields['type'] ?? 'ok') !== 'ok')
       return false;
     if (fields['type'] === undefined && fields['start'] === undefined) return false;
-    const isDenied = SUCCESS_FLAGS.some(
+    const isDenied = SUCCESS_FLAG_FIELDS.some(
       ([field, denial]) => parseBoolean(fields[field] ?? null) === denial,
     );
     if (isDenied) this.#denied++;
@@ -352,7 +364,7 @@ export class OperationInterpreter implements Interpreter {
     if (type === 'invoke') this.#invoked.add(f);
     const isOfClient =
       type !== 'info' || start !== undefined || f === undefined || this.#invoked.has(f);
-    if (process === 'nemesis' || !(isOfClient || isSteps(valueAt('info', fields)))) {
+    if (process === 'nemesis' || !(isOfClient || isSteps(valueForEventType('info', fields)))) {
       return { ...fields, process: 'nemesis', f: typeof f === 'string' ? f : 'fault' };
     }
     const name = process !== null && typeof process === 'object' ? canonicalJson(process) : process;
@@ -360,13 +372,15 @@ export class OperationInterpreter implements Interpreter {
   }
 
   /** An entry of a history without invocations stands for both events. */
-  #takeCompletion(fields: FieldsWithFunction, entry: Entry, emit: Emit): string | undefined {
+  #interpretCompletion(fields: FieldsWithFunction, entry: Entry, emit: Emit): string | undefined {
     if (fields['type'] === 'invoke') {
       return 'an invocation follows completions that have none, expected an invocation for each transaction or for none';
     }
     const { output, ...request } = fields;
     const invocation = { ...request, type: 'invoke', input: output ?? null };
-    return this.#takeEvent(invocation, entry, emit) ?? this.#takeEvent(fields, entry, emit);
+    return (
+      this.#interpretEvent(invocation, entry, emit) ?? this.#interpretEvent(fields, entry, emit)
+    );
   }
 
   check(): string | undefined {
@@ -394,32 +408,32 @@ export class OperationInterpreter implements Interpreter {
       : this.intervals.columns(this.instants.nsPerUnit);
   }
 
-  #takeEvent(fields: FieldsWithFunction, entry: Entry, emit: Emit): string | undefined {
+  #interpretEvent(fields: FieldsWithFunction, entry: Entry, emit: Emit): string | undefined {
     const { f } = fields;
-    const declared = TYPES.find((one) => one === fields['type']);
+    const declared = EVENT_TYPE_NAMES.find((one) => one === fields['type']);
     // Jepsen's formats record an observed CAS mismatch as `fail` with `applied` false.
     const type = declared === 'fail' && fields['applied'] === false ? 'ok' : declared;
     if (type === undefined) {
-      return `type is ${formatValue(fields['type'])}, expected invoke, ok, fail or info${this.#typeHint(fields['type'])}`;
+      return `type is ${formatValue(fields['type'])}, expected invoke, ok, fail or info${this.#suggestTypeMapping(fields['type'])}`;
     }
-    const time = this.#timeOf(fields['time']);
+    const time = this.#parseEventTime(fields['time']);
     if (!this.hasEvents && this.#isNewestFirst) {
       return 'the lines are ordered newest first, expected oldest first; reverse them with tac FILE';
     }
     this.hasEvents = true;
-    const value = valueAt(type, fields);
+    const value = valueForEventType(type, fields);
     if (fields['process'] === 'nemesis') {
       emit({ time, type: 'info', process: 'nemesis', f, value }, entry);
       return undefined;
     }
-    const process = this.#processOf(fields['process']);
+    const process = this.#resolveProcessNumber(fields['process']);
     if (process === undefined) {
       return `process is ${formatValue(fields['process'])}, expected a number or a name`;
     }
     if (type === 'ok' && this.#lacksResult(fields)) return MISSING_RESULT_MESSAGE;
     if (type === 'ok' && isAmbiguousCasOutput(fields)) return ambiguousCasMessage(fields);
     const needsPair = type === 'invoke' || (type === 'ok' && NULLARY_FUNCTIONS.includes(f));
-    const object = this.#splitKey(fields, value, needsPair);
+    const object = this.#splitKeyAndValue(fields, value, needsPair);
     if (typeof object === 'string') return object;
     if (type === 'invoke') this.count(object.key !== undefined);
     const event = {
@@ -436,16 +450,16 @@ export class OperationInterpreter implements Interpreter {
     return undefined;
   }
 
-  #takeInterval(fields: FieldsWithFunction, { line, column }: Entry): string | undefined {
+  #interpretInterval(fields: FieldsWithFunction, { line, column }: Entry): string | undefined {
     const { f, start, end, process = null } = fields;
-    const isEndless = isUnended(start, end);
-    const isErroneous = isError(fields['error']);
+    const isEndless = lacksEndTime(start, end);
+    const isErroneous = isErrorFieldSet(fields['error']);
     if (fields['type'] === undefined && isEndless) this.#withoutEnd++;
     else if (fields['type'] === undefined && isErroneous) this.#erroneous++;
     const type = fields['type'] ?? (isEndless || isErroneous ? 'info' : 'ok');
-    const outcome = TYPES.find((one) => one === type);
+    const outcome = EVENT_TYPE_NAMES.find((one) => one === type);
     if (outcome === undefined || outcome === 'invoke') {
-      return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#typeHint(type)}`;
+      return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#suggestTypeMapping(type)}`;
     }
     const from = this.instants.of(start);
     if (from === undefined) return `start is ${formatValue(start)}, expected a number or a date`;
@@ -459,8 +473,8 @@ export class OperationInterpreter implements Interpreter {
     if (outcome === 'ok' && this.#lacksResult(fields)) return MISSING_RESULT_MESSAGE;
     if (outcome === 'ok' && isAmbiguousCasOutput(fields)) return ambiguousCasMessage(fields);
     const { value = null, input = null, output = null } = fields;
-    const isIdle = outcome !== 'ok' && READS.includes(f);
-    const object = this.#splitKey(fields, input ?? value ?? output, !isIdle);
+    const isIdle = outcome !== 'ok' && READ_FUNCTIONS.includes(f);
+    const object = this.#splitKeyAndValue(fields, input ?? value ?? output, !isIdle);
     if (typeof object === 'string') return object;
     this.count(object.key !== undefined);
     this.hasTimes = true;
@@ -481,9 +495,14 @@ export class OperationInterpreter implements Interpreter {
         typeof process === 'string' && INTEGER_PATTERN.test(process)
           ? Number.parseInt(process, 10)
           : process,
-      input: f === 'txn' ? requestedSteps(requested, answer.value, outcome === 'ok') : requested,
+      input:
+        f === 'txn' ? resolveRequestedSteps(requested, answer.value, outcome === 'ok') : requested,
       output: answer.value,
-      common: { f, ...(object.key === undefined ? {} : { key: object.key }), ...nodeOf(fields) },
+      common: {
+        f,
+        ...(object.key === undefined ? {} : { key: object.key }),
+        ...extractNodeField(fields),
+      },
       more: {
         ...extractMetadata(fields, outcome),
         ...(answer.applied === undefined ? {} : { applied: answer.applied }),
@@ -494,22 +513,23 @@ export class OperationInterpreter implements Interpreter {
   }
 
   /** Suggests a mapping for an unrecognized type, whose meaning only the user knows. */
-  #typeHint(type: Json | undefined): string {
+  #suggestTypeMapping(type: Json | undefined): string {
     if (typeof type !== 'string' || type === 'invoke' || this.#names() === undefined) return '';
     const types = JSON.stringify({ types: { [type]: 'info' } });
     return `; to treat it as indeterminate, pass --mapping FILE with ${types}`;
   }
 
   /** An event's time is only metadata, so an unreadable time is treated as missing. */
-  #timeOf(time: Json | undefined): number | undefined {
+  #parseEventTime(time: Json | undefined): number | undefined {
     const instant = this.instants.of(time);
     if (instant === undefined) return undefined;
     this.hasTimes = true;
     return this.instants.ns(instant);
   }
 
-  #processOf(process: Json | undefined): number | undefined {
-    if (process === null && this.#shape.isTransactional) return this.processes.of(ANONYMOUS);
+  #resolveProcessNumber(process: Json | undefined): number | undefined {
+    if (process === null && this.#shape.isTransactional)
+      return this.processes.of(ANONYMOUS_PROCESS_NAME);
     if (typeof process === 'string' && process !== '') {
       const isNumber = INTEGER_PATTERN.test(process);
       return this.processes.of(isNumber ? Number.parseInt(process, 10) : process);
@@ -525,7 +545,11 @@ export class OperationInterpreter implements Interpreter {
    * @param needsPair - false for a completion that may hold an error or a status instead of the
    *   pair; it takes the key of its invocation
    */
-  #splitKey({ key = null, f }: Fields, value: Json, needsPair: boolean): KeyedValue | string {
+  #splitKeyAndValue(
+    { key = null, f }: Fields,
+    value: Json,
+    needsPair: boolean,
+  ): KeyedValue | string {
     if (!this.#shape.isIndependent) {
       return { key: key === null ? undefined : this.keys.of(key), value };
     }
@@ -546,9 +570,9 @@ export class OperationInterpreter implements Interpreter {
     value: Json,
     isOutput: boolean,
   ): Pick<HistoryEvent, 'type' | 'value'> & { readonly applied?: boolean } {
-    const isRead = READS.includes(f);
+    const isRead = READ_FUNCTIONS.includes(f);
     if (type === 'invoke') return { type, value: isRead ? null : value };
-    if (type === 'ok' && typeof value === 'boolean' && this.#isCondition(f, isOutput)) {
+    if (type === 'ok' && typeof value === 'boolean' && this.#doesBooleanMeanApplied(f, isOutput)) {
       // An acquire that returns false did not get the lock.
       if (f === 'acquire') return { type: value ? type : 'fail', value: null };
       return { type, value: null, applied: value };
@@ -560,11 +584,11 @@ export class OperationInterpreter implements Interpreter {
   }
 
   /** Whether a boolean response means "applied". An explicit `applied` field takes precedence. */
-  #isCondition(f: string, isOutput: boolean): boolean {
+  #doesBooleanMeanApplied(f: string, isOutput: boolean): boolean {
     const names = this.#names();
     // In Gong's format, the field `value` never says whether a condition held.
     if (this.#isNativeFormat && !isOutput) return false;
-    return names !== undefined && CONDITIONAL.includes(f) && !names.has('applied');
+    return names !== undefined && CONDITIONAL_FUNCTIONS.includes(f) && !names.has('applied');
   }
 
   /** Emits a write of the initial value before the first operation on a key. */
@@ -577,7 +601,7 @@ export class OperationInterpreter implements Interpreter {
     this.#known.add(key);
     const write = {
       time,
-      process: INITIAL_WRITER,
+      process: INITIAL_WRITE_PROCESS,
       f: KEY_VALUE_FUNCTIONS.includes(f) ? 'put' : 'write',
       value: initial,
       ...(key === undefined ? {} : { key }),
@@ -604,7 +628,7 @@ function ambiguousCasMessage({ output }: FieldsWithFunction): string {
 }
 
 /** Whether an error field is set. Go, Python and JavaScript write a string or an (empty) object. */
-function isError(error: Json | undefined): boolean {
+function isErrorFieldSet(error: Json | undefined): boolean {
   if (error === undefined || error === null || error === false || error === 0) return false;
   return typeof error !== 'string' || (error.trim() !== '' && eventTypeOf(error) !== 'ok');
 }
@@ -614,11 +638,11 @@ function isObject(value: Json): value is Fields {
 }
 
 /** Selects `input` for an invocation and `output` for an `ok`, with `value` as the fallback. */
-function valueAt(type: EventType, { value = null, input, output }: Fields): Json {
+function valueForEventType(type: EventType, { value = null, input, output }: Fields): Json {
   return (type === 'invoke' ? input : type === 'ok' ? output : undefined) ?? value;
 }
 
-function functionHint(f: Json | undefined): string {
+function suggestFunctionMapping(f: Json | undefined): string {
   if (f === undefined)
     return '; to select the function field, pass --mapping FILE with {"fields":{"f":"NAME"}}';
   if (typeof f !== 'number' && typeof f !== 'boolean') return '';

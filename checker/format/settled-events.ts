@@ -1,5 +1,5 @@
 import type { HistoryEvent } from '../history/history.ts';
-import { requestedSteps } from '../steps.ts';
+import { resolveRequestedSteps } from '../steps.ts';
 import type { Completions } from './completions.ts';
 
 /**
@@ -21,7 +21,7 @@ export class SettledEvents {
   /** Adds the next event, which must be consistent with the earlier ones. */
   add(event: HistoryEvent): void {
     this.#events.push(
-      this.#completions === undefined ? event : this.#settled(event, this.#completions),
+      this.#completions === undefined ? event : this.#finalizeEvent(event, this.#completions),
     );
   }
 
@@ -35,7 +35,7 @@ export class SettledEvents {
     return taken;
   }
 
-  #settled(event: HistoryEvent, completions: Completions): HistoryEvent {
+  #finalizeEvent(event: HistoryEvent, completions: Completions): HistoryEvent {
     const { type, process, f, index } = event;
     if (type === 'invoke') {
       if (completions.concerns(f)) this.#open.set(process, index);
@@ -46,7 +46,8 @@ export class SettledEvents {
     this.#open.delete(process);
     const invoke = this.#events[at - this.#first];
     if (type !== 'ok' || event.applied === false || invoke === undefined) return event;
-    const input = f === 'txn' ? requestedSteps(invoke.value, event.value, true) : invoke.value;
+    const input =
+      f === 'txn' ? resolveRequestedSteps(invoke.value, event.value, true) : invoke.value;
     const settled = completions.settle(f, { input, output: event.value }, index);
     if (settled === undefined) return event;
     this.#events[at - this.#first] = { ...invoke, value: settled.input };

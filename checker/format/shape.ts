@@ -1,10 +1,10 @@
 import type { Json } from '../history/history.ts';
 import { isArray, type Fields } from '../history/json.ts';
-import { isReadStep, isSteps, type RecordedStep } from '../steps.ts';
-import { NULLARY_FUNCTIONS, READS } from './functions.ts';
+import { isReadStep, isSteps, type RecordedTxnStep } from '../steps.ts';
+import { NULLARY_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
 
 /** The structure of a history's values. */
-export interface Shape {
+export interface HistoryValueShape {
   /** Each value is a pair of a key and the value for that key, as in `jepsen.independent`. */
   readonly isIndependent: boolean;
   /** Each value lists the steps of a transaction, whatever the function is called. */
@@ -29,13 +29,13 @@ const NON_TRANSACTIONAL_FUNCTIONS: readonly (Json | undefined)[] = [
 /** A history is not transactional if this many entries show no steps. */
 const ENTRIES_WITHOUT_STEPS_MAX = 1000;
 /** Steps under the name `read` or `write` count after this many entries without a contradiction. */
-const CONFIRMATIONS = 64;
+const CONFIRMING_ENTRIES_MIN = 64;
 
 /**
  * Decides the shape of a history from its first entries. The decision depends only on the form of
  * the values, never on whether the history would be valid.
  */
-export class ShapeProbe {
+export class ValueShapeDetector {
   /** Undefined until an entry decides it. */
   #isIndependent: boolean | undefined;
   #isTransactional: boolean | undefined;
@@ -56,7 +56,7 @@ export class ShapeProbe {
     return !this.#isTransactional || this.#hasInvocations !== undefined;
   }
 
-  get shape(): Shape {
+  get shape(): HistoryValueShape {
     const isTransactional = this.#isTransactional ?? this.#entriesWithSteps > 0;
     return {
       isIndependent: this.#isIndependent === true,
@@ -81,11 +81,11 @@ export class ShapeProbe {
     if (key !== null || isSteps(recorded)) this.#isIndependent ??= false;
     else if (isSteps(pair?.value)) this.#isIndependent ??= true;
     else if (isRequest)
-      this.#addRequest(f, input ?? value, type === 'invoke' || input !== undefined);
+      this.#observeRequest(f, input ?? value, type === 'invoke' || input !== undefined);
     const inner = this.#isIndependent === false || pair === undefined ? recorded : pair.value;
     if (isSteps(inner)) {
       this.#hasInvocations ??= false;
-      this.#addSteps(f, inner, type !== 'invoke');
+      this.#observeTxnSteps(f, inner, type !== 'invoke');
     } else if (isRequest || type === 'ok') {
       const isEmpty = inner === null || (isArray(inner) && inner.length === 0);
       const isOpen = isEmpty && this.#entries < ENTRIES_WITHOUT_STEPS_MAX;
@@ -95,7 +95,7 @@ export class ShapeProbe {
   }
 
   /** @param isArgument - false for a row whose single value may be the result */
-  #addRequest(f: Json | undefined, value: Json, isArgument: boolean): void {
+  #observeRequest(f: Json | undefined, value: Json, isArgument: boolean): void {
     const pair = parseTuple(value, f);
     const isCas = f === 'cas';
     if (pair === undefined || pair.key === null || (isCas && !isPair(pair.value))) {
@@ -110,9 +110,13 @@ export class ShapeProbe {
     if (isKeyedCas || isKeyedRead) this.#isIndependent ??= true;
   }
 
-  #addSteps(f: Json | undefined, steps: readonly RecordedStep[], isCompletion: boolean): void {
+  #observeTxnSteps(
+    f: Json | undefined,
+    steps: readonly RecordedTxnStep[],
+    isCompletion: boolean,
+  ): void {
     this.#entriesWithSteps++;
-    const isRead = READS.some((name) => name === f);
+    const isRead = READ_FUNCTIONS.some((name) => name === f);
     // A register may hold a list such as [["read", "docs"]], in which no read has a result.
     const isData =
       (f === 'write' || f === 'put') &&
@@ -126,20 +130,20 @@ export class ShapeProbe {
       (isRead && !steps.every(isReadStep))
     ) {
       this.#isTransactional ??= false;
-    } else if (this.#entriesWithSteps === CONFIRMATIONS) {
+    } else if (this.#entriesWithSteps === CONFIRMING_ENTRIES_MIN) {
       this.#isTransactional ??= true;
     }
   }
 }
 
 /** A value of an independent object, with its key. */
-export interface Tuple {
+export interface KeyValueTuple {
   readonly key: Json;
   readonly value: Json;
 }
 
 /** Jepsen prints a tuple as a pair or as a record. A CAS may also be flat: `[key from to]`. */
-export function parseTuple(recorded: Json, f?: Json): Tuple | undefined {
+export function parseTuple(recorded: Json, f?: Json): KeyValueTuple | undefined {
   if (isArray(recorded)) {
     const [key = null, value = null] = recorded;
     if (f === 'cas' && recorded.length === 3) return { key, value: recorded.slice(1) };

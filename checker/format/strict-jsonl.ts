@@ -1,25 +1,31 @@
 import type { Json } from '../history/history.ts';
 import { fieldsOf, type Fields } from '../history/json.ts';
 import { findSemanticField, type FieldName } from './field-names.ts';
-import { FIELDS } from './json/json-fields.ts';
+import { FIELD_CODE_BY_NAME } from './json/json-fields.ts';
 import { toEvent } from './json/jsonl.ts';
-import { ShapeProbe, type ShapeOptions } from './shape.ts';
+import { ValueShapeDetector, type ShapeOptions } from './shape.ts';
 
 /** Fields that change an operation although all of Gong's required fields are present. */
-const OVERRIDING: readonly (FieldName | undefined)[] = ['key', 'input', 'output', 'applied'];
+const MEANING_CHANGING_FIELDS: readonly (FieldName | undefined)[] = [
+  'key',
+  'input',
+  'output',
+  'applied',
+];
 
 /** A head of this many characters may be only the start of its file. */
-const LONG_HEAD = 1 << 14;
+const TRUNCATED_HEAD_CHARS = 1 << 14;
 /** Bounds the cache, because a file may contain any number of field names. */
-const NAMES_MAX = 1000;
+const CACHED_FIELD_NAMES_MAX = 1000;
 const overriding = new Map<string, boolean>();
 
 /** Whether the general reader may give a meaning to a field that Gong's format does not have. */
-export function isOverriding(name: string): boolean {
+export function isMeaningChangingField(name: string): boolean {
   const known = overriding.get(name);
   if (known !== undefined) return known;
-  const is = !FIELDS.has(name) && OVERRIDING.includes(findSemanticField(name));
-  if (overriding.size < NAMES_MAX) overriding.set(name, is);
+  const is =
+    !FIELD_CODE_BY_NAME.has(name) && MEANING_CHANGING_FIELDS.includes(findSemanticField(name));
+  if (overriding.size < CACHED_FIELD_NAMES_MAX) overriding.set(name, is);
   return is;
 }
 
@@ -28,7 +34,7 @@ export function findIgnoredField(fields: Fields): string | undefined {
   const { type, process, applied } = fields;
   if (type === 'fail' && applied === false) return 'applied';
   if (process === 'nemesis' || (type !== 'invoke' && type !== 'ok')) return undefined;
-  return Object.keys(fields).find((name) => fields[name] !== null && isOverriding(name));
+  return Object.keys(fields).find((name) => fields[name] !== null && isMeaningChangingField(name));
 }
 
 /**
@@ -36,11 +42,11 @@ export function findIgnoredField(fields: Fields): string | undefined {
  * Other tools number their events too, but may name fields differently or record pairs.
  */
 export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
-  const probe = new ShapeProbe(options);
+  const probe = new ValueShapeDetector(options);
   let isFirst = true;
   let hasClients = false;
   for (const line of head.split('\n')) {
-    const fields = tryParse(line);
+    const fields = tryParseJsonLine(line);
     if (fields === undefined) continue;
     if (findIgnoredField(fields) !== undefined) return false;
     if (isFirst && !isNativeEvent(fields)) return false;
@@ -49,7 +55,7 @@ export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
     if (!probe.isSettled) probe.add(fields);
   }
   // The first operation lies beyond the head, which therefore does not show the shape.
-  if (!hasClients && !probe.isSettled && head.length >= LONG_HEAD) return false;
+  if (!hasClients && !probe.isSettled && head.length >= TRUNCATED_HEAD_CHARS) return false;
   const { isIndependent, isTransactional } = probe.shape;
   return !isIndependent && !isTransactional && !probe.hasUnexplainedPairs;
 }
@@ -61,7 +67,7 @@ function isNativeEvent(fields: Fields): boolean {
 }
 
 /** Returns undefined for invalid JSON, which the strict reader reports later. */
-function tryParse(line: string): Fields | undefined {
+function tryParseJsonLine(line: string): Fields | undefined {
   try {
     return fieldsOf(JSON.parse(line) as Json);
   } catch {

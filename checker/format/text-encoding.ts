@@ -2,9 +2,9 @@
 export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
 /** The number of leading bytes that determine the encoding. */
-const HEAD_BYTES = 4;
+const ENCODING_SNIFF_BYTES = 4;
 /** A UTF-8 lead byte without continuation, emitted to mark a truncated character. */
-const TRUNCATION_BYTE = 0xef;
+const TRUNCATED_CHAR_MARKER = 0xef;
 const NONE = -1;
 
 /**
@@ -42,23 +42,23 @@ export class PlainText {
   push(chunk: Uint8Array): Uint8Array {
     if (this.#encoding !== undefined) return this.#transcode(chunk);
     const head = this.#head.length === 0 ? chunk : concatBytes(this.#head, chunk);
-    if (head.length < HEAD_BYTES) {
+    if (head.length < ENCODING_SNIFF_BYTES) {
       this.#head = new Uint8Array(head);
       return new Uint8Array(0);
     }
-    return this.#begin(head);
+    return this.#detectAndTranscode(head);
   }
 
   /** Ends the input and returns the remaining bytes. */
   end(): Uint8Array {
-    if (this.#encoding === undefined) return this.#begin(this.#head);
+    if (this.#encoding === undefined) return this.#detectAndTranscode(this.#head);
     const isCut = this.#byte !== NONE || this.#high !== NONE;
     this.#byte = NONE;
     this.#high = NONE;
-    return isCut ? Uint8Array.of(TRUNCATION_BYTE) : new Uint8Array(0);
+    return isCut ? Uint8Array.of(TRUNCATED_CHAR_MARKER) : new Uint8Array(0);
   }
 
-  #begin(head: Uint8Array): Uint8Array {
+  #detectAndTranscode(head: Uint8Array): Uint8Array {
     this.#encoding = encodingOf(head);
     if (this.#encoding === 'utf-8') return head.subarray(hasUtf8Bom(head) ? 3 : 0);
     const isMarked = head[0] === 0xff || head[0] === 0xfe;

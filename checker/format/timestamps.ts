@@ -4,10 +4,10 @@ import { DATE_ORDERS, parseDate, type DateOrder } from './dates.ts';
 import { EntryError, formatValue } from './entries.ts';
 
 /** The length of each time unit in nanoseconds. */
-const NANOSECONDS = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 } as const;
-export type TimeUnit = keyof typeof NANOSECONDS;
+const NS_PER_TIME_UNIT = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 } as const;
+export type TimeUnit = keyof typeof NS_PER_TIME_UNIT;
 export const TIME_UNITS: readonly TimeUnit[] = ['ns', 'us', 'ms', 's'];
-const DAY = 86_400e9;
+const DAY_LENGTH_NS = 86_400e9;
 
 /** An exact timestamp in the file's unit: whole units since the origin, plus a fraction. */
 export interface Timestamp {
@@ -16,7 +16,7 @@ export interface Timestamp {
 }
 
 /** The origin and unit of a file's timestamps. */
-export interface Clock {
+export interface TimeOriginAndUnit {
   /** Time 0 in nanoseconds since the Unix epoch; 0 if the file's origin is unknown. */
   readonly zeroNs: bigint;
   readonly nsPerUnit: number;
@@ -29,10 +29,10 @@ export interface TimestampOptions {
   readonly dates?: DateOrder | undefined;
 }
 
-const NUMBER = /^([+-]?)(\d*)(?:[.,](\d*))?(?:[eE]([+-]?\d{1,3}))?$/;
+const DECIMAL_NUMBER_PATTERN = /^([+-]?)(\d*)(?:[.,](\d*))?(?:[eE]([+-]?\d{1,3}))?$/;
 /** Matches Go durations and numbers with a unit suffix. */
-const DURATION = /^(?:\d+(?:[.,]\d+)?\s*(?:ns|us|µs|μs|ms|s|min|m|h)\s*)+$/;
-const DURATION_PART = /(\d+)(?:[.,](\d+))?\s*(ns|us|µs|μs|ms|s|min|m|h)/g;
+const DURATION_PATTERN = /^(?:\d+(?:[.,]\d+)?\s*(?:ns|us|µs|μs|ms|s|min|m|h)\s*)+$/;
+const DURATION_PART_PATTERN = /(\d+)(?:[.,](\d+))?\s*(ns|us|µs|μs|ms|s|min|m|h)/g;
 const NS_PER_DURATION_UNIT: Readonly<Record<string, bigint>> = {
   ns: 1n,
   us: 1000n,
@@ -45,7 +45,7 @@ const NS_PER_DURATION_UNIT: Readonly<Record<string, bigint>> = {
   h: 3_600_000_000_000n,
 };
 /** Matches a time of day or an elapsed time, as in 12:34:56.789. */
-const TIME_OF_DAY = /^(\d{1,3}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?$/;
+const TIME_OF_DAY_PATTERN = /^(\d{1,3}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?$/;
 
 /** Unix timestamps from 2001 to 2033, whose magnitude reveals their unit. */
 const UNIX_TIME_RANGES = [
@@ -91,7 +91,7 @@ export class TimestampParser {
     this.#unit = unit;
     this.#dates = dates;
     this.#order = dates ?? 'month-first';
-    this.#nsPerNumber = NANOSECONDS[unit ?? 'ns'];
+    this.#nsPerNumber = NS_PER_TIME_UNIT[unit ?? 'ns'];
     this.#isUnitKnown = unit !== undefined;
   }
 
@@ -101,7 +101,7 @@ export class TimestampParser {
   }
 
   /** The origin and unit, which allow comparison with another file's timestamps. */
-  get clock(): Clock {
+  get clock(): TimeOriginAndUnit {
     const nsPerUnit = this.nsPerUnit;
     const isTold = this.#isNumber === false || this.#isSince1970 || this.#isUnitKnown;
     return { zeroNs: (this.#origin ?? 0n) * BigInt(nsPerUnit), nsPerUnit, isTold };
@@ -112,7 +112,7 @@ export class TimestampParser {
       ...(this.#isGuess && this.#isNumber === true
         ? [
             'times have fractions but no unit: assuming ' +
-              `${this.#nsPerNumber === DAY ? 'days' : 'seconds'} (override with --time-unit; ` +
+              `${this.#nsPerNumber === DAY_LENGTH_NS ? 'days' : 'seconds'} (override with --time-unit; ` +
               'the verdict does not depend on it)',
           ]
         : []),
@@ -127,17 +127,17 @@ export class TimestampParser {
 
   /** Infers the unit and date order from sample times. `unit` is the unit in the field name. */
   learn(samples: readonly Json[], unit?: TimeUnit): void {
-    this.#learnOrder(samples);
+    this.#inferDateOrder(samples);
     if (this.#unit !== undefined) return;
     if (unit !== undefined) {
       this.#isUnitKnown = true;
-      this.#nsPerNumber = NANOSECONDS[unit];
+      this.#nsPerNumber = NS_PER_TIME_UNIT[unit];
       return;
     }
     const numbers = samples.flatMap((sample) => {
       const text = typeof sample === 'number' ? String(sample) : sample;
       // Placeholder end times of unfinished operations would distort the sample.
-      if (typeof text !== 'string' || isNeverPlaceholder(text) || !isNumberText(text)) return [];
+      if (typeof text !== 'string' || isNoEndPlaceholder(text) || !isNumberText(text)) return [];
       return [Number(text.trim().replace(',', '.'))];
     });
     if (numbers.length === 0) return;
@@ -154,7 +154,7 @@ export class TimestampParser {
     if (numbers.every(Number.isInteger)) return;
     // Spreadsheets count days since 1900.
     const areDays = least > 36_000 && least < 75_000 && spread < 0.05;
-    this.#nsPerNumber = areDays ? DAY : NANOSECONDS.s;
+    this.#nsPerNumber = areDays ? DAY_LENGTH_NS : NS_PER_TIME_UNIT.s;
     this.#isGuess = true;
   }
 
@@ -164,7 +164,7 @@ export class TimestampParser {
    * @throws EntryError if the value is ambiguous; the message names the option to set
    */
   of(value: Json | undefined): Timestamp | undefined {
-    const absolute = this.#absolute(value);
+    const absolute = this.#parseAbsoluteTime(value);
     if (absolute === undefined) return undefined;
     const { whole, rest, isNumber } = absolute;
     this.#isNumber ??= isNumber;
@@ -175,7 +175,7 @@ export class TimestampParser {
       );
     }
     if (this.#origin === undefined) {
-      this.#origin = isNumber && !this.#isSince1970 && whole < EXACT_MAX ? 0n : whole;
+      this.#origin = isNumber && !this.#isSince1970 && whole < EXACT_TIMESTAMP_MAX ? 0n : whole;
       this.#originBillions = Number(this.#origin / NS_PER_SECOND);
       this.#originRest = Number(this.#origin % NS_PER_SECOND);
     }
@@ -194,14 +194,14 @@ export class TimestampParser {
     return (whole + rest) * this.nsPerUnit;
   }
 
-  #absolute(value: Json | undefined): AbsoluteTime | undefined {
+  #parseAbsoluteTime(value: Json | undefined): AbsoluteTime | undefined {
     if (typeof value !== 'string' && typeof value !== 'number') return undefined;
     const text = String(value).trim();
     const number = parseDecimal(text);
     if (number !== undefined) return { ...number, isNumber: true };
-    if (DURATION.test(text)) return { ...parseDuration(text), isNumber: false };
-    const clock = TIME_OF_DAY.exec(text);
-    if (clock !== null) return { ...this.#clock(clock), isNumber: false };
+    if (DURATION_PATTERN.test(text)) return { ...parseDuration(text), isNumber: false };
+    const clock = TIME_OF_DAY_PATTERN.exec(text);
+    if (clock !== null) return { ...this.#parseTimeOfDay(clock), isNumber: false };
     const date = parseDate(text, this.#order);
     if (date === undefined) return undefined;
     if (date.ambiguous !== undefined) this.#requireDateOrder(date.ambiguous, text);
@@ -209,23 +209,23 @@ export class TimestampParser {
     return { whole: date.ns, rest: 0, isNumber: false };
   }
 
-  #clock([, hours, minutes, seconds, fraction = '']: RegExpExecArray): Omit<
+  #parseTimeOfDay([, hours, minutes, seconds, fraction = '']: RegExpExecArray): Omit<
     AbsoluteTime,
     'isNumber'
   > {
     this.#hasMinutes ||= seconds === undefined;
     const whole = BigInt(3600 * Number(hours) + 60 * Number(minutes) + Number(seconds ?? 0));
     const ns = whole * NS_PER_SECOND + BigInt(fraction.slice(0, 9).padEnd(9, '0'));
-    return { whole: this.#dayOf(ns), rest: 0 };
+    return { whole: this.#addDayRollover(ns), rest: 0 };
   }
 
   /** Adds the date to a time of day. A jump of more than 18 hours is taken to cross midnight. */
-  #dayOf(clock: bigint): bigint {
+  #addDayRollover(clock: bigint): bigint {
     const last = this.#lastClock ?? clock;
     const day = ((last - (last % NS_PER_DAY)) / NS_PER_DAY) * NS_PER_DAY;
     const near = [day + clock, day + NS_PER_DAY + clock, day - NS_PER_DAY + clock];
     const its = near.find(
-      (each) => each - last < MIDNIGHT_JUMP_NS && last - each < MIDNIGHT_JUMP_NS,
+      (each) => each - last < DAY_ROLLOVER_GAP_NS && last - each < DAY_ROLLOVER_GAP_NS,
     );
     this.#lastClock = its ?? clock;
     this.#passesMidnight ||= this.#lastClock !== clock;
@@ -243,7 +243,7 @@ export class TimestampParser {
     );
   }
 
-  #learnOrder(samples: readonly Json[]): void {
+  #inferDateOrder(samples: readonly Json[]): void {
     if (this.#dates !== undefined) return;
     for (const sample of samples) {
       const [, a = '0', b = '0'] = /^\s*(\d{1,2})[/-](\d{1,2})[/-]\d/.exec(textOf(sample)) ?? [];
@@ -260,12 +260,12 @@ const DATE_ORDER_KNOWN = 'learnt';
 const NS_PER_SECOND = 1_000_000_000n;
 
 const NS_PER_DAY = 86_400n * NS_PER_SECOND;
-const MIDNIGHT_JUMP_NS = 18n * 3600n * NS_PER_SECOND;
+const DAY_ROLLOVER_GAP_NS = 18n * 3600n * NS_PER_SECOND;
 /** Larger numbers are stored relative to the first one, because a double would lose precision. */
-const EXACT_MAX = 10n ** 15n;
+const EXACT_TIMESTAMP_MAX = 10n ** 15n;
 
 /** Whether an end time is a placeholder for "never": 0, -1, a maximal integer or year 1. */
-function isNeverPlaceholder(value: Json | undefined): boolean {
+function isNoEndPlaceholder(value: Json | undefined): boolean {
   if (value === undefined || value === null) return true;
   const text = (typeof value === 'number' ? String(value) : textOf(value)).trim();
   return /^(?:0(?:\.0+)?|-1(?:\.0+)?|inf(?:inity)?|2147483647|4294967295|9223372036854775807|18446744073709551615|0001-01-01.*)$/i.test(
@@ -274,8 +274,8 @@ function isNeverPlaceholder(value: Json | undefined): boolean {
 }
 
 /** Whether an operation has no end. An end of 0 or -1 is a real time unless the start is later. */
-export function isUnended(start: Json | undefined, end: Json | undefined): boolean {
-  if (!isNeverPlaceholder(end)) return false;
+export function lacksEndTime(start: Json | undefined, end: Json | undefined): boolean {
+  if (!isNoEndPlaceholder(end)) return false;
   const [from, to] = [start, end].map((time) =>
     typeof time === 'number' ? time : Number(textOf(time).trim() || Number.NaN),
   );
@@ -288,7 +288,7 @@ function isNumberText(text: string): boolean {
 
 /** Parses a decimal number with optional fraction and exponent, keeping the integer part exact. */
 function parseDecimal(text: string): Omit<AbsoluteTime, 'isNumber'> | undefined {
-  const match = NUMBER.exec(text);
+  const match = DECIMAL_NUMBER_PATTERN.exec(text);
   if (match === null) return undefined;
   const [, sign, before = '', after = '', exponent = '0'] = match;
   if (before + after === '') return undefined;
@@ -307,7 +307,7 @@ function parseDecimal(text: string): Omit<AbsoluteTime, 'isNumber'> | undefined 
 function parseDuration(text: string): Omit<AbsoluteTime, 'isNumber'> {
   let whole = 0n;
   let rest = 0;
-  for (const [, digits = '0', part = '', unit = 's'] of text.matchAll(DURATION_PART)) {
+  for (const [, digits = '0', part = '', unit = 's'] of text.matchAll(DURATION_PART_PATTERN)) {
     const size = NS_PER_DURATION_UNIT[unit] ?? 1n;
     const scale = 10n ** BigInt(part.length);
     const scaled = BigInt(digits + part) * size;

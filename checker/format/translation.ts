@@ -11,7 +11,7 @@ import { parseBoolean } from './csv/booleans.ts';
 import { eventTypeOf, outcomeOfHttp } from './event-type-aliases.ts';
 
 /** Maps normalized function names and their aliases to the canonical names. */
-const FUNCTIONS: ReadonlyMap<string, string> = new Map([
+const FUNCTION_BY_ALIAS: ReadonlyMap<string, string> = new Map([
   ...[...VOCABULARY.values()].flat().map(({ f }) => [f, f] as const),
   ['compareandset', 'cas'],
   ['compareandswap', 'cas'],
@@ -21,7 +21,7 @@ const FUNCTIONS: ReadonlyMap<string, string> = new Map([
  * Translates an entry's field, type and function names to Gong's. The user's mapping takes
  * precedence. Common aliases and other spellings apply unless the format fixes the names.
  */
-export class Translation {
+export class EntryNameTranslator {
   readonly #mapping: Mapping;
   /** Undefined if the format allows only Gong's field names. */
   readonly #names: FieldNames | undefined;
@@ -63,7 +63,7 @@ export class Translation {
 
   /** Fields that Gong recognizes by name, and that must not hide a value field chosen by the user or the format. */
   get guessed(): readonly FieldName[] {
-    const guessed = (['input', 'output'] as const).filter((ours) => !this.#isMapped(ours));
+    const guessed = (['input', 'output'] as const).filter((ours) => !this.#isFieldMapped(ours));
     return this.#isValueFixed ? guessed : [];
   }
 
@@ -83,12 +83,12 @@ export class Translation {
 
   /** Infers the meaning of the fields from the first entries of a file. */
   learn(entries: readonly Fields[]): void {
-    this.#learnNames(entries);
+    this.#learnFieldNames(entries);
     const named = entries.map((entry) => this.of(entry));
     const hasSteps = named.some(({ value }) => isSteps(value));
     if (!this.#isValueFixed && !hasSteps) return;
     const isHiding = (ours: FieldName, isUsed: (fields: Fields) => boolean): boolean =>
-      !this.#isMapped(ours) && named.some(isUsed);
+      !this.#isFieldMapped(ours) && named.some(isUsed);
     this.#ignored = [
       ...(isHiding('input', hasArgumentInValue) ? (['input'] as const) : []),
       ...(isHiding('output', hasResultInValue) ? (['output'] as const) : []),
@@ -96,19 +96,19 @@ export class Translation {
     this.#status = findSharedStatus(named);
   }
 
-  #isMapped(ours: FieldName): boolean {
+  #isFieldMapped(ours: FieldName): boolean {
     return this.#mapping.fields?.[ours] !== undefined;
   }
 
   /** Whether `output` holds something other than the result, which `value` holds. */
-  #isOutputHiding(fields: Fields): boolean {
+  #outputShadowsResult(fields: Fields): boolean {
     const { value, output } = fields;
-    if (output === undefined || this.#isMapped('output')) return false;
+    if (output === undefined || this.#isFieldMapped('output')) return false;
     if (isSteps(value)) return !isSteps(output) && (!isArray(output) || hasResultInValue(fields));
     return this.#isValueFixed && (hasResultInValue(fields) || output === this.#status);
   }
 
-  #learnNames(entries: readonly Fields[]): void {
+  #learnFieldNames(entries: readonly Fields[]): void {
     if (this.#names === undefined) return;
     const samples = new Map<string, Json[]>();
     for (const entry of entries) {
@@ -134,13 +134,13 @@ export class Translation {
     for (const ours of this.#ignored) delete fields[ours];
     const { type, f, applied } = fields;
     if (typeof type === 'string' || typeof type === 'number' || typeof type === 'boolean') {
-      fields['type'] = this.#typeOf(String(type));
+      fields['type'] = this.#translateEventType(String(type));
     }
-    if (typeof f === 'string') fields['f'] = this.#functionOf(f);
+    if (typeof f === 'string') fields['f'] = this.#translateFunction(f);
     else if (typeof f === 'number' || typeof f === 'boolean') {
       fields['f'] = lookUpMapping(this.#mapping.functions, String(f)) ?? f;
     }
-    if (this.#isOutputHiding(fields)) delete fields['output'];
+    if (this.#outputShadowsResult(fields)) delete fields['output'];
     const { output } = fields;
     // Values such as `no` and 0 also mean false.
     if (applied !== undefined) fields['applied'] = parseBoolean(applied) ?? applied;
@@ -163,7 +163,7 @@ export class Translation {
     return fields;
   }
 
-  #typeOf(theirs: string): string {
+  #translateEventType(theirs: string): string {
     const mapped = lookUpMapping(this.#mapping.types, theirs);
     if (mapped !== undefined) return mapped;
     const ours = eventTypeOf(theirs) ?? outcomeOfHttp(theirs);
@@ -172,35 +172,39 @@ export class Translation {
     return isKnown ? (ours ?? theirs) : theirs;
   }
 
-  #functionOf(theirs: string): string {
+  #translateFunction(theirs: string): string {
     const known = this.#functions.get(theirs);
     if (known !== undefined) return known;
     const mapped = lookUpMapping(this.#mapping.functions, theirs);
     const ours =
       mapped ??
-      (this.#hasExactFunctions ? theirs : (FUNCTIONS.get(normalizeName(theirs)) ?? theirs));
+      (this.#hasExactFunctions ? theirs : (FUNCTION_BY_ALIAS.get(normalizeName(theirs)) ?? theirs));
     // The cache is bounded, because a file may contain any number of names.
-    if (this.#functions.size < FUNCTIONS_MAX) this.#functions.set(theirs, ours);
+    if (this.#functions.size < CACHED_FUNCTIONS_MAX) this.#functions.set(theirs, ours);
     return ours;
   }
 }
 
-const FUNCTIONS_MAX = 1000;
+const CACHED_FUNCTIONS_MAX = 1000;
 
 /** Recorders fill unused fields with null or with the zero value of the type. */
-function isFilled(value: Json = null): boolean {
+function isFieldPopulated(value: Json = null): boolean {
   return value !== null && value !== '' && value !== 0 && value !== false;
 }
 
 function hasArgumentInValue({ type, start, f, process, value }: Fields): boolean {
   const isRequest = (type === 'invoke' || start !== undefined) && process !== 'nemesis';
-  return isRequest && !NULLARY_FUNCTIONS.some((name) => name === f) && isFilled(value);
+  return isRequest && !NULLARY_FUNCTIONS.some((name) => name === f) && isFieldPopulated(value);
 }
 
 function hasResultInValue({ type = 'ok', f, value }: Fields): boolean {
   if (type !== 'ok') return false;
-  if (isSteps(value)) return value.some((step) => isReadStep(step) && isFilled(step[2]));
-  return NULLARY_FUNCTIONS.some((name) => name === f) && isFilled(value) && !isKeyAlone(value);
+  if (isSteps(value)) return value.some((step) => isReadStep(step) && isFieldPopulated(step[2]));
+  return (
+    NULLARY_FUNCTIONS.some((name) => name === f) &&
+    isFieldPopulated(value) &&
+    !isKeyWithoutValue(value)
+  );
 }
 
 /** The output that all successful entries share, provided that it is not the value of a write. */
@@ -209,12 +213,12 @@ function findSharedStatus(entries: readonly Fields[]): Json | undefined {
   const status = completions[0]?.['output'];
   const isOfWrite = ({ f, value }: Fields): boolean =>
     (f === 'write' || f === 'put') && value !== status;
-  const isShared = isFilled(status) && completions.every(({ output }) => output === status);
+  const isShared = isFieldPopulated(status) && completions.every(({ output }) => output === status);
   // A boolean may say whether a compare-and-set was applied.
   return isShared && status !== true && completions.some(isOfWrite) ? status : undefined;
 }
 
-function isKeyAlone(value: Json | undefined): boolean {
+function isKeyWithoutValue(value: Json | undefined): boolean {
   return parseTuple(value ?? null)?.value === null;
 }
 

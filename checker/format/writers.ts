@@ -1,8 +1,8 @@
 import type { HistoryEvent, Json } from '../history/history.ts';
 import { writeEdn, writeEdnLine, writeKeyword } from './edn/edn-writer.ts';
 import { parseCellName, parseCellValue } from './csv/cells.ts';
-import { NIL_IS_ABSENT } from './formats.ts';
-import { READS, WRITES } from './functions.ts';
+import { NIL_IS_ABSENT_COMMENT } from './formats.ts';
+import { READ_FUNCTIONS, WRITE_FUNCTIONS } from './functions.ts';
 import { writeJsonlLine } from './json/jsonl.ts';
 
 /** Serializes the events of a history in one format. */
@@ -26,12 +26,12 @@ export const WRITERS: ReadonlyMap<WritableFormat, () => HistoryWriter> = new Map
   () => HistoryWriter
 >([
   ['jsonl', () => ({ head: '', write: writeJsonlLine, losses: [] })],
-  ['edn', () => ({ head: `${NIL_IS_ABSENT}\n`, write: writeEdnLine, losses: [] })],
-  ['csv', () => ({ head: `${COLUMNS.join(',')}\n`, write: csvRow, losses: [] })],
+  ['edn', () => ({ head: `${NIL_IS_ABSENT_COMMENT}\n`, write: writeEdnLine, losses: [] })],
+  ['csv', () => ({ head: `${CSV_COLUMN_NAMES.join(',')}\n`, write: csvRow, losses: [] })],
   ['txt', () => new TxtWriter()],
 ]);
 
-const COLUMNS = [
+const CSV_COLUMN_NAMES = [
   'time',
   'type',
   'process',
@@ -48,18 +48,20 @@ const COLUMNS = [
 ] as const satisfies readonly (keyof HistoryEvent)[];
 
 function csvRow(event: HistoryEvent): string {
-  const fields = COLUMNS.map((column) => {
+  const fields = CSV_COLUMN_NAMES.map((column) => {
     if (column === 'value') return csvValue(event.value);
     const its = event[column];
     if (its === undefined) return '';
-    return typeof its === 'string' ? csvText(escapeAmbiguous(its, parseCellName)) : String(its);
+    return typeof its === 'string'
+      ? quoteCsvText(escapeAmbiguous(its, parseCellName))
+      : String(its);
   });
   return `${fields.join(',')}\n`;
 }
 
 function csvValue(value: Json): string {
   if (value === null) return '';
-  return csvText(
+  return quoteCsvText(
     typeof value === 'string' ? escapeAmbiguous(value, parseCellValue) : JSON.stringify(value),
   );
 }
@@ -70,7 +72,7 @@ function escapeAmbiguous(text: string, read: (cell: string) => Json | undefined)
 }
 
 /** Quotes all but simple strings, which preserves spaces and the empty string. */
-function csvText(text: string): string {
+function quoteCsvText(text: string): string {
   return /^[\w.:/@#-]+$/.test(text) ? text : `"${text.replaceAll('"', '""')}"`;
 }
 
@@ -107,8 +109,8 @@ class TxtWriter implements HistoryWriter {
 
   write({ process, type, f, key, applied, error, ...event }: HistoryEvent): string {
     // In Jepsen's formats, the completion of a write repeats the value of its invocation.
-    const isEcho = type === 'ok' && WRITES.includes(f);
-    const recorded = type === 'invoke' && READS.includes(f) ? null : event.value;
+    const isEcho = type === 'ok' && WRITE_FUNCTIONS.includes(f);
+    const recorded = type === 'invoke' && READ_FUNCTIONS.includes(f) ? null : event.value;
     const value = isEcho ? (this.#arguments.get(process) ?? recorded) : recorded;
     if (type === 'invoke') this.#arguments.set(process, value);
     else this.#arguments.delete(process);

@@ -9,13 +9,13 @@ export interface ArenaSnapshot {
 }
 
 /** The layout of an entry's header: its number, its size and kind, and its hash. */
-const SIZE = 1;
-const HASH = 2;
-const HEAD = 3;
+const HEADER_SIZE_OFFSET = 1;
+const HEADER_HASH_OFFSET = 2;
+const ENTRY_HEADER_WORDS = 3;
 
 /** The size (in words or bytes) and the kind share one word. */
-const KINDS = 8;
-const SIZE_MAX = 0x7fff_ffff / KINDS;
+const ENTRY_KIND_COUNT = 8;
+const ENTRY_SIZE_MAX = 0x7fff_ffff / ENTRY_KIND_COUNT;
 
 /**
  * Interns sequences of words or bytes, each with a kind from 0 to 7, and numbers them from 0 in
@@ -40,9 +40,9 @@ export class Arena {
     this.#isShared = isShared;
     this.#base = base;
     this.#baseCount = base?.count ?? 0;
-    this.#words = words(64, isShared);
-    this.#starts = words(16, isShared);
-    this.#table = words(32, isShared);
+    this.#words = allocateWords(64, isShared);
+    this.#starts = allocateWords(16, isShared);
+    this.#table = allocateWords(32, isShared);
   }
 
   /** Creates an arena on top of a snapshot, whose memory it never writes. */
@@ -71,25 +71,25 @@ export class Arena {
   }
 
   kind(index: number): number {
-    return this.#size(index) % KINDS;
+    return this.#entrySize(index) % ENTRY_KIND_COUNT;
   }
 
   /** The length of an entry, in words or bytes. */
   length(index: number): number {
-    return (this.#size(index) / KINDS) | 0;
+    return (this.#entrySize(index) / ENTRY_KIND_COUNT) | 0;
   }
 
   /** Returns a stable, read-only view of a word entry. */
   words(index: number): Int32Array {
     if (index < this.#baseCount && this.#base !== undefined) return this.#base.words(index);
-    const content = (this.#starts[index - this.#baseCount] as number) + HEAD;
+    const content = (this.#starts[index - this.#baseCount] as number) + ENTRY_HEADER_WORDS;
     return this.#words.subarray(content, content + this.length(index));
   }
 
   /** Returns a copy of a byte entry. */
   bytes(index: number): Uint8Array<ArrayBuffer> {
     if (index < this.#baseCount && this.#base !== undefined) return this.#base.bytes(index);
-    const content = (this.#starts[index - this.#baseCount] as number) + HEAD;
+    const content = (this.#starts[index - this.#baseCount] as number) + ENTRY_HEADER_WORDS;
     const bytes = new Uint8Array(this.length(index));
     for (let i = 0; i < bytes.length; i++) {
       bytes[i] = (this.#words[content + (i >>> 2)] as number) >>> (8 * (i & 3));
@@ -101,11 +101,11 @@ export class Arena {
   entry(kind: number, source: Int32Array, begin: number, end: number): number {
     const hash = hashOfWords(kind, source, begin, end);
     const base = this.#base;
-    const known = base === undefined ? -1 : base.#findWords(hash, kind, source, begin, end);
+    const known = base === undefined ? -1 : base.#findWordEntry(hash, kind, source, begin, end);
     if (known >= 0) return known;
-    const own = this.#findWords(hash, kind, source, begin, end);
+    const own = this.#findWordEntry(hash, kind, source, begin, end);
     if (own >= 0) return this.#baseCount + own;
-    let word = this.#append(hash, kind, end - begin, end - begin);
+    let word = this.#appendEntryHeader(hash, kind, end - begin, end - begin);
     for (let at = begin; at < end; at++) this.#words[word++] = source[at] as number;
     return this.#baseCount + this.#count - 1;
   }
@@ -114,21 +114,31 @@ export class Arena {
   byteEntry(kind: number, source: Uint8Array, begin: number, end: number): number {
     const hash = hashOfBytes(kind, source, begin, end);
     const base = this.#base;
-    const known = base === undefined ? -1 : base.#findBytes(hash, kind, source, begin, end);
+    const known = base === undefined ? -1 : base.#findByteEntry(hash, kind, source, begin, end);
     if (known >= 0) return known;
-    const own = this.#findBytes(hash, kind, source, begin, end);
+    const own = this.#findByteEntry(hash, kind, source, begin, end);
     if (own >= 0) return this.#baseCount + own;
-    let word = this.#append(hash, kind, end - begin, (end - begin + 3) >>> 2);
+    let word = this.#appendEntryHeader(hash, kind, end - begin, (end - begin + 3) >>> 2);
     for (let at = begin; at < end; at += 4) this.#words[word++] = wordAt(source, at, end);
     return this.#baseCount + this.#count - 1;
   }
 
   /** Searches this arena's own entries. Returns -1 if there is no match. */
-  #findWords(hash: number, kind: number, source: Int32Array, begin: number, end: number): number {
-    const size = (end - begin) * KINDS + kind;
-    for (let slot = this.#slot(hash, size, -1); slot >= 0; slot = this.#slot(hash, size, slot)) {
+  #findWordEntry(
+    hash: number,
+    kind: number,
+    source: Int32Array,
+    begin: number,
+    end: number,
+  ): number {
+    const size = (end - begin) * ENTRY_KIND_COUNT + kind;
+    for (
+      let slot = this.#nextMatchingSlot(hash, size, -1);
+      slot >= 0;
+      slot = this.#nextMatchingSlot(hash, size, slot)
+    ) {
       const start = (this.#table[slot] as number) - 1;
-      let word = start + HEAD;
+      let word = start + ENTRY_HEADER_WORDS;
       let at = begin;
       for (; at < end; at++) if (this.#words[word++] !== source[at]) break;
       if (at >= end) return this.#words[start] as number;
@@ -136,11 +146,21 @@ export class Arena {
     return -1;
   }
 
-  #findBytes(hash: number, kind: number, source: Uint8Array, begin: number, end: number): number {
-    const size = (end - begin) * KINDS + kind;
-    for (let slot = this.#slot(hash, size, -1); slot >= 0; slot = this.#slot(hash, size, slot)) {
+  #findByteEntry(
+    hash: number,
+    kind: number,
+    source: Uint8Array,
+    begin: number,
+    end: number,
+  ): number {
+    const size = (end - begin) * ENTRY_KIND_COUNT + kind;
+    for (
+      let slot = this.#nextMatchingSlot(hash, size, -1);
+      slot >= 0;
+      slot = this.#nextMatchingSlot(hash, size, slot)
+    ) {
       const start = (this.#table[slot] as number) - 1;
-      let word = start + HEAD;
+      let word = start + ENTRY_HEADER_WORDS;
       let at = begin;
       for (; at < end; at += 4) if (this.#words[word++] !== wordAt(source, at, end)) break;
       if (at >= end) return this.#words[start] as number;
@@ -149,7 +169,7 @@ export class Arena {
   }
 
   /** Returns the next slot after `slot` (-1 to start) with this hash and size, or -1. */
-  #slot(hash: number, size: number, slot: number): number {
+  #nextMatchingSlot(hash: number, size: number, slot: number): number {
     const mask = this.#table.length - 1;
     const all = this.#words;
     for (let at = slot < 0 ? hash & mask : (slot + 1) & mask; ; at = (at + 1) & mask) {
@@ -157,55 +177,59 @@ export class Arena {
       if (start < 0) return -1;
       // The owning thread added this entry after the snapshot, so it is not visible here.
       if (start >= this.#used) continue;
-      if (all[start + HASH] === hash && all[start + SIZE] === size) return at;
+      if (all[start + HEADER_HASH_OFFSET] === hash && all[start + HEADER_SIZE_OFFSET] === size)
+        return at;
     }
   }
 
   /** Adds an entry's header and returns the offset for its content. */
-  #append(hash: number, kind: number, length: number, wordsNeeded: number): number {
-    assert(length < SIZE_MAX, 'a value must have fewer than 2^28 elements');
+  #appendEntryHeader(hash: number, kind: number, length: number, wordsNeeded: number): number {
+    assert(length < ENTRY_SIZE_MAX, 'a value must have fewer than 2^28 elements');
     const own = this.#count++;
     if (own === this.#starts.length)
       this.#starts = growArray(this.#starts, 2 * own, this.#isShared);
     const start = this.#used;
-    this.#used += HEAD + wordsNeeded;
+    this.#used += ENTRY_HEADER_WORDS + wordsNeeded;
     if (this.#used > this.#words.length) {
       const capacity = Math.max(this.#used, 2 * this.#words.length);
       this.#words = growArray(this.#words, capacity, this.#isShared);
     }
     this.#starts[own] = start;
     this.#words[start] = own;
-    this.#words[start + SIZE] = length * KINDS + kind;
-    this.#words[start + HASH] = hash;
+    this.#words[start + HEADER_SIZE_OFFSET] = length * ENTRY_KIND_COUNT + kind;
+    this.#words[start + HEADER_HASH_OFFSET] = hash;
     if (2 * this.#count > this.#table.length) this.#rehash();
-    else this.#insert(start);
-    return start + HEAD;
+    else this.#insertIntoHashTable(start);
+    return start + ENTRY_HEADER_WORDS;
   }
 
   #rehash(): void {
-    this.#table = words(2 * this.#table.length, this.#isShared);
-    for (let own = 0; own < this.#count; own++) this.#insert(this.#starts[own] as number);
+    this.#table = allocateWords(2 * this.#table.length, this.#isShared);
+    for (let own = 0; own < this.#count; own++)
+      this.#insertIntoHashTable(this.#starts[own] as number);
   }
 
-  #insert(start: number): void {
+  #insertIntoHashTable(start: number): void {
     const mask = this.#table.length - 1;
-    let at = (this.#words[start + HASH] as number) & mask;
+    let at = (this.#words[start + HEADER_HASH_OFFSET] as number) & mask;
     while (this.#table[at] !== 0) at = (at + 1) & mask;
     this.#table[at] = start + 1;
   }
 
-  #size(index: number): number {
-    if (index < this.#baseCount && this.#base !== undefined) return this.#base.#size(index);
-    return this.#words[(this.#starts[index - this.#baseCount] as number) + SIZE] as number;
+  #entrySize(index: number): number {
+    if (index < this.#baseCount && this.#base !== undefined) return this.#base.#entrySize(index);
+    return this.#words[
+      (this.#starts[index - this.#baseCount] as number) + HEADER_SIZE_OFFSET
+    ] as number;
   }
 }
 
-function words(length: number, isShared: boolean): Int32Array {
+function allocateWords(length: number, isShared: boolean): Int32Array {
   return isShared ? new Int32Array(new SharedArrayBuffer(4 * length)) : new Int32Array(length);
 }
 
 function growArray(old: Int32Array, length: number, isShared: boolean): Int32Array {
-  const array = words(length, isShared);
+  const array = allocateWords(length, isShared);
   array.set(old);
   return array;
 }
@@ -228,7 +252,7 @@ function hashOfBytes(kind: number, source: Uint8Array, begin: number, end: numbe
 
 /** Reads four bytes as a little-endian word, padded with zeros at the end. */
 function wordAt(source: Uint8Array, at: number, end: number): number {
-  if (at + 4 > end) return lastWord(source, at, end);
+  if (at + 4 > end) return readPaddedLastWord(source, at, end);
   return (
     (source[at] as number) |
     ((source[at + 1] as number) << 8) |
@@ -237,7 +261,7 @@ function wordAt(source: Uint8Array, at: number, end: number): number {
   );
 }
 
-function lastWord(source: Uint8Array, at: number, end: number): number {
+function readPaddedLastWord(source: Uint8Array, at: number, end: number): number {
   let word = source[at] as number;
   if (at + 1 < end) word |= (source[at + 1] as number) << 8;
   if (at + 2 < end) word |= (source[at + 2] as number) << 16;

@@ -153,7 +153,7 @@ export function allocateLike({ buffer, byteLength }: ArrayBufferView): ArrayBuff
 }
 
 /** Returns the first row of each key, starting with the operations that have no key. */
-export function startsOfKeys({ size, key, keys }: Columns): Int32Array {
+export function firstRowOfEachKey({ size, key, keys }: Columns): Int32Array {
   const starts = new Int32Array(keys.length + 2);
   for (let row = 0; row < size; row++) {
     const after = (key[row] as number) - ABSENT + 1;

@@ -6,8 +6,8 @@ import {
 } from './history-error.ts';
 import { assertNever, defined } from '../assert.ts';
 import type { HistoryEvent, Json } from './history.ts';
-import { separateFailed } from './failed.ts';
-import { requestedSteps } from '../steps.ts';
+import { separateFailedOps } from './failed.ts';
+import { resolveRequestedSteps } from '../steps.ts';
 import { ABSENT, allocateBuffer, NameTable, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
@@ -26,26 +26,26 @@ export interface ColumnHistory {
 /** The result of adding an event: ACCEPTED, or the reason for rejecting it. */
 export type PairingResult = number;
 export const ACCEPTED: PairingResult = 0;
-const BUSY: PairingResult = 1;
-const RETIRED: PairingResult = 2;
-const NOTHING_PENDING: PairingResult = 3;
-const OTHER_FUNCTION: PairingResult = 4;
-const OTHER_KEY: PairingResult = 5;
+const REJECTED_PROCESS_BUSY: PairingResult = 1;
+const REJECTED_PROCESS_RETIRED: PairingResult = 2;
+const REJECTED_NO_INVOCATION: PairingResult = 3;
+const REJECTED_WRONG_FUNCTION: PairingResult = 4;
+const REJECTED_WRONG_KEY: PairingResult = 5;
 
 /** A process's state is one of these, or the row of its pending operation plus 1. */
-const IS_IDLE = 0;
-const IS_RETIRED = -1;
+const PROCESS_STATE_IDLE = 0;
+const PROCESS_STATE_RETIRED = -1;
 
 /** Processes below this number have their state in an array instead of a map. */
-const DENSE_PROCESSES = 1 << 22;
+const DENSE_PROCESS_ID_LIMIT = 1 << 22;
 
 /** Marks a failed operation in the `return` column. */
-export const FAILED: number = -1;
+export const FAILED_OPERATION_MARK: number = -1;
 
 /** The limit on the number of rows to preallocate. */
-const EXPECTED_MAX = 1 << 22;
+const PREALLOCATED_ROWS_MAX = 1 << 22;
 
-const FUNCTIONS_MAX = 0x1_0000;
+const DISTINCT_FUNCTIONS_MAX = 0x1_0000;
 
 /** Format-specific rules for how a completion changes its operation; see `Completions`. */
 export interface CompletionRules {
@@ -104,12 +104,12 @@ export class ColumnPairing {
   constructor(isShared: boolean, expected: number = 0, settling?: CompletionRules) {
     this.#isShared = isShared;
     this.#settling = settling;
-    this.#capacity = Math.ceil(Math.max(1024, Math.min(expected, EXPECTED_MAX)));
+    this.#capacity = Math.ceil(Math.max(1024, Math.min(expected, PREALLOCATED_ROWS_MAX)));
     this.values = new Values(isShared);
     const empty = new Int32Array(0);
     const capacity = this.#capacity;
-    this.#f = new Uint16Array(this.#memory(2 * capacity));
-    this.#applied = new Uint8Array(this.#memory(capacity));
+    this.#f = new Uint16Array(this.#allocateBuffer(2 * capacity));
+    this.#applied = new Uint8Array(this.#allocateBuffer(capacity));
     this.#input = this.#growIntegers(empty);
     this.#output = this.#growIntegers(empty);
     this.#invoke = this.#growIntegers(empty);
@@ -117,9 +117,9 @@ export class ColumnPairing {
     this.#key = this.#growIntegers(empty);
     this.#node = this.#growIntegers(empty);
     this.#servedBy = this.#growIntegers(empty);
-    this.#processes = new Float64Array(this.#memory(8 * capacity));
-    this.#invokeTime = new Float64Array(this.#memory(8 * capacity));
-    this.#returnTime = new Float64Array(this.#memory(8 * capacity));
+    this.#processes = new Float64Array(this.#allocateBuffer(8 * capacity));
+    this.#invokeTime = new Float64Array(this.#allocateBuffer(8 * capacity));
+    this.#returnTime = new Float64Array(this.#allocateBuffer(8 * capacity));
   }
 
   /** The number of events added, which is the index of the next event. */
@@ -130,7 +130,7 @@ export class ColumnPairing {
   /** @param text - the string id of the function's name */
   functionNumber(text: number): number {
     // No model has this many functions, so an earlier one is already reported as unknown.
-    return Math.min(this.#functionOf.number(text, this.values), FUNCTIONS_MAX - 1);
+    return Math.min(this.#functionOf.number(text, this.values), DISTINCT_FUNCTIONS_MAX - 1);
   }
 
   keyNumber(text: number): number {
@@ -156,10 +156,11 @@ export class ColumnPairing {
     node: number,
     time: number,
   ): PairingResult {
-    const state = this.#state(process);
-    if (state !== IS_IDLE) return state === IS_RETIRED ? RETIRED : BUSY;
+    const state = this.#getProcessState(process);
+    if (state !== PROCESS_STATE_IDLE)
+      return state === PROCESS_STATE_RETIRED ? REJECTED_PROCESS_RETIRED : REJECTED_PROCESS_BUSY;
     const row = this.#size++;
-    if (row === this.#capacity) this.#grow();
+    if (row === this.#capacity) this.#growColumns();
     this.#f[row] = f;
     this.#input[row] = input;
     this.#output[row] = NULL;
@@ -172,7 +173,7 @@ export class ColumnPairing {
     this.#key[row] = key;
     this.#node[row] = node;
     this.#servedBy[row] = ABSENT;
-    this.#setState(process, row + 1);
+    this.#setProcessState(process, row + 1);
     return ACCEPTED;
   }
 
@@ -186,40 +187,41 @@ export class ColumnPairing {
     servedBy: number,
     time: number,
   ): PairingResult {
-    const step = this.#completes(process, f, key);
+    const step = this.#checkCompletionMatch(process, f, key);
     if (step !== ACCEPTED) return step;
-    const row = this.#state(process) - 1;
+    const row = this.#getProcessState(process) - 1;
     this.#output[row] = output;
     this.#applied[row] = applied;
-    this.#adoptSteps(row, output, true);
-    if (this.#settling !== undefined && applied === 1) this.#settle(row, this.#settling);
+    this.#adoptCompletionSteps(row, output, true);
+    if (this.#settling !== undefined && applied === 1)
+      this.#applyCompletionRules(row, this.#settling);
     this.#return[row] = this.#position++;
     this.#returnTime[row] = time;
     this.#servedBy[row] = servedBy;
-    this.#setState(process, IS_IDLE);
+    this.#setProcessState(process, PROCESS_STATE_IDLE);
     return ACCEPTED;
   }
 
   /** Adds a `fail`. `value` is a value id. */
   fail(process: number, f: number, key: number, value: number): PairingResult {
-    const step = this.#completes(process, f, key);
+    const step = this.#checkCompletionMatch(process, f, key);
     if (step !== ACCEPTED) return step;
-    this.#adoptSteps(this.#state(process) - 1, value, false);
+    this.#adoptCompletionSteps(this.#getProcessState(process) - 1, value, false);
     this.#position++;
     this.#failed++;
-    this.#return[this.#state(process) - 1] = FAILED;
-    this.#setState(process, IS_IDLE);
+    this.#return[this.#getProcessState(process) - 1] = FAILED_OPERATION_MARK;
+    this.#setProcessState(process, PROCESS_STATE_IDLE);
     return ACCEPTED;
   }
 
   /** Adds an `info`, which leaves the operation open and retires the process. */
   info(process: number, f: number, key: number, value: number): PairingResult {
-    const step = this.#completes(process, f, key);
+    const step = this.#checkCompletionMatch(process, f, key);
     if (step !== ACCEPTED) return step;
-    const row = this.#state(process) - 1;
-    this.#adoptSteps(row, value, false);
+    const row = this.#getProcessState(process) - 1;
+    this.#adoptCompletionSteps(row, value, false);
     this.infoPositions.set(this.#invoke[row] as number, this.#position++);
-    this.#setState(process, IS_RETIRED);
+    this.#setProcessState(process, PROCESS_STATE_RETIRED);
     return ACCEPTED;
   }
 
@@ -234,7 +236,9 @@ export class ColumnPairing {
       return undefined;
     }
     const step = this.#addOperation(event, event.process);
-    return step === ACCEPTED ? undefined : this.#error(step, event, event.process, lineOf);
+    return step === ACCEPTED
+      ? undefined
+      : this.#buildHistoryError(step, event, event.process, lineOf);
   }
 
   /** Ends the history. Pending operations become `info`, because they may have taken effect. */
@@ -260,7 +264,7 @@ export class ColumnPairing {
       values: this.values,
     };
     return {
-      columns: this.#failed === 0 ? columns : separateFailed(columns, FAILED),
+      columns: this.#failed === 0 ? columns : separateFailedOps(columns, FAILED_OPERATION_MARK),
       failed: this.#failed,
       nemesis: this.#nemesis,
       events: this.#position,
@@ -289,31 +293,31 @@ export class ColumnPairing {
         );
       }
       case 'fail':
-        return this.fail(process, f, key, this.#stepsOf(event));
+        return this.fail(process, f, key, this.#internTxnSteps(event));
       case 'info':
-        return this.info(process, f, key, this.#stepsOf(event));
+        return this.info(process, f, key, this.#internTxnSteps(event));
       default:
         return assertNever(type);
     }
   }
 
   /** Only a transaction needs the value of a `fail` or an `info`. */
-  #stepsOf({ f, value }: HistoryEvent): number {
+  #internTxnSteps({ f, value }: HistoryEvent): number {
     return f === 'txn' ? this.values.id(value) : NULL;
   }
 
-  /** See `requestedSteps`. @param value - the id of the value of the completion */
-  #adoptSteps(row: number, value: number, isCommitted: boolean): void {
+  /** See `resolveRequestedSteps`. @param value - the id of the value of the completion */
+  #adoptCompletionSteps(row: number, value: number, isCommitted: boolean): void {
     if (value >= NULL || this.#functions.texts[this.#f[row] as number] !== 'txn') return;
     const { values } = this;
     const input = this.#input[row] as number;
     if (value === input || (isCommitted && (values.elements(input)?.length ?? 0) > 0)) return;
     this.#input[row] = values.id(
-      requestedSteps(values.value(input), values.value(value), isCommitted),
+      resolveRequestedSteps(values.value(input), values.value(value), isCommitted),
     );
   }
 
-  #settle(row: number, settling: CompletionRules): void {
+  #applyCompletionRules(row: number, settling: CompletionRules): void {
     const number = this.#f[row] as number;
     const f = this.#functions.texts[number] as string;
     if (!(this.#isSettled[number] ??= settling.concerns(f))) return;
@@ -326,73 +330,76 @@ export class ColumnPairing {
   }
 
   /** Whether the process has an operation pending that such a completion can end. */
-  #completes(process: number, f: number, key: number): PairingResult {
-    const state = this.#state(process);
-    if (state <= IS_IDLE) return NOTHING_PENDING;
-    if (this.#f[state - 1] !== f) return OTHER_FUNCTION;
-    return key === ABSENT || this.#key[state - 1] === key ? ACCEPTED : OTHER_KEY;
+  #checkCompletionMatch(process: number, f: number, key: number): PairingResult {
+    const state = this.#getProcessState(process);
+    if (state <= PROCESS_STATE_IDLE) return REJECTED_NO_INVOCATION;
+    if (this.#f[state - 1] !== f) return REJECTED_WRONG_FUNCTION;
+    return key === ABSENT || this.#key[state - 1] === key ? ACCEPTED : REJECTED_WRONG_KEY;
   }
 
-  #error(
+  #buildHistoryError(
     step: PairingResult,
     event: HistoryEvent,
     process: number,
     lineOf: LineOfEvent,
   ): HistoryError {
     const position = this.#position;
-    if (step === RETIRED) return historyError('process-retired', position, event);
-    if (step === NOTHING_PENDING) return historyError('completion-without-invoke', position, event);
-    const row = this.#state(process) - 1;
+    if (step === REJECTED_PROCESS_RETIRED) return historyError('process-retired', position, event);
+    if (step === REJECTED_NO_INVOCATION)
+      return historyError('completion-without-invoke', position, event);
+    const row = this.#getProcessState(process) - 1;
     const key = this.#keys.texts[this.#key[row] as number];
     const pending = {
       line: lineOf(this.#invoke[row] as number),
       f: defined(this.#functions.texts[this.#f[row] as number], 'a function'),
       ...(key === undefined ? undefined : { key }),
     };
-    if (step === BUSY) return historyError('process-busy', position, event, pending);
-    const code = step === OTHER_FUNCTION ? 'wrong-function' : 'wrong-key';
+    if (step === REJECTED_PROCESS_BUSY)
+      return historyError('process-busy', position, event, pending);
+    const code = step === REJECTED_WRONG_FUNCTION ? 'wrong-function' : 'wrong-key';
     return historyError(code, position, event, pending);
   }
 
-  #state(process: number): number {
+  #getProcessState(process: number): number {
     if (process >= 0 && process < this.#dense.length) return this.#dense[process] as number;
-    return this.#sparse.get(process) ?? IS_IDLE;
+    return this.#sparse.get(process) ?? PROCESS_STATE_IDLE;
   }
 
-  #setState(process: number, state: number): void {
-    if (process >= this.#dense.length && process < DENSE_PROCESSES) this.#growDense(process);
+  #setProcessState(process: number, state: number): void {
+    if (process >= this.#dense.length && process < DENSE_PROCESS_ID_LIMIT)
+      this.#growProcessStates(process);
     if (process >= 0 && process < this.#dense.length) this.#dense[process] = state;
     else this.#sparse.set(process, state);
   }
 
-  #growDense(process: number): void {
-    const dense = new Int32Array(Math.min(DENSE_PROCESSES, 2 * (process + 1)));
+  #growProcessStates(process: number): void {
+    const dense = new Int32Array(Math.min(DENSE_PROCESS_ID_LIMIT, 2 * (process + 1)));
     dense.set(this.#dense);
     this.#dense = dense;
   }
 
-  #memory(bytes: number): ArrayBufferLike {
+  #allocateBuffer(bytes: number): ArrayBufferLike {
     return allocateBuffer(bytes, this.#isShared);
   }
 
   #growIntegers(column: Int32Array): Int32Array {
-    const grown = new Int32Array(this.#memory(4 * this.#capacity));
+    const grown = new Int32Array(this.#allocateBuffer(4 * this.#capacity));
     grown.set(column);
     return grown;
   }
 
   #growDoubles(column: Float64Array): Float64Array {
-    const grown = new Float64Array(this.#memory(8 * this.#capacity));
+    const grown = new Float64Array(this.#allocateBuffer(8 * this.#capacity));
     grown.set(column);
     return grown;
   }
 
-  #grow(): void {
+  #growColumns(): void {
     this.#capacity *= 2;
-    const f = new Uint16Array(this.#memory(2 * this.#capacity));
+    const f = new Uint16Array(this.#allocateBuffer(2 * this.#capacity));
     f.set(this.#f);
     this.#f = f;
-    const applied = new Uint8Array(this.#memory(this.#capacity));
+    const applied = new Uint8Array(this.#allocateBuffer(this.#capacity));
     applied.set(this.#applied);
     this.#applied = applied;
     this.#input = this.#growIntegers(this.#input);
@@ -421,10 +428,10 @@ export class NameNumberCache {
   number(text: number, values: Values): number {
     const at = -2 - text;
     const known = at < this.#known.length ? (this.#known[at] as number) : 0;
-    return known > 0 ? known - 1 : this.#add(at, values.value(text) as string);
+    return known > 0 ? known - 1 : this.#registerName(at, values.value(text) as string);
   }
 
-  #add(at: number, text: string): number {
+  #registerName(at: number, text: string): number {
     if (at >= this.#known.length) {
       const known = new Int32Array(2 * (at + 1));
       known.set(this.#known);

@@ -1,9 +1,9 @@
 import { ABSENT, NEVER, pickColumns, Table, type Columns } from './table.ts';
 import { NULL } from './values.ts';
 
-const DRAIN = 'drain';
-const DEQUEUE = 'dequeue';
-const ENQUEUE = 'enqueue';
+const DRAIN_FUNCTION_NAME = 'drain';
+const DEQUEUE_FUNCTION_NAME = 'dequeue';
+const ENQUEUE_FUNCTION_NAME = 'enqueue';
 
 /** A history in which every drain has been replaced by dequeues. */
 export interface Undrained {
@@ -40,13 +40,13 @@ export function withoutDrains(
   columns: Columns,
   events: number,
 ): Undrained | MalformedDrain | undefined {
-  const drain = columns.functions.indexOf(DRAIN);
+  const drain = columns.functions.indexOf(DRAIN_FUNCTION_NAME);
   if (drain < 0) return undefined;
   const malformed = findMalformedDrain(columns, drain);
   if (malformed !== undefined) return malformed;
   const isOverlapping = findOverlappingDrains(columns, drain);
   const dequeues = countDequeues(columns, drain);
-  const startOf = computePositions(columns, { events, isOverlapping, dequeues });
+  const startOf = computeEventPositions(columns, { events, isOverlapping, dequeues });
   const rows: number[] = [];
   for (let row = 0; row < columns.size; row++) {
     const times = columns.f[row] === drain ? (dequeues[row] as number) : 1;
@@ -95,7 +95,7 @@ function findOverlappingDrains(columns: Columns, drain: number): Uint8Array {
 function countDequeues(columns: Columns, drain: number): Int32Array {
   const { f, key, keys, size, functions } = columns;
   const dequeues = new Int32Array(size);
-  const put = functions.indexOf(ENQUEUE);
+  const put = functions.indexOf(ENQUEUE_FUNCTION_NAME);
   /** The number of enqueues per queue, reset to 0 by the first crashed drain. */
   const puts = new Int32Array(keys.length + 1);
   for (let row = 0; row < size; row++) {
@@ -127,7 +127,7 @@ interface DrainExpansion {
 }
 
 /** Computes the new event positions, leaving space for the dequeues of each drain. */
-function computePositions(
+function computeEventPositions(
   columns: Columns,
   parts: DrainExpansion & { readonly events: number },
 ): Int32Array {
@@ -159,9 +159,11 @@ function expandDrains(
   },
 ): Columns {
   const { drain, rows, isOverlapping, dequeues, startOf } = parts;
-  const functions = columns.functions.filter((f) => f !== DRAIN);
-  if (!functions.includes(DEQUEUE)) functions.push(DEQUEUE);
-  const numbers = columns.functions.map((f) => functions.indexOf(f === DRAIN ? DEQUEUE : f));
+  const functions = columns.functions.filter((f) => f !== DRAIN_FUNCTION_NAME);
+  if (!functions.includes(DEQUEUE_FUNCTION_NAME)) functions.push(DEQUEUE_FUNCTION_NAME);
+  const numbers = columns.functions.map((f) =>
+    functions.indexOf(f === DRAIN_FUNCTION_NAME ? DEQUEUE_FUNCTION_NAME : f),
+  );
   const picked = pickColumns(columns, rows);
   let i = 0;
   let taken = new Int32Array(0);

@@ -1,13 +1,13 @@
 import { lowerBound } from '../lower-bound.ts';
-import { sliceColumns, startsOfKeys } from './by-key.ts';
+import { sliceColumns, firstRowOfEachKey } from './by-key.ts';
 import { ABSENT, NameTable, NEVER, type Columns } from './table.ts';
 
 /** The functions that are read-only in every model. */
-const READS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
+const READ_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
 /** Whether to keep a failed operation. A failed write that took effect may explain a violation. */
 export function isRetainedOnFailure(f: string): boolean {
-  return !READS.has(f);
+  return !READ_ONLY_FUNCTIONS.has(f);
 }
 
 /**
@@ -17,7 +17,7 @@ export function isRetainedOnFailure(f: string): boolean {
  * @param columns - consumed; failed operations have `mark` as their completion
  * @returns columns whose `functions` omit those that only failed; `refused.functions` has all
  */
-export function separateFailed(columns: Columns, mark: number): Columns {
+export function separateFailedOps(columns: Columns, mark: number): Columns {
   const { size, functions, f, key, return: returns } = columns;
   const isKept = functions.map((name) => isRetainedOnFailure(name));
   const others = new Int32Array(size);
@@ -35,13 +35,13 @@ export function separateFailed(columns: Columns, mark: number): Columns {
   const front = others.subarray(0, count);
   const behind = failed.subarray(0, refused);
   const move = { front, behind };
-  moveShorts(f, move);
-  moveBytes(columns.applied, move);
+  splitUint16Column(f, move);
+  splitUint8Column(columns.applied, move);
   for (const column of [columns.input, columns.output, columns.invoke, returns, key])
-    moveIntegers(column, move);
-  for (const column of [columns.node, columns.servedBy]) moveIntegers(column, move);
+    splitInt32Column(column, move);
+  for (const column of [columns.node, columns.servedBy]) splitInt32Column(column, move);
   for (const column of [columns.process, columns.invokeTime, columns.returnTime])
-    moveDoubles(column, move);
+    splitFloat64Column(column, move);
   const names = new NameTable();
   const numbers = new Int32Array(functions.length).fill(ABSENT);
   for (let row = 0; row < count; row++) {
@@ -70,7 +70,7 @@ export function failedRowsOfKey(columns: Columns, key: number): Int32Array {
 
 function sortRowsByKey(columns: Columns): Int32Array {
   const { key, size } = columns;
-  const next = startsOfKeys(columns);
+  const next = firstRowOfEachKey(columns);
   const rows = new Int32Array(size);
   for (let row = 0; row < size; row++) {
     const number = (key[row] as number) - ABSENT;
@@ -90,28 +90,28 @@ interface RowSplit {
 
 // There is one function per array type, so that each loop stays monomorphic.
 
-function moveIntegers(column: Int32Array, { front, behind }: RowSplit): void {
+function splitInt32Column(column: Int32Array, { front, behind }: RowSplit): void {
   const moved = new Int32Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function moveDoubles(column: Float64Array, { front, behind }: RowSplit): void {
+function splitFloat64Column(column: Float64Array, { front, behind }: RowSplit): void {
   const moved = new Float64Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function moveShorts(column: Uint16Array, { front, behind }: RowSplit): void {
+function splitUint16Column(column: Uint16Array, { front, behind }: RowSplit): void {
   const moved = new Uint16Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;
   column.set(moved, front.length);
 }
 
-function moveBytes(column: Uint8Array, { front, behind }: RowSplit): void {
+function splitUint8Column(column: Uint8Array, { front, behind }: RowSplit): void {
   const moved = new Uint8Array(behind.length);
   for (let i = 0; i < behind.length; i++) moved[i] = column[behind[i] as number] as number;
   for (let i = 0; i < front.length; i++) column[i] = column[front[i] as number] as number;

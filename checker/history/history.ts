@@ -8,7 +8,7 @@ import {
 } from './history-error.ts';
 import { isRetainedOnFailure } from './failed.ts';
 import { ProcessSet } from './process-set.ts';
-import { requestedSteps } from '../steps.ts';
+import { resolveRequestedSteps } from '../steps.ts';
 
 /** Any JSON value. The inputs and outputs of operations are JSON values. */
 export type Json =
@@ -153,7 +153,7 @@ export class Matching<Handle> {
   /** Yields the pending operations in invocation order, with the outcome `info`. */
   *pending(): Generator<{ readonly handle: Handle; readonly operation: Operation }> {
     for (const [process, { handle, event }] of this.#pending) {
-      yield { handle, operation: operation(process, event, undefined) };
+      yield { handle, operation: buildOperation(process, event, undefined) };
     }
   }
 
@@ -170,7 +170,7 @@ export class Matching<Handle> {
     const pending = this.#pending.get(process);
     if (event.type === 'invoke') {
       if (pending !== undefined)
-        return historyError('process-busy', position, event, withLine(pending.event, lineOf));
+        return historyError('process-busy', position, event, withLineNumber(pending.event, lineOf));
       // An operation that ended with `info` may still be running. Reusing its process would imply
       // that it had finished.
       if (this.#retired.has(process)) return historyError('process-retired', position, event);
@@ -180,33 +180,33 @@ export class Matching<Handle> {
     if (pending === undefined) return historyError('completion-without-invoke', position, event);
     const { f, key } = pending.event;
     if (f !== event.f)
-      return historyError('wrong-function', position, event, withLine(pending.event, lineOf));
+      return historyError('wrong-function', position, event, withLineNumber(pending.event, lineOf));
     if (event.key !== undefined && event.key !== key) {
-      return historyError('wrong-key', position, event, withLine(pending.event, lineOf));
+      return historyError('wrong-key', position, event, withLineNumber(pending.event, lineOf));
     }
     const invoke =
       f === 'txn'
         ? {
             ...pending.event,
-            value: requestedSteps(pending.event.value, event.value, event.type === 'ok'),
+            value: resolveRequestedSteps(pending.event.value, event.value, event.type === 'ok'),
           }
         : pending.event;
     this.#pending.delete(process);
     const { handle } = pending;
     switch (event.type) {
       case 'ok':
-        this.#sink.ended(handle, operation(process, invoke, event));
+        this.#sink.ended(handle, buildOperation(process, invoke, event));
         break;
       case 'fail':
         this.#sink.ended(
           handle,
           undefined,
-          isRetainedOnFailure(event.f) ? operation(process, invoke, undefined) : undefined,
+          isRetainedOnFailure(event.f) ? buildOperation(process, invoke, undefined) : undefined,
         );
         break;
       case 'info':
         this.#retired.add(process);
-        this.#sink.ended(handle, operation(process, invoke, undefined));
+        this.#sink.ended(handle, buildOperation(process, invoke, undefined));
         break;
       default:
         assertNever(event.type);
@@ -252,11 +252,15 @@ export class Pairing {
   }
 }
 
-function withLine(invoke: HistoryEvent, lineOf: LineOfEvent): PendingInvoke {
+function withLineNumber(invoke: HistoryEvent, lineOf: LineOfEvent): PendingInvoke {
   return { ...invoke, line: lineOf(invoke.index) };
 }
 
-function operation(process: number, invoke: HistoryEvent, ok: HistoryEvent | undefined): Operation {
+function buildOperation(
+  process: number,
+  invoke: HistoryEvent,
+  ok: HistoryEvent | undefined,
+): Operation {
   return {
     id: invoke.index,
     process,

@@ -1,9 +1,9 @@
-import { ANONYMOUS, processNameOf } from './process-names.ts';
+import { ANONYMOUS_PROCESS_NAME, processNameOf } from './process-names.ts';
 import { ABSENT, allocateColumns, NameTable, NEVER, type Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
 /** One of several logs to merge into a history. */
-export interface JoinedLog {
+export interface LogToJoin {
   readonly columns: Columns;
   /** The number of events in the log. */
   readonly events: number;
@@ -17,7 +17,7 @@ export interface JoinedLog {
  * Concatenates several logs into one history. Processes of different logs stay distinct even if
  * their numbers are equal. Call `orderByTime` afterwards to interleave the events.
  */
-export function joinColumns(logs: readonly JoinedLog[]): Columns {
+export function joinColumns(logs: readonly LogToJoin[]): Columns {
   const isShared = !(logs[0]?.columns.invoke.buffer instanceof ArrayBuffer);
   const names = {
     values: new Values(isShared),
@@ -31,13 +31,13 @@ export function joinColumns(logs: readonly JoinedLog[]): Columns {
   // `Sessions` must know that operations of one process may overlap, as they may in a table.
   const mayOverlap = logs.some(({ columns }) => columns.furtherProcesses !== undefined);
   const further = mayOverlap ? { furtherProcesses: { from: 0, of: new Float64Array(0) } } : {};
-  const joined = { ...join(logs, names), ...further };
+  const joined = { ...concatenateLogs(logs, names), ...further };
   const refused = logs.flatMap((log, i) => {
     const its = log.columns.refused;
     const from = logs.slice(0, i).reduce((sum, { events }) => sum + events, 0);
     return its === undefined ? [] : [{ ...log, columns: its, from }];
   });
-  return refused.length === 0 ? joined : { ...joined, refused: join(refused, names) };
+  return refused.length === 0 ? joined : { ...joined, refused: concatenateLogs(refused, names) };
 }
 
 interface SharedDictionaries {
@@ -51,8 +51,8 @@ interface SharedDictionaries {
 }
 
 /** Concatenates logs. `from` overrides the position of a log's first event. */
-function join(
-  logs: readonly (JoinedLog & { readonly from?: number })[],
+function concatenateLogs(
+  logs: readonly (LogToJoin & { readonly from?: number })[],
   common: SharedDictionaries,
 ): Columns {
   const size = logs.reduce((sum, { columns }) => sum + columns.size, 0);
@@ -73,7 +73,10 @@ function join(
     const processOf = (process: number): number => {
       const client = processNameOf(columns, process) ?? `process ${process}`;
       const its = common.processes.number(`${client} of ${name}`);
-      common.processNames.set(its, client === ANONYMOUS ? ANONYMOUS : `${client} of ${name}`);
+      common.processNames.set(
+        its,
+        client === ANONYMOUS_PROCESS_NAME ? ANONYMOUS_PROCESS_NAME : `${client} of ${name}`,
+      );
       return its;
     };
     const returns = columns.return;

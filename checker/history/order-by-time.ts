@@ -1,4 +1,4 @@
-import { allocateLike, permuteRows, startsOfKeys } from './by-key.ts';
+import { allocateLike, permuteRows, firstRowOfEachKey } from './by-key.ts';
 import type { HistoryEvent } from './history.ts';
 import { ABSENT, NEVER, type Columns } from './table.ts';
 import { eventsByTime } from './time-order.ts';
@@ -30,7 +30,7 @@ export function orderByTime<History extends OrderedHistory>(
   const { columns, lines, nemesis = [] } = history;
   const { refused, linesForTimes } = columns;
   const all = refused === undefined ? [columns] : [columns, refused];
-  const { ordered, positions, nemesisPositions } = computeOrder(all, slackNs, nemesis);
+  const { ordered, positions, nemesisPositions } = computeTimeOrder(all, slackNs, nemesis);
   const [its = columns, others] = ordered;
   return {
     ...history,
@@ -38,10 +38,10 @@ export function orderByTime<History extends OrderedHistory>(
       ...its,
       ...(linesForTimes === undefined
         ? {}
-        : { linesForTimes: pickLines(linesForTimes, positions) }),
+        : { linesForTimes: pickLineNumbers(linesForTimes, positions) }),
       ...(others === undefined ? {} : { refused: others }),
     },
-    lines: pickLines(lines, positions),
+    lines: pickLineNumbers(lines, positions),
     ...(history.nemesis === undefined
       ? {}
       : {
@@ -53,7 +53,7 @@ export function orderByTime<History extends OrderedHistory>(
 }
 
 /** A set of columns that is being reordered. Its rows are numbered from `firstRow`. */
-interface Reordering {
+interface ColumnReordering {
   readonly columns: Columns;
   readonly firstRow: number;
   readonly targets: Int32Array;
@@ -66,7 +66,7 @@ interface Reordering {
 }
 
 /** Returns the reordered columns, each event's old position, and the new nemesis positions. */
-function computeOrder(
+function computeTimeOrder(
   all: readonly Columns[],
   slackNs: number,
   nemesis: readonly HistoryEvent[],
@@ -76,7 +76,7 @@ function computeOrder(
   readonly nemesisPositions: Int32Array;
 } {
   let rows = 0;
-  const moved = all.map((columns, i): Reordering => {
+  const moved = all.map((columns, i): ColumnReordering => {
     const firstRow = rows;
     rows += columns.size;
     const isByKey = i > 0;
@@ -86,17 +86,17 @@ function computeOrder(
       targets: new Int32Array(columns.size),
       invoke: new Int32Array(allocateLike(columns.invoke)),
       return: new Int32Array(allocateLike(columns.return)).fill(NEVER),
-      next: isByKey ? startsOfKeys(columns) : new Int32Array(1),
+      next: isByKey ? firstRowOfEachKey(columns) : new Int32Array(1),
       groupOf: isByKey ? (row) => (columns.key[row] as number) - ABSENT : () => 0,
     };
   });
   const times = new Float64Array(2 * rows);
-  for (const { columns, firstRow } of moved) setTimes(times, columns, firstRow, slackNs);
+  for (const { columns, firstRow } of moved) fillEventTimes(times, columns, firstRow, slackNs);
   const events = eventsByTime(times);
   const positions = new Int32Array(events.length + nemesis.length);
   const nemesisPositions = new Int32Array(nemesis.length);
   const nemesisOrder = [...nemesis.keys()].toSorted(
-    (a, b) => timeOf(nemesis, a) - timeOf(nemesis, b),
+    (a, b) => eventTimeAt(nemesis, a) - eventTimeAt(nemesis, b),
   );
   let position = 0;
   let at = 0;
@@ -104,7 +104,7 @@ function computeOrder(
   const addNemesis = (until: number, isEnd: boolean): void => {
     for (; at < nemesisOrder.length; at++) {
       const event = nemesisOrder[at] as number;
-      const time = timeOf(nemesis, event);
+      const time = eventTimeAt(nemesis, event);
       if (isEnd ? time > until : time >= until) return;
       nemesisPositions[event] = position;
       positions[position++] = nemesis[event]?.index ?? 0;
@@ -115,7 +115,7 @@ function computeOrder(
   for (let i = 0; i < events.length; i++) {
     const event = events[i] as number;
     if (at < nemesisOrder.length) addNemesis(times[event] as number, (event & 1) === 1);
-    const its = ((event >>> 1 < secondRow ? first : second) ?? first) as Reordering;
+    const its = ((event >>> 1 < secondRow ? first : second) ?? first) as ColumnReordering;
     const row = (event >>> 1) - its.firstRow;
     if ((event & 1) === 0) {
       const group = its.groupOf(row);
@@ -140,7 +140,12 @@ function computeOrder(
   return { ordered, positions, nemesisPositions };
 }
 
-function setTimes(times: Float64Array, columns: Columns, firstRow: number, slackNs: number): void {
+function fillEventTimes(
+  times: Float64Array,
+  columns: Columns,
+  firstRow: number,
+  slackNs: number,
+): void {
   const { size, invokeTime, returnTime, return: returns } = columns;
   for (let row = 0; row < size; row++) {
     const began = invokeTime[row] as number;
@@ -152,11 +157,11 @@ function setTimes(times: Float64Array, columns: Columns, firstRow: number, slack
   }
 }
 
-function timeOf(events: readonly HistoryEvent[], at: number): number {
+function eventTimeAt(events: readonly HistoryEvent[], at: number): number {
   return events[at]?.time ?? 0;
 }
 
-function pickLines(lines: Int32Array | undefined, positions: Int32Array): Int32Array {
+function pickLineNumbers(lines: Int32Array | undefined, positions: Int32Array): Int32Array {
   const its = new Int32Array(positions.length);
   for (let i = 0; i < its.length; i++) {
     const position = positions[i] as number;
@@ -173,7 +178,7 @@ export type TimesRunBack =
   | { readonly type: 'mixed'; readonly times: number; readonly position: number };
 
 /** What a reader knows about a log beyond its columns. */
-export interface LogEvidence {
+export interface LogOrderHints {
   /** Every event has an `index` above that of the previous event, so one recorder wrote them all. */
   readonly isNumbered?: boolean;
   /** The position of each `info`, by the position of its invocation. */
@@ -188,43 +193,43 @@ export interface LogEvidence {
  */
 export function joinedLogs(
   columns: Columns,
-  { isNumbered = false, infoPositions }: LogEvidence = {},
+  { isNumbered = false, infoPositions }: LogOrderHints = {},
 ): TimesRunBack | undefined {
-  if (isSurelyInOrder(columns)) return undefined;
+  if (areTimesSurelySorted(columns)) return undefined;
   const times = timesByPosition(columns);
   const position = nextBackwardJump(times, 0);
   if (position === times.length) return undefined;
   let count = 0;
   for (let at = position; at < times.length; at = nextBackwardJump(times, at)) count++;
-  return !isNumbered && isJoined(columns, times, position, infoPositions)
+  return !isNumbered && isConcatenatedLog(columns, times, position, infoPositions)
     ? { type: 'joined', logs: count + 1, position }
     : { type: 'mixed', times: count, position };
 }
 
 /** The longest operation, in events, that the quick check supports. A power of two. */
-const WINDOW = 1 << 15;
+const ORDER_CHECK_WINDOW_SIZE = 1 << 15;
 
 /** A low-memory check that times never decrease. An operation longer than WINDOW fails it. */
-function isSurelyInOrder(columns: Columns): boolean {
+function areTimesSurelySorted(columns: Columns): boolean {
   const { size, invoke, return: returns, invokeTime, returnTime } = columns;
   /** A ring buffer of the times of upcoming completions, indexed by position. */
-  const ends = new Float64Array(WINDOW).fill(Number.NaN);
+  const ends = new Float64Array(ORDER_CHECK_WINDOW_SIZE).fill(Number.NaN);
   let last = -Infinity;
   let position = 0;
   for (let row = 0; row <= size; row++) {
-    const begin = row < size ? (invoke[row] as number) : position + WINDOW;
+    const begin = row < size ? (invoke[row] as number) : position + ORDER_CHECK_WINDOW_SIZE;
     for (; position < begin; position++) {
-      const time = ends[position & (WINDOW - 1)] as number;
+      const time = ends[position & (ORDER_CHECK_WINDOW_SIZE - 1)] as number;
       if (time < last) return false;
       if (time >= last) last = time;
-      ends[position & (WINDOW - 1)] = Number.NaN;
+      ends[position & (ORDER_CHECK_WINDOW_SIZE - 1)] = Number.NaN;
     }
     if (row === size) break;
     const time = invokeTime[row] as number;
     const end = returns[row] as number;
-    if (time < last || (end !== NEVER && end - begin >= WINDOW)) return false;
+    if (time < last || (end !== NEVER && end - begin >= ORDER_CHECK_WINDOW_SIZE)) return false;
     last = time;
-    if (end !== NEVER) ends[end & (WINDOW - 1)] = returnTime[row] as number;
+    if (end !== NEVER) ends[end & (ORDER_CHECK_WINDOW_SIZE - 1)] = returnTime[row] as number;
   }
   return true;
 }
@@ -262,11 +267,11 @@ function nextBackwardJump(times: Float64Array, from: number): number {
 }
 
 /** @param first - the first position at which time goes backwards */
-function isJoined(
+function isConcatenatedLog(
   columns: Columns,
   times: Float64Array,
   first: number,
-  infoPositions: LogEvidence['infoPositions'],
+  infoPositions: LogOrderHints['infoPositions'],
 ): boolean {
   const { size, invoke, return: returns, process: processes } = columns;
   const logOf = new Map<number, number>();

@@ -1,7 +1,7 @@
 import type { Columns } from './table.ts';
 
 /** The process name of events that do not name a process. */
-export const ANONYMOUS = '';
+export const ANONYMOUS_PROCESS_NAME = '';
 
 /**
  * The extra processes created for a client's overlapping operations. Each refers to the process

@@ -260,40 +260,40 @@ export function pickColumns(columns: Columns, rows: ArrayLike<number>): Columns 
   return {
     ...columns,
     size: its.length,
-    f: pickShorts(columns.f, its),
-    input: pickIntegers(columns.input, its),
-    output: pickIntegers(columns.output, its),
-    applied: pickBytes(columns.applied, its),
-    invoke: pickIntegers(columns.invoke, its),
-    return: pickIntegers(columns.return, its),
-    process: pickDoubles(columns.process, its),
-    invokeTime: pickDoubles(columns.invokeTime, its),
-    returnTime: pickDoubles(columns.returnTime, its),
-    key: pickIntegers(columns.key, its),
-    node: pickIntegers(columns.node, its),
-    servedBy: pickIntegers(columns.servedBy, its),
+    f: pickUint16Rows(columns.f, its),
+    input: pickInt32Rows(columns.input, its),
+    output: pickInt32Rows(columns.output, its),
+    applied: pickUint8Rows(columns.applied, its),
+    invoke: pickInt32Rows(columns.invoke, its),
+    return: pickInt32Rows(columns.return, its),
+    process: pickFloat64Rows(columns.process, its),
+    invokeTime: pickFloat64Rows(columns.invokeTime, its),
+    returnTime: pickFloat64Rows(columns.returnTime, its),
+    key: pickInt32Rows(columns.key, its),
+    node: pickInt32Rows(columns.node, its),
+    servedBy: pickInt32Rows(columns.servedBy, its),
   };
 }
 
-function pickIntegers(from: Int32Array, rows: Int32Array): Int32Array {
+function pickInt32Rows(from: Int32Array, rows: Int32Array): Int32Array {
   const picked = new Int32Array(rows.length);
   for (let i = 0; i < rows.length; i++) picked[i] = from[rows[i] as number] as number;
   return picked;
 }
 
-function pickDoubles(from: Float64Array, rows: Int32Array): Float64Array {
+function pickFloat64Rows(from: Float64Array, rows: Int32Array): Float64Array {
   const picked = new Float64Array(rows.length);
   for (let i = 0; i < rows.length; i++) picked[i] = from[rows[i] as number] as number;
   return picked;
 }
 
-function pickShorts(from: Uint16Array, rows: Int32Array): Uint16Array {
+function pickUint16Rows(from: Uint16Array, rows: Int32Array): Uint16Array {
   const picked = new Uint16Array(rows.length);
   for (let i = 0; i < rows.length; i++) picked[i] = from[rows[i] as number] as number;
   return picked;
 }
 
-function pickBytes(from: Uint8Array, rows: Int32Array): Uint8Array {
+function pickUint8Rows(from: Uint8Array, rows: Int32Array): Uint8Array {
   const picked = new Uint8Array(rows.length);
   for (let i = 0; i < rows.length; i++) picked[i] = from[rows[i] as number] as number;
   return picked;
@@ -331,7 +331,7 @@ export class Cursor implements Operation {
     return this.#columns.functions[this.#columns.f[this.#row] as number] as string;
   }
   get key(): string | undefined {
-    return nameOf(this.#columns.keys, this.#columns.key[this.#row]);
+    return lookUpNameByNumber(this.#columns.keys, this.#columns.key[this.#row]);
   }
   get input(): Operation['input'] {
     return this.#columns.values.value(this.#columns.input[this.#row] as number);
@@ -359,14 +359,17 @@ export class Cursor implements Operation {
     return this.#columns.returnTime[this.#row] as number;
   }
   get node(): string | undefined {
-    return nameOf(this.#columns.nodes, this.#columns.node[this.#row]);
+    return lookUpNameByNumber(this.#columns.nodes, this.#columns.node[this.#row]);
   }
   get servedBy(): string | undefined {
-    return nameOf(this.#columns.nodes, this.#columns.servedBy[this.#row]);
+    return lookUpNameByNumber(this.#columns.nodes, this.#columns.servedBy[this.#row]);
   }
 }
 
-function nameOf(names: readonly string[], number: number | undefined): string | undefined {
+function lookUpNameByNumber(
+  names: readonly string[],
+  number: number | undefined,
+): string | undefined {
   return number === undefined || number === ABSENT ? undefined : names[number];
 }
 

@@ -31,13 +31,13 @@ export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int
   if (starts.length <= 2) return events;
   let merged: Int32Array = new Int32Array(events.length);
   while (starts.length > 2) {
-    starts = mergePairs(events, merged, starts, isAfter);
+    starts = mergeAdjacentRuns(events, merged, starts, isAfter);
     [events, merged] = [merged, events];
   }
   return events;
 }
 
-type IsAfter = (one: number, other: number) => boolean;
+type EventOrderPredicate = (one: number, other: number) => boolean;
 
 function startsThenEnds(times: Float64Array): Int32Array {
   let ends = 0;
@@ -50,7 +50,7 @@ function startsThenEnds(times: Float64Array): Int32Array {
 }
 
 /** Insertion-sorts nearby events. Returns the start of each sorted run, and the total length. */
-function buildSortedRuns(events: Int32Array, isAfter: IsAfter): readonly number[] {
+function buildSortedRuns(events: Int32Array, isAfter: EventOrderPredicate): readonly number[] {
   const starts = [0];
   let start = 0;
   for (let i = 1; i < events.length; i++) {
@@ -73,11 +73,11 @@ function buildSortedRuns(events: Int32Array, isAfter: IsAfter): readonly number[
 }
 
 /** Merges adjacent runs. Returns the start of each merged run, and the total length. */
-function mergePairs(
+function mergeAdjacentRuns(
   from: Int32Array,
   to: Int32Array,
   starts: readonly number[],
-  isAfter: IsAfter,
+  isAfter: EventOrderPredicate,
 ): readonly number[] {
   const parts: number[] = [];
   const { length } = from;

@@ -7,27 +7,27 @@ import { isArray } from './json.ts';
 export const NULL = -1;
 
 /** Integers from 0 to this limit are their own ids. */
-const INTEGER_MAX = 0x3fff_ffff;
+const INLINE_INTEGER_MAX = 0x3fff_ffff;
 
 /**
  * The kinds of arena entries. Entries are equal if their kind and words are, so by induction two
  * values share an entry if and only if they are structurally equal.
  */
-const FALSE = 0;
-const TRUE = 1;
+const ENTRY_KIND_FALSE = 0;
+const ENTRY_KIND_TRUE = 1;
 /** The two halves of a double. */
-const NUMBER = 2;
+const ENTRY_KIND_NUMBER = 2;
 /** A string in UTF-8, four bytes per word. */
-const TEXT = 3;
+const ENTRY_KIND_STRING = 3;
 /** A string in UTF-16, used only if it has a lone surrogate, which UTF-8 cannot encode. */
 const ILL_FORMED_TEXT = 4;
 /** The ids of the elements. */
-const ARRAY = 5;
+const ENTRY_KIND_ARRAY = 5;
 /** Alternating ids of member names and values, in the order in which the names were interned. */
-const OBJECT = 6;
+const ENTRY_KIND_OBJECT = 6;
 
 /** The size limit of the cache of decoded values, in arena words. */
-const DECODED_WORDS_MAX = 1 << 22;
+const DECODE_CACHE_WORDS_MAX = 1 << 22;
 
 /** A snapshot of a value store, for another thread. */
 export type ValuesSnapshot = ArenaSnapshot;
@@ -66,9 +66,9 @@ export class Values {
   id(value: Json): number {
     if (value === null) return NULL;
     if (typeof value === 'number') return this.number(value);
-    if (typeof value === 'string') return this.#textId(value);
+    if (typeof value === 'string') return this.#internString(value);
     if (typeof value === 'boolean') return this.boolean(value);
-    return isArray(value) ? this.#arrayId(value) : this.#objectId(value);
+    return isArray(value) ? this.#internArray(value) : this.#internObject(value);
   }
 
   value(id: number): Json {
@@ -77,9 +77,9 @@ export class Values {
     const index = -2 - id;
     const known = this.#decoded[index];
     if (known !== undefined) return known;
-    const value = this.#decode(index);
+    const value = this.#decodeEntry(index);
     this.#decodedWords += this.#arena.length(index) + 4;
-    if (this.#decodedWords > DECODED_WORDS_MAX) return value;
+    if (this.#decodedWords > DECODE_CACHE_WORDS_MAX) return value;
     while (this.#decoded.length <= index) this.#decoded.push(undefined);
     this.#decoded[index] = value;
     return value;
@@ -89,23 +89,23 @@ export class Values {
   elements(id: number): Int32Array | undefined {
     if (id >= NULL) return undefined;
     const index = -2 - id;
-    return this.#arena.kind(index) === ARRAY ? this.#arena.words(index) : undefined;
+    return this.#arena.kind(index) === ENTRY_KIND_ARRAY ? this.#arena.words(index) : undefined;
   }
 
   boolean(value: boolean): number {
-    return -2 - this.#arena.entry(value ? TRUE : FALSE, this.#stack, 0, 0);
+    return -2 - this.#arena.entry(value ? ENTRY_KIND_TRUE : ENTRY_KIND_FALSE, this.#stack, 0, 0);
   }
 
   number(value: number): number {
     const integer = value | 0;
-    if (integer === value && integer >= 0 && integer <= INTEGER_MAX) return integer;
+    if (integer === value && integer >= 0 && integer <= INLINE_INTEGER_MAX) return integer;
     double[0] = value;
-    return -2 - this.#arena.entry(NUMBER, halves, 0, 2);
+    return -2 - this.#arena.entry(ENTRY_KIND_NUMBER, halves, 0, 2);
   }
 
   /** Returns the id of the ASCII string in the byte range; `end` is exclusive. */
   ascii(bytes: Uint8Array, start: number, end: number): number {
-    return -2 - this.#arena.byteEntry(TEXT, bytes, start, end);
+    return -2 - this.#arena.byteEntry(ENTRY_KIND_STRING, bytes, start, end);
   }
 
   /** Starts a possibly nested array. Call `element` for each id, then `endArray(marker)`. */
@@ -124,7 +124,7 @@ export class Values {
 
   /** Completes an array and returns its id. */
   endArray(begin: number): number {
-    const index = this.#arena.entry(ARRAY, this.#stack, begin, this.#top);
+    const index = this.#arena.entry(ENTRY_KIND_ARRAY, this.#stack, begin, this.#top);
     this.#top = begin;
     return -2 - index;
   }
@@ -134,57 +134,57 @@ export class Values {
     this.#top = 0;
   }
 
-  #arrayId(value: readonly Json[]): number {
+  #internArray(value: readonly Json[]): number {
     const begin = this.beginArray();
     for (const element of value) this.element(this.id(element));
     return this.endArray(begin);
   }
 
-  #objectId(value: { readonly [key: string]: Json }): number {
+  #internObject(value: { readonly [key: string]: Json }): number {
     const members = Object.keys(value)
       .map((name) => ({ name: this.id(name), value: this.id(value[name] ?? null) }))
       .toSorted((a, b) => b.name - a.name);
     const words = Int32Array.from(members.flatMap((member) => [member.name, member.value]));
-    return -2 - this.#arena.entry(OBJECT, words, 0, words.length);
+    return -2 - this.#arena.entry(ENTRY_KIND_OBJECT, words, 0, words.length);
   }
 
-  #textId(value: string): number {
+  #internString(value: string): number {
     const known = this.#textIds.get(value);
     if (known !== undefined) return known;
-    const id = -2 - this.#textEntry(value);
-    if (this.#textIds.size < DECODED_WORDS_MAX / 16 && value.length <= 1024) {
+    const id = -2 - this.#storeStringInArena(value);
+    if (this.#textIds.size < DECODE_CACHE_WORDS_MAX / 16 && value.length <= 1024) {
       this.#textIds.set(value, id);
     }
     return id;
   }
 
-  #textEntry(value: string): number {
+  #storeStringInArena(value: string): number {
     if (!value.isWellFormed()) {
       const units = Int32Array.from({ length: value.length }, (_, i) => value.charCodeAt(i));
       return this.#arena.entry(ILL_FORMED_TEXT, units, 0, units.length);
     }
     if (this.#bytes.length < 3 * value.length) this.#bytes = new Uint8Array(3 * value.length);
     const { written } = encoder.encodeInto(value, this.#bytes);
-    return this.#arena.byteEntry(TEXT, this.#bytes, 0, written);
+    return this.#arena.byteEntry(ENTRY_KIND_STRING, this.#bytes, 0, written);
   }
 
-  #decode(index: number): Json {
+  #decodeEntry(index: number): Json {
     const kind = this.#arena.kind(index);
     switch (kind) {
-      case FALSE:
+      case ENTRY_KIND_FALSE:
         return false;
-      case TRUE:
+      case ENTRY_KIND_TRUE:
         return true;
-      case NUMBER:
+      case ENTRY_KIND_NUMBER:
         halves.set(this.#arena.words(index));
         return double[0] as number;
-      case TEXT:
+      case ENTRY_KIND_STRING:
         return decoder.decode(this.#arena.bytes(index));
       case ILL_FORMED_TEXT:
         return Array.from(this.#arena.words(index), (unit) => String.fromCharCode(unit)).join('');
-      case ARRAY:
+      case ENTRY_KIND_ARRAY:
         return Array.from(this.#arena.words(index), (id) => this.value(id));
-      case OBJECT:
+      case ENTRY_KIND_OBJECT:
         return this.#decodeObject(this.#arena.words(index));
       default:
         throw new CheckerBug(`unknown value kind: ${kind}`);

@@ -105,7 +105,7 @@ function countBelow(sorted: readonly number[], bound: number): number {
 }
 
 /** The insertions and removals of one element. */
-interface ElementOperations {
+interface ElementPutsAndTakes {
   readonly element: Json;
   readonly puts: Operation[];
   readonly takes: Operation[];
@@ -131,7 +131,7 @@ export function queueInitialStates(put: string, take: string): Beginnings {
     any(operations) {
       const { traffic, empties, crashed } = groupByElement(operations, put, take);
       if (empties.length === 0) {
-        const least = traffic.flatMap((each) => repeat(each.element, minInitialCount(each)));
+        const least = traffic.flatMap((each) => repeatElement(each.element, minInitialCount(each)));
         const taken = traffic.flatMap(({ element, takes }) =>
           takes.map((each) => ({ element, end: each.return })),
         );
@@ -151,14 +151,14 @@ export function queueInitialStates(put: string, take: string): Beginnings {
         for (const inside of choices) for (let i = 0; i < least; i++) inside.push(each.element);
         if (most === least) continue;
         choices = Array.from({ length: most - least + 1 }, (_, more) =>
-          choices.map((inside) => [...inside, ...repeat(each.element, more)]),
+          choices.map((inside) => [...inside, ...repeatElement(each.element, more)]),
         ).flat();
       }
       return choices.map((inside) => concurrentSetup(inside.map(putFirst)));
     },
     likely(operations) {
       const { traffic } = groupByElement(operations, put, take);
-      const least = traffic.flatMap((each) => repeat(each.element, minInitialCount(each)));
+      const least = traffic.flatMap((each) => repeatElement(each.element, minInitialCount(each)));
       return least.length === 0 ? [] : [concurrentSetup(least.map(putFirst))];
     },
   };
@@ -169,14 +169,14 @@ function groupByElement(
   put: string,
   take: string,
 ): {
-  readonly traffic: readonly ElementOperations[];
+  readonly traffic: readonly ElementPutsAndTakes[];
   readonly empties: readonly Operation[];
   readonly crashed: readonly Operation[];
 } {
-  const byElement = new Map<string, ElementOperations>();
+  const byElement = new Map<string, ElementPutsAndTakes>();
   const empties: Operation[] = [];
   const crashed: Operation[] = [];
-  const of = (element: Json): ElementOperations => {
+  const of = (element: Json): ElementPutsAndTakes => {
     const text = canonicalJson(element);
     const its = byElement.get(text) ?? { element, puts: [], takes: [] };
     byElement.set(text, its);
@@ -194,7 +194,7 @@ function groupByElement(
 }
 
 /** Returns the minimum initial count: the largest excess of removals over invoked insertions. */
-function minInitialCount({ puts, takes }: ElementOperations): number {
+function minInitialCount({ puts, takes }: ElementPutsAndTakes): number {
   const invocations = puts.map(({ invoke }) => invoke);
   const ends = takes.map((each) => each.return).toSorted((a, b) => a - b);
   return ends.reduce((most, end, i) => Math.max(most, i + 1 - countBelow(invocations, end)), 0);
@@ -202,7 +202,7 @@ function minInitialCount({ puts, takes }: ElementOperations): number {
 
 /** Returns the maximum initial count. `lost` holds the sorted invocations of crashed removals. */
 function maxInitialCount(
-  { puts, takes }: ElementOperations,
+  { puts, takes }: ElementPutsAndTakes,
   empties: readonly Operation[],
   lost: readonly number[],
 ): number {
@@ -218,6 +218,6 @@ function maxInitialCount(
   return most;
 }
 
-function repeat(element: Json, times: number): readonly Json[] {
+function repeatElement(element: Json, times: number): readonly Json[] {
   return Array.from({ length: times }, () => element);
 }

@@ -2,24 +2,24 @@ import type { Json, Operation } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
 import type { Beginnings, FirstOperation } from './setup.ts';
 
-function acquire(process?: number, token: Json = null): FirstOperation {
+function createAcquireOperation(process?: number, token: Json = null): FirstOperation {
   const by = process === undefined ? {} : { process };
   return { f: 'acquire', input: null, output: token, ...by };
 }
 
-function isFree(state: Json): boolean {
+function isLockFree(state: Json): boolean {
   return state === null || state === false || state === 'free';
 }
 
 /** The initial states of a lock without owners: `true` or `"held"`, `false` or `"free"`. */
 export const mutexInitialStates: Beginnings = {
   at(state) {
-    if (isFree(state)) return [];
+    if (isLockFree(state)) return [];
     return state === true || state === 'held'
-      ? [[acquire()]]
+      ? [[createAcquireOperation()]]
       : 'expected true (held) or false (free)';
   },
-  any: () => [[], [[acquire()]]],
+  any: () => [[], [[createAcquireOperation()]]],
 };
 
 /**
@@ -29,12 +29,12 @@ export const mutexInitialStates: Beginnings = {
  */
 export const reentrantInitialStates: Beginnings = {
   at(state) {
-    if (isFree(state)) return [];
+    if (isLockFree(state)) return [];
     const [process, depth = 1] = isArray(state) ? state : [state];
     if (!Number.isSafeInteger(process) || !Number.isSafeInteger(depth) || Number(depth) < 1) {
       return 'expected the process number of the owner, or [owner, depth]';
     }
-    return Array.from({ length: Number(depth) }, () => [acquire(Number(process))]);
+    return Array.from({ length: Number(depth) }, () => [createAcquireOperation(Number(process))]);
   },
   any(operations) {
     const depths = new Map<number, { now: number; least: number }>();
@@ -48,7 +48,7 @@ export const reentrantInitialStates: Beginnings = {
     const [holder] = [...depths].filter(([, { least }]) => least < 0);
     if (holder === undefined) return [[]];
     const [process, { least }] = holder;
-    return [Array.from({ length: -least }, () => [acquire(process)])];
+    return [Array.from({ length: -least }, () => [createAcquireOperation(process)])];
   },
 };
 
@@ -59,7 +59,7 @@ export const reentrantInitialStates: Beginnings = {
  */
 export const fencedInitialStates: Beginnings = {
   at(state) {
-    if (isFree(state)) return [];
+    if (isLockFree(state)) return [];
     const [owner = null, token = null] = isArray(state) ? state : [null, state];
     const isKnown = owner === null || Number.isSafeInteger(owner);
     if (!isKnown || !Number.isSafeInteger(token) || Number(token) < -1) {
@@ -68,9 +68,12 @@ export const fencedInitialStates: Beginnings = {
     if (owner !== null)
       return Number(token) < 0
         ? 'expected a non-negative token'
-        : [[acquire(Number(owner), token)]];
+        : [[createAcquireOperation(Number(owner), token)]];
     if (Number(token) < 0) return [];
-    return [[acquire(undefined, token)], [{ f: 'release', input: null, output: null }]];
+    return [
+      [createAcquireOperation(undefined, token)],
+      [{ f: 'release', input: null, output: null }],
+    ];
   },
   any(operations) {
     const seen = new Set<number>();
@@ -79,6 +82,6 @@ export const fencedInitialStates: Beginnings = {
       seen.add(process);
       return isFirst && f === 'release' && outcome === 'ok';
     });
-    return first === undefined ? [[]] : [[], [[acquire(first.process, 0)]]];
+    return first === undefined ? [[]] : [[], [[createAcquireOperation(first.process, 0)]]];
   },
 };

@@ -4,16 +4,16 @@ import type { Overwrite } from '../models/model.ts';
 import { concurrentSetup, type Beginning, type Beginnings, type FirstOperation } from './setup.ts';
 import { candidateInitialValues, type RegisterAccess } from './initial-values.ts';
 
-type OverwriteOf = (operation: Operation) => Overwrite | undefined;
+type OperationEffectLookup = (operation: Operation) => Overwrite | undefined;
 
 /** The initial states of a register: any value, set up by a write. */
-export function registerInitialStates(overwriteOf: OverwriteOf): Beginnings {
+export function registerInitialStates(overwriteOf: OperationEffectLookup): Beginnings {
   const write = (value: Json): FirstOperation => ({ f: 'write', input: value, output: value });
   return {
     at: (state) => (state === null ? [] : [[write(state)]]),
     any(operations) {
       const values = candidateInitialValues(
-        operations.map((each) => toAccess(each, overwriteOf(each))),
+        operations.map((each) => toRegisterAccess(each, overwriteOf(each))),
       );
       const written = values.filter((value) => value !== null).map(write);
       // Null cannot be written, so an absent value needs a separate, empty setup.
@@ -24,7 +24,7 @@ export function registerInitialStates(overwriteOf: OverwriteOf): Beginnings {
 }
 
 /** The initial states of one key of a key-value store, which supports appends. */
-export function kvInitialStates(overwriteOf: OverwriteOf): Beginnings {
+export function kvInitialStates(overwriteOf: OperationEffectLookup): Beginnings {
   const put = (value: Json): FirstOperation =>
     value === null
       ? { f: 'delete', input: null, output: null }
@@ -34,12 +34,15 @@ export function kvInitialStates(overwriteOf: OverwriteOf): Beginnings {
     any(operations) {
       const appends = operations.filter(({ f }) => f === 'append');
       const informative =
-        appends.length === 0 ? operations : selectInformative(operations, overwriteOf);
+        appends.length === 0 ? operations : dropRedundantReads(operations, overwriteOf);
       const demands = informative.map((operation): RegisterAccess => {
         const { f, output, outcome } = operation;
         // An empty result may mean an absent key or an empty string.
         const isEmpty = f === 'get' && outcome === 'ok' && output === '';
-        const demand = toAccess(operation, isEmpty ? { requires: '' } : overwriteOf(operation));
+        const demand = toRegisterAccess(
+          operation,
+          isEmpty ? { requires: '' } : overwriteOf(operation),
+        );
         const wants = demand.wants?.flatMap((value) => stripAppends(value, operation, appends));
         return {
           ...demand,
@@ -54,27 +57,27 @@ export function kvInitialStates(overwriteOf: OverwriteOf): Beginnings {
 }
 
 /** This many reads that certainly saw the initial value are enough to narrow it down. */
-const FIRST_READS_MAX = 16;
+const INITIAL_VALUE_READS_MAX = 16;
 
 /**
  * Leaves out reads that are not needed to find the initial value, because each costs a pass over the
  * appends: those invoked after it was overwritten, and all others once some have certainly seen it.
  */
-function selectInformative(
+function dropRedundantReads(
   operations: readonly Operation[],
-  overwriteOf: OverwriteOf,
+  overwriteOf: OperationEffectLookup,
 ): readonly Operation[] {
   const writes = operations.filter((each) => overwriteOf(each)?.produces !== undefined);
   const initial = writes[0]?.invoke ?? Infinity;
   const overwritten = writes.reduce((first, each) => Math.min(first, each.return), Infinity);
   const certain = operations.filter((each) => each.f === 'get' && each.return < initial);
-  const first = new Set(certain.slice(0, FIRST_READS_MAX));
+  const first = new Set(certain.slice(0, INITIAL_VALUE_READS_MAX));
   return operations.filter(
     (each) => each.f !== 'get' || (first.size > 0 ? first.has(each) : each.invoke < overwritten),
   );
 }
 
-function toAccess(operation: Operation, effect: Overwrite | undefined): RegisterAccess {
+function toRegisterAccess(operation: Operation, effect: Overwrite | undefined): RegisterAccess {
   const { f, invoke, return: end, outcome } = operation;
   const { requires, forbids, produces } = effect ?? {};
   // The result of a crashed read is unknown.

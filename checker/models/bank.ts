@@ -6,7 +6,7 @@ import { REJECTED, type Model } from './model.ts';
 import {
   validateUnconditional,
   formatKeySuffix,
-  shortKey,
+  truncateKey,
   show,
   unknownFunctionMessage,
 } from './register.ts';
@@ -14,7 +14,7 @@ import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
 const EXAMPLE_TRANSFER = { from: 'a', to: 'b', amount: 5 };
-const FUNCTIONS = ['transfer', 'read'] as const;
+const BANK_FUNCTIONS = ['transfer', 'read'] as const;
 
 interface Transfer {
   readonly from: string;
@@ -51,15 +51,15 @@ export const overdraftBank: Model = bankModel('overdraft-bank', -Infinity);
 function bankModel(name: string, least: number): Model {
   const step = (state: Json, operation: Operation): Json | typeof REJECTED => {
     if (operation.f === 'read') {
-      return operation.outcome === 'info' ? state : afterRead(state, operation.output, least);
+      return operation.outcome === 'info' ? state : stateAfterRead(state, operation.output, least);
     }
     const transfer = parseTransfer(operation.input);
-    return transfer === undefined ? REJECTED : afterTransfer(state, transfer, least);
+    return transfer === undefined ? REJECTED : stateAfterTransfer(state, transfer, least);
   };
   return {
     name,
     about: `bank accounts with transfers${least === 0 ? '' : ' and overdrafts'}`,
-    functions: FUNCTIONS,
+    functions: BANK_FUNCTIONS,
     words: [
       exampleOperation('transfer', EXAMPLE_TRANSFER, EXAMPLE_TRANSFER, ''),
       exampleOperation(
@@ -72,7 +72,7 @@ function bankModel(name: string, least: number): Model {
     structure: 'bank',
     initial: { total: null, moved: [] },
     begins,
-    malformed: (operation) => malformed(operation, name),
+    malformed: (operation) => validateOperation(operation, name),
     step,
     // A completed read is not read-only, because the first one fixes the balances.
     isReadOnly: ({ f, outcome }) => f === 'read' && outcome === 'info',
@@ -86,34 +86,34 @@ function bankModel(name: string, least: number): Model {
       // Reads always commute. Transfers commute unless one funds the other's source account.
       return one?.to === undefined || (one.to !== other?.from && other?.to !== one.from);
     },
-    describe,
+    describe: describeOperation,
     describeState(state) {
       const { holds, total: sum = null } = fieldsOf(state);
       if (holds !== undefined) return describeCells(holds);
       return sum === null ? 'unknown balances' : `a total of ${show(sum)}`;
     },
-    explainRejection: (state, operation) => explain(state, operation, least),
+    explainRejection: (state, operation) => explainRejection(state, operation, least),
   };
 }
 
 /** Formats an operation, as in `transfer of k1 5 from a to b`. */
-function describe(operation: Operation): string {
+function describeOperation(operation: Operation): string {
   if (operation.f === 'read') return describeCall(operation, show(operation.output));
   const transfer = parseTransfer(operation.input);
   if (transfer === undefined) return describeCall(operation);
   const { from, to, amount } = transfer;
   const unknown = operation.outcome === 'info' ? ' (outcome unknown)' : '';
-  return `transfer${formatKeySuffix(operation)} ${amount} from ${shortKey(from)} to ${shortKey(to)}${unknown}`;
+  return `transfer${formatKeySuffix(operation)} ${amount} from ${truncateKey(from)} to ${truncateKey(to)}${unknown}`;
 }
 
-function malformed(operation: Operation, name: string): string | undefined {
+function validateOperation(operation: Operation, name: string): string | undefined {
   const { f, input, output, outcome } = operation;
   if (f === 'transfer') {
     return parseTransfer(input) === undefined
       ? `transfer has value ${show(input)}, expected {from, to, amount} with a non-negative integer amount`
       : validateUnconditional(operation);
   }
-  if (f !== 'read') return unknownFunctionMessage(name, FUNCTIONS, operation);
+  if (f !== 'read') return unknownFunctionMessage(name, BANK_FUNCTIONS, operation);
   return outcome === 'info' || parseBankRead(output) !== undefined
     ? validateUnconditional(operation)
     : `read returned ${show(output)}, expected the balance of each account, or their sum, in integers`;
@@ -123,10 +123,10 @@ function parseTransfer(input: Json): Transfer | undefined {
   const { from, to, amount } = fieldsOf(input);
   if (from === undefined || to === undefined || from === null || to === null) return undefined;
   if (typeof amount !== 'number' || !Number.isSafeInteger(amount) || amount < 0) return undefined;
-  return { from: accountOf(from), to: accountOf(to), amount };
+  return { from: accountNameToString(from), to: accountNameToString(to), amount };
 }
 
-function accountOf(name: Json): string {
+function accountNameToString(name: Json): string {
   return typeof name === 'string' ? name : canonicalJson(name);
 }
 
@@ -138,7 +138,7 @@ function parseBalances(observed: Json): readonly Json[] | undefined {
   for (const pair of pairs) {
     const [name, balance] = listOf(pair);
     if (name === undefined || !Number.isSafeInteger(balance)) return undefined;
-    cells = writeCell(cells, accountOf(name), balance ?? null);
+    cells = writeCell(cells, accountNameToString(name), balance ?? null);
   }
   return cells.length === pairs.length ? cells : undefined;
 }
@@ -152,7 +152,7 @@ export function sumBalances(balances: readonly Json[]): number {
   return balances.reduce<number>((sum, each) => sum + Number(listOf(each)[1]), 0);
 }
 
-function afterTransfer(
+function stateAfterTransfer(
   state: Json,
   { from, to, amount }: Transfer,
   least: number,
@@ -173,7 +173,7 @@ function afterTransfer(
   return { total, moved: change(change(cellsOf(moved ?? []), from, -amount), to, amount) };
 }
 
-function afterRead(state: Json, output: Json, least: number): Json | typeof REJECTED {
+function stateAfterRead(state: Json, output: Json, least: number): Json | typeof REJECTED {
   const { holds, moved = [], total = null } = fieldsOf(state);
   const observed = parseBankRead(output) ?? [];
   const sum = typeof observed === 'number' ? observed : sumBalances(observed);
@@ -191,7 +191,11 @@ function afterRead(state: Json, output: Json, least: number): Json | typeof REJE
   return fits ? { holds: observed } : REJECTED;
 }
 
-function explain(state: Json, { f, input, output, outcome }: Operation, least: number): string {
+function explainRejection(
+  state: Json,
+  { f, input, output, outcome }: Operation,
+  least: number,
+): string {
   const { holds, total = null } = fieldsOf(state);
   if (f === 'transfer') {
     const { from = '', to = '' } = parseTransfer(input) ?? {};

@@ -13,29 +13,29 @@ export function cellsOf(state: Json): readonly Json[] {
 }
 
 export function readCell(cells: readonly Json[], key: Json): Json {
-  const found = cells.find((each) => sameJson(keyOf(each), key));
-  return found === undefined ? null : valueOf(found);
+  const found = cells.find((each) => sameJson(cellKey(each), key));
+  return found === undefined ? null : cellValue(found);
 }
 
 /** Returns a copy with one cell changed. A null value deletes the cell. */
 export function writeCell(cells: readonly Json[], key: Json, value: Json): readonly Json[] {
-  const at = lowerBoundByJson(cells.map(keyOf), key);
+  const at = lowerBoundByJson(cells.map(cellKey), key);
   const found = cells[at];
-  const isThere = found !== undefined && sameJson(keyOf(found), key);
+  const isThere = found !== undefined && sameJson(cellKey(found), key);
   if (value === null) return isThere ? cells.toSpliced(at, 1) : cells;
   return cells.toSpliced(at, isThere ? 1 : 0, [key, value]);
 }
 
 /** Formats cells for display, as in `"a" = 1, "b" = 2`. */
 export function describeCells(state: Json): string {
-  const texts = cellsOf(state).map((each) => `${show(keyOf(each))} = ${show(valueOf(each))}`);
+  const texts = cellsOf(state).map((each) => `${show(cellKey(each))} = ${show(cellValue(each))}`);
   return texts.length === 0 ? 'all absent' : texts.join(', ');
 }
 
-function keyOf(cell: Json): Json {
+function cellKey(cell: Json): Json {
   return (isArray(cell) ? cell[0] : undefined) ?? null;
 }
 
-function valueOf(cell: Json): Json {
+function cellValue(cell: Json): Json {
   return (isArray(cell) ? cell[1] : undefined) ?? null;
 }

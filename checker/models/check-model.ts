@@ -37,9 +37,9 @@ export interface CheckModelOptions {
   readonly states?: number;
 }
 
-const DEFAULT_STATES_MAX = 200;
+const DEFAULT_EXPLORED_STATES = 200;
 /** The number of problems reported per law. Further ones would be repetitive. */
-const PROBLEMS_MAX = 1;
+const PROBLEMS_PER_LAW_MAX = 1;
 
 /**
  * Tests a custom model for mistakes that would silently cause wrong verdicts. It explores the
@@ -51,7 +51,7 @@ const PROBLEMS_MAX = 1;
 export function checkModel<State>(
   model: OwnModel<State>,
   calls: readonly { readonly f: string; readonly input?: Json; readonly process?: number }[],
-  { states = DEFAULT_STATES_MAX }: CheckModelOptions = {},
+  { states = DEFAULT_EXPLORED_STATES }: CheckModelOptions = {},
 ): readonly ModelProblem[] {
   return new ModelLawChecker(model, calls.map(normalizeCall), states).run();
 }
@@ -94,10 +94,10 @@ class ModelLawChecker<State> {
     this.#states.set(serializeValue(initial), initial);
     // Map iteration also visits the entries that are added during the loop.
     for (const state of this.#states.values()) {
-      this.#checkStrings(state);
+      this.#checkStringResults(state);
       for (const call of this.#calls) this.#checkCall(state, call);
     }
-    this.#compareStates();
+    this.#checkEqualAndHash();
     this.#checkCommutativity();
     return this.#problems;
   }
@@ -106,7 +106,7 @@ class ModelLawChecker<State> {
   #checkCall(state: State, call: Call): void {
     const before = serializeValue(state);
     const input = canonicalJson(call.input);
-    const outcomes = this.#outcomes(state, call);
+    const outcomes = this.#computeCallOutcomes(state, call);
     if (outcomes === undefined) return;
     const where = `${formatCall(call)} in state ${before}`;
     if (serializeValue(state) !== before) {
@@ -117,7 +117,7 @@ class ModelLawChecker<State> {
       this.#report('pure', `${where} mutates its input`);
       return;
     }
-    const again = this.#outcomes(state, call);
+    const again = this.#computeCallOutcomes(state, call);
     if (again !== undefined && formatOutcomes(again) !== formatOutcomes(outcomes)) {
       this.#report(
         'repeatable',
@@ -138,7 +138,7 @@ class ModelLawChecker<State> {
     }
   }
 
-  #outcomes(state: State, call: Call): readonly Outcome<State>[] | undefined {
+  #computeCallOutcomes(state: State, call: Call): readonly Outcome<State>[] | undefined {
     const where = `${formatCall(call)} in state ${serializeValue(state)}`;
     try {
       const outcomes = this.#model.step(state, call);
@@ -151,7 +151,7 @@ class ModelLawChecker<State> {
     return undefined;
   }
 
-  #checkStrings(state: State): void {
+  #checkStringResults(state: State): void {
     const model = this.#model;
     const described: unknown = model.describe === undefined ? '' : model.describe(state);
     if (typeof described !== 'string') {
@@ -168,7 +168,7 @@ class ModelLawChecker<State> {
   }
 
   /** Checks `equal` and `hash` on all pairs of reached states. */
-  #compareStates(): void {
+  #checkEqualAndHash(): void {
     const model = this.#model;
     if (model.equal === undefined || model.hash === undefined) return;
     const states = [...this.#states];
@@ -189,18 +189,21 @@ class ModelLawChecker<State> {
             `${text} and ${otherText} are equal, but hash gives ${hashes.join(' and ')}`,
           );
         }
-        if (text < otherText) this.#compareBehaviour([text, state], [otherText, other]);
+        if (text < otherText) this.#checkEqualStatesAgree([text, state], [otherText, other]);
       }
     }
   }
 
   /** Checks that two equal states return the same results. */
-  #compareBehaviour(
+  #checkEqualStatesAgree(
     [text, state]: readonly [string, State],
     [otherText, other]: readonly [string, State],
   ) {
     for (const call of this.#calls) {
-      const [a, b] = [this.#outcomes(state, call), this.#outcomes(other, call)];
+      const [a, b] = [
+        this.#computeCallOutcomes(state, call),
+        this.#computeCallOutcomes(other, call),
+      ];
       if (a === undefined || b === undefined) continue;
       if (formatOutputs(a) === formatOutputs(b)) continue;
       this.#report(
@@ -224,7 +227,10 @@ class ModelLawChecker<State> {
           );
         }
         for (const [text, state] of this.#states) {
-          const [one, other] = [this.#after(state, a, b, false), this.#after(state, b, a, true)];
+          const [one, other] = [
+            this.#outcomesOfCallPair(state, a, b, false),
+            this.#outcomesOfCallPair(state, b, a, true),
+          ];
           if (one === other) continue;
           this.#report(
             'commutes',
@@ -236,9 +242,9 @@ class ModelLawChecker<State> {
   }
 
   /** Serializes all possible results and final states of two calls, independent of their order. */
-  #after(state: State, first: Call, second: Call, isSwapped: boolean): string {
-    const all = (this.#outcomes(state, first) ?? []).flatMap((one) =>
-      (this.#outcomes(one.state, second) ?? []).map((two) => {
+  #outcomesOfCallPair(state: State, first: Call, second: Call, isSwapped: boolean): string {
+    const all = (this.#computeCallOutcomes(state, first) ?? []).flatMap((one) =>
+      (this.#computeCallOutcomes(one.state, second) ?? []).map((two) => {
         const answers = [formatOutput(one), formatOutput(two)];
         return `${(isSwapped ? answers.toReversed() : answers).join()} ${serializeValue(two.state)}`;
       }),
@@ -248,7 +254,7 @@ class ModelLawChecker<State> {
 
   #report(law: ModelLaw, message: string): void {
     const known = this.#problems.filter((problem) => problem.law === law);
-    if (known.length < PROBLEMS_MAX) this.#problems.push({ law, message });
+    if (known.length < PROBLEMS_PER_LAW_MAX) this.#problems.push({ law, message });
   }
 }
 

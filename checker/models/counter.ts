@@ -5,7 +5,7 @@ import { validateUnconditional, show, unknownFunctionMessage } from './register.
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
-const FUNCTIONS = ['add', 'incr', 'read'] as const;
+const COUNTER_FUNCTIONS = ['add', 'incr', 'read'] as const;
 
 /**
  * A counter that starts at 0: `add` n (any integer), `incr` n → the new value, `read` → the value.
@@ -21,7 +21,7 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
   return {
     name,
     about,
-    functions: FUNCTIONS,
+    functions: COUNTER_FUNCTIONS,
     words: [
       exampleOperation('add', 5, 5, 'integers'),
       exampleOperation('incr', 5, 12, 'adds and returns the new sum'),
@@ -33,7 +33,7 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
     malformed(operation) {
       const { f, input, output, outcome } = operation;
       if (f !== 'add' && f !== 'incr' && f !== 'read') {
-        return unknownFunctionMessage(name, FUNCTIONS, operation);
+        return unknownFunctionMessage(name, COUNTER_FUNCTIONS, operation);
       }
       if (f !== 'read') {
         if (!Number.isSafeInteger(input)) {

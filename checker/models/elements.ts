@@ -17,7 +17,7 @@ export function validateCollectionRead(operation: Operation): string | undefined
 }
 
 /** Returns the elements that a read returned; null counts as empty. */
-export function elementsOf(operation: Operation): readonly Json[] {
+export function elementsReadBy(operation: Operation): readonly Json[] {
   return isArray(operation.output) ? operation.output : [];
 }
 
@@ -52,8 +52,9 @@ export class Tally {
 
   /** A count of 0 removes the element. */
   set(element: Json, count: number): void {
-    if (typeof element === 'object') change(this.#composite, canonicalJson(element), count);
-    else change(this.#primitive, element, count);
+    if (typeof element === 'object')
+      setOrDeleteCount(this.#composite, canonicalJson(element), count);
+    else setOrDeleteCount(this.#primitive, element, count);
   }
 
   /** Yields each element with its count, in no particular order. */
@@ -63,7 +64,7 @@ export class Tally {
   }
 }
 
-function change<K>(counts: Map<K, number>, key: K, count: number): void {
+function setOrDeleteCount<K>(counts: Map<K, number>, key: K, count: number): void {
   if (count === 0) counts.delete(key);
   else counts.set(key, count);
 }

@@ -14,11 +14,11 @@ import { show, unknownFunctionMessage } from './register.ts';
 import { exampleOperation } from './example-operation.ts';
 
 /** A key's value, modification revision, version and lease. */
-type Entry = readonly [value: Json, modified: number, version: number, lease: Json];
+type EtcdKeyEntry = readonly [value: Json, modified: number, version: number, lease: Json];
 
-interface Store {
+interface EtcdStoreState {
   readonly revision: number;
-  readonly keys: { readonly [key: string]: Entry };
+  readonly keys: { readonly [key: string]: EtcdKeyEntry };
   readonly leases: readonly Json[];
 }
 
@@ -34,7 +34,7 @@ interface Store {
  *
  * A response may omit fields, but the fields that it has must be correct.
  */
-const etcdDefinition: OwnModel<Store> = {
+const etcdDefinition: OwnModel<EtcdStoreState> = {
   name: 'etcd',
   about: "etcd's whole key-value store, with revisions, transactions and leases",
   functions: ['range', 'txn', 'grant', 'revoke'],
@@ -45,7 +45,7 @@ const etcdDefinition: OwnModel<Store> = {
     `revision ${revision} with ${Object.keys(keys).length} ${Object.keys(keys).length === 1 ? 'key' : 'keys'}`,
 };
 
-const EXAMPLES = [
+const EXAMPLE_OPERATIONS = [
   exampleOperation(
     'range',
     { start: 'x', end: null, limit: 0 },
@@ -62,9 +62,13 @@ const EXAMPLES = [
   exampleOperation('revoke', 7, { revision: 6 }, 'deletes the lease and its keys'),
 ];
 
-export const etcd: Model = { ...modelOf(etcdDefinition), malformed, words: EXAMPLES };
+export const etcd: Model = {
+  ...modelOf(etcdDefinition),
+  malformed: validateOperation,
+  words: EXAMPLE_OPERATIONS,
+};
 
-function malformed({ f, input }: Operation): string | undefined {
+function validateOperation({ f, input }: Operation): string | undefined {
   if (!etcdDefinition.functions.includes(f))
     return unknownFunctionMessage('etcd', etcdDefinition.functions, { f });
   const { start, do: done, else: otherwise } = fieldsOf(input);
@@ -77,7 +81,7 @@ function malformed({ f, input }: Operation): string | undefined {
     : undefined;
 }
 
-function applyRequest(store: Store, { f, input }: Call): Outcome<Store> {
+function applyRequest(store: EtcdStoreState, { f, input }: Call): Outcome<EtcdStoreState> {
   const { revision, leases } = store;
   switch (f) {
     case 'range':
@@ -86,7 +90,7 @@ function applyRequest(store: Store, { f, input }: Call): Outcome<Store> {
         output: matchesResponse({ revision, ...readRange(store, fieldsOf(input)) }),
       };
     case 'txn':
-      return transaction(store, fieldsOf(input));
+      return applyTransaction(store, fieldsOf(input));
     case 'grant': {
       const others = leases.filter((lease) => !sameJson(lease, input));
       return {
@@ -99,7 +103,7 @@ function applyRequest(store: Store, { f, input }: Call): Outcome<Store> {
         ([, [, , , lease]]) => !sameJson(lease, input),
       );
       const isSame = remaining.length === Object.keys(store.keys).length;
-      const state: Store = {
+      const state: EtcdStoreState = {
         revision: revision + (isSame ? 0 : 1),
         keys: Object.fromEntries(remaining),
         leases: leases.filter((lease) => !sameJson(lease, input)),
@@ -113,9 +117,9 @@ function compareJson(a: Json, b: Json): number {
   return canonicalJson(a) < canonicalJson(b) ? -1 : 1;
 }
 
-function transaction(store: Store, input: Fields): Outcome<Store> {
+function applyTransaction(store: EtcdStoreState, input: Fields): Outcome<EtcdStoreState> {
   const failure = !listOf(input['if']).every((each) => conditionHolds(store, fieldsOf(each)));
-  const keys: Record<string, Entry> = { ...store.keys };
+  const keys: Record<string, EtcdKeyEntry> = { ...store.keys };
   let revision = store.revision;
   const results = listOf(input[failure ? 'else' : 'do']).map((each): Json => {
     const { get, put, delete: gone } = fieldsOf(each);
@@ -138,14 +142,17 @@ function transaction(store: Store, input: Fields): Outcome<Store> {
   return { state, output: matchesResponse({ revision, failure, results }) };
 }
 
-function conditionHolds({ keys }: Store, { key, mod, version, value }: Fields): boolean {
+function conditionHolds({ keys }: EtcdStoreState, { key, mod, version, value }: Fields): boolean {
   const [held, modified, written] = keys[textOf(key)] ?? [null, 0, 0];
   if (value !== undefined) return sameJson(held, value);
   return version === undefined ? modified === mod : written === version;
 }
 
 /** Returns the keys in a range, sorted. */
-function keysInRange(keys: Store['keys'], { start, end = null }: Fields): readonly string[] {
+function keysInRange(
+  keys: EtcdStoreState['keys'],
+  { start, end = null }: Fields,
+): readonly string[] {
   const [from, to] = [textOf(start), textOf(end)];
   if (end === null) return Object.hasOwn(keys, from) ? [from] : [];
   return Object.keys(keys)
@@ -153,7 +160,7 @@ function keysInRange(keys: Store['keys'], { start, end = null }: Fields): readon
     .toSorted();
 }
 
-function readRange({ keys }: Store, range: Fields): Fields {
+function readRange({ keys }: EtcdStoreState, range: Fields): Fields {
   const { limit = 0, only } = range;
   const names = keysInRange(keys, range);
   const shown = limit === 0 ? names : names.slice(0, Number(limit));

@@ -4,24 +4,24 @@ import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model, type Overwrite } from './model.ts';
 import {
   CAS_EXAMPLES,
-  casOverwrite,
-  casPair,
-  describe,
-  explainOverwrite,
+  casEffect,
+  parseCasArguments,
+  describeOperation,
+  explainRejectedEffect,
   isObservation,
   validateCas,
   validateUnconditional,
   validateWrite,
-  overwriteKey,
+  serializeEffect,
   show,
   showState,
-  stepOverwrite,
+  applyRegisterEffect,
   unknownFunctionMessage,
 } from './register.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
 import { lowerBound } from '../lower-bound.ts';
 
-const FUNCTIONS = ['get', 'put', 'delete', 'cas', 'append'] as const;
+const KV_FUNCTIONS = ['get', 'put', 'delete', 'cas', 'append'] as const;
 
 /**
  * One key of a key-value store: `get`, `put`, `delete`, `cas [from, to]` and `append`. The key
@@ -31,7 +31,7 @@ const FUNCTIONS = ['get', 'put', 'delete', 'cas', 'append'] as const;
 export const kv: Model = {
   name: 'kv',
   about: 'one key of a key-value store: get, put, delete, compare-and-set and string append',
-  functions: FUNCTIONS,
+  functions: KV_FUNCTIONS,
   words: [
     exampleOperation('get', null, 3, 'null: the key is absent'),
     exampleOperation('put', 3, 3, 'never null'),
@@ -41,7 +41,7 @@ export const kv: Model = {
     exampleOperation('append', 'a', 'a', 'appends to a string; absent counts as empty'),
   ],
   initial: null,
-  begins: kvInitialStates(overwrite),
+  begins: kvInitialStates(operationEffect),
   malformed(operation) {
     switch (operation.f) {
       case 'get':
@@ -56,36 +56,36 @@ export const kv: Model = {
           ? validateUnconditional(operation)
           : `append has value ${show(operation.input)}, expected a string`;
       default:
-        return unknownFunctionMessage('kv', FUNCTIONS, operation);
+        return unknownFunctionMessage('kv', KV_FUNCTIONS, operation);
     }
   },
   step(state, operation) {
-    const effect = overwrite(operation);
-    if (effect !== undefined) return stepOverwrite(state, effect);
-    if (operation.f === 'get') return isEmpty(state) ? state : REJECTED;
-    return append(state, operation);
+    const effect = operationEffect(operation);
+    if (effect !== undefined) return applyRegisterEffect(state, effect);
+    if (operation.f === 'get') return isAbsentOrEmptyString(state) ? state : REJECTED;
+    return applyAppend(state, operation);
   },
   isReadOnly: (operation) => operation.f === 'get' || isObservation(operation),
   effectKey(operation) {
-    const effect = overwrite(operation);
-    if (effect !== undefined) return overwriteKey(effect);
+    const effect = operationEffect(operation);
+    if (effect !== undefined) return serializeEffect(effect);
     return operation.f === 'get' ? 'get empty' : `append ${canonicalJson(operation.input)}`;
   },
-  overwrite,
-  folding,
+  overwrite: operationEffect,
+  folding: createStateCanonicalizer,
   assign: (state) => (state === null ? { f: 'delete', input: null } : { f: 'put', input: state }),
-  describe,
+  describe: describeOperation,
   describeState: showState,
   explainRejection(state, operation) {
-    const effect = overwrite(operation);
-    if (effect !== undefined) return explainOverwrite(state, operation, effect);
+    const effect = operationEffect(operation);
+    if (effect !== undefined) return explainRejectedEffect(state, operation, effect);
     return operation.f === 'get'
       ? `it returned ${show(operation.output)}, but the state is ${showState(state)}`
       : `cannot append to ${showState(state)}`;
   },
 };
 
-function overwrite(operation: Operation): Overwrite | undefined {
+function operationEffect(operation: Operation): Overwrite | undefined {
   switch (operation.f) {
     case 'get':
       // An empty result matches two states, absent and "", so it requires neither.
@@ -95,7 +95,7 @@ function overwrite(operation: Operation): Overwrite | undefined {
     case 'delete':
       return isObservation(operation) ? { requires: null } : { produces: null };
     case 'cas':
-      return casOverwrite(operation);
+      return casEffect(operation);
     default:
       return undefined;
   }
@@ -105,11 +105,13 @@ function overwrite(operation: Operation): Overwrite | undefined {
  * Merges all strings that are not a prefix of any value read or expected by a CAS. Appending keeps
  * such a string a non-prefix, and no `get` or CAS matches it, so they are indistinguishable.
  */
-function folding(operations: readonly Operation[]): ((state: Json) => Json) | undefined {
+function createStateCanonicalizer(
+  operations: readonly Operation[],
+): ((state: Json) => Json) | undefined {
   const expected: string[] = [];
   for (const each of operations) {
     const value =
-      each.f === 'get' ? each.output : each.f === 'cas' ? casPair(each.input)?.[0] : null;
+      each.f === 'get' ? each.output : each.f === 'cas' ? parseCasArguments(each.input)?.[0] : null;
     if (typeof value === 'string') expected.push(value);
   }
   expected.sort();
@@ -123,11 +125,11 @@ function folding(operations: readonly Operation[]): ((state: Json) => Json) | un
   return (state) => (typeof state !== 'string' || isPrefixOfAny(state) ? state : other);
 }
 
-function isEmpty(state: Json): boolean {
+function isAbsentOrEmptyString(state: Json): boolean {
   return state === null || state === '';
 }
 
-function append(state: Json, operation: Operation): Json | typeof REJECTED {
+function applyAppend(state: Json, operation: Operation): Json | typeof REJECTED {
   if (typeof operation.input !== 'string') return REJECTED;
   if (state === null) return operation.input;
   return typeof state === 'string' ? state + operation.input : REJECTED;

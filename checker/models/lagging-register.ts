@@ -1,21 +1,21 @@
 import type { Json } from '../history/history.ts';
 import { REJECTED, type Model } from './model.ts';
 import {
-  casOverwrite,
-  casPair,
-  describe,
-  explainOverwrite,
+  casEffect,
+  parseCasArguments,
+  describeOperation,
+  explainRejectedEffect,
   isObservation,
   validateCas,
-  overwriteKey,
+  serializeEffect,
   show,
   showState,
-  stepOverwrite,
+  applyRegisterEffect,
   unknownFunctionMessage,
 } from './register.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
 
-const FUNCTIONS = ['read', 'cas'] as const;
+const SUPPORTED_FUNCTIONS = ['read', 'cas'] as const;
 
 /**
  * An incrementing register that allows stale reads: `cas [n, n + 1]`, starting from null to 1;
@@ -26,7 +26,7 @@ export const laggingRegister: Model = {
   name: 'lagging-register',
   about: 'an incrementing register that allows stale reads',
   allows: 'old reads',
-  functions: FUNCTIONS,
+  functions: SUPPORTED_FUNCTIONS,
   words: [
     exampleOperation('read', null, 3, 'the current or any earlier value'),
     exampleOperation('cas', [3, 4], [3, 4], 'increments by one, starting from null to 1'),
@@ -41,31 +41,34 @@ export const laggingRegister: Model = {
         ? undefined
         : `read returned ${show(output)}, expected an integer or null`;
     }
-    if (f !== 'cas') return unknownFunctionMessage('lagging-register', FUNCTIONS, operation);
+    if (f !== 'cas')
+      return unknownFunctionMessage('lagging-register', SUPPORTED_FUNCTIONS, operation);
     const malformed = validateCas(operation);
     if (malformed !== undefined) return malformed;
-    const [from, to] = casPair(input) ?? [null, null];
+    const [from, to] = parseCasArguments(input) ?? [null, null];
     return Number.isSafeInteger(to) && to === Number(from) + 1
       ? undefined
       : `cas has value ${show(input)}, expected an increment [n, n + 1]`;
   },
   step(state, operation) {
-    if (operation.f === 'cas') return stepOverwrite(state, casOverwrite(operation));
-    return operation.outcome === 'info' || hasHeld(state, operation.output) ? state : REJECTED;
+    if (operation.f === 'cas') return applyRegisterEffect(state, casEffect(operation));
+    return operation.outcome === 'info' || hasEverHeldValue(state, operation.output)
+      ? state
+      : REJECTED;
   },
   isReadOnly: (operation) => operation.f === 'read' || isObservation(operation),
   effectKey: (operation) =>
     operation.f === 'cas'
-      ? overwriteKey(casOverwrite(operation))
+      ? serializeEffect(casEffect(operation))
       : `read ${operation.outcome} ${show(operation.output)}`,
-  describe,
+  describe: describeOperation,
   describeState: showState,
   explainRejection(state, operation) {
-    if (operation.f === 'cas') return explainOverwrite(state, operation, casOverwrite(operation));
+    if (operation.f === 'cas') return explainRejectedEffect(state, operation, casEffect(operation));
     return `it returned ${show(operation.output)}, but the value was at most ${showState(state)}`;
   },
 };
 
-function hasHeld(state: Json, value: Json): boolean {
+function hasEverHeldValue(state: Json, value: Json): boolean {
   return value === null || (Number(value) >= 1 && Number(value) <= Number(state));
 }

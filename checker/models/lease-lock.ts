@@ -5,7 +5,7 @@ import { show, unknownFunctionMessage } from './register.ts';
 import { describeCall } from './describe.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
 
-const FUNCTIONS = ['acquire', 'renew', 'release'] as const;
+const LEASE_LOCK_FUNCTIONS = ['acquire', 'renew', 'release'] as const;
 
 /**
  * A lock with fencing tokens and leases. `acquire` takes a lease duration (null if it outlasts the
@@ -26,7 +26,7 @@ const FUNCTIONS = ['acquire', 'renew', 'release'] as const;
 export const leaseLock: Model = {
   name: 'lease-lock',
   about: 'an expiring lock with fencing tokens, renewed and released by token',
-  functions: FUNCTIONS,
+  functions: LEASE_LOCK_FUNCTIONS,
   words: [
     exampleOperation(
       'acquire',
@@ -44,16 +44,16 @@ export const leaseLock: Model = {
   malformed(operation) {
     const { f, input, output, outcome, applied } = operation;
     if (f === 'acquire') {
-      return outcome === 'info' || !applied || isToken(output)
+      return outcome === 'info' || !applied || isFencingToken(output)
         ? undefined
         : `acquire returned ${show(output)}, expected a non-negative integer token`;
     }
     if (f !== 'renew' && f !== 'release')
-      return unknownFunctionMessage('lease-lock', FUNCTIONS, operation);
+      return unknownFunctionMessage('lease-lock', LEASE_LOCK_FUNCTIONS, operation);
     if (f === 'renew' && (!isArray(input) || input.length !== 2)) {
       return `renew has value ${show(input)}, expected [token, time]`;
     }
-    return isToken(tokenOf(input))
+    return isFencingToken(tokenOf(input))
       ? undefined
       : `${f} has value ${show(input)}, expected a non-negative integer token`;
   },
@@ -119,18 +119,18 @@ function leaseDurationOf(input: Json): Json {
   return isArray(input) ? (input[1] ?? null) : null;
 }
 
-interface Holder {
+interface LeaseHolder {
   /** Undefined after a crashed acquire. */
   readonly token: number | undefined;
   readonly mayExpire: boolean;
 }
 
-function isToken(value: Json): boolean {
+function isFencingToken(value: Json): boolean {
   return Number.isSafeInteger(value) && Number(value) >= 0;
 }
 
 function parseLockState(state: Json): {
-  readonly holder: Holder | undefined;
+  readonly holder: LeaseHolder | undefined;
   readonly last: number;
 } {
   if (!isArray(state)) return { holder: undefined, last: -1 };
@@ -138,13 +138,13 @@ function parseLockState(state: Json): {
   return { holder: parseHolder(held ?? null), last: Number(last) };
 }
 
-function parseHolder(held: Json): Holder | undefined {
+function parseHolder(held: Json): LeaseHolder | undefined {
   if (!isArray(held)) return undefined;
   const [token, mayExpire] = held;
   return { token: typeof token === 'number' ? token : undefined, mayExpire: mayExpire === true };
 }
 
-function describeHolder(holder: Holder | undefined): string {
+function describeHolder(holder: LeaseHolder | undefined): string {
   if (holder === undefined) return 'free';
   const token = holder.token === undefined ? 'an unknown token' : `token ${holder.token}`;
   return `held with ${token}${holder.mayExpire ? ' on a lease' : ''}`;

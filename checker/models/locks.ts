@@ -10,11 +10,11 @@ import { validateUnconditional, show, unknownFunctionMessage } from './register.
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
-const EXAMPLES = [
+const EXAMPLE_OPERATIONS = [
   exampleOperation('acquire', null, null, ''),
   exampleOperation('release', null, null, ''),
 ];
-const FUNCTIONS = ['acquire', 'release'] as const;
+const LOCK_FUNCTIONS = ['acquire', 'release'] as const;
 
 /**
  * A lock without owners that starts free: any process may `release` it while it is held. A failed
@@ -23,8 +23,8 @@ const FUNCTIONS = ['acquire', 'release'] as const;
 export const mutex: Model = {
   name: 'mutex',
   about: 'a lock that any process may release',
-  functions: FUNCTIONS,
-  words: EXAMPLES,
+  functions: LOCK_FUNCTIONS,
+  words: EXAMPLE_OPERATIONS,
   structure: 'mutex',
   initial: false,
   begins: mutexInitialStates,
@@ -45,8 +45,8 @@ export const mutex: Model = {
 export const reentrantMutex: Model = {
   name: 'reentrant-mutex',
   about: 'a lock that its owning process may acquire again',
-  functions: FUNCTIONS,
-  words: EXAMPLES,
+  functions: LOCK_FUNCTIONS,
+  words: EXAMPLE_OPERATIONS,
   structure: 'reentrant-mutex',
   initial: null,
   begins: reentrantInitialStates,
@@ -79,7 +79,7 @@ export const reentrantMutex: Model = {
 export const fencedLock: Model = {
   name: 'fenced-lock',
   about: 'a lock whose acquire returns an increasing fencing token',
-  functions: FUNCTIONS,
+  functions: LOCK_FUNCTIONS,
   words: [
     exampleOperation('acquire', null, 7, 'a token greater than all earlier ones'),
     exampleOperation('release', null, null, 'only by the owner'),
@@ -127,7 +127,7 @@ export const fencedLock: Model = {
 function validateLockOperation(name: string, operation: Operation): string | undefined {
   return operation.f === 'acquire' || operation.f === 'release'
     ? validateUnconditional(operation)
-    : unknownFunctionMessage(name, FUNCTIONS, operation);
+    : unknownFunctionMessage(name, LOCK_FUNCTIONS, operation);
 }
 
 /** Parses a state [owner, number]. `otherwise` is the number for a null state. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
-import { smallOptions } from '../testing/agreement.ts';
+import { smallHistoryArbitrary } from '../testing/agreement.ts';
 import { simulate } from '../testing/simulate.ts';
 import { inferModel, MODELS } from './index.ts';
 import { REJECTED, type Model } from './model.ts';
@@ -287,7 +287,7 @@ test.each<[string, readonly Operation[], Operation, RegExp]>([
 
 describe.each([...MODELS.values()])('$name', (model) => {
   const RUNS = 300;
-  const history = smallOptions(model.name).map((options) => ({
+  const history = smallHistoryArbitrary(model.name).map((options) => ({
     operations: simulate({ ...options, operations: 3 * options.operations }),
     seed: options.seed,
   }));

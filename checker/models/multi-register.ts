@@ -57,7 +57,7 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
     ],
     initial: [],
     begins: cellInitialStates((operation) => cellAccesses(operation, isZeroAbsent), false),
-    malformed,
+    malformed: validateOperation,
     step(state, operation) {
       const isCertain = operation.outcome === 'ok';
       let registers = cellsOf(state);
@@ -93,7 +93,7 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
   };
 }
 
-function malformed(operation: Operation): string | undefined {
+function validateOperation(operation: Operation): string | undefined {
   if (operation.f !== 'txn') return unknownFunctionMessage('multi-register', ['txn'], operation);
   const { input, output, outcome } = operation;
   const requested = parse(input);

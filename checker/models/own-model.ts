@@ -87,19 +87,19 @@ export interface ModelWatch {
   leave(): void;
 }
 
-const NO_WATCH: ModelWatch = { enter: () => undefined, leave: () => undefined };
+const NO_OP_WATCHDOG: ModelWatch = { enter: () => undefined, leave: () => undefined };
 
 /**
  * Converts a custom model to the `Model` that `checkHistory` takes. The result throws `ModelFault`
  * if the custom model misbehaves.
  */
-export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_WATCH): Model {
+export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_WATCHDOG): Model {
   const states = createStateCodec(own);
   const isDeterministic = own.isNondeterministic !== true;
   const guarded = <T>(operation: Operation, what: string, invoke: (call: Call) => T): T => {
     watch.enter(operation.id);
     try {
-      return invoke(callOf(own, operation));
+      return invoke(operationToCall(own, operation));
     } catch (cause) {
       const message = cause instanceof Error ? cause.message : String(cause);
       throw new ModelFault(`${what} throws: ${message}`, operation, cause);
@@ -133,7 +133,7 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_WATC
       }
     }
     if (next.length === 0) return REJECTED;
-    return isDeterministic ? (next[0] ?? null) : distinct(next);
+    return isDeterministic ? (next[0] ?? null) : sortedUniqueStates(next);
   };
   const describeOne = (state: Json): string =>
     own.describe === undefined ? show(states.shown(state)) : own.describe(states.value(state));
@@ -159,7 +159,11 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_WATC
       ? {}
       : {
           commutes: (a, b) =>
-            guarded(a, 'commutes', (call) => own.commutes?.(call, callOf(own, b)) === true),
+            guarded(
+              a,
+              'commutes',
+              (call) => own.commutes?.(call, operationToCall(own, b)) === true,
+            ),
         }),
     ...(own.keyOf === undefined
       ? {}
@@ -194,12 +198,12 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_WATC
 }
 
 /** Sorts and deduplicates a set of possible states. */
-function distinct(states: readonly Json[]): readonly Json[] {
+function sortedUniqueStates(states: readonly Json[]): readonly Json[] {
   const byText = new Map(states.map((state) => [canonicalJson(state), state]));
   return [...byText].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, state]) => state);
 }
 
-export function callOf(
+export function operationToCall(
   { seesProcess }: Pick<OwnModel<never>, 'seesProcess'>,
   { f, input, process }: Pick<Operation, 'f' | 'input' | 'process'>,
 ): Call {

@@ -13,7 +13,7 @@ import { validateUnconditional, show, unknownFunctionMessage } from './register.
 import { counted, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
-const DRAIN = {
+const DRAIN_EXAMPLE = {
   ...exampleOperation('drain', null, ['a', 'b'], 'dequeues until the queue is empty'),
   isSeries: true,
 } as const;
@@ -24,15 +24,16 @@ const DRAIN = {
  * state is an array, oldest first.
  */
 export const queue: Model = {
-  ...collectionModel('queue', 'enqueue', 'dequeue'),
+  ...sharedContainerMembers('queue', 'enqueue', 'dequeue'),
   about: 'a FIFO queue',
   structure: 'queue',
   step: (state, operation) =>
     operation.f === 'enqueue'
       ? [...stateElements(state), operation.input]
       : applyRemoval(state, operation, 0),
-  replay: () => new OrderedReplay('oldest'),
-  explainRejection: (state, operation) => explainOrdered(stateElements(state), operation, 'oldest'),
+  replay: () => new QueueOrStackReplay('oldest'),
+  explainRejection: (state, operation) =>
+    explainWrongRemoval(stateElements(state), operation, 'oldest'),
 };
 
 /**
@@ -41,15 +42,16 @@ export const queue: Model = {
  * oldest first.
  */
 export const stack: Model = {
-  ...collectionModel('stack', 'push', 'pop'),
+  ...sharedContainerMembers('stack', 'push', 'pop'),
   about: 'a stack',
   structure: 'stack',
   step: (state, operation) =>
     operation.f === 'push'
       ? [...stateElements(state), operation.input]
       : applyRemoval(state, operation, -1),
-  replay: () => new OrderedReplay('newest'),
-  explainRejection: (state, operation) => explainOrdered(stateElements(state), operation, 'newest'),
+  replay: () => new QueueOrStackReplay('newest'),
+  explainRejection: (state, operation) =>
+    explainWrongRemoval(stateElements(state), operation, 'newest'),
 };
 
 /**
@@ -65,7 +67,7 @@ export const stack: Model = {
  *   removing the smallest element each time does too.
  */
 export const unorderedQueue: Model = {
-  ...collectionModel('unordered-queue', 'enqueue', 'dequeue'),
+  ...sharedContainerMembers('unordered-queue', 'enqueue', 'dequeue'),
   about: 'a queue that returns its elements in any order',
   structure: 'bag',
   step(state, operation) {
@@ -91,7 +93,7 @@ export const unorderedQueue: Model = {
 };
 
 /** The members that the queue and stack models share. */
-function collectionModel(name: string, put: string, take: string) {
+function sharedContainerMembers(name: string, put: string, take: string) {
   const functions = [put, take];
   return {
     name,
@@ -99,7 +101,7 @@ function collectionModel(name: string, put: string, take: string) {
     words: [
       exampleOperation(put, 'a', 'a', 'never null'),
       exampleOperation(take, null, 'a', 'null: the collection was empty'),
-      ...(take === 'dequeue' ? [DRAIN] : []),
+      ...(take === 'dequeue' ? [DRAIN_EXAMPLE] : []),
     ],
     initial: [],
     begins: queueInitialStates(put, take),
@@ -132,7 +134,7 @@ function applyRemoval(state: Json, operation: Operation, at: 0 | -1): Json | typ
   return elements.toSpliced(at, 1);
 }
 
-function explainOrdered(
+function explainWrongRemoval(
   elements: readonly Json[],
   { outcome, output }: Operation,
   which: 'oldest' | 'newest',
@@ -147,7 +149,7 @@ function explainOrdered(
 }
 
 /** A mutable queue or stack. */
-class OrderedReplay implements Replay {
+class QueueOrStackReplay implements Replay {
   readonly #next: 'oldest' | 'newest';
   /** The elements before `#begin` have been removed. */
   #elements: Json[] = [];
@@ -195,7 +197,7 @@ class BagReplay implements Replay {
     }
     if (outcome === 'ok' && output === null) return this.#size === 0;
     if (this.#size === 0) return false;
-    const wanted = outcome === 'ok' ? output : this.#least();
+    const wanted = outcome === 'ok' ? output : this.#takeSmallestElement();
     const count = this.#counts.get(wanted);
     if (count === 0) return false;
     this.#counts.set(wanted, count - 1);
@@ -210,7 +212,7 @@ class BagReplay implements Replay {
     return sortElements(each.flat(1));
   }
 
-  #least(): Json {
+  #takeSmallestElement(): Json {
     this.#descending ??= stateElements(this.state()).toReversed();
     return this.#descending.pop() ?? null;
   }

@@ -37,29 +37,29 @@ function registerModel(name: string, functions: readonly string[], about: string
       ? [READ_EXAMPLE, WRITE_EXAMPLE, ...CAS_EXAMPLES]
       : [READ_EXAMPLE, WRITE_EXAMPLE],
     initial: null,
-    begins: registerInitialStates(overwrite),
+    begins: registerInitialStates(operationEffect),
     malformed(operation) {
       if (!functions.includes(operation.f))
         return unknownFunctionMessage(name, functions, operation);
       if (operation.f === 'read') return undefined;
       return operation.f === 'write' ? validateWrite(operation) : validateCas(operation);
     },
-    step: (state, operation) => stepOverwrite(state, overwrite(operation)),
+    step: (state, operation) => applyRegisterEffect(state, operationEffect(operation)),
     isReadOnly: (operation) => operation.f === 'read' || isObservation(operation),
-    effectKey: (operation) => overwriteKey(overwrite(operation)),
-    overwrite,
+    effectKey: (operation) => serializeEffect(operationEffect(operation)),
+    overwrite: operationEffect,
     assign: (state) => (state === null ? undefined : { f: 'write', input: state }),
-    describe,
+    describe: describeOperation,
     describeState: showState,
     explainRejection: (state, operation) =>
-      explainOverwrite(state, operation, overwrite(operation)),
+      explainRejectedEffect(state, operation, operationEffect(operation)),
   };
 }
 
-function overwrite(operation: Operation): Overwrite {
+function operationEffect(operation: Operation): Overwrite {
   if (operation.f === 'read') return { requires: operation.output };
   if (operation.f === 'write') return { produces: operation.input };
-  return casOverwrite(operation);
+  return casEffect(operation);
 }
 
 /** Whether the operation completed and observed that its condition did not hold. */
@@ -68,12 +68,12 @@ export function isObservation(operation: Operation): boolean {
 }
 
 /** Returns the effect of a well-formed `cas`. */
-export function casOverwrite(operation: Operation): Overwrite {
-  const [from, to] = casPair(operation.input) ?? [null, null];
+export function casEffect(operation: Operation): Overwrite {
+  const [from, to] = parseCasArguments(operation.input) ?? [null, null];
   return isObservation(operation) ? { forbids: from } : { requires: from, produces: to };
 }
 
-export function casPair(input: Json): readonly [Json, Json] | undefined {
+export function parseCasArguments(input: Json): readonly [Json, Json] | undefined {
   if (!isArray(input) || input.length !== 2) return undefined;
   const [from, to] = input;
   return from === undefined || to === undefined ? undefined : [from, to];
@@ -100,29 +100,29 @@ export function validateUnconditional({ f, applied }: Operation): string | undef
 }
 
 export function validateCas(operation: Operation): string | undefined {
-  const pair = casPair(operation.input);
+  const pair = parseCasArguments(operation.input);
   if (pair === undefined) return `cas has value ${show(operation.input)}, expected [from, to]`;
   return pair[1] === null ? 'cas to null, which means absent' : undefined;
 }
 
 /** Implements `Model.step` for an operation whose effect does not depend on the state. */
-export function stepOverwrite(state: Json, effect: Overwrite): Json | typeof REJECTED {
+export function applyRegisterEffect(state: Json, effect: Overwrite): Json | typeof REJECTED {
   if (effect.requires !== undefined && !sameJson(state, effect.requires)) return REJECTED;
   if (effect.forbids !== undefined && sameJson(state, effect.forbids)) return REJECTED;
   return effect.produces === undefined ? state : effect.produces;
 }
 
-export function overwriteKey({ requires, forbids, produces }: Overwrite): string {
+export function serializeEffect({ requires, forbids, produces }: Overwrite): string {
   const part = (value: Json | undefined): string =>
     value === undefined ? '' : canonicalJson(value);
   return `${part(requires)} ${part(forbids)} ${part(produces)}`;
 }
 
-export function describe(operation: Operation): string {
+export function describeOperation(operation: Operation): string {
   const { f, input, output, outcome } = operation;
   const of = formatKeySuffix(operation);
   if (f === 'cas') {
-    const [from, to] = casPair(input) ?? [null, null];
+    const [from, to] = parseCasArguments(input) ?? [null, null];
     const end =
       outcome === 'info' ? ' (outcome unknown)' : operation.applied ? '' : ' (value differed)';
     return `cas${of} ${show(from)} → ${show(to)}${end}`;
@@ -133,7 +133,11 @@ export function describe(operation: Operation): string {
   return `${f}${of}${argument}${unknown}${operation.applied ? '' : ' (found it absent)'}`;
 }
 
-export function explainOverwrite(state: Json, operation: Operation, effect: Overwrite): string {
+export function explainRejectedEffect(
+  state: Json,
+  operation: Operation,
+  effect: Overwrite,
+): string {
   if (effect.forbids !== undefined && sameJson(state, effect.forbids)) {
     return `its cas observed a value other than ${show(effect.forbids)}, but the state is that value`;
   }
@@ -143,11 +147,11 @@ export function explainOverwrite(state: Json, operation: Operation, effect: Over
 
 /** Formats the key as a suffix such as ` of k17`; empty if the operation has no key. */
 export function formatKeySuffix({ key }: Operation): string {
-  return key === undefined ? '' : ` of ${shortKey(key)}`;
+  return key === undefined ? '' : ` of ${truncateKey(key)}`;
 }
 
 /** Truncates a key for display. */
-export function shortKey(key: string): string {
+export function truncateKey(key: string): string {
   return key.length > 80 ? `${key.slice(0, 79)}…` : key;
 }
 

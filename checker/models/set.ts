@@ -2,7 +2,7 @@ import { setInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, sameJson } from '../history/json.ts';
 import {
-  elementsOf,
+  elementsReadBy,
   stateElements,
   validateInsertion,
   validateCollectionRead,
@@ -15,7 +15,7 @@ import { show, unknownFunctionMessage } from './register.ts';
 import { counted, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
-const FUNCTIONS = ['add', 'read'] as const;
+const SET_FUNCTIONS = ['add', 'read'] as const;
 
 /**
  * A grow-only set that starts empty: `add` v, which may be repeated; `read` → all elements in any
@@ -25,7 +25,7 @@ const FUNCTIONS = ['add', 'read'] as const;
 export const set: Model = {
   name: 'set',
   about: 'a grow-only set; a read returns all elements in any order',
-  functions: FUNCTIONS,
+  functions: SET_FUNCTIONS,
   words: [
     exampleOperation('add', 'a', 'a', ''),
     exampleOperation('read', null, ['a', 'b'], 'in any order'),
@@ -36,7 +36,7 @@ export const set: Model = {
   malformed(operation) {
     if (operation.f === 'add') return validateInsertion(operation);
     if (operation.f === 'read') return validateCollectionRead(operation);
-    return unknownFunctionMessage('set', FUNCTIONS, operation);
+    return unknownFunctionMessage('set', SET_FUNCTIONS, operation);
   },
   step(state, operation) {
     const elements = stateElements(state);
@@ -46,7 +46,7 @@ export const set: Model = {
       if (found !== undefined && sameJson(found, operation.input)) return state;
       return elements.toSpliced(at, 0, operation.input);
     }
-    const seen = elementsOf(operation);
+    const seen = elementsReadBy(operation);
     // Lengths are compared first, because most mismatches show there and sorting is expensive.
     if (operation.outcome === 'info' || seen.length !== elements.length) return REJECTED;
     return sameJson(sortElements(seen), elements) ? state : REJECTED;
@@ -54,17 +54,17 @@ export const set: Model = {
   isReadOnly: ({ f }) => f === 'read',
   effectKey: ({ f, input, output, outcome }) =>
     f === 'add' ? `add ${canonicalJson(input)}` : `read ${outcome} ${canonicalJson(output)}`,
-  replay: () => new GrowingSet(),
+  replay: () => new GrowOnlySetReplay(),
   describe: (operation) =>
     describeCall(operation, operation.f === 'read' ? showElements(operation.output) : undefined),
   describeState: showElements,
   explainRejection: (state, operation) =>
     operation.outcome === 'info'
       ? 'its result is unknown'
-      : explain(stateElements(state), elementsOf(operation)),
+      : explainReadMismatch(stateElements(state), elementsReadBy(operation)),
 };
 
-function explain(elements: readonly Json[], seen: readonly Json[]): string {
+function explainReadMismatch(elements: readonly Json[], seen: readonly Json[]): string {
   const times = new Tally();
   for (const element of seen) times.set(element, times.get(element) + 1);
   const twice = seen.find((element) => times.get(element) > 1);
@@ -73,19 +73,21 @@ function explain(elements: readonly Json[], seen: readonly Json[]): string {
   for (const element of elements) times.set(element, 0);
   const extra = seen.filter((element) => times.get(element) > 0);
   const parts = [
-    extra.length === 0 ? [] : `it returned ${list(extra)}, which had not been added`,
-    missing.length === 0 ? [] : `it did not return ${list(missing)}, which had been added`,
+    extra.length === 0 ? [] : `it returned ${summarizeElements(extra)}, which had not been added`,
+    missing.length === 0
+      ? []
+      : `it did not return ${summarizeElements(missing)}, which had been added`,
   ].flat();
   return parts.join('; ');
 }
 
-function list(elements: readonly Json[]): string {
+function summarizeElements(elements: readonly Json[]): string {
   const [first] = elements;
   const rest = elements.length - 1;
   return `${show(first ?? null)}${rest > 0 ? ` and ${counted(rest, 'other')}` : ''}`;
 }
 
-class GrowingSet implements Replay {
+class GrowOnlySetReplay implements Replay {
   /** For each element, 1 plus the number of the last read that returned it (0 if none did). */
   readonly #elements = new Tally();
   #size = 0;
@@ -99,7 +101,7 @@ class GrowingSet implements Replay {
       }
       return true;
     }
-    const seen = elementsOf(operation);
+    const seen = elementsReadBy(operation);
     if (operation.outcome === 'info' || seen.length !== this.#size) return false;
     const mark = 1 + ++this.#reads;
     for (const element of seen) {

@@ -13,12 +13,12 @@ import {
 import { describeCall } from './describe.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
 
-const KINDS = ['if', 'read', 'write', 'delete'] as const;
-type Kind = (typeof KINDS)[number];
+const TXN_STEP_KINDS = ['if', 'read', 'write', 'delete'] as const;
+type TxnStepKind = (typeof TXN_STEP_KINDS)[number];
 
 /** One step of a transaction. */
 export interface TxnStep {
-  readonly kind: Kind;
+  readonly kind: TxnStepKind;
   readonly key: Json;
   readonly value: Json;
 }
@@ -57,15 +57,18 @@ export const txnKv: Model = {
   ],
   initial: [],
   begins: cellInitialStates(cellAccesses, true),
-  malformed,
+  malformed: validateOperation,
   step(state, operation) {
     const parts = parseSteps(operation);
-    const holds = parts.every((part) => part.kind !== 'if' || fits(cellsOf(state), part));
+    const holds = parts.every(
+      (part) => part.kind !== 'if' || stepMatchesCell(cellsOf(state), part),
+    );
     if (isObservation(operation)) return holds ? REJECTED : state;
     if (!holds) return REJECTED;
     let cells = cellsOf(state);
     for (const part of parts) {
-      const isWrong = part.kind === 'read' && operation.outcome === 'ok' && !fits(cells, part);
+      const isWrong =
+        part.kind === 'read' && operation.outcome === 'ok' && !stepMatchesCell(cells, part);
       if (isWrong) return REJECTED;
       cells = applyStep(cells, part);
     }
@@ -91,7 +94,7 @@ export const txnKv: Model = {
     let cells = cellsOf(state);
     for (const part of parseSteps(operation)) {
       if (part.kind === 'if' || part.kind === 'read') {
-        if (fits(cells, part)) continue;
+        if (stepMatchesCell(cells, part)) continue;
         if (isObservation(operation)) return 'the model accepts it';
         const did = part.kind === 'if' ? 'expects' : 'read';
         const found = showState(readCell(cells, part.key));
@@ -105,12 +108,12 @@ export const txnKv: Model = {
   },
 };
 
-function malformed(operation: Operation): string | undefined {
+function validateOperation(operation: Operation): string | undefined {
   if (operation.f !== 'txn') return unknownFunctionMessage('txn-kv', ['txn'], operation);
   const { input, output, outcome } = operation;
-  const requested = parse(input);
+  const requested = parseStepList(input);
   if (requested === undefined) {
-    return `txn has value ${show(input)}, expected a list of ["${KINDS.join('" or "')}", key, value]`;
+    return `txn has value ${show(input)}, expected a list of ["${TXN_STEP_KINDS.join('" or "')}", key, value]`;
   }
   const firstChange = requested.findIndex(({ kind }) => kind !== 'if');
   if (firstChange >= 0 && requested.slice(firstChange).some(({ kind }) => kind === 'if')) {
@@ -125,7 +128,7 @@ function malformed(operation: Operation): string | undefined {
       ? 'txn has applied: false, but no comparison'
       : undefined;
   }
-  const done = parse(output);
+  const done = parseStepList(output);
   const isSame = ({ kind, key, value }: TxnStep, i: number): boolean => {
     const other = done?.[i];
     if (other === undefined || other.kind !== kind) return false;
@@ -138,16 +141,16 @@ function malformed(operation: Operation): string | undefined {
 
 /** Returns a transaction's steps. Its reads have values only if it was applied. */
 export function parseSteps({ input, output, outcome, applied }: Operation): readonly TxnStep[] {
-  return parse(outcome === 'ok' && applied ? output : input) ?? [];
+  return parseStepList(outcome === 'ok' && applied ? output : input) ?? [];
 }
 
-function parse(value: Json): readonly TxnStep[] | undefined {
+function parseStepList(value: Json): readonly TxnStep[] | undefined {
   if (!isArray(value)) return undefined;
   const parts: TxnStep[] = [];
   for (const each of value) {
     if (!isArray(each) || each.length !== 3) return undefined;
     const [word, key, its] = each;
-    const kind = KINDS.find((known) => known === word);
+    const kind = TXN_STEP_KINDS.find((known) => known === word);
     if (kind === undefined || key === undefined || its === undefined) return undefined;
     parts.push({ kind, key, value: kind === 'delete' ? null : its });
   }
@@ -172,6 +175,6 @@ function applyStep(cells: readonly Json[], part: TxnStep): readonly Json[] {
   return isMutation(part) ? writeCell(cells, part.key, part.value) : cells;
 }
 
-function fits(cells: readonly Json[], { key, value }: TxnStep): boolean {
+function stepMatchesCell(cells: readonly Json[], { key, value }: TxnStep): boolean {
   return sameJson(readCell(cells, key), value);
 }

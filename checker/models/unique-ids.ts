@@ -6,7 +6,7 @@ import { validateUnconditional, show, unknownFunctionMessage } from './register.
 import { counted, describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
-const FUNCTIONS = ['generate'] as const;
+const ID_GENERATOR_FUNCTIONS = ['generate'] as const;
 
 /**
  * An id generator: `generate` → a non-null value that was never returned before. A crashed call has
@@ -15,7 +15,7 @@ const FUNCTIONS = ['generate'] as const;
 export const uniqueIds: Model = {
   name: 'unique-ids',
   about: 'a generator of unique ids',
-  functions: FUNCTIONS,
+  functions: ID_GENERATOR_FUNCTIONS,
   words: [
     exampleOperation('generate', null, 7, 'a number or string that was never returned before'),
   ],
@@ -23,7 +23,8 @@ export const uniqueIds: Model = {
   initial: [],
   malformed(operation) {
     const { f, outcome, output } = operation;
-    if (f !== 'generate') return unknownFunctionMessage('unique-ids', FUNCTIONS, operation);
+    if (f !== 'generate')
+      return unknownFunctionMessage('unique-ids', ID_GENERATOR_FUNCTIONS, operation);
     if (outcome === 'ok' && output === null) return 'generate returned null, expected an id';
     return validateUnconditional(operation);
   },

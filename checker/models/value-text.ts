@@ -1,9 +1,9 @@
 /** Serializes any JavaScript value canonically: strings differ only if the contents do. */
 export function serializeValue(value: unknown): string {
-  return textOf(value, []);
+  return serializeNestedValue(value, []);
 }
 
-function textOf(value: unknown, within: readonly unknown[]): string {
+function serializeNestedValue(value: unknown, within: readonly unknown[]): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (typeof value === 'bigint') return `${value}n`;
   if (typeof value === 'symbol') return value.toString();
@@ -11,7 +11,7 @@ function textOf(value: unknown, within: readonly unknown[]): string {
   if (typeof value !== 'object' || value === null)
     return Object.is(value, -0) ? '0' : String(value);
   if (within.includes(value)) return '(itself)';
-  const inner = (each: unknown): string => textOf(each, [...within, value]);
+  const inner = (each: unknown): string => serializeNestedValue(each, [...within, value]);
   const sorted = (entries: Iterable<readonly [unknown, unknown]>): string =>
     Array.from(entries, ([name, its]) => `${inner(name)}:${inner(its)}`)
       .toSorted()

@@ -3,18 +3,18 @@ import { describe, expect, test } from 'vitest';
 import { ENGINES } from '../engines/auto.ts';
 import type { EngineName } from '../verdict.ts';
 import {
-  findDisagreement,
-  largerOptions,
+  findEngineDisagreement,
+  largeHistoryArbitrary,
   emptyCoverage,
-  smallOptions,
-  type Coverage,
+  smallHistoryArbitrary,
+  type CaseCoverageCounts,
 } from './agreement.ts';
 import { scaleRuns } from './runs.ts';
 
 const SMALL_HISTORY_RUNS = scaleRuns(20_000, 10);
 const LARGER_HISTORY_RUNS = scaleRuns(2_000);
 /** A test takes up to half a minute. The limit allows for a heavily loaded machine. */
-const TIME_LIMIT_MS = 600_000;
+const TEST_TIMEOUT_MS = 600_000;
 
 /** The specialised engines that must decide a substantial share of each model's histories. */
 const SPECIALISED_ENGINES_BY_MODEL: Readonly<Record<string, readonly EngineName[]>> = {
@@ -48,8 +48,8 @@ export function defineEngineAgreementTests(models: readonly string[]): void {
       () => {
         const coverage = emptyCoverage();
         fc.assert(
-          fc.property(smallOptions(model), (options) => {
-            expect(findDisagreement(options, coverage, 'brute force')).toBeUndefined();
+          fc.property(smallHistoryArbitrary(model), (options) => {
+            expect(findEngineDisagreement(options, coverage, 'brute force')).toBeUndefined();
           }),
           { numRuns: SMALL_HISTORY_RUNS },
         );
@@ -61,9 +61,9 @@ export function defineEngineAgreementTests(models: readonly string[]): void {
           model,
         );
         expect(coverage.observed).toBeGreaterThan(hasCas ? SMALL_HISTORY_RUNS / 20 : -1);
-        expectDecisions(model, coverage, SMALL_HISTORY_RUNS);
+        expectMostDecided(model, coverage, SMALL_HISTORY_RUNS);
       },
-      TIME_LIMIT_MS,
+      TEST_TIMEOUT_MS,
     );
 
     test(
@@ -71,22 +71,22 @@ export function defineEngineAgreementTests(models: readonly string[]): void {
       () => {
         const coverage = emptyCoverage();
         fc.assert(
-          fc.property(largerOptions(model), (options) => {
-            expect(findDisagreement(options, coverage, 'each other')).toBeUndefined();
+          fc.property(largeHistoryArbitrary(model), (options) => {
+            expect(findEngineDisagreement(options, coverage, 'each other')).toBeUndefined();
           }),
           { numRuns: LARGER_HISTORY_RUNS },
         );
         expect(coverage.valid).toBeGreaterThan(LARGER_HISTORY_RUNS / 5);
         expect(coverage.invalid).toBeGreaterThan(LARGER_HISTORY_RUNS / 5);
-        expectDecisions(model, coverage, LARGER_HISTORY_RUNS);
+        expectMostDecided(model, coverage, LARGER_HISTORY_RUNS);
       },
-      TIME_LIMIT_MS,
+      TEST_TIMEOUT_MS,
     );
   });
 }
 
 /** Asserts that `auto` and `wgl` decided most histories, and specialised engines some. */
-function expectDecisions(model: string, coverage: Coverage, histories: number): void {
+function expectMostDecided(model: string, coverage: CaseCoverageCounts, histories: number): void {
   expect(coverage.decided.get('auto')).toBeGreaterThan(histories * 0.8);
   expect(coverage.decided.get('wgl')).toBeGreaterThan(histories * 0.75);
   const made = (SPECIALISED_ENGINES_BY_MODEL[model] ?? []).filter((name) => ENGINES.has(name));

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { defined } from '../assert.ts';
-import { decideTable, ENGINES, type EngineDecision } from '../engines/auto.ts';
+import { decideWithBestEngine, ENGINES, type EngineDecision } from '../engines/auto.ts';
 import type { Decision } from '../engines/decision.ts';
 import { runToCompletion } from '../engines/run.ts';
 import { verifyWitness } from '../evidence/verify-witness.ts';
@@ -13,7 +13,7 @@ import { isLinearizableByBruteForce } from './brute-force.ts';
 import { simulate, type SimulateOptions } from './simulate.ts';
 
 /** Counts of the cases that a property test covered, to assert that the test is not vacuous. */
-export interface Coverage {
+export interface CaseCoverageCounts {
   valid: number;
   invalid: number;
   crashed: number;
@@ -27,7 +27,7 @@ export interface Coverage {
   ranks: number;
 }
 
-export function emptyCoverage(): Coverage {
+export function emptyCoverage(): CaseCoverageCounts {
   const counts = { valid: 0, invalid: 0, crashed: 0, observed: 0, unknown: 0 };
   return { ...counts, decided: new Map(), conflicts: 0, ranks: 0 };
 }
@@ -37,7 +37,7 @@ export function modelNamed(name: string): Model {
 }
 
 /** Generates histories of up to 7 operations, which brute force can decide. */
-export function smallOptions(model: string): fc.Arbitrary<SimulateOptions> {
+export function smallHistoryArbitrary(model: string): fc.Arbitrary<SimulateOptions> {
   return fc.record({
     model: fc.constant(model),
     seed: fc.integer({ min: 0, max: 1_000_000_000 }),
@@ -53,7 +53,7 @@ export function smallOptions(model: string): fc.Arbitrary<SimulateOptions> {
 }
 
 /** Generates histories of 20 to 140 operations, rich in CAS, to expose unsound reductions. */
-export function largerOptions(model: string): fc.Arbitrary<SimulateOptions> {
+export function largeHistoryArbitrary(model: string): fc.Arbitrary<SimulateOptions> {
   // Only takes and reads reveal the order in these models, so the search needs many of them.
   const isOrdered = ['queue', 'stack', 'append-list'].includes(model);
   return fc.record({
@@ -74,9 +74,9 @@ export function largerOptions(model: string): fc.Arbitrary<SimulateOptions> {
  * Checks every applicable engine and `auto` on one history: the verdict, the witness by replay, and
  * the conflict and refuted prefix by brute force. Returns a description of the first error.
  */
-export function findDisagreement(
+export function findEngineDisagreement(
   options: SimulateOptions,
-  coverage: Coverage,
+  coverage: CaseCoverageCounts,
   oracle: 'brute force' | 'each other',
 ): string | undefined {
   const operations = simulate(options);
@@ -120,36 +120,39 @@ function* decideWithEachEngine(
   for (const engine of new Set(ENGINES.values())) {
     const decide = engine.prepare(table, model);
     if (decide === undefined) continue;
-    const decision = runToCompletion(decide(budget(isUnlimited)));
+    const decision = runToCompletion(decide(deterministicBudget(isUnlimited)));
     if (decision.type !== 'unknown' || decision.reason !== 'engine') yield [engine.name, decision];
   }
-  yield ['auto', runToCompletion(decideTable(table, model, budget(isUnlimited)))];
+  yield [
+    'auto',
+    runToCompletion(decideWithBestEngine(table, model, deterministicBudget(isUnlimited))),
+  ];
 }
 
 /** Returns a budget whose clock counts its own reads, so that timeouts are deterministic. */
-function budget(isUnlimited: boolean): Budget {
+function deterministicBudget(isUnlimited: boolean): Budget {
   let clockReads = 0;
   const memoryBytesMax = isUnlimited ? Infinity : 2 ** 26;
   return {
     now: () => ++clockReads,
-    deadlineNs: isUnlimited ? Infinity : CLOCK_READS_MAX,
+    deadlineNs: isUnlimited ? Infinity : TIMEOUT_CLOCK_READS,
     memoryBytesMax,
   };
 }
 
-const CLOCK_READS_MAX = 8;
+const TIMEOUT_CLOCK_READS = 8;
 
 function findRefutationError(
   table: Table,
   model: Model,
   { conflict, byRank }: Extract<Decision, { readonly type: 'not-linearizable' }>,
-  coverage: Coverage,
+  coverage: CaseCoverageCounts,
 ): string | undefined {
   if (conflict !== undefined) {
     if (conflict.some((row) => !table.isCompleted(row)))
       return 'the conflict contains a crashed operation';
-    const rest = weakenOthers(table, model, (row) => conflict.includes(row));
-    if (rest.length - conflict.length > WEAK_MAX) return undefined;
+    const rest = forgetOtherOutcomes(table, model, (row) => conflict.includes(row));
+    if (rest.length - conflict.length > UNKNOWN_OUTCOMES_MAX) return undefined;
     coverage.conflicts++;
     if (isLinearizableByBruteForce(rest, model.name))
       return `the conflict ${conflict.join()} does not refute the history`;
@@ -162,8 +165,9 @@ function findRefutationError(
     );
     const strong = (row: number): boolean =>
       (prefix.columns.return[row] ?? 0) <= completionPosition(table, byRank);
-    const rest = weakenOthers(prefix, model, strong);
-    if (rest.filter(({ outcome }) => outcome === 'info').length > WEAK_MAX) return undefined;
+    const rest = forgetOtherOutcomes(prefix, model, strong);
+    if (rest.filter(({ outcome }) => outcome === 'info').length > UNKNOWN_OUTCOMES_MAX)
+      return undefined;
     coverage.ranks++;
     if (isLinearizableByBruteForce(rest, model.name)) {
       return `the prefix up to event ${byRank} is linearizable`;
@@ -173,7 +177,7 @@ function findRefutationError(
 }
 
 /** The maximum number of operations with unknown outcomes that brute force can handle. */
-const WEAK_MAX = 6;
+const UNKNOWN_OUTCOMES_MAX = 6;
 
 /** Returns the position in the whole history of the completion at `rank`. */
 function completionPosition(table: Table, rank: number): number {
@@ -181,7 +185,7 @@ function completionPosition(table: Table, rank: number): number {
 }
 
 /** Weakens all but the strong rows: reads are dropped, and mutations get an unknown outcome. */
-export function weakenOthers(
+export function forgetOtherOutcomes(
   table: Table,
   model: Model,
   isStrong: (row: number) => boolean,

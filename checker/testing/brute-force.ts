@@ -35,45 +35,45 @@ class BruteForceSearch {
     this.#apply = apply;
     this.#operations = operations;
     this.#byReturn = [...operations.keys()]
-      .filter((at) => this.#at(at).outcome === 'ok')
-      .sort((a, b) => this.#at(a).return - this.#at(b).return);
+      .filter((at) => this.#operationAt(at).outcome === 'ok')
+      .sort((a, b) => this.#operationAt(a).return - this.#operationAt(b).return);
     this.#open = this.#byReturn.length;
     this.#isPlaced = new Uint8Array(operations.length);
     this.#bits = new Int32Array((operations.length + 31) >>> 5);
   }
 
   canFinish(): boolean {
-    return this.#canFinish(this.#initial, 0);
+    return this.#canLinearizeRest(this.#initial, 0);
   }
 
   /** @param returned - an index into `#byReturn` before which all operations are placed */
-  #canFinish(state: Json, returned: number): boolean {
+  #canLinearizeRest(state: Json, returned: number): boolean {
     if (this.#open === 0) return true;
     let first = returned;
     while (this.#isPlaced[this.#byReturn[first] as number] === 1) first++;
     const configuration = `${this.#bits.join()} ${JSON.stringify(state)}`;
     if (this.#failedConfigurations.has(configuration)) return false;
-    const end = this.#at(this.#byReturn[first] as number).return;
+    const end = this.#operationAt(this.#byReturn[first] as number).return;
     for (let at = 0; at < this.#operations.length; at++) {
-      const operation = this.#at(at);
+      const operation = this.#operationAt(at);
       if (operation.invoke > end) break;
       if (this.#isPlaced[at] === 1) continue;
       const change = operation.outcome === 'ok' ? 1 : 0;
-      this.#toggle(at, -change);
+      this.#togglePlaced(at, -change);
       for (const next of this.#apply(state, operation)) {
-        if (this.#canFinish(next, first)) return true;
+        if (this.#canLinearizeRest(next, first)) return true;
       }
-      this.#toggle(at, change);
+      this.#togglePlaced(at, change);
     }
     this.#failedConfigurations.add(configuration);
     return false;
   }
 
-  #at(at: number): Operation {
+  #operationAt(at: number): Operation {
     return defined(this.#operations[at], 'an operation');
   }
 
-  #toggle(at: number, open: number): void {
+  #togglePlaced(at: number, open: number): void {
     this.#isPlaced[at] = 1 - (this.#isPlaced[at] as number);
     this.#bits[at >>> 5] = (this.#bits[at >>> 5] as number) ^ (1 << (at & 31));
     this.#open += open;

@@ -25,7 +25,7 @@ const WRITERS_BY_READER: Readonly<Record<string, readonly string[]>> = {
   pop: ['push'],
 };
 /** The locks whose acquires return a fencing token. */
-const TOKEN_LOCKS = ['fenced-lock', 'lease-lock'];
+const FENCING_LOCK_MODELS = ['fenced-lock', 'lease-lock'];
 /** The opposite of each function of a lock without tokens. */
 const OPPOSITE_FUNCTION: Readonly<Record<string, string>> = {
   acquire: 'release',
@@ -44,11 +44,11 @@ export function corruptHistory(
   random: () => number,
 ): readonly Operation[] {
   const damaged = [...operations];
-  for (let i = 0; i < changes; i++) corruptOne(damaged, model, random);
+  for (let i = 0; i < changes; i++) corruptOneOperation(damaged, model, random);
   return damaged;
 }
 
-function corruptOne(operations: Operation[], model: string, random: () => number): void {
+function corruptOneOperation(operations: Operation[], model: string, random: () => number): void {
   const completed = [...operations.keys()].filter((at) => operations[at]?.outcome === 'ok');
   const pick = <T>(from: readonly T[]): T | undefined => from[Math.floor(random() * from.length)];
   const isObserving = (at: number): boolean =>
@@ -69,7 +69,7 @@ function corruptOne(operations: Operation[], model: string, random: () => number
     return;
   }
   const kind = random();
-  const opposite = TOKEN_LOCKS.includes(model) ? undefined : OPPOSITE_FUNCTION[chosen.f];
+  const opposite = FENCING_LOCK_MODELS.includes(model) ? undefined : OPPOSITE_FUNCTION[chosen.f];
   // An unapplied operation has no result to corrupt, so its `applied` flag is flipped instead.
   const isFlipped = CONDITIONAL_FUNCTIONS.includes(chosen.f) || !chosen.applied;
   if (kind < 0.1) {
@@ -84,7 +84,7 @@ function corruptOne(operations: Operation[], model: string, random: () => number
     operations[at] = { ...chosen, output: corruptTransactionRead(chosen, operations, pick) };
   } else if (OBSERVING_FUNCTIONS.includes(chosen.f)) {
     const other = kind < 0.6 ? pick(plausibleResults(chosen, operations, kind < 0.3)) : undefined;
-    const result = other === undefined ? perturb(chosen.output, random) : other;
+    const result = other === undefined ? perturbValue(chosen.output, random) : other;
     operations[at] = { ...chosen, output: result };
   }
 }
@@ -140,7 +140,7 @@ function corruptBalances(output: Json, random: () => number): Json {
 }
 
 /** Returns a slightly different value. */
-function perturb(value: Json, random: () => number): Json {
+function perturbValue(value: Json, random: () => number): Json {
   const below = (bound: number): number => Math.floor(random() * bound);
   if (value === null) return null;
   if (typeof value === 'number') return Math.max(0, value + (random() < 0.5 ? -1 : 1));

@@ -7,14 +7,14 @@ const OBSERVING_FUNCTIONS = ['read', 'get', 'incr', 'dequeue', 'pop', 'txn', 'ge
 
 type Random = () => number;
 
-function pick<T>(random: Random, from: readonly T[]): T | undefined {
+function pickRandomElement<T>(random: Random, from: readonly T[]): T | undefined {
   return from[Math.floor(random() * from.length)];
 }
 
 /** Corrupts one event: substitutes a similar operation's result, or swaps `ok` and `fail`. */
 function corruptEvent(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   const ended = events.filter(({ type }) => type === 'ok' || type === 'fail');
-  const one = pick(random, ended);
+  const one = pickRandomElement(random, ended);
   if (one === undefined) return events;
   const change = (to: Partial<HistoryEvent>): readonly HistoryEvent[] =>
     events.map((event) => (event === one ? { ...event, ...to } : event));
@@ -26,16 +26,16 @@ function corruptEvent(events: readonly HistoryEvent[], random: Random): readonly
   const others = events.filter(({ type, f }) =>
     f === one.f ? type === 'ok' : type === 'invoke' && !OBSERVING_FUNCTIONS.includes(f),
   );
-  const other = pick(random, others)?.value ?? null;
+  const other = pickRandomElement(random, others)?.value ?? null;
   const isList = Array.isArray(one.value);
   if (one.f === 'txn' && Array.isArray(one.value)) {
     const microOps = one.value as readonly (readonly Json[])[];
     const values = events.flatMap(({ value }) => (value as readonly (readonly Json[])[]) ?? []);
-    const read = pick(
+    const read = pickRandomElement(
       random,
       microOps.filter(([verb]) => verb === 'read'),
     );
-    const [, , seen = null] = pick(random, values) ?? [];
+    const [, , seen = null] = pickRandomElement(random, values) ?? [];
     const value = microOps.map((part) => (part === read ? [...part.slice(0, 2), seen] : part));
     return change(
       one.type === 'ok' && random() < 0.7 ? { value } : { type: 'fail', applied: true },
@@ -75,7 +75,7 @@ export function generateCorruptedEvents(model: string, seed: number): readonly H
   const merged: HistoryEvent[] = [];
   for (;;) {
     const open = parts.filter((part) => part.length > 0);
-    const event = pick(random, open)?.shift();
+    const event = pickRandomElement(random, open)?.shift();
     if (event === undefined) return merged;
     merged.push({ ...event, index: merged.length, time: merged.length * 1_000_000 });
   }

@@ -1,14 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Json, Operation } from '../history/history.ts';
 import { fieldsOf, listOf, textOf, type Fields } from '../history/json.ts';
-import type { CallResponse, Call, ReferenceObject, CallGeneratorContext } from './objects.ts';
+import type {
+  CallResponse,
+  SimulatedCall,
+  ReferenceObject,
+  CallGeneratorContext,
+} from './objects.ts';
 
 /** The value that a key was set to at a revision, or null for a deletion. */
-type Change = readonly [revision: number, key: string, value: Json, lease: Json];
+type KeyChangeRecord = readonly [revision: number, key: string, value: Json, lease: Json];
 
 /** A reference implementation of etcd that answers requests from a change log. */
 export interface EtcdLog {
-  readonly changes: readonly Change[];
+  readonly changes: readonly KeyChangeRecord[];
   readonly leases: readonly Json[];
 }
 
@@ -59,7 +64,7 @@ export function callEtcd(
   return { log: after, answer: { revision, failure, results } };
 }
 
-function lastChange({ changes }: EtcdLog, key: string): Change | undefined {
+function lastChange({ changes }: EtcdLog, key: string): KeyChangeRecord | undefined {
   return changes.findLast(([, entry]) => entry === key);
 }
 
@@ -83,7 +88,7 @@ function readRange(log: EtcdLog, { start, end = null, limit = 0 }: Fields): Fiel
   return { count: keys.length, kvs: shown.map((key) => describeKey(log, key)) };
 }
 
-export function etcdObject(): ReferenceObject {
+export function createReferenceEtcd(): ReferenceObject {
   let log = EMPTY_LOG;
   return {
     call(f, value): CallResponse {
@@ -94,7 +99,12 @@ export function etcdObject(): ReferenceObject {
   };
 }
 
-export function drawEtcd({ random, below, value, readRate }: CallGeneratorContext): Call {
+export function generateEtcdCall({
+  random,
+  below,
+  value,
+  readRate,
+}: CallGeneratorContext): SimulatedCall {
   const key = (): string => `k${below(3)}`;
   const read = (): Json => ({
     start: key(),
@@ -120,7 +130,7 @@ export function drawEtcd({ random, below, value, readRate }: CallGeneratorContex
 }
 
 /** Applies an operation for brute force. The result of a crashed request is not checked. */
-export function applyEtcd(state: Json, operation: Operation): readonly Json[] {
+export function applyEtcdOperation(state: Json, operation: Operation): readonly Json[] {
   const { log, answer } = callEtcd(state as unknown as EtcdLog, operation.f, operation.input);
   // The order of a response's fields is irrelevant.
   const isSame = isDeepStrictEqual(answer, operation.output);

@@ -24,16 +24,16 @@ export interface GenerateOptions {
   readonly plant?: { readonly kind: 'stale-read' | 'lost-write'; readonly at: number };
 }
 
-interface Version {
+interface RegisterVersion {
   readonly value: Json;
   readonly invoke: number;
   /** The position of the writer's completion. */
   return: number;
 }
 
-interface Store {
+interface SimulatedRegister {
   readonly key: string | undefined;
-  readonly versions: Version[];
+  readonly versions: RegisterVersion[];
 }
 
 export interface ClientCall {
@@ -100,8 +100,8 @@ export function runClients<Call extends ClientCall>(
 interface PendingCall extends ClientCall {
   /** The position of the invocation. */
   readonly invoke: number;
-  readonly store: Store;
-  version?: Version;
+  readonly store: SimulatedRegister;
+  version?: RegisterVersion;
 }
 
 /** Simulates clients of a correct register. */
@@ -113,7 +113,7 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
   readonly #options: GenerateOptions;
   readonly #random: () => number;
   readonly #events: HistoryEvent[] = [];
-  readonly #stores: Store[];
+  readonly #stores: SimulatedRegister[];
   #time = 0;
   #invoked = 0;
   #written = 0;
@@ -136,15 +136,15 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
   }
 
   invoke(process: number): PendingCall {
-    const store = defined(this.#stores[this.#below(this.#stores.length)], 'a store');
-    const { f, value } = this.#draw();
+    const store = defined(this.#stores[this.#randomIntBelow(this.#stores.length)], 'a store');
+    const { f, value } = this.#generateRandomCall();
     const call = { f, value, process, store, invoke: this.#events.length };
-    this.#record(call, { type: 'invoke', value });
+    this.#recordEvent(call, { type: 'invoke', value });
     this.#invoked++;
     return call;
   }
 
-  #draw(): { readonly f: string; readonly value: Json } {
+  #generateRandomCall(): { readonly f: string; readonly value: Json } {
     const isKv = this.#options.model === 'kv';
     if (this.#random() < (this.#options.readRate ?? 0.5)) {
       return { f: isKv ? 'get' : 'read', value: null };
@@ -155,19 +155,22 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
       kv:
         this.#options.hasAppends === true ? ['put', 'append', 'delete'] : ['put', 'cas', 'delete'],
     }[this.#options.model];
-    const f = defined(others[this.#below(others.length)], 'a function');
+    const f = defined(others[this.#randomIntBelow(others.length)], 'a function');
     if (f === 'delete') return { f, value: null };
-    if (f !== 'cas') return { f, value: this.#value() };
+    if (f !== 'cas') return { f, value: this.#nextValueToWrite() };
     // A CAS that expects a recent value is likely to succeed.
-    const { versions } = defined(this.#stores[this.#below(this.#stores.length)], 'a store');
+    const { versions } = defined(
+      this.#stores[this.#randomIntBelow(this.#stores.length)],
+      'a store',
+    );
     const late = versions.slice(-3);
-    const from = defined(late[this.#below(late.length)], 'a recent version').value;
-    return { f, value: [from, this.#value()] };
+    const from = defined(late[this.#randomIntBelow(late.length)], 'a recent version').value;
+    return { f, value: [from, this.#nextValueToWrite()] };
   }
 
-  #value(): Json {
+  #nextValueToWrite(): Json {
     const { values, model, hasAppends } = this.#options;
-    const number = values === undefined ? ++this.#written : this.#below(values);
+    const number = values === undefined ? ++this.#written : this.#randomIntBelow(values);
     return model === 'kv' && hasAppends === true ? `${number} ` : number;
   }
 
@@ -176,7 +179,7 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
     const { versions } = call.store;
     const state = defined(versions.at(-1), 'the current version').value;
     const set = (next: Json, answer: Json): void => {
-      const isLost = this.#isDue('lost-write');
+      const isLost = this.#isInjectedBugDue('lost-write');
       call.version = { value: next, invoke: call.invoke, return: Infinity };
       if (!isLost) versions.push(call.version);
       call.answer = { type: 'ok', value: answer };
@@ -200,16 +203,16 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
   }
 
   /** Returns a version that was overwritten before the read began, if a stale read is due. */
-  #staleVersion(call: PendingCall): Version | undefined {
+  #staleVersion(call: PendingCall): RegisterVersion | undefined {
     const { versions } = call.store;
     const newer = versions.findLast((version) => version.return < call.invoke);
     if (newer === undefined || newer.invoke < 0) return undefined;
     const older = versions.findLast((version) => version.return < newer.invoke);
-    return older !== undefined && this.#isDue('stale-read') ? older : undefined;
+    return older !== undefined && this.#isInjectedBugDue('stale-read') ? older : undefined;
   }
 
   /** Returns true once, at the first opportunity after the planned point. */
-  #isDue(kind: 'stale-read' | 'lost-write'): boolean {
+  #isInjectedBugDue(kind: 'stale-read' | 'lost-write'): boolean {
     const { plant, operations } = this.#options;
     if (this.#isPlanted || plant?.kind !== kind) return false;
     this.#isPlanted = this.#invoked >= plant.at * operations;
@@ -220,14 +223,14 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
     if (call.version !== undefined && completion.type !== 'info') {
       call.version.return = this.#events.length;
     }
-    this.#record(call, completion);
+    this.#recordEvent(call, completion);
   }
 
-  #record(
+  #recordEvent(
     { process, f, store: { key } }: PendingCall,
     { type, value, applied }: EventContent,
   ): void {
-    this.#time += 1_000 + this.#below(2_000_000);
+    this.#time += 1_000 + this.#randomIntBelow(2_000_000);
     this.#events.push({
       index: this.#events.length,
       time: this.#time,
@@ -241,7 +244,7 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
     });
   }
 
-  #below(bound: number): number {
+  #randomIntBelow(bound: number): number {
     return Math.floor(this.#random() * bound);
   }
 }

@@ -4,7 +4,7 @@ import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model } from '../models/model.ts';
 import { mulberry32 } from './generate.ts';
 
-interface Call {
+interface CallTemplate {
   readonly f: string;
   readonly inputs: readonly Json[];
   /** The possible results. Defaults to the input. */
@@ -15,34 +15,36 @@ interface Call {
 
 export interface InitialStateCase {
   readonly model: string;
-  readonly calls: readonly Call[];
+  readonly calls: readonly CallTemplate[];
   /** The initial states that these calls can distinguish. */
   readonly states: readonly Json[];
   readonly operations?: number;
 }
 
 const NO_ARGUMENT = [null];
-const NUMBERS = [1, 2, 3];
+const SAMPLE_NUMBERS = [1, 2, 3];
 /** The ids of the initial processes and of their replacements after crashes. */
-const PROCESSES = [0, 1, 2, 3, 4, 5, 6, 7, 8];
+const PROCESS_IDS = [0, 1, 2, 3, 4, 5, 6, 7, 8];
 
 /** Returns all lists of up to `most` elements. */
-function lists(elements: readonly Json[], most: number): readonly (readonly Json[])[] {
+function allListsUpToLength(elements: readonly Json[], most: number): readonly (readonly Json[])[] {
   if (most === 0) return [[]];
-  const shorter = lists(elements, most - 1);
+  const shorter = allListsUpToLength(elements, most - 1);
   const longest = shorter.filter((each) => each.length === most - 1);
   return [...shorter, ...longest.flatMap((each) => elements.map((one) => [...each, one]))];
 }
 
-const SUBSETS = [[], [1], [2], [3], [1, 2], [1, 3], [2, 3], [1, 2, 3]];
-const STRINGS = lists(['a', 'b', '?'], 3).map((each) => each.map(String).join(''));
+const SAMPLE_NUMBER_SUBSETS = [[], [1], [2], [3], [1, 2], [1, 3], [2, 3], [1, 2, 3]];
+const SAMPLE_STRINGS = allListsUpToLength(['a', 'b', '?'], 3).map((each) =>
+  each.map(String).join(''),
+);
 
-function pairs(of: readonly Json[]): readonly (readonly [Json, Json])[] {
+function allOrderedPairs(of: readonly Json[]): readonly (readonly [Json, Json])[] {
   return of.flatMap((x) => of.map((y) => [x, y] as const));
 }
 
 function twoKeyStates(values: readonly Json[]): readonly Json[] {
-  return pairs(values).map(([x, y]) => Object.entries({ x, y }));
+  return allOrderedPairs(values).map(([x, y]) => Object.entries({ x, y }));
 }
 
 const read = (key: string, value: Json): Json => ['read', key, value];
@@ -61,24 +63,24 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
   {
     model: 'register',
     calls: [
-      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...NUMBERS] },
-      { f: 'write', inputs: NUMBERS },
+      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...SAMPLE_NUMBERS] },
+      { f: 'write', inputs: SAMPLE_NUMBERS },
     ],
-    states: [null, ...NUMBERS, 9],
+    states: [null, ...SAMPLE_NUMBERS, 9],
   },
   {
     model: 'cas-register',
     calls: [
-      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...NUMBERS] },
+      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...SAMPLE_NUMBERS] },
       { f: 'write', inputs: [1, 2] },
-      { f: 'cas', inputs: [[null, 1], ...pairs([1, 2, 3])], isConditional: true },
+      { f: 'cas', inputs: [[null, 1], ...allOrderedPairs([1, 2, 3])], isConditional: true },
     ],
-    states: [null, ...NUMBERS, 9],
+    states: [null, ...SAMPLE_NUMBERS, 9],
   },
   {
     model: 'kv',
     calls: [
-      { f: 'get', inputs: NO_ARGUMENT, outputs: [null, ...STRINGS, 'aab', 'abab', 'aaab'] },
+      { f: 'get', inputs: NO_ARGUMENT, outputs: [null, ...SAMPLE_STRINGS, 'aab', 'abab', 'aaab'] },
       { f: 'put', inputs: ['a', 'b', ''] },
       { f: 'append', inputs: ['a', 'b', 'ab'] },
       { f: 'delete', inputs: NO_ARGUMENT, isConditional: true },
@@ -93,23 +95,23 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
         isConditional: true,
       },
     ],
-    states: [null, 'zz', ...STRINGS, 'abab', 'aaab', 1],
+    states: [null, 'zz', ...SAMPLE_STRINGS, 'abab', 'aaab', 1],
   },
   {
     model: 'set',
     calls: [
-      { f: 'add', inputs: NUMBERS },
-      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...SUBSETS] },
+      { f: 'add', inputs: SAMPLE_NUMBERS },
+      { f: 'read', inputs: NO_ARGUMENT, outputs: [null, ...SAMPLE_NUMBER_SUBSETS] },
     ],
-    states: SUBSETS,
+    states: SAMPLE_NUMBER_SUBSETS,
   },
   {
     model: 'append-list',
     calls: [
       { f: 'append', inputs: [1, 2] },
-      { f: 'read', inputs: NO_ARGUMENT, outputs: lists([1, 2], 4) },
+      { f: 'read', inputs: NO_ARGUMENT, outputs: allListsUpToLength([1, 2], 4) },
     ],
-    states: lists([1, 2], 4),
+    states: allListsUpToLength([1, 2], 4),
   },
   {
     model: 'counter',
@@ -128,15 +130,20 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     ],
     states: [0, 1, 2, 3, 4, 5],
   },
-  { model: 'queue', calls: QUEUE_CALLS, states: lists([1, 2], 4), operations: 7 },
-  { model: 'unordered-queue', calls: QUEUE_CALLS, states: lists([1, 2], 4), operations: 7 },
+  { model: 'queue', calls: QUEUE_CALLS, states: allListsUpToLength([1, 2], 4), operations: 7 },
+  {
+    model: 'unordered-queue',
+    calls: QUEUE_CALLS,
+    states: allListsUpToLength([1, 2], 4),
+    operations: 7,
+  },
   {
     model: 'stack',
     calls: [
       { f: 'push', inputs: [1, 2] },
       { f: 'pop', inputs: NO_ARGUMENT, outputs: [1, 2, null] },
     ],
-    states: lists([1, 2], 4),
+    states: allListsUpToLength([1, 2], 4),
     operations: 7,
   },
   { model: 'mutex', calls: LOCK_CALLS, states: [false, true] },
@@ -145,7 +152,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     calls: LOCK_CALLS,
     states: [
       null,
-      ...PROCESSES.flatMap((process) => [1, 2, 3, 4].map((depth) => [process, depth])),
+      ...PROCESS_IDS.flatMap((process) => [1, 2, 3, 4].map((depth) => [process, depth])),
     ],
   },
   {
@@ -158,7 +165,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
       -1,
       0,
       1,
-      ...PROCESSES.flatMap((process) => [0, 1, 2].map((token) => [process, token])),
+      ...PROCESS_IDS.flatMap((process) => [0, 1, 2].map((token) => [process, token])),
     ],
   },
   {
@@ -173,7 +180,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
       {
         f: 'txn',
         inputs: [[read('x', null), write('x', 1), read('y', null)]],
-        outputs: pairs([null, 0, 1, 2]).map(([x, y]) => [
+        outputs: allOrderedPairs([null, 0, 1, 2]).map(([x, y]) => [
           read('x', x),
           write('x', 1),
           read('y', y),
@@ -198,7 +205,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
       {
         f: 'txn',
         inputs: [[read('x', null), read('y', null)]],
-        outputs: pairs([null, 1, 2]).map(([x, y]) => [read('x', x), read('y', y)]),
+        outputs: allOrderedPairs([null, 1, 2]).map(([x, y]) => [read('x', x), read('y', y)]),
       },
     ],
     states: twoKeyStates([null, 1, 2, 9]),

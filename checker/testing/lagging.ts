@@ -2,7 +2,7 @@ import { defined } from '../assert.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
 import { mulberry32 } from './generate.ts';
 
-export interface LaggingOptions {
+export interface StaleReadSimOptions {
   readonly seed: number;
   /** The number of operations to invoke. */
   readonly operations: number;
@@ -16,7 +16,7 @@ export interface LaggingOptions {
 }
 
 /** A history with its ground truth, which the checker does not see. */
-export interface LaggingHistory {
+export interface StaleReadHistory {
   readonly events: readonly HistoryEvent[];
   /** The log index of each mutation that took effect, keyed by its invocation position. */
   readonly indexOf: ReadonlyMap<number, number>;
@@ -36,7 +36,7 @@ interface PendingCall {
  * random point between its invocation and its completion (a crashed one later, or never). Some
  * reads are served by replicas that have applied only a prefix of the log.
  */
-export function generateLagging(options: LaggingOptions): LaggingHistory {
+export function generateStaleReadHistory(options: StaleReadSimOptions): StaleReadHistory {
   const random = mulberry32(options.seed);
   const below = (bound: number): number => Math.floor(random() * bound);
   const events: HistoryEvent[] = [];

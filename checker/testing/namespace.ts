@@ -1,10 +1,10 @@
 import type { Json } from '../history/history.ts';
 import { fieldsOf } from '../history/json.ts';
-import type { StoredObject, WatchEvent, Write } from '../models/kubernetes/calls.ts';
+import type { StoredObject, WatchEvent, WriteRequest } from '../models/kubernetes/calls.ts';
 import type { ObjectSimulation } from './objects.ts';
 
-/** The bugs that can be injected into a `Namespace`. */
-export const NAMESPACE_FLAWS: readonly string[] = [
+/** The bugs that can be injected into a `ReferenceNamespace`. */
+export const INJECTABLE_BUG_NAMES: readonly string[] = [
   'stale-list',
   'list-of-another-revision',
   'event-skipped',
@@ -25,10 +25,10 @@ interface NamespaceResponse {
 }
 
 /** The number of calls after which a lease with a time limit expires. */
-const LEASE_CALLS = 6;
+const LEASE_LIFETIME_CALLS = 6;
 
 /** A reference implementation of a Kubernetes namespace, independent of the checker's model. */
-export class Namespace {
+export class ReferenceNamespace {
   readonly #isDue: (flaw: string) => boolean;
   readonly #log: WatchEvent[] = [];
   readonly #ended = new Set<Json>();
@@ -47,25 +47,27 @@ export class Namespace {
     // Other namespaces consume revisions too.
     if (++this.#calls % 3 === 0) this.#revision++;
     const expired = this.#expiries.get(this.#calls);
-    if (expired !== undefined) this.#end(expired);
-    if (this.#isDue('deleted-by-nobody')) this.#remove(this.#at(Infinity).slice(0, 1));
+    if (expired !== undefined) this.#endLease(expired);
+    if (this.#isDue('deleted-by-nobody'))
+      this.#removeObjects(this.#objectsAtRevision(Infinity).slice(0, 1));
     switch (f) {
       case 'list':
-        return { value: this.#list() };
+        return { value: this.#listObjects() };
       case 'watch':
-        return { value: this.#watch(Number(fieldsOf(input)['after'])) };
+        return { value: this.#watchFromRevision(Number(fieldsOf(input)['after'])) };
       case 'grant':
-        if (input !== null) this.#expiries.set(this.#calls + LEASE_CALLS, String(this.#calls));
+        if (input !== null)
+          this.#expiries.set(this.#calls + LEASE_LIFETIME_CALLS, String(this.#calls));
         return { value: String(this.#calls) };
       case 'revoke':
-        if (!this.#isDue('lease-outlived')) this.#end(input);
+        if (!this.#isDue('lease-outlived')) this.#endLease(input);
         return { value: { revision: this.#revision } };
       default:
-        return this.#write(input as Write);
+        return this.#writeObject(input as WriteRequest);
     }
   }
 
-  #at(revision: number): readonly StoredObject[] {
+  #objectsAtRevision(revision: number): readonly StoredObject[] {
     const objects = new Map<string, StoredObject>();
     for (const { previous: _, ...object } of this.#log) {
       if (object.mod <= revision) objects.set(object.name, object);
@@ -73,16 +75,16 @@ export class Namespace {
     return [...objects.values()].filter(({ value }) => value !== null);
   }
 
-  #list(): Json {
+  #listObjects(): Json {
     const old = Math.max(1, this.#revision - 4);
     const revision = this.#isDue('stale-list') ? old : this.#revision;
     return {
       revision,
-      objects: this.#at(this.#isDue('list-of-another-revision') ? old : revision),
+      objects: this.#objectsAtRevision(this.#isDue('list-of-another-revision') ? old : revision),
     };
   }
 
-  #watch(after: number): Json {
+  #watchFromRevision(after: number): Json {
     const from = this.#isDue('resumed-too-early') ? after : after + 1;
     const [first, ...rest] = this.#log.filter(({ mod }) => mod >= from);
     if (first === undefined) return [];
@@ -97,8 +99,13 @@ export class Namespace {
     return [first, ...rest].filter(({ mod }) => mod <= until);
   }
 
-  #write({ name, mod = 0, value = null, lease }: Write): NamespaceResponse | undefined {
-    const objects = this.#at(Infinity).filter((one) => one.name === name);
+  #writeObject({
+    name,
+    mod = 0,
+    value = null,
+    lease,
+  }: WriteRequest): NamespaceResponse | undefined {
+    const objects = this.#objectsAtRevision(Infinity).filter((one) => one.name === name);
     const previous = objects[0]?.mod ?? 0;
     if (previous === mod ? this.#isDue('refused-without-reason') : !this.#isDue('guard-ignored')) {
       return { value: { revision: this.#revision, objects }, applied: false };
@@ -110,12 +117,12 @@ export class Namespace {
     return { value: { revision: this.#revision } };
   }
 
-  #end(lease: Json): void {
+  #endLease(lease: Json): void {
     this.#ended.add(lease);
-    this.#remove(this.#at(Infinity).filter((one) => one.lease === lease));
+    this.#removeObjects(this.#objectsAtRevision(Infinity).filter((one) => one.lease === lease));
   }
 
-  #remove(objects: readonly StoredObject[]): void {
+  #removeObjects(objects: readonly StoredObject[]): void {
     if (objects.length > 0) this.#revision++;
     for (const { name, mod: previous } of objects) {
       this.#log.push({ name, value: null, previous, mod: this.#revision });
@@ -124,8 +131,10 @@ export class Namespace {
 }
 
 /** Simulates clients of one namespace, which use revisions and leases from recent responses. */
-export function namespaceKind(isDue: (flaw: string) => boolean = () => false): ObjectSimulation {
-  const namespace = new Namespace(isDue);
+export function namespaceSimulation(
+  isDue: (flaw: string) => boolean = () => false,
+): ObjectSimulation {
+  const namespace = new ReferenceNamespace(isDue);
   const mods = new Map<Json | undefined, Json>();
   let leased: Readonly<Record<string, Json>> = {};
   return {

@@ -1,7 +1,7 @@
 import { defined } from '../assert.ts';
 import type { Json } from '../history/history.ts';
-import { drawEtcd, etcdObject } from './etcd-log.ts';
-import { namespaceKind } from './namespace.ts';
+import { generateEtcdCall, createReferenceEtcd } from './etcd-log.ts';
+import { namespaceSimulation } from './namespace.ts';
 
 /** The response of a reference object to a call. */
 export interface CallResponse {
@@ -10,7 +10,7 @@ export interface CallResponse {
   readonly applied?: boolean;
 }
 
-export interface Call {
+export interface SimulatedCall {
   readonly f: string;
   readonly value: Json;
 }
@@ -42,14 +42,14 @@ export interface CallGeneratorContext {
 /** A reference object together with the generator of its clients' calls. */
 export interface ObjectSimulation {
   make(isCasObserved: boolean): ReferenceObject;
-  draw(draw: CallGeneratorContext): Call;
+  draw(draw: CallGeneratorContext): SimulatedCall;
 }
 
 const ok = (value: Json): CallResponse => ({ type: 'ok', value });
 
 const mismatch = (value: Json, isCasObserved: boolean): CallResponse =>
   isCasObserved ? { type: 'ok', value, applied: false } : { type: 'fail', value };
-const read = (f = 'read'): Call => ({ f, value: null });
+const read = (f = 'read'): SimulatedCall => ({ f, value: null });
 
 function createRegister(isCasObserved: boolean): ReferenceObject {
   let state: Json = null;
@@ -81,7 +81,7 @@ function createRegister(isCasObserved: boolean): ReferenceObject {
 }
 
 function drawRegisterCall(functions: readonly string[], readF: string) {
-  return (draw: CallGeneratorContext): Call => {
+  return (draw: CallGeneratorContext): SimulatedCall => {
     if (draw.random() < draw.readRate) return read(readF);
     const f = defined(functions[draw.below(functions.length)], 'a function');
     if (f === 'delete') return read(f);
@@ -114,7 +114,7 @@ function container(
 }
 
 function drawContainerCall(put: string, take: string) {
-  return (draw: CallGeneratorContext): Call =>
+  return (draw: CallGeneratorContext): SimulatedCall =>
     draw.random() < draw.readRate ? read(take) : { f: put, value: draw.value() };
 }
 
@@ -141,7 +141,7 @@ function lockFactory(hasOwner: boolean, isReentrant: boolean, hasTokens: boolean
 }
 
 /** Generates calls in which each client mostly alternates between acquire and release. */
-function drawLock(): (draw: CallGeneratorContext) => Call {
+function lockCallGenerator(): (draw: CallGeneratorContext) => SimulatedCall {
   const holds = new Set<number>();
   return ({ random, process }) => {
     const isHolding = holds.has(process);
@@ -165,7 +165,7 @@ function createCounter(): ReferenceObject {
 /** Generates counter calls. If `values` is 2 or 3, all additions have the same amount. */
 const drawCounterCall =
   (least: number) =>
-  ({ random, below, readRate, values }: CallGeneratorContext): Call => {
+  ({ random, below, readRate, values }: CallGeneratorContext): SimulatedCall => {
     if (random() < readRate) return read();
     // Only those histories use `incr`, which returns the new sum.
     const f = values === 3 || (values === 2 && random() < 0.5) ? 'incr' : 'add';
@@ -189,7 +189,7 @@ const bankFactory = (least: number) => (): ReferenceObject => {
   };
 };
 
-function drawTransfer({ random, readRate, below }: CallGeneratorContext): Call {
+function generateBankCall({ random, readRate, below }: CallGeneratorContext): SimulatedCall {
   if (random() < readRate) return read();
   const from = below(3);
   const names = ['a', 'b', 'c'];
@@ -222,7 +222,7 @@ function createMultiRegister(): ReferenceObject {
   };
 }
 
-function drawTransaction(draw: CallGeneratorContext): Call {
+function generateTransaction(draw: CallGeneratorContext): SimulatedCall {
   const micros = Array.from({ length: 1 + draw.below(3) }, (): Json => {
     const key = defined(['x', 'y', 'z'][draw.below(3)], 'a key');
     return draw.random() < draw.readRate ? ['read', key, null] : ['write', key, draw.value()];
@@ -256,7 +256,7 @@ function createLeaseLock(isCasObserved: boolean): ReferenceObject {
 }
 
 /** Generates lease calls. Clients guess among the tokens issued so far, sometimes correctly. */
-function drawLease(): (draw: CallGeneratorContext) => Call {
+function leaseCallGenerator(): (draw: CallGeneratorContext) => SimulatedCall {
   let acquires = 0;
   return ({ random, below, values }) => {
     const time = random() < (values === 2 ? 0.8 : 0.3) ? null : 5;
@@ -289,7 +289,7 @@ function createLaggingRegister(isCasObserved: boolean): ReferenceObject {
 }
 
 /** Generates CAS calls for the first few increments, since clients do not know the value. */
-function drawCounting({ random, readRate, below }: CallGeneratorContext): Call {
+function generateIncrementCas({ random, readRate, below }: CallGeneratorContext): SimulatedCall {
   if (random() < readRate) return read();
   const from = below(3);
   return { f: 'cas', value: [from === 0 ? null : from, from + 1] };
@@ -316,7 +316,7 @@ function createTxnStore(isCasObserved: boolean): ReferenceObject {
   };
 }
 
-function drawConditional(draw: CallGeneratorContext): Call {
+function generateConditionalTxn(draw: CallGeneratorContext): SimulatedCall {
   const key = (): string => defined(['x', 'y', 'z'][draw.below(3)], 'a key');
   const comparisons = Array.from({ length: draw.below(3) }, (): Json => {
     return ['if', key(), draw.random() < 0.3 ? null : draw.recent()];
@@ -328,7 +328,7 @@ function drawConditional(draw: CallGeneratorContext): Call {
   return { f: 'txn', value: [...comparisons, ...rest] };
 }
 
-function elements(f: 'add' | 'append'): () => ReferenceObject {
+function collectionFactory(f: 'add' | 'append'): () => ReferenceObject {
   return () => {
     const inside: Json[] = [];
     const added = new Set<Json>();
@@ -359,9 +359,9 @@ export function simulationForModel(model: string, hasAppends: boolean): ObjectSi
       return { make: createRegister, draw: drawRegisterCall(functions, 'get') };
     }
     case 'set':
-      return { make: elements('add'), draw: drawContainerCall('add', 'read') };
+      return { make: collectionFactory('add'), draw: drawContainerCall('add', 'read') };
     case 'append-list':
-      return { make: elements('append'), draw: drawContainerCall('append', 'read') };
+      return { make: collectionFactory('append'), draw: drawContainerCall('append', 'read') };
     case 'counter':
       return { make: createCounter, draw: drawCounterCall(-3) };
     case 'grow-counter':
@@ -373,29 +373,29 @@ export function simulationForModel(model: string, hasAppends: boolean): ObjectSi
     case 'unordered-queue':
       return container('enqueue', 'dequeue', (length, turn) => turn % length);
     case 'mutex':
-      return { make: lockFactory(false, false, false), draw: drawLock() };
+      return { make: lockFactory(false, false, false), draw: lockCallGenerator() };
     case 'reentrant-mutex':
-      return { make: lockFactory(true, true, false), draw: drawLock() };
+      return { make: lockFactory(true, true, false), draw: lockCallGenerator() };
     case 'fenced-lock':
-      return { make: lockFactory(true, false, true), draw: drawLock() };
+      return { make: lockFactory(true, false, true), draw: lockCallGenerator() };
     case 'lease-lock':
-      return { make: createLeaseLock, draw: drawLease() };
+      return { make: createLeaseLock, draw: leaseCallGenerator() };
     case 'bank':
-      return { make: bankFactory(0), draw: drawTransfer };
+      return { make: bankFactory(0), draw: generateBankCall };
     case 'overdraft-bank':
-      return { make: bankFactory(-Infinity), draw: drawTransfer };
+      return { make: bankFactory(-Infinity), draw: generateBankCall };
     case 'unique-ids':
       return { make: createIdGenerator, draw: () => read('generate') };
     case 'txn-kv':
-      return { make: createTxnStore, draw: drawConditional };
+      return { make: createTxnStore, draw: generateConditionalTxn };
     case 'lagging-register':
-      return { make: createLaggingRegister, draw: drawCounting };
+      return { make: createLaggingRegister, draw: generateIncrementCas };
     case 'multi-register':
-      return { make: createMultiRegister, draw: drawTransaction };
+      return { make: createMultiRegister, draw: generateTransaction };
     case 'kubernetes':
-      return namespaceKind();
+      return namespaceSimulation();
     case 'etcd':
-      return { make: etcdObject, draw: drawEtcd };
+      return { make: createReferenceEtcd, draw: generateEtcdCall };
     default:
       throw new Error(`the simulation does not support the model ${model}`);
   }

@@ -1,5 +1,5 @@
 import type { Json, Operation } from '../history/history.ts';
-import { applyEtcd } from './etcd-log.ts';
+import { applyEtcdOperation } from './etcd-log.ts';
 
 /** The sequential specification that brute force uses, independent of the checker's models. */
 export interface ReferenceModel {
@@ -48,11 +48,11 @@ export function referenceModel(model: string): ReferenceModel {
         },
       };
     case 'reentrant-mutex':
-      return { initial: '', apply: applyReentrant };
+      return { initial: '', apply: applyReentrantLock };
     case 'fenced-lock':
-      return { initial: '-1', apply: applyFenced };
+      return { initial: '-1', apply: applyFencedLock };
     case 'lease-lock':
-      return { initial: { holder: null, mayExpire: false, last: -1 }, apply: applyLease };
+      return { initial: { holder: null, mayExpire: false, last: -1 }, apply: applyLeaseWithExpiry };
     case 'lagging-register':
       return {
         initial: [null],
@@ -90,9 +90,9 @@ export function referenceModel(model: string): ReferenceModel {
     case 'multi-register':
       return { initial: '{}', apply: applyTransaction };
     case 'txn-kv':
-      return { initial: '{}', apply: applyConditional };
+      return { initial: '{}', apply: applyConditionalTxn };
     case 'etcd':
-      return { initial: { changes: [], leases: [] }, apply: applyEtcd };
+      return { initial: { changes: [], leases: [] }, apply: applyEtcdOperation };
     default:
       throw new Error(`brute force does not support the model ${model}`);
   }
@@ -157,10 +157,10 @@ function applyRegister(state: Json, operation: Operation): readonly Json[] {
   const isCertain = outcome === 'ok';
   switch (f) {
     case 'read':
-      return !isCertain || equals(output, state) ? [state] : [];
+      return !isCertain || jsonEquals(output, state) ? [state] : [];
     case 'get': {
       const isEmpty = output === '' && state === null;
-      return !isCertain || equals(output, state) || isEmpty ? [state] : [];
+      return !isCertain || jsonEquals(output, state) || isEmpty ? [state] : [];
     }
     case 'write':
     case 'put':
@@ -173,7 +173,7 @@ function applyRegister(state: Json, operation: Operation): readonly Json[] {
       return [`${state ?? ''}${input as string}`];
     case 'cas': {
       const [from, to] = input as readonly [Json, Json];
-      const fits = equals(from, state);
+      const fits = jsonEquals(from, state);
       if (isCertain && fits !== applied) return [];
       return [fits ? to : state];
     }
@@ -182,7 +182,7 @@ function applyRegister(state: Json, operation: Operation): readonly Json[] {
   }
 }
 
-function equals(a: Json, b: Json): boolean {
+function jsonEquals(a: Json, b: Json): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
 
@@ -222,7 +222,7 @@ function applyQueueOrStack(
   const rest = elements.toSpliced(takeAt, 1);
   if (outcome === 'info') return [rest];
   if (output === null) return elements.length === 0 ? [state] : [];
-  return elements.length > 0 && equals(elements[takeAt] ?? null, output) ? [rest] : [];
+  return elements.length > 0 && jsonEquals(elements[takeAt] ?? null, output) ? [rest] : [];
 }
 
 function applyBag(state: Json, { f, input, output, outcome }: Operation): readonly Json[] {
@@ -231,12 +231,12 @@ function applyBag(state: Json, { f, input, output, outcome }: Operation): readon
   if (outcome === 'ok' && output === null) return elements.length === 0 ? [state] : [];
   // A crashed dequeue may have taken any element.
   return elements.flatMap((element, at) =>
-    outcome === 'info' || equals(element, output) ? [elements.toSpliced(at, 1)] : [],
+    outcome === 'info' || jsonEquals(element, output) ? [elements.toSpliced(at, 1)] : [],
   );
 }
 
 /** A state repeats the name of the owner once for each time that it holds the lock. */
-function applyReentrant(state: Json, { f, process }: Operation): readonly Json[] {
+function applyReentrantLock(state: Json, { f, process }: Operation): readonly Json[] {
   const holds = state as string;
   const mine = `p${process} `;
   if (holds !== '' && !holds.startsWith(mine)) return [];
@@ -245,7 +245,7 @@ function applyReentrant(state: Json, { f, process }: Operation): readonly Json[]
 }
 
 /** A state is the last known token, with the owner if the lock is held: `7` or `7 of 3`. */
-function applyFenced(state: Json, operation: Operation): readonly Json[] {
+function applyFencedLock(state: Json, operation: Operation): readonly Json[] {
   const { f, process, output, outcome } = operation;
   const [token, owner] = (state as string).split(' of ');
   if (f === 'release') return owner === `${process}` ? [`${token}`] : [];
@@ -254,7 +254,7 @@ function applyFenced(state: Json, operation: Operation): readonly Json[] {
   return Number(output) > Number(token) ? [`${Number(output)} of ${process}`] : [];
 }
 
-interface Lease {
+interface LeaseState {
   /** The holder's token, or null if the lock is free. A string is an unknown token above `last`. */
   readonly holder: number | string | null;
   readonly mayExpire: boolean;
@@ -262,15 +262,15 @@ interface Lease {
 }
 
 /** Time passes before every operation, so a lease with a time limit may or may not have expired. */
-function applyLease(state: Json, operation: Operation): readonly Json[] {
-  const lease = state as unknown as Lease;
+function applyLeaseWithExpiry(state: Json, operation: Operation): readonly Json[] {
+  const lease = state as unknown as LeaseState;
   const expired = { ...lease, holder: null, mayExpire: false };
   return [lease, ...(lease.mayExpire ? [expired] : [])]
-    .flatMap((each) => applyToLease(each, operation))
+    .flatMap((each) => applyLeaseOperation(each, operation))
     .map(({ holder, mayExpire, last }) => ({ holder, mayExpire, last }));
 }
 
-function applyToLease(lease: Lease, operation: Operation): readonly Lease[] {
+function applyLeaseOperation(lease: LeaseState, operation: Operation): readonly LeaseState[] {
   const { f, input, output, outcome, applied, id } = operation;
   const isCrashed = outcome === 'info';
   if (f === 'acquire') {
@@ -293,12 +293,12 @@ function applyToLease(lease: Lease, operation: Operation): readonly Lease[] {
 }
 
 /** Conditions apply to the previous state. A crashed transaction has no result to check. */
-function applyConditional(state: Json, operation: Operation): readonly Json[] {
+function applyConditionalTxn(state: Json, operation: Operation): readonly Json[] {
   const { input, output, outcome, applied } = operation;
   const cells = JSON.parse(state as string) as Record<string, Json>;
   const microOps = input as readonly (readonly [string, string, Json])[];
   const holds = microOps.every(
-    ([verb, key, value]) => verb !== 'if' || equals(cells[key] ?? null, value),
+    ([verb, key, value]) => verb !== 'if' || jsonEquals(cells[key] ?? null, value),
   );
   if (outcome === 'ok' && holds !== applied) return [];
   if (!holds) return [state];
@@ -307,7 +307,7 @@ function applyConditional(state: Json, operation: Operation): readonly Json[] {
     if (verb === 'write') cells[key] = value;
     if (verb === 'delete') delete cells[key];
     const isRead = verb === 'read' && outcome === 'ok';
-    if (isRead && !equals(cells[key] ?? null, results[at]?.[2] ?? null)) return [];
+    if (isRead && !jsonEquals(cells[key] ?? null, results[at]?.[2] ?? null)) return [];
   }
   const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return [JSON.stringify(Object.fromEntries(sorted))];
@@ -323,7 +323,7 @@ function applyTransaction(state: Json, operation: Operation): readonly Json[] {
   ])[];
   for (const [f, key, value] of micros) {
     if (f === 'write') cells[key] = value;
-    else if (outcome === 'ok' && key in cells && !equals(cells[key] ?? null, value)) return [];
+    else if (outcome === 'ok' && key in cells && !jsonEquals(cells[key] ?? null, value)) return [];
     // A key that was never written may be read as null or as 0.
     else if (outcome === 'ok' && !(key in cells) && value !== null && value !== 0) return [];
   }

@@ -73,7 +73,7 @@ export function simulateEvents(options: SimulateOptions): readonly HistoryEvent[
 }
 
 /** Converts operations back to events. Failed operations are not included. */
-export function toEvents(operations: readonly Operation[]): readonly HistoryEvent[] {
+export function operationsToEvents(operations: readonly Operation[]): readonly HistoryEvent[] {
   const events: Omit<HistoryEvent, 'index'>[] = [];
   for (const { process, f, input, output, outcome, applied, ...at } of operations) {
     events[at.invoke] = { time: at.invokeTime, type: 'invoke', process, f, value: input };

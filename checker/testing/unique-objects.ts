@@ -23,12 +23,12 @@ export interface ObjectHistoryOptions {
 }
 
 /** The result of an operation at its linearization point. */
-interface Effect {
+interface OperationResult {
   readonly output: Json;
 }
 
 /** Applies a call to the simulated object. Returns undefined if the call would block. */
-type Apply = (f: string, input: Json, process: number) => Effect | undefined;
+type ApplyCallFunction = (f: string, input: Json, process: number) => OperationResult | undefined;
 
 /**
  * Simulates clients of a container or lock with unique values. Each operation takes effect at a
@@ -38,30 +38,30 @@ type Apply = (f: string, input: Json, process: number) => Effect | undefined;
 export function generateObjectHistory(options: ObjectHistoryOptions): readonly Operation[] {
   const random = mulberry32(options.seed);
   const below = (bound: number): number => Math.floor(random() * bound);
-  const events = damageOrder(simulate(options, random, below), options, below);
+  const events = corruptEventOrder(simulateObjectEvents(options, random, below), options, below);
   const result = pair(events.map((event, index) => ({ ...event, index })));
   if (!result.ok) throw new Error(result.error.message);
-  return damageResults(result.history.operations, options, below);
+  return corruptResults(result.history.operations, options, below);
 }
 
 function isLock(kind: ObjectKind): boolean {
   return kind !== 'queue' && kind !== 'bag' && kind !== 'stack';
 }
 
-function simulate(
+function simulateObjectEvents(
   options: ObjectHistoryOptions,
   random: () => number,
   below: (bound: number) => number,
 ): HistoryEvent[] {
   const { kind, crashRate, operations } = options;
   const events: HistoryEvent[] = [];
-  const apply = createObject(options, random, below);
+  const apply = createSimulatedObject(options, random, below);
   const holds = new Map<number, number>();
   const processes = Array.from({ length: options.processes }, (_, i) => i);
   interface PendingCall {
     readonly f: string;
     readonly value: Json;
-    effect: Effect | undefined;
+    effect: OperationResult | undefined;
   }
   const pending = new Map<number, PendingCall>();
   const crashedCalls: (PendingCall & { readonly process: number })[] = [];
@@ -83,7 +83,7 @@ function simulate(
       const held = (holds.get(process) ?? 0) > 0;
       const lockRate = held ? 0.3 : kind === 'mutex' ? 0.6 : 0.95;
       const isPut = random() < (isLock(kind) ? lockRate : (options.putRate ?? 0.5));
-      const f = functionName(kind, isPut);
+      const f = putOrTakeFunctionName(kind, isPut);
       const value = isPut && !isLock(kind) ? ++written : null;
       record('invoke', process, f, value);
       pending.set(process, { f, value, effect: undefined });
@@ -113,18 +113,18 @@ function simulate(
   return events;
 }
 
-function functionName(kind: ObjectKind, isPut: boolean): string {
+function putOrTakeFunctionName(kind: ObjectKind, isPut: boolean): string {
   if (isLock(kind)) return isPut ? 'acquire' : 'release';
   if (kind === 'stack') return isPut ? 'push' : 'pop';
   return isPut ? 'enqueue' : 'dequeue';
 }
 
 /** Creates the simulated object. With `damages`, a lock sometimes admits a second holder. */
-function createObject(
+function createSimulatedObject(
   { kind, damages }: ObjectHistoryOptions,
   random: () => number,
   below: (bound: number) => number,
-): Apply {
+): ApplyCallFunction {
   const inside: Json[] = [];
   let owner: number | undefined;
   let depth = 0;
@@ -156,7 +156,7 @@ function createObject(
 }
 
 /** Swaps adjacent events of different processes. */
-function damageOrder(
+function corruptEventOrder(
   events: HistoryEvent[],
   { damages, kind }: ObjectHistoryOptions,
   below: (bound: number) => number,
@@ -173,7 +173,7 @@ function damageOrder(
 }
 
 /** Swaps or replaces the results of takes and of fenced acquires. */
-function damageResults(
+function corruptResults(
   operations: readonly Operation[],
   { damages, kind }: ObjectHistoryOptions,
   below: (bound: number) => number,

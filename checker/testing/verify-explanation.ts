@@ -17,12 +17,19 @@ interface RecordedOp {
 }
 
 /** The capture groups of a match. A group that did not take part is an empty string. */
-type Groups = readonly [...Four, ...Four, ...Four, ...Four, ...string[]];
-type Four = readonly [string, string, string, string];
+type RegexCaptureGroups = readonly [
+  ...FourStrings,
+  ...FourStrings,
+  ...FourStrings,
+  ...FourStrings,
+  ...string[],
+];
+type FourStrings = readonly [string, string, string, string];
 
-type ClaimCheck = (groups: Groups, ops: readonly RecordedOp[]) => boolean;
+type ExplanationClaimCheck = (groups: RegexCaptureGroups, ops: readonly RecordedOp[]) => boolean;
 
-const skip = (groups: Groups, count: number) => groups.slice(count) as unknown as Groups;
+const skip = (groups: RegexCaptureGroups, count: number) =>
+  groups.slice(count) as unknown as RegexCaptureGroups;
 
 const same = (a: Json | undefined, b: Json | undefined): boolean =>
   JSON.stringify(a) === JSON.stringify(b);
@@ -48,14 +55,14 @@ function pairEvents(events: readonly HistoryEvent[]): readonly RecordedOp[] {
 }
 
 /** Returns the value that the operation writes or inserts, if any. */
-function written({ f, input }: RecordedOp): Json | undefined {
+function writtenValueOf({ f, input }: RecordedOp): Json | undefined {
   if (f === 'cas') return (input as readonly Json[])[1];
   if (f === 'delete') return null;
   return ['write', 'put', 'enqueue', 'push', 'add', 'append'].includes(f) ? input : undefined;
 }
 
 /** Returns the value that the operation read, took or expected, if any. */
-function observed({ f, input, output }: RecordedOp): Json | undefined {
+function observedValueOf({ f, input, output }: RecordedOp): Json | undefined {
   if (f === 'cas') return (input as readonly Json[])[0];
   return ['read', 'get', 'dequeue', 'pop'].includes(f) ? output : undefined;
 }
@@ -64,13 +71,13 @@ const mayHaveApplied = ({ type, applied }: RecordedOp): boolean => type !== 'fai
 const isAcknowledged = (each: RecordedOp): boolean => each.type === 'ok' && each.applied;
 const millisecond = (text: string): number => Math.round(Number(text) * 1000);
 
-const INVOKED_BY = String.raw`by process (\d+) at (\d+\.\d{3}) s`;
+const INVOKED_BY_PATTERN = String.raw`by process (\d+) at (\d+\.\d{3}) s`;
 const COMPLETED_AT = String.raw`at (\d+\.\d{3}) s by process (\d+)`;
-const OF_KEY = String.raw`(?: of key \S+)?`;
-const OPERATION = String.raw`(\w+)${OF_KEY} ${INVOKED_BY}`;
-const GAP = String.raw`(?: \((\d+(?:\.\d+)?) (ms|s) earlier\))?`;
-const CAUSES = ': either a dirty read, or a timeout that was recorded as a failure';
-const FIRST_FAILED = String.raw`(?:\((the first )?${INVOKED_BY}\))`;
+const KEY_SUFFIX_PATTERN = String.raw`(?: of key \S+)?`;
+const OPERATION = String.raw`(\w+)${KEY_SUFFIX_PATTERN} ${INVOKED_BY_PATTERN}`;
+const TIME_GAP_PATTERN = String.raw`(?: \((\d+(?:\.\d+)?) (ms|s) earlier\))?`;
+const DIRTY_READ_CAUSES_TEXT = ': either a dirty read, or a timeout that was recorded as a failure';
+const FIRST_FAILED_OP_PATTERN = String.raw`(?:\((the first )?${INVOKED_BY_PATTERN}\))`;
 
 /** Finds the operation that a process invoked at a time. */
 function findInvoked(
@@ -95,20 +102,28 @@ function findCompleted(ops: readonly RecordedOp[], time: string, process: string
   return found;
 }
 
-function isGap(from: RecordedOp, to: RecordedOp, count: string, unit: string): boolean {
+function matchesStatedTimeGap(
+  from: RecordedOp,
+  to: RecordedOp,
+  count: string,
+  unit: string,
+): boolean {
   const ms = to.begin - from.end;
   return count === '' || Math.abs(Number(count) * (unit === 's' ? 1000 : 1) - ms) <= ms / 100;
 }
 
 /** The start of an explanation: an operation and the value that it observed. */
-const SUBJECT = String.raw`${OPERATION} (?:(found no value)|(returned element|returned) (.+?)|(?:of (.+?) )?was acknowledged at (\d+\.\d{3}) s and expected (.+?))`;
+const OBSERVATION_PATTERN = String.raw`${OPERATION} (?:(found no value)|(returned element|returned) (.+?)|(?:of (.+?) )?was acknowledged at (\d+\.\d{3}) s and expected (.+?))`;
 
-interface Subject {
+interface ObservingOperation {
   readonly it: RecordedOp;
   readonly value: Json;
 }
 
-function parseSubject(ops: readonly RecordedOp[], groups: Groups): Subject {
+function parseObservation(
+  ops: readonly RecordedOp[],
+  groups: RegexCaptureGroups,
+): ObservingOperation {
   const [f, process, time, absent, verb, value] = groups;
   const it = findInvoked(ops, f, process, time);
   const [, , , , , , input, end, expected] = groups;
@@ -117,15 +132,16 @@ function parseSubject(ops: readonly RecordedOp[], groups: Groups): Subject {
   if (expected !== '') {
     const stated = parseValue(expected);
     const isTrue = same(it.input, parseValue(input)) && it.end === millisecond(end);
-    return { it, value: assertResult(isTrue && same(observed(it), stated), stated) };
+    return { it, value: assertResult(isTrue && same(observedValueOf(it), stated), stated) };
   }
   const actual = parseValue(value);
-  const isTrue = verb === 'returned element' ? holds(it.output, actual) : same(it.output, actual);
+  const isTrue =
+    verb === 'returned element' ? containsElement(it.output, actual) : same(it.output, actual);
   return { it, value: assertResult(isTrue, actual) };
 }
-const SUBJECT_GROUPS = 9;
+const OBSERVATION_GROUP_COUNT = 9;
 
-function holds(elements: Json, element: Json): boolean {
+function containsElement(elements: Json, element: Json): boolean {
   return Array.isArray(elements) && elements.some((each) => same(each as Json, element));
 }
 
@@ -154,7 +170,7 @@ const accountName = (name: Json): string =>
   typeof name === 'string' ? name : JSON.stringify(name);
 
 /** Returns the balance of each account that a read returned. */
-function balances({ output }: RecordedOp): ReadonlyMap<string, Json> {
+function balancesReadBy({ output }: RecordedOp): ReadonlyMap<string, Json> {
   const pairs = Array.isArray(output)
     ? (output as readonly (readonly [Json, Json])[])
     : Object.entries(output ?? {});
@@ -165,96 +181,108 @@ function balances({ output }: RecordedOp): ReadonlyMap<string, Json> {
 const totalOf = (it: RecordedOp): number =>
   typeof it.output === 'number'
     ? it.output
-    : [...balances(it).values()].reduce<number>((total, each) => total + Number(each), 0);
+    : [...balancesReadBy(it).values()].reduce<number>((total, each) => total + Number(each), 0);
 
 const accountOf = (text: string): string => accountName(parseValue(text));
 
-const PRIOR_STATE = String.raw`earlier operations had ended in state (.+?)`;
-const FAILED = String.raw`(?:(?:a failed|an unapplied) \w+|(?:failed|unapplied) (?:\w+ )?operations)`;
-const UNCOUNTED = String.raw`(?:, not counting (\d+) that failed ${FIRST_FAILED}${CAUSES})?`;
+const PRIOR_STATE_PATTERN = String.raw`earlier operations had ended in state (.+?)`;
+const FAILED_OPS_PATTERN = String.raw`(?:(?:a failed|an unapplied) \w+|(?:failed|unapplied) (?:\w+ )?operations)`;
+const UNCOUNTED_OPS_PATTERN = String.raw`(?:, not counting (\d+) that failed ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT})?`;
 
-const returnedSameNumber: ClaimCheck = ([f1, p1, t1, number, f2, p2, t2], ops) => {
+const returnedSameNumber: ExplanationClaimCheck = ([f1, p1, t1, number, f2, p2, t2], ops) => {
   const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
   return both[0] !== both[1] && both.every((each) => each.output === Number(number));
 };
 
-const didComplete: ClaimCheck = ([f, p, t], ops) => findInvoked(ops, f, p, t).type === 'ok';
+const didComplete: ExplanationClaimCheck = ([f, p, t], ops) =>
+  findInvoked(ops, f, p, t).type === 'ok';
 
 /** Each form of explanation: actual name, actual pattern, and the check that actual claims are true. */
-const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
+const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimCheck])[] = [
   [
     'unwritten value',
-    `${SUBJECT}, but (?:${PRIOR_STATE}, and )?no (?:deletion|\\w+ of .+?) had been invoked (by then|since)`,
+    `${OBSERVATION_PATTERN}, but (?:${PRIOR_STATE_PATTERN}, and )?no (?:deletion|\\w+ of .+?) had been invoked (by then|since)`,
     (groups, ops) => {
-      const { it, value } = parseSubject(ops, groups);
-      const [left, when] = skip(groups, SUBJECT_GROUPS);
-      const makers = ops.filter((each) => each.begin < it.end && same(written(each), value));
+      const { it, value } = parseObservation(ops, groups);
+      const [left, when] = skip(groups, OBSERVATION_GROUP_COUNT);
+      const makers = ops.filter((each) => each.begin < it.end && same(writtenValueOf(each), value));
       if (when === 'by then') return makers.length === 0;
       // "Since" has no stated time, so check that all writes were invoked before this operation and
       // that the stated state is possible.
       const last = Math.max(-1, ...makers.map(({ begin }) => begin));
       const state = left === 'absent' ? null : parseValue(left);
-      const isState = state === null || ops.some((each) => same(written(each), state));
+      const isState = state === null || ops.some((each) => same(writtenValueOf(each), state));
       return last < it.begin && isState && !same(state, value);
     },
   ],
   [
     'only failed writes',
-    `${SUBJECT}, (?:which|but) only ${FAILED} had \\w+(?: it)? ${FIRST_FAILED}${CAUSES}`,
+    `${OBSERVATION_PATTERN}, (?:which|but) only ${FAILED_OPS_PATTERN} had \\w+(?: it)? ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT}`,
     (groups, ops) => {
-      const { it, value } = parseSubject(ops, groups);
+      const { it, value } = parseObservation(ops, groups);
       const matches = (each: RecordedOp): boolean =>
-        each.begin < it.end && same(written(each), value);
+        each.begin < it.end && same(writtenValueOf(each), value);
       const others = ops.filter((each) => mayHaveApplied(each) && matches(each));
-      return others.length === 0 && verifyFailedClause(ops, skip(groups, SUBJECT_GROUPS), matches);
+      return (
+        others.length === 0 &&
+        verifyFailedClause(ops, skip(groups, OBSERVATION_GROUP_COUNT), matches)
+      );
     },
   ],
   [
     'only failed writes since the cut',
-    `${SUBJECT}, but ${PRIOR_STATE}, and since then only ${FAILED} had \\w+ (?:.+?) ${FIRST_FAILED}${CAUSES}`,
+    `${OBSERVATION_PATTERN}, but ${PRIOR_STATE_PATTERN}, and since then only ${FAILED_OPS_PATTERN} had \\w+ (?:.+?) ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT}`,
     (groups, ops) => {
-      const { it, value } = parseSubject(ops, groups);
-      const [, , process, time] = skip(groups, SUBJECT_GROUPS);
+      const { it, value } = parseObservation(ops, groups);
+      const [, , process, time] = skip(groups, OBSERVATION_GROUP_COUNT);
       const first = ops.find(
         (each) => each.begin === millisecond(time) && each.process === Number(process),
       );
-      if (first === undefined || mayHaveApplied(first) || !same(written(first), value))
+      if (first === undefined || mayHaveApplied(first) || !same(writtenValueOf(first), value))
         return false;
       return !ops.some(
         (each) =>
           mayHaveApplied(each) &&
           each.begin > first.begin &&
           each.begin < it.end &&
-          same(written(each), value),
+          same(writtenValueOf(each), value),
       );
     },
   ],
   [
     'overwritten value',
-    `${SUBJECT}, but (?:(a deletion|.+?) had been (acknowledged|read)|(the value had been ` +
-      `found absent)) ${COMPLETED_AT}${GAP}(?:; (.+?) had already been observed by (\\d+\\.\\d{3}) s, in ` +
+    `${OBSERVATION_PATTERN}, but (?:(a deletion|.+?) had been (acknowledged|read)|(the value had been ` +
+      `found absent)) ${COMPLETED_AT}${TIME_GAP_PATTERN}(?:; (.+?) had already been observed by (\\d+\\.\\d{3}) s, in ` +
       'a response to process (\\d+))?',
     (groups, ops) => {
-      const { it, value } = parseSubject(ops, groups);
-      const [what, how, absent, time, process, gap, unit] = skip(groups, SUBJECT_GROUPS);
-      const [there, thereTime, thereProcess] = skip(groups, SUBJECT_GROUPS + 7);
+      const { it, value } = parseObservation(ops, groups);
+      const [what, how, absent, time, process, gap, unit] = skip(groups, OBSERVATION_GROUP_COUNT);
+      const [there, thereTime, thereProcess] = skip(groups, OBSERVATION_GROUP_COUNT + 7);
       const other = findCompleted(ops, time, process);
       const newer = absent !== '' || what === 'a deletion' ? null : parseValue(what);
       const isTrue =
-        how === 'acknowledged' ? same(written(other), newer) : same(observed(other), newer);
+        how === 'acknowledged'
+          ? same(writtenValueOf(other), newer)
+          : same(observedValueOf(other), newer);
       if (there !== '') {
         const earlier = findCompleted(ops, thereTime, thereProcess);
         if (!same(parseValue(there), value) || earlier.end > other.end) return false;
-        if (!same(observed(earlier), value) && !same(written(earlier), value)) return false;
+        if (!same(observedValueOf(earlier), value) && !same(writtenValueOf(earlier), value))
+          return false;
       }
-      return isTrue && other.end < it.begin && !same(newer, value) && isGap(other, it, gap, unit);
+      return (
+        isTrue &&
+        other.end < it.begin &&
+        !same(newer, value) &&
+        matchesStatedTimeGap(other, it, gap, unit)
+      );
     },
   ],
   [
     'double CAS',
     `${OPERATION} of (.+?) was acknowledged at (\\d+\\.\\d{3}) s, and ${OPERATION} of (.+?) was ` +
       'acknowledged at (\\d+\\.\\d{3}) s: both expected (.+?), but the register was in that state only ' +
-      `once(?: since ${PRIOR_STATE})?`,
+      `once(?: since ${PRIOR_STATE_PATTERN})?`,
     (groups, ops) => {
       const [f1, p1, t1, , , f2, p2, t2] = groups;
       const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
@@ -262,9 +290,11 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       const value = parseValue(text);
       const until = Math.max(...both.map(({ end }) => end));
       const makers = ops.filter(
-        (each) => mayHaveApplied(each) && each.begin < until && same(written(each), value),
+        (each) => mayHaveApplied(each) && each.begin < until && same(writtenValueOf(each), value),
       );
-      const isTrue = both.every((each) => isAcknowledged(each) && same(observed(each), value));
+      const isTrue = both.every(
+        (each) => isAcknowledged(each) && same(observedValueOf(each), value),
+      );
       if (left === '') return isTrue && makers.length + (value === null ? 1 : 0) === 1;
       // "Since" has no stated time, so count only the writes invoked after the first CAS completed.
       const state = left === 'absent' ? null : parseValue(left);
@@ -274,8 +304,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'duplicate take',
-    `(\\w+)${OF_KEY} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` +
-      `invoked only (once|\\d+ times)${UNCOUNTED}`,
+    `(\\w+)${KEY_SUFFIX_PATTERN} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` +
+      `invoked only (once|\\d+ times)${UNCOUNTED_OPS_PATTERN}`,
     (groups, ops) => {
       const [take, text, takers] = groups;
       const value = parseValue(text);
@@ -296,10 +326,10 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'false empty',
-    `${OPERATION} found no element, but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}${GAP}, and ` +
+    `${OPERATION} found no element, but (\\w+) of (.+?) had been acknowledged ${COMPLETED_AT}${TIME_GAP_PATTERN}, and ` +
       '(no other \\w+ can have removed that value by then|the only other \\w+ invoked by then ' +
       'did not return that value|none of the (\\d+) other \\w+ invoked by then returned that ' +
-      `value|only ${FAILED} can have removed that value by then ${FIRST_FAILED})`,
+      `value|only ${FAILED_OPS_PATTERN} can have removed that value by then ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f, p, t, put, text, time, process, gap, unit] = groups;
       const empty = findInvoked(ops, f, p, t);
@@ -324,7 +354,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
         inside.f === put &&
         same(inside.input, value) &&
         inside.end < empty.begin &&
-        isGap(inside, empty, gap, unit) &&
+        matchesStatedTimeGap(inside, empty, gap, unit) &&
         !isOut &&
         isTrue
       );
@@ -379,7 +409,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'duplicate element',
-    `${OPERATION} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${UNCOUNTED}`,
+    `${OPERATION} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${UNCOUNTED_OPS_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, text, put, beside] = groups;
       const read = findInvoked(ops, f, p, t);
@@ -399,19 +429,21 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
     'lost element',
     `${OPERATION} did not return element (.+?), but (?:(\\w+) of that value had been ` +
-      `acknowledged|that value had been read) ${COMPLETED_AT}${GAP}`,
+      `acknowledged|that value had been read) ${COMPLETED_AT}${TIME_GAP_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, text, put, time, process, gap, unit] = groups;
       const read = findInvoked(ops, f, p, t);
       const before = findCompleted(ops, time, process);
       const value = parseValue(text);
       const was =
-        put === '' ? holds(before.output, value) : before.f === put && same(before.input, value);
+        put === ''
+          ? containsElement(before.output, value)
+          : before.f === put && same(before.input, value);
       return (
         was &&
-        !holds(read.output, value) &&
+        !containsElement(read.output, value) &&
         before.end < read.begin &&
-        isGap(before, read, gap, unit)
+        matchesStatedTimeGap(before, read, gap, unit)
       );
     },
   ],
@@ -440,7 +472,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
     'sum too high',
     `${OPERATION} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` +
-      `had been invoked by then${UNCOUNTED}`,
+      `had been invoked by then${UNCOUNTED_OPS_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, output, count, most, beside] = groups;
       const it = findInvoked(ops, f, p, t);
@@ -465,7 +497,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
     'two lock holders',
     `${OPERATION} succeeded, and so did ${OPERATION}, but (?:no release had been invoked|only ` +
-      `${FAILED} had been invoked ${FIRST_FAILED})`,
+      `${FAILED_OPS_PATTERN} had been invoked ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f1, p1, t1, f2, p2, t2, ...failedGroups] = groups;
       const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
@@ -484,8 +516,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'release without acquire',
-    `${OPERATION} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED} had ` +
-      `been invoked by then ${FIRST_FAILED})`,
+    `${OPERATION} was acknowledged, but (?:no acquire had been invoked by then|only ${FAILED_OPS_PATTERN} had ` +
+      `been invoked by then ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f, p, t, ...failedGroups] = groups;
       const it = findInvoked(ops, f, p, t);
@@ -502,8 +534,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   [
     'acquire while held',
     `${OPERATION} succeeded, but earlier operations had left the lock held(?: by process ` +
-      `(\\d+))?.*?, and (?:no release had been invoked since|only ${FAILED} had been invoked ` +
-      `since ${FIRST_FAILED})`,
+      `(\\d+))?.*?, and (?:no release had been invoked since|only ${FAILED_OPS_PATTERN} had been invoked ` +
+      `since ${FIRST_FAILED_OP_PATTERN})`,
     (groups, ops) => {
       const [f, p, t, owner, , refusedBy, refusedAt] = groups;
       const it = findInvoked(ops, f, p, t);
@@ -535,7 +567,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ['duplicate id', `${OPERATION} returned (\\d+), and so did ${OPERATION}`, returnedSameNumber],
   [
     'decreasing token',
-    `${OPERATION} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT}${GAP}: fencing ` +
+    `${OPERATION} returned token (\\d+), but token (\\d+) had been granted ${COMPLETED_AT}${TIME_GAP_PATTERN}: fencing ` +
       'tokens must increase',
     (groups, ops) => {
       const [f, p, t, token, before, time, process, gap, unit] = groups;
@@ -546,19 +578,19 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
         other.output === Number(before) &&
         Number(before) > Number(token) &&
         other.end < it.begin &&
-        isGap(other, it, gap, unit)
+        matchesStatedTimeGap(other, it, gap, unit)
       );
     },
   ],
-  ['rejected in the prior state', `${OPERATION}: .+; ${PRIOR_STATE}`, didComplete],
+  ['rejected in the prior state', `${OPERATION}: .+; ${PRIOR_STATE_PATTERN}`, didComplete],
   [
     'aborted read',
-    `${OPERATION} read (.+?) from (.+?), which only ${FAILED} had written ${FIRST_FAILED}${CAUSES}`,
+    `${OPERATION} read (.+?) from (.+?), which only ${FAILED_OPS_PATTERN} had written ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT}`,
     (groups, ops) => {
       const [f, p, t, value, key, ...failedGroups] = groups;
       const it = findInvoked(ops, f, p, t);
       const has = (parts: Json, word: string): boolean =>
-        holds(parts, [word, parseValue(key), parseValue(value)]);
+        containsElement(parts, [word, parseValue(key), parseValue(value)]);
       const matches = (each: RecordedOp): boolean =>
         each.begin < it.end && has(each.input, 'write');
       const isWritten = ops.some((each) => mayHaveApplied(each) && matches(each));
@@ -581,7 +613,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
     `${OPERATION} returned the balance (-\\d+) for account (.+?), but overdrafts are not allowed`,
     (groups, ops) => {
       const [f, p, t, balance, account] = groups;
-      return balances(findInvoked(ops, f, p, t)).get(accountOf(account)) === Number(balance);
+      return balancesReadBy(findInvoked(ops, f, p, t)).get(accountOf(account)) === Number(balance);
     },
   ],
   [
@@ -593,8 +625,8 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
       const name = accountOf(account);
       const isFound = verb === 'returned';
       const isKnown =
-        time === '' || balances(findCompleted(ops, time, process)).has(name) === !isFound;
-      return balances(findInvoked(ops, f, p, t)).has(name) === isFound && isKnown;
+        time === '' || balancesReadBy(findCompleted(ops, time, process)).has(name) === !isFound;
+      return balancesReadBy(findInvoked(ops, f, p, t)).has(name) === isFound && isKnown;
     },
   ],
   [
@@ -605,7 +637,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
   [
     'generic',
-    `(?:this operation|these (\\d+) operations)${OF_KEY} cannot be linearized: (.+)`,
+    `(?:this operation|these (\\d+) operations)${KEY_SUFFIX_PATTERN} cannot be linearized: (.+)`,
     ([count, list], ops) => {
       const spans = [...list.matchAll(/ by process (\d+) \((\d+\.\d{3}) s to (\d+\.\d{3}) s\)/g)];
       const more = Number(/\), and (\d+) more/.exec(list)?.[1] ?? 0);
@@ -618,16 +650,16 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ClaimCheck])[] = [
   ],
 ];
 
-const PATTERNS = EXPLANATION_FORMS.map(([name, pattern, check]) => ({
+const EXPLANATION_MATCHERS = EXPLANATION_FORMS.map(([name, pattern, check]) => ({
   name,
   pattern: new RegExp(`^${pattern}$`),
   check,
 }));
 
 /** Verifies the node names in an explanation and removes them. Throws if one is wrong. */
-function stripNodes(text: string, ops: readonly RecordedOp[]): string {
+function verifyAndStripNodeNames(text: string, ops: readonly RecordedOp[]): string {
   const pattern = new RegExp(
-    `(${INVOKED_BY}|${COMPLETED_AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`,
+    `(${INVOKED_BY_PATTERN}|${COMPLETED_AT}) on (\\w+)(?: \\(served by (\\w+)\\))?`,
     'g',
   );
   return text.replaceAll(pattern, (_, ...groups: readonly (string | undefined)[]) => {
@@ -651,14 +683,14 @@ function stripNodes(text: string, ops: readonly RecordedOp[]): string {
  */
 export function verifyExplanation(text: string, events: readonly HistoryEvent[]): string {
   const ops = pairEvents(events);
-  const bare = stripNodes(text, ops);
-  for (const { name, pattern, check } of PATTERNS) {
+  const bare = verifyAndStripNodeNames(text, ops);
+  for (const { name, pattern, check } of EXPLANATION_MATCHERS) {
     const found = pattern.exec(bare);
     if (found === null) continue;
     const groups = Array.from(found.slice(1), (group: string | undefined) => group ?? '');
     let why = 'the explanation is false';
     try {
-      if (check(groups as unknown as Groups, ops)) return name;
+      if (check(groups as unknown as RegexCaptureGroups, ops)) return name;
     } catch (cause) {
       why = cause instanceof Error ? cause.message : String(cause);
     }

@@ -24,7 +24,7 @@ export interface Anomaly {
 export type AnomalyEvidence = Pick<Anomaly, 'transactions' | 'sentences' | 'reasons'>;
 
 /** Returns true if the level forbids the anomaly. */
-export function refutes(anomaly: Anomaly, level: Level): boolean {
+export function violatesLevel(anomaly: Anomaly, level: Level): boolean {
   return anomaly.refutes.some((weakest) => includes(level, weakest));
 }
 
@@ -34,7 +34,7 @@ export function severityRank(anomaly: Pick<Anomaly, 'refutes'>): number {
 }
 
 /** Orders anomaly examples by severity, then by having a common name, then by brevity. */
-export function compareExamples(a: Anomaly, b: Anomaly): number {
+export function compareAnomalyExamples(a: Anomaly, b: Anomaly): number {
   const byName = Number(a.knownAs === undefined) - Number(b.knownAs === undefined);
   return severityRank(a) - severityRank(b) || byName || explanationLength(a) - explanationLength(b);
 }

@@ -4,7 +4,7 @@ import { type Level, LEVELS } from './levels.ts';
 import { decideIsolation, type IsolationOptions, type IsolationResult } from './result.ts';
 import { WorkMeter, runTask } from './task.ts';
 import { simulateDatabase } from './testing/database.ts';
-import { drawAtomicRun, randomIntegers } from './testing/draw-history.ts';
+import { drawAtomicRun, seededIntGenerator } from './testing/draw-history.ts';
 import {
   buildHistory,
   KEY_TYPES,
@@ -170,7 +170,7 @@ test('the description of a very long dependency cycle omits its middle edges', (
 });
 
 test('the incremental merge sort is stable across its sorted runs', () => {
-  const below = randomIntegers(1);
+  const below = seededIntGenerator(1);
   const items = range(70_000, (index) => ({ index, rank: below(1000) }));
   const byRank = (a: { rank: number }, b: { rank: number }): number => a.rank - b.rank;
   const sorted = runTask(new WorkMeter().sort(items, byRank));

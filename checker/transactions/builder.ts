@@ -1,8 +1,21 @@
 import type { Json } from '../history/history.ts';
 import { canonicalJson } from '../history/json.ts';
 import { NULL, type Values } from '../history/values.ts';
-import { APPEND, COMMITTED, CRASHED, NEVER, UNREAD, type TransactionHistory } from './history.ts';
-import { VERB_APPEND, isRead, SINGLE, type StepBuffer, VERB_W } from './step-buffer.ts';
+import {
+  APPEND,
+  COMMITTED,
+  CRASHED,
+  NEVER_COMPLETED,
+  UNKNOWN_READ_VERSION,
+  type TransactionHistory,
+} from './history.ts';
+import {
+  MICRO_OP_APPEND,
+  isRead,
+  SCALAR_LENGTH_MARKER,
+  type StepBuffer,
+  MICRO_OP_WRITE_SHORT,
+} from './step-buffer.ts';
 import { VersionStore } from './versions.ts';
 
 /** A transaction history that can also decode its original keys and values. */
@@ -18,16 +31,16 @@ export interface RecordedTransactions extends TransactionHistory {
 export class TransactionBuilder {
   readonly #values: Values;
   readonly #columns = {
-    invoke: new Column(),
-    complete: new Column(),
-    outcome: new Column(),
-    process: new Column(),
-    line: new Column(),
-    begin: new Column(),
-    end: new Column(),
-    version: new Column(),
-    detail: new Column(),
-    key: new Column(),
+    invoke: new GrowableInt32Array(),
+    complete: new GrowableInt32Array(),
+    outcome: new GrowableInt32Array(),
+    process: new GrowableInt32Array(),
+    line: new GrowableInt32Array(),
+    begin: new GrowableInt32Array(),
+    end: new GrowableInt32Array(),
+    version: new GrowableInt32Array(),
+    detail: new GrowableInt32Array(),
+    key: new GrowableInt32Array(),
   };
   readonly appended: number[] = [];
   readonly #versions = new VersionStore();
@@ -45,7 +58,7 @@ export class TransactionBuilder {
   invoke(position: number, process: number, line: number): number {
     const columns = this.#columns;
     columns.invoke.push(position);
-    columns.complete.push(NEVER);
+    columns.complete.push(NEVER_COMPLETED);
     columns.outcome.push(CRASHED);
     columns.process.push(process);
     columns.line.push(line);
@@ -70,13 +83,18 @@ export class TransactionBuilder {
       const number = this.#keyNumber(numbers[i + 1] as number);
       key.push(number);
       if (!isRead(verb)) {
-        const error = this.#write(verb, value);
+        const error = this.#addWriteOperation(verb, value);
         if (error !== undefined) return error;
       } else if (outcome === COMMITTED) {
-        const error = this.#read(number, value, numbers[i + 3] as number, steps.elements);
+        const error = this.#addReadOperation(
+          number,
+          value,
+          numbers[i + 3] as number,
+          steps.elements,
+        );
         if (error !== undefined) return error;
       } else {
-        version.push(UNREAD);
+        version.push(UNKNOWN_READ_VERSION);
         detail.push(-1);
       }
     }
@@ -116,20 +134,25 @@ export class TransactionBuilder {
     };
   }
 
-  #write(verb: number, value: number): string | undefined {
-    const isAppend = verb === VERB_APPEND;
+  #addWriteOperation(verb: number, value: number): string | undefined {
+    const isAppend = verb === MICRO_OP_APPEND;
     if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED_TYPES_MESSAGE;
     if (!isAppend && value === NULL)
       return 'a write has no value (nil is reserved for absent keys)';
-    this.#hasElleWrites ||= isAppend || verb === VERB_W;
+    this.#hasElleWrites ||= isAppend || verb === MICRO_OP_WRITE_SHORT;
     this.#columns.version.push(APPEND);
     this.#columns.detail.push(this.appended.push(value) - 1);
     return undefined;
   }
 
-  #read(key: number, value: number, length: number, elements: number[]): string | undefined {
+  #addReadOperation(
+    key: number,
+    value: number,
+    length: number,
+    elements: number[],
+  ): string | undefined {
     const { detail, version } = this.#columns;
-    if (length !== SINGLE) {
+    if (length !== SCALAR_LENGTH_MARKER) {
       if ((this.hasRegisters ??= false)) return MIXED_TYPES_MESSAGE;
       version.push(this.#versions.intern(key, elements, value, length));
       detail.push(length);
@@ -161,7 +184,7 @@ function formatValue(value: Json): string {
 }
 
 /** A growable array of 32-bit integers. */
-class Column {
+class GrowableInt32Array {
   #cells = new Int32Array(1 << 10);
   length = 0;
 

@@ -1,20 +1,20 @@
 import { NULL, type Values } from '../history/values.ts';
 
 /** The result for a token that the cursor does not support. No value id is this large. */
-export const NO_VALUE = 0x7fff_ffff;
+export const UNSUPPORTED_TOKEN_ID = 0x7fff_ffff;
 
 const [RETURN, SPACE, QUOTE, COMMA, MINUS, ZERO] = [0x0d, 0x20, 0x22, 0x2c, 0x2d, 0x30];
 const [COLON, BACKSLASH, CLOSE_LIST] = [0x3a, 0x5c, 0x5d];
 /** A double represents every integer with this many digits exactly. */
-const DIGITS_MAX = 15;
+const EXACT_DIGITS_MAX = 15;
 const TIME_DIGITS_MAX = 19;
 
 function buildByteTable(isSet: (character: string) => boolean): Uint8Array {
   return Uint8Array.from({ length: 256 }, (_, byte) => Number(isSet(String.fromCharCode(byte))));
 }
 
-const IN_KEYWORD = buildByteTable((character) => /[\w.*+!?<>=/-]/.test(character));
-const ENDS_TOKEN = buildByteTable((character) => ' ,]}'.includes(character));
+const KEYWORD_BYTE_TABLE = buildByteTable((character) => /[\w.*+!?<>=/-]/.test(character));
+const TOKEN_DELIMITER_TABLE = buildByteTable((character) => ' ,]}'.includes(character));
 
 /**
  * Reads simple JSON or EDN tokens from bytes: integers, ASCII strings without escapes, keywords,
@@ -55,7 +55,7 @@ export class ByteCursor {
   token(token: Uint8Array): boolean {
     if (!this.#startsWith(token)) return false;
     const end = this.at + token.length;
-    if (token[0] !== QUOTE && ENDS_TOKEN[this.bytes[end] as number] === 0) return false;
+    if (token[0] !== QUOTE && TOKEN_DELIMITER_TABLE[this.bytes[end] as number] === 0) return false;
     this.at = end;
     return true;
   }
@@ -68,12 +68,12 @@ export class ByteCursor {
 
   open(bracket: number): boolean {
     if (this.bytes[this.at] !== bracket) return false;
-    this.at = this.#afterSpaces(this.at + 1);
+    this.at = this.#offsetAfterSpaces(this.at + 1);
     return true;
   }
 
   close(bracket: number): boolean {
-    const at = this.#afterSpaces(this.at);
+    const at = this.#offsetAfterSpaces(this.at);
     if (this.bytes[at] !== bracket) return false;
     this.at = at + 1;
     return true;
@@ -81,16 +81,16 @@ export class ByteCursor {
 
   /** Consumes the separator between a field name and its value. */
   colon(): boolean {
-    return this.#punctuation(COLON);
+    return this.#consumePunctuation(COLON);
   }
 
   /** Consumes the separator between two elements or fields. */
   separator(): boolean {
-    return this.#punctuation(COMMA);
+    return this.#consumePunctuation(COMMA);
   }
 
   skipLineEnd(): void {
-    this.at = this.#afterSpaces(this.at);
+    this.at = this.#offsetAfterSpaces(this.at);
     if (this.bytes[this.at] === RETURN) this.at++;
   }
 
@@ -98,21 +98,22 @@ export class ByteCursor {
   atom(): number {
     const { bytes, at: start } = this;
     const first = bytes[start] as number;
-    if ((first - ZERO) >>> 0 <= 9 || first === MINUS) return this.#integer();
+    if ((first - ZERO) >>> 0 <= 9 || first === MINUS) return this.#readInteger();
     let at = start + 1;
     if (first === QUOTE) {
       for (let byte = bytes[at] as number; byte !== QUOTE; byte = bytes[++at] as number) {
-        if (byte < SPACE || byte > 0x7e || byte === BACKSLASH) return NO_VALUE;
+        if (byte < SPACE || byte > 0x7e || byte === BACKSLASH) return UNSUPPORTED_TOKEN_ID;
       }
       this.at = at + 1;
       return this.#values.ascii(bytes, start + 1, at);
     }
     if (first !== COLON || !this.#isEdn) {
       const literal = this.oneOf(this.#literals);
-      return literal < 0 ? NO_VALUE : (this.#literalIds[literal] as number);
+      return literal < 0 ? UNSUPPORTED_TOKEN_ID : (this.#literalIds[literal] as number);
     }
-    while (IN_KEYWORD[bytes[at] as number] === 1) at++;
-    if (at === start + 1 || ENDS_TOKEN[bytes[at] as number] === 0) return NO_VALUE;
+    while (KEYWORD_BYTE_TABLE[bytes[at] as number] === 1) at++;
+    if (at === start + 1 || TOKEN_DELIMITER_TABLE[bytes[at] as number] === 0)
+      return UNSUPPORTED_TOKEN_ID;
     this.at = at;
     return this.#values.ascii(bytes, start + 1, at);
   }
@@ -138,10 +139,10 @@ export class ByteCursor {
         begin = at + 1;
       } else break;
     }
-    this.at = this.#afterSpaces(begin);
+    this.at = this.#offsetAfterSpaces(begin);
     do {
       const id = this.atom();
-      if (id === NO_VALUE) return -1;
+      if (id === UNSUPPORTED_TOKEN_ID) return -1;
       ids[count++] = id;
       if (this.close(CLOSE_LIST)) return count;
     } while (this.separator());
@@ -163,12 +164,12 @@ export class ByteCursor {
     return true;
   }
 
-  #integer(): number {
+  #readInteger(): number {
     const { bytes } = this;
     const isNegative = bytes[this.at] === MINUS;
     const start = isNegative ? this.at + 1 : this.at;
-    const end = this.#digitsEnd(start, DIGITS_MAX);
-    if (end < 0) return NO_VALUE;
+    const end = this.#digitsEnd(start, EXACT_DIGITS_MAX);
+    if (end < 0) return UNSUPPORTED_TOKEN_ID;
     let number = 0;
     for (let at = start; at < end; at++) number = number * 10 + (bytes[at] as number) - ZERO;
     this.at = end;
@@ -182,23 +183,23 @@ export class ByteCursor {
     while (((bytes[end] as number) - ZERO) >>> 0 <= 9) end++;
     const count = end - start;
     const isCanonical = count === 1 || (count > 1 && count <= max && bytes[start] !== ZERO);
-    return isCanonical && ENDS_TOKEN[bytes[end] as number] === 1 ? end : -1;
+    return isCanonical && TOKEN_DELIMITER_TABLE[bytes[end] as number] === 1 ? end : -1;
   }
 
   /** Consumes `character` in JSON. In EDN, any spaces and commas separate tokens. */
-  #punctuation(character: number): boolean {
+  #consumePunctuation(character: number): boolean {
     const { bytes } = this;
-    let at = this.#afterSpaces(this.at);
+    let at = this.#offsetAfterSpaces(this.at);
     if (this.#isEdn) {
       while (bytes[at] === COMMA || bytes[at] === SPACE) at++;
       if (at === this.at) return false;
-    } else if (bytes[at] === character) at = this.#afterSpaces(at + 1);
+    } else if (bytes[at] === character) at = this.#offsetAfterSpaces(at + 1);
     else return false;
     this.at = at;
     return true;
   }
 
-  #afterSpaces(start: number): number {
+  #offsetAfterSpaces(start: number): number {
     let at = start;
     while (this.bytes[at] === SPACE) at++;
     return at;

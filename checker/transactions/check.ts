@@ -2,11 +2,11 @@ import type { Anomaly } from './anomaly.ts';
 import { IsolationBudget, type TransactionOptions } from './budget.ts';
 import type { CheckContext } from './context.ts';
 import { decideLevels } from './decide-levels.ts';
-import { Findings, type UnknownReason } from './findings.ts';
+import { IsolationFindings, type UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
 import { includes, type Level, LEVELS, needsRealTime } from './levels.ts';
-import { inferLists } from './lists/check.ts';
-import { inferRegisters } from './registers/check.ts';
+import { inferListDependencies } from './lists/check.ts';
+import { inferRegisterDependencies } from './registers/check.ts';
 import { WorkMeter, runTask, type Task } from './task.ts';
 import { type RepeatedValueError, WriteIndex } from './writes.ts';
 
@@ -47,9 +47,9 @@ export function* decideTransactions(
   budget: IsolationBudget,
   wanted: Level | undefined,
 ): Task<TransactionVerdict | RepeatedValueError> {
-  const findings = new Findings();
+  const findings = new IsolationFindings();
   const error = yield* budget.run(
-    check({ history, meter: new WorkMeter(), budget, findings }, wanted),
+    runIsolationCheck({ history, meter: new WorkMeter(), budget, findings }, wanted),
   );
   if (error !== undefined) return error;
   const levels = Object.fromEntries(LEVELS.map((level) => [level, findings.verdict(level)]));
@@ -73,7 +73,7 @@ export function* decideTransactions(
   };
 }
 
-function* check(
+function* runIsolationCheck(
   context: CheckContext,
   wanted: Level | undefined,
 ): Task<RepeatedValueError | undefined> {
@@ -83,7 +83,7 @@ function* check(
   }
   const writes = yield* WriteIndex.build(history, meter);
   if (!(writes instanceof WriteIndex)) return writes;
-  const infer = history.hasRegisters === true ? inferRegisters : inferLists;
+  const infer = history.hasRegisters === true ? inferRegisterDependencies : inferListDependencies;
   yield* decideLevels(context, yield* infer(context, writes), wanted);
   return undefined;
 }

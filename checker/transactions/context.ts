@@ -1,5 +1,5 @@
 import type { IsolationBudget } from './budget.ts';
-import type { Findings } from './findings.ts';
+import type { IsolationFindings } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
 import type { WorkMeter } from './task.ts';
 
@@ -8,5 +8,5 @@ export interface CheckContext {
   readonly history: TransactionHistory;
   readonly meter: WorkMeter;
   readonly budget: IsolationBudget;
-  readonly findings: Findings;
+  readonly findings: IsolationFindings;
 }

@@ -1,5 +1,5 @@
 import { SESSION } from './edges.ts';
-import { START_TO_COMMIT, type Graph } from './graph.ts';
+import { START_TO_COMMIT_EDGE, type Graph } from './graph.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** An edge of a cycle between two transaction nodes. */
@@ -28,10 +28,10 @@ export function* mergeSessionEdges<T extends CycleEdge>(
 }
 
 /** The maximum number of edges that the search for a shorter cycle examines. */
-const EDGES_MAX = 30_000_000;
+const EXAMINED_EDGES_MAX = 30_000_000;
 
 /**
- * Finds the cycle with the fewest transactions, or the best one so far after `EDGES_MAX` edges.
+ * Finds the cycle with the fewest transactions, or the best one so far after `EXAMINED_EDGES_MAX` edges.
  *
  * @param component - the strongly connected component of each node
  * @param transactions - the number of transaction nodes, which have the lowest numbers
@@ -48,7 +48,8 @@ export function* findShortestCycle(
   const search = new BreadthFirstCycleSearch(graph, component, transactions, meter);
   let best: readonly CycleEdge[] | undefined;
   for (const start of starts) {
-    if (best !== undefined && (search.edgesExamined > EDGES_MAX || best.length === 2)) break;
+    if (best !== undefined && (search.edgesExamined > EXAMINED_EDGES_MAX || best.length === 2))
+      break;
     best = (yield* search.from(start << graph.shift, best?.length ?? Infinity)) ?? best;
   }
   return best;
@@ -88,12 +89,16 @@ class BreadthFirstCycleSearch {
       const frontier = { start, limit, distance, reached, further: [] };
       // Edges that lead to no other transaction have length 0, so `reached` grows during this loop.
       for (let i = 0; i < reached.length; i++) {
-        if (this.#meter.spend(HEAVY_STEP_COST + this.#expand(reached[i] as number, frontier)))
+        if (
+          this.#meter.spend(
+            HEAVY_STEP_COST + this.#relaxOutgoingEdges(reached[i] as number, frontier),
+          )
+        )
           yield;
       }
       // No node that is reached later can shorten the cycle.
       if (this.#search[start] === search && this.#distance[start] === distance + 1) {
-        return yield* this.#links(start);
+        return yield* this.#traceCycleEdges(start);
       }
       reached = frontier.further;
     }
@@ -101,7 +106,10 @@ class BreadthFirstCycleSearch {
   }
 
   /** Relaxes the outgoing edges of a node, and returns their number. */
-  #expand(node: number, { start, limit, distance, reached, further }: Frontier): number {
+  #relaxOutgoingEdges(
+    node: number,
+    { start, limit, distance, reached, further }: SearchFrontier,
+  ): number {
     const { begin, to, kind, shift } = this.#graph;
     const search = this.#searches;
     const isStale = this.#search[node] === search && this.#distance[node] !== distance;
@@ -111,7 +119,7 @@ class BreadthFirstCycleSearch {
     for (let edge = first; edge < end; edge++) {
       const target = to[edge] as number;
       if (this.#component[target] !== this.#component[start]) continue;
-      const isFree = kind[edge] === START_TO_COMMIT || target >> shift >= this.#transactions;
+      const isFree = kind[edge] === START_TO_COMMIT_EDGE || target >> shift >= this.#transactions;
       const targetDistance = distance + Number(!isFree);
       if (targetDistance >= limit) continue;
       const isKnown = this.#search[target] === search;
@@ -126,7 +134,7 @@ class BreadthFirstCycleSearch {
     return end - first;
   }
 
-  *#links(start: number): Task<readonly CycleEdge[]> {
+  *#traceCycleEdges(start: number): Task<readonly CycleEdge[]> {
     const { kind, shift } = this.#graph;
     const links: CycleEdge[] = [];
     let to = start >> shift;
@@ -145,7 +153,7 @@ class BreadthFirstCycleSearch {
 }
 
 /** The nodes at the current distance from `start`, and those at the next distance. */
-interface Frontier {
+interface SearchFrontier {
   readonly start: number;
   readonly limit: number;
   readonly distance: number;

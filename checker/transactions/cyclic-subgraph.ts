@@ -6,8 +6,8 @@ import {
   WRITE_READ,
   WRITE_WRITE,
 } from './edges.ts';
-import { findComponents, buildGraph } from './graph.ts';
-import { NEVER, NO_PROCESS, type TransactionHistory } from './history.ts';
+import { findStrongComponents, buildGraph } from './graph.ts';
+import { NEVER_COMPLETED, NO_PROCESS, type TransactionHistory } from './history.ts';
 import { type WorkMeter, type Task } from './task.ts';
 
 /** The subgraph of the transactions that lie on cycles. The rest of the graph violates no level. */
@@ -26,8 +26,8 @@ export function* extractCyclicSubgraph(
   meter: WorkMeter,
 ): Task<CyclicSubgraph | undefined> {
   const all =
-    WRITE_WRITE | WRITE_READ | READ_WRITE | REAL_TIME | (needsSessions(history) ? SESSION : 0);
-  const component = yield* findComponents(yield* buildGraph(edges, all, meter), meter);
+    WRITE_WRITE | WRITE_READ | READ_WRITE | REAL_TIME | (needsSessionEdges(history) ? SESSION : 0);
+  const component = yield* findStrongComponents(yield* buildGraph(edges, all, meter), meter);
   const members = new Int32Array(component.length);
   for (let i = 0; i < edges.transactions; i++) {
     const group = component[i] as number;
@@ -58,7 +58,7 @@ export function* extractCyclicSubgraph(
  * Returns true if real-time order does not imply session order: if the history lacks real time, or
  * a transaction starts exactly when the previous one of its process ends.
  */
-function needsSessions({
+function needsSessionEdges({
   size,
   invoke,
   complete,
@@ -71,7 +71,7 @@ function needsSessions({
     const group = process[i] as number;
     if (group === NO_PROCESS) continue;
     if ((ends[group] ?? -1) > (invoke[i] as number)) return true;
-    if (complete[i] !== NEVER) ends[group] = complete[i] as number;
+    if (complete[i] !== NEVER_COMPLETED) ends[group] = complete[i] as number;
   }
   return false;
 }
@@ -91,7 +91,7 @@ export function* findCycleStarts(
    * The entry of a junction is the earliest completion among its successors. `addAntiDependencies`
    * adds the outgoing edges of its junctions first.
    */
-  const ends = new Int32Array(edges.size).fill(NEVER);
+  const ends = new Int32Array(edges.size).fill(NEVER_COMPLETED);
   for (let i = 0; i < rows.length; i++) ends[i] = complete[rows[i] as number] as number;
   const lags = new Float64Array(rows.length).fill(-Infinity);
   const suspects: number[] = [];

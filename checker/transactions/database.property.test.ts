@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { scaleRuns } from '../testing/runs.ts';
 import { includes, LEVELS } from './levels.ts';
-import { checkSimulated } from './testing/cross-check.ts';
+import { checkSimulatedDatabase } from './testing/cross-check.ts';
 import { KEY_TYPES } from './testing/small-history.ts';
 
 const CASES = KEY_TYPES.flatMap((objects) => LEVELS.map((level) => [objects, level] as const));
@@ -9,7 +9,7 @@ const CASES = KEY_TYPES.flatMap((objects) => LEVELS.map((level) => [objects, lev
 test.each(CASES)(
   '%s: a simulated database that provides %s is never reported to violate that level',
   (objects, level) => {
-    const broken = checkSimulated(level, objects, scaleRuns(80));
+    const broken = checkSimulatedDatabase(level, objects, scaleRuns(80));
     // The simulation is not much stronger than required: every stronger level is sometimes violated.
     const stronger = LEVELS.filter((other) => other !== level && includes(other, level));
     // Without predicate reads, repeatable read implies serializability.

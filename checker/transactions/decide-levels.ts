@@ -1,6 +1,6 @@
 import type { CheckContext } from './context.ts';
 import type { CyclicSubgraph } from './cyclic-subgraph.ts';
-import { CycleFinder, type StepResolver } from './find-cycles.ts';
+import { CycleFinder, type EdgeCauseResolver } from './find-cycles.ts';
 import { includes, type Level, LEVELS, needsRealTime } from './levels.ts';
 import type { SearchLimit } from './search/order-writes.ts';
 import { WorkMeter, type Task } from './task.ts';
@@ -9,7 +9,7 @@ import { WorkMeter, type Task } from './task.ts';
 export interface InferredDependencies {
   /** The cyclic subgraph of the known dependencies. */
   readonly core: CyclicSubgraph | undefined;
-  readonly stepOf: StepResolver;
+  readonly stepOf: EdgeCauseResolver;
   /** The number of transactions that take part in a search. */
   readonly searched: number;
   /** Returns true if cycle detection on the known dependencies may leave a level undecided. */

@@ -2,11 +2,11 @@ import { assertNever } from '../assert.ts';
 import type { Anomaly, Step } from './anomaly.ts';
 import { describeUnknownOutcome, describeKey } from './describe.ts';
 import { CRASHED, type TransactionHistory } from './history.ts';
-import { classify, commonName, rotateToAntiDependency } from './names.ts';
+import { mildestCycleClass, textbookAnomalyName, rotateToAntiDependency } from './names.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The maximum number of write orders to justify in a report. The verifier replays all of them. */
-const REASONS_MAX = 8;
+const JUSTIFIED_ORDERS_MAX = 8;
 /** Descriptions omit the middle of longer cycles. The verifier replays all edges. */
 const [EDGES_MAX, REASON_EDGES_MAX] = [200, 12];
 
@@ -42,15 +42,15 @@ export function* describeCycle(
       if (!('otherwise' in step) || step.otherwise === undefined || cycles.has(step.otherwise))
         continue;
       cycles.add(step.otherwise);
-      if (reasons.length === REASONS_MAX) {
+      if (reasons.length === JUSTIFIED_ORDERS_MAX) {
         unexplained.add(
           `${step.key} ${[step.before ?? 0, step.after].toSorted((a, b) => a - b).join(' ')}`,
         );
         continue;
       }
       const scope = each === cycle ? '' : 'in those alternative orders, ';
-      const otherwise = describeInline(history, step.otherwise, nameOf);
-      reasons.push(`${scope}${describeOrder(history, step)}: ${otherwise}`);
+      const otherwise = describeCycleInline(history, step.otherwise, nameOf);
+      reasons.push(`${scope}${describeWriteOrder(history, step)}: ${otherwise}`);
     }
   }
   if (unexplained.size > 0) {
@@ -59,8 +59,11 @@ export function* describeCycle(
       `the order of ${unexplained.size} more ${pairs} of writes follows in the same way`,
     );
   }
-  const { name, refutes } = yield* classify([...cycles], meter);
-  const knownAs = (yield* classify([cycle], meter)).name === name ? commonName(cycle) : undefined;
+  const { name, refutes } = yield* mildestCycleClass([...cycles], meter);
+  const knownAs =
+    (yield* mildestCycleClass([cycle], meter)).name === name
+      ? textbookAnomalyName(cycle)
+      : undefined;
   // Read uncommitted allows reads of aborted appends, which are not part of any order.
   const doubtful = name === 'G0' && cycle.find(({ from }) => history.outcome[from] === CRASHED);
   if (doubtful) reasons.push(describeUnknownOutcome(nameOf(doubtful.from)));
@@ -76,7 +79,7 @@ export function* describeCycle(
 }
 
 /** Introduces the cycle that the opposite order of two writes would close. */
-function describeOrder(
+function describeWriteOrder(
   history: TransactionHistory,
   step: Extract<Step, { readonly after: number }>,
 ): string {
@@ -87,7 +90,7 @@ function describeOrder(
     : `no transaction read ${before} or ${after} in ${key}. If ${after} was appended first, this cycle arises instead`;
 }
 
-function describeInline(
+function describeCycleInline(
   history: TransactionHistory,
   cycle: readonly Step[],
   nameOf: TransactionNamer,

@@ -9,14 +9,14 @@ import {
 } from './history.ts';
 
 /** Longer lists and transactions are abbreviated in the middle. */
-const ELEMENTS_MAX = 12;
-const OPERATIONS_MAX = 40;
+const SHOWN_ELEMENTS_MAX = 12;
+const SHOWN_OPERATIONS_MAX = 40;
 
 /** Formats a transaction on one line, such as `line 7, process 2: r x [1 2], append x 3`. */
 export function describeTransaction(history: TransactionHistory, row: number): string {
   const { begin, end, outcome, process } = history;
   const first = begin[row] as number;
-  const steps = abbreviate((end[row] as number) - first, OPERATIONS_MAX, (i) =>
+  const steps = abbreviateList((end[row] as number) - first, SHOWN_OPERATIONS_MAX, (i) =>
     describeOperation(history, first + i),
   );
   const session = process[row] as number;
@@ -62,7 +62,7 @@ export function describeList(
   values: readonly number[],
   length: number = values.length,
 ): string {
-  return `[${abbreviate(length, ELEMENTS_MAX, (i) => nameOfValue(values[i] as number)).join(' ')}]`;
+  return `[${abbreviateList(length, SHOWN_ELEMENTS_MAX, (i) => nameOfValue(values[i] as number)).join(' ')}]`;
 }
 
 /**
@@ -70,7 +70,7 @@ export function describeList(
  *
  * @param owner - the transaction of each operation
  */
-export function describeReads(
+export function describeConflictingReads(
   history: TransactionHistory,
   owner: Int32Array,
   [first, second]: readonly [number, number],
@@ -98,7 +98,7 @@ export function describeUnknownOutcome(subject: string): string {
   );
 }
 
-function abbreviate(count: number, max: number, describe: (index: number) => string): string[] {
+function abbreviateList(count: number, max: number, describe: (index: number) => string): string[] {
   const range = (first: number, length: number): string[] =>
     Array.from({ length }, (_, i) => describe(first + i));
   if (count <= max) return range(0, count);

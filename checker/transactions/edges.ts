@@ -37,7 +37,7 @@ export class DependencyEdges {
 
   add(from: number, to: number, kind: number): void {
     const at = this.count++;
-    if (at === this.#kind.length) this.#grow();
+    if (at === this.#kind.length) this.#growEdgeArrays();
     this.#from[at] = from;
     this.#to[at] = to;
     this.#kind[at] = kind;
@@ -90,7 +90,7 @@ export class DependencyEdges {
     };
   }
 
-  #grow(): void {
+  #growEdgeArrays(): void {
     const [from, to, kind] = [this.#from, this.#to, this.#kind];
     const length = 2 * kind.length + 1024;
     this.#from = new Int32Array(length);

@@ -2,24 +2,24 @@ import { findSemanticField } from '../format/field-names.ts';
 import type { Json } from '../history/history.ts';
 import { fieldsOf } from '../history/json.ts';
 import { NULL, type Values } from '../history/values.ts';
-import { ByteCursor, NO_VALUE } from './byte-cursor.ts';
-import { isRead, SINGLE, StepBuffer, VERBS } from './step-buffer.ts';
+import { ByteCursor, UNSUPPORTED_TOKEN_ID } from './byte-cursor.ts';
+import { isRead, SCALAR_LENGTH_MARKER, StepBuffer, MICRO_OP_NAMES } from './step-buffer.ts';
 
-/** Indexes into `TYPES`. */
-export const INVOKE = 0;
-export const OK = 1;
-export const INFO = 3;
-const TYPES = ['invoke', 'ok', 'fail', 'info'];
+/** Indexes into `EVENT_TYPE_NAMES`. */
+export const EVENT_TYPE_INVOKE = 0;
+export const EVENT_TYPE_OK = 1;
+export const EVENT_TYPE_INFO = 3;
+const EVENT_TYPE_NAMES = ['invoke', 'ok', 'fail', 'info'];
 
-const FIELDS = ['type', 'process', 'f', 'value', 'time', 'applied'];
+const EVENT_FIELD_NAMES = ['type', 'process', 'f', 'value', 'time', 'applied'];
 const [TYPE, PROCESS, F, VALUE, TIME, APPLIED] = [0, 1, 2, 3, 4, 5];
 /** EDN has no field aliases, but the general reader also interprets these names. */
 const OTHER_EDN_FIELDS = ['key', 'input', 'output', 'start', 'end'];
 /** The maximum number of fields. Duplicates are detected with one bit per field. */
-const FIELDS_MAX = 30;
+const EVENT_FIELDS_MAX = 30;
 
 const [NEWLINE, OPEN_LIST, CLOSE_LIST, OPEN_MAP, CLOSE_MAP] = [0x0a, 0x5b, 0x5d, 0x7b, 0x7d];
-const JEPSEN_TAG = new TextEncoder().encode('#jepsen.history.Op');
+const JEPSEN_OP_TAG_BYTES = new TextEncoder().encode('#jepsen.history.Op');
 
 /**
  * Reads one transaction event from a line of JSON or EDN. `scan` reads the common spelling directly
@@ -27,7 +27,7 @@ const JEPSEN_TAG = new TextEncoder().encode('#jepsen.history.Op');
  * general reader might interpret differently.
  */
 export class EventScanner {
-  type: number = INVOKE;
+  type: number = EVENT_TYPE_INVOKE;
   /** The value id of the process, or NULL if the event names none. */
   process: number = NULL;
   isApplied = true;
@@ -43,20 +43,20 @@ export class EventScanner {
   readonly #txn: Uint8Array;
   readonly #false: number;
   readonly #true: number;
-  /** `FIELDS`, followed by the ignored fields seen so far. */
-  readonly #names = [...FIELDS];
+  /** `EVENT_FIELD_NAMES`, followed by the ignored fields seen so far. */
+  readonly #names = [...EVENT_FIELD_NAMES];
   readonly #fields: Uint8Array[];
   /** The field order of the previous line, which most lines repeat. */
-  readonly #order = new Int32Array(FIELDS_MAX + 1);
+  readonly #order = new Int32Array(EVENT_FIELDS_MAX + 1);
 
   constructor(values: Values, isEdn: boolean) {
     const cursor = new ByteCursor(values, isEdn);
     this.#values = values;
     this.#cursor = cursor;
     this.#isEdn = isEdn;
-    this.#types = TYPES.map((name) => cursor.encodeToken(name));
-    this.#verbs = VERBS.map((name) => cursor.encodeToken(name));
-    this.#fields = FIELDS.map((name) => cursor.encodeToken(name));
+    this.#types = EVENT_TYPE_NAMES.map((name) => cursor.encodeToken(name));
+    this.#verbs = MICRO_OP_NAMES.map((name) => cursor.encodeToken(name));
+    this.#fields = EVENT_FIELD_NAMES.map((name) => cursor.encodeToken(name));
     this.#txn = cursor.encodeToken('txn');
     [this.#false, this.#true] = [values.boolean(false), values.boolean(true)];
   }
@@ -66,9 +66,9 @@ export class EventScanner {
     const cursor = this.#cursor;
     cursor.bytes = bytes;
     cursor.at = start;
-    if (this.#isEdn) cursor.prefix(JEPSEN_TAG);
+    if (this.#isEdn) cursor.prefix(JEPSEN_OP_TAG_BYTES);
     if (!cursor.open(OPEN_MAP)) return -1;
-    this.#reset();
+    this.#resetEventFields();
     let seen = 0;
     for (let i = 0; ; i++) {
       const expected = this.#order[i] as number;
@@ -91,17 +91,17 @@ export class EventScanner {
     const fields = fieldsOf(event);
     const { type, process = null, f = 'txn', value = null, time = null, applied = true } = fields;
     if (!Object.keys(fields).every((name) => this.#registerField(name))) return false;
-    this.#reset();
-    this.type = TYPES.findIndex((name) => name === type);
+    this.#resetEventFields();
+    this.type = EVENT_TYPE_NAMES.findIndex((name) => name === type);
     this.process = this.#values.id(process);
     this.isApplied = applied === true;
-    if (this.type < 0 || typeof applied !== 'boolean' || !this.#takeTime(time)) return false;
+    if (this.type < 0 || typeof applied !== 'boolean' || !this.#parseEventTime(time)) return false;
     if (process === 'nemesis') return true;
     const { steps } = this;
     return f === 'txn' && steps.decode(this.#values, this.#values.id(value), false) === undefined;
   }
 
-  #reset(): void {
+  #resetEventFields(): void {
     this.type = -1;
     this.process = NULL;
     this.isApplied = true;
@@ -116,7 +116,7 @@ export class EventScanner {
     if (this.#isEdn ? OTHER_EDN_FIELDS.includes(name) : findSemanticField(name) !== undefined) {
       return false;
     }
-    if (this.#names.length < FIELDS_MAX && /^[a-z][\w-]*$/i.test(name)) {
+    if (this.#names.length < EVENT_FIELDS_MAX && /^[a-z][\w-]*$/i.test(name)) {
       this.#names.push(name);
       this.#fields.push(this.#cursor.encodeToken(name));
     }
@@ -124,7 +124,7 @@ export class EventScanner {
   }
 
   /** The parsers return an integer above 2^53 as a string of digits. */
-  #takeTime(time: Json): boolean {
+  #parseEventTime(time: Json): boolean {
     if (time === null) return true;
     const digits = typeof time === 'number' || typeof time === 'string' ? String(time) : '';
     if (!/^\d{1,19}$/.test(digits)) return false;
@@ -141,11 +141,11 @@ export class EventScanner {
         return this.type >= 0;
       case PROCESS:
         this.process = cursor.atom();
-        return this.process !== NO_VALUE;
+        return this.process !== UNSUPPORTED_TOKEN_ID;
       case F:
         return cursor.token(this.#txn);
       case VALUE:
-        return cursor.open(OPEN_LIST) ? this.#scanSteps() : cursor.atom() === NULL;
+        return cursor.open(OPEN_LIST) ? this.#scanMicroOperations() : cursor.atom() === NULL;
       case TIME:
         if (!cursor.digits()) return false;
         this.timeBillions = cursor.billions;
@@ -157,11 +157,11 @@ export class EventScanner {
         return this.isApplied || applied === this.#false;
       }
       default:
-        return cursor.digits() || cursor.atom() !== NO_VALUE;
+        return cursor.digits() || cursor.atom() !== UNSUPPORTED_TOKEN_ID;
     }
   }
 
-  #scanSteps(): boolean {
+  #scanMicroOperations(): boolean {
     const cursor = this.#cursor;
     const { steps } = this;
     if (cursor.close(CLOSE_LIST)) return true;
@@ -169,7 +169,7 @@ export class EventScanner {
       const verb = cursor.open(OPEN_LIST) ? cursor.oneOf(this.#verbs) : -1;
       if (verb < 0 || !cursor.separator()) return false;
       const key = cursor.atom();
-      if (key === NO_VALUE || !cursor.separator()) return false;
+      if (key === UNSUPPORTED_TOKEN_ID || !cursor.separator()) return false;
       if (isRead(verb) && cursor.open(OPEN_LIST)) {
         const offset = steps.elementsUsed;
         steps.elementsUsed = cursor.readAtoms(steps.elements, offset);
@@ -177,8 +177,8 @@ export class EventScanner {
         steps.add(verb, key, offset, steps.elementsUsed - offset);
       } else {
         const value = cursor.atom();
-        if (value === NO_VALUE) return false;
-        steps.add(verb, key, value, SINGLE);
+        if (value === UNSUPPORTED_TOKEN_ID) return false;
+        steps.add(verb, key, value, SCALAR_LENGTH_MARKER);
       }
       if (!cursor.close(CLOSE_LIST)) return false;
       if (cursor.close(CLOSE_LIST)) return true;

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { scaleRuns } from '../testing/runs.ts';
 import { LEVELS } from './levels.ts';
 import { judgeIsolation, type ReportedAnomaly } from './result.ts';
-import { drawCase } from './testing/cross-check.ts';
+import { generateRandomCase } from './testing/cross-check.ts';
 import { simulateDatabase } from './testing/database.ts';
-import { checkFacts, STATEMENT_FORMS } from './testing/fact-check.ts';
+import { verifyAnomalyStatements, STATEMENT_TEMPLATES } from './testing/fact-check.ts';
 import {
   buildHistory,
   toJsonLines,
@@ -46,7 +46,8 @@ function withNumberKey({ small, setting }: Case): Case {
 }
 
 function drawAnyCase(seed: number): Case {
-  if (seed % 40 !== 1) return seed % 7 === 0 ? withNumberKey(drawCase(seed)) : drawCase(seed);
+  if (seed % 40 !== 1)
+    return seed % 7 === 0 ? withNumberKey(generateRandomCase(seed)) : generateRandomCase(seed);
   const level = LEVELS[Math.floor(seed / 40) % LEVELS.length] ?? 'serializable';
   return { small: simulateDatabase(level, { seed, transactions: 60 }), setting: {} };
 }
@@ -67,7 +68,8 @@ test('every statement in an anomaly explanation is true, and every form of state
   const check = (drawn: Case, objects: KeyType, seed: number): void => {
     for (const anomaly of findAnomalies(drawn, objects, seed)) {
       try {
-        for (const form of checkFacts(anomaly, drawn.small, objects, drawn.setting)) seen.add(form);
+        for (const form of verifyAnomalyStatements(anomaly, drawn.small, objects, drawn.setting))
+          seen.add(form);
       } catch (cause) {
         const history = `${JSON.stringify(drawn.setting)}\n${toJsonLines(drawn.small, objects)}`;
         throw new Error(`seed ${seed}: ${JSON.stringify(anomaly)}\n${history}`, { cause });
@@ -79,14 +81,14 @@ test('every statement in an anomaly explanation is true, and every form of state
     for (const objects of KEY_TYPES) check(drawn, objects, seed);
   }
   for (const drawn of longProofs()) check(drawn, 'registers', 4);
-  expect(STATEMENT_FORMS.filter((form) => !seen.has(form))).toEqual([]);
+  expect(STATEMENT_TEMPLATES.filter((form) => !seen.has(form))).toEqual([]);
 });
 
 test('the verifier of anomaly explanations rejects false and unknown statements', () => {
   const small = parseConcurrent('rx ay1 | ry ax1');
   const [anomaly] = findAnomalies({ small, setting: {} }, 'lists') as [ReportedAnomaly];
   const check = (change: Partial<ReportedAnomaly>) => () =>
-    checkFacts({ ...anomaly, ...change }, small, 'lists', {});
+    verifyAnomalyStatements({ ...anomaly, ...change }, small, 'lists', {});
   const [, second = ''] = anomaly.sentences;
   expect(check({})).not.toThrow();
   expect(check({ sentences: ['T1 read x before T2 appended 2 to it', second] })).toThrow('untrue');

@@ -3,14 +3,19 @@ import { EntryError } from '../format/entries.ts';
 import { parseJson } from '../format/json/json-value.ts';
 import { NULL, Values } from '../history/values.ts';
 import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
-import { EventScanner, INFO, INVOKE, OK } from './event-scanner.ts';
-import { ABORTED, COMMITTED, CRASHED, NEVER, NO_PROCESS } from './history.ts';
+import {
+  EventScanner,
+  EVENT_TYPE_INFO,
+  EVENT_TYPE_INVOKE,
+  EVENT_TYPE_OK,
+} from './event-scanner.ts';
+import { ABORTED, COMMITTED, CRASHED, NEVER_COMPLETED, NO_PROCESS } from './history.ts';
 import { StepBuffer } from './step-buffer.ts';
 
 const LINE_BYTES_MAX = 64 << 20;
 const NEWLINE = 0x0a;
 
-interface Client {
+interface ClientReadState {
   readonly session: number;
   /** The row of the client's pending transaction, or -1. */
   row: number;
@@ -40,7 +45,7 @@ export class FastTransactionReader {
   #timeBillions: number | undefined;
   #timeRest = 0;
   /** The clients, keyed by the value id of their process. */
-  readonly #clients = new Map<number, Client>();
+  readonly #clients = new Map<number, ClientReadState>();
   readonly #names: string[] = [];
   readonly #spareSteps: StepBuffer[] = [];
 
@@ -48,8 +53,8 @@ export class FastTransactionReader {
   push(chunk: Uint8Array): boolean {
     const end = chunk.lastIndexOf(NEWLINE) + 1;
     const begin = end > 0 && this.#partialBytes > 0 ? chunk.indexOf(NEWLINE) + 1 : 0;
-    if (begin > 0 && !this.#completePartial(chunk.subarray(0, begin))) return false;
-    if (!this.#lines(chunk, begin, end)) return false;
+    if (begin > 0 && !this.#completePartialLine(chunk.subarray(0, begin))) return false;
+    if (!this.#parseLines(chunk, begin, end)) return false;
     if (end < chunk.length) this.#partial.push(new Uint8Array(chunk.subarray(end)));
     this.#partialBytes += chunk.length - end;
     return this.#partialBytes <= LINE_BYTES_MAX;
@@ -57,19 +62,20 @@ export class FastTransactionReader {
 
   /** Returns the history, or undefined to decline the input. Call it once, after the last chunk. */
   finish(): RecordedTransactions | undefined {
-    return this.#completePartial(Uint8Array.of(NEWLINE)) ? this.prefix() : undefined;
+    return this.#completePartialLine(Uint8Array.of(NEWLINE)) ? this.prefix() : undefined;
   }
 
   /** Like `finish`, for the complete lines so far. Pending transactions have an unknown outcome. */
   prefix(): RecordedTransactions | undefined {
     for (const { row, steps } of this.#clients.values()) {
       if (steps === undefined) continue;
-      if (this.#builder.complete(row, CRASHED, NEVER, steps) !== undefined) return undefined;
+      if (this.#builder.complete(row, CRASHED, NEVER_COMPLETED, steps) !== undefined)
+        return undefined;
     }
     return this.#builder.finish(this.#events, (session) => this.#names[session] ?? '');
   }
 
-  #completePartial(last: Uint8Array): boolean {
+  #completePartialLine(last: Uint8Array): boolean {
     const line = new Uint8Array(this.#partialBytes + last.length);
     let offset = 0;
     for (const chunk of [...this.#partial, last]) {
@@ -77,19 +83,19 @@ export class FastTransactionReader {
       offset += chunk.length;
     }
     [this.#partial, this.#partialBytes] = [[], 0];
-    return this.#lines(line, 0, line.length);
+    return this.#parseLines(line, 0, line.length);
   }
 
-  #lines(bytes: Uint8Array, start: number, end: number): boolean {
+  #parseLines(bytes: Uint8Array, start: number, end: number): boolean {
     for (let at = start; at < end; this.#line++) {
       const scanner = this.#scanner;
       const next = scanner === undefined ? -1 : scanner.scan(bytes, at);
       if (scanner !== undefined && next >= 0) {
-        if (!this.#add(scanner)) return false;
+        if (!this.#addEvent(scanner)) return false;
         at = next;
       } else {
         const newline = bytes.indexOf(NEWLINE, at);
-        if (!this.#parse(bytes.subarray(at, newline))) return false;
+        if (!this.#parseLineSlowPath(bytes.subarray(at, newline))) return false;
         at = newline + 1;
       }
     }
@@ -97,7 +103,7 @@ export class FastTransactionReader {
   }
 
   /** Reads a line with the parser that the general reader uses. */
-  #parse(line: Uint8Array): boolean {
+  #parseLineSlowPath(line: Uint8Array): boolean {
     try {
       const text = this.#decoder.decode(line);
       if (/^[ \t\r]*$/.test(text)) return true;
@@ -107,7 +113,7 @@ export class FastTransactionReader {
       }
       const event = this.#isEdn ? parseEdn(text) : parseJson(text);
       if (event === undefined) return true;
-      return this.#scanner.take(event) && this.#add(this.#scanner);
+      return this.#scanner.take(event) && this.#addEvent(this.#scanner);
     } catch (error) {
       // The decoder throws a TypeError for invalid UTF-8.
       if (error instanceof EntryError || error instanceof TypeError) return false;
@@ -115,14 +121,14 @@ export class FastTransactionReader {
     }
   }
 
-  #add(event: EventScanner): boolean {
+  #addEvent(event: EventScanner): boolean {
     const position = this.#events++;
     if (event.process === this.#nemesis) return true;
     const client = this.#clients.get(event.process) ?? this.#addClient(event.process);
-    if (client === undefined || !this.#isInOrder(event)) return false;
+    if (client === undefined || !this.#isTimeNonDecreasing(event)) return false;
     const { type, steps } = event;
     const invoked = client.steps;
-    if (type === INVOKE) {
+    if (type === EVENT_TYPE_INVOKE) {
       client.row = this.#builder.invoke(position, client.session, this.#line);
       client.steps = steps;
       event.steps = this.#spareSteps.pop() ?? new StepBuffer();
@@ -131,7 +137,12 @@ export class FastTransactionReader {
     if (invoked === undefined) return false;
     client.steps = undefined;
     this.#spareSteps.push(invoked);
-    const outcome = type === INFO ? CRASHED : type === OK && event.isApplied ? COMMITTED : ABORTED;
+    const outcome =
+      type === EVENT_TYPE_INFO
+        ? CRASHED
+        : type === EVENT_TYPE_OK && event.isApplied
+          ? COMMITTED
+          : ABORTED;
     const isRepeated = steps.used > 0;
     if (outcome === COMMITTED ? !isRepeated : isRepeated && !steps.hasSameRequest(invoked))
       return false;
@@ -140,7 +151,7 @@ export class FastTransactionReader {
   }
 
   /** Returns true if the times of client events do not decrease, or if no event has a time. */
-  #isInOrder({ timeBillions: billions, timeRest: rest }: EventScanner): boolean {
+  #isTimeNonDecreasing({ timeBillions: billions, timeRest: rest }: EventScanner): boolean {
     const before = this.#timeBillions ?? billions;
     const isLater = billions > before || (billions === before && rest >= this.#timeRest);
     this.#timeBillions = billions;
@@ -149,7 +160,7 @@ export class FastTransactionReader {
   }
 
   /** Adds a client. Declines process names that the general reader might parse as numbers. */
-  #addClient(id: number): Client | undefined {
+  #addClient(id: number): ClientReadState | undefined {
     const name = this.#values.value(id);
     const isSupported =
       typeof name === 'string' ? /^[a-z][\w.-]*$/i.test(name) : id === NULL || id >= 0;

@@ -1,17 +1,17 @@
-import { type Anomaly, refutes, type Step } from './anomaly.ts';
+import { type Anomaly, violatesLevel, type Step } from './anomaly.ts';
 import type { CheckContext } from './context.ts';
 import { type CyclicSubgraph, findCycleStarts } from './cyclic-subgraph.ts';
 import { type CycleEdge, findShortestCycle, mergeSessionEdges } from './cycles.ts';
 import { describeCycle } from './describe-cycle.ts';
 import { READ_WRITE, REAL_TIME, SESSION } from './edges.ts';
-import { findComponents, type Graph, buildGraph, buildSnapshotGraph } from './graph.ts';
-import { type Level, LEVEL_RULES } from './levels.ts';
-import { commonName } from './names.ts';
-import { CYCLE_PATTERNS, PatternSearch } from './patterns.ts';
+import { findStrongComponents, type Graph, buildGraph, buildSnapshotGraph } from './graph.ts';
+import { type Level, ISOLATION_LEVEL_RULES } from './levels.ts';
+import { textbookAnomalyName } from './names.ts';
+import { CYCLE_PATTERNS, CyclePatternSearch } from './patterns.ts';
 import { HEAVY_STEP_COST, type Task } from './task.ts';
 
 /** Finds the operations that cause an edge between two transactions. */
-export type StepResolver = (link: CycleEdge) => Task<Step>;
+export type EdgeCauseResolver = (link: CycleEdge) => Task<Step>;
 
 interface GraphWithComponents {
   readonly graph: Graph;
@@ -27,7 +27,7 @@ interface FoundCycle {
 export class CycleFinder {
   readonly #context: CheckContext;
   readonly #core: CyclicSubgraph;
-  readonly #stepOf: StepResolver;
+  readonly #stepOf: EdgeCauseResolver;
   #suspects: readonly number[] | undefined;
   /** The cached result of `check` for each level. */
   readonly #checked = new Map<Level, FoundCycle | undefined>();
@@ -38,7 +38,7 @@ export class CycleFinder {
   /** The cached graphs, keyed by their bit mask of edge kinds. */
   readonly #graphs = new Map<number, GraphWithComponents>();
 
-  constructor(context: CheckContext, core: CyclicSubgraph, stepOf: StepResolver) {
+  constructor(context: CheckContext, core: CyclicSubgraph, stepOf: EdgeCauseResolver) {
     this.#context = context;
     this.#core = core;
     this.#stepOf = stepOf;
@@ -49,13 +49,13 @@ export class CycleFinder {
     if (this.#checked.has(level)) return this.#checked.get(level);
     const { meter } = this.#context;
     const { edges } = this.#core;
-    const { edges: kinds, usesSnapshots = false } = LEVEL_RULES[level];
+    const { edges: kinds, usesSnapshots = false } = ISOLATION_LEVEL_RULES[level];
     const { graph, component } = usesSnapshots
-      ? yield* this.#partition(yield* buildSnapshotGraph(edges, kinds, meter))
-      : yield* this.#graph(kinds);
-    const suspects = yield* this.#findSuspects();
+      ? yield* this.#computeComponents(yield* buildSnapshotGraph(edges, kinds, meter))
+      : yield* this.#graphForEdgeKinds(kinds);
+    const suspects = yield* this.#findCycleStartNodes();
     const links = yield* findShortestCycle(graph, component, edges.transactions, suspects, meter);
-    const found = links && (yield* this.#report(links));
+    const found = links && (yield* this.#reportCycle(links));
     this.#checked.set(level, found);
     return found;
   }
@@ -65,92 +65,104 @@ export class CycleFinder {
    * weakest level first. Returns true if the level forbids a cycle.
    */
   *addExample(level: Level): Task<boolean> {
-    if (this.#examples.some((cycle) => refutes(cycle, level))) {
+    if (this.#examples.some((cycle) => violatesLevel(cycle, level))) {
       const replaced = this.#checked.get(level);
       if (replaced !== undefined) this.#context.findings.remove(replaced.anomaly);
       return true;
     }
     const found = yield* this.check(level);
-    if (found !== undefined) yield* this.#keep(found);
+    if (found !== undefined) yield* this.#keepCycleExample(found);
     return found !== undefined;
   }
 
   /** Adds an example of each remaining class of cycle. No verdict depends on these examples. */
   *addFurtherKinds(): Task {
-    const { edges } = LEVEL_RULES.serializable;
-    yield* this.#addKinds('', edges);
-    yield* this.#addKinds('-process', edges | SESSION, edges);
+    const { edges } = ISOLATION_LEVEL_RULES.serializable;
+    yield* this.#searchWithEdgeKinds('', edges);
+    yield* this.#searchWithEdgeKinds('-process', edges | SESSION, edges);
     if (this.#context.history.lacksRealTime === true) return;
-    yield* this.#addKinds('-realtime', edges | SESSION | REAL_TIME, edges | SESSION);
+    yield* this.#searchWithEdgeKinds('-realtime', edges | SESSION | REAL_TIME, edges | SESSION);
   }
 
   /** @param fewer - the edge kinds of the previous call. A new cycle needs another kind. */
-  *#addKinds(suffix: string, kinds: number, fewer?: number): Task {
-    const flow = (yield* this.#graph(LEVEL_RULES['strict-serializable'].edges & ~READ_WRITE))
-      .component;
+  *#searchWithEdgeKinds(suffix: string, kinds: number, fewer?: number): Task {
+    const flow = (yield* this.#graphForEdgeKinds(
+      ISOLATION_LEVEL_RULES['strict-serializable'].edges & ~READ_WRITE,
+    )).component;
     // In an acyclic graph, each node is its own component.
     const hasFlowCycle = !flow.includes(flow.length - 1);
-    const suspects = yield* this.#findSuspects();
+    const suspects = yield* this.#findCycleStartNodes();
     for (const pattern of CYCLE_PATTERNS) {
       const { name, knownAs, moves } = pattern;
-      if (this.#has(name + suffix, knownAs) || (suffix !== '' && knownAs !== undefined)) continue;
+      if (
+        this.#hasAnomalyExample(name + suffix, knownAs) ||
+        (suffix !== '' && knownAs !== undefined)
+      )
+        continue;
       // Nearly every stale read also lies on cycles with more anti-dependencies.
       const isMilder = name === 'G-nonadjacent' || name === 'G2-item';
-      if (suffix !== '' && isMilder && this.#has(`G-single${suffix}`)) continue;
+      if (suffix !== '' && isMilder && this.#hasAnomalyExample(`G-single${suffix}`)) continue;
       const avoided =
         isMilder && knownAs === undefined ? this.#antiDependencies : new Map<number, number>();
       const used = moves.flat().reduce((all, [each]) => all | each, 0);
       const isOfFlow = (used & READ_WRITE) === 0;
       if (isOfFlow && !hasFlowCycle) continue;
-      const { graph, component } = yield* this.#graph(isOfFlow ? kinds & used : kinds);
+      const { graph, component } = yield* this.#graphForEdgeKinds(isOfFlow ? kinds & used : kinds);
       const { transactions } = this.#core.edges;
-      const search = new PatternSearch(graph, component, transactions, this.#context.meter);
+      const search = new CyclePatternSearch(graph, component, transactions, this.#context.meter);
       const isWanted = (cycle: readonly CycleEdge[]): Task<boolean> =>
-        fewer === undefined ? this.#isKnownAs(knownAs, cycle) : this.#isNovel(name, cycle, fewer);
+        fewer === undefined
+          ? this.#hasCommonName(knownAs, cycle)
+          : this.#isNovelCycle(name, cycle, fewer);
       const links = yield* search.find({ pattern, suspects, avoided, isWanted });
-      if (links !== undefined) yield* this.#keep(yield* this.#report(links));
+      if (links !== undefined) yield* this.#keepCycleExample(yield* this.#reportCycle(links));
     }
   }
 
-  *#isKnownAs(knownAs: string | undefined, cycle: readonly CycleEdge[]): Task<boolean> {
-    return knownAs === undefined || commonName(yield* this.#steps(cycle)) === knownAs;
+  *#hasCommonName(knownAs: string | undefined, cycle: readonly CycleEdge[]): Task<boolean> {
+    return (
+      knownAs === undefined ||
+      textbookAnomalyName(yield* this.#resolveCycleSteps(cycle)) === knownAs
+    );
   }
 
   /**
    * Returns false for a cycle of a known class whose transactions are already strongly connected
    * without the additional edge kinds.
    */
-  *#isNovel(name: string, cycle: readonly CycleEdge[], fewer: number): Task<boolean> {
+  *#isNovelCycle(name: string, cycle: readonly CycleEdge[], fewer: number): Task<boolean> {
     if (cycle.every(({ kind }) => (kind & fewer) !== 0)) return false;
-    if (!this.#has(name)) return true;
-    const { component } = yield* this.#graph(fewer);
+    if (!this.#hasAnomalyExample(name)) return true;
+    const { component } = yield* this.#graphForEdgeKinds(fewer);
     return cycle.some(({ from, to }) => component[from] !== component[to]);
   }
 
-  #has(name: string, knownAs?: string): boolean {
+  #hasAnomalyExample(name: string, knownAs?: string): boolean {
     return this.#examples.some(
       (each) => each.name === name && (knownAs === undefined || each.knownAs === knownAs),
     );
   }
 
-  *#findSuspects(): Task<readonly number[]> {
+  *#findCycleStartNodes(): Task<readonly number[]> {
     const { history, meter } = this.#context;
     return (this.#suspects ??= yield* findCycleStarts(this.#core, history, meter));
   }
 
-  *#graph(kinds: number): Task<GraphWithComponents> {
+  *#graphForEdgeKinds(kinds: number): Task<GraphWithComponents> {
     const partitioned =
       this.#graphs.get(kinds) ??
-      (yield* this.#partition(yield* buildGraph(this.#core.edges, kinds, this.#context.meter)));
+      (yield* this.#computeComponents(
+        yield* buildGraph(this.#core.edges, kinds, this.#context.meter),
+      ));
     this.#graphs.set(kinds, partitioned);
     return partitioned;
   }
 
-  *#partition(graph: Graph): Task<GraphWithComponents> {
-    return { graph, component: yield* findComponents(graph, this.#context.meter) };
+  *#computeComponents(graph: Graph): Task<GraphWithComponents> {
+    return { graph, component: yield* findStrongComponents(graph, this.#context.meter) };
   }
 
-  *#steps(cycle: readonly CycleEdge[]): Task<readonly Step[]> {
+  *#resolveCycleSteps(cycle: readonly CycleEdge[]): Task<readonly Step[]> {
     const { meter } = this.#context;
     const { rows } = this.#core;
     const links = yield* mergeSessionEdges(cycle, meter);
@@ -168,14 +180,14 @@ export class CycleFinder {
     return steps;
   }
 
-  *#report(links: readonly CycleEdge[]): Task<FoundCycle> {
+  *#reportCycle(links: readonly CycleEdge[]): Task<FoundCycle> {
     const { findings, history, meter } = this.#context;
-    const anomaly = yield* describeCycle(history, yield* this.#steps(links), meter);
+    const anomaly = yield* describeCycle(history, yield* this.#resolveCycleSteps(links), meter);
     findings.add(anomaly);
     return { links, anomaly };
   }
 
-  *#keep({ links, anomaly }: FoundCycle): Task {
+  *#keepCycleExample({ links, anomaly }: FoundCycle): Task {
     this.#examples.push(anomaly);
     yield* this.#context.meter.each(links.length, HEAVY_STEP_COST, (i) => {
       const { from, to, kind } = links[i] as CycleEdge;

@@ -1,12 +1,12 @@
 import {
   type Anomaly,
-  compareExamples,
+  compareAnomalyExamples,
   type AnomalyEvidence,
   severityRank,
-  refutes,
+  violatesLevel,
 } from './anomaly.ts';
 import { includes, type Level } from './levels.ts';
-import { mildnessRank } from './names.ts';
+import { anomalySortRank } from './names.ts';
 
 /**
  * The reason why a level is undecided.
@@ -19,7 +19,7 @@ import { mildnessRank } from './names.ts';
 export type UnknownReason = 'stopped' | 'steps' | 'memory' | 'no-real-time';
 
 /** The results that an isolation check has proven so far. They stay valid if it is cancelled. */
-export class Findings {
+export class IsolationFindings {
   readonly #counted = new Map<string, { example: Anomaly; count: number }>();
   readonly #added = new Set<Anomaly>();
   readonly #satisfied = new Set<Level>();
@@ -65,7 +65,7 @@ export class Findings {
 
   /** Returns whether the level is satisfied, or undefined if it is neither proven nor refuted. */
   verdict(level: Level): boolean | undefined {
-    if (this.all.some((anomaly) => refutes(anomaly, level))) return false;
+    if (this.all.some((anomaly) => violatesLevel(anomaly, level))) return false;
     return this.#satisfied.values().some((other) => includes(other, level)) || undefined;
   }
 
@@ -81,9 +81,10 @@ export class Findings {
   /** The best example of each anomaly name, the most severe first. */
   get examples(): readonly Anomaly[] {
     return [...Map.groupBy(this.all, ({ name }) => name).values()]
-      .flatMap((same) => same.toSorted(compareExamples).slice(0, 1))
+      .flatMap((same) => same.toSorted(compareAnomalyExamples).slice(0, 1))
       .toSorted(
-        (a, b) => severityRank(a) - severityRank(b) || mildnessRank(a.name) - mildnessRank(b.name),
+        (a, b) =>
+          severityRank(a) - severityRank(b) || anomalySortRank(a.name) - anomalySortRank(b.name),
       );
   }
 }

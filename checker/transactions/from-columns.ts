@@ -1,11 +1,11 @@
 import type { ReadColumns } from '../format/column-result.ts';
-import { NO_SESSION, Sessions } from '../sessions.ts';
+import { NO_SESSION, SessionAssigner } from '../sessions.ts';
 import { ABSENT, type Columns, NEVER } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
 import { type RecordedTransactions, TransactionBuilder } from './builder.ts';
 import { ABORTED, COMMITTED, CRASHED, NO_PROCESS } from './history.ts';
 import type { TransactionError } from './reader.ts';
-import { VERB_APPEND, isRead, StepBuffer } from './step-buffer.ts';
+import { MICRO_OP_APPEND, isRead, StepBuffer } from './step-buffer.ts';
 
 /** A reference to an operation, in the columns of either the possible or the failed operations. */
 interface OperationRef {
@@ -24,10 +24,10 @@ export function transactionsOf(
   const { values } = all;
   const sources = sortByInvocation(all);
   const builder = new TransactionBuilder(values);
-  const sessions = new Sessions(all);
+  const sessions = new SessionAssigner(all);
   const steps = new StepBuffer();
   const lineOf = (position: number): number => lines?.[position] ?? position + 1;
-  builder.hasRegisters = writesRegisters(sources, steps);
+  builder.hasRegisters = isRegisterWorkload(sources, steps);
   let events = 0;
   for (const source of sources) {
     const { columns, row } = source;
@@ -38,18 +38,18 @@ export function transactionsOf(
       columns.invokeTime[row] as number,
       columns.returnTime[row] as number,
     );
-    const line = lineOf(invokeOf(source));
+    const line = lineOf(invocationPositionOf(source));
     const process = session === NO_SESSION ? NO_PROCESS : session;
-    const transaction = builder.invoke(invokeOf(source), process, line);
+    const transaction = builder.invoke(invocationPositionOf(source), process, line);
     const message =
-      decode(source, outcome, steps, builder.hasRegisters === true) ??
+      decodeMicroOperations(source, outcome, steps, builder.hasRegisters === true) ??
       builder.complete(transaction, outcome, end, steps);
     if (message !== undefined) {
-      const file = fileOf && { file: fileOf(invokeOf(source)) };
+      const file = fileOf && { file: fileOf(invocationPositionOf(source)) };
       const hasLists = builder.hasRegisters === false;
       return { line: end === NEVER ? line : lineOf(end), message, hasLists, ...file };
     }
-    events = Math.max(events, invokeOf(source) + 1, end === NEVER ? 0 : end + 1);
+    events = Math.max(events, invocationPositionOf(source) + 1, end === NEVER ? 0 : end + 1);
   }
   const history = builder.finish(events, (session) =>
     (sessions.names[session] ?? '').replace(/^process /, ''),
@@ -57,15 +57,17 @@ export function transactionsOf(
   return {
     ...history,
     ...(read.shape?.hasCompletionsOnly === true && { lacksRealTime: true }),
-    ...(fileOf && { fileOf: fileLookup(sources.map((source) => fileOf(invokeOf(source)))) }),
+    ...(fileOf && {
+      fileOf: createFileNameLookup(sources.map((source) => fileOf(invocationPositionOf(source)))),
+    }),
   };
 }
 
-function fileLookup(files: readonly string[]): (transaction: number) => string {
+function createFileNameLookup(files: readonly string[]): (transaction: number) => string {
   return (transaction) => files[transaction] ?? '';
 }
 
-function invokeOf({ columns, row }: OperationRef): number {
+function invocationPositionOf({ columns, row }: OperationRef): number {
   return columns.invoke[row] as number;
 }
 
@@ -81,17 +83,20 @@ function sortByInvocation(all: Columns): readonly OperationRef[] {
   for (const columns of all.refused === undefined ? [all] : [all, all.refused]) {
     for (let row = 0; row < columns.size; row++) sources.push({ columns, row });
   }
-  return sources.sort((a, b) => invokeOf(a) - invokeOf(b));
+  return sources.sort((a, b) => invocationPositionOf(a) - invocationPositionOf(b));
 }
 
 /** Infers the key type from the first write. Reads cannot show it: a register may hold a list. */
-function writesRegisters(sources: readonly OperationRef[], steps: StepBuffer): boolean | undefined {
+function isRegisterWorkload(
+  sources: readonly OperationRef[],
+  steps: StepBuffer,
+): boolean | undefined {
   for (const { columns, row } of sources) {
     for (const id of [columns.output[row], columns.input[row]]) {
       steps.decode(columns.values, id as number, true);
       for (let i = 0; i < steps.used; i += 4) {
         const verb = steps.numbers[i] as number;
-        if (!isRead(verb)) return verb !== VERB_APPEND;
+        if (!isRead(verb)) return verb !== MICRO_OP_APPEND;
       }
     }
   }
@@ -99,7 +104,7 @@ function writesRegisters(sources: readonly OperationRef[], steps: StepBuffer): b
 }
 
 /** Decodes a transaction's operations into `steps`. Returns an error message if it is malformed. */
-function decode(
+function decodeMicroOperations(
   { columns, row }: OperationRef,
   outcome: number,
   steps: StepBuffer,

@@ -13,11 +13,11 @@ export interface Graph {
 }
 
 /** The kind of the edge from a transaction's start, when it takes its snapshot, to its commit. */
-export const START_TO_COMMIT = 0;
+export const START_TO_COMMIT_EDGE = 0;
 
 /** @param kinds - a bit mask of the edge kinds to include */
 export function buildGraph(edges: DependencyEdges, kinds: number, meter: WorkMeter): Task<Graph> {
-  return build(edges.size, edges.columns(), meter, kinds);
+  return buildCsrGraph(edges.size, edges.columns(), meter, kinds);
 }
 
 /**
@@ -51,8 +51,8 @@ export function* buildSnapshotGraph(
     if (type === READ_WRITE) add(2 * a, committed(b), type);
     else add(committed(a), 2 * b, type);
   });
-  yield* meter.each(transactions, 1, (i) => add(2 * i, 2 * i + 1, START_TO_COMMIT));
-  const graph = yield* build(2 * size, { from: from.subarray(0, length), to, kind }, meter);
+  yield* meter.each(transactions, 1, (i) => add(2 * i, 2 * i + 1, START_TO_COMMIT_EDGE));
+  const graph = yield* buildCsrGraph(2 * size, { from: from.subarray(0, length), to, kind }, meter);
   return { ...graph, shift: 1 };
 }
 
@@ -66,11 +66,11 @@ export function* reverseGraph(
     const end = begin[node + 1] as number;
     for (let edge = begin[node] as number; edge < end; edge++) from[edge] = node;
   });
-  return { ...(yield* build(size, { from: to, to: from, kind }, meter)), shift };
+  return { ...(yield* buildCsrGraph(size, { from: to, to: from, kind }, meter)), shift };
 }
 
 /** @param kinds - a bit mask of the edge kinds to include. Defaults to all. */
-function* build(
+function* buildCsrGraph(
   size: number,
   edges: ReturnType<DependencyEdges['columns']>,
   meter: WorkMeter,
@@ -103,7 +103,10 @@ function* build(
  * Numbers the strongly connected components (Tarjan 1972, without recursion). Every edge leads to a
  * component with the same or a lower number.
  */
-export function* findComponents({ size, begin, to }: Graph, meter: WorkMeter): Task<Int32Array> {
+export function* findStrongComponents(
+  { size, begin, to }: Graph,
+  meter: WorkMeter,
+): Task<Int32Array> {
   const component = new Int32Array(size).fill(-1);
   /** Each node's lowlink: its visit number, from 1, then the earliest node that it reaches. */
   const low = new Int32Array(size);

@@ -6,9 +6,9 @@ export const CRASHED = 1;
 export const ABORTED = 2;
 
 /** The completion position of a transaction that never completed. */
-export const NEVER = 0x7fff_ffff;
+export const NEVER_COMPLETED = 0x7fff_ffff;
 /** The version of a read whose result is unknown. */
-export const UNREAD = -1;
+export const UNKNOWN_READ_VERSION = -1;
 /** The process number of a transaction that names no process. */
 export const NO_PROCESS = -1;
 
@@ -16,7 +16,7 @@ export const NO_PROCESS = -1;
  * A version of a list that reads returned. Reads of a prefix of a version share its storage, so
  * that a million reads need little memory.
  */
-export interface Version {
+export interface ListVersion {
   readonly key: number;
   readonly values: readonly number[];
 }
@@ -62,7 +62,7 @@ export interface TransactionHistory {
   readonly detail: Int32Array;
   readonly key: Int32Array;
   readonly appended: readonly number[];
-  readonly versions: readonly Version[];
+  readonly versions: readonly ListVersion[];
   /** The number of keys. */
   readonly keys: number;
   /** Return the names that keys, values and processes have in the input file. */
@@ -80,7 +80,7 @@ export const APPEND = -2;
 export function valueAt(history: TransactionHistory, row: number): number | undefined {
   const [version, detail] = [history.version[row] as number, history.detail[row] as number];
   if (version === APPEND) return history.appended[detail];
-  return version === UNREAD || detail === 0
+  return version === UNKNOWN_READ_VERSION || detail === 0
     ? undefined
     : history.versions[version]?.values[detail - 1];
 }

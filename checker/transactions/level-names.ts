@@ -2,7 +2,7 @@ import { normalizeName } from '../format/normalize-name.ts';
 import { type Level, LEVELS } from './levels.ts';
 
 /** Alternative level names: those of Elle and Adya, and common abbreviations. */
-const ALIASES: Readonly<Record<Level, readonly string[]>> = {
+const ISOLATION_LEVEL_ALIASES: Readonly<Record<Level, readonly string[]>> = {
   'read-uncommitted': ['PL-1'],
   'read-committed': ['PL-2'],
   'snapshot-isolation': ['PL-SI', 'SI', 'snapshot'],
@@ -18,6 +18,6 @@ const ALIASES: Readonly<Record<Level, readonly string[]>> = {
 export function parseLevel(name: string): Level | undefined {
   const normalized = normalizeName(name).replace(/serializability$/, 'serializable');
   return LEVELS.find((level) =>
-    [level, ...ALIASES[level]].some((alias) => normalizeName(alias) === normalized),
+    [level, ...ISOLATION_LEVEL_ALIASES[level]].some((alias) => normalizeName(alias) === normalized),
   );
 }

@@ -19,7 +19,7 @@ export type Level = (typeof LEVELS)[number];
 export const CONSISTENT_READ_LEVELS: readonly Level[] = ['snapshot-isolation', 'repeatable-read'];
 
 /** The definition of an isolation level by the dependency cycles that it forbids. */
-interface LevelRule {
+interface IsolationLevelRule {
   /** The levels that this level directly implies. */
   readonly includes: readonly Level[];
   /** A bit mask of the edge kinds that must not form a cycle. */
@@ -31,44 +31,49 @@ interface LevelRule {
   readonly usesSnapshots?: boolean;
 }
 
-const DEPENDENCIES = WRITE_WRITE | WRITE_READ | READ_WRITE;
+const DATA_DEPENDENCY_EDGES = WRITE_WRITE | WRITE_READ | READ_WRITE;
 
 /** There are no predicate reads, so repeatable read (Adya's PL-2.99) implies serializability. */
-export const LEVEL_RULES: Readonly<Record<Level, LevelRule>> = {
+export const ISOLATION_LEVEL_RULES: Readonly<Record<Level, IsolationLevelRule>> = {
   'read-uncommitted': { includes: [], edges: WRITE_WRITE },
   'read-committed': { includes: ['read-uncommitted'], edges: WRITE_WRITE | WRITE_READ },
   'snapshot-isolation': {
     includes: ['read-committed'],
-    edges: DEPENDENCIES,
+    edges: DATA_DEPENDENCY_EDGES,
     usesSnapshots: true,
   },
-  'repeatable-read': { includes: ['read-committed'], edges: DEPENDENCIES },
-  serializable: { includes: ['repeatable-read', 'snapshot-isolation'], edges: DEPENDENCIES },
+  'repeatable-read': { includes: ['read-committed'], edges: DATA_DEPENDENCY_EDGES },
+  serializable: {
+    includes: ['repeatable-read', 'snapshot-isolation'],
+    edges: DATA_DEPENDENCY_EDGES,
+  },
   'strong-session-snapshot-isolation': {
     includes: ['snapshot-isolation'],
-    edges: DEPENDENCIES | SESSION,
+    edges: DATA_DEPENDENCY_EDGES | SESSION,
     usesSnapshots: true,
   },
   'strong-session-serializable': {
     includes: ['serializable', 'strong-session-snapshot-isolation'],
-    edges: DEPENDENCIES | SESSION,
+    edges: DATA_DEPENDENCY_EDGES | SESSION,
   },
   'strong-snapshot-isolation': {
     includes: ['strong-session-snapshot-isolation'],
-    edges: DEPENDENCIES | SESSION | REAL_TIME,
+    edges: DATA_DEPENDENCY_EDGES | SESSION | REAL_TIME,
     usesSnapshots: true,
   },
   'strict-serializable': {
     includes: ['strong-session-serializable', 'strong-snapshot-isolation'],
-    edges: DEPENDENCIES | SESSION | REAL_TIME,
+    edges: DATA_DEPENDENCY_EDGES | SESSION | REAL_TIME,
   },
 };
 
 export function needsRealTime(level: Level): boolean {
-  return (LEVEL_RULES[level].edges & REAL_TIME) !== 0;
+  return (ISOLATION_LEVEL_RULES[level].edges & REAL_TIME) !== 0;
 }
 
 /** Returns true if `level` equals or implies `weaker`. */
 export function includes(level: Level, weaker: Level): boolean {
-  return level === weaker || LEVEL_RULES[level].includes.some((next) => includes(next, weaker));
+  return (
+    level === weaker || ISOLATION_LEVEL_RULES[level].includes.some((next) => includes(next, weaker))
+  );
 }

@@ -3,13 +3,13 @@ import type { Level } from './levels.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The classes of cycles, the most severe first (Adya 1999, with additional names from Elle). */
-const CYCLE_CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
-export type CycleClass = (typeof CYCLE_CLASSES)[number];
+const CYCLE_ANOMALY_CLASSES = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item'] as const;
+export type CycleClass = (typeof CYCLE_ANOMALY_CLASSES)[number];
 
 /** Orders anomalies of one level: G1a and G1b, then other acyclic anomalies, then cycles. */
-export function mildnessRank(name: string): number {
+export function anomalySortRank(name: string): number {
   if (name === 'G1a' || name === 'G1b') return -2;
-  return CYCLE_CLASSES.findIndex((cycleClass) => name.startsWith(cycleClass));
+  return CYCLE_ANOMALY_CLASSES.findIndex((cycleClass) => name.startsWith(cycleClass));
 }
 
 export function classifyCycle(cycle: readonly Step[]): CycleClass {
@@ -27,7 +27,7 @@ export function classifyCycle(cycle: readonly Step[]): CycleClass {
 }
 
 /** Returns the mildest class of the cycles, since only one of them is certain to exist. */
-export function* classify(
+export function* mildestCycleClass(
   cycles: readonly (readonly Step[])[],
   meter: WorkMeter,
 ): Task<{ readonly name: string; readonly refutes: readonly Level[] }> {
@@ -39,7 +39,7 @@ export function* classify(
     for (const { type } of cycle) types.add(type);
     meter.steps += 2 * cycle.length;
   });
-  const name = CYCLE_CLASSES.findLast((cycleClass) => classes.has(cycleClass)) ?? 'G0';
+  const name = CYCLE_ANOMALY_CLASSES.findLast((cycleClass) => classes.has(cycleClass)) ?? 'G0';
   const isMild = name === 'G2-item';
   if (types.has('real-time')) {
     const level = isMild ? 'strict-serializable' : 'strong-snapshot-isolation';
@@ -61,18 +61,18 @@ export function* classify(
  * The textbook anomalies (Berenson et al. 1995), keyed by their edge types, starting at an
  * anti-dependency, and their number of keys.
  */
-const COMMON_NAMES: ReadonlyMap<string, string> = new Map([
+const TEXTBOOK_ANOMALY_NAMES: ReadonlyMap<string, string> = new Map([
   ['read-write write-read 2', 'read skew'],
   ['read-write read-write 2', 'write skew'],
   ['read-write write-read read-write write-read 2', 'long fork'],
 ]);
 const COMMON_NAME_EDGES_MAX = 4;
 
-export function commonName(cycle: readonly Step[]): string | undefined {
+export function textbookAnomalyName(cycle: readonly Step[]): string | undefined {
   if (cycle.length > COMMON_NAME_EDGES_MAX) return undefined;
   const keys = new Set(cycle.map((step) => ('key' in step ? step.key : -1)));
   const types = rotateToAntiDependency(cycle).map(({ type }) => type);
-  return COMMON_NAMES.get(`${types.join(' ')} ${keys.size}`);
+  return TEXTBOOK_ANOMALY_NAMES.get(`${types.join(' ')} ${keys.size}`);
 }
 
 /** Rotates a cycle to start at its first anti-dependency, if it has one. */

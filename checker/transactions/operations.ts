@@ -2,10 +2,10 @@ import type { TransactionHistory } from './history.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The number of operations that are visited between two reports to the meter. */
-const BATCH_SIZE = 64;
+const OPERATIONS_PER_BATCH = 64;
 
 /** Visits the operations of all transactions in order. It may yield within a large transaction. */
-export function* eachOperation(
+export function* forEachOperation(
   { size, begin, end }: TransactionHistory,
   meter: WorkMeter,
   cost: number,
@@ -14,7 +14,7 @@ export function* eachOperation(
   let transaction = 0;
   let done = 0;
   const visitBatch = (): boolean => {
-    for (let left = BATCH_SIZE; left > 0 && transaction < size; left--) {
+    for (let left = OPERATIONS_PER_BATCH; left > 0 && transaction < size; left--) {
       const row = (begin[transaction] as number) + done++;
       if (row < (end[transaction] as number)) visit(transaction, row);
       if (row + 1 < (end[transaction] as number)) continue;
@@ -24,12 +24,12 @@ export function* eachOperation(
     return transaction < size;
   };
   while (visitBatch()) {
-    if (meter.spend(cost * BATCH_SIZE)) yield;
+    if (meter.spend(cost * OPERATIONS_PER_BATCH)) yield;
   }
 }
 
 /** Visits the operations of one transaction in order. */
-export function eachOperationOf(
+export function forEachOperationInTxn(
   { begin, end }: TransactionHistory,
   transaction: number,
   meter: WorkMeter,

@@ -14,24 +14,27 @@ export interface CyclePattern {
   readonly end: number;
 }
 
-const ORDERING_EDGES = WRITE_WRITE | SESSION | REAL_TIME;
-const NON_ANTI_EDGES = ORDERING_EDGES | WRITE_READ;
+const ORDERING_EDGE_MASK = WRITE_WRITE | SESSION | REAL_TIME;
+const NON_ANTI_EDGES = ORDERING_EDGE_MASK | WRITE_READ;
 
 /** Builds the automaton for the edge kinds `kinds` in order, followed by any number of `more`. */
-function sequence(kinds: readonly number[], more: number = 0): Pick<CyclePattern, 'moves' | 'end'> {
+function edgeSequenceAutomaton(
+  kinds: readonly number[],
+  more: number = 0,
+): Pick<CyclePattern, 'moves' | 'end'> {
   const end = kinds.length;
   return { moves: [...kinds.map((each, i) => [[each, i + 1] as const]), [[more, end]]], end };
 }
 
 export const CYCLE_PATTERNS: readonly CyclePattern[] = [
-  { name: 'G0', ...sequence([WRITE_WRITE], ORDERING_EDGES) },
-  { name: 'G1c', ...sequence([WRITE_READ], NON_ANTI_EDGES) },
-  { name: 'G-single', knownAs: 'read skew', ...sequence([READ_WRITE, WRITE_READ]) },
-  { name: 'G-single', ...sequence([READ_WRITE], NON_ANTI_EDGES) },
+  { name: 'G0', ...edgeSequenceAutomaton([WRITE_WRITE], ORDERING_EDGE_MASK) },
+  { name: 'G1c', ...edgeSequenceAutomaton([WRITE_READ], NON_ANTI_EDGES) },
+  { name: 'G-single', knownAs: 'read skew', ...edgeSequenceAutomaton([READ_WRITE, WRITE_READ]) },
+  { name: 'G-single', ...edgeSequenceAutomaton([READ_WRITE], NON_ANTI_EDGES) },
   {
     name: 'G-nonadjacent',
     knownAs: 'long fork',
-    ...sequence([READ_WRITE, WRITE_READ, READ_WRITE, WRITE_READ]),
+    ...edgeSequenceAutomaton([READ_WRITE, WRITE_READ, READ_WRITE, WRITE_READ]),
   },
   {
     name: 'G-nonadjacent',
@@ -50,16 +53,19 @@ export const CYCLE_PATTERNS: readonly CyclePattern[] = [
     ],
     end: 4,
   },
-  { name: 'G2-item', knownAs: 'write skew', ...sequence([READ_WRITE, READ_WRITE]) },
-  { name: 'G2-item', ...sequence([READ_WRITE, READ_WRITE], NON_ANTI_EDGES | READ_WRITE) },
+  { name: 'G2-item', knownAs: 'write skew', ...edgeSequenceAutomaton([READ_WRITE, READ_WRITE]) },
+  {
+    name: 'G2-item',
+    ...edgeSequenceAutomaton([READ_WRITE, READ_WRITE], NON_ANTI_EDGES | READ_WRITE),
+  },
 ];
 
 /** Most cycles are short, so the first round follows only this many paths from each transaction. */
-const NEARBY_PATHS_MAX = 100;
+const FIRST_ROUND_PATHS_MAX = 100;
 /** The edge limit of the first round: per start node, and in total. */
 const [EDGES_PER_SUSPECT, NEARBY_EDGES_MAX] = [1000, 5_000_000];
 /** The edge limit of the second round, which follows all paths from the start nodes. */
-const FAR_EDGES_MAX = 100_000;
+const SECOND_ROUND_EDGES_MAX = 100_000;
 /** Limits all work of a round, including edges that leave the component and rejected cycles. */
 const ROUND_STEPS_MAX = 100_000_000;
 
@@ -72,19 +78,19 @@ export interface PatternQuery {
   readonly isWanted: (cycle: readonly CycleEdge[]) => Task<boolean>;
 }
 
-interface Path {
+interface SearchPathNode {
   readonly node: number;
   readonly state: number;
   /** The kind of the path's last edge. */
   readonly kind: number;
-  readonly before: Path | undefined;
+  readonly before: SearchPathNode | undefined;
 }
 
 /**
  * Searches for a simple cycle that matches a pattern. The problem is NP-hard in general, so the
  * search may miss a cycle. It only supplies examples, and no verdict depends on it.
  */
-export class PatternSearch {
+export class CyclePatternSearch {
   readonly #graph: Graph;
   readonly #component: Int32Array;
   readonly #transactions: number;
@@ -105,10 +111,10 @@ export class PatternSearch {
     const rounds = [
       {
         starts: suspects.length + this.#transactions,
-        pathsMax: NEARBY_PATHS_MAX,
+        pathsMax: FIRST_ROUND_PATHS_MAX,
         edgesMax: nearby,
       },
-      { starts: suspects.length, pathsMax: Infinity, edgesMax: FAR_EDGES_MAX },
+      { starts: suspects.length, pathsMax: Infinity, edgesMax: SECOND_ROUND_EDGES_MAX },
     ];
     for (const { starts, pathsMax, edgesMax } of rounds) {
       const seenFrom = new Int32Array(this.#graph.size * pattern.moves.length).fill(-1);
@@ -116,28 +122,32 @@ export class PatternSearch {
       const stepsMax = this.#meter.steps + ROUND_STEPS_MAX;
       const round = { ...query, pathsMax, edgesMax, stepsMax, seenFrom };
       this.#edgesExamined = 0;
-      for (let i = 0; i < starts && !this.#isSpent(round); i++) {
+      for (let i = 0; i < starts && !this.#isRoundBudgetSpent(round); i++) {
         const start = i < suspects.length ? (suspects[i] as number) : i - suspects.length;
-        const cycle = yield* this.#from(start, round);
+        const cycle = yield* this.#searchFromNode(start, round);
         if (cycle !== undefined) return cycle;
       }
     }
     return undefined;
   }
 
-  #isSpent({ edgesMax, stepsMax }: Round): boolean {
+  #isRoundBudgetSpent({ edgesMax, stepsMax }: SearchRound): boolean {
     return this.#edgesExamined >= edgesMax || this.#meter.steps >= stepsMax;
   }
 
-  *#from(start: number, round: Round): Task<readonly CycleEdge[] | undefined> {
-    const paths: Path[] = [{ node: start, state: 0, kind: 0, before: undefined }];
-    for (let i = 0; i < paths.length && i < round.pathsMax && !this.#isSpent(round); i++) {
+  *#searchFromNode(start: number, round: SearchRound): Task<readonly CycleEdge[] | undefined> {
+    const paths: SearchPathNode[] = [{ node: start, state: 0, kind: 0, before: undefined }];
+    for (
+      let i = 0;
+      i < paths.length && i < round.pathsMax && !this.#isRoundBudgetSpent(round);
+      i++
+    ) {
       const examinedBefore = this.#edgesExamined;
-      const closed = this.#extend(paths, paths[i] as Path, round);
+      const closed = this.#extendPathByOneEdge(paths, paths[i] as SearchPathNode, round);
       if (this.#meter.spend(HEAVY_STEP_COST + this.#edgesExamined - examinedBefore)) yield;
       if (closed === undefined) continue;
       for (const path of closed) {
-        const cycle = this.#links(path);
+        const cycle = this.#pathToCycleEdges(path);
         if (yield* round.isWanted(cycle)) return cycle;
       }
     }
@@ -145,14 +155,18 @@ export class PatternSearch {
   }
 
   /** Adds the paths that extend `before` by one edge. Returns those that close a cycle. */
-  #extend(paths: Path[], before: Path, round: Round): readonly Path[] | undefined {
+  #extendPathByOneEdge(
+    paths: SearchPathNode[],
+    before: SearchPathNode,
+    round: SearchRound,
+  ): readonly SearchPathNode[] | undefined {
     const { pattern, avoided, edgesMax, seenFrom } = round;
     const { begin, to, kind: kinds } = this.#graph;
-    const start = (paths[0] as Path).node;
+    const start = (paths[0] as SearchPathNode).node;
     const first = begin[before.node] as number;
     const end = begin[before.node + 1] as number;
     this.#meter.steps += end - first;
-    let closed: Path[] | undefined;
+    let closed: SearchPathNode[] | undefined;
     for (let edge = first; edge < end && this.#edgesExamined < edgesMax; edge++) {
       const node = to[edge] as number;
       if (this.#component[node] !== this.#component[start]) continue;
@@ -161,28 +175,30 @@ export class PatternSearch {
       if (kind === READ_WRITE && avoided.get(before.node) === node) continue;
       // An edge that leaves a junction continues the edge that entered it.
       const state =
-        before.node < this.#transactions ? nextState(pattern, before.state, kind) : before.state;
+        before.node < this.#transactions
+          ? nextAutomatonState(pattern, before.state, kind)
+          : before.state;
       if (node === start && state === pattern.end && closed?.at(-1)?.kind !== kind) {
         (closed ??= []).push({ node, state, kind, before });
       }
       const at = node * pattern.moves.length + state;
-      if (state < 0 || seenFrom[at] === start || this.#passes(before, node)) continue;
+      if (state < 0 || seenFrom[at] === start || this.#pathVisitsNode(before, node)) continue;
       seenFrom[at] = start;
       paths.push({ node, state, kind, before });
     }
     return closed;
   }
 
-  #passes(path: Path, node: number): boolean {
+  #pathVisitsNode(path: SearchPathNode, node: number): boolean {
     if (node >= this.#transactions) return false;
-    for (let each: Path | undefined = path; each !== undefined; each = each.before) {
+    for (let each: SearchPathNode | undefined = path; each !== undefined; each = each.before) {
       this.#edgesExamined++;
       if (each.node === node) return true;
     }
     return false;
   }
 
-  #links(path: Path): readonly CycleEdge[] {
+  #pathToCycleEdges(path: SearchPathNode): readonly CycleEdge[] {
     const links: CycleEdge[] = [];
     let to = path.node;
     for (let each = path; each.before !== undefined; each = each.before) {
@@ -195,7 +211,7 @@ export class PatternSearch {
   }
 }
 
-interface Round extends PatternQuery {
+interface SearchRound extends PatternQuery {
   readonly pathsMax: number;
   readonly edgesMax: number;
   readonly stepsMax: number;
@@ -204,7 +220,7 @@ interface Round extends PatternQuery {
 }
 
 /** Returns the next automaton state, or -1 if the pattern allows no such edge in this state. */
-function nextState({ moves }: CyclePattern, state: number, kind: number): number {
+function nextAutomatonState({ moves }: CyclePattern, state: number, kind: number): number {
   for (const each of moves[state] ?? []) if ((each[0] & kind) !== 0) return each[1];
   return -1;
 }

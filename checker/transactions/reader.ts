@@ -18,7 +18,7 @@ type ReadResult =
   | { readonly ok: false; readonly error: TransactionError };
 
 /** The format is detected from this many bytes. */
-const HEAD_BYTES = 1 << 16;
+const FORMAT_SNIFF_BYTES = 1 << 16;
 
 /**
  * Reads transactions on lists or on registers, chunk by chunk. It supports JSON and EDN events,
@@ -64,8 +64,8 @@ export class TransactionReader {
     const decoder = new TextDecoder();
     let head = '';
     for (const chunk of this.#chunks) {
-      if (head.length >= HEAD_BYTES) break;
-      head += decoder.decode(chunk.subarray(0, HEAD_BYTES), { stream: true });
+      if (head.length >= FORMAT_SNIFF_BYTES) break;
+      head += decoder.decode(chunk.subarray(0, FORMAT_SNIFF_BYTES), { stream: true });
     }
     const reading = { nil: 'absent', isTransactional: true, isIndependent: 'auto' } as const;
     const reader = openColumns(detectFormat(head) ?? 'edn', reading);

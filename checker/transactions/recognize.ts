@@ -19,6 +19,6 @@ export function mayHaveTransactions(head: string): boolean {
 }
 
 /** Returns true if the input spells writes as Elle does, for which a nil read found no value. */
-export function hasElleWrites(head: string): boolean {
+export function usesElleWriteNotation(head: string): boolean {
   return /[[\]()][\s,]*[[(]\s*[:"]+(?:w|append)\b/.test(head);
 }

@@ -1,5 +1,5 @@
 import { CheckerBug } from '../assert.ts';
-import { type Anomaly, refutes, type Step } from './anomaly.ts';
+import { type Anomaly, violatesLevel, type Step } from './anomaly.ts';
 import { IsolationBudget, type TransactionOptions } from './budget.ts';
 import { decideTransactions } from './check.ts';
 import { selectDescribedEdges } from './describe-cycle.ts';
@@ -107,7 +107,7 @@ export function* decideIsolation(
   onDecided?.();
   // The replay only guards against checker bugs, so the anomalies stand if the budget cuts it
   // short.
-  if (isVerified) yield* budget.run(verifyAll(history, verdict.anomalies));
+  if (isVerified) yield* budget.run(verifyAnomalyCycles(history, verdict.anomalies));
   const { unknownReasons } = verdict;
   const levels = Object.fromEntries(
     LEVELS.map((level) => [level, verdict.levels[level] ?? 'unknown']),
@@ -127,7 +127,7 @@ export function* decideIsolation(
   };
 }
 
-function* verifyAll(history: TransactionHistory, anomalies: readonly Anomaly[]): Task {
+function* verifyAnomalyCycles(history: TransactionHistory, anomalies: readonly Anomaly[]): Task {
   const verifier = new CycleVerifier(history, new WorkMeter());
   for (const { name, cycle = [] } of anomalies) {
     if ((yield* verifier.verify(cycle)) === undefined) continue;
@@ -147,7 +147,7 @@ function toReportedAnomaly(
     name,
     knownAs,
     breaks: anomaly.refutes,
-    isAllowed: !refutes(anomaly, level),
+    isAllowed: !violatesLevel(anomaly, level),
     transactions: transactions.map((row) => describeTransaction(history, row)),
     lines: transactions.map((row) => history.line[row] as number),
     sentences,

@@ -2,17 +2,17 @@ import { canonicalJson } from '../history/json.ts';
 import { NULL, type Values } from '../history/values.ts';
 
 /** The names of the micro-operations. A verb is an index into this list. */
-export const VERBS: readonly string[] = ['r', 'append', 'w', 'read', 'write'];
-const VERB_R = 0;
-export const VERB_APPEND = 1;
-export const VERB_W = 2;
-const VERB_READ = 3;
+export const MICRO_OP_NAMES: readonly string[] = ['r', 'append', 'w', 'read', 'write'];
+const MICRO_OP_READ_SHORT = 0;
+export const MICRO_OP_APPEND = 1;
+export const MICRO_OP_WRITE_SHORT = 2;
+const MICRO_OP_READ_LONG = 3;
 
 /** The list length that marks an operation with a scalar value. */
-export const SINGLE = -1;
+export const SCALAR_LENGTH_MARKER = -1;
 
 export function isRead(verb: number): boolean {
-  return verb === VERB_R || verb === VERB_READ;
+  return verb === MICRO_OP_READ_SHORT || verb === MICRO_OP_READ_LONG;
 }
 
 /** A reusable buffer for the micro-operations of one event. Keys and values are value ids. */
@@ -55,7 +55,8 @@ export class StepBuffer {
     for (const step of steps) {
       const parts = values.elements(step);
       const name = values.value(parts?.[0] ?? step);
-      const verb = typeof name === 'string' && parts !== undefined ? VERBS.indexOf(name) : -1;
+      const verb =
+        typeof name === 'string' && parts !== undefined ? MICRO_OP_NAMES.indexOf(name) : -1;
       if (verb < 0 || parts === undefined) {
         return (
           `unknown operation ${canonicalJson(name).slice(0, 40)} in a transaction, expected ` +
@@ -66,11 +67,11 @@ export class StepBuffer {
       if (key === undefined) return 'an operation has no key';
       if (parts.length > 3)
         return 'an operation has more than three elements, expected [function, key, value]';
-      if (verb === VERB_APPEND && parts.length < 3) return 'an append has no value';
+      if (verb === MICRO_OP_APPEND && parts.length < 3) return 'an append has no value';
       // `[:r x]` is short for `[:r x nil]`.
       const value = parts[2] ?? NULL;
       const list = isRead(verb) && !hasRegisters ? values.elements(value) : undefined;
-      if (list === undefined) this.add(verb, key, value, SINGLE);
+      if (list === undefined) this.add(verb, key, value, SCALAR_LENGTH_MARKER);
       else {
         this.add(verb, key, this.elementsUsed, list.length);
         for (const element of list) this.elements[this.elementsUsed++] = element;

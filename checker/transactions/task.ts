@@ -6,7 +6,7 @@ const STEPS_PER_SLICE = 250_000;
 /** The cost in steps of a loop iteration that allocates objects or uses hash tables. */
 export const HEAVY_STEP_COST = 8;
 /** The length of the runs that the built-in sort handles without yielding. */
-const RUN_LENGTH = 1 << 14;
+const SORT_RUN_LENGTH = 1 << 14;
 
 /** Counts the steps of a task and divides them into slices. The task yields after each slice. */
 export class WorkMeter {
@@ -32,8 +32,8 @@ export class WorkMeter {
   /** Sorts with a stable merge sort that yields regularly. */
   *sort<T>(items: readonly T[], compare: (a: T, b: T) => number): Task<T[]> {
     const runs: T[][] = [];
-    yield* this.each(Math.ceil(items.length / RUN_LENGTH), 0, (i) => {
-      const run = items.slice(i * RUN_LENGTH, (i + 1) * RUN_LENGTH).sort(compare);
+    yield* this.each(Math.ceil(items.length / SORT_RUN_LENGTH), 0, (i) => {
+      const run = items.slice(i * SORT_RUN_LENGTH, (i + 1) * SORT_RUN_LENGTH).sort(compare);
       this.steps += HEAVY_STEP_COST * run.length;
       runs.push(run);
     });

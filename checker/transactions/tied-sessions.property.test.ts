@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { scaleRuns } from '../testing/runs.ts';
 import { checkTransactions } from './check.ts';
 import { levelsByBruteForce } from './testing/brute-force.ts';
-import { drawHistory } from './testing/draw-history.ts';
+import { generateSmallHistory } from './testing/draw-history.ts';
 import {
   toJsonLines,
   KEY_TYPES,
-  readText,
+  parseHistoryText,
   type SmallTransaction,
 } from './testing/small-history.ts';
 import { verifyCycle } from './verify-cycle.ts';
@@ -28,7 +28,7 @@ test.each(KEY_TYPES)(
   (objects) => {
     let brokenBySession = 0;
     for (let seed = 0; seed < scaleRuns(4000, 10); seed++) {
-      const small = tieSessionTimes(drawHistory(seed));
+      const small = tieSessionTimes(generateSmallHistory(seed));
       const rows = small.map((txn) => {
         const { type, value } = JSON.parse(toJsonLines([txn], objects).split('\n')[1] ?? '');
         return JSON.stringify({
@@ -39,7 +39,7 @@ test.each(KEY_TYPES)(
           end: txn.complete,
         });
       });
-      const history = readText(`${rows.toReversed().join('\n')}\n`);
+      const history = parseHistoryText(`${rows.toReversed().join('\n')}\n`);
       const verdict = checkTransactions(history);
       if ('message' in verdict) throw new Error(verdict.message);
       expect(verdict.levels, `seed ${seed}`).toEqual(levelsByBruteForce(small, objects));

@@ -1,5 +1,5 @@
 import { type DependencyEdges, REAL_TIME, SESSION } from './edges.ts';
-import { NEVER, NO_PROCESS, type TransactionHistory } from './history.ts';
+import { NEVER_COMPLETED, NO_PROCESS, type TransactionHistory } from './history.ts';
 import type { WorkMeter, Task } from './task.ts';
 
 /** Adds the session edges, and the real-time edges if the history records real time. */
@@ -9,7 +9,7 @@ export function* addTimeOrder(
   edges: DependencyEdges,
   meter: WorkMeter,
 ): Task {
-  yield* addSessions(history, happened, edges, meter);
+  yield* addSessionEdges(history, happened, edges, meter);
   if (history.lacksRealTime !== true) yield* addRealTime(history, happened, edges, meter);
 }
 
@@ -26,7 +26,7 @@ function* addRealTime(
   const ended = new Int32Array(events).fill(-1);
   for (let i = 0; i < size; i++) {
     const end = complete[i] as number;
-    if (happened[i] === 1 && end !== NEVER) ended[end] = i;
+    if (happened[i] === 1 && end !== NEVER_COMPLETED) ended[end] = i;
   }
   let junction = -1;
   let isPassed = true;
@@ -51,7 +51,7 @@ function* addRealTime(
 }
 
 /** Adds an edge from each transaction to the next one of its process. */
-function* addSessions(
+function* addSessionEdges(
   { size, process, complete }: TransactionHistory,
   happened: Uint8Array,
   edges: DependencyEdges,
@@ -64,6 +64,6 @@ function* addSessions(
     const before = last.get(session);
     if (before !== undefined) edges.add(before, i, SESSION);
     // A crashed transaction may take effect after the later ones of its process.
-    if (complete[i] !== NEVER) last.set(session, i);
+    if (complete[i] !== NEVER_COMPLETED) last.set(session, i);
   });
 }

@@ -11,7 +11,7 @@ export interface UnwrittenValue {
   readonly isLeading: boolean;
 }
 
-const FOUND_MAX = 10_000;
+const UNWRITTEN_VALUES_MAX = 10_000;
 
 /**
  * Finds up to 10,000 values that were read but never written, or none if `isOver` ends the search.
@@ -23,7 +23,7 @@ export function* findUnwrittenValues(
   twinOf: (value: number) => number,
   isOver: () => boolean,
 ): Task<readonly UnwrittenValue[]> {
-  const task = search(history, twinOf);
+  const task = searchUnwrittenValues(history, twinOf);
   for (let step = task.next(); ; step = task.next()) {
     if (step.done === true) return step.value;
     if (isOver()) return [];
@@ -31,7 +31,7 @@ export function* findUnwrittenValues(
   }
 }
 
-function* search(
+function* searchUnwrittenValues(
   history: TransactionHistory,
   twinOf: (value: number) => number,
 ): Task<UnwrittenValue[]> {
@@ -44,7 +44,7 @@ function* search(
     for (const value of values) {
       if (writes.find(key, value) >= 0) isLeading = false;
       else found.push({ value, hasTwin: writes.find(key, twinOf(value)) >= 0, isLeading });
-      if (found.length === FOUND_MAX) return found;
+      if (found.length === UNWRITTEN_VALUES_MAX) return found;
     }
     if (meter.spend(1 + values.length)) yield;
   }

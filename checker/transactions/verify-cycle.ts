@@ -7,16 +7,16 @@ import {
   type TransactionHistory,
   valueAt,
 } from './history.ts';
-import { eachOperation } from './operations.ts';
+import { forEachOperation } from './operations.ts';
 import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
 
 type Cycle = readonly Step[];
-type DataStep = Extract<Step, { readonly key: number }>;
+type DataDependencyEdge = Extract<Step, { readonly key: number }>;
 /** The writing transaction of each key and value. */
-type Writers = ReadonlyMap<number, ReadonlyMap<number | undefined, number>>;
+type WriterByKeyAndValue = ReadonlyMap<number, ReadonlyMap<number | undefined, number>>;
 
 /** An assumption that is never discharged, for an edge that the history does not support. */
-const UNSUPPORTED = 'untrue';
+const UNSUPPORTED_EDGE_MARKER = 'untrue';
 
 /** Verifies a cycle against the history alone. Returns the first invalid edge, if any. */
 export function verifyCycle(history: TransactionHistory, cycle: Cycle): Step | undefined {
@@ -30,7 +30,7 @@ export class CycleVerifier {
   /** The crashed transactions with a write that was read. Computed on demand. */
   #seenCrashed: ReadonlySet<number> | undefined;
   /** The writers of the keys whose initial state is unknown. Computed on demand. */
-  #unknownKeyWriters: Writers | undefined;
+  #unknownKeyWriters: WriterByKeyAndValue | undefined;
   /** For lists: the versions of each key, and the first index of each value in a version. */
   #versionsByKey: ReadonlyMap<number, readonly number[]> | undefined;
   readonly #indexes = new Map<number, ReadonlyMap<number, number>>();
@@ -45,14 +45,14 @@ export class CycleVerifier {
    * under the opposite order discharges that assumption. An edge is valid if no assumption remains.
    */
   *verify(cycle: Cycle): Task<Step | undefined> {
-    const cycles = yield* this.#innermostFirst(cycle);
+    const cycles = yield* this.#orderCyclesByDependency(cycle);
     const assumed = new Map<Cycle, ReadonlySet<string>>();
     for (const steps of cycles) {
       const all = new Set<string>();
       for (const [i, step] of steps.entries()) {
         const isLinked = steps.at(i - 1)?.to === step.from && step.from !== step.to;
-        const shown = isLinked && (yield* this.#supports(step));
-        if (shown === false) all.add(UNSUPPORTED);
+        const shown = isLinked && (yield* this.#historySupportsEdge(step));
+        if (shown === false) all.add(UNSUPPORTED_EDGE_MARKER);
         if (shown === 'if-ordered' && 'after' in step) {
           const { key, before, after, otherwise = [] } = step;
           const opposite = `${key} ${after} ${before}`;
@@ -60,7 +60,7 @@ export class CycleVerifier {
           const open =
             otherwise.length === 0
               ? [`${key} ${before} ${after}`]
-              : (assumed.get(otherwise) ?? [UNSUPPORTED]);
+              : (assumed.get(otherwise) ?? [UNSUPPORTED_EDGE_MARKER]);
           for (const order of open) {
             if (order !== opposite) all.add(order);
             if (this.#meter.spend(HEAVY_STEP_COST)) yield;
@@ -75,7 +75,7 @@ export class CycleVerifier {
   }
 
   /** Returns the cycle and all cycles that it depends on, dependencies first. */
-  *#innermostFirst(root: Cycle): Task<readonly Cycle[]> {
+  *#orderCyclesByDependency(root: Cycle): Task<readonly Cycle[]> {
     const ordered: Cycle[] = [];
     const entered = new Set([root]);
     const path = [{ cycle: root, next: 0 }];
@@ -93,7 +93,7 @@ export class CycleVerifier {
     return ordered;
   }
 
-  *#supports(step: Step): Task<boolean | 'if-ordered'> {
+  *#historySupportsEdge(step: Step): Task<boolean | 'if-ordered'> {
     const { complete, invoke, outcome, process, hasRegisters = false } = this.#history;
     const { from, to } = step;
     for (const transaction of [from, to]) {
@@ -114,20 +114,20 @@ export class CycleVerifier {
     return yield* hasRegisters ? this.#supportsOnRegister(step) : this.#supportsOnList(step);
   }
 
-  *#supportsOnRegister(step: DataStep): Task<boolean | 'if-ordered'> {
+  *#supportsOnRegister(step: DataDependencyEdge): Task<boolean | 'if-ordered'> {
     const { from, to, key, before } = step;
     const findRead = (transaction: number): number | undefined =>
-      this.#reads(transaction, key).find((row) => valueAt(this.#history, row) === before);
+      this.#findReadRows(transaction, key).find((row) => valueAt(this.#history, row) === before);
     if (step.type === 'write-read') return findRead(to) !== undefined;
     if (step.type === 'read-write' && findRead(from) === undefined) return false;
     // The initial version comes first, and a transaction's write follows the versions that it has
     // read.
-    if (step.type === 'read-write' && (yield* this.#isInitial(key, before))) return true;
+    if (step.type === 'read-write' && (yield* this.#isInitialValue(key, before))) return true;
     if (before === undefined || this.#findWrite(to, key, before) >= 0) return false;
     return (findRead(to) ?? Infinity) < this.#findWrite(to, key, step.after) || 'if-ordered';
   }
 
-  *#isInitial(key: number, value: number | undefined): Task<boolean> {
+  *#isInitialValue(key: number, value: number | undefined): Task<boolean> {
     const { initial } = this.#history;
     const state = initial?.get(key) ?? [];
     if (state !== 'unknown') return value === state[0];
@@ -137,11 +137,11 @@ export class CycleVerifier {
     return this.#unknownKeyWriters.get(key)?.has(value) !== true;
   }
 
-  *#supportsOnList(step: DataStep): Task<boolean | 'if-ordered'> {
+  *#supportsOnList(step: DataDependencyEdge): Task<boolean | 'if-ordered'> {
     const { detail, version } = this.#history;
     if (step.type === 'write-write') {
       // Lists only grow, so a read must contain the first append without the second before it.
-      this.#versionsByKey ??= yield* this.#groupVersions();
+      this.#versionsByKey ??= yield* this.#groupVersionsByKey();
       let isContradicted = false;
       for (const number of this.#versionsByKey.get(step.key) ?? []) {
         const indexes = yield* this.#indexVersion(number);
@@ -153,14 +153,14 @@ export class CycleVerifier {
     }
     const isSeen = step.type === 'write-read';
     const [reader, value] = isSeen ? [step.to, step.before] : [step.from, step.after];
-    for (const row of this.#reads(reader, step.key)) {
+    for (const row of this.#findReadRows(reader, step.key)) {
       const at = (yield* this.#indexVersion(version[row] as number)).get(value) ?? Infinity;
       if (at < (detail[row] as number) === isSeen) return true;
     }
     return false;
   }
 
-  *#groupVersions(): Task<ReadonlyMap<number, readonly number[]>> {
+  *#groupVersionsByKey(): Task<ReadonlyMap<number, readonly number[]>> {
     const { versions } = this.#history;
     const byKey = new Map<number, number[]>();
     yield* this.#meter.each(versions.length, HEAVY_STEP_COST, (number) => {
@@ -183,10 +183,12 @@ export class CycleVerifier {
     return indexes;
   }
 
-  *#findWriters(isIncluded: (transaction: number, key: number) => boolean): Task<Writers> {
+  *#findWriters(
+    isIncluded: (transaction: number, key: number) => boolean,
+  ): Task<WriterByKeyAndValue> {
     const { key: keys, version } = this.#history;
     const writers = new Map<number, Map<number | undefined, number>>();
-    yield* eachOperation(this.#history, this.#meter, 2, (transaction, row) => {
+    yield* forEachOperation(this.#history, this.#meter, 2, (transaction, row) => {
       const key = keys[row] as number;
       if (version[row] !== APPEND || !isIncluded(transaction, key)) return;
       this.#meter.steps += 2 * HEAVY_STEP_COST;
@@ -218,16 +220,16 @@ export class CycleVerifier {
     const { version } = this.#history;
     const isWrite = (row: number): boolean =>
       version[row] === APPEND && valueAt(this.#history, row) === value;
-    return this.#rows(transaction, key).find(isWrite) ?? -1;
+    return this.#findRowsOnKey(transaction, key).find(isWrite) ?? -1;
   }
 
-  #reads(transaction: number, key: number): readonly number[] {
-    return this.#rows(transaction, key).filter(
+  #findReadRows(transaction: number, key: number): readonly number[] {
+    return this.#findRowsOnKey(transaction, key).filter(
       (row) => (this.#history.version[row] as number) >= 0,
     );
   }
 
-  #rows(transaction: number, key: number): readonly number[] {
+  #findRowsOnKey(transaction: number, key: number): readonly number[] {
     const { begin, end, key: keys } = this.#history;
     const [first, last] = [begin[transaction] as number, end[transaction] as number];
     const rows: number[] = [];

@@ -1,11 +1,11 @@
-import type { Version } from './history.ts';
+import type { ListVersion } from './history.ts';
 
-interface GrowableVersion extends Version {
+interface GrowableVersion extends ListVersion {
   readonly values: number[];
 }
 
 /** The maximum number of a key's incompatible versions that a new read is compared with. */
-const COMPARED_MAX = 8;
+const COMPARED_VERSIONS_MAX = 8;
 
 /** Stores the list versions that were read. A prefix of another version shares its memory. */
 export class VersionStore {
@@ -16,7 +16,7 @@ export class VersionStore {
   /** Returns the number of a version that starts with the `length` elements from index `begin`. */
   intern(key: number, elements: readonly number[], begin: number, length: number): number {
     const known = (this.#ofKey[key] ??= []);
-    for (let i = 0; i < known.length && i < COMPARED_MAX; i++) {
+    for (let i = 0; i < known.length && i < COMPARED_VERSIONS_MAX; i++) {
       const number = known[i] as number;
       const { values } = this.all[number] as GrowableVersion;
       const common = Math.min(length, values.length);

@@ -1,6 +1,6 @@
 import { describeKey, formatLocation } from './describe.ts';
 import { APPEND, type TransactionHistory, valueAt } from './history.ts';
-import { eachOperation } from './operations.ts';
+import { forEachOperation } from './operations.ts';
 import type { TransactionError } from './reader.ts';
 import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
 
@@ -48,7 +48,7 @@ export class WriteIndex {
     const { key, keys, version } = history;
     const owner = new Int32Array(key.length).fill(-1);
     const begin = new Int32Array(keys + 1);
-    yield* eachOperation(history, meter, 1, (transaction, row) => {
+    yield* forEachOperation(history, meter, 1, (transaction, row) => {
       owner[row] = transaction;
       if (version[row] !== APPEND) return;
       const at = (key[row] as number) + 1;
@@ -58,13 +58,13 @@ export class WriteIndex {
     const index = new WriteIndex(history, meter, owner, begin);
     const next = begin.slice();
     let error: RepeatedValueError | undefined;
-    yield* eachOperation(history, meter, 2, (_, row) => {
+    yield* forEachOperation(history, meter, 2, (_, row) => {
       if (version[row] !== APPEND || error !== undefined) return;
       const written = key[row] as number;
-      const slot = index.#slotOf(written, valueAt(history, row) as number);
+      const slot = index.#findHashSlot(written, valueAt(history, row) as number);
       const other = (index.#slots[slot] as number) - 1;
       if (other >= 0)
-        error = index.#error(
+        error = index.#repeatedValueError(
           row,
           `again, as in ${formatLocation(history, owner[other] as number)}`,
         );
@@ -79,11 +79,11 @@ export class WriteIndex {
   /** Returns the row that wrote a value to a key, or -1. */
   find(key: number, value: number): number {
     if (this.begin[key] === this.begin[key + 1]) return -1;
-    return (this.#slots[this.#slotOf(key, value)] as number) - 1;
+    return (this.#slots[this.#findHashSlot(key, value)] as number) - 1;
   }
 
   /** Returns the slot of the value, or the free slot for it. The key must have a write. */
-  #slotOf(key: number, value: number): number {
+  #findHashSlot(key: number, value: number): number {
     const { appended, detail } = this.#history;
     const first = 2 * (this.begin[key] as number);
     const end = 2 * (this.begin[key + 1] as number);
@@ -112,14 +112,14 @@ export class WriteIndex {
       for (const value of values) {
         const row = this.find(key, value);
         if (rewrites.has(row))
-          return this.#error(row, 'although the initial state already contains it');
+          return this.#repeatedValueError(row, 'although the initial state already contains it');
         if (this.#meter.spend(HEAVY_STEP_COST)) yield;
       }
     }
     return undefined;
   }
 
-  #error(row: number, repetition: string): RepeatedValueError {
+  #repeatedValueError(row: number, repetition: string): RepeatedValueError {
     const { fileOf, hasRegisters = false, key, line, nameOfValue } = this.#history;
     const transaction = this.owner[row] as number;
     const [written, write] = hasRegisters ? ['written', 'write'] : ['appended', 'append'];

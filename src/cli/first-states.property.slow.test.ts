@@ -21,7 +21,7 @@ import { scaleRuns } from '../../checker/testing/runs.ts';
 import { judgeFile } from '../analysis/judge/index.ts';
 import { type HistoryReadSettings } from '../analysis/histories/read.ts';
 import { convertFile } from './convert/file.ts';
-import { parseReadFlags, type ReadFlags } from './check/read-flags.ts';
+import { parseReadFlags, type HistoryReadFlags } from './check/read-flags.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-first-states-'));
@@ -51,7 +51,9 @@ function writeHistories(histories: readonly (readonly Operation[])[]): void {
   writeFileSync(file, lines.join(''));
 }
 
-async function checkWithFlags(flags: ReadFlags & { readonly model?: string }): Promise<unknown> {
+async function checkWithFlags(
+  flags: HistoryReadFlags & { readonly model?: string },
+): Promise<unknown> {
   const { verdict } = await judgeFile(file, {
     reading: await parseReadFlags(flags),
     model: flags.model,
@@ -61,7 +63,7 @@ async function checkWithFlags(flags: ReadFlags & { readonly model?: string }): P
 }
 
 /** Parses the flags that a hint recommends, as a shell would pass them. */
-function parseHintFlags(hint: string): ReadFlags & { readonly model?: string } {
+function parseHintFlags(hint: string): HistoryReadFlags & { readonly model?: string } {
   const matches = [...hint.matchAll(/--(initial|model|values) (?:'([^']*)'|(\S+))/g)];
   const of = (name: string): readonly string[] =>
     matches.filter(([, its]) => its === name).map(([, , quoted, plain]) => quoted ?? plain ?? '');

@@ -36,7 +36,7 @@ export async function imageBuildVerb(
   names: readonly string[],
   flags: ImageBuildFlags,
 ): Promise<ExitCode> {
-  const wanted = names.length === 0 ? allNames() : [...new Set(names.map(parseImageName))];
+  const wanted = names.length === 0 ? listImageNames() : [...new Set(names.map(parseImageName))];
   const engine = await connectEngine();
   using signals = onSignals('no more images will be built');
   const made: Image[] = [];
@@ -55,24 +55,24 @@ export async function imageBuildVerb(
     if (signals.exit === undefined) throw error;
   }
   const done = made.map(({ name }) => name);
-  await print(engine, done, made, flags.json === true);
+  await printImages(engine, done, made, flags.json === true);
   return signals.exit ?? EXIT.pass;
 }
 
 /** `gong image ls`: lists Gong's images and whether each is built. */
 export async function imageListVerb(flags: { readonly json?: boolean }): Promise<ExitCode> {
   const engine = await connectEngine();
-  const found = await Promise.all(allNames().map((name) => findImage(engine, name)));
+  const found = await Promise.all(listImageNames().map((name) => findImage(engine, name)));
   const images = found.filter((image) => image !== undefined);
-  await print(engine, allNames(), images, flags.json === true);
+  await printImages(engine, listImageNames(), images, flags.json === true);
   return EXIT.pass;
 }
 
-function allNames(): readonly ImageName[] {
+function listImageNames(): readonly ImageName[] {
   return Object.keys(RECIPES).map(parseImageName);
 }
 
-async function print(
+async function printImages(
   engine: Engine,
   names: readonly ImageName[],
   images: readonly Image[],

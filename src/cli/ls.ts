@@ -16,7 +16,7 @@ export interface ListFlags {
 }
 
 /** `gong ls`: lists the runs in a results directory, newest first. */
-export async function listVerb(flags: ListFlags): Promise<ExitCode> {
+export async function runListCommand(flags: ListFlags): Promise<ExitCode> {
   const limit = parseIntegerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
   const list = await listRuns(flags.resultsDir, limit);
   if (flags.json === true) {
@@ -34,7 +34,7 @@ export async function listVerb(flags: ListFlags): Promise<ExitCode> {
   return EXIT.pass;
 }
 
-interface Column {
+interface RunListColumn {
   readonly title: string;
   readonly cell: (run: ListedRun) => string;
   readonly isNumber?: boolean;
@@ -42,7 +42,7 @@ interface Column {
   readonly dropPriority: number;
 }
 
-const COLUMNS: readonly Column[] = [
+const RUN_LIST_COLUMNS: readonly RunListColumn[] = [
   { title: 'started (UTC)', cell: ({ startedAt }) => startedText(startedAt), dropPriority: 4 },
   { title: 'verdict', cell: verdictText, dropPriority: 0 },
   { title: 'exit', cell: exitText, dropPriority: 1 },
@@ -56,22 +56,31 @@ const COLUMNS: readonly Column[] = [
     isNumber: true,
     dropPriority: 5,
   },
-  { title: 'p99', cell: ({ p99Ns }) => duration(p99Ns), isNumber: true, dropPriority: 6 },
-  { title: 'ran', cell: ({ durationNs }) => duration(durationNs), isNumber: true, dropPriority: 9 },
+  { title: 'p99', cell: ({ p99Ns }) => formatDurationCell(p99Ns), isNumber: true, dropPriority: 6 },
+  {
+    title: 'ran',
+    cell: ({ durationNs }) => formatDurationCell(durationNs),
+    isNumber: true,
+    dropPriority: 9,
+  },
   { title: 'seed', cell: ({ seed }) => seed ?? '?', isNumber: true, dropPriority: 10 },
 ];
 
 /** This column is shown only if a listed run has a planted bug. */
-const PLANTED: Column = {
+const PLANTED_BUG_COLUMN: RunListColumn = {
   title: 'planted bug',
   cell: ({ plantedBug }) => plantedBug ?? '',
   dropPriority: 0,
 };
 
 /** On a terminal, settings get a separate line instead, because they rarely fit in a column. */
-const SET: Column = { title: 'set', cell: ({ set }) => set.join(' '), dropPriority: 0 };
+const SETTINGS_COLUMN: RunListColumn = {
+  title: 'set',
+  cell: ({ set }) => set.join(' '),
+  dropPriority: 0,
+};
 
-function directoryColumn(isTerminal: boolean, resultsDir: string): Column {
+function directoryColumn(isTerminal: boolean, resultsDir: string): RunListColumn {
   return isTerminal
     ? {
         title: `in ${resultsDir}`,
@@ -93,9 +102,9 @@ export function formatRunTable(
   if (runs.length === 0) return '';
   const isTerminal = stream.isTTY === true;
   const columns = [
-    ...(runs.some(({ plantedBug }) => plantedBug !== null) ? [PLANTED] : []),
-    ...COLUMNS,
-    ...(!isTerminal && runs.some(({ set }) => set.length > 0) ? [SET] : []),
+    ...(runs.some(({ plantedBug }) => plantedBug !== null) ? [PLANTED_BUG_COLUMN] : []),
+    ...RUN_LIST_COLUMNS,
+    ...(!isTerminal && runs.some(({ set }) => set.length > 0) ? [SETTINGS_COLUMN] : []),
     directoryColumn(isTerminal, resultsDir),
   ];
   const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;
@@ -109,7 +118,11 @@ export function formatRunTable(
   return `${[styleText('dim', head, { stream }), ...body].join('\n')}\n`;
 }
 
-function fitTable(runs: readonly ListedRun[], columns: readonly Column[], width: number): string[] {
+function fitTable(
+  runs: readonly ListedRun[],
+  columns: readonly RunListColumn[],
+  width: number,
+): string[] {
   const rows = runs.map((run) => columns.map(({ cell }) => sanitizeCell(cell(run))));
   const alignRight = (i: number): boolean => columns[i]?.isNumber === true;
   const lines = formatTable([columns.map(({ title }) => title), ...rows], { alignRight });
@@ -161,7 +174,7 @@ function formatNumber(value: number | null): string {
   return value === null ? '?' : String(value);
 }
 
-function duration(ns: number | null): string {
+function formatDurationCell(ns: number | null): string {
   return ns === null ? '?' : formatDuration(ns);
 }
 

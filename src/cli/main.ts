@@ -8,7 +8,7 @@ import { flushOutput, ignoreOutputErrors } from './flush.ts';
 import { printFailure } from '../report/text/print-failure.ts';
 import { userCodeExitError, isFromUserCode } from '../targets/file/user-code.ts';
 
-function die(error: unknown): void {
+function exitOnUncaughtError(error: unknown): void {
   // The run handles errors from a target file and shuts down cleanly.
   if (isFromUserCode(error)) return;
   printFailure(error);
@@ -16,8 +16,8 @@ function die(error: unknown): void {
   process.exit(EXIT.bug);
 }
 ignoreOutputErrors();
-process.on('uncaughtException', die);
-process.on('unhandledRejection', die);
+process.on('uncaughtException', exitOnUncaughtError);
+process.on('unhandledRejection', exitOnUncaughtError);
 // A target file may also call process.exit, even with code 1.
 process.on('exit', () => {
   const error = userCodeExitError();

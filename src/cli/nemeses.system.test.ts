@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { nemeses } from '../../nemesis/index.ts';
-import { CLUSTERS } from '../experiments/run/clusters.ts';
+import { CLUSTER_KINDS } from '../experiments/run/clusters.ts';
 import { describeNemeses, describeShapes, nemesesAsJson, type NemesesJson } from './nemeses.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, 'gong.mjs');
@@ -23,7 +23,7 @@ describe('gong nemeses', () => {
   test('lists every fault kind, and the shapes and required evidence of a named kind', () => {
     const { status, stdout } = gong('nemeses');
     expect(status).toBe(0);
-    expect(stdout).toBe(describeNemeses(all, CLUSTERS));
+    expect(stdout).toBe(describeNemeses(all, CLUSTER_KINDS));
     const rowsOf = (text: string) => text.split('\n').map((line) => line.trim().split(/ {2,}/));
     for (const nemesis of all) {
       const { kind, about, shapes } = nemesis;
@@ -32,7 +32,7 @@ describe('gong nemeses', () => {
           .find(([name]) => name === kind)
           ?.at(-1),
       ).toBe(about);
-      const rows = rowsOf(describeShapes([nemesis], CLUSTERS));
+      const rows = rowsOf(describeShapes([nemesis], CLUSTER_KINDS));
       for (const { shape, evidence, about: what, nodesMin } of shapes) {
         const owed = evidence.map(({ name }) => name).join(', ');
         const row = [`${kind}:${shape}`, `${nodesMin}+`, owed, what];
@@ -40,7 +40,7 @@ describe('gong nemeses', () => {
       }
     }
     const kill = all.filter(({ kind }) => kind === 'kill');
-    expect(gong('nemeses', 'kill').stdout).toBe(describeShapes(kill, CLUSTERS));
+    expect(gong('nemeses', 'kill').stdout).toBe(describeShapes(kill, CLUSTER_KINDS));
     expect(gong('nemeses', 'fire')).toMatchObject({
       status: 64,
       stderr: expect.stringMatching(/^GONG-E063 .*fire.*\n.*partition/),
@@ -48,7 +48,7 @@ describe('gong nemeses', () => {
   });
 
   test('lists a cluster for a fault kind if the cluster has the required capability', () => {
-    const json = nemesesAsJson(all, CLUSTERS);
+    const json = nemesesAsJson(all, CLUSTER_KINDS);
     expect(
       Object.fromEntries(json.nemeses.map(({ kind, clusters }) => [kind, clusters])),
     ).toMatchObject({
@@ -66,9 +66,9 @@ describe('gong nemeses', () => {
       membership: ['local', 'docker', 'sim'],
       transfer: ['local', 'docker', 'sim'],
     });
-    const header = describeNemeses(all, CLUSTERS).split('\n')[0];
+    const header = describeNemeses(all, CLUSTER_KINDS).split('\n')[0];
     expect(header).toMatch(/LOCAL +DOCKER +ENDPOINTS +SIM/);
-    const fewer = describeNemeses(all, new Map([...CLUSTERS].slice(0, 1)));
+    const fewer = describeNemeses(all, new Map([...CLUSTER_KINDS].slice(0, 1)));
     expect(fewer).not.toContain('ENDPOINTS');
   });
 
@@ -76,7 +76,7 @@ describe('gong nemeses', () => {
     const { status, stdout } = gong('nemeses', '--json');
     expect(status).toBe(0);
     const json = JSON.parse(stdout) as NemesesJson;
-    expect(json).toEqual(JSON.parse(JSON.stringify(nemesesAsJson(all, CLUSTERS))));
+    expect(json).toEqual(JSON.parse(JSON.stringify(nemesesAsJson(all, CLUSTER_KINDS))));
     expect(json.nemeses.find(({ kind }) => kind === 'exec')).toMatchObject({ takesOwnWord: true });
     const partition = json.nemeses.find(({ kind }) => kind === 'partition');
     expect(partition?.shapes.map(({ shape }) => shape)).toContain('leader-minority');

@@ -2,7 +2,7 @@ import type { Capability } from '../contracts/cluster.ts';
 import type { Nemesis, NemesisShape } from '../contracts/nemesis.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { formatTable } from '../report/text/table.ts';
-import { CLUSTERS, type ClusterKind } from '../experiments/run/clusters.ts';
+import { CLUSTER_KINDS, type ClusterKind } from '../experiments/run/clusters.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { requireOneOf } from '../experiments/run/flag-values.ts';
 
@@ -16,20 +16,20 @@ export interface NemesesFlags {
  *
  * @throws UserError (`usage`, GONG-E063) for an unknown kind
  */
-export function nemesesVerb(kind: string | undefined, flags: NemesesFlags): ExitCode {
+export function runNemesesCommand(kind: string | undefined, flags: NemesesFlags): ExitCode {
   if (kind !== undefined) requireOneOf('gong nemeses', kind, nemeses.keys());
   const all = [...nemeses.values()].filter((one) => kind === undefined || one.kind === kind);
   const describe = kind === undefined ? describeNemeses : describeShapes;
   const text =
     flags.json === true
-      ? `${JSON.stringify(nemesesAsJson(all, CLUSTERS))}\n`
-      : describe(all, CLUSTERS);
+      ? `${JSON.stringify(nemesesAsJson(all, CLUSTER_KINDS))}\n`
+      : describe(all, CLUSTER_KINDS);
   process.stdout.write(text);
   return EXIT.pass;
 }
 
-type Clusters = ReadonlyMap<string, ClusterKind>;
-type ShapeFacts = Pick<NemesisShape, 'shape' | 'about' | 'nodesMin' | 'hitsLeader'> & {
+type ClusterKindsByName = ReadonlyMap<string, ClusterKind>;
+type NemesisShapeSummary = Pick<NemesisShape, 'shape' | 'about' | 'nodesMin' | 'hitsLeader'> & {
   /** The names of the observations that prove that the fault took effect. */
   readonly evidence: readonly string[];
 };
@@ -48,11 +48,11 @@ export interface NemesesJson {
     readonly clusters: readonly string[];
     /** True if the user supplies the text after the colon, such as a script path. */
     readonly takesOwnWord: boolean;
-    readonly shapes: readonly ShapeFacts[];
+    readonly shapes: readonly NemesisShapeSummary[];
   }[];
 }
 
-export function nemesesAsJson(all: readonly Nemesis[], clusters: Clusters): NemesesJson {
+export function nemesesAsJson(all: readonly Nemesis[], clusters: ClusterKindsByName): NemesesJson {
   return {
     schema: 1,
     clusters: [...clusters].map(([name, { about, capabilities }]) => ({
@@ -67,19 +67,22 @@ export function nemesesAsJson(all: readonly Nemesis[], clusters: Clusters): Neme
       clusters: supportingClusters(requires, clusters),
       takesOwnWord: nemesis.shapeNamed !== undefined,
       shapes: shapes.map(({ shape, about: what, nodesMin, hitsLeader, evidence }) => {
-        return { shape, about: what, nodesMin, hitsLeader, evidence: namesOf(evidence) };
+        return { shape, about: what, nodesMin, hitsLeader, evidence: listEvidenceNames(evidence) };
       }),
     })),
   };
 }
 
-function supportingClusters(requires: Nemesis['requires'], clusters: Clusters): readonly string[] {
+function supportingClusters(
+  requires: Nemesis['requires'],
+  clusters: ClusterKindsByName,
+): readonly string[] {
   return [...clusters]
     .filter(([, { capabilities }]) => capabilities.has(requires))
     .map(([name]) => name);
 }
 
-export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): string {
+export function describeNemeses(all: readonly Nemesis[], clusters: ClusterKindsByName): string {
   const names = [...clusters.keys()];
   const rows = all.map(({ kind, requires, about }) => {
     const able = supportingClusters(requires, clusters);
@@ -100,7 +103,7 @@ export function describeNemeses(all: readonly Nemesis[], clusters: Clusters): st
   ].join('\n');
 }
 
-export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): string {
+export function describeShapes(kinds: readonly Nemesis[], clusters: ClusterKindsByName): string {
   return kinds
     .flatMap(({ kind, about, requires, shapes }) => [
       `${kind}: ${about}`,
@@ -114,7 +117,7 @@ export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): s
               ...shapes.map(({ shape, nodesMin, evidence, about: what }) => [
                 `${kind}:${shape}`,
                 `${nodesMin}+`,
-                namesOf(evidence).join(', '),
+                listEvidenceNames(evidence).join(', '),
                 what,
               ]),
             ]),
@@ -127,6 +130,6 @@ export function describeShapes(kinds: readonly Nemesis[], clusters: Clusters): s
     .join('\n');
 }
 
-function namesOf(evidence: NemesisShape['evidence']): readonly string[] {
+function listEvidenceNames(evidence: NemesisShape['evidence']): readonly string[] {
   return evidence.map(({ name }) => name);
 }

@@ -1,17 +1,17 @@
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 import packageJson from '../../package.json' with { type: 'json' };
-import { addCompare } from './compare/commands.ts';
-import { addBench } from './bench/commands.ts';
+import { addCompareCommand } from './compare/commands.ts';
+import { addBenchCommand } from './bench/commands.ts';
 import { type Shell, SHELLS } from './completion/shells.ts';
 import { addDefectArgs } from '../experiments/run/defect-args.ts';
 import type { DoctorFlags } from './doctor/doctor.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { exitCodeOf, formatStack, usageError } from '../lib/failure-message.ts';
-import { addHistoryCommands, type HistoryNames, historyNames } from './check/commands.ts';
+import { addHistoryCommands, type HelpChoiceLists, loadHelpChoiceLists } from './check/commands.ts';
 import type { ImageBuildFlags } from './image.ts';
-import { addInit } from './init/commands.ts';
+import { addInitCommand } from './init/commands.ts';
 import type { ListFlags } from './ls.ts';
-import { addNightly } from './nightly/commands.ts';
+import { addNightlyCommand } from './nightly/commands.ts';
 import { printFailure } from '../report/text/print-failure.ts';
 import type { ReportFlags } from './report.ts';
 import type { NemesesFlags } from './nemeses.ts';
@@ -20,8 +20,8 @@ import { DEFAULT_RUN_FLAGS } from '../experiments/run/defaults.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
 import type { ServeFlags } from './serve.ts';
 import type { SimFlags } from './sim/flags.ts';
-import { addStale } from './stale/commands.ts';
-import { addSweep } from './sweep/commands.ts';
+import { addStaleCommand } from './stale/commands.ts';
+import { addSweepCommand } from './sweep/commands.ts';
 import type { WorkloadsFlags } from './workloads.ts';
 import { JSON_HELP, repeatableOption, VERBOSE_HELP } from './run-args.ts';
 
@@ -37,7 +37,7 @@ export async function runProgram(
   hooks: ProgramHooks = {},
 ): Promise<ExitCode> {
   let code: ExitCode = EXIT.pass;
-  const names = await historyNames(argv);
+  const names = await loadHelpChoiceLists(argv);
   try {
     const args = await addDefectArgs(argv);
     const program = makeProgram({ argv: args, hooks, names, setExit: (exit) => (code = exit) });
@@ -73,13 +73,13 @@ interface ProgramHooks extends RunHooks {
   readonly perform?: PerformRun;
 }
 
-type SetExit = (code: ExitCode) => void;
+type ExitCodeSetter = (code: ExitCode) => void;
 
 interface ProgramOptions {
   readonly argv: readonly string[];
   readonly hooks: ProgramHooks;
-  readonly names: HistoryNames | undefined;
-  readonly setExit: SetExit;
+  readonly names: HelpChoiceLists | undefined;
+  readonly setExit: ExitCodeSetter;
 }
 
 function makeProgram({ argv, hooks, names, setExit }: ProgramOptions): Command {
@@ -92,29 +92,29 @@ function makeProgram({ argv, hooks, names, setExit }: ProgramOptions): Command {
     .configureOutput({ outputError: () => {} })
     .showSuggestionAfterError(true);
   program.commandsGroup('Run tests:');
-  const run = addRun(program).action(async (flags: RunFlags) => {
+  const run = addRunCommand(program).action(async (flags: RunFlags) => {
     const { performRun } = await import('../experiments/run/run.ts');
     setExit((await performRun({ flags, argv, hooks })).exit);
   });
   const context = { program, run, argv, perform: hooks.perform, setExit };
-  addNightly(program, setExit);
-  addSim(program, setExit);
+  addNightlyCommand(program, setExit);
+  addSimCommand(program, setExit);
   program.commandsGroup('Check recorded histories:');
   addHistoryCommands(program, names, setExit);
-  addStale(context, names);
+  addStaleCommand(context, names);
   program.commandsGroup('Measure performance:');
-  addBench(program, argv, setExit);
-  addCompare(context);
-  addSweep(context);
+  addBenchCommand(program, argv, setExit);
+  addCompareCommand(context);
+  addSweepCommand(context);
   addResultCommands(program.commandsGroup('View results:'), setExit);
   addCatalogCommands(program.commandsGroup('List faults, workloads and targets:'), setExit);
-  addInit(program.commandsGroup('Set up:'), setExit);
+  addInitCommand(program.commandsGroup('Set up:'), setExit);
   addSetupCommands(program, setExit);
   program.helpCommand('help [command]', 'show the help of a command');
   return program;
 }
 
-function addRun(program: Command): Command {
+function addRunCommand(program: Command): Command {
   return program
     .command('run')
     .description('run a workload against a cluster, inject faults, and check the history')
@@ -242,7 +242,7 @@ function addRun(program: Command): Command {
     .option('--verbose', VERBOSE_HELP);
 }
 
-function addSim(program: Command, setExit: SetExit): void {
+function addSimCommand(program: Command, setExit: ExitCodeSetter): void {
   program
     .command('sim')
     .description('search for bugs in the reference Raft node by deterministic simulation')
@@ -273,12 +273,12 @@ function addSim(program: Command, setExit: SetExit): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: SimFlags) => {
-      const { simVerb } = await import('./sim/sim.ts');
+      const { runSimCommand: simVerb } = await import('./sim/sim.ts');
       setExit(await simVerb(flags));
     });
 }
 
-function addResultCommands(program: Command, setExit: SetExit): void {
+function addResultCommands(program: Command, setExit: ExitCodeSetter): void {
   program
     .command('ls')
     .description('list stored runs, newest first')
@@ -287,7 +287,7 @@ function addResultCommands(program: Command, setExit: SetExit): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ListFlags) => {
-      const { listVerb } = await import('./ls.ts');
+      const { runListCommand: listVerb } = await import('./ls.ts');
       setExit(await listVerb(flags));
     });
   program
@@ -298,7 +298,7 @@ function addResultCommands(program: Command, setExit: SetExit): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (directory: string, flags: ReportFlags) => {
-      const { reportVerb } = await import('./report.ts');
+      const { runReportCommand: reportVerb } = await import('./report.ts');
       setExit(await reportVerb(directory, flags));
     });
   program
@@ -308,19 +308,19 @@ function addResultCommands(program: Command, setExit: SetExit): void {
     .option('--port <n>', 'port to listen on at 127.0.0.1; 0 selects a free port', '4664')
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ServeFlags) => {
-      const { serveVerb } = await import('./serve.ts');
+      const { runServeCommand: serveVerb } = await import('./serve.ts');
       setExit(await serveVerb(flags));
     });
 }
 
-function addCatalogCommands(program: Command, setExit: SetExit): void {
+function addCatalogCommands(program: Command, setExit: ExitCodeSetter): void {
   program
     .command('nemeses')
     .description('list the fault kinds, or show the shapes and required evidence of one kind')
     .argument('[kind]', 'fault kind to describe, such as partition')
     .option('--json', JSON_HELP)
     .action(async (kind: string | undefined, flags: NemesesFlags) => {
-      const { nemesesVerb } = await import('./nemeses.ts');
+      const { runNemesesCommand: nemesesVerb } = await import('./nemeses.ts');
       setExit(nemesesVerb(kind, flags));
     });
   program
@@ -329,7 +329,7 @@ function addCatalogCommands(program: Command, setExit: SetExit): void {
     .argument('[name]', 'workload to describe, such as queue')
     .option('--json', JSON_HELP)
     .action(async (name: string | undefined, flags: WorkloadsFlags) => {
-      const { workloadsVerb } = await import('./workloads.ts');
+      const { runWorkloadsCommand: workloadsVerb } = await import('./workloads.ts');
       setExit(workloadsVerb(name, flags));
     });
   const target = program
@@ -357,14 +357,14 @@ function addCatalogCommands(program: Command, setExit: SetExit): void {
     });
 }
 
-function addSetupCommands(program: Command, setExit: SetExit): void {
+function addSetupCommands(program: Command, setExit: ExitCodeSetter): void {
   program
     .command('doctor')
     .description('check this machine for missing tools')
     .option('--results-dir <dir>', 'results directory to check', 'results')
     .option('--json', 'print the findings as JSON on standard output')
     .action(async (flags: DoctorFlags) => {
-      const { doctorVerb } = await import('./doctor/doctor.ts');
+      const { runDoctorCommand: doctorVerb } = await import('./doctor/doctor.ts');
       setExit(await doctorVerb(flags));
     });
   const image = program
@@ -405,7 +405,7 @@ function addSetupCommands(program: Command, setExit: SetExit): void {
     .description('print a shell completion script; its header explains how to install it')
     .addArgument(new Argument('<shell>', 'shell to print the script for').choices(SHELLS))
     .action(async (shell: Shell) => {
-      const { completionVerb } = await import('./completion/completion.ts');
+      const { runCompletionCommand: completionVerb } = await import('./completion/completion.ts');
       setExit(completionVerb(shell, program));
     });
 }

@@ -2,7 +2,7 @@ import {
   explain,
   meaningOfExit,
   readRunRecord,
-  reportJson,
+  buildReportJson,
   addAnomalies,
 } from '../report/index.ts';
 import { describeAnomalies } from '../report/text/anomalies.ts';
@@ -26,7 +26,7 @@ export interface ReportFlags {
  * @returns 0 if the files were written, regardless of the run's outcome
  * @throws UserError (`usage`, GONG-E181; `infrastructure`, GONG-E041)
  */
-export async function reportVerb(directory: string, flags: ReportFlags): Promise<ExitCode> {
+export async function runReportCommand(directory: string, flags: ReportFlags): Promise<ExitCode> {
   const record = await addAnomalies(await readRunRecord(directory));
   const { outcome, verdict } = record;
   const { files, problems, keepsReports } = await regenerateReports(record, {
@@ -34,7 +34,7 @@ export async function reportVerb(directory: string, flags: ReportFlags): Promise
     defaultSettings: await readDefaultSettings(record.manifest),
   });
   if (flags.json === true) {
-    process.stdout.write(`${JSON.stringify(reportJson(record, files))}\n`);
+    process.stdout.write(`${JSON.stringify(buildReportJson(record, files))}\n`);
   } else {
     const configured = record.manifest?.config['thresholds'];
     const { interrupted = false, endedEarly = null } = outcome ?? {};

@@ -7,7 +7,7 @@ export const JSON_HELP = 'print the result as JSON on standard output';
 export const VERBOSE_HELP = 'print stack traces of errors on standard error';
 
 /** A comparison or sweep applies these options itself instead of passing them on to its runs. */
-const SERIES_OPTIONS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);
+const SERIES_LEVEL_FLAGS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);
 
 export interface CommandContext extends Pick<SeriesRequest, 'argv' | 'perform'> {
   readonly program: Command;
@@ -40,7 +40,7 @@ export function readRunArgs(
   const runArgs = command.options.flatMap((option) => {
     const { long } = option;
     const name = option.attributeName();
-    if (typeof long !== 'string' || !names.has(long) || SERIES_OPTIONS.has(long)) return [];
+    if (typeof long !== 'string' || !names.has(long) || SERIES_LEVEL_FLAGS.has(long)) return [];
     if (command.getOptionValueSource(name) !== 'cli') return [];
     const value: unknown = command.getOptionValue(name);
     // A flag and its --no- form share one value.

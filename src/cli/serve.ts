@@ -13,7 +13,7 @@ export interface ServeFlags {
 }
 
 /** `gong serve`: serves the runs of a results directory over HTTP until a signal arrives. */
-export async function serveVerb({ resultsDir, port }: ServeFlags): Promise<ExitCode> {
+export async function runServeCommand({ resultsDir, port }: ServeFlags): Promise<ExitCode> {
   const actualPort = parseIntegerFlag('--port', port, { min: 0, max: 65_535 });
   if (!existsSync(resultsDir)) {
     throw usageError({

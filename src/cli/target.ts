@@ -1,4 +1,9 @@
-import { type Program, findInCatalog, PROGRAMS, listVersions } from '../targets/install/catalog.ts';
+import {
+  type Program,
+  findInCatalog,
+  DEFAULT_PROGRAMS,
+  listVersions,
+} from '../targets/install/catalog.ts';
 import { fetchProgram } from '../targets/install/fetch.ts';
 import { findProgram } from '../targets/install/find.ts';
 import { formatTable } from '../report/text/table.ts';
@@ -42,9 +47,9 @@ export async function targetFetchVerb(
     throw usageError({
       code: 'GONG-E401',
       what: `no package is available for ${name}`,
-      why: PROGRAMS.has(target)
+      why: DEFAULT_PROGRAMS.has(target)
         ? `available versions of ${target}: ${listVersions(target).join(', ')}`
-        : `packages are available for ${[...PROGRAMS.keys()].join(', ')}`,
+        : `packages are available for ${[...DEFAULT_PROGRAMS.keys()].join(', ')}`,
       fix: 'run gong target to list all systems and the executables that they need',
     });
   });

@@ -5,7 +5,7 @@ import { MODELS } from '../../checker/index.ts';
 import { workloads } from '../../workloads/index.ts';
 import { makeEtcdTarget } from '../targets/etcd/index.ts';
 import { makeRaftTarget } from '../targets/raft/index.ts';
-import { targetsFor } from '../targets/index.ts';
+import { targetsForWorkload } from '../targets/index.ts';
 import {
   describeWorkloadDetails,
   describeWorkloads,
@@ -31,7 +31,7 @@ test('gong workloads lists each workload with its targets and description', () =
   expect(stdout).toBe(describeWorkloads(all));
   const rows = stdout.split('\n').map((line) => line.trim().split(/ {2,}/));
   for (const workload of all) {
-    const targets = targetsFor(workload);
+    const targets = targetsForWorkload(workload);
     expect(targets).not.toEqual([]);
     const row = rows.find(([first]) => first === workload.name);
     expect(row).toEqual([workload.name, targets.join(', '), workload.about]);

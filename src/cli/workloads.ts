@@ -3,7 +3,7 @@ import type { Workload, WorkloadSetting } from '../contracts/workload.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { requireOneOf } from '../experiments/run/flag-values.ts';
-import { targetsFor } from '../targets/index.ts';
+import { targetsForWorkload } from '../targets/index.ts';
 
 export interface WorkloadsFlags {
   readonly json?: boolean;
@@ -15,7 +15,7 @@ export interface WorkloadsFlags {
  *
  * @throws UserError (`usage`, GONG-E063) for an unknown workload
  */
-export function workloadsVerb(name: string | undefined, flags: WorkloadsFlags): ExitCode {
+export function runWorkloadsCommand(name: string | undefined, flags: WorkloadsFlags): ExitCode {
   if (name !== undefined) requireOneOf('gong workloads', name, workloads.keys());
   const all = [...workloads.values()].filter((one) => name === undefined || one.name === name);
   const describe = name === undefined ? describeWorkloads : describeWorkloadDetails;
@@ -46,7 +46,7 @@ export function workloadsAsJson(all: readonly Workload[]): WorkloadsJson {
     workloads: all.map((workload) => {
       const { name, about, finds, model, functions, mutations } = workload;
       const { inSessions = false, settings = [] } = workload;
-      const targets = targetsFor(workload);
+      const targets = targetsForWorkload(workload);
       return { name, about, finds, model, targets, functions, mutations, inSessions, settings };
     }),
   };
@@ -56,7 +56,11 @@ export function describeWorkloads(all: readonly Workload[]): string {
   return [
     ...formatTable([
       ['WORKLOAD', 'TARGETS', 'DESCRIPTION'],
-      ...all.map((workload) => [workload.name, targetsFor(workload).join(', '), workload.about]),
+      ...all.map((workload) => [
+        workload.name,
+        targetsForWorkload(workload).join(', '),
+        workload.about,
+      ]),
     ]),
     '',
     'To see what a workload detects, its requirements and its settings: gong workloads queue',
@@ -73,7 +77,7 @@ export function describeWorkloadDetails(some: readonly Workload[]): string {
       return [
         `${name}: ${about}`,
         `  detects    ${finds}`,
-        `  targets    ${targetsFor(workload).join(', ')}, or a custom target that implements ` +
+        `  targets    ${targetsForWorkload(workload).join(', ')}, or a custom target that implements ` +
           'these functions:',
         `  functions  ${functions.join(', ')}${inSessions === true ? ', in sessions' : ''}`,
         `  model      ${model} (gong check ${workload.isolationBy === 'dependencies' ? '--isolation' : '--model'})`,

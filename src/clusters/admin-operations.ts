@@ -14,12 +14,12 @@ import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extendCluster } from './extend-cluster.ts';
 
 /** A membership change may have to wait for an election and for new nodes to catch up. */
-const CHANGE_NS_MAX = 15 * SECOND;
-const TRANSFER_NS_MAX = 10 * SECOND;
+const MEMBERSHIP_CHANGE_NS_MAX = 15 * SECOND;
+const LEADER_TRANSFER_NS_MAX = 10 * SECOND;
 /** Timeouts for a single admin request. */
-const CHANGE_RESPONSE_NS_MAX = 5 * SECOND;
+const MEMBERSHIP_REPLY_NS_MAX = 5 * SECOND;
 const TRANSFER_RESPONSE_NS_MAX = 2 * SECOND;
-const PROBE_NS_MAX = 500 * MILLISECOND;
+const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
 /** The interval between checks of a request's effect, and the delay before a retry. */
 const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 const RETRY_DELAY_NS = 100 * MILLISECOND;
@@ -78,41 +78,43 @@ class AdminOperations {
     const { nodes, spares = [] } = this.#cluster;
     return {
       first: nodes.filter((node) => !spares.includes(node)),
-      members: (node) => this.#members(node),
-      change: (voters) => this.#change(voters),
+      members: (node) => this.#fetchMembership(node),
+      change: (voters) => this.#changeMembership(voters),
     };
   }
 
   get leadership(): LeadershipControl {
-    return { transfer: (to) => this.#transfer(to) };
+    return { transfer: (to) => this.#transferLeadership(to) };
   }
 
-  #change(voters: readonly NodeId[]): Promise<AdminRequest> {
+  #changeMembership(voters: readonly NodeId[]): Promise<AdminRequest> {
     const { admin } = this.#options.target;
     let known: Members | undefined;
-    return this.#retry({
+    return this.#retryUntilApplied({
       requested: voters,
-      limitNs: CHANGE_NS_MAX,
+      limitNs: MEMBERSHIP_CHANGE_NS_MAX,
       isDone: async ({ node }) => {
-        known = await this.#members(node);
-        return known !== undefined && isStable(known) && haveSameNodes(known.voters, voters);
+        known = await this.#fetchMembership(node);
+        return (
+          known !== undefined && isMembershipStable(known) && haveSameNodes(known.voters, voters)
+        );
       },
       send: async ({ node }, timeoutNs) => {
         // Do not send a request while a change is in progress: it may be this same change.
-        if (known === undefined || !isStable(known)) return undefined;
-        const limitNs = Math.min(timeoutNs, CHANGE_RESPONSE_NS_MAX);
+        if (known === undefined || !isMembershipStable(known)) return undefined;
+        const limitNs = Math.min(timeoutNs, MEMBERSHIP_REPLY_NS_MAX);
         return admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
       },
     });
   }
 
-  async #transfer(to: NodeId): Promise<AdminRequest> {
+  async #transferLeadership(to: NodeId): Promise<AdminRequest> {
     const { admin } = this.#options.target;
     let led: AdminRequest['led'];
     let termBefore: number | undefined;
-    const request = await this.#retry({
+    const request = await this.#retryUntilApplied({
       requested: to,
-      limitNs: TRANSFER_NS_MAX,
+      limitNs: LEADER_TRANSFER_NS_MAX,
       isDone: async ({ node, term }) => {
         termBefore ??= term;
         led = node === to ? { term, termBefore } : undefined;
@@ -127,7 +129,7 @@ class AdminOperations {
   }
 
   /** Sends the request to the leader until it takes effect. Admin requests are idempotent. */
-  async #retry({ requested, limitNs, isDone, send }: AdminTask): Promise<AdminRequest> {
+  async #retryUntilApplied({ requested, limitNs, isDone, send }: AdminTask): Promise<AdminRequest> {
     const { clock, signal } = this.#options;
     const startedNs = clock.now();
     const leftNs = (): number => startedNs + limitNs - clock.now();
@@ -138,7 +140,7 @@ class AdminOperations {
       return { asked: requested, outcome: last, attempts, startedNs, endedNs: clock.now() };
     };
     for (;;) {
-      const leader = await this.#leader();
+      const leader = await this.#findLeader();
       if (leader !== undefined) {
         if (await isDone(leader)) return ended({ type: 'done' });
         if (leftNs() > 0 && clock.now() >= notBeforeNs) {
@@ -157,16 +159,16 @@ class AdminOperations {
     }
   }
 
-  async #members(node: NodeId): Promise<Members | undefined> {
-    return this.#options.target.admin?.members?.(this.#cluster.url(node), PROBE_NS_MAX);
+  async #fetchMembership(node: NodeId): Promise<Members | undefined> {
+    return this.#options.target.admin?.members?.(this.#cluster.url(node), PROBE_TIMEOUT_NS);
   }
 
   /** Returns the node that claims leadership in the highest term, if there is one. */
-  async #leader(): Promise<Leader | undefined> {
+  async #findLeader(): Promise<Leader | undefined> {
     const { nodes } = this.#cluster;
     const leaders = await Promise.all(
       nodes.map(async (node): Promise<readonly Leader[]> => {
-        const status = await this.#options.target.probe(this.#cluster.url(node), PROBE_NS_MAX);
+        const status = await this.#options.target.probe(this.#cluster.url(node), PROBE_TIMEOUT_NS);
         if (status === undefined || 'failure' in status) return [];
         const { role, term } = status;
         return role === 'leader' && term !== undefined ? [{ node, term }] : [];
@@ -188,7 +190,7 @@ function markUnconfirmed(outcome: AdminOutcome): AdminOutcome {
     : outcome;
 }
 
-function isStable({ outgoing, isCommitted = true }: Members): boolean {
+function isMembershipStable({ outgoing, isCommitted = true }: Members): boolean {
   return outgoing.length === 0 && isCommitted;
 }
 

@@ -10,19 +10,19 @@ import type {
   UnexpectedExit,
 } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
-import type { Damage, DamageKind, Target } from '../contracts/target.ts';
+import type { DataFileDamage, DamageKind, Target } from '../contracts/target.ts';
 import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { defined } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extendCluster } from './extend-cluster.ts';
 
 /** Time limit for a restarted node to load its data and either respond or exit. */
-const RESPONSE_NS_MAX = 15 * SECOND;
-const PROBE_NS_MAX = 500 * MILLISECOND;
+const RESTART_TIMEOUT_NS = 15 * SECOND;
+const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
 const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 /** The fallback kind of damage, which is possible with any data. */
-const FALLBACK: DamageKind = 'bit-flip';
-const KINDS: readonly DamageKind[] = [FALLBACK, 'missing-file', 'snapshot'];
+const FALLBACK_DAMAGE_KIND: DamageKind = 'bit-flip';
+const DATA_DAMAGE_KINDS: readonly DamageKind[] = [FALLBACK_DAMAGE_KIND, 'missing-file', 'snapshot'];
 /** Any bit would do; this one is in the middle of the byte. */
 const FLIPPED_BIT = 0x10;
 
@@ -34,12 +34,12 @@ export interface DamageOptions {
 }
 
 /** Adds the data corruption fault, if the target supports it and node files are accessible. */
-export function withDamage(cluster: Cluster, options: DamageOptions): Cluster {
+export function withDataCorruption(cluster: Cluster, options: DamageOptions): Cluster {
   const { files, processes } = cluster;
   if (options.target.damage === undefined || files === undefined || processes === undefined) {
     return cluster;
   }
-  const damager = new Damager({ cluster, files, processes, ...options });
+  const damager = new DataDamageInjector({ cluster, files, processes, ...options });
   return extendCluster(cluster, {
     damage: damager,
     onUnexpectedExit: (listener) => damager.onUnexpectedExit(listener),
@@ -51,9 +51,9 @@ interface DamagedNode {
   readonly undo: (stored: NodeFiles) => Promise<void>;
 }
 
-interface Outcome {
+interface AppliedDamage {
   readonly done: DamageKind;
-  readonly damage: Damage;
+  readonly damage: DataFileDamage;
 }
 
 type DamagerOptions = DamageOptions & {
@@ -62,7 +62,7 @@ type DamagerOptions = DamageOptions & {
   readonly processes: ProcessControl;
 };
 
-class Damager implements DamageControl {
+class DataDamageInjector implements DamageControl {
   readonly #options: DamagerOptions;
   readonly #damaged = new Map<NodeId, DamagedNode>();
   /** Nodes with damaged data. Their exits are expected and are not reported as crashes. */
@@ -84,34 +84,39 @@ class Damager implements DamageControl {
 
   async damage(nodes: readonly NodeId[], kind: string): Promise<DiskFault> {
     const wanted = defined(
-      KINDS.find((one) => one === kind),
+      DATA_DAMAGE_KINDS.find((one) => one === kind),
       `unknown kind of damage: ${kind}`,
     );
     await using healing = new AsyncDisposableStack();
-    healing.defer(() => this.#heal(nodes));
-    const observations = await awaitAllSettled(nodes.map((node) => this.#damage(node, wanted)));
+    healing.defer(() => this.#restoreNodeData(nodes));
+    const observations = await awaitAllSettled(
+      nodes.map((node) => this.#damageNodeData(node, wanted)),
+    );
     const moved = healing.move();
     return { looks: observations, [Symbol.asyncDispose]: () => moved.disposeAsync() };
   }
 
   async healAll(): Promise<void> {
-    await this.#heal([...this.#damaged.keys()]);
+    await this.#restoreNodeData([...this.#damaged.keys()]);
   }
 
-  async #damage(node: NodeId, wanted: DamageKind): Promise<DamageObservation> {
+  async #damageNodeData(node: NodeId, wanted: DamageKind): Promise<DamageObservation> {
     const { processes } = this.#options;
     await processes.kill(node);
     // A restart may create another log file, so it is worth a retry. A snapshot takes longer.
     const mayComeSoon = wanted === 'missing-file';
-    let found = await this.#tryDamage(node, mayComeSoon ? [wanted] : [wanted, FALLBACK]);
+    let found = await this.#tryDamage(
+      node,
+      mayComeSoon ? [wanted] : [wanted, FALLBACK_DAMAGE_KIND],
+    );
     if (found === undefined && mayComeSoon) {
       await processes.start(node);
-      await this.#awaitReaction(node);
+      await this.#waitForResponseOrExit(node);
       await processes.kill(node);
-      found = await this.#tryDamage(node, [wanted, FALLBACK]);
+      found = await this.#tryDamage(node, [wanted, FALLBACK_DAMAGE_KIND]);
     }
     await processes.start(node);
-    const response = await this.#awaitReaction(node);
+    const response = await this.#waitForResponseOrExit(node);
     // An unresponsive node could still do anything with the damaged data.
     if (response === 'silent') await processes.kill(node);
     const { done = null, damage } = found ?? {};
@@ -121,7 +126,7 @@ class Damager implements DamageControl {
   }
 
   /** Applies the first kind of damage that is possible with the node's current data. */
-  async #tryDamage(node: NodeId, kinds: readonly DamageKind[]): Promise<Outcome | undefined> {
+  async #tryDamage(node: NodeId, kinds: readonly DamageKind[]): Promise<AppliedDamage | undefined> {
     const { files, target } = this.#options;
     await using stored = await files.open(node);
     for (const done of kinds) {
@@ -134,12 +139,12 @@ class Damager implements DamageControl {
     return undefined;
   }
 
-  async #awaitReaction(node: NodeId): Promise<DamageObservation['answer']> {
+  async #waitForResponseOrExit(node: NodeId): Promise<DamageObservation['answer']> {
     const { clock, cluster, processes, target, signal } = this.#options;
-    const deadlineNs = clock.now() + RESPONSE_NS_MAX;
+    const deadlineNs = clock.now() + RESTART_TIMEOUT_NS;
     while (clock.now() < deadlineNs && !signal.aborted) {
       if (processes.pid(node) === undefined) return 'refused';
-      const status = await target.probe(cluster.url(node), PROBE_NS_MAX);
+      const status = await target.probe(cluster.url(node), PROBE_TIMEOUT_NS);
       if (status !== undefined && !('failure' in status)) return 'served';
       await clock.sleep(PROBE_INTERVAL_NS, signal);
     }
@@ -147,7 +152,7 @@ class Damager implements DamageControl {
   }
 
   /** Restores the data of stopped nodes. A running node has repaired or overwritten the damage. */
-  async #heal(nodes: readonly NodeId[]): Promise<void> {
+  async #restoreNodeData(nodes: readonly NodeId[]): Promise<void> {
     const { processes } = this.#options;
     await awaitAllSettled(
       nodes.map(async (node) => {
@@ -169,7 +174,10 @@ class Damager implements DamageControl {
 }
 
 /** Applies the damage and returns a function that reverts it. */
-async function applyDamage(stored: NodeFiles, damage: Damage): Promise<DamagedNode['undo']> {
+async function applyDamage(
+  stored: NodeFiles,
+  damage: DataFileDamage,
+): Promise<DamagedNode['undo']> {
   const { path } = damage;
   if (!('at' in damage)) {
     await stored.moveAside(path);

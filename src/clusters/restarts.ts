@@ -13,10 +13,10 @@ import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { extendCluster } from './extend-cluster.ts';
 
 /** Time limit for a graceful shutdown. */
-const GRACE_NS = 5 * SECOND;
+const SHUTDOWN_GRACE_NS = 5 * SECOND;
 /** Time limit for all nodes to serve again. If it expires, the remaining restarts are skipped. */
-const SERVICE_NS_MAX = 60 * SECOND;
-const PROBE_NS_MAX = 500 * MILLISECOND;
+const RECOVERY_TIMEOUT_NS = 60 * SECOND;
+const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
 const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 
 export interface RestartOptions {
@@ -31,7 +31,7 @@ export function withRestarts(cluster: Cluster, options: RestartOptions): Cluster
   const { processes } = cluster;
   if (processes?.stop === undefined) return cluster;
   const end = {
-    stop: async (node: NodeId) => (await processes.stop?.(node, GRACE_NS)) === true,
+    stop: async (node: NodeId) => (await processes.stop?.(node, SHUTDOWN_GRACE_NS)) === true,
     kill: async (node: NodeId) => {
       await processes.kill(node);
       return false;
@@ -90,33 +90,34 @@ class Restarter implements RestartControl {
     let areServing = await this.#untilAllServe(all, signal);
     for (const node of nodes) {
       if (!areServing || signal.aborted) return;
-      const observation = await this.#restartAs(node, how, all);
+      const observation = await this.#restartNodeByKind(node, how, all);
       seen.push(observation);
       areServing = observation.servesNs !== null;
     }
   }
 
-  async #restartAs(
+  async #restartNodeByKind(
     node: NodeId,
     how: RestartKind,
     all: readonly NodeId[],
   ): Promise<RestartObservation> {
-    if (how === 'stop' || how === 'kill') return (await this.#restart(node, how, all)).observation;
+    if (how === 'stop' || how === 'kill')
+      return (await this.#stopAndStartNode(node, how, all)).observation;
     const versions = defined(this.#options.cluster.versions, 'the run has two versions');
     const reportedBefore = await this.#reportedVersion(node);
     const names = versions.install(node, how === 'upgrade' ? 'newer' : 'older');
-    const { observation, downNs } = await this.#restart(node, 'stop', all);
+    const { observation, downNs } = await this.#stopAndStartNode(node, 'stop', all);
     const reportedAfter = await this.#reportedVersion(node);
     return { ...observation, version: { ...names, atNs: downNs, reportedBefore, reportedAfter } };
   }
 
   async #reportedVersion(node: NodeId): Promise<string | null> {
     const { cluster, target } = this.#options;
-    const status = await target.probe(cluster.url(node), PROBE_NS_MAX);
+    const status = await target.probe(cluster.url(node), PROBE_TIMEOUT_NS);
     return status === undefined || 'failure' in status ? null : (status.version ?? null);
   }
 
-  async #restart(
+  async #stopAndStartNode(
     node: NodeId,
     how: 'stop' | 'kill',
     all: readonly NodeId[],
@@ -140,11 +141,11 @@ class Restarter implements RestartControl {
     const { clock, processes } = this.#options;
     const signal = AbortSignal.any([this.#options.signal, ...(ended === undefined ? [] : [ended])]);
     const startedNs = clock.now();
-    while (!signal.aborted && clock.now() - startedNs < SERVICE_NS_MAX) {
-      if ((await this.#outOfService(nodes)).length === 0) return true;
+    while (!signal.aborted && clock.now() - startedNs < RECOVERY_TIMEOUT_NS) {
+      if ((await this.#findUnavailableNodes(nodes)).length === 0) return true;
       // A node that stays down has crashed and will not come back.
       const isDown = nodes.some((node) => processes.pid(node) === undefined);
-      if (isDown && clock.now() - startedNs > GRACE_NS) return false;
+      if (isDown && clock.now() - startedNs > SHUTDOWN_GRACE_NS) return false;
       await clock.sleep(PROBE_INTERVAL_NS, signal);
     }
     return false;
@@ -154,10 +155,10 @@ class Restarter implements RestartControl {
    * Returns the nodes that do not respond or, if the target has a leader, are not in the term of a
    * current leader. The term matters because a node keeps reporting a stopped leader for a while.
    */
-  async #outOfService(nodes: readonly NodeId[]): Promise<readonly NodeId[]> {
+  async #findUnavailableNodes(nodes: readonly NodeId[]): Promise<readonly NodeId[]> {
     const { cluster, target } = this.#options;
     const responses = await Promise.all(
-      nodes.map((node) => target.probe(cluster.url(node), PROBE_NS_MAX)),
+      nodes.map((node) => target.probe(cluster.url(node), PROBE_TIMEOUT_NS)),
     );
     const statuses = responses.map((one) => (one && 'failure' in one ? undefined : one));
     if (target.hasLeader !== true) return nodes.filter((_, i) => statuses[i] === undefined);

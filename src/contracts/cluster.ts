@@ -105,7 +105,7 @@ export interface HookCall {
 }
 
 /** An active script fault. Disposal runs the script's `heal`, and rejects if that fails. */
-export interface HookedFault extends AsyncDisposable {
+export interface ActiveScriptFault extends AsyncDisposable {
   /** The `start` call and, after disposal, the `heal` call. */
   readonly calls: readonly HookCall[];
 }
@@ -118,7 +118,7 @@ export interface HookControl {
    * @throws UserError (`infrastructure`) if it cannot run, fails or times out; `heal` has then been
    *   run
    */
-  start(script: string, seed: string): Promise<HookedFault>;
+  start(script: string, seed: string): Promise<ActiveScriptFault>;
   /** Runs `heal` for every script of the run, started or not. Throws a UserError if one fails. */
   healAll(): Promise<void>;
 }

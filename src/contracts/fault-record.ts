@@ -13,7 +13,7 @@ export interface ElectionEvidence {
 }
 
 /** The outcomes of the operations sent to a fault's victims while the fault was active. */
-export interface VictimOperations {
+export interface VictimOperationCounts {
   readonly ok: number;
   readonly fail: number;
   readonly info: number;
@@ -81,7 +81,7 @@ export interface MembersEvidence {
   readonly committed: number | null;
 }
 
-export interface FaultName {
+export interface FaultIdentity {
   /** The fault's 0-based index in the plan. */
   readonly fault: number;
   readonly kind: string;
@@ -89,7 +89,7 @@ export interface FaultName {
 }
 
 /** The outcome and evidence of a planned fault. Times are nanoseconds since the run began. */
-export type FaultRecord = FaultName &
+export type FaultRecord = FaultIdentity &
   (
     | {
         readonly outcome: 'injected';
@@ -118,7 +118,7 @@ export type FaultRecord = FaultName &
         readonly required: readonly string[];
         readonly election: ElectionEvidence | null;
         readonly processes: readonly ProcessEvidence[];
-        readonly victimOperations: VictimOperations;
+        readonly victimOperations: VictimOperationCounts;
         /**
          * The number of operations in flight at non-victims during the fault. Absent if all nodes
          * are victims.

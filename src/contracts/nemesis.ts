@@ -58,7 +58,7 @@ export interface ResolvedFault {
 }
 
 /** The style of the band that marks a fault's duration in charts. */
-export interface BandStyle {
+export interface ChartBandStyle {
   /** A one-word label for the legend. */
   readonly label: string;
   /** The CSS colors for the light and the dark theme. */
@@ -72,7 +72,7 @@ export interface Nemesis {
   readonly requires: Capability;
   /** A one-line description for `gong nemeses`. */
   readonly about: string;
-  readonly band: BandStyle;
+  readonly band: ChartBandStyle;
   /** All shapes. If the user names none, the plan draws from those without `isOnlyByName`. */
   readonly shapes: readonly NemesisShape[];
   /** Builds a shape from user input, such as a script path. `shapes` is empty for such a kind. */

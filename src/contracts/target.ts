@@ -188,7 +188,7 @@ export interface HttpRequest {
  * Lets `gong bench` drive a store with a generic HTTP load generator instead of the target's
  * clients.
  */
-export interface TargetRequests {
+export interface TargetRequestBuilder {
   /**
    * Returns the HTTP request for an operation. It is sent repeatedly, and status 200 counts as
    * success. Undefined if a single request is not enough, for example because clients must log in.
@@ -218,7 +218,7 @@ export interface TargetAdmin {
 export type DamageKind = 'bit-flip' | 'missing-file' | 'snapshot';
 
 /** The damage to apply: flip the bits of the byte at `at`, or remove the file. */
-export type Damage =
+export type DataFileDamage =
   | { readonly path: string; readonly at: number }
   | { readonly path: string; readonly isMissing: true };
 
@@ -338,7 +338,7 @@ export interface Target {
   serverVersion?(url: string, timeoutNs: number): Promise<string | undefined>;
   connect(url: string, options: ConnectOptions): Client;
   /** Absent if only the target's own clients can talk to it. */
-  readonly requests?: TargetRequests;
+  readonly requests?: TargetRequestBuilder;
   /**
    * Returns the number of log syncs since the node started; undefined on timeout. Absent if
    * unsupported.
@@ -350,7 +350,7 @@ export interface Target {
    * Chooses damage that a node must detect. It avoids the most recent write, whose corruption is
    * indistinguishable from a torn write. Returns undefined if no suitable file exists.
    */
-  damage?(kind: DamageKind, files: StoredFiles): Promise<Damage | undefined>;
+  damage?(kind: DamageKind, files: StoredFiles): Promise<DataFileDamage | undefined>;
 }
 
 /** A target that Gong can start. */

@@ -69,7 +69,7 @@ export interface Generator extends OperationSource {
 }
 
 /** A value that a successful operation wrote to its key or read there, possibly among others. */
-export interface Effect {
+export interface ReadOrWriteEffect {
   readonly type: 'wrote' | 'read';
   /** The key, if the operation is a transaction and has no key of its own. */
   readonly key?: string;
@@ -120,7 +120,10 @@ export interface Workload {
    * Returns the values that an operation wrote or read. If present, the run verifies that reads
    * observed the writes of other clients.
    */
-  effects?(invocation: Invocation, ok: Extract<Completion, { type: 'ok' }>): readonly Effect[];
+  effects?(
+    invocation: Invocation,
+    ok: Extract<Completion, { type: 'ok' }>,
+  ): readonly ReadOrWriteEffect[];
   /**
    * Returns the reads that reveal a key's state, used as final reads when operations are scripted.
    */

@@ -4,11 +4,11 @@ import { expect, test } from 'vitest';
 import {
   checkFileName,
   checkImport,
-  checkSource,
+  findBannedPatterns,
   findRule,
   type Import,
   LAYERS,
-  RULES,
+  IMPORT_RULES,
 } from './layers.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../..');
@@ -71,7 +71,7 @@ test('the reference node does not import a planted defect, even indirectly', () 
 test('no core uses a clock, a timer or global randomness, and no file silences the compiler', () => {
   const found = files
     .filter((file) => !SELF.includes(file))
-    .flatMap((file) => checkSource(file, text.get(file) ?? ''));
+    .flatMap((file) => findBannedPatterns(file, text.get(file) ?? ''));
   expect(found).toEqual([]);
 });
 
@@ -111,7 +111,7 @@ test('the repository root contains only the expected folders and files', () => {
 
 test('every file has an import rule, and every import rule applies to a file', () => {
   const applied = new Set(files.map((file) => findRule(file)?.path));
-  expect(applied).toEqual(new Set(RULES.map((rule) => rule.path)));
+  expect(applied).toEqual(new Set(IMPORT_RULES.map((rule) => rule.path)));
 });
 
 test.each<[string, string, RegExp]>([
@@ -146,7 +146,7 @@ test.each<[string, string]>([
   ['src/cli/x.ts', ['// @ts', 'ignore'].join('-')],
   ['src/cli/x.ts', ['// TO', 'DO later'].join('')],
 ])('the source check rejects %s if it contains %s', (file, source) => {
-  expect(checkSource(file, source)).toHaveLength(1);
+  expect(findBannedPatterns(file, source)).toHaveLength(1);
 });
 
 test('the import rules allow Node modules outside cores, and imports from lower modules', () => {

@@ -28,11 +28,17 @@ export interface ImportRule {
 }
 
 const LIB = 'src/lib';
-const CONTRACTS = 'src/contracts';
-const GENERATOR = 'workloads/generator';
-const RAFT = ['src/raft/core', 'src/raft/kv', 'src/raft/driver', LIB];
-const SIM = [...RAFT, 'src/raft/client', CONTRACTS, 'checker'];
-const TARGET = ['src/targets', 'src/raft/client', 'src/raft/kv/limits.ts', CONTRACTS, LIB];
+const CONTRACTS_DIR = 'src/contracts';
+const WORKLOAD_GENERATOR_PATH = 'workloads/generator';
+const RAFT_ALLOWED_IMPORTS = ['src/raft/core', 'src/raft/kv', 'src/raft/driver', LIB];
+const SIM_ALLOWED_IMPORTS = [...RAFT_ALLOWED_IMPORTS, 'src/raft/client', CONTRACTS_DIR, 'checker'];
+const TARGET_ALLOWED_IMPORTS = [
+  'src/targets',
+  'src/raft/client',
+  'src/raft/kv/limits.ts',
+  CONTRACTS_DIR,
+  LIB,
+];
 
 const core = (path: string, imports: readonly string[]): ImportRule => ({
   path,
@@ -40,54 +46,67 @@ const core = (path: string, imports: readonly string[]): ImportRule => ({
   isCore: true,
 });
 
-export const RULES: readonly ImportRule[] = [
+export const IMPORT_RULES: readonly ImportRule[] = [
   ...['dev', 'cli', 'experiments', 'analysis', 'results'].map((name) => ({ path: `src/${name}` })),
   core('checker', []),
-  core(GENERATOR, [CONTRACTS, LIB, 'checker']),
-  core('workloads', [GENERATOR, CONTRACTS, LIB, 'checker']),
-  core('nemesis', [GENERATOR, CONTRACTS, LIB]),
+  core(WORKLOAD_GENERATOR_PATH, [CONTRACTS_DIR, LIB, 'checker']),
+  core('workloads', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB, 'checker']),
+  core('nemesis', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB]),
 
   core(LIB, []),
   ...['threads', 'processes', 'modules', 'log-tail.ts'].map((name) => ({
     path: `${LIB}/${name}`,
     imports: [LIB],
   })),
-  { ...core(CONTRACTS, [LIB, 'checker']), typesOnly: true },
+  { ...core(CONTRACTS_DIR, [LIB, 'checker']), typesOnly: true },
   { ...core('src/analysis/statistics', [LIB]), packages: ['hdr-histogram-js'] },
   core('src/analysis/staleness', [LIB, 'checker']),
   { path: 'src/analysis/staleness/files' },
 
   core('src/raft/core', [LIB]),
   core('src/raft/kv', [LIB]),
-  core('src/raft/driver', RAFT),
-  core('src/raft/client', ['src/raft/kv', CONTRACTS, LIB, 'checker']),
-  core('src/raft/defects', RAFT),
-  { path: 'src/raft/node', imports: RAFT },
+  core('src/raft/driver', RAFT_ALLOWED_IMPORTS),
+  core('src/raft/client', ['src/raft/kv', CONTRACTS_DIR, LIB, 'checker']),
+  core('src/raft/defects', RAFT_ALLOWED_IMPORTS),
+  { path: 'src/raft/node', imports: RAFT_ALLOWED_IMPORTS },
   { path: 'src/raft/defects/process', imports: ['src/raft', LIB] },
 
-  { path: 'src/clusters', imports: [CONTRACTS, LIB] },
-  { path: 'src/targets', imports: [...TARGET, 'checker'] },
-  { path: 'src/targets/index.ts', imports: [...TARGET, 'workloads'] },
-  { path: 'src/targets/workload-compatibility.ts', imports: [...TARGET, 'workloads'] },
-  { path: 'src/targets/install', imports: [...TARGET, 'src/clusters/docker/images'] },
-  { path: 'src/targets/planted', imports: [...TARGET, 'checker', 'src/raft/kv'] },
+  { path: 'src/clusters', imports: [CONTRACTS_DIR, LIB] },
+  { path: 'src/targets', imports: [...TARGET_ALLOWED_IMPORTS, 'checker'] },
+  { path: 'src/targets/index.ts', imports: [...TARGET_ALLOWED_IMPORTS, 'workloads'] },
+  {
+    path: 'src/targets/workload-compatibility.ts',
+    imports: [...TARGET_ALLOWED_IMPORTS, 'workloads'],
+  },
+  {
+    path: 'src/targets/install',
+    imports: [...TARGET_ALLOWED_IMPORTS, 'src/clusters/docker/images'],
+  },
+  { path: 'src/targets/planted', imports: [...TARGET_ALLOWED_IMPORTS, 'checker', 'src/raft/kv'] },
   {
     path: 'src/targets/raft',
-    imports: [...TARGET, 'checker', 'src/raft/node/config.ts', 'src/raft/driver'],
+    imports: [...TARGET_ALLOWED_IMPORTS, 'checker', 'src/raft/node/config.ts', 'src/raft/driver'],
   },
 
   // The harness knows targets and clusters only by their contracts.
   {
     path: 'src/harness',
-    imports: ['src/analysis', 'src/results', GENERATOR, CONTRACTS, LIB, 'checker'],
+    imports: [
+      'src/analysis',
+      'src/results',
+      WORKLOAD_GENERATOR_PATH,
+      CONTRACTS_DIR,
+      LIB,
+      'checker',
+    ],
   },
-  core('src/harness/interpreter', [GENERATOR, CONTRACTS, LIB, 'checker']),
+  core('src/harness/interpreter', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB, 'checker']),
   {
     path: 'src/report',
-    imports: ['src/analysis', 'src/results', 'nemesis', CONTRACTS, LIB, 'checker'],
+    imports: ['src/analysis', 'src/results', 'nemesis', CONTRACTS_DIR, LIB, 'checker'],
   },
   { ...core('src/report/browser', [LIB]), packages: ['uplot'] },
-  core('src/sim', SIM),
+  core('src/sim', SIM_ALLOWED_IMPORTS),
   { path: 'src/sim/search' },
 ];
 
@@ -102,17 +121,22 @@ export interface Import {
   readonly isStarted?: boolean;
 }
 
-const TEST_CODE = /\.test\.ts$|\/testing\/|\/testdata\//;
+const TEST_PATH_PATTERN = /\.test\.ts$|\/testing\/|\/testdata\//;
 const CHECKER_ENTRY_POINT =
   /^checker\/(?:index|internal|linearizability|startup|transactions\/index)\.ts$/;
 /** The only product code that may import the planted defects of the reference node. */
-const DEFECT_USERS = ['src/raft/defects', 'src/sim/search', 'src/experiments', 'src/cli'];
+const ALLOWED_DEFECT_IMPORTERS = [
+  'src/raft/defects',
+  'src/sim/search',
+  'src/experiments',
+  'src/cli',
+];
 
 const isBelow = (file: string, path: string): boolean =>
   file === path || file.startsWith(`${path}/`);
 
 export function findRule(file: string): ImportRule | undefined {
-  return RULES.filter(({ path }) => isBelow(file, path)).toSorted(
+  return IMPORT_RULES.filter(({ path }) => isBelow(file, path)).toSorted(
     (a, b) => b.path.length - a.path.length,
   )[0];
 }
@@ -121,13 +145,14 @@ export function findRule(file: string): ImportRule | undefined {
 export function checkImport({ from, to, isType, isStarted }: Import): string | undefined {
   const rule = findRule(from);
   if (rule === undefined) return `${from} is in no layer`;
-  if (isStarted === true || TEST_CODE.test(from) || isBelow(from, 'src/dev')) return undefined;
+  if (isStarted === true || TEST_PATH_PATTERN.test(from) || isBelow(from, 'src/dev'))
+    return undefined;
   if (rule.typesOnly === true && !isType) return `${from} imports more than types from ${to}`;
   if (!/\.(ts|mjs)$/.test(to)) {
     const isAllowed = rule.isCore !== true || rule.packages?.some((name) => isBelow(to, name));
     return isAllowed === true ? undefined : `${from} is a core and imports ${to}`;
   }
-  if (TEST_CODE.test(to)) return `${from} imports the test code ${to}`;
+  if (TEST_PATH_PATTERN.test(to)) return `${from} imports the test code ${to}`;
   const imported = findRule(to);
   if (imported === undefined) return `${to} is in no layer`;
   if (imported === rule) return undefined;
@@ -138,7 +163,7 @@ export function checkImport({ from, to, isType, isStarted }: Import): string | u
     return `${from} is a core and imports ${to}`;
   }
   const isAllowed = isBelow(to, 'src/raft/defects')
-    ? DEFECT_USERS.some((path) => isBelow(from, path))
+    ? ALLOWED_DEFECT_IMPORTERS.some((path) => isBelow(from, path))
     : rule.imports === undefined || [rule.path, ...rule.imports].some((path) => isBelow(to, path));
   if (!isAllowed) return `${from} imports ${to}, which the rule for ${rule.path} forbids`;
   return imported.path === 'checker' && !CHECKER_ENTRY_POINT.test(to)
@@ -152,19 +177,19 @@ function layerIndex(file: string): number {
   return top === 'src' ? LAYERS.indexOf(folder) : LAYERS.length;
 }
 
-interface Ban {
+interface BannedCodePattern {
   readonly pattern: RegExp;
   readonly why: string;
 }
 
-const CORE_BANS: readonly Ban[] = [
+const CORE_BANNED_PATTERNS: readonly BannedCodePattern[] = [
   { pattern: /\bDate\.now\(|\bnew Date\(|\bperformance\.now\(/, why: 'reads a clock' },
   { pattern: /\bMath\.random\(|\bcrypto\.(random|getRandom)/, why: 'draws global randomness' },
   { pattern: /\bset(Timeout|Interval|Immediate)\(/, why: 'starts a timer' },
   { pattern: /(?<!\.)\bprocess\./, why: 'accesses the process' },
 ];
 
-const PROJECT_BANS: readonly Ban[] = [
+const PROJECT_BANNED_PATTERNS: readonly BannedCodePattern[] = [
   { pattern: /@ts-(ignore|nocheck|expect-error)/, why: 'silences the compiler' },
   { pattern: /\bexport default\b/, why: 'has a default export' },
   { pattern: /\b(TODO|FIXME|XXX)\b/, why: 'marks unfinished work' },
@@ -172,12 +197,12 @@ const PROJECT_BANS: readonly Ban[] = [
 ];
 
 /** Returns the bans that a file violates. The bans for cores do not apply to comments. */
-export function checkSource(file: string, source: string): string[] {
+export function findBannedPatterns(file: string, source: string): string[] {
   const code = source.replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
-  const isCore = findRule(file)?.isCore === true && !TEST_CODE.test(file);
+  const isCore = findRule(file)?.isCore === true && !TEST_PATH_PATTERN.test(file);
   return [
-    ...(isCore ? CORE_BANS.filter(({ pattern }) => pattern.test(code)) : []),
-    ...PROJECT_BANS.filter(({ pattern }) => pattern.test(source)),
+    ...(isCore ? CORE_BANNED_PATTERNS.filter(({ pattern }) => pattern.test(code)) : []),
+    ...PROJECT_BANNED_PATTERNS.filter(({ pattern }) => pattern.test(source)),
   ].map(({ why }) => `${file} ${why}`);
 }
 

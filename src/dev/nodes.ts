@@ -7,7 +7,7 @@ import { defined } from '../lib/assert.ts';
 import { SECOND } from '../lib/duration.ts';
 import { waitUntil } from './acceptance/processes.ts';
 
-export interface NodesOptions {
+export interface DevClusterOptions {
   readonly target: Target & LaunchableTarget;
   /** The directory for data and logs. Nodes continue from the data that it already has. */
   readonly directory: string;
@@ -29,7 +29,7 @@ export class Nodes implements AsyncDisposable {
   }
 
   /** Starts the nodes, and waits for a leader. */
-  static async start(options: NodesOptions): Promise<Nodes> {
+  static async start(options: DevClusterOptions): Promise<Nodes> {
     const { target, directory, count = 3, settings = {} } = options;
     const dataDir = path.join(directory, 'data');
     await using stack = new AsyncDisposableStack();

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseAst } from 'vitest/node';
 
-const ROOT = path.resolve(import.meta.dirname, '../..');
+const REPO_ROOT = path.resolve(import.meta.dirname, '../..');
 
 /** A node of the ESTree syntax tree, with TypeScript's extensions. */
 export interface SyntaxNode {
@@ -22,12 +22,12 @@ export interface SourceFile {
 
 /** Reads all TypeScript files of the project in a fixed order, except the release kits. */
 export function readSources(): readonly SourceFile[] {
-  return globSync('{src,checker,nemesis,workloads}/**/*.ts', { cwd: ROOT })
+  return globSync('{src,checker,nemesis,workloads}/**/*.ts', { cwd: REPO_ROOT })
     .filter((file) => !file.includes('/testdata/released/'))
     .toSorted()
     .map((file) => ({
       file,
-      text: readFileSync(path.join(ROOT, file), 'utf8'),
+      text: readFileSync(path.join(REPO_ROOT, file), 'utf8'),
       isProduct: !/^src\/dev\/|\.test\.ts$|\/testing\/|\/testdata\//.test(file),
     }));
 }
@@ -61,7 +61,7 @@ export function readString(node: SyntaxNode | undefined): string | undefined {
     return typeof node['value'] === 'string' ? node['value'] : undefined;
   if (node?.type === 'TemplateLiteral') {
     const quasis = node['quasis'] as readonly { readonly value: { readonly cooked: string } }[];
-    const values = childrenIn(node, 'expressions').map(nameValue);
+    const values = childrenIn(node, 'expressions').map(placeholderNameFor);
     return quasis.map(({ value }, i) => value.cooked + (values[i] ?? '')).join('');
   }
   if (node?.type !== 'BinaryExpression' || node['operator'] !== '+') return undefined;
@@ -72,7 +72,7 @@ export function readString(node: SyntaxNode | undefined): string | undefined {
 }
 
 /** Names a computed value after its variable, in capitals: `format(options.timeoutNs)` is TIMEOUT. */
-function nameValue(node: SyntaxNode | undefined): string {
+function placeholderNameFor(node: SyntaxNode | undefined): string {
   if (node === undefined) return '…';
   const [[argument], [callee], [object], [property]] = [
     childrenIn(node, 'arguments'),
@@ -82,10 +82,10 @@ function nameValue(node: SyntaxNode | undefined): string {
   ];
   if (callee !== undefined) {
     const isValue = argument !== undefined && !/Literal|Function/.test(argument.type);
-    return nameValue(isValue ? argument : childrenIn(callee, 'object')[0]);
+    return placeholderNameFor(isValue ? argument : childrenIn(callee, 'object')[0]);
   }
   const name = (property ?? node)['name'];
-  if (typeof name !== 'string') return object === undefined ? '…' : nameValue(object);
+  if (typeof name !== 'string') return object === undefined ? '…' : placeholderNameFor(object);
   if (name === 'length' || name === 'size') return 'N';
   return name
     .replace(/(Ns|Ms)$/, '')

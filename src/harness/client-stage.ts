@@ -4,9 +4,9 @@ import type { FaultRecord } from '../contracts/fault-record.ts';
 import { selectServingNodes } from '../lib/roles.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
 import { type FaultInterval, PhaseTracker } from '../analysis/statistics/phase.ts';
-import { countUnsent, type LoadReport } from '../analysis/statistics/load.ts';
+import { countUnsentOperations, type LoadReport } from '../analysis/statistics/load.ts';
 import {
-  NEVER_SENT,
+  NEVER_SENT_ERROR_KIND,
   type OperationCounts,
   OperationCounter,
 } from '../analysis/statistics/operation-counts.ts';
@@ -15,34 +15,34 @@ import {
   type RunStatisticsSnapshot,
 } from '../analysis/statistics/run-statistics.ts';
 import { StalenessTracker } from '../analysis/statistics/staleness.ts';
-import { Contention } from './contention.ts';
+import { KeyContentionCounter } from './contention.ts';
 import type { EvidenceByName, FaultExpectation } from './gates/faults.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
 import type { GateInput } from './gates/gates.ts';
 import { interpret } from './interpreter/interpreter.ts';
 import { closedLoop, openLoop, type Pace } from './interpreter/pace.ts';
 import type { ClientPorts, OperationRecorder } from './interpreter/ports.ts';
-import { type Placement, createPlacement } from './interpreter/placement.ts';
-import { GroupCpu } from '../lib/processes/group-cpu.ts';
+import { type ClientNodeChooser, createPlacement } from './interpreter/placement.ts';
+import { ProcessGroupCpuMeter } from '../lib/processes/group-cpu.ts';
 import { LoadMeter } from './load-meter.ts';
 import { NemesisRunner } from './faults/runner.ts';
 import type { Observer } from './observer.ts';
-import { RECOVERY_NS } from './faults/plan.ts';
+import { FINAL_RECOVERY_NS } from './faults/plan.ts';
 import { ProgressMeter } from './progress.ts';
 import type { FinishedOperation, HistoryRecorder } from './recorder.ts';
-import type { RunLimits, RunOptions } from './run-options.ts';
+import type { RunTimeouts, RunOptions } from './run-options.ts';
 import { findShape } from './faults/selection.ts';
 import { TransactionContention } from './transaction-contention.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
 /** How long clients keep using a node after it was removed from the cluster. */
-const LINGER_NS = 1_000_000_000;
+const REMOVED_NODE_LINGER_NS = 1_000_000_000;
 /** The default if a target does not declare how long its nodes take to detect a dead leader. */
 const ELECTION_TIMEOUT_NS_MAX = 5_000_000_000;
 
 export interface ClientStageOptions {
   readonly options: RunOptions;
-  readonly limits: RunLimits;
+  readonly limits: RunTimeouts;
   readonly cluster: Cluster;
   readonly observer: Observer;
   readonly generator: Generator;
@@ -56,13 +56,13 @@ export interface ClientStageOptions {
 }
 
 /** The stage of a run in which clients execute the workload while faults are injected. */
-export class ClientStage {
+export class WorkloadStage {
   readonly #context: ClientStageOptions;
   readonly #beganNs: number;
-  readonly #phases = new PhaseTracker(RECOVERY_NS);
+  readonly #phases = new PhaseTracker(FINAL_RECOVERY_NS);
   readonly #statistics: RunStatistics;
   readonly #victimOperations = new VictimOperationCounter();
-  readonly #contention: Contention;
+  readonly #contention: KeyContentionCounter;
   /** Undefined unless the run is checked for an isolation level. */
   readonly #transactions: TransactionContention | undefined;
   /** Measures read staleness. Undefined unless the workload writes version numbers. */
@@ -84,7 +84,7 @@ export class ClientStage {
     const { ratePerSecond } = load;
     const { nodes, processes } = context.cluster;
     // Creating the CPU meter takes milliseconds, so it comes before the clients' start time.
-    const nodesCpu = new GroupCpu(nodes.flatMap((node) => processes?.pid(node) ?? []));
+    const nodesCpu = new ProcessGroupCpuMeter(nodes.flatMap((node) => processes?.pid(node) ?? []));
     this.#beganNs = clock.now();
     const isPaired = (): boolean =>
       context.options.seeksOverlap === true &&
@@ -99,7 +99,7 @@ export class ClientStage {
     });
     this.#statistics = new RunStatistics({ startNs: this.#beganNs, phases: this.#phases });
     this.#tally = new OperationCounter(context.limits.operationNs);
-    this.#contention = new Contention(workload);
+    this.#contention = new KeyContentionCounter(workload);
     this.#transactions = isolation === undefined ? undefined : new TransactionContention(workload);
     this.#staleness = workload.countsUp === true ? new StalenessTracker() : undefined;
     this.#mutations = new Set(workload.mutations);
@@ -131,7 +131,7 @@ export class ClientStage {
       pace: this.#pace,
       nodes: cluster.nodes,
       concurrency: load.concurrency,
-      chooseNode: this.#placement(),
+      chooseNode: this.#createClientPlacement(),
       signal: end,
     }).then((process) => {
       this.#load.end(clock.now());
@@ -148,7 +148,7 @@ export class ClientStage {
     return firstUnusedProcess;
   }
 
-  #placement(): Placement {
+  #createClientPlacement(): ClientNodeChooser {
     const { options, cluster, observer } = this.#context;
     const { roles } = observer.view();
     const nodes = selectServingNodes(cluster.nodes, roles);
@@ -162,7 +162,7 @@ export class ClientStage {
       readFrom: options.readFrom ?? 'any',
       isRead: (f) => !this.#mutations.has(f),
       nowNs: () => options.clock.now(),
-      lingerNs: LINGER_NS,
+      lingerNs: REMOVED_NODE_LINGER_NS,
     });
   }
 
@@ -235,7 +235,7 @@ export class ClientStage {
     const { workload, load, target, settings, okMin } = options;
     const { overlaps, readsOfOthers } = this.#contention;
     const isUnique = load.values === undefined;
-    const lengths = this.#statistics.phaseNs(this.#endNs());
+    const lengths = this.#statistics.phaseNs(this.#stageEndNs());
     return {
       functions: workload.functions,
       okCount: (f) => this.#statistics.count(f, 'ok'),
@@ -255,14 +255,14 @@ export class ClientStage {
         nodes: cluster.nodes.length,
       },
       faults: this.faults(),
-      evidence: this.#evidence(),
+      evidence: this.#requiredEvidenceByName(),
       promises: this.#faultExpectations(),
       electionTimeoutNsMax: target.electionTimeoutNsMax?.(settings),
     };
   }
 
   /** Returns all kinds of evidence that the planned faults may be required to show. */
-  #evidence(): EvidenceByName {
+  #requiredEvidenceByName(): EvidenceByName {
     const { plan, nemeses } = this.#context.options;
     const required = plan.flatMap(({ kind, shape }) => {
       const nemesis = nemeses.get(kind);
@@ -291,25 +291,29 @@ export class ClientStage {
   }
 
   snapshot(): RunStatisticsSnapshot {
-    const snapshot = { ...this.#statistics.snapshot(this.#endNs()), counts: this.#counts() };
+    const snapshot = {
+      ...this.#statistics.snapshot(this.#stageEndNs()),
+      counts: this.#operationCounts(),
+    };
     const staleness = this.#staleness?.rows(this.#context.options.readMode);
     return staleness === undefined ? snapshot : { ...snapshot, staleness };
   }
 
-  #counts(): OperationCounts {
+  #operationCounts(): OperationCounts {
     const all = new OperationCounter(Infinity);
     all.add(this.#tally.counts());
-    const count = countUnsent(this.loadReport());
-    if (count > 0) all.recordErrors({ outcome: 'unanswered', kind: NEVER_SENT, count, maxNs: 0 });
+    const count = countUnsentOperations(this.loadReport());
+    if (count > 0)
+      all.recordErrors({ outcome: 'unanswered', kind: NEVER_SENT_ERROR_KIND, count, maxNs: 0 });
     return all.counts();
   }
 
-  #endNs(): number {
+  #stageEndNs(): number {
     return this.#endedNs ?? this.#context.options.clock.now();
   }
 
   loadReport(): LoadReport {
-    return this.#load.report(this.#endNs());
+    return this.#load.report(this.#stageEndNs());
   }
 
   #createNemesisRunner(): NemesisRunner {
@@ -344,7 +348,7 @@ export class ClientStage {
       await concurrentTask(cluster, stop);
       return issuing.abort();
     }
-    const recoveredNs = plan.length === 0 ? 0 : healedNs + RECOVERY_NS;
+    const recoveredNs = plan.length === 0 ? 0 : healedNs + FINAL_RECOVERY_NS;
     const endNs = Math.max(this.#beganNs + durationNs, recoveredNs);
     await clock.sleep(Math.max(0, endNs - clock.now()), stop);
     issuing.abort();

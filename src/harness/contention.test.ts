@@ -6,7 +6,7 @@ import type { Json } from '../../checker/index.ts';
 import type { Completion } from '../contracts/client.ts';
 import { nodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
-import { Contention } from './contention.ts';
+import { KeyContentionCounter } from './contention.ts';
 
 interface OperationSpec {
   readonly process: number;
@@ -20,12 +20,15 @@ interface OperationSpec {
   readonly type?: 'ok' | 'info';
 }
 
-function countRegisterContention(...operations: readonly OperationSpec[]): Contention {
+function countRegisterContention(...operations: readonly OperationSpec[]): KeyContentionCounter {
   return countContention(register, operations);
 }
 
-function countContention(workload: Workload, operations: readonly OperationSpec[]): Contention {
-  const contention = new Contention(workload);
+function countContention(
+  workload: Workload,
+  operations: readonly OperationSpec[],
+): KeyContentionCounter {
+  const contention = new KeyContentionCounter(workload);
   for (const {
     process,
     f,
@@ -105,5 +108,5 @@ test("a queue or set read of another process's older write counts as contention"
 });
 
 test("reads of other processes' writes are not counted if the workload declares no effects", () => {
-  expect(new Contention({}).readsOfOthers).toBeUndefined();
+  expect(new KeyContentionCounter({}).readsOfOthers).toBeUndefined();
 });

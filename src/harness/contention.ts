@@ -1,11 +1,11 @@
 import type { Json } from '../../checker/index.ts';
-import type { Effect, Workload } from '../contracts/workload.ts';
+import type { ReadOrWriteEffect, Workload } from '../contracts/workload.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** The number of keys to track. Workloads use few keys at a time and then replace them. */
-const KEYS_MAX = 1_000;
+const TRACKED_KEYS_MAX = 1_000;
 /** The number of written values to track per key. A queue returns older values than the last. */
-const WRITTEN_MAX = 16;
+const VALUES_PER_KEY_MAX = 16;
 
 interface KeyActivity {
   /** When the last operation on this key completed. */
@@ -20,7 +20,7 @@ interface KeyActivity {
  * Only recent operations are tracked, so the counts may be too low. That is harmless, because
  * contention is frequent wherever it occurs at all.
  */
-export class Contention {
+export class KeyContentionCounter {
   readonly #effects: Workload['effects'];
   /** Ordered by last use, so that the oldest key can be dropped. */
   readonly #keys = new Map<string, KeyActivity>();
@@ -60,17 +60,17 @@ export class Contention {
     activity.completedNs = completedNs;
     this.#keys.delete(key);
     this.#keys.set(key, activity);
-    if (this.#keys.size > KEYS_MAX) this.#keys.delete(this.#keys.keys().next().value ?? '');
+    if (this.#keys.size > TRACKED_KEYS_MAX) this.#keys.delete(this.#keys.keys().next().value ?? '');
     if (completion.type !== 'ok') return;
     if (completion.applied === false) this.#unapplied.set(f, this.countUnapplied(f) + 1);
     const effects = this.#effects?.(invocation, completion) ?? [];
     // `===` suffices, because unique written values are numbers or strings.
-    const readsOtherProcess = ({ type, value }: Effect): boolean =>
+    const readsOtherProcess = ({ type, value }: ReadOrWriteEffect): boolean =>
       type === 'read' &&
       activity.written.some((one) => one.value === value && one.process !== process);
     if (effects.some(readsOtherProcess)) this.#readsOfOthers++;
     for (const { type, value } of effects) {
-      if (type === 'wrote' && activity.written.push({ value, process }) > WRITTEN_MAX) {
+      if (type === 'wrote' && activity.written.push({ value, process }) > VALUES_PER_KEY_MAX) {
         activity.written.shift();
       }
     }

@@ -1,12 +1,12 @@
 import type { Clock } from '../contracts/clock.ts';
 import { SECOND } from '../lib/duration.ts';
 
-const INTERVAL_NS = SECOND;
+const DISK_CHECK_INTERVAL_NS = SECOND;
 /** Space reserved for the final reads, the last log lines and the verdict. */
-const RESERVE_BYTES = 1024 ** 2;
+const RESERVED_DISK_BYTES = 1024 ** 2;
 
 /** This many seconds of writes must still fit: one until the next check, the rest for shutdown. */
-const SECONDS_AHEAD = 3;
+const WRITE_HEADROOM_SECONDS = 3;
 
 export interface DiskBudget {
   readonly maxBytes: number;
@@ -29,9 +29,9 @@ export async function waitForDiskLimit(
   let used = before;
   while (!signal.aborted) {
     const growth = Math.max(0, used - before);
-    if (used + SECONDS_AHEAD * growth + RESERVE_BYTES >= maxBytes) return used;
+    if (used + WRITE_HEADROOM_SECONDS * growth + RESERVED_DISK_BYTES >= maxBytes) return used;
     before = used;
-    await clock.sleep(INTERVAL_NS, signal);
+    await clock.sleep(DISK_CHECK_INTERVAL_NS, signal);
     if (!signal.aborted) used = await usedBytes();
   }
   return undefined;

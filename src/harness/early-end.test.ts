@@ -13,7 +13,7 @@ import type { RunPaths } from '../results/paths.ts';
 import { createRunDir } from '../results/run-dir.ts';
 import { planFaults } from './faults/plan.ts';
 import type { RunningJudge, RunOptions } from './run-options.ts';
-import { run } from './run.ts';
+import { executeRun } from './run.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
 
@@ -76,7 +76,7 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill') {
     signal: new AbortController().signal,
     ...change,
   };
-  return { clock, store, options, go: () => clock.drive(run(options)) };
+  return { clock, store, options, go: () => clock.drive(executeRun(options)) };
 }
 
 function lines<T>(path: string): T[] {
@@ -132,7 +132,7 @@ describe('the disk limit of a run', () => {
   function setUpWithLimit(maxBytes: number) {
     const { clock, store, options } = setUp();
     const usedBytes = async (): Promise<number> => (clock.now() / SECOND) * MIB;
-    const go = () => clock.drive(run({ ...options, disk: { maxBytes, usedBytes } }));
+    const go = () => clock.drive(executeRun({ ...options, disk: { maxBytes, usedBytes } }));
     return { clock, store, go };
   }
 

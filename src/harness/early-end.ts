@@ -2,7 +2,7 @@ import type { Clock } from '../contracts/clock.ts';
 import { type DiskBudget, waitForDiskLimit } from './disk-budget.ts';
 import type { EarlyEnd } from '../results/cluster-log.ts';
 import type { RunningJudge } from './run-options.ts';
-import { aborted } from './interpreter/interpreter.ts';
+import { waitForAbort } from './interpreter/interpreter.ts';
 
 interface EarlyEndOptions {
   readonly clock: Clock;
@@ -44,7 +44,7 @@ export class EarlyEndWatch {
     judge?.violated.addEventListener('abort', onViolation, { once: true });
     if (judge?.violated.aborted === true) onViolation();
     try {
-      if (disk === undefined) return await aborted(stop);
+      if (disk === undefined) return await waitForAbort(stop);
       const usedBytes = await waitForDiskLimit(disk, clock, stop);
       if (usedBytes === undefined) return;
       this.#endRun({ type: 'disk', atNs: clock.now(), usedBytes, maxBytes: disk.maxBytes });

@@ -1,14 +1,14 @@
 import { SECOND } from '../lib/duration.ts';
-import { type FaultInterval, RECOVERY_NS } from '../analysis/statistics/phase.ts';
+import { type FaultInterval, RECOVERY_PHASE_NS } from '../analysis/statistics/phase.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** A write acknowledged up to this long before a fault may not be replicated or synced yet. */
-const BEFORE_FAULT_NS = 2 * SECOND;
+const PRE_FAULT_RISK_WINDOW_NS = 2 * SECOND;
 /** The checker holds the operations of retained keys in memory until the end of the run. */
-const KEYS_MAX = 1_000;
-const OPERATIONS_MAX = 200_000;
+const RETAINED_KEYS_MAX = 1_000;
+const RETAINED_OPERATIONS_MAX = 200_000;
 
-interface KeyUse {
+interface KeyWriteStats {
   readonly key: string;
   operations: number;
   /** The interval from the start of the first acknowledged write to the end of the last one. */
@@ -28,12 +28,12 @@ export interface ExposedKeysOptions {
  * Retains the finished keys whose writes a fault may have lost, so that the final reads cover them.
  * Beyond the limits it releases the oldest ones.
  */
-export class ExposedKeys {
+export class FaultExposedKeys {
   readonly #options: ExposedKeysOptions;
-  readonly #active = new Map<string, KeyUse>();
+  readonly #active = new Map<string, KeyWriteStats>();
   /** Finished keys, oldest first, whose last write a new fault could still affect. */
-  readonly #recent = new Set<KeyUse>();
-  readonly #exposed = new Set<KeyUse>();
+  readonly #recent = new Set<KeyWriteStats>();
+  readonly #exposed = new Set<KeyWriteStats>();
   #operations = 0;
 
   constructor(options: ExposedKeysOptions) {
@@ -59,24 +59,24 @@ export class ExposedKeys {
     this.#active.delete(key);
     if (use === undefined) this.#options.release(key);
     else this.#recent.add(use);
-    this.#decide(this.#options.nowNs() - BEFORE_FAULT_NS);
+    this.#retainOrReleaseKeys(this.#options.nowNs() - PRE_FAULT_RISK_WINDOW_NS);
   }
 
   /** Returns the retained keys, newest first. Must be called after the last fault. */
   take(): readonly string[] {
-    this.#decide(Infinity);
+    this.#retainOrReleaseKeys(Infinity);
     return Array.from(this.#exposed, ({ key }) => key).reverse();
   }
 
-  #decide(writtenBeforeNs: number): void {
+  #retainOrReleaseKeys(writtenBeforeNs: number): void {
     const { faults, release } = this.#options;
     for (const use of this.#recent) {
       if (use.lastWriteNs >= writtenBeforeNs) break;
       this.#recent.delete(use);
       const isExposed = faults().some(
         ({ beganNs, healedNs }) =>
-          use.lastWriteNs >= beganNs - BEFORE_FAULT_NS &&
-          use.firstWriteNs <= (healedNs ?? Infinity) + RECOVERY_NS,
+          use.lastWriteNs >= beganNs - PRE_FAULT_RISK_WINDOW_NS &&
+          use.firstWriteNs <= (healedNs ?? Infinity) + RECOVERY_PHASE_NS,
       );
       if (isExposed) {
         this.#exposed.add(use);
@@ -84,7 +84,8 @@ export class ExposedKeys {
       } else release(use.key);
     }
     for (const oldest of this.#exposed) {
-      if (this.#exposed.size <= KEYS_MAX && this.#operations <= OPERATIONS_MAX) break;
+      if (this.#exposed.size <= RETAINED_KEYS_MAX && this.#operations <= RETAINED_OPERATIONS_MAX)
+        break;
       this.#exposed.delete(oldest);
       this.#operations -= oldest.operations;
       release(oldest.key);

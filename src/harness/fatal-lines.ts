@@ -5,16 +5,21 @@ import { LogFollower, sanitizeLine } from '../lib/log-tail.ts';
 
 const POLL_INTERVAL_NS = 200 * MILLISECOND;
 /** A log line may explain an exit that follows within this time. A core dump takes seconds. */
-const EXIT_DELAY_NS_MAX = 10 * SECOND;
+const LOG_TO_EXIT_DELAY_NS_MAX = 10 * SECOND;
 /** These faults can legitimately make a node log a fatal error and stop. */
-const STOPPING_KINDS: ReadonlySet<string> = new Set(['damage', 'disk', 'memory', 'power']);
+const NODE_STOPPING_FAULT_KINDS: ReadonlySet<string> = new Set([
+  'damage',
+  'disk',
+  'memory',
+  'power',
+]);
 /** Such a fault also explains lines for this long after its end, because healing takes time. */
-const HEALING_NS = 5 * SECOND;
+const POST_HEAL_GRACE_NS = 5 * SECOND;
 /**
  * Matches failed assertions of C, Go, Java, JavaScript, Python and Rust. A long dump often pushes
  * them out of the log's tail. A match only explains an exit; alone it is not a finding.
  */
-const ASSERTION =
+const FAILED_ASSERTION_PATTERN =
   /^(panic|fatal error): |panicked at |\bAssertionError\b|assertion\b.{0,200}\bfail/i;
 
 /** A line of a node's log. `atNs` is the time since the start of the run at which it was read. */
@@ -47,15 +52,15 @@ export class FatalLineWatch {
   /** Polls the logs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      this.#poll();
+      this.#pollNodeLogs();
       await this.#options.clock.sleep(POLL_INTERVAL_NS, signal);
     }
   }
 
   /** Removes and returns the log line that explains why a node just exited, if there is one. */
   takeCauseOfExit(node: string): string | undefined {
-    this.#poll();
-    const sinceNs = this.#options.clock.now() - EXIT_DELAY_NS_MAX;
+    this.#pollNodeLogs();
+    const sinceNs = this.#options.clock.now() - LOG_TO_EXIT_DELAY_NS_MAX;
     const recent = this.#lines.filter((line) => line.node === node && line.atNs >= sinceNs);
     this.#lines = this.#lines.filter((line) => !recent.includes(line));
     return (recent.find(({ isFatal }) => isFatal) ?? recent[0])?.text;
@@ -63,15 +68,15 @@ export class FatalLineWatch {
 
   /** Returns each node's first fatal line that neither belongs to an exit nor is due to a fault. */
   findUnexplained(faults: readonly FaultRecord[]): readonly FatalLine[] {
-    this.#poll();
+    this.#pollNodeLogs();
     const lines = this.#lines.filter(
-      (line) => line.isFatal && !faults.some((fault) => explains(fault, line)),
+      (line) => line.isFatal && !faults.some((fault) => faultExplainsLogLine(fault, line)),
     );
     return this.#followers.flatMap(([node]) => lines.find((line) => line.node === node) ?? []);
   }
 
   /** Stores at most one line per node and poll, so that a flood of errors uses little memory. */
-  #poll(): void {
+  #pollNodeLogs(): void {
     const { clock, patterns } = this.#options;
     for (const [node, follower] of this.#followers) {
       let fatal: string | undefined;
@@ -79,7 +84,7 @@ export class FatalLineWatch {
       for (const line of follower.newLines()) {
         // `pattern.test` would resume after its last match if the pattern has the g flag.
         if (patterns.some((pattern) => line.search(pattern) >= 0)) fatal ??= line;
-        else if (ASSERTION.test(line)) assertion ??= line;
+        else if (FAILED_ASSERTION_PATTERN.test(line)) assertion ??= line;
       }
       const line = fatal ?? assertion;
       if (line === undefined) continue;
@@ -93,8 +98,12 @@ export class FatalLineWatch {
   }
 }
 
-function explains(fault: FaultRecord, { node, atNs }: FatalLine): boolean {
-  if (fault.outcome !== 'injected' || !STOPPING_KINDS.has(fault.kind)) return false;
+function faultExplainsLogLine(fault: FaultRecord, { node, atNs }: FatalLine): boolean {
+  if (fault.outcome !== 'injected' || !NODE_STOPPING_FAULT_KINDS.has(fault.kind)) return false;
   const { victims, startedNs, injectionNs = 0, healedNs } = fault;
-  return victims.includes(node) && atNs >= startedNs - injectionNs && atNs <= healedNs + HEALING_NS;
+  return (
+    victims.includes(node) &&
+    atNs >= startedNs - injectionNs &&
+    atNs <= healedNs + POST_HEAL_GRACE_NS
+  );
 }

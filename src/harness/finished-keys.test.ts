@@ -3,17 +3,17 @@ import { register } from '../../workloads/register.ts';
 import type { Invocation } from '../contracts/client.ts';
 import { defined } from '../lib/assert.ts';
 import { makeRandom } from '../lib/prng.ts';
-import { FinishedKeys } from './finished-keys.ts';
+import { FinishedKeyTracker } from './finished-keys.ts';
 
 const REQUEST = { process: 0, client: 0, nowNs: 0 };
 
-function draw({ generator }: FinishedKeys): Invocation {
+function draw({ generator }: FinishedKeyTracker): Invocation {
   const drawn = generator.next(REQUEST);
   if (drawn.type !== 'invoke') throw new Error(`expected an invocation, got ${drawn.type}`);
   return drawn.invocation;
 }
 
-function end({ generator }: FinishedKeys, invocation: Invocation): void {
+function end({ generator }: FinishedKeyTracker, invocation: Invocation): void {
   generator.completed?.(0, invocation, { type: 'info', error: 'no answer in time' });
 }
 
@@ -21,7 +21,7 @@ test('a key is reported as finished once, after the generator retires it and its
   const reported: string[] = [];
   const options = { keyOps: 10, concurrency: 8, values: undefined };
   const generator = register.generator(options, makeRandom('1'));
-  const keys = new FinishedKeys(generator, (key) => void reported.push(key));
+  const keys = new FinishedKeyTracker(generator, (key) => void reported.push(key));
   const random = makeRandom('2');
   const open: Invocation[] = [];
   const counts = new Map<string, number>();
@@ -54,7 +54,7 @@ test('a key is not reported as finished while one of its operations is in flight
   const reported: string[] = [];
   const finished = ['k0', 'k1'];
   let drawn = 0;
-  const keys = new FinishedKeys(
+  const keys = new FinishedKeyTracker(
     {
       next: () => ({
         type: 'invoke',

@@ -5,7 +5,7 @@ import type { Generator } from '../contracts/workload.ts';
  * Reports each key once, when its history is complete: the generator will not use the key again,
  * and all its operations have ended. An operation that never ends keeps its key open.
  */
-export class FinishedKeys {
+export class FinishedKeyTracker {
   readonly #onFinished: (key: string) => void;
   /** The number of generated operations on each key that have not ended. */
   readonly #inFlight = new Map<string, number>();
@@ -17,30 +17,30 @@ export class FinishedKeys {
   constructor(generator: Generator, onFinished: (key: string) => void) {
     this.#onFinished = onFinished;
     const takeFinished = (): void => {
-      for (const key of generator.takeFinishedKeys()) this.#finish(key);
+      for (const key of generator.takeFinishedKeys()) this.#finishKeyWhenIdle(key);
     };
     this.generator = {
       next: (request) => {
         const draw = generator.next(request);
-        if (draw.type === 'invoke') this.#begin(draw.invocation);
+        if (draw.type === 'invoke') this.#onOperationStarted(draw.invocation);
         takeFinished();
         return draw;
       },
       completed: (process, invocation, completion) => {
         generator.completed?.(process, invocation, completion);
         takeFinished();
-        this.#end(invocation);
+        this.#onOperationEnded(invocation);
       },
       finalReads: () => generator.finalReads(),
       takeFinishedKeys: () => [],
     };
   }
 
-  #begin({ key }: Invocation): void {
+  #onOperationStarted({ key }: Invocation): void {
     if (key !== undefined) this.#inFlight.set(key, (this.#inFlight.get(key) ?? 0) + 1);
   }
 
-  #end({ key }: Invocation): void {
+  #onOperationEnded({ key }: Invocation): void {
     const count = key === undefined ? undefined : this.#inFlight.get(key);
     if (key === undefined || count === undefined) return;
     if (count > 1) {
@@ -51,7 +51,7 @@ export class FinishedKeys {
     if (this.#finishing.delete(key)) this.#onFinished(key);
   }
 
-  #finish(key: string): void {
+  #finishKeyWhenIdle(key: string): void {
     if (this.#inFlight.has(key)) this.#finishing.add(key);
     else this.#onFinished(key);
   }

@@ -36,7 +36,7 @@ export class LoadMeter {
       }
     | undefined;
 
-  constructor(options: LoadMeterOptions, cpu: CpuMeter = threadCpu()) {
+  constructor(options: LoadMeterOptions, cpu: CpuMeter = createThreadCpuMeter()) {
     this.#options = options;
     this.#cpu = cpu;
   }
@@ -85,7 +85,7 @@ export class LoadMeter {
 }
 
 /** Measures only this thread, because background checker threads run on other cores. */
-function threadCpu(): CpuMeter {
+function createThreadCpuMeter(): CpuMeter {
   const began = process.threadCpuUsage();
   const beganMs = performance.now();
   return {

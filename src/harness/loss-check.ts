@@ -1,33 +1,33 @@
 import { MODELS } from '../../checker/index.ts';
-import { hasRules } from '../analysis/anomalies/classify-key.ts';
+import { hasClassificationRules } from '../analysis/anomalies/classify-key.ts';
 import { FINAL_READ_ROUNDS_MIN } from '../analysis/anomalies/convergence.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { ExposedKeys, type ExposedKeysOptions } from './exposed-keys.ts';
+import { FaultExposedKeys, type ExposedKeysOptions } from './exposed-keys.ts';
 import { readFromEveryNode } from './interpreter/final-reads.ts';
 import type { ClientPorts } from './interpreter/ports.ts';
 import type { FinishedOperation } from './recorder.ts';
 import { WriteLog } from './write-log.ts';
 
 /** The checker holds the operations of retained keys in memory until the end of the run. */
-const KEYS_MAX = 256;
-const WRITES_MAX = 20_000;
+const RETAINED_KEYS_MAX = 256;
+const RETAINED_WRITES_MAX = 20_000;
 
 /** The time limit for reading the retained keys, and for repeated reads that make no progress. */
-const STEP_NS_MAX = 10 * SECOND;
+const READ_PHASE_TIMEOUT_NS = 10 * SECOND;
 /** The time limit for repeated reads that keep returning new values. */
 const CONVERGENCE_NS_MAX = 30 * SECOND;
 const STALENESS_NS_MAX = 10 * SECOND;
 /** Reads are repeated for this many keys at a time, so that a slow store still gets a conclusion. */
-const BATCH_KEYS = 32;
+const KEYS_PER_READ_BATCH = 32;
 const CLIENTS_PER_NODE = 8;
-const PAUSE_NS = 20 * MILLISECOND;
+const REREAD_PAUSE_NS = 20 * MILLISECOND;
 /** The number of dequeues sent to each node per round, until the queue is empty. */
 const DEQUEUES_PER_ROUND = 4;
-const SEARCH_NS = SECOND;
-const SEARCH_BYTES_MAX = 64 * 1024 ** 2;
+const CHECKER_SEARCH_BUDGET_NS = SECOND;
+const CHECKER_SEARCH_BYTES_MAX = 64 * 1024 ** 2;
 
 export interface LossCheckOptions extends Omit<ExposedKeysOptions, 'mutations'> {
   readonly workload: Workload;
@@ -46,7 +46,7 @@ export interface LossReadOptions extends ClientPorts {
 }
 
 /** A key whose final reads have all missed a write so far. */
-interface MissingKey {
+interface KeyWithMissingWrite {
   readonly read: Invocation;
   rounds: number;
   /** The values that the reads have returned, as JSON. */
@@ -59,13 +59,13 @@ interface MissingKey {
  * every node misses one of its writes.
  * Locks have no reads, and the workloads of transactions read all their keys themselves.
  */
-export class LossCheck {
+export class LostWriteCheck {
   readonly #options: LossCheckOptions;
   readonly #isQueue: boolean;
-  readonly #exposed: ExposedKeys | undefined;
+  readonly #exposed: FaultExposedKeys | undefined;
   readonly #writes: WriteLog | undefined;
-  readonly #suspects = new SuspectKeys((key) => this.#release(key));
-  readonly #missing = new Map<string, MissingKey>();
+  readonly #suspects = new SuspectedLossKeys((key) => this.#releaseKey(key));
+  readonly #missing = new Map<string, KeyWithMissingWrite>();
   /** The longest time for which a write was missed that a final read then returned. */
   #stalenessNs = 0;
   /** When a repeated read last returned a new value. */
@@ -79,11 +79,16 @@ export class LossCheck {
     const { workload, hasFaults } = options;
     const model = workload.isolationBy === undefined ? MODELS.get(workload.model) : undefined;
     this.#isQueue = model?.structure === 'queue';
-    if (model === undefined || !hasRules(model) || model.functions.includes('acquire')) return;
+    if (
+      model === undefined ||
+      !hasClassificationRules(model) ||
+      model.functions.includes('acquire')
+    )
+      return;
     if (!this.#isQueue) this.#writes = new WriteLog(model);
     if (!hasFaults) return;
-    const release = (key: string): void => this.#retire(key);
-    this.#exposed = new ExposedKeys({ ...options, mutations: workload.mutations, release });
+    const release = (key: string): void => this.#retireKey(key);
+    this.#exposed = new FaultExposedKeys({ ...options, mutations: workload.mutations, release });
   }
 
   record(operation: FinishedOperation): void {
@@ -96,7 +101,7 @@ export class LossCheck {
 
   /** Reports that the workload will not use this key again. */
   finish(key: string): void {
-    if (this.#exposed === undefined) this.#retire(key);
+    if (this.#exposed === undefined) this.#retireKey(key);
     else this.#exposed.finish(key);
   }
 
@@ -112,35 +117,37 @@ export class LossCheck {
     const { clock } = options;
     const exposed = this.#exposed?.take() ?? [];
     const reads = [...exposed, ...this.#suspects.keys].flatMap((key) => finalReadsFor(key));
-    const readByNs = clock.now() + STEP_NS_MAX;
+    const readByNs = clock.now() + READ_PHASE_TIMEOUT_NS;
     await runWithDeadline(
       () => readByNs,
       options,
-      (step) => (this.#isQueue ? this.#drain(reads, step) : this.#readInParallel(reads, step)),
+      (step) =>
+        this.#isQueue ? this.#drainQueues(reads, step) : this.#readInParallel(reads, step),
     );
     const startNs = clock.now();
     const settledNs = (): number =>
       Math.max(this.#advancedNs, startNs + Math.min(this.#stalenessNs, STALENESS_NS_MAX));
-    const limitNs = (): number => Math.min(settledNs() + STEP_NS_MAX, startNs + CONVERGENCE_NS_MAX);
+    const limitNs = (): number =>
+      Math.min(settledNs() + READ_PHASE_TIMEOUT_NS, startNs + CONVERGENCE_NS_MAX);
     await runWithDeadline(limitNs, options, (step) => this.#awaitConvergence(settledNs, step));
   }
 
-  #retire(key: string): void {
+  #retireKey(key: string): void {
     const writes = this.#options.stopsOnViolation === true ? undefined : this.#writes;
-    if (writes?.stalenessNs(key) === undefined) this.#release(key);
+    if (writes?.stalenessNs(key) === undefined) this.#releaseKey(key);
     else this.#suspects.offer(key, writes.countWrites(key));
   }
 
-  #release(key: string): void {
+  #releaseKey(key: string): void {
     this.#writes?.forget(key);
     this.#options.release(key);
   }
 
-  async #drain(dequeues: readonly Invocation[], options: LossReadOptions): Promise<void> {
+  async #drainQueues(dequeues: readonly Invocation[], options: LossReadOptions): Promise<void> {
     for (let left = dequeues; left.length > 0 && !options.signal.aborted;) {
       this.#reads = [];
       const batch = left.flatMap((each) => Array.from({ length: DEQUEUES_PER_ROUND }, () => each));
-      await this.#read(batch, options);
+      await this.#readFromAllNodes(batch, options);
       const byKey = Map.groupBy(this.#reads, ({ invocation }) => invocation.key);
       const isEmpty = ({ completion }: FinishedOperation): boolean =>
         completion.type === 'ok' && completion.value === null;
@@ -151,19 +158,19 @@ export class LossCheck {
   /** @param settledNs - returns the time after which no missing write is expected to appear */
   async #awaitConvergence(settledNs: () => number, options: LossReadOptions): Promise<void> {
     const { clock, convergeNs, signal } = options;
-    await this.#updateMissing(options);
+    await this.#updateMissingWrites(options);
     while (this.#missing.size > 0 && !signal.aborted) {
       const all = [...this.#missing.values()];
       const unfinished = all.filter(({ rounds }) => rounds < FINAL_READ_ROUNDS_MIN);
-      const batch = unfinished.length > 0 ? unfinished.slice(0, BATCH_KEYS) : all;
-      if (batch.length >= unfinished.length) await clock.sleep(PAUSE_NS, signal);
+      const batch = unfinished.length > 0 ? unfinished.slice(0, KEYS_PER_READ_BATCH) : all;
+      if (batch.length >= unfinished.length) await clock.sleep(REREAD_PAUSE_NS, signal);
       const beganNs = clock.now();
       for (const each of batch) each.rounds++;
       await this.#readInParallel(
         batch.map(({ read }) => read),
         options,
       );
-      await this.#updateMissing(options);
+      await this.#updateMissingWrites(options);
       const isLast =
         batch.length === all.length && all.every(({ rounds }) => rounds >= FINAL_READ_ROUNDS_MIN);
       if (isLast && beganNs >= settledNs() + convergeNs) return;
@@ -171,12 +178,16 @@ export class LossCheck {
   }
 
   /** Evaluates the reads of the last round. A key without a successful read keeps its state. */
-  async #updateMissing({ clock, signal }: LossReadOptions): Promise<void> {
+  async #updateMissingWrites({ clock, signal }: LossReadOptions): Promise<void> {
     const byKey = Map.groupBy(this.#reads ?? [], ({ invocation }) => invocation.key ?? '');
     this.#reads = [];
     const writes = this.#writes;
     if (writes === undefined) return;
-    const limits = { now: () => clock.now(), leftNs: SEARCH_NS, memoryBytesMax: SEARCH_BYTES_MAX };
+    const limits = {
+      now: () => clock.now(),
+      leftNs: CHECKER_SEARCH_BUDGET_NS,
+      memoryBytesMax: CHECKER_SEARCH_BYTES_MAX,
+    };
     for (const [key, reads] of byKey) {
       const [first] = reads;
       if (signal.aborted || first === undefined) break;
@@ -211,7 +222,10 @@ export class LossCheck {
     for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
 
-  async #read(invocations: readonly Invocation[], options: LossReadOptions): Promise<void> {
+  async #readFromAllNodes(
+    invocations: readonly Invocation[],
+    options: LossReadOptions,
+  ): Promise<void> {
     if (invocations.length === 0) return;
     await readFromEveryNode({ ...options, invocations, firstProcess: this.#nextProcess });
   }
@@ -239,15 +253,15 @@ async function runWithDeadline(
  * Retains finished keys whose last read missed a write, so that the final reads cover them. Beyond the
  * limits it keeps an even sample of the whole run.
  */
-export class SuspectKeys {
-  readonly #release: (key: string) => void;
+export class SuspectedLossKeys {
+  readonly #releaseKey: (key: string) => void;
   #retained: { readonly key: string; readonly writes: number }[] = [];
   #offered = 0;
   #stride = 1;
 
   /** @param release - called once for each key that gets no final read */
   constructor(release: (key: string) => void) {
-    this.#release = release;
+    this.#releaseKey = release;
   }
 
   get keys(): readonly string[] {
@@ -255,12 +269,12 @@ export class SuspectKeys {
   }
 
   offer(key: string, writes: number): void {
-    if (this.#offered++ % this.#stride !== 0) return this.#release(key);
+    if (this.#offered++ % this.#stride !== 0) return this.#releaseKey(key);
     this.#retained.push({ key, writes });
     const total = this.#retained.reduce((sum, each) => sum + each.writes, 0);
-    if (this.#retained.length <= (total > WRITES_MAX ? 1 : KEYS_MAX)) return;
+    if (this.#retained.length <= (total > RETAINED_WRITES_MAX ? 1 : RETAINED_KEYS_MAX)) return;
     this.#stride *= 2;
-    for (const [i, each] of this.#retained.entries()) if (i % 2 === 1) this.#release(each.key);
+    for (const [i, each] of this.#retained.entries()) if (i % 2 === 1) this.#releaseKey(each.key);
     this.#retained = this.#retained.filter((_, i) => i % 2 === 0);
   }
 }

@@ -15,7 +15,7 @@ export interface NodeExitContext {
 }
 
 /** Records nodes that exit unexpectedly or log a fatal error, and decides which ones crashed. */
-export class NodeExits {
+export class NodeExitTracker {
   readonly all: (UnexpectedExit & NodeExit)[] = [];
   readonly #context: NodeExitContext;
   /** The nodes that have responded to a probe at least once. */
@@ -44,7 +44,7 @@ export class NodeExits {
     for (const { node, text, atNs } of this.#fatalLines?.findUnexplained(faults) ?? []) {
       if (!this.#ready.has(node)) continue;
       const logged = { fatalLine: text, isLoggedOnly: true, finding: NODE_CRASHED };
-      this.#record({ node: nodeId(node), code: null, signal: null, ...logged, atNs });
+      this.#recordExit({ node: nodeId(node), code: null, signal: null, ...logged, atNs });
     }
   }
 
@@ -57,7 +57,7 @@ export class NodeExits {
     const wasSeen = code !== null || signal !== null;
     const isFinding = this.#ready.has(node) && wasSeen && explainedBy === undefined;
     const fatalLine = this.#fatalLines?.takeCauseOfExit(node);
-    this.#record({
+    this.#recordExit({
       ...ended,
       ...(isFinding ? { finding: NODE_CRASHED } : {}),
       ...(fatalLine === undefined ? {} : { fatalLine }),
@@ -65,7 +65,7 @@ export class NodeExits {
     });
   }
 
-  #record(exit: UnexpectedExit & NodeExit): void {
+  #recordExit(exit: UnexpectedExit & NodeExit): void {
     const { atNs, ...event } = exit;
     const { node, code, signal, isLoggedOnly = false } = exit;
     this.all.push(exit);

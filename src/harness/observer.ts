@@ -8,16 +8,16 @@ import type { RolesByNode } from '../lib/roles.ts';
 import type { ElectionEvidence } from '../contracts/fault-record.ts';
 import type { ClusterEvent } from '../results/cluster-log.ts';
 
-const INTERVAL_NS = 200 * MILLISECOND;
+const PROBE_INTERVAL_NS = 200 * MILLISECOND;
 const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
 /** A node's status expires after this time. */
 const STATUS_TTL_NS = SECOND;
 /** The polling interval while waiting for a condition. */
-const WAIT_STEP_NS = 20 * MILLISECOND;
-const TRANSITIONS_MAX = 10_000;
+const CONDITION_POLL_NS = 20 * MILLISECOND;
+const ROLE_CHANGES_KEPT_MAX = 10_000;
 
 /** An observed change of a node's role or term, or a leadership inferred from its followers. */
-export interface Transition {
+export interface NodeRoleChange {
   readonly atNs: number;
   readonly node: NodeId;
   readonly term: number;
@@ -51,7 +51,7 @@ export interface ElectionQuery {
   readonly victims: readonly NodeId[];
 }
 
-interface Sample {
+interface NodeStatusSample {
   /** When the probe was sent. */
   readonly probedNs: number;
   readonly atNs: number;
@@ -85,10 +85,10 @@ export interface ObserverOptions {
 /** Probes each node about five times per second and records changes of leadership. */
 export class Observer implements ClusterObservations {
   readonly #options: ObserverOptions;
-  readonly #latest = new Map<NodeId, Sample>();
+  readonly #latest = new Map<NodeId, NodeStatusSample>();
   /** Maps the ids that nodes report for themselves and their leader to Gong's node names. */
   readonly #nodesById = new Map<string, NodeId>();
-  #transitions: Transition[] = [];
+  #transitions: NodeRoleChange[] = [];
   #termMax = 0;
   #members: Members | undefined;
   #voters: readonly NodeId[];
@@ -104,10 +104,10 @@ export class Observer implements ClusterObservations {
     const repeat = async (observe: () => Promise<void>): Promise<void> => {
       while (!signal.aborted) {
         if (!isMeasuring()) await observe();
-        await clock.sleep(INTERVAL_NS, signal);
+        await clock.sleep(PROBE_INTERVAL_NS, signal);
       }
     };
-    const observations = nodes.map((node) => () => this.#sample(node));
+    const observations = nodes.map((node) => () => this.#probeNodeStatus(node));
     await Promise.all([...observations, () => this.#refreshMembers()].map(repeat));
   }
 
@@ -124,7 +124,7 @@ export class Observer implements ClusterObservations {
     return this.#members;
   }
 
-  get transitions(): readonly Transition[] {
+  get transitions(): readonly NodeRoleChange[] {
     return this.#transitions;
   }
 
@@ -199,13 +199,13 @@ export class Observer implements ClusterObservations {
     while (!holds()) {
       const leftNs = deadlineNs - clock.now();
       if (leftNs <= 0 || signal.aborted) return false;
-      await clock.sleep(Math.min(WAIT_STEP_NS, leftNs), signal);
+      await clock.sleep(Math.min(CONDITION_POLL_NS, leftNs), signal);
     }
     return true;
   }
 
   async refresh(): Promise<void> {
-    await Promise.all(this.#options.nodes.map((node) => this.#sample(node)));
+    await Promise.all(this.#options.nodes.map((node) => this.#probeNodeStatus(node)));
     await this.#refreshMembers();
   }
 
@@ -237,10 +237,10 @@ export class Observer implements ClusterObservations {
     return this.#options.nodes.filter((node) => some.includes(node));
   }
 
-  #addTransition(transition: Transition): void {
+  #recordRoleChange(transition: NodeRoleChange): void {
     this.#transitions.push(transition);
-    if (this.#transitions.length > TRANSITIONS_MAX) {
-      this.#transitions = this.#transitions.slice(TRANSITIONS_MAX / 2);
+    if (this.#transitions.length > ROLE_CHANGES_KEPT_MAX) {
+      this.#transitions = this.#transitions.slice(ROLE_CHANGES_KEPT_MAX / 2);
     }
   }
 
@@ -259,10 +259,10 @@ export class Observer implements ClusterObservations {
     if (2 * (followers.length + 1) <= this.#voters.length) return;
     const last = this.#transitions.findLast((one) => one.node === node);
     if (last?.role === 'leader' && last.term >= term) return;
-    this.#addTransition({ atNs, node, term, role: 'leader' });
+    this.#recordRoleChange({ atNs, node, term, role: 'leader' });
   }
 
-  async #sample(node: NodeId): Promise<void> {
+  async #probeNodeStatus(node: NodeId): Promise<void> {
     const { clock, probe, record } = this.#options;
     const probedNs = clock.now();
     const response = await probe(node, PROBE_TIMEOUT_NS);
@@ -284,7 +284,7 @@ export class Observer implements ClusterObservations {
     const { role, term, leader, commitIndex, lastApplied, pid } = status;
     const hasRoleAndTerm = role !== undefined && term !== undefined;
     if (hasRoleAndTerm && (before?.role !== role || before.term !== term)) {
-      this.#addTransition({ atNs: time, node, term, role });
+      this.#recordRoleChange({ atNs: time, node, term, role });
     }
     if (status.id !== undefined) this.#nodesById.set(status.id, node);
     this.#inferLeader(status, time);

@@ -48,8 +48,8 @@ export class HistoryRecorder implements OperationRecorder {
   invoke(operation: IntendedOperation): StartedOperation {
     const invokedNs = this.#clock.now();
     const { process, node, invocation, intendedNs = invokedNs } = operation;
-    let line = `${this.#head(invokedNs, 'invoke', operation)},"value":${json(invocation.value)}`;
-    line += `,"node":${json(node)}`;
+    let line = `${this.#formatEventPrefix(invokedNs, 'invoke', operation)},"value":${stringifyValue(invocation.value)}`;
+    line += `,"node":${stringifyValue(node)}`;
     // Latency counts from the intended start, and must be computable from the history alone.
     if (intendedNs !== invokedNs) line += `,"intended":${intendedNs}`;
     this.#sink.append(`${line}}`);
@@ -61,14 +61,15 @@ export class HistoryRecorder implements OperationRecorder {
     const { type } = completion;
     // A fail or info completion has no result, so it repeats the invocation's value, as in Jepsen.
     const value = type === 'ok' ? completion.value : operation.invocation.value;
-    let line = `${this.#head(completedNs, type, operation)},"value":${json(value)}`;
-    line += `,"node":${json(operation.node)}`;
-    if (type !== 'ok') line += `,"error":${json(completion.error)}`;
+    let line = `${this.#formatEventPrefix(completedNs, type, operation)},"value":${stringifyValue(value)}`;
+    line += `,"node":${stringifyValue(operation.node)}`;
+    if (type !== 'ok') line += `,"error":${stringifyValue(completion.error)}`;
     else if (completion.applied !== undefined) line += `,"applied":${completion.applied}`;
-    if (completion.servedBy !== undefined) line += `,"servedBy":${json(completion.servedBy)}`;
-    if (completion.term !== undefined) line += `,"term":${json(completion.term)}`;
+    if (completion.servedBy !== undefined)
+      line += `,"servedBy":${stringifyValue(completion.servedBy)}`;
+    if (completion.term !== undefined) line += `,"term":${stringifyValue(completion.term)}`;
     if (completion.appliedIndex !== undefined) {
-      line += `,"appliedIndex":${json(completion.appliedIndex)}`;
+      line += `,"appliedIndex":${stringifyValue(completion.appliedIndex)}`;
     }
     this.#sink.append(`${line}}`);
     this.#onFinished({ ...operation, completion, completedNs });
@@ -78,23 +79,23 @@ export class HistoryRecorder implements OperationRecorder {
   nemesis(f: string, value: Json): number {
     const time = this.#clock.now();
     const head = `{"index":${this.#index++},"time":${time},"type":"info","process":"nemesis"`;
-    this.#sink.append(`${head},"f":${json(f)},"value":${json(value)}}`);
+    this.#sink.append(`${head},"f":${stringifyValue(f)},"value":${stringifyValue(value)}}`);
     return time;
   }
 
-  #head(
+  #formatEventPrefix(
     time: number,
     type: string,
     { process, invocation: { f, key } }: IntendedOperation,
   ): string {
     const head = `{"index":${this.#index++},"time":${time},"type":"${type}","process":${process}`;
-    const named = `${head},"f":${json(f)}`;
-    return key === undefined ? named : `${named},"key":${json(key)}`;
+    const named = `${head},"f":${stringifyValue(f)}`;
+    return key === undefined ? named : `${named},"key":${stringifyValue(key)}`;
   }
 }
 
 /** Skips `JSON.stringify` where it can: most values are numbers or null and need no escaping. */
-function json(value: Json): string {
+function stringifyValue(value: Json): string {
   if (value === null) return 'null';
   return typeof value === 'number' && Number.isFinite(value) ? `${value}` : JSON.stringify(value);
 }

@@ -3,7 +3,7 @@ import type { Cluster } from '../contracts/cluster.ts';
 import type { Nemesis, PlannedFault } from '../contracts/nemesis.ts';
 import type { Target } from '../contracts/target.ts';
 import type { Workload } from '../contracts/workload.ts';
-import type { LiveCounts, Violation } from '../analysis/judge/index.ts';
+import type { LiveProgressCounts, Violation } from '../analysis/judge/index.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import type { EarlyEnd, GateFailure, NodeExit } from '../results/cluster-log.ts';
@@ -11,7 +11,7 @@ import type { RunPaths } from '../results/paths.ts';
 import type { LoadReport } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import type { DiskBudget } from './disk-budget.ts';
-import type { ReadFrom } from './interpreter/placement.ts';
+import type { ReadRoutingMode } from './interpreter/placement.ts';
 import type { RunProgress } from './progress.ts';
 import type { Threshold } from './threshold.ts';
 import type { IsolationLevel } from '../../checker/index.ts';
@@ -20,7 +20,7 @@ import type { IsolationLevel } from '../../checker/index.ts';
 export type HarnessStage = 'up' | 'settle' | 'run' | 'heal' | 'final-reads' | 'down';
 
 /** The load that the clients generate. */
-export interface Load {
+export interface ClientLoadSettings {
   readonly concurrency: number;
   readonly keyOps: number;
   /** Written values are drawn from 0 to `values - 1`. When undefined, they are unique per key. */
@@ -32,7 +32,7 @@ export interface Load {
 }
 
 /** The timeouts of a run, in nanoseconds. */
-export interface RunLimits {
+export interface RunTimeouts {
   /** The deadline of one client operation. */
   readonly operationNs: number;
   /** How long a new cluster may take until every node responds and a leader is elected. */
@@ -49,7 +49,7 @@ export interface RunLimits {
   readonly extensionNs: number;
 }
 
-export const DEFAULT_LIMITS: RunLimits = {
+export const DEFAULT_RUN_TIMEOUTS: RunTimeouts = {
   operationNs: 1_500 * MILLISECOND,
   settleNs: 15 * SECOND,
   settleAgainNs: 10 * SECOND,
@@ -64,7 +64,7 @@ export interface RunningJudge {
   /** Reports that no operation on the key starts at or after this zero-based history line. */
   keyFinished?(key: string, line: number): void;
   /** The checker's progress. Absent if the history can be checked only as a whole. */
-  readonly counts?: LiveCounts;
+  readonly counts?: LiveProgressCounts;
   /** The first violation found. Always undefined unless a violation should end the run. */
   readonly violation: Violation | undefined;
   /** Aborted when `violation` is set. */
@@ -81,13 +81,13 @@ export interface RunOptions {
   readonly settings: Readonly<Record<string, string>>;
   readonly readMode: string;
   /** Which nodes clients read from; by default each client reads from its own node. */
-  readonly readFrom?: ReadFrom | undefined;
+  readonly readFrom?: ReadRoutingMode | undefined;
   /** Starts the cluster. On abort, it stops the nodes that it has started and rejects. */
   readonly up: (signal: AbortSignal) => Promise<Cluster>;
   readonly workload: Workload;
   /** The isolation level that the workload's transactions are checked for, if any. */
   readonly isolation?: IsolationLevel | undefined;
-  readonly load: Load;
+  readonly load: ClientLoadSettings;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly plan: readonly PlannedFault[];
   readonly durationNs: number;
@@ -120,7 +120,7 @@ export interface RunOptions {
   readonly onNodeExit?: (exit: NodeExit) => void;
   /** Called at the start of each stage. If it throws, the stage fails. */
   readonly onStage?: (stage: HarnessStage) => void | Promise<void>;
-  readonly limits?: Partial<RunLimits>;
+  readonly limits?: Partial<RunTimeouts>;
   /** The minimum of ok operations per operation type; by default it grows with the run. */
   readonly okMin?: number;
   /** The `--threshold` conditions. They are evaluated only if the run completes. */

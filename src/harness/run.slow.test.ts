@@ -19,7 +19,7 @@ import type { StatsFile } from '../analysis/statistics/load.ts';
 import { planFaults } from './faults/plan.ts';
 import type { RunProgress } from './progress.ts';
 import type { RunOptions, RunResult, HarnessStage } from './run-options.ts';
-import { run } from './run.ts';
+import { executeRun } from './run.ts';
 import { parseThreshold } from './threshold.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { UserError } from '../lib/user-error.ts';
@@ -67,9 +67,9 @@ function setUp(change: Partial<RunOptions> = {}, specs = 'partition,kill', secon
     signal: abort.signal,
     ...change,
   };
-  const go = (): Promise<RunResult> => clock.drive(run(options));
+  const go = (): Promise<RunResult> => clock.drive(executeRun(options));
   const goWith = (members: Partial<Target>): Promise<RunResult> =>
-    clock.drive(run({ ...options, target: { ...options.target, ...members } }));
+    clock.drive(executeRun({ ...options, target: { ...options.target, ...members } }));
   return { clock, store, abort, plan, go, goWith };
 }
 

@@ -7,28 +7,28 @@ import { makeRandom } from '../lib/prng.ts';
 import { assignRoles, selectServingNodes } from '../lib/roles.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { ClusterEvent, EarlyEnd, GateFailure } from '../results/cluster-log.ts';
-import { describePlantedBug, PLANTED_BUG } from '../results/planted-bug.ts';
+import { describePlantedBug, PLANTED_BUG_EVENT } from '../results/planted-bug.ts';
 import { writeSummaryCsv } from '../results/summary.ts';
 import { writeJson } from '../results/atomic-file.ts';
 import { measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
-import { ClientStage } from './client-stage.ts';
+import { WorkloadStage } from './client-stage.ts';
 import { EarlyEndWatch } from './early-end.ts';
-import { FinishedKeys } from './finished-keys.ts';
+import { FinishedKeyTracker } from './finished-keys.ts';
 import { checkGates } from './gates/gates.ts';
 import { listPassedGates } from './gates/applicable.ts';
 import { readFromEveryNode, type FinalReadResult } from './interpreter/final-reads.ts';
 import type { ClientPorts } from './interpreter/ports.ts';
-import { LossCheck } from './loss-check.ts';
-import { NodeExits } from './node-exits.ts';
+import { LostWriteCheck } from './loss-check.ts';
+import { NodeExitTracker } from './node-exits.ts';
 import { Observer } from './observer.ts';
 import { healEverything } from './faults/final-heal.ts';
 import { HistoryRecorder } from './recorder.ts';
 import { openRunFiles, type RunFiles } from './run-files.ts';
 import {
-  DEFAULT_LIMITS,
-  type RunLimits,
+  DEFAULT_RUN_TIMEOUTS,
+  type RunTimeouts,
   type RunOptions,
   type RunResult,
   type HarnessStage,
@@ -46,7 +46,7 @@ import { usageError } from '../lib/failure-message.ts';
  *   fault does not take effect, GONG-E128 if healing fails, GONG-E041 if the run directory cannot
  *   be written; (`usage`): GONG-E024 for an unsupported fault; and any error of `up`
  */
-export async function run(options: RunOptions): Promise<RunResult> {
+export async function executeRun(options: RunOptions): Promise<RunResult> {
   const files = openRunFiles(options.paths, options.linesWaitMs);
   const session = new RunSession(options, files);
   try {
@@ -61,7 +61,7 @@ export async function run(options: RunOptions): Promise<RunResult> {
 
 class RunSession {
   readonly #options: RunOptions;
-  readonly #limits: RunLimits;
+  readonly #limits: RunTimeouts;
   readonly #files: RunFiles;
   readonly #recorder: HistoryRecorder;
   /** Resources are disposed in reverse order, so that faults heal before the cluster stops. */
@@ -71,19 +71,19 @@ class RunSession {
   /** Ends every wait after an error or Ctrl-C. */
   readonly #stop: AbortSignal;
   readonly #early: EarlyEndWatch;
-  readonly #keys: FinishedKeys;
-  readonly #losses: LossCheck;
-  readonly #exits: NodeExits;
-  #clients: ClientStage | undefined;
+  readonly #keys: FinishedKeyTracker;
+  readonly #losses: LostWriteCheck;
+  readonly #exits: NodeExitTracker;
+  #clients: WorkloadStage | undefined;
   #firstUnusedProcess = 0;
   #isHealed = false;
 
   constructor(options: RunOptions, files: RunFiles) {
     this.#options = options;
     this.#files = files;
-    this.#limits = { ...DEFAULT_LIMITS, ...options.limits };
+    this.#limits = { ...DEFAULT_RUN_TIMEOUTS, ...options.limits };
     this.#stop = AbortSignal.any([options.signal, this.#failed.signal]);
-    this.#exits = new NodeExits({ options, files, fail: (error) => this.#fail(error) });
+    this.#exits = new NodeExitTracker({ options, files, fail: (error) => this.#failRun(error) });
     this.#recorder = new HistoryRecorder({
       clock: options.clock,
       sink: files.history,
@@ -93,7 +93,7 @@ class RunSession {
       },
     });
     const { workload, load, seed, judge, disk, clock } = options;
-    this.#losses = new LossCheck({
+    this.#losses = new LostWriteCheck({
       workload,
       hasFaults: options.plan.length > 0,
       stopsOnViolation: options.stopOnViolation === true,
@@ -101,7 +101,7 @@ class RunSession {
       faults: () => this.#clients?.faultIntervals ?? [],
       release: (key) => judge?.keyFinished?.(key, this.#recorder.events),
     });
-    this.#keys = new FinishedKeys(
+    this.#keys = new FinishedKeyTracker(
       workload.generator(load, makeRandom(seed).fork('workload')),
       (key) => this.#losses.finish(key),
     );
@@ -115,15 +115,15 @@ class RunSession {
     let settledAgain = false;
     let finalAnswers: readonly FinalReadResult[] = [];
     this.#recordPlantedBug();
-    const cluster = await this.#up();
+    const cluster = await this.#startCluster();
     if (cluster !== undefined) {
-      const observer = this.#observe(cluster);
-      await this.#settle(cluster, observer);
+      const observer = this.#startClusterObserver(cluster);
+      await this.#waitForStableCluster(cluster, observer);
       await this.#runClients(cluster, observer, generator);
-      settledAgain = await this.#heal(cluster, observer);
-      finalAnswers = await this.#finalReads(cluster, observer, generator);
+      settledAgain = await this.#healAndAwaitRecovery(cluster, observer);
+      finalAnswers = await this.#performFinalReads(cluster, observer, generator);
     }
-    await this.#enter('down');
+    await this.#enterStage('down');
     await this.#owned.disposeAsync();
     this.#throwIfFailed();
     const faults = this.#clients?.faults() ?? [];
@@ -133,9 +133,9 @@ class RunSession {
     const isDiskSpent = this.#early.end?.type === 'disk';
     const gateFailures = isSelected ? checkGates({ ...input, finalAnswers, isDiskSpent }) : [];
     const passedGates = isSelected ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
-    const staleness = isSelected ? await this.#staleness() : undefined;
-    const statistics = this.#statistics({ isComplete: isSelected, staleness });
-    await this.#save(gateFailures, statistics);
+    const staleness = isSelected ? await this.#measureStaleness() : undefined;
+    const statistics = this.#computeStatistics({ isComplete: isSelected, staleness });
+    await this.#saveRunResults(gateFailures, statistics);
     return {
       interrupted: signal.aborted,
       endedEarly: this.#early.end,
@@ -157,13 +157,13 @@ class RunSession {
    */
   async abandon(error: unknown): Promise<void> {
     const first = firstError(error);
-    this.#fail(first);
+    this.#failRun(first);
     const text = first instanceof Error ? (first.stack ?? first.message) : String(first);
     if (error instanceof SuppressedError) this.#tryLog(`cleanup failed: ${error.error}`);
     const steps: (() => void | Promise<void>)[] = [
       () => this.#files.log.line(`error: ${text}`),
       () => this.#owned.disposeAsync(),
-      () => this.#save([], this.#statistics({ isComplete: false })),
+      () => this.#saveRunResults([], this.#computeStatistics({ isComplete: false })),
       () => this.#files[Symbol.dispose](),
     ];
     for (const step of steps) {
@@ -180,13 +180,13 @@ class RunSession {
     const { plantedBug: name, clock } = this.#options;
     if (name === undefined) return;
     this.#files.log.line(describePlantedBug(name));
-    this.#files.cluster.append({ time: clock.now(), type: PLANTED_BUG, name });
-    this.#recorder.nemesis(PLANTED_BUG, name);
+    this.#files.cluster.append({ time: clock.now(), type: PLANTED_BUG_EVENT, name });
+    this.#recorder.nemesis(PLANTED_BUG_EVENT, name);
   }
 
   /** Starts the cluster. Returns undefined if the run was interrupted meanwhile. */
-  async #up(): Promise<Cluster | undefined> {
-    await this.#enter('up');
+  async #startCluster(): Promise<Cluster | undefined> {
+    await this.#enterStage('up');
     const { up, signal, plan, nemeses } = this.#options;
     if (signal.aborted) return undefined;
     let cluster: Cluster;
@@ -199,7 +199,7 @@ class RunSession {
     }
     this.#owned.use(cluster);
     // This heals the faults of a run that fails before its heal stage.
-    this.#owned.defer(() => this.#healAll(cluster));
+    this.#owned.defer(() => this.#healAllFaultsOnce(cluster));
     this.#runInBackground((ended) => this.#exits.watch(cluster, ended));
     this.#owned.defer(() => this.#exits.reportFatalLines(this.#clients?.faults() ?? []));
     for (const { kind } of plan) {
@@ -210,7 +210,7 @@ class RunSession {
     return cluster;
   }
 
-  #observe(cluster: Cluster): Observer {
+  #startClusterObserver(cluster: Cluster): Observer {
     const { clock, target, isMeasuring } = this.#options;
     const { membership, spares = [] } = cluster;
     const observer = new Observer({
@@ -233,7 +233,7 @@ class RunSession {
   #runInBackground(task: (signal: AbortSignal) => Promise<void>): void {
     const ended = new AbortController();
     const running = task(AbortSignal.any([ended.signal, this.#failed.signal])).catch(
-      (error: unknown) => this.#fail(error),
+      (error: unknown) => this.#failRun(error),
     );
     this.#owned.defer(async () => {
       ended.abort();
@@ -241,8 +241,8 @@ class RunSession {
     });
   }
 
-  async #settle(cluster: Cluster, observer: Observer): Promise<void> {
-    await this.#enter('settle');
+  async #waitForStableCluster(cluster: Cluster, observer: Observer): Promise<void> {
+    await this.#enterStage('settle');
     const { clock, paths, signal } = this.#options;
     const beganNs = clock.now();
     // Stop waiting if a node has exited, because it will never respond.
@@ -256,24 +256,24 @@ class RunSession {
   }
 
   async #runClients(cluster: Cluster, observer: Observer, generator: Generator): Promise<void> {
-    await this.#enter('run');
+    await this.#enterStage('run');
     if (this.#stop.aborted) return;
-    this.#clients = new ClientStage({
+    this.#clients = new WorkloadStage({
       options: this.#options,
       limits: this.#limits,
       cluster,
       observer,
       generator,
       recorder: this.#recorder,
-      ports: this.#clientPorts(cluster),
+      ports: this.#clientDependencies(cluster),
       log: (event) => this.#logEvent(event),
       stop: AbortSignal.any([this.#stop, this.#early.signal]),
-      fail: (error) => this.#fail(error),
+      fail: (error) => this.#failRun(error),
     });
     const ended = new AbortController();
     const watching = this.#early
       .run(AbortSignal.any([ended.signal, this.#stop]))
-      .catch((error: unknown) => this.#fail(error));
+      .catch((error: unknown) => this.#failRun(error));
     this.#firstUnusedProcess = await this.#clients.run();
     ended.abort();
     await watching;
@@ -291,9 +291,9 @@ class RunSession {
   }
 
   /** Heals all remaining faults, and returns whether the cluster settled within the time limit. */
-  async #heal(cluster: Cluster, observer: Observer): Promise<boolean> {
-    await this.#enter('heal');
-    await this.#healAll(cluster);
+  async #healAndAwaitRecovery(cluster: Cluster, observer: Observer): Promise<boolean> {
+    await this.#enterStage('heal');
+    await this.#healAllFaultsOnce(cluster);
     // After a violation no final reads follow, so there is no need to wait for the cluster.
     if (this.#isViolated) return observer.isSettled();
     // Probe again: statuses from before the heal may show a leader that the heal just removed.
@@ -313,7 +313,7 @@ class RunSession {
    * Heals only once, because a second heal would disturb the stopping cluster. Nodes are restarted
    * only if the plan kills some: data lost in a spontaneous crash would count as a violation.
    */
-  async #healAll(cluster: Cluster): Promise<void> {
+  async #healAllFaultsOnce(cluster: Cluster): Promise<void> {
     if (this.#isHealed) return;
     const { nemeses, plan } = this.#options;
     const onDemand = new Set<Capability>(['processes', 'restarts', 'membership']);
@@ -326,13 +326,13 @@ class RunSession {
   }
 
   /** Sends the final reads to every member. Non-members cannot serve them. */
-  async #finalReads(
+  async #performFinalReads(
     cluster: Cluster,
     observer: Observer,
     generator: Generator,
   ): Promise<readonly FinalReadResult[]> {
     if (this.#isViolated) return [];
-    await this.#enter('final-reads');
+    await this.#enterStage('final-reads');
     // The heal may have changed the membership since the last probe.
     if (this.#isMembershipPlanned) await observer.refresh();
     const { clock, target, readMode } = this.#options;
@@ -349,7 +349,7 @@ class RunSession {
     this.#losses.beginFinalReads();
     const ended = new AbortController();
     const reading = readFromEveryNode({
-      ...this.#clientPorts(cluster),
+      ...this.#clientDependencies(cluster),
       nodes,
       invocations,
       firstProcess: this.#firstUnusedProcess,
@@ -358,7 +358,7 @@ class RunSession {
     const limit = clock.sleep(this.#limits.finalReadsNs, ended.signal).then(() => ended.abort());
     const [answers] = await Promise.all([reading, limit]);
     await this.#losses.performExtraReads({
-      ...this.#clientPorts(cluster),
+      ...this.#clientDependencies(cluster),
       nodes: answers.filter(({ ok }) => ok > 0).map(({ node }) => node),
       convergeNs: this.#limits.convergeNs,
       signal: this.#stop,
@@ -367,7 +367,7 @@ class RunSession {
     return answers;
   }
 
-  #clientPorts(cluster: Cluster): ClientPorts {
+  #clientDependencies(cluster: Cluster): ClientPorts {
     const { clock, target, readMode, workload } = this.#options;
     const { model, inSessions = false } = workload;
     return {
@@ -380,7 +380,7 @@ class RunSession {
   }
 
   /** Ends the run with this error. Later errors are dropped: `abort` keeps its first reason. */
-  #fail(error: unknown): void {
+  #failRun(error: unknown): void {
     this.#failed.abort(error);
   }
 
@@ -388,7 +388,7 @@ class RunSession {
     if (this.#failed.signal.aborted) throw this.#failed.signal.reason;
   }
 
-  async #enter(stage: HarnessStage): Promise<void> {
+  async #enterStage(stage: HarnessStage): Promise<void> {
     this.#throwIfFailed();
     this.#files.cluster.append({ time: this.#options.clock.now(), type: 'stage', stage });
     this.#files.log.line(`stage ${stage}`);
@@ -413,7 +413,7 @@ class RunSession {
   }
 
   /** Measures staleness only if a threshold needs it, because that rereads the history. */
-  async #staleness(): Promise<StalenessReport | undefined> {
+  async #measureStaleness(): Promise<StalenessReport | undefined> {
     const { thresholds = [], paths, workload, readMode } = this.#options;
     if (!thresholds.some(({ metric }) => metric.type === 'staleness')) return undefined;
     this.#files.history.flush();
@@ -421,7 +421,7 @@ class RunSession {
   }
 
   /** Thresholds are evaluated only for a complete run. They are meaningless for a partial one. */
-  #statistics({
+  #computeStatistics({
     isComplete,
     staleness,
   }: {
@@ -437,7 +437,7 @@ class RunSession {
     };
   }
 
-  async #save(
+  async #saveRunResults(
     gateFailures: readonly GateFailure[],
     statistics: RunStatisticsSnapshot | undefined,
   ): Promise<void> {

@@ -2,7 +2,7 @@ import type { Clock } from '../contracts/clock.ts';
 
 const MILLISECOND_NS = 1e6;
 /** The longest delay that `setTimeout` supports: 31 bits of milliseconds. */
-const TIMER_NS_MAX = 0x7fff_ffff * MILLISECOND_NS;
+const TIMER_DELAY_NS_MAX = 0x7fff_ffff * MILLISECOND_NS;
 
 /**
  * The machine's monotonic clock, counted from now. Its timers tick in milliseconds: on an idle
@@ -21,13 +21,13 @@ export function systemClock(): Clock {
       const until = now() + ns;
       for (let leftNs = ns; leftNs > 0; leftNs = until - now()) {
         if (signal?.aborted === true) return;
-        await timer(Math.min(leftNs, TIMER_NS_MAX), signal);
+        await sleepWithTimer(Math.min(leftNs, TIMER_DELAY_NS_MAX), signal);
       }
     },
   };
 }
 
-async function timer(ns: number, signal: AbortSignal | undefined): Promise<void> {
+async function sleepWithTimer(ns: number, signal: AbortSignal | undefined): Promise<void> {
   await new Promise<void>((resolve) => {
     const end = (): void => {
       clearTimeout(timeout);

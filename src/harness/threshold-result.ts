@@ -7,7 +7,7 @@ import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statist
 import type { UnavailabilitySnapshot } from '../analysis/statistics/unavailability.ts';
 import {
   type Comparator,
-  EVERY_F,
+  ANY_OPERATION_WILDCARD,
   type LatencyStatistic,
   type Metric,
   type Threshold,
@@ -27,7 +27,11 @@ export function evaluateThreshold(
 ): ThresholdResult {
   const { metric } = threshold;
   if (metric.type === 'staleness') return evaluateStaleness(threshold, metric, staleness);
-  return buildResult(threshold, formatMetricName(metric), measureMetric(metric, statistics));
+  return buildThresholdResult(
+    threshold,
+    formatMetricName(metric),
+    measureMetric(metric, statistics),
+  );
 }
 
 /**
@@ -40,7 +44,7 @@ export function evaluateStaleness(
   metric: StalenessMetric,
   staleness: StalenessReport | undefined,
 ): ThresholdResult {
-  return buildResult(
+  return buildThresholdResult(
     threshold,
     `${metric.name}(${metric.statistic})`,
     measureStaleness(metric, staleness),
@@ -66,18 +70,22 @@ function measureStaleness(
   );
 }
 
-function buildResult(threshold: Threshold, name: string, measured: Measurement): ThresholdResult {
+function buildThresholdResult(
+  threshold: Threshold,
+  name: string,
+  measured: Measurement,
+): ThresholdResult {
   const { text, comparator, limit, unit } = threshold;
   if (typeof measured !== 'number') {
     return { text, value: null, shown: measured.why, limit, unit, kept: false };
   }
   const kept = compareWithLimit(measured, comparator, limit);
-  const shown = `${name} ${formatMeasured({ value: measured, limit, unit })}`;
+  const shown = `${name} ${formatMeasuredValue({ value: measured, limit, unit })}`;
   return { text, value: measured, shown, limit, unit, kept };
 }
 
 /** Formats a measured value. It is shown unrounded if rounding would make it equal its limit. */
-export function formatMeasured({
+export function formatMeasuredValue({
   value,
   limit,
   unit,
@@ -116,7 +124,7 @@ export function formatMetricName(metric: ClientMetric): string {
   const name = metric.type === 'latency' ? metric.statistic : metric.type;
   const phase = metric.type === 'unavailable' ? undefined : metric.phase;
   if (phase !== undefined) return `${name}(${metric.f}, ${phase})`;
-  return metric.f === EVERY_F ? name : `${name}(${metric.f})`;
+  return metric.f === ANY_OPERATION_WILDCARD ? name : `${name}(${metric.f})`;
 }
 
 export function measureMetric(
@@ -127,17 +135,17 @@ export function measureMetric(
     case 'latency':
       return measureLatency(metric.statistic, metric, statistics);
     case 'unavailable':
-      return measureUnavailable(metric.f, statistics);
+      return measureLongestOutage(metric.f, statistics);
     case 'ok': {
       const { ok, all } = countOperations(metric, statistics);
-      return all === 0 ? nothingMeasured('completed', metric, statistics) : ok / all;
+      return all === 0 ? explainNoMeasurement('completed', metric, statistics) : ok / all;
     }
     case 'rate': {
       const { ok, all } = countOperations(metric, statistics);
       const { startNs, endNs, phaseNs } = statistics;
       const ns = metric.phase === undefined ? endNs - startNs : phaseNs[metric.phase];
       return all === 0 || ns <= 0
-        ? nothingMeasured('completed', metric, statistics)
+        ? explainNoMeasurement('completed', metric, statistics)
         : ok / (ns / 1e9);
     }
     default:
@@ -165,9 +173,9 @@ function measureLatency(
   scope: MetricScope,
   statistics: RunStatisticsSnapshot,
 ): Measurement {
-  const rows = selectRows(scope, statistics).filter(({ outcome }) => outcome === 'ok');
+  const rows = selectStatisticsRows(scope, statistics).filter(({ outcome }) => outcome === 'ok');
   const [first, ...others] = rows;
-  if (first === undefined) return nothingMeasured('succeeded', scope, statistics);
+  if (first === undefined) return explainNoMeasurement('succeeded', scope, statistics);
   if (others.length === 0) return first.latency[LATENCY_FIELDS[statistic]];
   // Quantiles cannot be averaged, so the histograms of all rows are merged first.
   const together = new LatencyHistogram();
@@ -179,31 +187,31 @@ function measureLatency(
     : Math.min(together.summary()[LATENCY_FIELDS[statistic]], maxNs);
 }
 
-function measureUnavailable(f: string, statistics: RunStatisticsSnapshot): Measurement {
+function measureLongestOutage(f: string, statistics: RunStatisticsSnapshot): Measurement {
   const { functions, unavailabilityWindows: windows } = statistics;
   let seen: UnavailabilitySnapshot | null | undefined;
-  if (f === EVERY_F) seen = functions.length === 0 ? undefined : windows.all;
+  if (f === ANY_OPERATION_WILDCARD) seen = functions.length === 0 ? undefined : windows.all;
   else seen = functions.find((one) => one.f === f)?.unavailability;
   if (f === 'mutations') seen ??= windows.mutations;
-  return seen?.longest.durationNs ?? nothingMeasured('completed', { f }, statistics);
+  return seen?.longest.durationNs ?? explainNoMeasurement('completed', { f }, statistics);
 }
 
 /** Returns the rows of one phase, or of the whole run if no phase is given. */
-function selectRows({ f, phase }: MetricScope, { rows, phases }: RunStatisticsSnapshot) {
+function selectStatisticsRows({ f, phase }: MetricScope, { rows, phases }: RunStatisticsSnapshot) {
   const all = phase === undefined ? rows : phases.filter((row) => row.phase === phase);
-  return all.filter((row) => f === EVERY_F || row.f === f);
+  return all.filter((row) => f === ANY_OPERATION_WILDCARD || row.f === f);
 }
 
 function countOperations(scope: MetricScope, statistics: RunStatisticsSnapshot) {
   let [ok, all] = [0, 0];
-  for (const { outcome, latency } of selectRows(scope, statistics)) {
+  for (const { outcome, latency } of selectStatisticsRows(scope, statistics)) {
     all += latency.count;
     if (outcome === 'ok') ok += latency.count;
   }
   return { ok, all };
 }
 
-function nothingMeasured(
+function explainNoMeasurement(
   what: string,
   { f, phase }: MetricScope,
   { phaseNs }: RunStatisticsSnapshot,
@@ -211,6 +219,6 @@ function nothingMeasured(
   if (phase !== undefined && phaseNs[phase] <= 0) {
     return { why: `the run spent no time in the ${phase} phase` };
   }
-  const name = f === EVERY_F ? 'operation' : f;
+  const name = f === ANY_OPERATION_WILDCARD ? 'operation' : f;
   return { why: `no ${name} ${what}${phase === undefined ? '' : ` in the ${phase} phase`}` };
 }

@@ -5,7 +5,7 @@ import {
   type RunStatisticsSnapshot,
 } from '../analysis/statistics/run-statistics.ts';
 import { parseThreshold, type Threshold } from './threshold.ts';
-import { evaluateThreshold, formatMeasured } from './threshold-result.ts';
+import { evaluateThreshold, formatMeasuredValue } from './threshold-result.ts';
 
 const FUNCTIONS = ['read', 'write', 'cas'];
 const MS = 1_000_000;
@@ -142,9 +142,11 @@ test('a threshold fails in a run without operations, and reports a phase that ne
 });
 
 test('a measured value that rounds to its limit is shown in full', () => {
-  expect(formatMeasured({ value: 50_040_000, limit: 50_000_000, unit: 'ns' })).toBe('50.04 ms');
-  expect(formatMeasured({ value: 50_000_000, limit: 50_000_000, unit: 'ns' })).toBe('50.0 ms');
-  expect(formatMeasured({ value: 0.989_999, limit: 0.99, unit: 'ratio' })).toBe('98.9999 %');
-  expect(formatMeasured({ value: 499.8, limit: 500, unit: 'perSecond' })).toBe('499.8/s');
-  expect(formatMeasured({ value: 7, limit: 9, unit: 'count' })).toBe('7');
+  expect(formatMeasuredValue({ value: 50_040_000, limit: 50_000_000, unit: 'ns' })).toBe(
+    '50.04 ms',
+  );
+  expect(formatMeasuredValue({ value: 50_000_000, limit: 50_000_000, unit: 'ns' })).toBe('50.0 ms');
+  expect(formatMeasuredValue({ value: 0.989_999, limit: 0.99, unit: 'ratio' })).toBe('98.9999 %');
+  expect(formatMeasuredValue({ value: 499.8, limit: 500, unit: 'perSecond' })).toBe('499.8/s');
+  expect(formatMeasuredValue({ value: 7, limit: 9, unit: 'count' })).toBe('7');
 });

@@ -1,5 +1,5 @@
 import { parseDuration } from '../lib/duration.ts';
-import { PHASES, type Phase } from '../analysis/statistics/phase.ts';
+import { RUN_PHASES, type Phase } from '../analysis/statistics/phase.ts';
 import type { ThresholdResult } from '../analysis/statistics/snapshot.ts';
 
 export const LATENCY_STATISTICS = ['p50', 'p90', 'p95', 'p99', 'p999', 'max', 'mean'] as const;
@@ -10,7 +10,7 @@ export const STALENESS_STATISTICS = ['p50', 'p99', 'max'] as const;
 export type StalenessStatistic = (typeof STALENESS_STATISTICS)[number];
 
 /** The wildcard for all operation types. */
-export const EVERY_F = '*';
+export const ANY_OPERATION_WILDCARD = '*';
 
 /**
  * The quantity that a threshold limits. `f` is an operation type of the workload, or `*` for all.
@@ -64,7 +64,7 @@ export type ParsedThreshold =
   | { readonly ok: true; readonly threshold: Threshold }
   | { readonly ok: false; readonly problem: ThresholdProblem };
 
-const METRICS: readonly string[] = [
+const METRIC_NAMES: readonly string[] = [
   ...LATENCY_STATISTICS,
   'unavailable',
   'ok',
@@ -72,7 +72,7 @@ const METRICS: readonly string[] = [
   'staleness',
   'versions',
 ];
-const NAME = /[^\s(),<>=]+/y;
+const NAME_TOKEN_PATTERN = /[^\s(),<>=]+/y;
 
 /**
  * Parses a threshold of the form `metric comparator value`. Spaces are ignored. Examples:
@@ -118,17 +118,17 @@ export function metricUnit(metric: Metric): Threshold['unit'] {
 }
 
 function readMetric(reader: Tokenizer, functions: readonly string[]): Metric {
-  const name = reader.take(NAME);
+  const name = reader.take(NAME_TOKEN_PATTERN);
   const statistic = LATENCY_STATISTICS.find((one) => one === name?.text);
-  if (name === undefined || !METRICS.includes(name.text)) {
-    throw reader.unexpected('grammar', `a metric: ${METRICS.join(', ')}`, name);
+  if (name === undefined || !METRIC_NAMES.includes(name.text)) {
+    throw reader.unexpected('grammar', `a metric: ${METRIC_NAMES.join(', ')}`, name);
   }
   if (name.text === 'staleness' || name.text === 'versions')
-    return readStaleness(reader, name.text);
+    return readStalenessMetric(reader, name.text);
   const hasArguments = reader.take(/\(/y) !== undefined;
   const isUnavailable = name.text === 'unavailable';
   const names = isUnavailable ? [...functions, 'mutations'] : functions;
-  const f = hasArguments ? readFunction(reader, names) : EVERY_F;
+  const f = hasArguments ? readOperationName(reader, names) : ANY_OPERATION_WILDCARD;
   const phase = hasArguments && !isUnavailable ? readPhase(reader) : undefined;
   if (hasArguments && reader.take(/\)/y) === undefined) {
     const more = isUnavailable || phase !== undefined ? '' : ', or a comma and a phase';
@@ -140,10 +140,10 @@ function readMetric(reader: Tokenizer, functions: readonly string[]): Metric {
   return { type: name.text === 'ok' ? 'ok' : 'rate', ...of };
 }
 
-function readStaleness(reader: Tokenizer, metric: 'staleness' | 'versions'): Metric {
+function readStalenessMetric(reader: Tokenizer, metric: 'staleness' | 'versions'): Metric {
   const expected = `a statistic in parentheses: ${STALENESS_STATISTICS.join(', ')}`;
   if (reader.take(/\(/y) === undefined) throw reader.unexpected('grammar', expected);
-  const name = reader.take(NAME);
+  const name = reader.take(NAME_TOKEN_PATTERN);
   const statistic = STALENESS_STATISTICS.find((one) => one === name?.text);
   if (statistic === undefined) throw reader.unexpected('grammar', expected, name);
   if (reader.take(/\)/y) === undefined) {
@@ -152,19 +152,20 @@ function readStaleness(reader: Tokenizer, metric: 'staleness' | 'versions'): Met
   return { type: 'staleness', name: metric, statistic };
 }
 
-function readFunction(reader: Tokenizer, names: readonly string[]): string {
-  const f = reader.take(NAME);
-  if (f !== undefined && (f.text === EVERY_F || names.includes(f.text))) return f.text;
+function readOperationName(reader: Tokenizer, names: readonly string[]): string {
+  const f = reader.take(NAME_TOKEN_PATTERN);
+  if (f !== undefined && (f.text === ANY_OPERATION_WILDCARD || names.includes(f.text)))
+    return f.text;
   const expected = `an operation of this workload: ${names.join(', ')}, or * for all`;
   throw reader.unexpected(f === undefined ? 'grammar' : 'function', expected, f);
 }
 
 function readPhase(reader: Tokenizer): Phase | undefined {
   if (reader.take(/,/y) === undefined) return undefined;
-  const name = reader.take(NAME);
-  const phase = PHASES.find((one) => one === name?.text);
+  const name = reader.take(NAME_TOKEN_PATTERN);
+  const phase = RUN_PHASES.find((one) => one === name?.text);
   if (phase === undefined) {
-    throw reader.unexpected('grammar', `a phase: ${PHASES.join(', ')}`, name);
+    throw reader.unexpected('grammar', `a phase: ${RUN_PHASES.join(', ')}`, name);
   }
   return phase;
 }

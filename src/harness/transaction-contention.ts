@@ -3,7 +3,7 @@ import type { Workload } from '../contracts/workload.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** Workloads use few keys at a time, so the state of older keys can be dropped. */
-const KEYS_MAX = 10_000;
+const TRACKED_KEYS_MAX = 10_000;
 
 /** Conflicts between committed transactions. Without any, all isolation levels look alike. */
 export interface TransactionConflicts {
@@ -13,7 +13,7 @@ export interface TransactionConflicts {
   readonly hasReadOfOther: boolean;
 }
 
-type Completed = Pick<
+type CompletedTransaction = Pick<
   FinishedOperation,
   'invocation' | 'invokedNs' | 'completedNs' | 'completion' | 'process'
 >;
@@ -37,14 +37,14 @@ export class TransactionContention implements TransactionConflicts {
     this.#effects = workload.effects;
   }
 
-  record({ invocation, invokedNs, completedNs, completion, process }: Completed): void {
+  record({ invocation, invokedNs, completedNs, completion, process }: CompletedTransaction): void {
     if (completion.type !== 'ok' || (this.hasOverlap && this.hasReadOfOther)) return;
-    if (this.#keys.size > KEYS_MAX) this.#keys.clear();
+    if (this.#keys.size > TRACKED_KEYS_MAX) this.#keys.clear();
     const effects = (this.#effects?.(invocation, completion) ?? []).map(
       ({ type, value, key = invocation.key ?? '' }) => ({
         type,
         value,
-        seen: this.#getActivity(key),
+        seen: this.#getKeyActivity(key),
       }),
     );
     for (const { type, value, seen: activity } of effects) {
@@ -61,7 +61,7 @@ export class TransactionContention implements TransactionConflicts {
     }
   }
 
-  #getActivity(key: string): KeyActivity {
+  #getKeyActivity(key: string): KeyActivity {
     const known = this.#keys.get(key);
     if (known !== undefined) return known;
     const activity: KeyActivity = { usedNs: -Infinity, writtenNs: -Infinity, writers: new Map() };

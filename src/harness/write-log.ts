@@ -1,14 +1,14 @@
 import type { Model, Operation, Json } from '../../checker/index.ts';
 import { allMissWrites } from '../analysis/anomalies/convergence.ts';
-import { dropConditions } from '../analysis/anomalies/registers.ts';
+import { toUnconditionalWrites } from '../analysis/anomalies/registers.ts';
 import { isRead, type SearchLimits } from '../analysis/anomalies/relaxation.ts';
 import type { FinishedOperation } from './recorder.ts';
 import { canonicalJson, listOf } from '../../checker/internal.ts';
 
-const ADDS: ReadonlySet<string> = new Set(['add', 'append']);
+const ADDITIVE_OPERATIONS: ReadonlySet<string> = new Set(['add', 'append']);
 
 /** The log of a register is compacted whenever it has grown by this many writes. */
-const COMPACTION_WRITES = 256;
+const WRITES_PER_COMPACTION = 256;
 
 /** Stores the mutations of keys that may get a final read, to detect a read that misses one. */
 export class WriteLog {
@@ -33,8 +33,8 @@ export class WriteLog {
     }
     const log = this.#mutations.get(key);
     if (log === undefined) this.#mutations.set(key, [operation]);
-    else if (log.push(operation) % COMPACTION_WRITES === 0 && this.#isRegister) {
-      this.#mutations.set(key, dropOverwritten(log));
+    else if (log.push(operation) % WRITES_PER_COMPACTION === 0 && this.#isRegister) {
+      this.#mutations.set(key, dropOverwrittenWrites(log));
       // Compaction may have removed the write that the last read returned.
       this.#lastReads.delete(key);
     }
@@ -55,8 +55,8 @@ export class WriteLog {
     if (last === undefined) return undefined;
     const read = toOperation(last);
     const mutations = (this.#mutations.get(key) ?? []).map(toOperation);
-    if (!this.#areReadable([...mutations, read])) return undefined;
-    const [oldest] = missedWrites(read, mutations, this.#model);
+    if (!this.#modelCanParseAll([...mutations, read])) return undefined;
+    const [oldest] = findWritesMissedByRead(read, mutations, this.#model);
     return oldest && read.invoke - oldest.return;
   }
 
@@ -68,15 +68,15 @@ export class WriteLog {
   ): Promise<boolean> {
     const log = this.#mutations.get(key) ?? [];
     const mutations = this.#isRegister
-      ? dropConditions(dropOverwritten(log).map(toOperation), this.#model)
+      ? toUnconditionalWrites(dropOverwrittenWrites(log).map(toOperation), this.#model)
       : log.map(toOperation);
     const operations = reads.map(toOperation);
-    if (!this.#areReadable([...mutations, ...operations])) return Promise.resolve(false);
+    if (!this.#modelCanParseAll([...mutations, ...operations])) return Promise.resolve(false);
     return allMissWrites(operations, mutations, this.#model, limits);
   }
 
   /** A response that the model cannot parse is left for the checker to report. */
-  #areReadable(operations: readonly Operation[]): boolean {
+  #modelCanParseAll(operations: readonly Operation[]): boolean {
     return operations.every((each) => this.#model.malformed(each) === undefined);
   }
 }
@@ -85,7 +85,7 @@ export class WriteLog {
  * Drops the writes that the last acknowledged write replaced. An earlier write without a response
  * may still take effect later, but that is rare and only costs another read.
  */
-function dropOverwritten(log: readonly FinishedOperation[]): FinishedOperation[] {
+function dropOverwrittenWrites(log: readonly FinishedOperation[]): FinishedOperation[] {
   const newestNs = log
     .filter(({ completion }) => completion.type === 'ok' && completion.applied !== false)
     .reduce((max, { invokedNs }) => Math.max(max, invokedNs), -Infinity);
@@ -122,7 +122,7 @@ function toOperation(finished: FinishedOperation): Operation {
  * Returns the acknowledged mutations that a read of the whole key evidently missed. This heuristic
  * needs no search, so it can run on every key. It only guides the final reads.
  */
-function missedWrites(
+function findWritesMissedByRead(
   read: Operation,
   mutations: readonly Operation[],
   model: Model,
@@ -136,7 +136,9 @@ function missedWrites(
   }
   if (model.name === 'set' || model.name === 'append-list') {
     const elements = new Set(listOf(output).map(canonicalJson));
-    return due.filter(({ f, input }) => ADDS.has(f) && !elements.has(canonicalJson(input)));
+    return due.filter(
+      ({ f, input }) => ADDITIVE_OPERATIONS.has(f) && !elements.has(canonicalJson(input)),
+    );
   }
   const text = typeof output === 'string' ? output : '';
   const isPart = (value: Json): boolean => typeof value === 'string' && text.includes(value);

@@ -11,7 +11,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
  * Small arrays are views of shared blocks, because allocating over 64 bytes costs ten times as
  * much.
  */
-const BLOCK_BYTES = 64 * 1024;
+const POOL_BLOCK_BYTES = 64 * 1024;
 
 /**
  * Appends big-endian numbers, strings and bytes to a growing buffer.
@@ -35,7 +35,7 @@ export class ByteWriter {
 
   /** Creates a writer for many short messages, each of which is removed with `take`. */
   static shared(): ByteWriter {
-    return new ByteWriter(BLOCK_BYTES);
+    return new ByteWriter(POOL_BLOCK_BYTES);
   }
 
   get length(): number {
@@ -49,13 +49,13 @@ export class ByteWriter {
   }
 
   u8(value: number): this {
-    const at = this.#reserve(1);
+    const at = this.#reserveBytes(1);
     this.#bytes[at] = value;
     return this;
   }
 
   u32(value: number): this {
-    const at = this.#reserve(4);
+    const at = this.#reserveBytes(4);
     this.#view.setUint32(at, value);
     return this;
   }
@@ -63,7 +63,7 @@ export class ByteWriter {
   /** Writes a non-negative safe integer in eight bytes. */
   u53(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`not a u53: ${value}`);
-    const at = this.#reserve(8);
+    const at = this.#reserveBytes(8);
     this.#view.setUint32(at, Math.floor(value / 0x1_0000_0000));
     this.#view.setUint32(at + 4, value >>> 0);
     return this;
@@ -76,12 +76,12 @@ export class ByteWriter {
 
   /** Writes a string as UTF-8 with a four-byte length prefix. */
   text(value: string): this {
-    if (value.length <= SHORT_STRING_MAX && this.#shortAscii(value)) return this;
+    if (value.length <= SHORT_STRING_MAX && this.#tryWriteShortAscii(value)) return this;
     return this.block(encoder.encode(value));
   }
 
   raw(bytes: Uint8Array): this {
-    const at = this.#reserve(bytes.length);
+    const at = this.#reserveBytes(bytes.length);
     copyBytes(bytes, 0, bytes.length, this.#bytes, at);
     return this;
   }
@@ -105,9 +105,9 @@ export class ByteWriter {
   }
 
   /** The fast path for ASCII strings. Writes nothing and returns false for other strings. */
-  #shortAscii(value: string): boolean {
+  #tryWriteShortAscii(value: string): boolean {
     const { length } = value;
-    const at = this.#reserve(4 + length);
+    const at = this.#reserveBytes(4 + length);
     const bytes = this.#bytes;
     for (let i = 0; i < length; i++) {
       const code = value.charCodeAt(i);
@@ -125,16 +125,16 @@ export class ByteWriter {
    * Reserves bytes and returns their offset. May replace `#view` and `#bytes`, so read those
    * afterwards.
    */
-  #reserve(size: number): number {
+  #reserveBytes(size: number): number {
     const at = this.#end;
     if (at + size <= this.#bytes.length) {
       this.#end = at + size;
       return at;
     }
-    return this.#grow(size);
+    return this.#growBuffer(size);
   }
 
-  #grow(size: number): number {
+  #growBuffer(size: number): number {
     const written = this.finish();
     const needed = written.length + size;
     // Once parts of a block have been taken, start a new block instead of doubling the size.
@@ -163,15 +163,15 @@ export class ByteReader {
   }
 
   u8(): number {
-    return this.#bytes[this.#take(1)] ?? 0;
+    return this.#bytes[this.#consumeBytes(1)] ?? 0;
   }
 
   u32(): number {
-    return u32At(this.#bytes, this.#take(4));
+    return u32At(this.#bytes, this.#consumeBytes(4));
   }
 
   u53(): number {
-    const at = this.#take(8);
+    const at = this.#consumeBytes(8);
     const high = u32At(this.#bytes, at);
     if (high > 0x1f_ffff) throw new DecodeError('a number exceeds 2^53');
     return high * 0x1_0000_0000 + u32At(this.#bytes, at + 4);
@@ -180,20 +180,20 @@ export class ByteReader {
   /** Reads a length-prefixed block as a copy that outlives the buffer. */
   block(): Uint8Array {
     const length = this.u32();
-    const at = this.#take(length);
+    const at = this.#consumeBytes(length);
     return copyToPool(this.#bytes, at, length);
   }
 
   /** Reads a length-prefixed block without copying, for data that is decoded immediately. */
   blockInPlace(): Uint8Array {
     const length = this.u32();
-    const at = this.#take(length);
+    const at = this.#consumeBytes(length);
     return this.#bytes.subarray(at, at + length);
   }
 
   text(): string {
     const length = this.u32();
-    const at = this.#take(length);
+    const at = this.#consumeBytes(length);
     const short =
       length <= SHORT_STRING_MAX ? decodeShortAscii(this.#bytes, at, length) : undefined;
     if (short !== undefined) return short;
@@ -209,7 +209,7 @@ export class ByteReader {
     if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`);
   }
 
-  #take(size: number): number {
+  #consumeBytes(size: number): number {
     const at = this.#at;
     const end = at + size;
     if (end > this.#bytes.length) {
@@ -232,7 +232,7 @@ function u32At(bytes: Uint8Array, at: number): number {
 }
 
 /** Up to this length, a copy loop is faster than a call into the runtime. */
-const LOOP_BYTES_MAX = 48;
+const LOOP_COPY_BYTES_MAX = 48;
 
 function copyBytes(
   from: Uint8Array,
@@ -241,7 +241,7 @@ function copyBytes(
   to: Uint8Array,
   at: number,
 ): void {
-  if (length > LOOP_BYTES_MAX) {
+  if (length > LOOP_COPY_BYTES_MAX) {
     to.set(from.subarray(start, start + length), at);
     return;
   }
@@ -254,9 +254,9 @@ let copiesEnd = 0;
 /** Copies bytes. Short copies are disjoint views of a shared block. */
 function copyToPool(bytes: Uint8Array, start: number, length: number): Uint8Array {
   // `slice` is avoided because on a Buffer it returns a view.
-  if (length > BLOCK_BYTES / 16) return new Uint8Array(bytes.subarray(start, start + length));
+  if (length > POOL_BLOCK_BYTES / 16) return new Uint8Array(bytes.subarray(start, start + length));
   if (copiesEnd + length > copies.length) {
-    copies = new Uint8Array(BLOCK_BYTES);
+    copies = new Uint8Array(POOL_BLOCK_BYTES);
     copiesEnd = 0;
   }
   const at = copiesEnd;

@@ -5,9 +5,9 @@
 const POLYNOMIAL = 0x82f63b78;
 
 /** The lookup tables for slicing-by-8, which is about five times faster than going byte by byte. */
-const TABLES: readonly Uint32Array[] = makeTables();
+const CRC_LOOKUP_TABLES: readonly Uint32Array[] = makeLookupTables();
 
-function makeTables(): Uint32Array[] {
+function makeLookupTables(): Uint32Array[] {
   const first = new Uint32Array(256);
   for (let byte = 0; byte < 256; byte++) {
     let crc = byte;
@@ -26,7 +26,7 @@ function makeTables(): Uint32Array[] {
   return tables;
 }
 
-const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as unknown as [
+const [T0, T1, T2, T3, T4, T5, T6, T7] = CRC_LOOKUP_TABLES as unknown as [
   Uint32Array,
   Uint32Array,
   Uint32Array,

@@ -3,7 +3,7 @@ export const MICROSECOND = 1_000;
 export const MILLISECOND = 1_000_000;
 export const SECOND = 1_000_000_000;
 
-const UNITS: Readonly<Record<string, number>> = {
+const NS_PER_UNIT: Readonly<Record<string, number>> = {
   ns: 1,
   us: MICROSECOND,
   ms: MILLISECOND,
@@ -16,7 +16,7 @@ const UNITS: Readonly<Record<string, number>> = {
 export function parseDuration(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)(ns|us|ms|s|m|h)$/.exec(text.trim());
   if (match === null) return undefined;
-  const unit = UNITS[match[2] ?? ''];
+  const unit = NS_PER_UNIT[match[2] ?? ''];
   return unit === undefined ? undefined : Math.round(Number(match[1]) * unit);
 }
 
@@ -46,9 +46,9 @@ export function parseDurationRange(text: string): DurationRange | undefined {
 
 /** Formats a duration with three significant digits: `1.42 s`, `350 ms`, `12.3 µs`. */
 export function formatDuration(ns: number): string {
-  if (ns >= SECOND) return `${toThreeDigits(ns / SECOND)} s`;
-  if (ns >= MILLISECOND) return `${toThreeDigits(ns / MILLISECOND)} ms`;
-  if (ns >= MICROSECOND) return `${toThreeDigits(ns / MICROSECOND)} µs`;
+  if (ns >= SECOND) return `${toThreeSignificantDigits(ns / SECOND)} s`;
+  if (ns >= MILLISECOND) return `${toThreeSignificantDigits(ns / MILLISECOND)} ms`;
+  if (ns >= MICROSECOND) return `${toThreeSignificantDigits(ns / MICROSECOND)} µs`;
   return `${Math.round(ns)} ns`;
 }
 
@@ -62,6 +62,6 @@ export function formatTimestamp(ns: number, form: number | 'µs' | 'ns' = 3): st
   return `${Math.round(form === 'ns' ? ns : ns / MICROSECOND)} ${form}`;
 }
 
-function toThreeDigits(value: number): string {
+function toThreeSignificantDigits(value: number): string {
   return value >= 100 ? value.toFixed(0) : value >= 10 ? value.toFixed(1) : value.toFixed(2);
 }

@@ -22,7 +22,7 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 /** The precedence of exit codes when several apply. No code masks a violation. */
-const PRECEDENCE: readonly ExitCode[] = [
+const EXIT_CODE_PRECEDENCE: readonly ExitCode[] = [
   EXIT.violation,
   EXIT.nodeCrashed,
   EXIT.bug,
@@ -39,7 +39,7 @@ const PRECEDENCE: readonly ExitCode[] = [
 
 /** Returns the exit code with the highest precedence. */
 export function worstExit(codes: readonly ExitCode[]): ExitCode {
-  return PRECEDENCE.find((code) => codes.includes(code)) ?? EXIT.pass;
+  return EXIT_CODE_PRECEDENCE.find((code) => codes.includes(code)) ?? EXIT.pass;
 }
 
 /** Maps the exit code of a Gong child process (null if it was killed) to a known exit code. */

@@ -2,19 +2,19 @@ import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { escapeToOneLine } from './one-line.ts';
 
-const BYTES_MAX = 16 * 1024;
-const LINES_MAX = 15;
-const COLUMNS_MAX = 200;
+const TAIL_BYTES_MAX = 16 * 1024;
+const TAIL_LINES_MAX = 15;
+const LINE_LENGTH_MAX = 200;
 /**
  * Matches a JavaScript or Java stack frame. Frames follow the error message and would crowd it out.
  */
-const STACK_FRAME = /^\s+at /;
+const STACK_FRAME_PATTERN = /^\s+at /;
 
 /**
  * Returns the size of a log in bytes, which is where new output will start; 0 if it does not exist.
  */
 export function logSize(logFile: string): number {
-  return withFile(logFile, (file) => fstatSync(file).size) ?? 0;
+  return withOpenFile(logFile, (file) => fstatSync(file).size) ?? 0;
 }
 
 /**
@@ -24,9 +24,9 @@ export function logSize(logFile: string): number {
  * @param fromByte - the offset at which the current incarnation of the process began to write
  */
 export function lastLines(logFile: string, fromByte = 0): readonly string[] {
-  const tail = withFile(logFile, (file) => {
+  const tail = withOpenFile(logFile, (file) => {
     const { size } = fstatSync(file);
-    const begin = Math.max(fromByte, size - BYTES_MAX);
+    const begin = Math.max(fromByte, size - TAIL_BYTES_MAX);
     const bytes = Buffer.alloc(Math.max(0, size - begin));
     const text = bytes.toString('utf8', 0, readSync(file, bytes, 0, bytes.length, begin));
     // Drop the truncated first line, unless it is the only line.
@@ -35,8 +35,8 @@ export function lastLines(logFile: string, fromByte = 0): readonly string[] {
   return (tail ?? '')
     .split(/[\r\n]+/)
     .map((line) => stripVTControlCharacters(line).replaceAll('\t', '  ').trimEnd())
-    .filter((line) => line !== '' && !STACK_FRAME.test(line))
-    .slice(-LINES_MAX)
+    .filter((line) => line !== '' && !STACK_FRAME_PATTERN.test(line))
+    .slice(-TAIL_LINES_MAX)
     .map(sanitizeLine);
 }
 
@@ -48,7 +48,7 @@ export function sanitizeLine(line: string): string {
 /** Follows a growing log file, which need not exist yet. */
 export class LogFollower {
   readonly #file: string;
-  readonly #buffer = Buffer.alloc(BYTES_MAX);
+  readonly #buffer = Buffer.alloc(TAIL_BYTES_MAX);
   #position = 0;
 
   constructor(file: string) {
@@ -63,10 +63,10 @@ export class LogFollower {
     const length = statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0;
     while (this.#position < length) {
       const read = (file: number) => readSync(file, this.#buffer, { position: this.#position });
-      const bytes = this.#buffer.subarray(0, withFile(this.#file, read) ?? 0);
+      const bytes = this.#buffer.subarray(0, withOpenFile(this.#file, read) ?? 0);
       const whole = bytes.lastIndexOf('\n') + 1;
-      if (whole === 0 && bytes.length < BYTES_MAX) return;
-      const used = whole === 0 ? BYTES_MAX : whole;
+      if (whole === 0 && bytes.length < TAIL_BYTES_MAX) return;
+      const used = whole === 0 ? TAIL_BYTES_MAX : whole;
       this.#position += used;
       const text = stripVTControlCharacters(bytes.toString('utf8', 0, used));
       yield* text.split(/[\r\n]+/).filter((line) => line !== '');
@@ -75,10 +75,10 @@ export class LogFollower {
 }
 
 function truncateLine(line: string): string {
-  return line.length > COLUMNS_MAX ? `${line.slice(0, COLUMNS_MAX).toWellFormed()}…` : line;
+  return line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX).toWellFormed()}…` : line;
 }
 
-function withFile<T>(path: string, act: (file: number) => T): T | undefined {
+function withOpenFile<T>(path: string, act: (file: number) => T): T | undefined {
   let file: number | undefined;
   try {
     file = openSync(path, 'r');

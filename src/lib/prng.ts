@@ -22,10 +22,10 @@ export interface Random {
 
 /** @param seed - any string, or a number, which is converted to its decimal string */
 export function makeRandom(seed: string | number): Random {
-  return fromText(String(seed));
+  return randomFromSeedText(String(seed));
 }
 
-function fromText(text: string): Random {
+function randomFromSeedText(text: string): Random {
   // The state is seeded from FNV-1a hashes with different offsets, then mixed by discarding
   // outputs.
   const word = (start: number): number => {
@@ -71,6 +71,6 @@ function fromText(text: string): Random {
       }
       return copy;
     },
-    fork: (label) => fromText(`${text}/${label}`),
+    fork: (label) => randomFromSeedText(`${text}/${label}`),
   };
 }

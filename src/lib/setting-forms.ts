@@ -11,21 +11,21 @@ export interface Form<T> {
 
 /** Parses a duration to nanoseconds. */
 export function duration(min: string, max: string): Form<number> {
-  return bounded('a duration', parseDuration, min, max);
+  return boundedNumberParser('a duration', parseDuration, min, max);
 }
 
 /** Parses a size to bytes. */
-export function size(min: string, max: string): Form<number> {
-  return bounded('a size', parseSize, min, max);
+export function byteSizeParser(min: string, max: string): Form<number> {
+  return boundedNumberParser('a size', parseSize, min, max);
 }
 
 export function integer(min: number, max: number): Form<number> {
   const parse = (text: string): number | undefined =>
     /^\d+$/.test(text) ? Number(text) : undefined;
-  return bounded('a whole number', parse, String(min), String(max));
+  return boundedNumberParser('a whole number', parse, String(min), String(max));
 }
 
-export function durationRange(
+export function durationRangeParser(
   min: string,
   max: string,
 ): Form<{ readonly minNs: number; readonly maxNs: number }> {
@@ -40,7 +40,7 @@ export function durationRange(
   };
 }
 
-export function oneOf<T extends string>(choices: readonly T[]): Form<T> {
+export function choiceParser<T extends string>(choices: readonly T[]): Form<T> {
   return {
     form: `one of ${choices.join(', ')}`,
     parse: (text) => choices.find((choice) => choice === text),
@@ -66,7 +66,7 @@ export const TRUE_OR_FALSE: Form<boolean> = {
   parse: (text) => (text === 'true' ? true : text === 'false' ? false : undefined),
 };
 
-function bounded(
+function boundedNumberParser(
   what: string,
   parse: (text: string) => number | undefined,
   min: string,

@@ -1,22 +1,22 @@
 import { plural } from '../lib/text.ts';
 import { describeEarlyEnd, describeViolationSite, keyName } from './text/run-details.ts';
 import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
-import { describeApplied } from './known-failures.ts';
+import { describeAppliedEntry } from './known-failures.ts';
 import { truncate } from './markdown.ts';
 import type { RunFacts } from './record.ts';
-import { describeThreshold, thresholdsOf } from './thresholds.ts';
-import { type Culprit, findCulprits } from '../results/verdict.ts';
+import { describeThreshold, listThresholdResults } from './thresholds.ts';
+import { type ViolatingOperation, findCulprits } from '../results/verdict.ts';
 import { forbiddenAnomalies } from '../results/run-isolation.ts';
 import { explainEdges, formatTransactions } from './isolation/wording.ts';
 
 /** GitHub shows at most ten annotations per level and step. */
-const ERRORS_MAX = 10;
-const TEXT_MAX = 2_000;
+const ERROR_ANNOTATIONS_MAX = 10;
+const MESSAGE_LENGTH_MAX = 2_000;
 
-type Level = 'error' | 'warning';
+type AnnotationLevel = 'error' | 'warning';
 
 interface Annotation {
-  readonly level: Level;
+  readonly level: AnnotationLevel;
   readonly title: string;
   readonly message: string;
 }
@@ -26,10 +26,13 @@ export function githubAnnotations(facts: RunFacts): readonly string[] {
   const all = [...violationAnnotations(facts), ...otherAnnotations(facts)];
   return (['error', 'warning'] as const).flatMap((level) => {
     const ofLevel = all.filter((annotation) => annotation.level === level);
-    const shown = ofLevel.length > ERRORS_MAX ? ofLevel.slice(0, ERRORS_MAX - 1) : ofLevel;
+    const shown =
+      ofLevel.length > ERROR_ANNOTATIONS_MAX
+        ? ofLevel.slice(0, ERROR_ANNOTATIONS_MAX - 1)
+        : ofLevel;
     const more = ofLevel.length - shown.length;
     const last = { level, title: 'Gong', message: `… and ${more} more, in summary.md` };
-    return [...shown, ...(more > 0 ? [last] : [])].map(formatCommand);
+    return [...shown, ...(more > 0 ? [last] : [])].map(formatWorkflowCommand);
   });
 }
 
@@ -52,7 +55,7 @@ function violationAnnotations({ verdict, outcome }: RunFacts): readonly Annotati
   }));
 }
 
-function describeCulprit(culprit: Culprit): string {
+function describeCulprit(culprit: ViolatingOperation): string {
   const key = `key: ${culprit.key ?? '(single object)'}`;
   return [culprit.sentence, key, ...describeViolationSite(culprit)].join('\n');
 }
@@ -60,7 +63,7 @@ function describeCulprit(culprit: Culprit): string {
 function otherAnnotations(facts: RunFacts): Annotation[] {
   const { gateFailures, statistics, verdict, exits, outcome } = facts;
   const annotations: Annotation[] = [];
-  const add = (level: Level, title: string, message: string): void => {
+  const add = (level: AnnotationLevel, title: string, message: string): void => {
     annotations.push({ level, title, message });
   };
   for (const { code, what, why } of outcome?.errors ?? []) add('error', code, `${what}\n${why}`);
@@ -72,7 +75,7 @@ function otherAnnotations(facts: RunFacts): Annotation[] {
     add(level, 'A node exited unexpectedly', describeExit(exit));
   }
   for (const { gate, sentence } of gateFailures) add('error', `Proved nothing: ${gate}`, sentence);
-  for (const threshold of thresholdsOf(statistics)) {
+  for (const threshold of listThresholdResults(statistics)) {
     if (!threshold.kept) add('error', 'Threshold broken', describeThreshold(threshold));
   }
   const unknown = verdict?.keys.unknown ?? 0;
@@ -88,14 +91,14 @@ function otherAnnotations(facts: RunFacts): Annotation[] {
   const { entries = [], file = '' } = outcome?.expectations ?? {};
   for (const entry of entries) {
     const isError = entry.outcome === 'expired';
-    add(isError ? 'error' : 'warning', 'Known failure', describeApplied(entry, file));
+    add(isError ? 'error' : 'warning', 'Known failure', describeAppliedEntry(entry, file));
   }
   return annotations;
 }
 
 /** Formats `::error title=…::…` with the escaping that the runner expects. */
-function formatCommand({ level, title, message }: Annotation): string {
-  return `::${level} title=${escapeProperty(truncate(title))}::${escapeData(truncate(message, TEXT_MAX))}\n`;
+function formatWorkflowCommand({ level, title, message }: Annotation): string {
+  return `::${level} title=${escapeProperty(truncate(title))}::${escapeData(truncate(message, MESSAGE_LENGTH_MAX))}\n`;
 }
 
 function escapeData(text: string): string {

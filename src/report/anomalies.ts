@@ -1,4 +1,4 @@
-import { classifyRun } from '../analysis/anomalies/classify.ts';
+import { classifyRunViolations } from '../analysis/anomalies/classify.ts';
 import { summarizeViolations } from '../analysis/anomalies/excuses.ts';
 import { readDocumentedAnomalies, type FoundAnomaly } from '../results/anomalies.ts';
 import type { RunRecord } from './record.ts';
@@ -10,7 +10,7 @@ export async function findAnomalies(record: RunRecord): Promise<readonly FoundAn
   const { verdict, outcome, manifest, paths } = record;
   if (outcome?.anomalies !== undefined) return outcome.anomalies;
   const { hasWeakReads, weaknesses } = readDocumentedAnomalies(manifest);
-  const { violations, faults } = await classifyRun(paths, verdict, { hasWeakReads });
+  const { violations, faults } = await classifyRunViolations(paths, verdict, { hasWeakReads });
   const expectations = outcome?.expectations;
   return summarizeViolations(violations, { verdict, faults, weaknesses, expectations });
 }

@@ -8,14 +8,14 @@ export function formatRunCommand({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>
   return ['npx', ...args.map(shellQuote)].join(' ');
 }
 
-export function withoutDefect<T extends Pick<Manifest, 'argv'>>(run: T): T {
+export function withoutDefectFlag<T extends Pick<Manifest, 'argv'>>(run: T): T {
   const argv = run.argv.filter(
     (word, i) => !/^--defect(=|$)/.test(word) && run.argv[i - 1] !== '--defect',
   );
   return { ...run, argv };
 }
 
-export function withoutFaults<T extends Pick<Manifest, 'argv'>>(run: T): T {
+export function withoutFaultFlags<T extends Pick<Manifest, 'argv'>>(run: T): T {
   const isFault = (word: string | undefined): boolean =>
     word !== undefined && /^--(nemesis|schedule|from|to)$/.test(word);
   const argv = run.argv.filter(

@@ -9,7 +9,7 @@ import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistic
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 /** A parsed JSON file of a run directory, or the reason why it is unavailable. */
-export type ReadDocument<T> =
+export type DocumentReadResult<T> =
   | { readonly document: T; readonly missing?: undefined }
   | { readonly document?: undefined; readonly missing: string };
 
@@ -24,14 +24,18 @@ const STATISTICS_FIELDS = [
   'endNs',
 ] as const;
 
-export async function readVerdict({ verdict }: RunPaths): Promise<ReadDocument<JudgeVerdict>> {
+export async function readVerdict({
+  verdict,
+}: RunPaths): Promise<DocumentReadResult<JudgeVerdict>> {
   return readDocument(verdict, VERDICT_FIELDS, 'the history was not checked');
 }
 
 /** The contents of `stats.json`: the statistics and the load report. */
 export type StoredStatistics = RunStatisticsSnapshot & { readonly load?: LoadReport };
 
-export async function readStatistics({ stats }: RunPaths): Promise<ReadDocument<StoredStatistics>> {
+export async function readStatistics({
+  stats,
+}: RunPaths): Promise<DocumentReadResult<StoredStatistics>> {
   return readDocument(stats, STATISTICS_FIELDS, 'the clients never started, or the run was killed');
 }
 
@@ -39,7 +43,7 @@ async function readDocument<T>(
   path: string,
   fields: readonly (keyof T & string)[],
   without: string,
-): Promise<ReadDocument<T>> {
+): Promise<DocumentReadResult<T>> {
   const name = basename(path);
   if (!existsSync(path)) return { missing: `there is no ${name}: ${without}` };
   try {

@@ -17,20 +17,20 @@ import {
   type ReportedOperation,
   type ReportedStaleRead,
 } from '../results/verdict.ts';
-import { explainDocument } from './failure/document.ts';
-import { explainFile } from './failure/files.ts';
+import { renderExplanationFiles } from './failure/document.ts';
+import { explainHistoryFile } from './failure/files.ts';
 import { MinimalHistory } from './failure/minimal-history.ts';
 import { buildTimeline } from './failure/timeline.ts';
 import { junitXml } from './junit.ts';
 import { truncate } from './markdown.ts';
-import { readForPage } from './html/history-pass.ts';
+import { readHistoryForPage } from './html/history-pass.ts';
 import type { RunRecord } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
 import {
   randomRecording,
   victimsOf,
   type RecordedPair,
-  type Recording,
+  type RecordedHistory,
 } from './testing/random-recording.ts';
 import { RecordedFacts } from './testing/recorded-facts.ts';
 import { timelineText } from './text/timeline.ts';
@@ -214,7 +214,7 @@ function checkTimeline(failure: ReportedFailure, facts: RecordedFacts): void {
 
 function checkDocument(verdict: JudgeVerdict, facts: RecordedFacts): void {
   const failures = failuresInOrder(verdict).map((failure) => ({ failure, histories: [] }));
-  const [document] = explainDocument({ verdict, failures, stem: 'explain' });
+  const [document] = renderExplanationFiles({ verdict, failures, stem: 'explain' });
   const sections = defined(document, 'it').text.replaceAll('\\', '').split('\n## ').slice(1);
   expect(sections).toHaveLength(verdict.failures.length);
   for (const [i, { counterexample, couldNotPlace }] of failuresInOrder(verdict).entries()) {
@@ -238,10 +238,11 @@ function checkDocument(verdict: JudgeVerdict, facts: RecordedFacts): void {
  */
 async function checkMinimalHistories(
   verdict: JudgeVerdict,
-  { model, reading }: Recording,
+  { model, reading }: RecordedHistory,
   isReread: boolean,
 ): Promise<void> {
-  if (isReread) await explainFile(paths.history, verdict, { directory, stem: 'explain', reading });
+  if (isReread)
+    await explainHistoryFile(paths.history, verdict, { directory, stem: 'explain', reading });
   for (const [i, { counterexample }] of failuresInOrder(verdict).entries()) {
     if (counterexample === null) continue;
     const file = join(directory, `explain-${i + 1}.jsonl`);
@@ -266,7 +267,7 @@ function checkRow(row: string, facts: RecordedFacts): void {
 }
 
 async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<void> {
-  const { violations, fateOfMissedWrite } = await readForPage(paths.history, verdict);
+  const { violations, fateOfMissedWrite } = await readHistoryForPage(paths.history, verdict);
   for (const violation of violations) {
     const lastShown = Math.max(...violation.operations.map(({ begin, end }) => end ?? begin));
     for (const { operation, below } of layoutTimeline(violation, 1).bars) {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { addAnomalies } from './anomalies.ts';
-import { reportJson } from './json.ts';
+import { buildReportJson } from './json.ts';
 import { listRuns } from './list.ts';
 import { readRunRecord } from './record.ts';
 import { sampleRun } from './testing/sample-run.ts';
@@ -50,7 +50,7 @@ test('the fields and types of the --json documents match the golden file', async
     },
   });
   const record = await addAnomalies(await readRunRecord(run.paths.root));
-  const report: unknown = JSON.parse(JSON.stringify(reportJson(record, ['junit.xml'])));
+  const report: unknown = JSON.parse(JSON.stringify(buildReportJson(record, ['junit.xml'])));
   const list: unknown = JSON.parse(
     JSON.stringify(await listRuns(join(run.paths.root, '../..'), 5)),
   );

@@ -7,7 +7,7 @@ import type { LoadReport } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
 import { meaningOfExit } from './text/exit.ts';
 import type { RunFacts, RunRecord } from './record.ts';
-import { thresholdsOf } from './thresholds.ts';
+import { listThresholdResults } from './thresholds.ts';
 import { toPublishedVerdict } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
@@ -17,11 +17,11 @@ import type { JudgeVerdict } from '../results/verdict.ts';
  * run, and absent values are `null`. `gong check` prints one line per file; see
  * `results/check-line.ts`.
  */
-export const JSON_SCHEMA = 1;
+export const JSON_SCHEMA_VERSION = 1;
 
 /** The output of `gong run --json`, which `gong report --json` extends. */
 export interface RunJson {
-  readonly schema: typeof JSON_SCHEMA;
+  readonly schema: typeof JSON_SCHEMA_VERSION;
   /** Null if the run did not finish. */
   readonly exit: number | null;
   /** The name of the exit code, such as `pass` or `violation`. */
@@ -63,8 +63,8 @@ export interface ReportJson extends RunJson {
 }
 
 /** The output of `gong ls --json`. */
-export interface ListJson {
-  readonly schema: typeof JSON_SCHEMA;
+export interface RunListJson {
+  readonly schema: typeof JSON_SCHEMA_VERSION;
   /** The runs, newest first. */
   readonly runs: readonly ListedRun[];
   /** The number of runs, regardless of `--limit`. */
@@ -103,10 +103,10 @@ export type RunIdentity = Pick<
   'directory' | 'seed' | 'target' | 'program' | 'workload' | 'nodes' | 'plantedBug'
 >;
 
-export function runJson(facts: RunFacts, identity: RunIdentity): RunJson {
+export function buildRunJson(facts: RunFacts, identity: RunIdentity): RunJson {
   const { verdict, statistics, load, faults, gateFailures, exits, outcome } = facts;
   return {
-    schema: JSON_SCHEMA,
+    schema: JSON_SCHEMA_VERSION,
     exit: outcome?.exit ?? null,
     meaning: outcome === undefined ? null : meaningOfExit(outcome.exit),
     interrupted: outcome?.interrupted ?? false,
@@ -115,7 +115,7 @@ export function runJson(facts: RunFacts, identity: RunIdentity): RunJson {
     verdict: verdict === undefined ? null : toPublishedVerdict(verdict),
     statistics: statistics ?? null,
     load: load ?? null,
-    thresholds: thresholdsOf(statistics),
+    thresholds: listThresholdResults(statistics),
     faults,
     gatesKept: outcome?.gatesKept ?? [],
     gateFailures,
@@ -126,7 +126,7 @@ export function runJson(facts: RunFacts, identity: RunIdentity): RunJson {
   };
 }
 
-export function reportJson(record: RunRecord, files: readonly string[]): ReportJson {
+export function buildReportJson(record: RunRecord, files: readonly string[]): ReportJson {
   const { manifest, paths, missing } = record;
   const identity = {
     directory: paths.root,
@@ -137,5 +137,5 @@ export function reportJson(record: RunRecord, files: readonly string[]): ReportJ
     nodes: manifest?.nodes ?? null,
     plantedBug: manifest?.plantedBug ?? null,
   };
-  return { ...runJson(record, identity), files, missing };
+  return { ...buildRunJson(record, identity), files, missing };
 }

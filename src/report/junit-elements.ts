@@ -1,19 +1,19 @@
 import { sanitizeLine, truncate } from './markdown.ts';
 import type { XmlElement } from './xml.ts';
 
-const NAME_MAX = 200;
-const DETAILS_MAX = 10_000;
+const NAME_LENGTH_MAX = 200;
+const DETAILS_LENGTH_MAX = 10_000;
 
 export interface TestCase {
   readonly name: string;
-  readonly result: Passed | Failed | Skipped;
+  readonly result: PassedResult | FailedResult | SkippedResult;
 }
 
-export interface Passed {
+export interface PassedResult {
   readonly type: 'passed';
 }
 
-export interface Failed {
+export interface FailedResult {
   /** `failure` means that a check failed, and `error` that it could not decide. */
   readonly type: 'failure' | 'error';
   readonly kind: string;
@@ -21,7 +21,7 @@ export interface Failed {
   readonly details?: readonly string[];
 }
 
-export interface Skipped {
+export interface SkippedResult {
   readonly type: 'skipped';
   readonly message: string;
 }
@@ -86,14 +86,14 @@ export function suiteElement(
 function caseElement({ name, result }: TestCase, classname: string): XmlElement {
   const attributes = { name: toXmlToken(name), classname, time: '0.000' };
   if (result.type === 'passed') return { name: 'testcase', attributes };
-  const message = sanitizeLine(truncate(result.message, DETAILS_MAX));
+  const message = sanitizeLine(truncate(result.message, DETAILS_LENGTH_MAX));
   if (result.type === 'skipped') {
     // The message is element text, because an older schema allows no attribute here.
     const skipped = { name: 'skipped', text: message };
     return { name: 'testcase', attributes, children: [skipped] };
   }
   const { type, kind, details = [result.message] } = result;
-  const lines = details.map((line) => sanitizeLine(truncate(line, DETAILS_MAX)));
+  const lines = details.map((line) => sanitizeLine(truncate(line, DETAILS_LENGTH_MAX)));
   return {
     name: 'testcase',
     attributes,
@@ -103,6 +103,6 @@ function caseElement({ name, result }: TestCase, classname: string): XmlElement 
 
 /** Converts text to a length-limited XML token: one trimmed line with single spaces. */
 export function toXmlToken(text: string): string {
-  const normalized = sanitizeLine(truncate(text, NAME_MAX)).replaceAll(/\s+/g, ' ').trim();
+  const normalized = sanitizeLine(truncate(text, NAME_LENGTH_MAX)).replaceAll(/\s+/g, ' ').trim();
   return normalized === '' ? '?' : normalized;
 }

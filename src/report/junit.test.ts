@@ -4,7 +4,7 @@ import { validateXML } from 'xmllint-wasm';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 import { junitXml } from './junit.ts';
 import { readRunRecord, type RunRecord } from './record.ts';
-import { validateJunit, SCHEMAS } from './testing/junit-schemas.ts';
+import { validateJunit, SCHEMA_FILE_NAMES } from './testing/junit-schemas.ts';
 import { HOSTILE_TEXT, sampleRun, type SampleOptions } from './testing/sample-run.ts';
 import { writeXml } from './xml.ts';
 
@@ -19,7 +19,8 @@ test('both JUnit schemas reject an invalid document', async () => {
   const record = await recordOf({});
   const broken = junitXml(record).replaceAll('tests=', 'test=');
   const found = await validateJunit(broken);
-  for (const name of SCHEMAS) expect(found.some((line) => line.startsWith(name))).toBe(true);
+  for (const name of SCHEMA_FILE_NAMES)
+    expect(found.some((line) => line.startsWith(name))).toBe(true);
 });
 
 test('the JUnit file of a passed run is valid and has only passing test cases', async () => {

@@ -1,14 +1,18 @@
 import { plural } from '../lib/text.ts';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 
-import { countAnomaly, describeAnomaly } from './text/anomalies.ts';
+import { formatAnomalyCount, describeAnomaly } from './text/anomalies.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
-import { describeApplied, describeExpectation, findExcuse } from './known-failures.ts';
 import {
-  type Failed,
-  type Passed,
-  type Skipped,
+  describeAppliedEntry,
+  describeExpectation,
+  findMatchingExpectation,
+} from './known-failures.ts';
+import {
+  type FailedResult,
+  type PassedResult,
+  type SkippedResult,
   type Suite,
   suiteElement,
   type SuiteAttributes,
@@ -20,9 +24,9 @@ import { writeAtomically } from '../results/atomic-file.ts';
 import { formatProgram } from '../results/program.ts';
 import type { RunRecord } from './record.ts';
 import { formatOption } from './command-line.ts';
-import { thresholdsOf } from './thresholds.ts';
+import { listThresholdResults } from './thresholds.ts';
 import { writeXml } from './xml.ts';
-import { type Culprit, type JudgeVerdict, findCulprits } from '../results/verdict.ts';
+import { type ViolatingOperation, type JudgeVerdict, findCulprits } from '../results/verdict.ts';
 import { formatAnomaly, type RunIsolation } from '../results/run-isolation.ts';
 import { explainEdges, summarizeIsolation, formatTransactions } from './isolation/wording.ts';
 import { describeViolationSite, keyName } from './text/run-details.ts';
@@ -33,7 +37,7 @@ const KEY_CASES_MAX = 500;
 /** The maximum number of failed or undecided keys that get their own test case. */
 const NAMED_KEYS_MAX = 200;
 
-const PASSED: Passed = { type: 'passed' };
+const PASSED_RESULT: PassedResult = { type: 'passed' };
 
 export const junit: ReportFormat = {
   name: 'junit.xml',
@@ -48,12 +52,12 @@ export const junit: ReportFormat = {
  */
 export function junitXml(record: RunRecord): string {
   const suites = [
-    keySuite(record),
+    linearizabilitySuite(record),
     crashSuite(record),
-    gateSuite(record),
+    sanityCheckSuite(record),
     thresholdSuite(record),
-    expectationSuite(record),
-    runSuite(record),
+    knownFailureSuite(record),
+    runErrorSuite(record),
   ].filter(({ cases }) => cases.length > 0);
   const facts = suiteAttributes(record);
   return writeXml({
@@ -62,7 +66,7 @@ export function junitXml(record: RunRecord): string {
   });
 }
 
-function keySuite({ verdict, outcome }: RunRecord): Suite {
+function linearizabilitySuite({ verdict, outcome }: RunRecord): Suite {
   const name = 'linearizable';
   if (verdict === undefined) return { name, seconds: 0, cases: [] };
   if (verdict.transactions !== undefined) {
@@ -73,11 +77,13 @@ function keySuite({ verdict, outcome }: RunRecord): Suite {
   const failed = all.slice(0, NAMED_KEYS_MAX).map((culprit): TestCase => {
     const failure = verdict.failures.find(({ key }) => key === culprit.key);
     const excuse =
-      failure === undefined ? undefined : findExcuse(outcome?.expectations ?? null, failure);
+      failure === undefined
+        ? undefined
+        : findMatchingExpectation(outcome?.expectations ?? null, failure);
     const known = excuse === undefined ? '' : `known until ${excuse.expires}: ${excuse.reason}; `;
-    const result: Failed | Skipped =
+    const result: FailedResult | SkippedResult =
       excuse === undefined
-        ? violation(culprit)
+        ? violationResult(culprit)
         : { type: 'skipped', message: `${known}${culprit.sentence}` };
     return { name: keyName(culprit.key), result };
   });
@@ -92,11 +98,11 @@ function keySuite({ verdict, outcome }: RunRecord): Suite {
         : { type: 'failure', kind: 'linearizable', message },
     });
   }
-  const cases = [...failed, ...undecidedCases(verdict), ...validGroups(verdict)];
+  const cases = [...failed, ...undecidedCases(verdict), ...validKeyCases(verdict)];
   return { name, seconds: verdict.elapsedNs / 1e9, cases };
 }
 
-function violation(culprit: Culprit): Failed {
+function violationResult(culprit: ViolatingOperation): FailedResult {
   const details = [culprit.sentence, ...describeViolationSite(culprit)];
   return { type: 'failure', kind: 'linearizable', message: culprit.sentence, details };
 }
@@ -118,9 +124,9 @@ function undecidedCases({ unknown, keys }: JudgeVerdict): readonly TestCase[] {
 }
 
 /** Valid keys are counted rather than named, because the verdict does not list them. */
-function validGroups({ keys, completed, valid }: JudgeVerdict): readonly TestCase[] {
+function validKeyCases({ keys, completed, valid }: JudgeVerdict): readonly TestCase[] {
   if (keys.total === 0 || completed === 0) {
-    const result: Failed = {
+    const result: FailedResult = {
       type: 'error',
       kind: 'proved-nothing',
       message: 'no operation completed: nothing was proved',
@@ -131,7 +137,7 @@ function validGroups({ keys, completed, valid }: JudgeVerdict): readonly TestCas
   const cases: TestCase[] = [];
   for (let first = 1; first <= keys.valid; first += size) {
     const last = Math.min(first + size - 1, keys.valid);
-    cases.push({ name: `keys that hold, ${first} to ${last}`, result: PASSED });
+    cases.push({ name: `keys that hold, ${first} to ${last}`, result: PASSED_RESULT });
   }
   return cases;
 }
@@ -140,41 +146,53 @@ function crashSuite({ exits }: RunRecord): Suite {
   const { listed, more } = summarizeCrashes(exits);
   const cases = listed.map(({ node, description, lastLines = [] }, i): TestCase => {
     const details = [description, ...lastLines];
-    const result: Failed = { type: 'failure', kind: NODE_CRASHED, message: description, details };
+    const result: FailedResult = {
+      type: 'failure',
+      kind: NODE_CRASHED,
+      message: description,
+      details,
+    };
     return { name: `node ${node} crashed (${i + 1})`, result };
   });
   if (more > 0) {
     const message = `nodes crashed ${more} more times`;
-    const result: Failed = { type: 'failure', kind: NODE_CRASHED, message };
+    const result: FailedResult = { type: 'failure', kind: NODE_CRASHED, message };
     cases.push({ name: 'more nodes that crashed', result });
   }
   return { name: 'nodes', seconds: 0, cases };
 }
 
-function gateSuite({ gateFailures, outcome }: RunRecord): Suite {
+function sanityCheckSuite({ gateFailures, outcome }: RunRecord): Suite {
   const failed = gateFailures.map(({ gate, sentence }): TestCase => {
     return { name: gate, result: { type: 'failure', kind: 'gate', message: sentence } };
   });
-  const kept = (outcome?.gatesKept ?? []).map((name): TestCase => ({ name, result: PASSED }));
+  const kept = (outcome?.gatesKept ?? []).map((name): TestCase => ({
+    name,
+    result: PASSED_RESULT,
+  }));
   return { name: 'gates', seconds: 0, cases: [...failed, ...kept] };
 }
 
 function thresholdSuite({ statistics }: RunRecord): Suite {
-  const cases = thresholdsOf(statistics).map(({ text, shown, kept }): TestCase => {
-    const broken: Failed = { type: 'failure', kind: 'threshold', message: `${text}: ${shown}` };
-    return { name: text, result: kept ? PASSED : broken };
+  const cases = listThresholdResults(statistics).map(({ text, shown, kept }): TestCase => {
+    const broken: FailedResult = {
+      type: 'failure',
+      kind: 'threshold',
+      message: `${text}: ${shown}`,
+    };
+    return { name: text, result: kept ? PASSED_RESULT : broken };
   });
   return { name: 'thresholds', seconds: 0, cases };
 }
 
-function expectationSuite({ outcome }: RunRecord): Suite {
+function knownFailureSuite({ outcome }: RunRecord): Suite {
   const { entries = [], file = '' } = outcome?.expectations ?? {};
   const cases = entries.map((entry): TestCase => {
-    const message = describeApplied(entry, file);
+    const message = describeAppliedEntry(entry, file);
     const name = describeExpectation(entry.expectation);
-    const expired: Failed = { type: 'failure', kind: 'expired', message };
+    const expired: FailedResult = { type: 'failure', kind: 'expired', message };
     const result: Record<typeof entry.outcome, TestCase['result']> = {
-      seen: PASSED,
+      seen: PASSED_RESULT,
       expired,
       'not-seen': { type: 'skipped', message },
       undecided: { type: 'skipped', message },
@@ -191,13 +209,13 @@ function expectationSuite({ outcome }: RunRecord): Suite {
 }
 
 /** Reports problems of the run itself as errors, which CI can treat as worth a retry. */
-function runSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): Suite {
+function runErrorSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): Suite {
   // An exit that a user's fault script may have caused is not an error.
   const unexplained = exits.filter((exit) => !hasCrashed(exit) && exit.explainedBy === undefined);
-  const ended = unexplained.map((exit): Failed => {
+  const ended = unexplained.map((exit): FailedResult => {
     return { type: 'error', kind: 'node', message: describeExit(exit) };
   });
-  const errors = (outcome?.errors ?? []).map(({ code, what, why }): Failed => {
+  const errors = (outcome?.errors ?? []).map(({ code, what, why }): FailedResult => {
     return { type: 'error', kind: code, message: `${what}: ${why}` };
   });
   const cases: TestCase[] = [...errors, ...ended].map((result, i) => {
@@ -206,9 +224,9 @@ function runSuite({ outcome, exits, verdict, statistics, missing }: RunRecord): 
   const isInterrupted = outcome?.interrupted === true;
   if (outcome === undefined || isInterrupted || verdict === undefined) {
     const message = isInterrupted ? 'the run was interrupted' : 'the run is incomplete';
-    const whole: Failed = { type: 'error', kind: 'partial', message, details: missing };
+    const whole: FailedResult = { type: 'error', kind: 'partial', message, details: missing };
     cases.push({ name: 'the run reached its end', result: whole });
-  } else cases.push({ name: 'the run reached its end', result: PASSED });
+  } else cases.push({ name: 'the run reached its end', result: PASSED_RESULT });
   const seconds = statistics === undefined ? 0 : (statistics.endNs - statistics.startNs) / 1e9;
   return { name: 'run', seconds, cases };
 }
@@ -226,7 +244,7 @@ function suiteAttributes({ manifest, outcome, verdict }: RunRecord): SuiteAttrib
     model: manifest?.model,
     isolation: manifest?.isolation,
     'strongest-isolation': verdict?.transactions?.strongest.join(' ') || undefined,
-    anomalies: outcome?.anomalies?.map(countAnomaly).join(', ') || undefined,
+    anomalies: outcome?.anomalies?.map(formatAnomalyCount).join(', ') || undefined,
     nemesis: manifest === undefined ? undefined : formatOption(manifest.config, 'nemesis'),
     gong: manifest?.gong,
     exit: outcome === undefined ? undefined : `${outcome.exit} ${meaningOfExit(outcome.exit)}`,
@@ -245,7 +263,7 @@ function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCa
   const found = anomalies.map((anomaly): TestCase => {
     const { name, isAllowed } = anomaly;
     const message = formatAnomaly(anomaly);
-    if (isAllowed) return { name: `${name}, which ${isolation} allows`, result: PASSED };
+    if (isAllowed) return { name: `${name}, which ${isolation} allows`, result: PASSED_RESULT };
     if (isKnown) return { name, result: { type: 'skipped', message: `known; ${message}` } };
     const details = [
       ...explainEdges(anomaly),
@@ -254,10 +272,12 @@ function isolationCases(result: RunIsolation, isKnown: boolean): readonly TestCa
     ];
     return { name, result: { type: 'failure', kind: 'isolation', message, details } };
   });
-  return valid === false ? found : [{ name: isolation, result: levelResult(result) }, ...found];
+  return valid === false
+    ? found
+    : [{ name: isolation, result: isolationLevelResult(result) }, ...found];
 }
 
-function levelResult(result: RunIsolation): TestCase['result'] {
+function isolationLevelResult(result: RunIsolation): TestCase['result'] {
   if (result.valid === 'unknown') {
     return { type: 'error', kind: 'unknown', message: summarizeIsolation(result).join('; ') };
   }

@@ -8,7 +8,7 @@ import type {
 import type { ReportedFailure } from '../results/verdict.ts';
 
 /** Returns the entry that excuses a failed key, if all of the key's violations are known. */
-export function findExcuse(
+export function findMatchingExpectation(
   applied: AppliedExpectations | null | undefined,
   failure: ReportedFailure,
 ): Expectation | undefined {
@@ -54,14 +54,14 @@ export function describeExpectation({ check, target, workload, ...rest }: Expect
 /** Returns one line per applicable entry, in file order, and one line that counts the others. */
 export function describeExpectations(applied: AppliedExpectations): readonly string[] {
   const { entries, others, file } = applied;
-  const lines = entries.map((entry) => describeApplied(entry, file));
+  const lines = entries.map((entry) => describeAppliedEntry(entry, file));
   if (others > 0) {
     lines.push(`${others} more in ${file} apply to other targets or workloads`);
   }
   return lines;
 }
 
-export function describeApplied(entry: AppliedExpectation, file: string): string {
+export function describeAppliedEntry(entry: AppliedExpectation, file: string): string {
   const { expectation, outcome, isExpired, keys } = entry;
   const what = describeExpectation(expectation);
   const { expires } = expectation;

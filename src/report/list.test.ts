@@ -5,7 +5,7 @@ import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import { runPaths } from '../results/paths.ts';
 import { parseSettings } from './command-line.ts';
 import { listRuns } from './list.ts';
-import { sampleRun, STATISTICS } from './testing/sample-run.ts';
+import { sampleRun, SAMPLE_STATISTICS } from './testing/sample-run.ts';
 
 test('runs are listed newest first, despite partial, corrupt and unrelated directories', async () => {
   using run = await sampleRun({ isStale: true });
@@ -65,13 +65,13 @@ test('the listed p99 comes from the merged histogram of all ok operations', asyn
   for (let i = 0; i < 98; i++) fast.record(1e6);
   const slow = new LatencyHistogram();
   for (let i = 0; i < 2; i++) slow.record(500e6);
-  const [row] = STATISTICS.rows;
+  const [row] = SAMPLE_STATISTICS.rows;
   const rows = [
     { ...row, outcome: 'ok', f: 'read', histogram: fast.encode() },
     { ...row, outcome: 'ok', f: 'write', histogram: slow.encode() },
     { ...row, f: 'write', outcome: 'info', histogram: slow.encode() },
   ];
-  writeFileSync(run.paths.stats, JSON.stringify({ ...STATISTICS, rows }));
+  writeFileSync(run.paths.stats, JSON.stringify({ ...SAMPLE_STATISTICS, rows }));
   const { runs } = await listRuns(join(run.paths.root, '../..'), 1);
   expect((runs[0]?.p99Ns ?? 0) / 500e6).toBeCloseTo(1, 2);
 });

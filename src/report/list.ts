@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import type { ClusterEvent, RunOutcome } from '../results/cluster-log.ts';
 import { type Manifest, readManifest } from '../results/manifest.ts';
 import { runPaths } from '../results/paths.ts';
-import { SIM_SUITE } from '../results/run-dir.ts';
+import { SIM_SUITE_NAME } from '../results/run-dir.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { parseSettings } from './command-line.ts';
 import { readStatistics, readVerdict } from './documents.ts';
-import { JSON_SCHEMA, type ListedRun, type ListJson } from './json.ts';
+import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
 
 /** The outcome is the last line of the cluster log, so only its tail is read. */
-const TAIL_BYTES = 256 * 1024;
+const LOG_TAIL_BYTES = 256 * 1024;
 
 /**
  * Lists the runs in a results directory, newest first. Other directories are skipped. A crashed or
@@ -21,21 +21,21 @@ const TAIL_BYTES = 256 * 1024;
  *
  * @param limit - the maximum number of runs to read
  */
-export async function listRuns(resultsDir: string, limit: number): Promise<ListJson> {
+export async function listRuns(resultsDir: string, limit: number): Promise<RunListJson> {
   const directories = await listRunDirectories(resultsDir);
   const runs: ListedRun[] = [];
   for (const directory of directories.slice(0, limit)) runs.push(await readListedRun(directory));
-  return { schema: JSON_SCHEMA, runs, total: directories.length };
+  return { schema: JSON_SCHEMA_VERSION, runs, total: directories.length };
 }
 
 /** Returns the `<suite>/<utc>-<seed>` directories, newest first. */
 export async function listRunDirectories(resultsDir: string): Promise<readonly string[]> {
   const found: { readonly name: string; readonly path: string }[] = [];
   for (const suite of await listSubdirectories(resultsDir)) {
-    if (suite === SIM_SUITE) continue;
+    if (suite === SIM_SUITE_NAME) continue;
     for (const name of await listSubdirectories(join(resultsDir, suite))) {
       const path = join(resultsDir, suite, name);
-      if (isRun(path)) found.push({ name, path });
+      if (isRunDirectory(path)) found.push({ name, path });
     }
   }
   const newest = found.toSorted((a, b) => (a.name < b.name ? 1 : a.name > b.name ? -1 : 0));
@@ -55,7 +55,7 @@ const RUN_MARKER_FILES = ((): readonly string[] => {
 })();
 
 /** The check is synchronous, because tens of thousands of promises would take seconds. */
-function isRun(directory: string): boolean {
+function isRunDirectory(directory: string): boolean {
   try {
     return RUN_MARKER_FILES.some(
       (name) => statSync(join(directory, name), { throwIfNoEntry: false })?.isFile() === true,
@@ -71,7 +71,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
   const manifest: Manifest | undefined = await readManifest(paths.manifest).catch(() => undefined);
   const verdict = (await readVerdict(paths)).document;
   const statistics = (await readStatistics(paths)).document;
-  const outcome = await lastOutcome(paths.cluster);
+  const outcome = await readRunOutcome(paths.cluster);
   const nemesis = manifest?.config?.['nemesis'];
   return {
     directory,
@@ -80,7 +80,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
     ...(verdict?.transactions && { isolation: verdict.transactions.isolation }),
     completed: verdict?.completed ?? null,
     exit: outcome?.exit ?? null,
-    meaning: meaningOf(outcome),
+    meaning: describeRunOutcome(outcome),
     workload: manifest?.workload ?? null,
     target: manifest?.target ?? null,
     plantedBug: manifest?.plantedBug ?? null,
@@ -88,20 +88,20 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
     nemesis: typeof nemesis === 'string' ? nemesis : null,
     set: parseSettings(manifest?.argv ?? []),
     okPerSecond: statistics?.okPerSecond ?? null,
-    p99Ns: statistics === undefined ? null : okP99Ns(statistics),
+    p99Ns: statistics === undefined ? null : okLatencyP99Ns(statistics),
     durationNs: statistics === undefined ? null : statistics.endNs - statistics.startNs,
     seed: manifest?.seed ?? null,
   };
 }
 
-function meaningOf(outcome: RunOutcome | undefined): string {
+function describeRunOutcome(outcome: RunOutcome | undefined): string {
   if (outcome === undefined) return 'no end';
   if (outcome.exit === 0 && outcome.expectations?.excuses === true) return 'known';
   return meaningOfExit(outcome.exit);
 }
 
 /** Merges the histograms, because quantiles cannot be averaged. */
-function okP99Ns({ rows }: RunStatisticsSnapshot): number | null {
+function okLatencyP99Ns({ rows }: RunStatisticsSnapshot): number | null {
   const merged = new LatencyHistogram();
   try {
     for (const { outcome, histogram } of rows) {
@@ -115,11 +115,11 @@ function okP99Ns({ rows }: RunStatisticsSnapshot): number | null {
 }
 
 /** Returns the outcome in the last complete line of the cluster log, if there is one. */
-async function lastOutcome(path: string): Promise<RunOutcome | undefined> {
+async function readRunOutcome(path: string): Promise<RunOutcome | undefined> {
   try {
     await using file = await open(path);
     const { size } = await file.stat();
-    const length = Math.min(size, TAIL_BYTES);
+    const length = Math.min(size, LOG_TAIL_BYTES);
     const { buffer } = await file.read(Buffer.alloc(length), 0, length, size - length);
     const last = buffer.toString('utf8').split('\n').at(-2) ?? '';
     const event = JSON.parse(last) as ClusterEvent;

@@ -1,7 +1,7 @@
 import { formatTable } from './text/table.ts';
 
 /** The maximum length of untrusted text in one place. A key can be megabytes long. */
-const TEXT_MAX = 400;
+const TEXT_LENGTH_MAX = 400;
 
 /** Escapes untrusted text into one line without Markdown, HTML or control characters. */
 export function escapeMarkdown(text: string): string {
@@ -17,13 +17,13 @@ export function escapeMarkdown(text: string): string {
 
 /** Wraps lines in a code fence that is longer than any backtick run inside them. */
 export function codeBlock(lines: readonly string[], language: string = 'text'): readonly string[] {
-  const safe = lines.map((line) => sanitizeLine(truncate(line, TEXT_MAX * 5)));
-  const longest = Math.max(2, ...safe.flatMap((line) => fencesIn(line)));
+  const safe = lines.map((line) => sanitizeLine(truncate(line, TEXT_LENGTH_MAX * 5)));
+  const longest = Math.max(2, ...safe.flatMap((line) => backtickRunLengths(line)));
   const fence = '`'.repeat(longest + 1);
   return [`${fence}${language}`, ...safe, fence];
 }
 
-function fencesIn(line: string): readonly number[] {
+function backtickRunLengths(line: string): readonly number[] {
   return [...line.matchAll(/`+/g)].map(([run]) => run.length);
 }
 
@@ -42,7 +42,7 @@ export function markdownTable(
 }
 
 /** Truncates text and notes how many characters were removed. */
-export function truncate(text: string, lengthMax: number = TEXT_MAX): string {
+export function truncate(text: string, lengthMax: number = TEXT_LENGTH_MAX): string {
   return text.length <= lengthMax
     ? text
     : `${text.slice(0, lengthMax).toWellFormed()}… (${text.length - lengthMax} more)`;

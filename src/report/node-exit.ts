@@ -2,9 +2,9 @@ import { formatTimestamp } from '../lib/duration.ts';
 import { NODE_CRASHED, type NodeExit } from '../results/cluster-log.ts';
 
 /** Only this many crashes show their log lines, because a crash loop would fill the screen. */
-const DETAILED_MAX = 5;
+const DETAILED_CRASHES_MAX = 5;
 /** The maximum number of crashes that are listed at all. */
-const LISTED_MAX = 20;
+const LISTED_CRASHES_MAX = 20;
 
 /** Returns true if a node exited after it was ready and no fault explains the exit. */
 export function hasCrashed({ finding }: NodeExit): boolean {
@@ -34,12 +34,12 @@ export function summarizeCrashes(exits: readonly NodeExit[]): {
   readonly more: number;
 } {
   const crashed = exits.filter(hasCrashed);
-  const listed = crashed.slice(0, LISTED_MAX).map((exit, i): CrashDescription => {
+  const listed = crashed.slice(0, LISTED_CRASHES_MAX).map((exit, i): CrashDescription => {
     const hint =
       exit.signal === 'SIGKILL' ? ' (not sent by Gong; the system may be out of memory)' : '';
     const { node, lastLines = [] } = exit;
     const description = `${describeExit(exit)}${hint}`;
-    const isDetailed = i < DETAILED_MAX && exit.isLoggedOnly !== true;
+    const isDetailed = i < DETAILED_CRASHES_MAX && exit.isLoggedOnly !== true;
     return { node, description, lastLines: isDetailed ? lastLines : undefined };
   });
   return { listed, more: crashed.length - listed.length };

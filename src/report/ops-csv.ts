@@ -30,9 +30,9 @@ const COLUMNS = [
   'error',
 ] as const;
 
-const CHUNK_BYTES = 1 << 17;
+const READ_CHUNK_BYTES = 1 << 17;
 
-type Row = readonly (string | number)[];
+type CsvRow = readonly (string | number)[];
 
 export const opsCsv: ReportFormat = {
   name: 'ops.csv',
@@ -55,30 +55,33 @@ export async function writeOpsCsv(
   plantedBug?: string,
 ): Promise<string | undefined> {
   const [title, mark] = plantedBug === undefined ? [[], []] : [['planted_bug'], [plantedBug]];
-  const csv = (rows: readonly Row[]): string =>
+  const csv = (rows: readonly CsvRow[]): string =>
     rows.length === 0 ? '' : stringify(rows.map((cells) => [...cells, ...mark]));
   const pending = new Map<number, HistoryEvent>();
   let problem: string | undefined;
   async function* text(): AsyncGenerator<string> {
     const reader = new JsonlReader();
     yield stringify([[...COLUMNS, ...title]]);
-    for await (const chunk of createReadStream(history, { highWaterMark: CHUNK_BYTES })) {
+    for await (const chunk of createReadStream(history, { highWaterMark: READ_CHUNK_BYTES })) {
       const { events, error } = reader.push(chunk as Uint8Array);
-      yield csv(completeRows(events, pending));
+      yield csv(completedOperationRows(events, pending));
       if (error === undefined) continue;
       problem = `history.jsonl, line ${error.line}: ${error.message}`;
       break;
     }
-    if (problem === undefined) yield csv(completeRows(reader.end().events, pending));
-    yield csv([...pending.values()].map((invoke) => row(invoke, undefined)));
+    if (problem === undefined) yield csv(completedOperationRows(reader.end().events, pending));
+    yield csv([...pending.values()].map((invoke) => buildOperationRow(invoke, undefined)));
   }
   await streamAtomically(path, text());
   return problem;
 }
 
 /** Returns the rows of the operations that these events complete, and updates `pending`. */
-function completeRows(events: readonly HistoryEvent[], pending: Map<number, HistoryEvent>): Row[] {
-  const rows: Row[] = [];
+function completedOperationRows(
+  events: readonly HistoryEvent[],
+  pending: Map<number, HistoryEvent>,
+): CsvRow[] {
+  const rows: CsvRow[] = [];
   for (const event of events) {
     if (event.process === 'nemesis') continue;
     if (event.type === 'invoke') {
@@ -88,12 +91,12 @@ function completeRows(events: readonly HistoryEvent[], pending: Map<number, Hist
     const invoke = pending.get(event.process);
     if (invoke === undefined) continue;
     pending.delete(event.process);
-    rows.push(row(invoke, event));
+    rows.push(buildOperationRow(invoke, event));
   }
   return rows;
 }
 
-function row(invoke: HistoryEvent, completion: HistoryEvent | undefined): Row {
+function buildOperationRow(invoke: HistoryEvent, completion: HistoryEvent | undefined): CsvRow {
   const { intended = invoke.time } = invoke;
   const isOk = completion?.type === 'ok';
   return [

@@ -24,7 +24,7 @@ import type { JudgeVerdict } from '../results/verdict.ts';
 import { formatDuration } from '../lib/duration.ts';
 
 /** A run that writes nothing for this long has died, or is in a long check. */
-const SILENT_MS_MAX = 60_000;
+const RUN_IDLE_MS_MAX = 60_000;
 
 /** The results of a run, as known at its end or read back from its directory. */
 export interface RunFacts {
@@ -49,7 +49,7 @@ export interface RunRecord extends RunFacts {
 }
 
 /** The file that `gong sim` writes for a failed run. */
-const SCHEDULE = 'schedule.json';
+const SCHEDULE_FILE_NAME = 'schedule.json';
 
 /**
  * Reads a run directory. Missing or corrupt files, as after a crash, are listed in `missing`.
@@ -73,13 +73,17 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     missing.push(`manifest.json cannot be read: ${describeReadError(error)}`);
     return undefined;
   });
-  if (!existsSync(manifestPath) && !existsSync(cluster) && existsSync(join(directory, SCHEDULE))) {
+  if (
+    !existsSync(manifestPath) &&
+    !existsSync(cluster) &&
+    existsSync(join(directory, SCHEDULE_FILE_NAME))
+  ) {
     throw new UserError({
       kind: 'usage',
       code: 'GONG-E181',
       what: `${directory} contains a simulated run, which has no reports`,
-      why: `it contains ${SCHEDULE}, but neither manifest.json nor cluster.jsonl`,
-      fix: `gong sim --schedule ${join(directory, SCHEDULE)} replays the run`,
+      why: `it contains ${SCHEDULE_FILE_NAME}, but neither manifest.json nor cluster.jsonl`,
+      fix: `gong sim --schedule ${join(directory, SCHEDULE_FILE_NAME)} replays the run`,
     });
   }
   const historyBytes = await stat(history).then(
@@ -97,7 +101,7 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
   const statistics = await readStatistics(paths);
   for (const each of [verdict, statistics])
     if (each.missing !== undefined) missing.push(each.missing);
-  const log = await readCluster(cluster, missing);
+  const log = await readClusterFacts(cluster, missing);
   return {
     paths,
     manifest,
@@ -124,7 +128,7 @@ function splitStatistics(
 
 type ClusterFacts = Pick<RunFacts, 'faults' | 'gateFailures' | 'exits' | 'outcome'>;
 
-async function readCluster(path: string, missing: string[]): Promise<ClusterFacts> {
+async function readClusterFacts(path: string, missing: string[]): Promise<ClusterFacts> {
   // Faults are keyed by number, because a run that fails while saving writes them twice.
   const faults = new Map<number, FaultRecord>();
   const gates = new Map<string, GateFailure>();
@@ -169,5 +173,5 @@ export async function timeSinceLastWrite({
     ),
   );
   const silentMs = Math.max(0, Date.now() - Math.max(...changed));
-  return silentMs > SILENT_MS_MAX ? undefined : formatDuration(silentMs * 1e6);
+  return silentMs > RUN_IDLE_MS_MAX ? undefined : formatDuration(silentMs * 1e6);
 }

@@ -26,7 +26,7 @@ export async function restoreRecordedOutcomes(
     if (completion === undefined || model === undefined) return [];
     return [
       completion?.type === 'ok'
-        ? complete(part, completion, model)
+        ? withRecordedCompletion(part, completion, model)
         : { ...part, recordedReturnIndex: null },
     ];
   };
@@ -67,7 +67,7 @@ async function readCompletions(
   return completions;
 }
 
-function complete(
+function withRecordedCompletion(
   part: CounterexampleOperation,
   completion: HistoryEvent,
   model: Model,

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { RunPaths } from '../results/paths.ts';
 import { runPaths } from '../results/paths.ts';
 import { readRunRecord } from './record.ts';
-import { hasStaleness } from './run-staleness.ts';
+import { shouldMeasureStaleness } from './run-staleness.ts';
 import { sampleRun } from './testing/sample-run.ts';
 import { writeReports } from './write.ts';
 
@@ -82,8 +82,8 @@ test('corrupt run files are named, and reports use the remaining files', async (
 test('reports skip the staleness analysis of a large history', async () => {
   using run = await sampleRun({ isStale: true });
   const record = await readRunRecord(run.paths.root);
-  expect(hasStaleness(record)).toBe(true);
-  expect(hasStaleness({ ...record, historyBytes: 100 * 1024 ** 2 })).toBe(false);
+  expect(shouldMeasureStaleness(record)).toBe(true);
+  expect(shouldMeasureStaleness({ ...record, historyBytes: 100 * 1024 ** 2 })).toBe(false);
 });
 
 test('reading a directory without a run is a usage error', async () => {

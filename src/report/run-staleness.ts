@@ -1,4 +1,7 @@
-import { isMeasurable, measureRunStaleness } from '../analysis/staleness/files/run-staleness.ts';
+import {
+  isStalenessMeasurable,
+  measureRunStaleness,
+} from '../analysis/staleness/files/run-staleness.ts';
 import type { StalenessReport } from '../analysis/staleness/report.ts';
 import { describeReadError } from './documents.ts';
 import { OPS_CSV_HISTORY_BYTES_MAX } from './ops-csv-limit.ts';
@@ -19,12 +22,12 @@ const cache = new WeakMap<RunRecord, Promise<StalenessMeasurement>>();
  * Returns whether the reports of a run include staleness. Measuring it loads the whole history into
  * memory, so larger histories need an explicit `gong stale`.
  */
-export function hasStaleness({ manifest, historyBytes = 0 }: RunRecord): boolean {
+export function shouldMeasureStaleness({ manifest, historyBytes = 0 }: RunRecord): boolean {
   const isSmall = historyBytes > 0 && historyBytes <= OPS_CSV_HISTORY_BYTES_MAX;
-  return isSmall && manifest !== undefined && isMeasurable(manifest);
+  return isSmall && manifest !== undefined && isStalenessMeasurable(manifest);
 }
 
-export function measuredRun(record: RunRecord): Promise<StalenessMeasurement> {
+export function cachedRunStaleness(record: RunRecord): Promise<StalenessMeasurement> {
   const known = cache.get(record);
   if (known !== undefined) return known;
   const measuring = measure(record);
@@ -34,7 +37,7 @@ export function measuredRun(record: RunRecord): Promise<StalenessMeasurement> {
 
 async function measure(record: RunRecord): Promise<StalenessMeasurement> {
   const { manifest, paths } = record;
-  if (manifest === undefined || !hasStaleness(record)) return NOT_MEASURED;
+  if (manifest === undefined || !shouldMeasureStaleness(record)) return NOT_MEASURED;
   try {
     return { staleness: await measureRunStaleness(paths, manifest) };
   } catch (error) {

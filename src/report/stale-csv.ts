@@ -7,7 +7,7 @@ import type {
 } from '../analysis/staleness/report.ts';
 import { jsonCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
-import { hasStaleness, measuredRun } from './run-staleness.ts';
+import { shouldMeasureStaleness, cachedRunStaleness } from './run-staleness.ts';
 
 /** The columns of `stale.csv`. Times are nanoseconds since the run started; lines count from 1. */
 const COLUMNS = [
@@ -39,9 +39,10 @@ const ROWS_PER_CHUNK = 10_000;
 export const staleCsv: ReportFormat = {
   name: 'stale.csv',
   // With a disk limit, files that can be generated later are skipped.
-  isDue: (record, { opsCsvHistoryBytesMax }) => opsCsvHistoryBytesMax > 0 && hasStaleness(record),
+  isDue: (record, { opsCsvHistoryBytesMax }) =>
+    opsCsvHistoryBytesMax > 0 && shouldMeasureStaleness(record),
   async write(path, record) {
-    const { staleness, problem } = await measuredRun(record);
+    const { staleness, problem } = await cachedRunStaleness(record);
     await writeStaleCsv(path, staleness, record.manifest?.plantedBug);
     return problem;
   },
@@ -60,13 +61,15 @@ export async function writeStaleCsv(
     yield stringify([[...COLUMNS, ...title]]);
     for (let at = 0; at < reads.length; at += ROWS_PER_CHUNK) {
       const rows = reads.slice(at, at + ROWS_PER_CHUNK);
-      yield stringify(rows.map((read) => [...row(read), ...mark]));
+      yield stringify(rows.map((read) => [...buildReadRow(read), ...mark]));
     }
   }
   await streamAtomically(path, text());
 }
 
-function row(read: ReportedStaleRead | ReportedCorruptRead): readonly (string | number | null)[] {
+function buildReadRow(
+  read: ReportedStaleRead | ReportedCorruptRead,
+): readonly (string | number | null)[] {
   const stale = 'why' in read ? undefined : read;
   return [
     read.line,

@@ -12,51 +12,57 @@ import { opsCsvNote } from './ops-csv-limit.ts';
 import type { ReportFormat } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
 import type { RunRecord } from './record.ts';
-import { formatRunCommand, formatOption, withoutDefect } from './command-line.ts';
+import { formatRunCommand, formatOption, withoutDefectFlag } from './command-line.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatProgram } from '../results/program.ts';
 import { verdictHeadline } from '../results/verdict-headline.ts';
-import { measuredRun } from './run-staleness.ts';
+import { cachedRunStaleness } from './run-staleness.ts';
 import { describeStaleReads, hasAnomalies } from './text/stale-reads.ts';
 import { describeStaleness } from './text/staleness.ts';
-import { describeThreshold, thresholdsOf } from './thresholds.ts';
+import { describeThreshold, listThresholdResults } from './thresholds.ts';
 import { findCulprits } from '../results/verdict.ts';
 import { isolationText } from './isolation/text.ts';
 import { describeOutcome, keyName, listProblems } from './text/run-details.ts';
 
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
-const FAILURES_MAX = 10;
-const FAULTS_MAX = 100;
-const GATES_MAX = 50;
-const ROWS_MAX = 50;
+const LISTED_FAILURES_MAX = 10;
+const LISTED_FAULTS_MAX = 100;
+const FAILED_CHECKS_MAX = 50;
+const TABLE_ROWS_MAX = 50;
 
 export const summary: ReportFormat = {
   name: 'summary.md',
   write: async (path, record) =>
-    writeAtomically(path, summaryMarkdown(record, (await measuredRun(record)).staleness)),
+    writeAtomically(path, summaryMarkdown(record, (await cachedRunStaleness(record)).staleness)),
 };
 
 /** Formats a run as Markdown of bounded size for GitHub's job summary. */
 export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessReport): string {
   const sections = [
-    headline(record),
-    anomalies(record),
-    failures(record),
-    crashes(record),
-    expectations(record),
-    gates(record),
-    problems(record),
+    headlineSection(record),
+    anomaliesSection(record),
+    failuresSection(record),
+    crashesSection(record),
+    knownFailuresSection(record),
+    sanityChecksSection(record),
+    problemsSection(record),
     measurementsSection(record),
-    measuredReads === undefined ? staleness(record) : staleReads(measuredReads),
-    listSection('Thresholds', thresholdsOf(record.statistics).map(describeThreshold), GATES_MAX),
-    listSection('Faults', record.faults.map(describeFault), FAULTS_MAX),
+    measuredReads === undefined
+      ? formatWorkloadStaleness(record)
+      : staleReadsSection(measuredReads),
+    listSection(
+      'Thresholds',
+      listThresholdResults(record.statistics).map(describeThreshold),
+      FAILED_CHECKS_MAX,
+    ),
+    listSection('Faults', record.faults.map(describeFault), LISTED_FAULTS_MAX),
     reproduceSection(record),
     listSection('Missing data', record.missing),
   ].filter((lines) => lines.length > 0);
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-function headline(record: RunRecord): readonly string[] {
+function headlineSection(record: RunRecord): readonly string[] {
   const { verdict, outcome, manifest } = record;
   const items = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
@@ -88,18 +94,18 @@ function headline(record: RunRecord): readonly string[] {
   return lines;
 }
 
-function anomalies({ outcome }: RunRecord): readonly string[] {
+function anomaliesSection({ outcome }: RunRecord): readonly string[] {
   return listSection('Violations by kind', (outcome?.anomalies ?? []).map(describeAnomaly));
 }
 
-function failures({ verdict }: RunRecord): readonly string[] {
+function failuresSection({ verdict }: RunRecord): readonly string[] {
   if (verdict?.transactions !== undefined) {
     const text = isolationText(verdict.transactions).trimEnd();
     return ['## Isolation', '', ...codeBlock(text.split('\n'))];
   }
   if (verdict === undefined || verdict.keys.invalid === 0) return [];
   const lines = ['## Failed keys'];
-  const culprits = findCulprits(verdict).slice(0, FAILURES_MAX);
+  const culprits = findCulprits(verdict).slice(0, LISTED_FAILURES_MAX);
   for (const { key, operation, node, faults, sentence } of culprits) {
     lines.push(
       '',
@@ -109,14 +115,14 @@ function failures({ verdict }: RunRecord): readonly string[] {
       ...codeBlock([sentence, `${operation.description}, line ${operation.line} of history.jsonl`]),
     );
   }
-  const more = verdict.keys.invalid - Math.min(FAILURES_MAX, verdict.failures.length);
+  const more = verdict.keys.invalid - Math.min(LISTED_FAILURES_MAX, verdict.failures.length);
   if (more > 0) lines.push('', `… and ${plural(more, 'more failed key')}.`);
   const { total } = verdict.stale;
   if (total > 0) lines.push('', `Proven stale reads: ${total}.`);
   return lines;
 }
 
-function crashes({ exits }: RunRecord): readonly string[] {
+function crashesSection({ exits }: RunRecord): readonly string[] {
   const { listed, more } = summarizeCrashes(exits);
   if (listed.length === 0) return [];
   const lines = ['## Node crashes'];
@@ -130,13 +136,13 @@ function crashes({ exits }: RunRecord): readonly string[] {
   return lines;
 }
 
-function expectations({ outcome }: RunRecord): readonly string[] {
+function knownFailuresSection({ outcome }: RunRecord): readonly string[] {
   const applied = outcome?.expectations;
   if (applied === undefined || applied === null) return [];
-  return listSection('Known failures', reportExpectations(applied), GATES_MAX);
+  return listSection('Known failures', reportExpectations(applied), FAILED_CHECKS_MAX);
 }
 
-function gates({ gateFailures, outcome }: RunRecord): readonly string[] {
+function sanityChecksSection({ gateFailures, outcome }: RunRecord): readonly string[] {
   const passedCount = outcome?.gatesKept.length ?? 0;
   if (gateFailures.length === 0) {
     return passedCount === 0
@@ -145,20 +151,20 @@ function gates({ gateFailures, outcome }: RunRecord): readonly string[] {
   }
   const items = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
   return [
-    ...listSection('Sanity checks failed: this run proved nothing', items, GATES_MAX),
+    ...listSection('Sanity checks failed: this run proved nothing', items, FAILED_CHECKS_MAX),
     ...(passedCount === 0 ? [] : ['', `${plural(passedCount, 'other check')} passed.`]),
   ];
 }
 
-function problems(record: RunRecord): readonly string[] {
+function problemsSection(record: RunRecord): readonly string[] {
   const { verdict } = record;
   const lines = listProblems(record);
-  for (const { key, reason } of verdict?.unknown.slice(0, GATES_MAX) ?? []) {
+  for (const { key, reason } of verdict?.unknown.slice(0, FAILED_CHECKS_MAX) ?? []) {
     lines.push(`${keyName(key)} was not decided (${reason})`);
   }
-  const more = (verdict?.unknown.length ?? 0) - GATES_MAX;
+  const more = (verdict?.unknown.length ?? 0) - FAILED_CHECKS_MAX;
   if (more > 0) lines.push(`… and ${more} more keys that were not decided`);
-  return listSection('Other problems', lines, GATES_MAX * 2);
+  return listSection('Other problems', lines, FAILED_CHECKS_MAX * 2);
 }
 
 function measurementsSection({ statistics, load }: RunRecord): readonly string[] {
@@ -170,7 +176,7 @@ function measurementsSection({ statistics, load }: RunRecord): readonly string[]
     '',
     ...markdownTable(
       ['operation', 'outcome', 'count', 'per s', 'p50', 'p90', 'p99', 'max'],
-      statistics.rows.slice(0, ROWS_MAX).map(latencyCells),
+      statistics.rows.slice(0, TABLE_ROWS_MAX).map(latencyCells),
     ),
     '',
     `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
@@ -207,7 +213,7 @@ function latencyCells({ f, outcome, perSecond, latency }: LatencyRow): readonly 
 }
 
 /** Formats the staleness measured from the history, which works for any workload. */
-function staleReads(report: StalenessReport): readonly string[] {
+function staleReadsSection(report: StalenessReport): readonly string[] {
   const { headline, header, rows, properties, worst } = describeStaleReads(report);
   const title = ['## Stale reads', '', `${escapeMarkdown(headline)}.`];
   if (rows.length === 0 || !hasAnomalies(report)) return title;
@@ -224,7 +230,7 @@ function staleReads(report: StalenessReport): readonly string[] {
 }
 
 /** Formats the staleness that the workload itself recorded. */
-function staleness({ statistics }: RunRecord): readonly string[] {
+function formatWorkloadStaleness({ statistics }: RunRecord): readonly string[] {
   const items = describeStaleness(statistics?.staleness ?? []).flatMap(
     ({ headline, header, rows }) => [
       '',
@@ -241,7 +247,9 @@ function reproduceSection({ manifest, verdict, historyBytes }: RunRecord): reado
   if (manifest !== undefined) {
     const commands = [formatRunCommand(manifest)];
     if (manifest.plantedBug !== undefined) {
-      commands.push(`${formatRunCommand(withoutDefect(manifest))}    # without the planted bug`);
+      commands.push(
+        `${formatRunCommand(withoutDefectFlag(manifest))}    # without the planted bug`,
+      );
     }
     if (historyBytes !== undefined) commands.push('npx gong check DIR    # DIR: this directory');
     lines.push(

@@ -1,7 +1,7 @@
 import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
 
 /** Returns the threshold results in command-line order. */
-export function thresholdsOf(
+export function listThresholdResults(
   statistics: RunStatisticsSnapshot | undefined,
 ): readonly ThresholdResult[] {
   return statistics?.thresholds ?? [];

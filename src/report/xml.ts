@@ -30,7 +30,7 @@ function serializeElement(
   return `${head}>\n${inside}${indent}</${name}>\n`;
 }
 
-const ENTITIES: Readonly<Record<string, string>> = {
+const XML_ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
   '>': '&gt;',
@@ -39,22 +39,22 @@ const ENTITIES: Readonly<Record<string, string>> = {
 
 function escapeText(text: string): string {
   // A bare carriage return would be read as a newline.
-  return replaceForbidden(text)
-    .replaceAll(/[&<>]/g, (character) => ENTITIES[character] ?? character)
+  return replaceForbiddenChars(text)
+    .replaceAll(/[&<>]/g, (character) => XML_ENTITIES[character] ?? character)
     .replaceAll('\r', '&#13;');
 }
 
 function escapeAttribute(text: string): string {
   // A parser would normalize tabs and line breaks in an attribute to spaces.
-  return replaceForbidden(text)
-    .replaceAll(/[&<>"]/g, (character) => ENTITIES[character] ?? character)
+  return replaceForbiddenChars(text)
+    .replaceAll(/[&<>"]/g, (character) => XML_ENTITIES[character] ?? character)
     .replaceAll(/[\t\n\r]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
 /** XML 1.0 cannot represent lone surrogates, most control characters, U+FFFE or U+FFFF. */
 // oxlint-disable-next-line no-control-regex -- the pattern must match control characters
-const FORBIDDEN = /[\u0000-\u0008\u000B\u000C\u000E-\u001F\uFFFE\uFFFF]/g;
+const FORBIDDEN_XML_CHARS = /[\u0000-\u0008\u000B\u000C\u000E-\u001F\uFFFE\uFFFF]/g;
 
-function replaceForbidden(text: string): string {
-  return text.toWellFormed().replaceAll(FORBIDDEN, '\uFFFD');
+function replaceForbiddenChars(text: string): string {
+  return text.toWellFormed().replaceAll(FORBIDDEN_XML_CHARS, '\uFFFD');
 }

@@ -1,15 +1,15 @@
 import type { QueueElements, SetElements } from '../../checker/index.ts';
 import type { FoundAnomaly } from './anomalies.ts';
 import type { AppliedExpectations } from './expectations.ts';
-import type { Interpretation } from './interpretation.ts';
+import type { HistoryInterpretation } from './interpretation.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
 /** The schema version. It changes if a field is removed or changes meaning, not if one is added. */
-export const CHECK_SCHEMA = 1;
+export const CHECK_SCHEMA_VERSION = 1;
 
 /** One line of `gong check --json`: these fields plus those of the verdict. */
 export interface CheckJson extends Partial<Omit<JudgeVerdict, 'valid'>> {
-  readonly schema: typeof CHECK_SCHEMA;
+  readonly schema: typeof CHECK_SCHEMA_VERSION;
   readonly file: string;
   /**
    * Null if the file could not be checked (see `error`). Also `unknown` if no operation completed.
@@ -17,7 +17,7 @@ export interface CheckJson extends Partial<Omit<JudgeVerdict, 'valid'>> {
   readonly valid: boolean | 'unknown' | null;
   readonly error?: string;
   /** How Gong interpreted the history. Absent if the file was not read completely. */
-  readonly interpretation?: Interpretation;
+  readonly interpretation?: HistoryInterpretation;
   /** Notes on how ambiguous input was read, and on flags that would change the verdict. */
   readonly remarks?: readonly string[];
   /**

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import type { Json } from '../../checker/index.ts';
-import type { FaultName, FaultRecord } from '../contracts/fault-record.ts';
+import type { FaultIdentity, FaultRecord } from '../contracts/fault-record.ts';
 import { UserError } from '../lib/user-error.ts';
 import type { FoundAnomaly } from './anomalies.ts';
 import type { AppliedExpectations } from './expectations.ts';
 import { LineWriter } from './line-writer.ts';
-import type { PLANTED_BUG } from './planted-bug.ts';
+import type { PLANTED_BUG_EVENT } from './planted-bug.ts';
 import { readCompleteLines } from './complete-lines.ts';
 
 /** The status that a node reported. Fields that it did not report are null. */
@@ -110,7 +110,7 @@ export type ClusterEvent = { readonly time: number } & (
       readonly learners: readonly string[];
     }
   /** The first event of a run whose nodes have a planted bug. */
-  | { readonly type: typeof PLANTED_BUG; readonly name: string }
+  | { readonly type: typeof PLANTED_BUG_EVENT; readonly name: string }
   /** The run enters a stage. */
   | { readonly type: 'stage'; readonly stage: string }
   /** A fault's injection begins. Its `start` event in the history marks when it took effect. */
@@ -118,7 +118,7 @@ export type ClusterEvent = { readonly time: number } & (
       readonly type: 'inject';
       readonly victims: readonly string[];
       readonly value: Json;
-    } & FaultName)
+    } & FaultIdentity)
   /** Written after the clients have stopped, when the fault's evidence is complete. */
   | ({ readonly type: 'fault' } & FaultRecord)
   | ({ readonly type: 'gate' } & GateFailure)
@@ -151,7 +151,7 @@ export class ClusterLog implements Disposable {
  */
 export async function* readClusterLog(path: string): AsyncGenerator<ClusterEvent> {
   let number = 0;
-  for await (const line of readCompleteLines(path)) yield parse(line, ++number, path);
+  for await (const line of readCompleteLines(path)) yield parseClusterEvent(line, ++number, path);
 }
 
 /** Like `readClusterLog`, but synchronous. `text` is the content of the file, if already read. */
@@ -160,10 +160,10 @@ export function parseClusterLog(
   text: string = readFileSync(path, 'utf8'),
 ): readonly ClusterEvent[] {
   const lines = text.split('\n').slice(0, -1);
-  return lines.map((line, i) => parse(line, i + 1, path));
+  return lines.map((line, i) => parseClusterEvent(line, i + 1, path));
 }
 
-function parse(line: string, number: number, path: string): ClusterEvent {
+function parseClusterEvent(line: string, number: number, path: string): ClusterEvent {
   let cause: unknown;
   try {
     const event: unknown = JSON.parse(line);

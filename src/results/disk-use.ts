@@ -3,11 +3,11 @@ import { join } from 'node:path';
 
 /** Returns the total size of files and directory trees. Missing or vanishing files count as 0. */
 export async function measureDiskUsage(paths: readonly string[]): Promise<number> {
-  const sizes = await Promise.all(paths.map(sizeOf));
+  const sizes = await Promise.all(paths.map(diskUsageBytes));
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-async function sizeOf(path: string): Promise<number> {
+async function diskUsageBytes(path: string): Promise<number> {
   try {
     const status = await lstat(path);
     if (!status.isDirectory()) return status.size;

@@ -4,20 +4,20 @@ import type { IsolationLevel } from '../../checker/index.ts';
  * How Gong interprets a history, decided before checking from the flags, the run's manifest or the
  * shape of the operations. `gong check --json` prints it.
  */
-export type Interpretation = ModelInterpretation | IsolationInterpretation;
+export type HistoryInterpretation = ModelInterpretation | IsolationInterpretation;
 
-interface Decided {
+interface InterpretationSource {
   readonly decidedBy: 'user' | 'run' | 'shape';
 }
 
-export interface ModelInterpretation extends Decided {
+export interface ModelInterpretation extends InterpretationSource {
   readonly type: 'linearizability';
   readonly model: string;
   /** Whether values are `[key, value]` pairs, as in Jepsen's independent workloads. */
   readonly isIndependent: boolean;
 }
 
-export interface IsolationInterpretation extends Decided {
+export interface IsolationInterpretation extends InterpretationSource {
   readonly type: 'isolation';
   readonly isolation: IsolationLevel;
   readonly objects: 'lists' | 'registers' | 'balances';

@@ -3,7 +3,7 @@ import { assert } from '../lib/assert.ts';
 import { writeError } from './write-error.ts';
 
 /** The number of characters that are buffered before a write. */
-const BATCH_LENGTH = 64 * 1024;
+const WRITE_BUFFER_CHARS = 64 * 1024;
 const FLUSH_DELAY_MS = 20;
 
 /**
@@ -42,16 +42,16 @@ export class LineWriter implements Disposable {
   append(line: string): void {
     // A closed file descriptor may be reused for another file.
     assert(!this.#isClosed, `a line was appended to ${this.path} after it was closed`);
-    this.#throwFailure();
+    this.#throwStoredError();
     this.#lines += `${line}\n`;
-    if (this.#lines.length >= BATCH_LENGTH) this.flush();
-    else this.#timer ??= setTimeout(() => this.#flushQuietly(), this.#waitMs);
+    if (this.#lines.length >= WRITE_BUFFER_CHARS) this.flush();
+    else this.#timer ??= setTimeout(() => this.#flushWithoutThrowing(), this.#waitMs);
   }
 
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#throwFailure();
+    this.#throwStoredError();
     if (this.#lines === '') return;
     const bytes = Buffer.from(this.#lines);
     this.#lines = '';
@@ -61,7 +61,7 @@ export class LineWriter implements Disposable {
       }
     } catch (cause) {
       this.#failure = writeError(this.path, cause);
-      this.#throwFailure();
+      this.#throwStoredError();
     }
   }
 
@@ -86,7 +86,7 @@ export class LineWriter implements Disposable {
     }
   }
 
-  #throwFailure(): void {
+  #throwStoredError(): void {
     if (this.#failure === undefined) return;
     this.#isFailureReported = true;
     throw this.#failure;
@@ -95,7 +95,7 @@ export class LineWriter implements Disposable {
   /**
    * Flushes from the timer, where no caller could catch an error; the next call throws it instead.
    */
-  #flushQuietly(): void {
+  #flushWithoutThrowing(): void {
     try {
       this.flush();
     } catch {

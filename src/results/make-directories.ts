@@ -7,27 +7,27 @@ import path from 'node:path';
  */
 export async function makeDirectories(directory: string): Promise<void> {
   const absolute = path.resolve(directory);
-  const failure = await make(absolute);
+  const failure = await tryMakeDirectory(absolute);
   if (failure === undefined) return;
   const parent = path.dirname(absolute);
-  if (codeOf(failure) !== 'ENOENT' || parent === absolute) throw failure;
+  if (errorCodeOf(failure) !== 'ENOENT' || parent === absolute) throw failure;
   // Create the parent without checking first, because another process may be creating it.
   await makeDirectories(parent);
-  const again = await make(absolute);
+  const again = await tryMakeDirectory(absolute);
   if (again !== undefined) throw again;
 }
 
 /** Creates one directory. Returns the error, or undefined if the directory now exists. */
-async function make(absolute: string): Promise<unknown> {
+async function tryMakeDirectory(absolute: string): Promise<unknown> {
   try {
     await mkdir(absolute);
     return undefined;
   } catch (error) {
-    return codeOf(error) === 'EEXIST' && (await isDirectory(absolute)) ? undefined : error;
+    return errorCodeOf(error) === 'EEXIST' && (await isDirectory(absolute)) ? undefined : error;
   }
 }
 
-function codeOf(error: unknown): unknown {
+function errorCodeOf(error: unknown): unknown {
   return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 

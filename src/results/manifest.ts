@@ -9,14 +9,14 @@ import type { TestedProgram } from './program.ts';
 import type { DocumentedAnomalies } from './anomalies.ts';
 import { writeJson } from './atomic-file.ts';
 
-export const MANIFEST_SCHEMA = 1;
+export const MANIFEST_SCHEMA_VERSION = 1;
 
 /**
  * The content of `manifest.json`: everything needed to repeat a run. Written before the cluster
  * starts.
  */
 export interface Manifest {
-  readonly schema: typeof MANIFEST_SCHEMA;
+  readonly schema: typeof MANIFEST_SCHEMA_VERSION;
   /** The versions of Gong and Node. The runtime affects the measurements. */
   readonly gong: string;
   readonly node: string;
@@ -68,7 +68,7 @@ export async function updateManifest(path: string, fields: Partial<Manifest>): P
 }
 
 /** Adds the container images, which are known only just before startup, to a manifest. */
-export async function recordImages(
+export async function recordContainerImages(
   path: string,
   images: NonNullable<Manifest['images']>,
 ): Promise<void> {
@@ -98,8 +98,8 @@ export function parseManifest(path: string, text: string): Manifest {
   if (typeof parsed !== 'object' || parsed === null || !('schema' in parsed)) {
     throw invalidManifestError(path, 'the field "schema" is missing');
   }
-  if (parsed.schema !== MANIFEST_SCHEMA) {
-    const why = `its schema version is ${JSON.stringify(parsed.schema)}, but this version of Gong reads ${MANIFEST_SCHEMA}`;
+  if (parsed.schema !== MANIFEST_SCHEMA_VERSION) {
+    const why = `its schema version is ${JSON.stringify(parsed.schema)}, but this version of Gong reads ${MANIFEST_SCHEMA_VERSION}`;
     throw invalidManifestError(path, why);
   }
   for (const name of ['seed', 'target', 'workload', 'model', 'startedAt'] as const) {

@@ -7,20 +7,20 @@ export interface VerdictSummary {
 }
 
 /** Whether the history is valid only because no operation completed. */
-export function provesNothing({ valid, completed }: VerdictSummary): boolean {
+export function isVacuouslyValid({ valid, completed }: VerdictSummary): boolean {
   return valid === true && completed === 0;
 }
 
-type Levels = Partial<Pick<IsolationResult, 'levels' | 'strongest'>>;
+type IsolationLevelFields = Partial<Pick<IsolationResult, 'levels' | 'strongest'>>;
 
 /**
  * Returns a verdict for machine-readable output. If it proves nothing, `valid` and all levels
  * become `unknown`, so that a script that tests `valid` does not pass.
  */
 export function toPublishedVerdict<
-  Verdict extends VerdictSummary & Levels & { readonly transactions?: VerdictSummary & Levels },
+  Verdict extends VerdictSummary & IsolationLevelFields & { readonly transactions?: VerdictSummary & IsolationLevelFields },
 >(verdict: Verdict): Verdict {
-  if (!provesNothing(verdict)) return verdict;
+  if (!isVacuouslyValid(verdict)) return verdict;
   const { levels, transactions } = verdict;
   const unknown = Object.keys(levels ?? {}).map((level) => [level, 'unknown']);
   return {

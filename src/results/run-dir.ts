@@ -6,7 +6,7 @@ import { type RunPaths, runPaths } from './paths.ts';
 import { makeDirectories } from './make-directories.ts';
 import { writeError } from './write-error.ts';
 
-const NAME_TRIES_MAX = 100;
+const UNIQUE_NAME_TRIES_MAX = 100;
 
 export interface RunDirRequest {
   /** The root of all run directories, usually `results`. */
@@ -19,7 +19,7 @@ export interface RunDirRequest {
 }
 
 /** The suite name for the output of simulations, whose directories are not run directories. */
-export const SIM_SUITE = 'sim';
+export const SIM_SUITE_NAME = 'sim';
 
 /**
  * Creates `results/<suite>/<utc>-<seed>/logs/` and points `results/latest` at the run. A second run
@@ -48,7 +48,7 @@ export async function createDiscardableRunDir(request: RunDirRequest): Promise<D
   const latest = join(resultsDir, 'latest');
   const readLatest = (): Promise<string | undefined> => readlink(latest).catch(() => undefined);
   const previous = await readLatest();
-  const newParents = [join(resultsDir, fileName(suite)), resultsDir].filter(
+  const newParents = [join(resultsDir, toSafeFileName(suite)), resultsDir].filter(
     (one) => !existsSync(one),
   );
   const paths = await createRunDir(request);
@@ -68,11 +68,11 @@ export async function createDiscardableRunDir(request: RunDirRequest): Promise<D
 
 /** Creates `results/sim/<utc>-<seed>/` without changing `results/latest`. Throws GONG-E041. */
 export async function createSimDir(request: Omit<RunDirRequest, 'suite'>): Promise<string> {
-  return createUniqueDirectory({ ...request, suite: SIM_SUITE });
+  return createUniqueDirectory({ ...request, suite: SIM_SUITE_NAME });
 }
 
 /** The suite name for comparisons, whose runs are stored in one subdirectory per variant. */
-export const COMPARE_SUITE = 'compare';
+export const COMPARE_SUITE_NAME = 'compare';
 
 /**
  * Creates `results/compare/<utc>-<seed>/` with a subdirectory for each variant name, without
@@ -82,8 +82,8 @@ export async function createComparisonDir(
   request: Omit<RunDirRequest, 'suite'>,
   variants: readonly [string, string],
 ): Promise<{ readonly root: string; readonly folders: readonly [string, string] }> {
-  const root = await createUniqueDirectory({ ...request, suite: COMPARE_SUITE });
-  const [base, other] = variants.map(fileName);
+  const root = await createUniqueDirectory({ ...request, suite: COMPARE_SUITE_NAME });
+  const [base, other] = variants.map(toSafeFileName);
   const folders = [
     join(root, base ?? ''),
     join(root, base === other ? `${other}-2` : (other ?? '')),
@@ -93,13 +93,13 @@ export async function createComparisonDir(
 }
 
 async function createUniqueDirectory({ resultsDir, suite, seed, startedAt }: RunDirRequest): Promise<string> {
-  const parent = join(resultsDir, fileName(suite));
-  const name = `${utcName(startedAt)}-${fileName(seed)}`;
+  const parent = join(resultsDir, toSafeFileName(suite));
+  const name = `${formatUtcDirName(startedAt)}-${toSafeFileName(seed)}`;
   let root = join(parent, name);
   try {
     await makeDirectories(parent);
     for (let attempt = 2; !(await tryCreateDirectory(root)); attempt++) {
-      if (attempt > NAME_TRIES_MAX) throw new Error(`${NAME_TRIES_MAX} directories with this name already exist`);
+      if (attempt > UNIQUE_NAME_TRIES_MAX) throw new Error(`${UNIQUE_NAME_TRIES_MAX} directories with this name already exist`);
       root = join(parent, `${name}-${attempt}`);
     }
     return root;
@@ -135,11 +135,11 @@ async function updateLatestLink(resultsDir: string, root: string): Promise<void>
 /**
  * Formats a time as `20261121T082207Z`, which sorts correctly and is safe in shells and file names.
  */
-function utcName(date: Date): string {
+function formatUtcDirName(date: Date): string {
   return date.toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '');
 }
 
-function fileName(text: string): string {
+function toSafeFileName(text: string): string {
   const safe = text.replaceAll(/[^A-Za-z0-9._-]/g, '_').slice(0, 40);
   // A name of only dots would refer to the directory itself or to its parent.
   return /^\.*$/.test(safe) ? '_' : safe;

@@ -15,7 +15,7 @@ import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type ClusterEvent, ClusterLog, readClusterLog } from './cluster-log.ts';
 import { LineWriter } from './line-writer.ts';
-import { gitRevision, type Manifest, recordImages, readManifest, writeManifest } from './manifest.ts';
+import { gitRevision, type Manifest, recordContainerImages, readManifest, writeManifest } from './manifest.ts';
 import { nodeLogPath } from './paths.ts';
 import { createRunDir } from './run-dir.ts';
 import { RunLog } from './run-log.ts';
@@ -93,7 +93,7 @@ test('container images are added to a manifest with their digests', async () => 
   const path = join(results, 'manifest.json');
   await writeManifest(path, manifest);
   const image = { name: 'raft', tag: 'gong/raft:5d41402abc4b', id: `sha256:${'0'.repeat(64)}` };
-  await recordImages(path, [{ ...image, isNew: true } as typeof image]);
+  await recordContainerImages(path, [{ ...image, isNew: true } as typeof image]);
   expect(await readManifest(path)).toEqual({ ...manifest, images: [image] });
 });
 

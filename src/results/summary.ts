@@ -20,7 +20,7 @@ export interface SummaryRow {
   };
 }
 
-const QUANTILES = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
+const LATENCY_STATISTICS = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 
 /**
  * Writes `summary.csv`: per function and outcome, one row with the phase `all` and one per
@@ -34,7 +34,7 @@ export async function writeSummaryCsv(
   rows: readonly SummaryRow[],
   plantedBug?: string,
 ): Promise<void> {
-  const quantiles = QUANTILES.map((name) => `${name}_ms`);
+  const quantiles = LATENCY_STATISTICS.map((name) => `${name}_ms`);
   const [title, mark] = plantedBug === undefined ? [[], []] : [['planted_bug'], [plantedBug]];
   const header = ['f', 'outcome', 'phase', 'count', 'per_second', ...quantiles, ...title];
   const records = rows.map(({ f, outcome, phase = 'all', perSecond, latency }) => [
@@ -43,7 +43,7 @@ export async function writeSummaryCsv(
     phase,
     String(latency.count),
     perSecond.toFixed(2),
-    ...QUANTILES.map((name) => (latency[`${name}Ns`] / 1e6).toFixed(3)),
+    ...LATENCY_STATISTICS.map((name) => (latency[`${name}Ns`] / 1e6).toFixed(3)),
     ...mark,
   ]);
   await writeAtomically(path, stringify([header, ...records]));

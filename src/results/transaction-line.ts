@@ -1,5 +1,5 @@
 import type { IsolationResult } from '../../checker/index.ts';
-import type { CHECK_SCHEMA } from './check-line.ts';
+import type { CHECK_SCHEMA_VERSION } from './check-line.ts';
 import type { IsolationInterpretation } from './interpretation.ts';
 
 /**
@@ -7,7 +7,7 @@ import type { IsolationInterpretation } from './interpretation.ts';
  * other histories: transactions count as operations, and the history as one key.
  */
 export interface TransactionJson extends IsolationResult {
-  readonly schema: typeof CHECK_SCHEMA;
+  readonly schema: typeof CHECK_SCHEMA_VERSION;
   readonly file: string;
   readonly model: 'transactions';
   readonly interpretation?: IsolationInterpretation;

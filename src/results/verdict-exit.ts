@@ -1,5 +1,5 @@
 import type { AppliedExpectations } from './expectations.ts';
-import { provesNothing, type VerdictSummary } from './nothing-proved.ts';
+import { isVacuouslyValid, type VerdictSummary } from './nothing-proved.ts';
 import type { JudgeVerdict } from './verdict.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 
@@ -8,7 +8,7 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
  *
  * @param expectations - if `--expect` covers all violations, the rest of the verdict decides
  */
-export function exitOfVerdict(
+export function exitCodeOfVerdict(
   verdict: VerdictSummary & Pick<JudgeVerdict, 'keys'>,
   expectations?: AppliedExpectations,
 ): ExitCode {
@@ -16,6 +16,6 @@ export function exitOfVerdict(
     if (expectations?.excuses !== true) return EXIT.violation;
     return verdict.keys.unknown > 0 ? EXIT.unknown : EXIT.pass;
   }
-  if (provesNothing(verdict)) return EXIT.provedNothing;
+  if (isVacuouslyValid(verdict)) return EXIT.provedNothing;
   return verdict.valid === 'unknown' ? EXIT.unknown : EXIT.pass;
 }

@@ -249,7 +249,7 @@ export function worstStaleRead(
 }
 
 /** The operation that best illustrates an invalid key, with its node and the active faults. */
-export interface Culprit {
+export interface ViolatingOperation {
   readonly key: string | null;
   readonly operation: ReportedOperation;
   /** The node that served or else received the operation; null if the history names none. */
@@ -263,7 +263,7 @@ export interface Culprit {
  * Returns one culprit per invalid key in display order: the worst stale read for its key, and the
  * non-linearizable operation for each other key.
  */
-export function findCulprits(verdict: JudgeVerdict): readonly Culprit[] {
+export function findCulprits(verdict: JudgeVerdict): readonly ViolatingOperation[] {
   const { worst } = verdict.stale;
   return failuresInOrder(verdict).map((failure) => {
     const stale = isOnSameKey(failure, worst) ? worst : null;

@@ -2,7 +2,7 @@ import { errorMessage } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 
 /** The suggested fix for each system error code. */
-const FIXES: Readonly<Record<string, string>> = {
+const FIX_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   EACCES: 'make the directory writable, or pass a writable directory with --results-dir',
   EPERM: 'make the directory writable, or pass a writable directory with --results-dir',
   EROFS: 'the file system is read-only; pass a writable directory with --results-dir',
@@ -26,7 +26,7 @@ export function writeError(path: string, cause: unknown, fix?: string): UserErro
     code: 'GONG-E041',
     what: `cannot write ${path}`,
     why: errorMessage(cause),
-    fix: fix ?? FIXES[code] ?? 'check the results directory, or pass another with --results-dir',
+    fix: fix ?? FIX_BY_ERROR_CODE[code] ?? 'check the results directory, or pass another with --results-dir',
     cause,
   });
 }

@@ -10,12 +10,12 @@ import { MILLISECOND } from '../lib/duration.ts';
 import { nodeId, type NodeId } from '../raft/core/types.ts';
 import type { SimCluster } from './cluster.ts';
 import { hasHealthyMajority } from './faults/membership.ts';
-import type { ChangeReply } from './node.ts';
+import type { MembershipChangeReply } from './node.ts';
 import type { Simulation } from './simulation.ts';
 
 /** The limit in election timeouts. A change may wait for an election and for catch-up. */
-const ELECTIONS_MAX = 15;
-const RETRY_NS = 100 * MILLISECOND;
+const DEADLINE_ELECTION_TIMEOUTS = 15;
+const RETRY_DELAY_NS = 100 * MILLISECOND;
 
 /** Creates a membership control that retries at the current leader, like an operator. */
 export function makeMembershipControl(
@@ -38,11 +38,11 @@ export function makeMembershipControl(
         isCommitted: reported.committed,
       };
     },
-    change: (voters) => change(sim, cluster, { voters, number: changes++ }),
+    change: (voters) => requestMembershipChange(sim, cluster, { voters, number: changes++ }),
   };
 }
 
-async function change(
+async function requestMembershipChange(
   sim: Simulation,
   cluster: SimCluster,
   { voters, number }: { readonly voters: readonly Name[]; readonly number: number },
@@ -50,7 +50,7 @@ async function change(
   const random = sim.random(`membership/${number}`);
   const { electionTimeout, requestTimeoutNs } = cluster.profile.node;
   const startedNs = sim.now();
-  const endNs = startedNs + ELECTIONS_MAX * electionTimeout.maxNs;
+  const endNs = startedNs + DEADLINE_ELECTION_TIMEOUTS * electionTimeout.maxNs;
   let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
   let attempts = 0;
   // Never request a configuration whose quorum depends on damaged disks.
@@ -63,12 +63,12 @@ async function change(
       outcome = toAdminOutcome(reply);
       if (outcome.type === 'done') break;
     }
-    await sim.sleep(RETRY_NS);
+    await sim.sleep(RETRY_DELAY_NS);
   }
   return { asked: voters, outcome, attempts, startedNs, endedNs: sim.now() };
 }
 
-function toAdminOutcome(reply: ChangeReply): AdminOutcome {
+function toAdminOutcome(reply: MembershipChangeReply): AdminOutcome {
   switch (reply.type) {
     case 'ok':
       return { type: 'done' };
@@ -84,12 +84,16 @@ function toAdminOutcome(reply: ChangeReply): AdminOutcome {
 
 /** Creates a leadership control that retries at the current leader, like an operator. */
 export function makeLeadershipControl(sim: Simulation, cluster: SimCluster): LeadershipControl {
-  return { transfer: (to) => transfer(sim, cluster, to) };
+  return { transfer: (to) => requestLeaderTransfer(sim, cluster, to) };
 }
 
-async function transfer(sim: Simulation, cluster: SimCluster, to: Name): Promise<AdminRequest> {
+async function requestLeaderTransfer(
+  sim: Simulation,
+  cluster: SimCluster,
+  to: Name,
+): Promise<AdminRequest> {
   const startedNs = sim.now();
-  const endNs = startedNs + ELECTIONS_MAX * cluster.profile.node.electionTimeout.maxNs;
+  const endNs = startedNs + DEADLINE_ELECTION_TIMEOUTS * cluster.profile.node.electionTimeout.maxNs;
   let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
   let attempts = 0;
   let termBefore: number | undefined;
@@ -108,7 +112,7 @@ async function transfer(sim: Simulation, cluster: SimCluster, to: Name): Promise
       else if (cluster.leader === nodeId(to)) continue;
     }
     if (sim.now() >= endNs) return ended(outcome);
-    await sim.sleep(RETRY_NS);
+    await sim.sleep(RETRY_DELAY_NS);
   }
 }
 

@@ -3,11 +3,11 @@ import { defined } from '../lib/assert.ts';
 import type { Random } from '../lib/prng.ts';
 import { type Call, toStoreCall } from '../raft/client/calls.ts';
 import {
-  type Attempt,
+  type SingleRequestSender,
   type AttemptOutcome,
   outcomeToCompletion,
   SessionClient,
-  type SessionStamp,
+  type SessionWriteId,
 } from '../raft/client/session-client.ts';
 import type { StoreResponse, Consistency, Request } from '../raft/driver/requests.ts';
 import type { SimNode } from './node.ts';
@@ -15,14 +15,17 @@ import type { RangeNs } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
 /** The options of a simulated client. See `ConnectOptions`. */
-export interface ClientKind {
+export interface ClientBehaviour {
   readonly model: string;
   readonly inSessions: boolean;
   /** The fraction of reads that request lease consistency, from 0 (the default) to 1. */
   readonly leaseShare?: number;
 }
 
-export const REGISTER_CLIENT: ClientKind = { model: 'cas-register', inSessions: false };
+export const REGISTER_CLIENT_OPTIONS: ClientBehaviour = {
+  model: 'cas-register',
+  inSessions: false,
+};
 
 export interface SimClientOptions {
   readonly sim: Simulation;
@@ -37,9 +40,9 @@ export interface SimClientOptions {
 }
 
 /** Creates a client that is connected to a simulated node. */
-export function connectTo(
+export function connectSimClient(
   options: SimClientOptions,
-  { model, inSessions, leaseShare = 0 }: ClientKind,
+  { model, inSessions, leaseShare = 0 }: ClientBehaviour,
 ): Client {
   const { sim, node, others = [], expiryMs } = options;
   const choice = options.random.fork('read modes');
@@ -52,7 +55,7 @@ export function connectTo(
     );
   const attempt = (
     what: Call,
-    stamp: SessionStamp | undefined,
+    stamp: SessionWriteId | undefined,
     deadlineNs: number,
   ): Promise<AttemptOutcome> =>
     sendRequest(options, makeRequest(what, stamp, consistency), deadlineNs);
@@ -83,9 +86,9 @@ export function connectTo(
 /** Sends a request to the first node, and each retry of it to the next node in turn. */
 function makeRoundRobin(
   nodes: readonly SimNode[],
-  attemptAt: (node: SimNode, ...args: Parameters<Attempt>) => Promise<AttemptOutcome>,
-): Attempt {
-  let last: SessionStamp | undefined;
+  attemptAt: (node: SimNode, ...args: Parameters<SingleRequestSender>) => Promise<AttemptOutcome>,
+): SingleRequestSender {
+  let last: SessionWriteId | undefined;
   let tries = 0;
   return (call, stamp, deadlineNs) => {
     const isRetry =
@@ -99,7 +102,7 @@ function makeRoundRobin(
 
 function makeRequest(
   call: Call,
-  stamp: SessionStamp | undefined,
+  stamp: SessionWriteId | undefined,
   consistency: () => Consistency,
 ): Request {
   if (call.type === 'read') return { ...call, consistency: consistency() };
@@ -131,14 +134,14 @@ function sendRequest(
         sim.after(travelNs(), () => {
           if (reply.type === 'lost')
             complete({ type: 'unknown', error: 'the connection was lost' });
-          else complete(toAttempted(reply));
+          else complete(toAttemptOutcome(reply));
         });
       });
     });
   });
 }
 
-function toAttempted(answer: StoreResponse): AttemptOutcome {
+function toAttemptOutcome(answer: StoreResponse): AttemptOutcome {
   if (answer.type !== 'ok') return answer;
   const { value, applied, servedBy, term, appliedIndex } = answer;
   return { type: 'ok', value, applied, served: { servedBy, term, appliedIndex } };

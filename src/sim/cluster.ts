@@ -23,13 +23,13 @@ import type { Rules } from '../raft/core/rules.ts';
 import { type Entry, type Envelope, nodeId, type NodeId } from '../raft/core/types.ts';
 import { parseSnapshotName } from '../raft/driver/snapshot-format.ts';
 import type { DriverStatus } from '../raft/driver/driver.ts';
-import { type ClientKind, connectTo, REGISTER_CLIENT } from './client.ts';
+import { type ClientBehaviour, connectSimClient, REGISTER_CLIENT_OPTIONS } from './client.ts';
 import { SimDisk } from './disk/disk.ts';
 import { diskCounterOf, diskEventDetail } from './disk/events.ts';
 import { SimNetwork } from './network/network.ts';
-import { isUpToDate } from './disk/newcomer-disk.ts';
+import { canVoteFromDisk } from './disk/newcomer-disk.ts';
 import { NodeClock } from './node-clock.ts';
-import { type ChangeReply, type PlantedBugs, SimNode } from './node.ts';
+import { type MembershipChangeReply, type PlantedBugs, SimNode } from './node.ts';
 import { type SimObserver, combineObservers } from './observer.ts';
 import type { SimProfile } from './profile.ts';
 import { hasSameMembers } from './same-members.ts';
@@ -94,7 +94,7 @@ export class SimCluster implements Cluster {
       ...options.observers,
       {
         stepped: ({ node }, _, { role, term, configuration, entries, messagesAfterSync }) => {
-          if (this.#voted.size > 0 && messagesAfterSync.some(isVote)) {
+          if (this.#voted.size > 0 && messagesAfterSync.some(isGrantedVote)) {
             for (const listener of this.#voted) listener(node);
           }
           if (role !== 'leader') return;
@@ -143,7 +143,8 @@ export class SimCluster implements Cluster {
           random: sim.random(`disk/${id}`),
           observer: (event) => {
             if (event.type === 'synced') return observer.synced(id, event.name, event.bytes);
-            if (event.type === 'call' && event.operation === 'read') this.#reading(id, event.name);
+            if (event.type === 'call' && event.operation === 'read')
+              this.#onSnapshotRead(id, event.name);
             const kind = diskCounterOf(event);
             if (kind === undefined) return;
             observer.happened({ kind, node: id, detail: diskEventDetail(event) });
@@ -206,7 +207,7 @@ export class SimCluster implements Cluster {
   /** The nodes that cannot vote because their disk is damaged, or lost and not caught up. */
   get impairedNodes(): readonly NodeId[] {
     const lastErased = this.#forgetful;
-    const isBack = lastErased === undefined || isUpToDate(this.node(lastErased).disk);
+    const isBack = lastErased === undefined || canVoteFromDisk(this.node(lastErased).disk);
     return isBack ? [...this.damaged] : [...this.damaged, lastErased];
   }
 
@@ -219,7 +220,7 @@ export class SimCluster implements Cluster {
   mayErase(node: NodeId): boolean {
     if (this.#hasChanged || !this.hasQuorumWithout([...this.damaged, node])) return false;
     const isHeard = this.statuses().every(({ term }) => term === this.#newestTerm);
-    return isHeard && this.nodes.every((one) => isUpToDate(this.node(one).disk));
+    return isHeard && this.nodes.every((one) => canVoteFromDisk(this.node(one).disk));
   }
 
   /** Erases the data directory of a stopped node. */
@@ -253,12 +254,12 @@ export class SimCluster implements Cluster {
     via: Name,
     voters: readonly Name[],
     { deadlineNs, random }: { readonly deadlineNs: number; readonly random: Random },
-  ): Promise<ChangeReply> {
+  ): Promise<MembershipChangeReply> {
     const { minNs, maxNs } = this.profile.clientLatency;
     const change = { voters: voters.map((voter) => nodeId(voter)), addresses: new Map() };
     this.#hasChanged = true;
     return new Promise((resolve) => {
-      const end = (reply: ChangeReply): void => {
+      const end = (reply: MembershipChangeReply): void => {
         this.#sim.settles();
         resolve(reply);
       };
@@ -306,7 +307,7 @@ export class SimCluster implements Cluster {
     return () => void this.#snapshotReads.delete(listener);
   }
 
-  #reading(node: NodeId, file: string): void {
+  #onSnapshotRead(node: NodeId, file: string): void {
     if (this.#snapshotReads.size === 0 || parseSnapshotName(file) === undefined) return;
     for (const listener of this.#snapshotReads) listener(node, file);
   }
@@ -322,14 +323,14 @@ export class SimCluster implements Cluster {
   connect(
     node: Name,
     stream: string = String(this.#clients++),
-    kind: ClientKind = REGISTER_CLIENT,
+    kind: ClientBehaviour = REGISTER_CLIENT_OPTIONS,
   ): Client {
     const random = this.#sim.random(`client/${stream}`);
     const latency = this.profile.clientLatency;
     const at = this.nodes.indexOf(node);
     const others = [...this.nodes.slice(at + 1), ...this.nodes.slice(0, at)];
     const { sessionExpiryNs } = this.profile.node;
-    return connectTo(
+    return connectSimClient(
       {
         sim: this.#sim,
         node: this.node(node),
@@ -359,6 +360,6 @@ function isJointConfiguration({ kind, data }: Entry): boolean {
   return kind === 'configuration' && isJoint(decodeConfiguration(data));
 }
 
-function isVote({ message }: Envelope): boolean {
+function isGrantedVote({ message }: Envelope): boolean {
   return message.type === 'vote-response' && message.granted && !message.preVote;
 }

@@ -1,11 +1,11 @@
 /** A callback that runs at a simulated time. */
-export type Action = () => void;
+export type ScheduledCallback = () => void;
 
 /** A min-heap of actions by time, then insertion order. Parallel arrays avoid allocations. */
 export class EventQueue {
   readonly #times: number[] = [];
   readonly #orders: number[] = [];
-  readonly #actions: Action[] = [];
+  readonly #actions: ScheduledCallback[] = [];
   #added = 0;
 
   get size(): number {
@@ -17,7 +17,7 @@ export class EventQueue {
     return this.#times[0] ?? Infinity;
   }
 
-  add(atNs: number, action: Action): void {
+  add(atNs: number, action: ScheduledCallback): void {
     const order = this.#added++;
     let at = this.#times.length;
     this.#times.push(atNs);
@@ -27,24 +27,24 @@ export class EventQueue {
       const parent = (at - 1) >> 1;
       // A new event goes after all existing events with the same time.
       if (atNs >= (this.#times[parent] as number)) break;
-      this.#move(parent, at);
+      this.#moveHeapEntry(parent, at);
       at = parent;
     }
-    this.#put(at, atNs, order, action);
+    this.#setHeapEntry(at, atNs, order, action);
   }
 
   /** Removes and returns the earliest action. The queue must not be empty. */
-  take(): Action {
-    const first = this.#actions[0] as Action;
+  take(): ScheduledCallback {
+    const first = this.#actions[0] as ScheduledCallback;
     const time = this.#times.pop() as number;
     const order = this.#orders.pop() as number;
-    const action = this.#actions.pop() as Action;
-    if (this.#times.length > 0) this.#sink(time, order, action);
+    const action = this.#actions.pop() as ScheduledCallback;
+    if (this.#times.length > 0) this.#siftDown(time, order, action);
     return first;
   }
 
   /** Sifts an entry down from the vacated root. */
-  #sink(time: number, order: number, action: Action): void {
+  #siftDown(time: number, order: number, action: ScheduledCallback): void {
     const size = this.#times.length;
     let at = 0;
     for (;;) {
@@ -54,10 +54,10 @@ export class EventQueue {
       const childTime = this.#times[child] as number;
       if (time < childTime) break;
       if (time === childTime && order < (this.#orders[child] as number)) break;
-      this.#move(child, at);
+      this.#moveHeapEntry(child, at);
       at = child;
     }
-    this.#put(at, time, order, action);
+    this.#setHeapEntry(at, time, order, action);
   }
 
   #isBefore(a: number, b: number): boolean {
@@ -66,16 +66,16 @@ export class EventQueue {
     return (this.#orders[a] as number) < (this.#orders[b] as number);
   }
 
-  #move(from: number, to: number): void {
-    this.#put(
+  #moveHeapEntry(from: number, to: number): void {
+    this.#setHeapEntry(
       to,
       this.#times[from] as number,
       this.#orders[from] as number,
-      this.#actions[from] as Action,
+      this.#actions[from] as ScheduledCallback,
     );
   }
 
-  #put(at: number, time: number, order: number, action: Action): void {
+  #setHeapEntry(at: number, time: number, order: number, action: ScheduledCallback): void {
     this.#times[at] = time;
     this.#orders[at] = order;
     this.#actions[at] = action;

@@ -25,7 +25,7 @@ export class NodeClock {
   }
 
   now(): number {
-    return this.#at(this.#sim.now());
+    return this.#localTimeAt(this.#sim.now());
   }
 
   /** Returns the earliest simulation time from now at which this clock reaches `localNs`. */
@@ -33,7 +33,7 @@ export class NodeClock {
     const aheadNs = Math.ceil((localNs - this.#localNs) / this.#rate);
     let atNs = Math.max(this.#sim.now(), this.#simNs + Math.max(0, aheadNs));
     // Rounding may leave the result a nanosecond short.
-    while (this.#at(atNs) < localNs) atNs += 1;
+    while (this.#localTimeAt(atNs) < localNs) atNs += 1;
     return atNs;
   }
 
@@ -46,9 +46,9 @@ export class NodeClock {
   drift(partsPerMillion: number): () => void {
     const drift = { partsPerMillion };
     this.#drifts.add(drift);
-    this.#setRate();
+    this.#updateDriftRate();
     return () => {
-      if (this.#drifts.delete(drift)) this.#setRate();
+      if (this.#drifts.delete(drift)) this.#updateDriftRate();
     };
   }
 
@@ -58,11 +58,11 @@ export class NodeClock {
     this.#localNs += aheadNs;
   }
 
-  #at(simNs: number): number {
+  #localTimeAt(simNs: number): number {
     return Math.floor(this.#localNs + (simNs - this.#simNs) * this.#rate);
   }
 
-  #setRate(): void {
+  #updateDriftRate(): void {
     let sum = 0;
     for (const { partsPerMillion } of this.#drifts) sum += partsPerMillion;
     this.#localNs = this.now();

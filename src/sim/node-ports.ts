@@ -19,7 +19,7 @@ export const PORT_CALLS = [
 export type PortCall = (typeof PORT_CALLS)[number];
 
 /** The calls that a node makes only at startup, to recover its log. */
-export const RECOVERY_CALLS: readonly PortCall[] = [
+export const RECOVERY_IO_CALLS: readonly PortCall[] = [
   'Disk.list',
   'Disk.read',
   'Disk.rename',

@@ -8,7 +8,7 @@ import { flipBits } from './disk/flip.ts';
 import type { CrashPoint } from './faults/crash-points.ts';
 import type { PortCall } from './node-ports.ts';
 import { makeStopRecorder } from './testing/stop-recorder.ts';
-import { PROFILE, smallCluster, type SmallCluster } from './testing/small-cluster.ts';
+import { SMALL_SEGMENT_PROFILE, smallCluster, type SmallCluster } from './testing/small-cluster.ts';
 
 const n1 = name('n1');
 
@@ -383,7 +383,7 @@ test('a node with a corrupted log refuses to start on every attempt', async () =
 });
 
 test('a single node without fsync acknowledges a write immediately', async () => {
-  const profile = { node: { ...PROFILE.node, fsync: { mode: 'never' } as const } };
+  const profile = { node: { ...SMALL_SEGMENT_PROFILE.node, fsync: { mode: 'never' } as const } };
   const small = smallCluster({ size: 1, profile });
   await small.pass(SECOND);
   const sentNs = small.sim.now();

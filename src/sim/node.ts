@@ -14,7 +14,7 @@ import type { SimDisk } from './disk/disk.ts';
 import type { Endpoint } from './network/link.ts';
 import type { SimNetwork } from './network/network.ts';
 import type { NodeClock } from './node-clock.ts';
-import { type CrashPoint, CrashPoints } from './faults/crash-points.ts';
+import { type CrashPoint, CrashPointTracker } from './faults/crash-points.ts';
 import { makeCrashablePorts, type PortCall, ProcessDied } from './node-ports.ts';
 import { NodeTimer } from './node-timer.ts';
 import type { Incarnation, SimObserver, StopReason } from './observer.ts';
@@ -22,11 +22,11 @@ import type { NodeProfile, RangeNs } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
 /** A node's response, or `lost` if the node died before responding. */
-export type Reply = StoreResponse | { readonly type: 'lost' };
-export type ChangeReply = ChangeResponse | { readonly type: 'lost' };
+export type NodeReply = StoreResponse | { readonly type: 'lost' };
+export type MembershipChangeReply = ChangeResponse | { readonly type: 'lost' };
 
 /** The default timeout of a membership change, in election timeouts. */
-const CHANGE_TIMEOUTS = 40;
+const CHANGE_ELECTION_TIMEOUTS = 40;
 
 export interface SimNodeOptions {
   readonly sim: Simulation;
@@ -61,9 +61,9 @@ interface RunningProcess {
   /** Undefined during recovery. */
   driver: Driver | undefined;
   /** The callbacks of pending client requests, by request id. */
-  readonly waiting: Map<number, (reply: Reply) => void>;
+  readonly waiting: Map<number, (reply: NodeReply) => void>;
   /** The callbacks of pending membership changes. */
-  readonly waitingChanges: Set<(reply: ChangeReply) => void>;
+  readonly waitingChanges: Set<(reply: MembershipChangeReply) => void>;
   readonly timer: NodeTimer;
   /** The events that arrived while the process was paused, in order. */
   readonly inbox: (() => void)[];
@@ -82,7 +82,7 @@ export class SimNode implements Endpoint {
   readonly disk: SimDisk;
   readonly #options: SimNodeOptions;
   readonly #random: Random;
-  readonly #crashPoints = new CrashPoints();
+  readonly #crashPoints = new CrashPointTracker();
   #incarnations = 0;
   #requests = 0;
   #running: RunningProcess | undefined;
@@ -144,7 +144,7 @@ export class SimNode implements Endpoint {
         sim: this.#options.sim,
         clock: this.clock,
         mayFire: () => this.#running === running && !this.#isPaused,
-        fire: (run) => this.#enter(running, run),
+        fire: (run) => this.#runInProcess(running, run),
       }),
       inbox: [],
     };
@@ -187,7 +187,7 @@ export class SimNode implements Endpoint {
       observer.happened({ kind: 'power-failure-while-down', node: this.node });
     else observer.stopped(running.incarnation, stop);
     network.left(this.node);
-    this.#loseClients(running, isPowerFailure);
+    this.#failPendingRequests(running, isPowerFailure);
   }
 
   /** Simulates SIGSTOP on a running node: connections stay open and input queues up. */
@@ -205,7 +205,7 @@ export class SimNode implements Endpoint {
     this.#options.observer.happened({ kind: 'node-resumed', node: this.node });
     // Queued disk results settle promises.
     this.#options.sim.settles();
-    for (const act of running.inbox.splice(0)) this.#enter(running, act);
+    for (const act of running.inbox.splice(0)) this.#runInProcess(running, act);
     running.timer.reschedule();
   }
 
@@ -216,16 +216,16 @@ export class SimNode implements Endpoint {
 
   jumpClock(aheadNs: number): void {
     this.clock.jump(aheadNs);
-    this.#clockChanged('clock-jumped', `${aheadNs} ns ahead`);
+    this.#emitClockEvent('clock-jumped', `${aheadNs} ns ahead`);
   }
 
   /** Adds a clock drift and returns a function that removes it. */
   driftClock(partsPerMillion: number): () => void {
     const end = this.clock.drift(partsPerMillion);
-    this.#clockChanged('clock-drifted', `${partsPerMillion} ppm`);
+    this.#emitClockEvent('clock-drifted', `${partsPerMillion} ppm`);
     return () => {
       end();
-      this.#clockChanged('clock-steadied', `${partsPerMillion} ppm less`);
+      this.#emitClockEvent('clock-steadied', `${partsPerMillion} ppm less`);
     };
   }
 
@@ -236,7 +236,7 @@ export class SimNode implements Endpoint {
       } catch (error) {
         if (!(error instanceof DecodeError) || !this.#options.network.hasInvalidMessages)
           throw error;
-        this.#closeFrom(from, error.message);
+        this.#resetPeerConnection(from, error.message);
       }
     });
   }
@@ -249,14 +249,14 @@ export class SimNode implements Endpoint {
    * @param done - called at most once, without the return latency, which the client adds. It is
    *   never called if the machine has no power or loses it.
    */
-  submit(request: Request, done: (reply: Reply) => void): void {
+  submit(request: Request, done: (reply: NodeReply) => void): void {
     if (!this.#hasPower) return;
     const running = this.#running;
     if (running?.driver === undefined) return done({ type: 'refused', error: 'nobody listens' });
     this.#requests += 1;
     const id = this.#requests;
     running.waiting.set(id, done);
-    this.#enter(running, () => {
+    this.#runInProcess(running, () => {
       this.#options.observer.submitted(running.incarnation, id, request);
       running.driver?.submit(request, (answer) => {
         if (!running.waiting.delete(id)) return;
@@ -267,14 +267,14 @@ export class SimNode implements Endpoint {
   }
 
   /** Submits a membership change. `done` behaves as in `submit`. */
-  changeMembers(change: MembershipChange, done: (reply: ChangeReply) => void): void {
+  changeMembers(change: MembershipChange, done: (reply: MembershipChangeReply) => void): void {
     if (!this.#hasPower) return;
     const running = this.#running;
     if (running?.driver === undefined) return done({ type: 'refused', error: 'nobody listens' });
     this.#requests += 1;
     const id = this.#requests;
     running.waitingChanges.add(done);
-    this.#enter(running, () => {
+    this.#runInProcess(running, () => {
       this.#options.observer.changeSubmitted(running.incarnation, id, change);
       running.driver?.changeMembers(change, (answer) => {
         if (!running.waitingChanges.delete(done)) return;
@@ -286,11 +286,11 @@ export class SimNode implements Endpoint {
 
   whenRunning(act: (running: RunningProcess) => void): void {
     const running = this.#running;
-    if (running !== undefined) this.#enter(running, () => act(running));
+    if (running !== undefined) this.#runInProcess(running, () => act(running));
   }
 
   /** Runs `act` as an event of the given incarnation's process. */
-  #enter(running: RunningProcess, act: () => void): void {
+  #runInProcess(running: RunningProcess, act: () => void): void {
     if (this.#running !== running) return;
     if (this.#isPaused) return void running.inbox.push(act);
     try {
@@ -302,7 +302,7 @@ export class SimNode implements Endpoint {
     }
   }
 
-  #loseClients(running: RunningProcess | undefined, isPowerFailure: boolean): void {
+  #failPendingRequests(running: RunningProcess | undefined, isPowerFailure: boolean): void {
     if (running === undefined) return;
     const waiting = [...running.waiting.values()];
     const waitingChanges = [...running.waitingChanges];
@@ -328,17 +328,17 @@ export class SimNode implements Endpoint {
   #driverOptions(running: RunningProcess): DriverOptions {
     const { configuration, rules, profile, network, planted = {} } = this.#options;
     const { fsync } = profile;
-    const { changeTimeoutNs = CHANGE_TIMEOUTS * profile.electionTimeout.maxNs } = profile;
+    const { changeTimeoutNs = CHANGE_ELECTION_TIMEOUTS * profile.electionTimeout.maxNs } = profile;
     const { stateRules, wrapDisk = identity, wrapNetwork = identity } = planted;
     const ports = makeCrashablePorts({
       incarnation: {
         isAlive: () => this.#running === running,
-        enterCall: (call) => this.#entering(running, call),
-        whenRunning: (act) => this.#enter(running, act),
+        enterCall: (call) => this.#beforeIoCall(running, call),
+        whenRunning: (act) => this.#runInProcess(running, act),
       },
       disk: wrapDisk(this.disk.attach()),
       network: wrapNetwork({ send: (to, bytes) => network.send(this.node, to, bytes) }),
-      scheduler: this.#scheduler(running),
+      scheduler: this.#makeScheduler(running),
     });
     return {
       config: {
@@ -374,12 +374,12 @@ export class SimNode implements Endpoint {
       // bug.
       ...(fsync === undefined
         ? {}
-        : { onRejected: ({ from, reason }) => this.#closeFrom(from, reason) }),
+        : { onRejected: ({ from, reason }) => this.#resetPeerConnection(from, reason) }),
     };
   }
 
   /** Resets the connection, as the real transport does when a peer sends an invalid message. */
-  #closeFrom(from: NodeId, why: string): void {
+  #resetPeerConnection(from: NodeId, why: string): void {
     const detail = `from ${from}: ${why}`;
     this.#options.observer.happened({ kind: 'message-refused', node: this.node, detail });
     this.#options.network.link(from, this.node).reset();
@@ -408,7 +408,7 @@ export class SimNode implements Endpoint {
   }
 
   /** @throws ProcessDied if the process is dead or dies before the call */
-  #entering(running: RunningProcess, call: PortCall): (() => void) | undefined {
+  #beforeIoCall(running: RunningProcess, call: PortCall): (() => void) | undefined {
     if (this.#running !== running) throw new ProcessDied();
     const point = this.#crashPoints.count(call);
     if (point === undefined) return undefined;
@@ -425,16 +425,16 @@ export class SimNode implements Endpoint {
     onCrash();
   }
 
-  #scheduler(running: RunningProcess): Scheduler {
+  #makeScheduler(running: RunningProcess): Scheduler {
     const { sim, turnNs } = this.#options;
     return {
       now: () => this.clock.now(),
       wakeAt: (atNs, run) => running.timer.set(atNs, run),
-      soon: (run) => sim.after(turnNs, () => this.#enter(running, run)),
+      soon: (run) => sim.after(turnNs, () => this.#runInProcess(running, run)),
     };
   }
 
-  #clockChanged(kind: EnvironmentEventKind, detail: string): void {
+  #emitClockEvent(kind: EnvironmentEventKind, detail: string): void {
     this.#options.observer.happened({ kind, node: this.node, detail });
     this.#running?.timer.reschedule();
   }

@@ -1,5 +1,5 @@
 import type { SnapshotSettings } from '../raft/driver/snapshots.ts';
-import type { DiskProfile } from './disk/disk.ts';
+import type { DiskLatencyProfile } from './disk/disk.ts';
 
 /** A range of nanoseconds from which values are drawn uniformly. */
 export interface RangeNs {
@@ -9,7 +9,7 @@ export interface RangeNs {
 
 /** The fault-free behaviour of the machines and the network, drawn once per seed. */
 export interface SimProfile {
-  readonly disk: DiskProfile;
+  readonly disk: DiskLatencyProfile;
   /** The one-way latency between nodes, drawn per message. A connection preserves order. */
   readonly latency: RangeNs;
   /** The bytes that a blocked connection buffers before it stalls. Defaults to 64 KiB. */

@@ -1,20 +1,20 @@
 import type { Clock } from '../contracts/clock.ts';
 import { assert, InvariantError } from '../lib/assert.ts';
 import { makeRandom, type Random } from '../lib/prng.ts';
-import { type Action, EventQueue } from './event-queue.ts';
+import { type ScheduledCallback, EventQueue } from './event-queue.ts';
 
 /**
  * The number of microtask turns to run after an event that settled a promise. It suffices for all
  * current promise chains. A longer chain would finish slightly later, but still deterministically.
  */
-const PROMISE_TURNS = 32;
+const MICROTASK_TURNS_PER_EVENT = 32;
 /** The number of microtask turns to run before an empty event queue counts as a deadlock. */
-const DRAIN_TURNS = 2000;
-const SETTLED = Promise.resolve();
+const DEADLOCK_MICROTASK_TURNS = 2000;
+const RESOLVED_PROMISE = Promise.resolve();
 /** The number of events between yields to the event loop: tens of milliseconds of work. */
 const EVENTS_PER_YIELD = 8192;
 
-export interface DriveOptions {
+export interface SimulationRunOptions {
   /** The event limit that stops a run which never ends. */
   readonly eventsMax?: number;
   /**
@@ -70,12 +70,12 @@ export class Simulation implements Clock {
     return this.#random.fork(label);
   }
 
-  at(atNs: number, action: Action): void {
+  at(atNs: number, action: ScheduledCallback): void {
     assert(atNs >= this.#nowNs, 'an event cannot be scheduled in the past');
     this.#queue.add(atNs, action);
   }
 
-  after(ns: number, action: Action): void {
+  after(ns: number, action: ScheduledCallback): void {
     this.#queue.add(this.#nowNs + ns, action);
   }
 
@@ -110,7 +110,7 @@ export class Simulation implements Clock {
    */
   async drive<T>(
     work: Promise<T>,
-    { eventsMax = Infinity, yieldToEventLoop }: DriveOptions = {},
+    { eventsMax = Infinity, yieldToEventLoop }: SimulationRunOptions = {},
   ): Promise<T> {
     const state = { isDone: false };
     const end = (): void => {
@@ -121,18 +121,18 @@ export class Simulation implements Clock {
     for (;;) {
       if (this.#hasSettled) {
         this.#hasSettled = false;
-        for (let turn = 0; turn < PROMISE_TURNS; turn++) await SETTLED;
+        for (let turn = 0; turn < MICROTASK_TURNS_PER_EVENT; turn++) await RESOLVED_PROMISE;
       }
       if (this.#events % EVENTS_PER_YIELD === EVENTS_PER_YIELD - 1) {
         // Yielding to the real event loop drains all microtasks. Drain them in every run, so that
         // the event order is the same whether or not the caller yields.
-        for (let turn = 0; turn < DRAIN_TURNS; turn++) await SETTLED;
+        for (let turn = 0; turn < DEADLOCK_MICROTASK_TURNS; turn++) await RESOLVED_PROMISE;
         await yieldToEventLoop?.();
       }
       if (this.#failure !== undefined) throw this.#failure;
       if (state.isDone) return work;
       if (this.#queue.size === 0) {
-        for (let turn = 0; turn < DRAIN_TURNS; turn++) await SETTLED;
+        for (let turn = 0; turn < DEADLOCK_MICROTASK_TURNS; turn++) await RESOLVED_PROMISE;
         if (state.isDone) return work;
         if (this.#queue.size === 0)
           throw new InvariantError('the simulation is deadlocked: no events are pending');

@@ -4,7 +4,7 @@ import type { Target } from '../contracts/target.ts';
 type Json = Invocation['value'];
 
 /** A buggy client falsifies one in this many operations. */
-const BUG_PERIOD = 50;
+const OPERATIONS_PER_BUG = 50;
 
 /** A bug injected into the clients. It works with any store, and shows what a run would detect. */
 export interface ClientBug {
@@ -26,18 +26,18 @@ class SharedReadHistory {
   readonly #values = new Map<string, Completion[]>();
   readonly #counts = new Map<string, number>();
 
-  /** Returns true on every `BUG_PERIOD`th call for an operation type. */
+  /** Returns true on every `OPERATIONS_PER_BUG`th call for an operation type. */
   isDue(f: string): boolean {
     const count = (this.#counts.get(f) ?? 0) + 1;
     this.#counts.set(f, count);
-    return count % BUG_PERIOD === 0;
+    return count % OPERATIONS_PER_BUG === 0;
   }
 
   recordRead({ key = '' }: Invocation, completion: Completion): void {
     if (completion.type !== 'ok') return;
     const seen = this.#values.get(key) ?? [];
     const last = seen.at(-1);
-    const isNew = last?.type !== 'ok' || !isSame(last.value, completion.value);
+    const isNew = last?.type !== 'ok' || !isSameJson(last.value, completion.value);
     if (isNew) this.#values.set(key, [...seen, completion].slice(-2));
   }
 
@@ -48,7 +48,7 @@ class SharedReadHistory {
   }
 }
 
-function isSame(a: unknown, b: unknown): boolean {
+function isSameJson(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }
 
@@ -63,7 +63,7 @@ export const WRITE_FUNCTIONS: ReadonlySet<string> = new Set([
 
 const losesWrites: ClientBug = {
   name: 'client-loses-writes',
-  clientSees: `one write in ${BUG_PERIOD} is acknowledged but never reaches the store`,
+  clientSees: `one write in ${OPERATIONS_PER_BUG} is acknowledged but never reaches the store`,
   source: 'any store that acknowledges a write before storing it',
   fakeCompletion: ({ f, value }, memory) =>
     WRITE_FUNCTIONS.has(f) && memory.isDue(f) ? { type: 'ok', value } : undefined,
@@ -71,7 +71,7 @@ const losesWrites: ClientBug = {
 
 const readsStaleValues: ClientBug = {
   name: 'client-reads-old-values',
-  clientSees: `one read in ${BUG_PERIOD} returns an overwritten value`,
+  clientSees: `one read in ${OPERATIONS_PER_BUG} returns an overwritten value`,
   source: 'any store that reads from a lagging replica',
   fakeCompletion(invocation, memory) {
     if (!READ_FUNCTIONS.has(invocation.f)) return undefined;
@@ -84,9 +84,9 @@ const readsStaleValues: ClientBug = {
 const INVENTED_VALUE = -1;
 
 /** The client bug for transactions. Weak isolation allows stale reads, but never this. */
-export const INVENTS_VALUES: ClientBug = {
+export const INVENTED_VALUES_BUG: ClientBug = {
   name: 'client-invents-values',
-  clientSees: `one read in ${BUG_PERIOD} within transactions returns a value that was never written`,
+  clientSees: `one read in ${OPERATIONS_PER_BUG} within transactions returns a value that was never written`,
   source: 'any store that corrupts data',
   fakeCompletion: () => undefined,
   distort(microOps, memory) {
@@ -103,7 +103,7 @@ export const INVENTS_VALUES: ClientBug = {
 };
 
 export const CLIENT_BUGS: ReadonlyMap<string, ClientBug> = new Map(
-  [losesWrites, readsStaleValues, INVENTS_VALUES].map((bug) => [bug.name, bug]),
+  [losesWrites, readsStaleValues, INVENTED_VALUES_BUG].map((bug) => [bug.name, bug]),
 );
 
 /** Wraps a target so that its clients have the bug. */

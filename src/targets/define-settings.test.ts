@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { integer, size } from '../lib/setting-forms.ts';
+import { integer, byteSizeParser } from '../lib/setting-forms.ts';
 import { defineSettings } from './define-settings.ts';
 
 const { parse, resolve } = defineSettings<{ replicas: number; quotaBytes: number }>(
@@ -7,7 +7,12 @@ const { parse, resolve } = defineSettings<{ replicas: number; quotaBytes: number
   'GONG-E227',
   {
     replicas: { type: integer(1, 9), default: '3', help: 'the replica count', format: String },
-    quotaBytes: { name: 'quota', type: size('1KiB', '1GiB'), default: '1MiB', help: 'the limit' },
+    quotaBytes: {
+      name: 'quota',
+      type: byteSizeParser('1KiB', '1GiB'),
+      default: '1MiB',
+      help: 'the limit',
+    },
   },
   { unknownCode: 'GONG-E226' },
 );

@@ -31,7 +31,7 @@ export const TARGETS: ReadonlyMap<string, () => Target> = new Map<string, () => 
 ]);
 
 /** Returns the built-in targets that support a workload with their default read mode. */
-export function targetsFor(workload: Workload): readonly string[] {
+export function targetsForWorkload(workload: Workload): readonly string[] {
   return [...TARGETS].flatMap(([name, make]) => {
     const target = make();
     const settings = target.resolveSettings({});

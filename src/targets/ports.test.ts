@@ -1,20 +1,20 @@
 import { describe, expect, test } from 'vitest';
-import { commonHost, assignPorts, portsFrom } from '../clusters/local/ports.ts';
+import { advertisedPeerHost, assignPorts, listConsecutivePorts } from '../clusters/local/ports.ts';
 import { nodeId } from '../contracts/names.ts';
 import type { LaunchRequest } from '../contracts/target.ts';
-import { consulNode, type ConsulLaunch } from './consul/launch.ts';
+import { consulLaunchSpec, type ConsulLaunch } from './consul/launch.ts';
 import { galeraNode } from './mariadb/galera.ts';
 import { zooKeeperNode } from './zookeeper/launch.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map(nodeId);
-const RANGE = portsFrom(20_000, NODES.length);
+const RANGE = listConsecutivePorts(20_000, NODES.length);
 const JAVA = { file: 'java', env: {}, isFetched: true };
 const PROGRAM = { ...JAVA, root: '/', runtime: JAVA };
 
 function makeRequests(hasLinks: boolean): readonly LaunchRequest[] {
   const { nodes, dialerPort } = assignPorts(NODES, RANGE);
   const host = '127.0.0.1';
-  const hosts = Object.fromEntries(NODES.map((node) => [node, commonHost(NODES, node)]));
+  const hosts = Object.fromEntries(NODES.map((node) => [node, advertisedPeerHost(NODES, node)]));
   return nodes.map((own) => ({
     ...own,
     clusterId: 'c',
@@ -34,7 +34,7 @@ function makeRequests(hasLinks: boolean): readonly LaunchRequest[] {
 /** Extracts the listen addresses of each server that needs more than one peer port. */
 const LISTENERS: Readonly<Record<string, (request: LaunchRequest) => readonly string[]>> = {
   consul(request) {
-    const spec = consulNode(request, { program: PROGRAM, wrapper: ['node', 'wrapper'] });
+    const spec = consulLaunchSpec(request, { program: PROGRAM, wrapper: ['node', 'wrapper'] });
     const { args }: Pick<ConsulLaunch, 'args'> =
       request.common === undefined ? spec : JSON.parse(spec.args[1] ?? '');
     const flag = (name: string) => args.find((arg) => arg.startsWith(`-${name}=`))?.split('=')[1];

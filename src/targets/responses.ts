@@ -20,7 +20,7 @@ export function parseJsonObject(text: string): JsonObject | undefined {
 }
 
 /** Extracts the fields that identify the responding node, ignoring those of the wrong type. */
-export function parseServed({ servedBy, term, appliedIndex }: JsonObject): Served {
+export function parseRespondingNode({ servedBy, term, appliedIndex }: JsonObject): Served {
   return {
     ...(typeof servedBy === 'string' && { servedBy }),
     ...(typeof term === 'number' && { term }),

@@ -3,7 +3,7 @@ import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/wor
 
 /** Returns an endless source that calls `draw` for each operation. */
 export function each(draw: (request: DrawRequest) => Invocation): OperationSource {
-  return { next: (request) => invoke(draw(request)) };
+  return { next: (request) => invokeInstruction(draw(request)) };
 }
 
 /** Limits `source` to its first `count` operations. */
@@ -21,7 +21,7 @@ export function limit(count: number, source: OperationSource): OperationSource {
 }
 
 /** Limits the concurrency of `source`. Further clients wait until an operation completes. */
-export function atMost(operations: number, source: OperationSource): OperationSource {
+export function limitConcurrency(operations: number, source: OperationSource): OperationSource {
   // A process has one operation at a time, so its id identifies the pending operation.
   const pending = new Set<number>();
   return {
@@ -55,15 +55,19 @@ export function forwardCompletions(
 }
 
 /** A draw that makes the client wait. */
-type Wait = Extract<Draw, { type: 'wait' }>;
+type WaitInstruction = Extract<Draw, { type: 'wait' }>;
 
 export const DONE: Draw = { type: 'done' };
 
 /** Makes the client wait until any operation completes. */
-export const WAIT_FOR_COMPLETION: Wait = { type: 'wait', untilNs: Infinity, orCompletion: true };
+export const WAIT_FOR_COMPLETION: WaitInstruction = {
+  type: 'wait',
+  untilNs: Infinity,
+  orCompletion: true,
+};
 
 /** Combines two waits into one that ends with the earlier of them. */
-export function earlier(a: Wait, b: Wait): Wait {
+export function earlierWait(a: WaitInstruction, b: WaitInstruction): WaitInstruction {
   return {
     type: 'wait',
     untilNs: Math.min(a.untilNs, b.untilNs),
@@ -71,6 +75,6 @@ export function earlier(a: Wait, b: Wait): Wait {
   };
 }
 
-export function invoke(invocation: Invocation): Draw {
+export function invokeInstruction(invocation: Invocation): Draw {
   return { type: 'invoke', invocation };
 }

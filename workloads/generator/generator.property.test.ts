@@ -2,16 +2,17 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { OperationSource } from '../../src/contracts/workload.ts';
 import { makeRandom } from '../../src/lib/prng.ts';
-import { atMost, each, limit } from './base.ts';
+import { limitConcurrency, each, limit } from './base.ts';
 import { KeyRotation } from './key-rotation.ts';
-import { mix } from './mix.ts';
-import { type DrivenOperation, drive, type Trace } from './testing/drive.ts';
-import { stagger } from './testing/waiting-sources.ts';
+import { mixSourcesByWeight } from './mix.ts';
+import { type SimulatedOperation, simulateSource, type OperationTrace } from './testing/drive.ts';
+import { staggerOperations } from './testing/waiting-sources.ts';
 
 const endless = (f: string): OperationSource => each(() => ({ f, value: 0 }));
 const some = (f: string, count: number): OperationSource => limit(count, endless(f));
-const names = ({ operations }: Trace): string[] => operations.map(({ invocation }) => invocation.f);
-const of = ({ operations }: Trace, f: string): DrivenOperation[] =>
+const names = ({ operations }: OperationTrace): string[] =>
+  operations.map(({ invocation }) => invocation.f);
+const of = ({ operations }: OperationTrace, f: string): SimulatedOperation[] =>
   operations.filter(({ invocation }) => invocation.f === f);
 
 const seeds = fc.record({ seed: fc.string(), clients: fc.integer({ min: 1, max: 8 }) });
@@ -21,8 +22,10 @@ describe('basic sources', () => {
   test('limit passes at most the given number of operations', () => {
     fc.assert(
       fc.property(seeds, fc.nat({ max: 30 }), fc.nat({ max: 30 }), (by, most, count) => {
-        expect(names(drive(limit(most, some('a', count)), by))).toHaveLength(Math.min(most, count));
-        expect(names(drive(limit(most, endless('a')), by))).toHaveLength(most);
+        expect(names(simulateSource(limit(most, some('a', count)), by))).toHaveLength(
+          Math.min(most, count),
+        );
+        expect(names(simulateSource(limit(most, endless('a')), by))).toHaveLength(most);
       }),
     );
   });
@@ -33,7 +36,7 @@ describe('atMost', () => {
     fc.assert(
       fc.property(seeds, fc.integer({ min: 1, max: 4 }), fc.nat({ max: 30 }), (by, most, count) => {
         const outcomes = ['ok', 'fail', 'info'] as const;
-        const trace = drive(atMost(most, some('a', count)), {
+        const trace = simulateSource(limitConcurrency(most, some('a', count)), {
           ...by,
           outcome: (_, random) => random.pick(outcomes),
         });
@@ -57,7 +60,11 @@ describe('mix', () => {
         fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 }),
         (seed, weights) => {
           const shares = weights.map((weight, i) => ({ weight, source: endless(`${i}`) }));
-          const trace = drive(mix(shares, makeRandom(seed)), { clients: 3, seed, max: 4_000 });
+          const trace = simulateSource(mixSourcesByWeight(shares, makeRandom(seed)), {
+            clients: 3,
+            seed,
+            max: 4_000,
+          });
           const total = weights.reduce((a, b) => a + b, 0);
           for (const [i, weight] of weights.entries()) {
             const share = of(trace, `${i}`).length / 4_000;
@@ -73,7 +80,7 @@ describe('mix', () => {
     fc.assert(
       fc.property(seeds, counts, (by, lengths) => {
         const shares = lengths.map((n, i) => ({ weight: i + 1, source: some(`${i}`, n) }));
-        const trace = drive(mix(shares, makeRandom(by.seed)), by);
+        const trace = simulateSource(mixSourcesByWeight(shares, makeRandom(by.seed)), by);
         expect(trace.isExhausted).toBe(true);
         expect(lengths.map((_, i) => of(trace, `${i}`).length)).toEqual(lengths);
       }),
@@ -82,10 +89,14 @@ describe('mix', () => {
 
   test('a waiting source does not block the other sources of a mix', () => {
     const shares = [
-      { weight: 99, source: stagger(1_000, endless('slow'), makeRandom('a')) },
+      { weight: 99, source: staggerOperations(1_000, endless('slow'), makeRandom('a')) },
       { weight: 1, source: endless('fast') },
     ];
-    const trace = drive(mix(shares, makeRandom('b')), { clients: 2, seed: 'x', max: 500 });
+    const trace = simulateSource(mixSourcesByWeight(shares, makeRandom('b')), {
+      clients: 2,
+      seed: 'x',
+      max: 500,
+    });
     expect(of(trace, 'fast').length).toBeGreaterThan(450);
     expect(of(trace, 'slow').length).toBeGreaterThan(1);
   });
@@ -104,7 +115,7 @@ describe('key rotation', () => {
       makeRandom(seed),
     );
   };
-  const keysOf = ({ operations }: Trace): string[] =>
+  const keysOf = ({ operations }: OperationTrace): string[] =>
     operations.map(({ invocation }) => invocation.key ?? '');
 
   test('a key is retired after keyOps operations or when its source ends', () => {
@@ -114,7 +125,7 @@ describe('key rotation', () => {
         fc.integer({ min: 1, max: 20 }),
         fc.integer({ min: 1, max: 20 }),
         (by, keyOps, perKey) => {
-          const trace = drive(rotation(by.seed, { keyOps, perKey }), { ...by, max: 600 });
+          const trace = simulateSource(rotation(by.seed, { keyOps, perKey }), { ...by, max: 600 });
           const most = Math.min(keyOps, perKey);
           const perEach = [...Map.groupBy(keysOf(trace), (key) => key).values()];
           expect(Math.max(...perEach.map(({ length }) => length))).toBe(most);
@@ -151,19 +162,22 @@ describe('key rotation', () => {
 
   test('a key rotation is exhausted if new keys have no operations', () => {
     const empty = rotation('empty', { perKey: 0 });
-    expect(drive(empty, { clients: 2, seed: 'x' })).toEqual({ operations: [], isExhausted: true });
+    expect(simulateSource(empty, { clients: 2, seed: 'x' })).toEqual({
+      operations: [],
+      isExhausted: true,
+    });
   });
 
   test('a key rotation forwards completions to the source of each key', () => {
     // Without completions, each key would wait forever after its first operation.
     const source = (key: string): OperationSource =>
-      atMost(
+      limitConcurrency(
         1,
         each(() => ({ f: 'read', key, value: null })),
       );
     const options = { weights: [1, 1], keyOps: 30, lastKeysMax: 4, source };
     const keys = new KeyRotation(options, makeRandom('completions'));
-    const trace = drive(keys, { clients: 4, seed: 'x', max: 300 });
+    const trace = simulateSource(keys, { clients: 4, seed: 'x', max: 300 });
     expect(trace.operations.length).toBeGreaterThanOrEqual(300);
   });
 });
@@ -213,13 +227,13 @@ const recipes = fc.letrec<{ tree: Recipe }>((tie) => {
       { maxDepth: 4, depthSize: 'small' },
       leaf,
       several('mix', (parts, clients) =>
-        mix(
+        mixSourcesByWeight(
           all(parts, clients).map((source, i) => ({ weight: i + 1, source })),
           makeRandom('mix'),
         ),
       ),
       one('limit', true, (source, n) => limit(n, source)),
-      one('atMost', false, (source, n) => atMost(1 + (n % 4), source)),
+      one('atMost', false, (source, n) => limitConcurrency(1 + (n % 4), source)),
     ),
   };
 });
@@ -234,7 +248,7 @@ describe('composition', () => {
   test('any composition of sources terminates and draws every operation that no limit cuts off', () => {
     fc.assert(
       fc.property(setting, ({ recipe, seed, clients }) => {
-        const trace = drive(recipe.build(clients), {
+        const trace = simulateSource(recipe.build(clients), {
           clients,
           seed,
           outcome: (_, random) => random.pick(['ok', 'fail', 'info'] as const),
@@ -251,7 +265,7 @@ describe('composition', () => {
   test('any composition of sources is deterministic for a seed', () => {
     fc.assert(
       fc.property(setting, ({ recipe, seed, clients }) => {
-        const once = () => drive(recipe.build(clients), { clients, seed });
+        const once = () => simulateSource(recipe.build(clients), { clients, seed });
         expect(once()).toEqual(once());
       }),
     );

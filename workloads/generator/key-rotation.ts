@@ -2,7 +2,7 @@ import type { Completion, Invocation } from '../../src/contracts/client.ts';
 import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
 import { assert, defined } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
-import { DONE, earlier } from './base.ts';
+import { DONE, earlierWait } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
 export interface KeyRotationOptions {
@@ -52,14 +52,14 @@ export class KeyRotation implements OperationSource {
 
   next(request: DrawRequest): Draw {
     const first = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
-    const draw = this.#drawFrom(first, request);
+    const draw = this.#drawFromSlot(first, request);
     if (draw.type !== 'wait') return draw;
     let wait = draw;
     for (let slot = 0; slot < this.#slots.length; slot++) {
       if (slot === first) continue;
-      const other = this.#drawFrom(slot, request);
+      const other = this.#drawFromSlot(slot, request);
       if (other.type !== 'wait') return other;
-      wait = earlier(wait, other);
+      wait = earlierWait(wait, other);
     }
     return wait;
   }
@@ -85,30 +85,30 @@ export class KeyRotation implements OperationSource {
     return finished;
   }
 
-  #drawFrom(slot: number, request: DrawRequest): Draw {
+  #drawFromSlot(slot: number, request: DrawRequest): Draw {
     if (this.#isDone) return DONE;
     let active = defined(this.#slots[slot], 'a slot always holds a key');
     let draw = active.source.next(request);
     if (draw.type === 'done') {
-      active = this.#replace(slot);
+      active = this.#replaceKeyInSlot(slot);
       draw = active.source.next(request);
       // If a new key has no operations at all, further keys would have none either.
       if (draw.type === 'done') this.#isDone = true;
     }
-    if (draw.type === 'invoke' && --active.operationsLeft <= 0) this.#replace(slot);
+    if (draw.type === 'invoke' && --active.operationsLeft <= 0) this.#replaceKeyInSlot(slot);
     return draw;
   }
 
-  #replace(slot: number): ActiveKey {
+  #replaceKeyInSlot(slot: number): ActiveKey {
     const { key } = defined(this.#slots[slot], 'a slot always holds a key');
     const next = this.#newKey();
     this.#slots[slot] = next;
-    this.#finishUnused([key]);
+    this.#retireUnusedKeys([key]);
     return next;
   }
 
   /** Marks keys as finished unless they are active or `lastKeys` may still return them. */
-  #finishUnused(keys: readonly string[]): void {
+  #retireUnusedKeys(keys: readonly string[]): void {
     const isUsed = (key: string): boolean =>
       this.#recent.includes(key) || this.#slots.some((slot) => slot.key === key);
     this.#finished.push(...keys.filter((key) => !isUsed(key)));
@@ -118,7 +118,7 @@ export class KeyRotation implements OperationSource {
     const key = `k${this.#keys++}`;
     this.#recent.push(key);
     if (this.#recent.length > this.#options.lastKeysMax) {
-      this.#finishUnused(this.#recent.splice(0, 1));
+      this.#retireUnusedKeys(this.#recent.splice(0, 1));
     }
     const { keyOps, source } = this.#options;
     return { key, source: source(key), operationsLeft: keyOps };

@@ -2,7 +2,7 @@ import type { Invocation } from '../../src/contracts/client.ts';
 import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
-import { DONE, earlier, each, forwardCompletions } from './base.ts';
+import { DONE, earlierWait, each, forwardCompletions } from './base.ts';
 import { pickWeighted, sum } from './weighted.ts';
 
 export interface WeightedSource {
@@ -15,7 +15,10 @@ export interface WeightedSource {
  * Draws each operation from one of several sources by weight. If the chosen source must wait,
  * another one is used. An exhausted source's share goes to the rest.
  */
-export function mix(shares: readonly WeightedSource[], random: Random): OperationSource {
+export function mixSourcesByWeight(
+  shares: readonly WeightedSource[],
+  random: Random,
+): OperationSource {
   assert(
     shares.every(({ weight }) => weight > 0),
     'every source of a mix has a positive weight',
@@ -40,7 +43,7 @@ export function mix(shares: readonly WeightedSource[], random: Random): Operatio
           if (i === first || weights[i] === 0) continue;
           const other = drawFrom(i, request);
           if (other.type === 'invoke') return other;
-          if (other.type === 'wait') wait = earlier(wait, other);
+          if (other.type === 'wait') wait = earlierWait(wait, other);
         }
         return wait;
       }
@@ -60,5 +63,5 @@ export function either(
     { weight: share, source: each(first) },
     { weight: 1 - share, source: each(second) },
   ];
-  return mix(shares, random);
+  return mixSourcesByWeight(shares, random);
 }

@@ -1,10 +1,10 @@
 import type { Json } from '../../checker/index.ts';
-import { Namespace, NAMESPACE_FLAWS } from '../../checker/testing/namespace.ts';
+import { ReferenceNamespace, INJECTABLE_BUG_NAMES } from '../../checker/testing/namespace.ts';
 import type { Invocation } from '../../src/contracts/client.ts';
 import { MILLISECOND, SECOND } from '../../src/lib/duration.ts';
 
 /** The intermittent store bugs that each workload must detect. */
-export const FLAWS: Readonly<Record<string, readonly string[]>> = {
+export const STORE_BUGS_BY_WORKLOAD: Readonly<Record<string, readonly string[]>> = {
   register: ['stale-read', 'lost-write', 'cas-of-another-value'],
   'rw-register': ['stale-read', 'lost-write'],
   sessions: ['repeated'],
@@ -14,7 +14,7 @@ export const FLAWS: Readonly<Record<string, readonly string[]>> = {
   counter: ['counted-twice', 'not-counted', 'stale-read'],
   append: ['lost-write', 'appended-twice', 'out-of-order', 'stale-read'],
   watch: ['lost-write', 'appended-twice', 'out-of-order', 'stale-read'],
-  kubernetes: NAMESPACE_FLAWS,
+  kubernetes: INJECTABLE_BUG_NAMES,
   set: ['lost-write', 'from-nowhere', 'stale-read'],
   queue: ['given-twice', 'lost', 'out-of-order', 'lost-write'],
   staleness: ['stale-read', 'lost-write'],
@@ -23,23 +23,23 @@ export const FLAWS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The `forgotten` flaw loses writes older than this, like a member without a snapshot. */
-const OLD_NS = 8 * SECOND;
+const LOST_WRITE_AGE_NS = 8 * SECOND;
 
-export interface ObjectsOptions {
+export interface InMemoryStoreOptions {
   readonly now: () => number;
   /** Returns whether the named flaw triggers this time. */
   readonly isDue: (flaw: string) => boolean;
 }
 
 /** The result of an operation, whether or not it took effect. */
-export interface Done {
+export interface OperationResult {
   readonly value: Json;
   readonly applied?: boolean;
   /** Set if the store returned an error and did nothing. */
   readonly error?: string;
 }
 
-interface Lock {
+interface LockState {
   token: number;
   holder: number | undefined;
   untilNs: number;
@@ -50,40 +50,40 @@ interface Lock {
  * correctly unless a flaw triggers. It shares no code with the checker's models or the reference
  * store.
  */
-export class Objects {
-  readonly #options: ObjectsOptions;
+export class InMemoryStore {
+  readonly #options: InMemoryStoreOptions;
   readonly #cells = new Map<string, Json>();
   readonly #before = new Map<string, Json>();
   readonly #writtenNs = new Map<string, number>();
   readonly #lists = new Map<string, Json[]>();
-  readonly #locks = new Map<string, Lock>();
-  readonly #namespaces = new Map<string, Namespace>();
+  readonly #locks = new Map<string, LockState>();
+  readonly #namespaces = new Map<string, ReferenceNamespace>();
 
-  constructor(parts: ObjectsOptions) {
+  constructor(parts: InMemoryStoreOptions) {
     this.#options = parts;
   }
 
   /** @param model - the name of a checker model */
-  perform(model: string, invocation: Invocation): Done {
+  perform(model: string, invocation: Invocation): OperationResult {
     const { f, key = '', value } = invocation;
     switch (model) {
       case 'counter':
-        return this.#count(f, key, value);
+        return this.#applyCounterOp(f, key, value);
       case 'append-list':
       case 'set':
       case 'queue':
-        return this.#line(model, f, key, value);
+        return this.#applyCollectionOp(model, f, key, value);
       case 'kubernetes': {
-        const namespace = this.#namespaces.get(key) ?? new Namespace(this.#options.isDue);
+        const namespace = this.#namespaces.get(key) ?? new ReferenceNamespace(this.#options.isDue);
         this.#namespaces.set(key, namespace);
         return namespace.call(f, value) ?? { value, error: 'lease not found' };
       }
       case 'lease-lock':
-        return this.#lock(f, key, value);
+        return this.#applyLockOp(f, key, value);
       case 'txn-kv':
-        return this.#transact(key, value);
+        return this.#applyTransaction(key, value);
       default:
-        return this.#cell(f, key, value);
+        return this.#applyRegisterOp(f, key, value);
     }
   }
 
@@ -99,12 +99,12 @@ export class Objects {
 
   #read(key: string): Json {
     const ageNs = this.#options.now() - (this.#writtenNs.get(key) ?? Infinity);
-    if (ageNs > OLD_NS && this.#isDue('forgotten')) this.#cells.delete(key);
+    if (ageNs > LOST_WRITE_AGE_NS && this.#isDue('forgotten')) this.#cells.delete(key);
     const from = this.#before.has(key) && this.#isDue('stale-read') ? this.#before : this.#cells;
     return from.get(key) ?? null;
   }
 
-  #cell(f: string, key: string, value: Json): Done {
+  #applyRegisterOp(f: string, key: string, value: Json): OperationResult {
     const found = this.#cells.get(key) ?? null;
     switch (f) {
       case 'read':
@@ -114,9 +114,9 @@ export class Objects {
         if (!this.#isDue('deleted-comes-back')) this.#write(key, null);
         return { value };
       case 'append': {
-        const tail = textOf(value);
+        const tail = stringOrEmpty(value);
         const twice = this.#isDue('appended-twice') ? tail : '';
-        this.#write(key, textOf(found) + tail + twice);
+        this.#write(key, stringOrEmpty(found) + tail + twice);
         return { value };
       }
       case 'cas': {
@@ -133,7 +133,7 @@ export class Objects {
     }
   }
 
-  #count(f: string, key: string, value: Json): Done {
+  #applyCounterOp(f: string, key: string, value: Json): OperationResult {
     if (f === 'read') return { value: this.#read(key) ?? 0 };
     const by = Number(value);
     const sum = Number(this.#cells.get(key) ?? 0) + by;
@@ -143,7 +143,7 @@ export class Objects {
   }
 
   /** Performs an operation on a list, set or queue. */
-  #line(model: string, f: string, key: string, value: Json): Done {
+  #applyCollectionOp(model: string, f: string, key: string, value: Json): OperationResult {
     const inside = this.#lists.get(key) ?? [];
     this.#lists.set(key, inside);
     if (f === 'read' || f === 'watch') {
@@ -161,7 +161,7 @@ export class Objects {
     return { value };
   }
 
-  #dequeue(inside: Json[]): Done {
+  #dequeue(inside: Json[]): OperationResult {
     const at = inside.length > 1 && this.#isDue('out-of-order') ? 1 : 0;
     const value = inside[at] ?? null;
     if (value !== null && this.#isDue('given-twice')) return { value };
@@ -169,7 +169,7 @@ export class Objects {
     return { value };
   }
 
-  #lock(f: string, key: string, value: Json): Done {
+  #applyLockOp(f: string, key: string, value: Json): OperationResult {
     const nowNs = this.#options.now();
     const lock = this.#locks.get(key) ?? { token: 0, holder: undefined, untilNs: 0 };
     this.#locks.set(key, lock);
@@ -194,7 +194,7 @@ export class Objects {
     return { value };
   }
 
-  #transact(group: string, value: Json): Done {
+  #applyTransaction(group: string, value: Json): OperationResult {
     const parts = value as readonly (readonly [string, string, Json])[];
     const at = (letter: string): string => `${group}/${letter}`;
     const holds = parts.every(([kind, letter, wanted]) => {
@@ -222,6 +222,6 @@ export class Objects {
   }
 }
 
-function textOf(value: Json): string {
+function stringOrEmpty(value: Json): string {
   return typeof value === 'string' ? value : '';
 }

@@ -4,9 +4,9 @@ import { NEVER, type Table } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import { assignCrashedTakes, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
-import type { EmptyPoints } from './empties.ts';
+import type { EmptyTakePoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import { BYTES_PER_ROW, pairValues, BestRefutation, type ValuePairs } from './pairs.ts';
+import { BYTES_PER_ROW, pairPutsWithTakes, BestRefutation, type ValuePairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
 import { unknownDecision } from '../wgl/slots.ts';
 
@@ -28,15 +28,15 @@ export const bagEngine: Engine = {
   name: 'bag',
   prepare(table: Table, model: Model) {
     if (model.structure !== 'bag') return undefined;
-    const pairs = pairValues(table, 'enqueue', 'dequeue');
+    const pairs = pairPutsWithTakes(table, 'enqueue', 'dequeue');
     if (pairs === undefined) return undefined;
     return function* (budget) {
-      return 'type' in pairs ? pairs : yield* decide(pairs, budget);
+      return 'type' in pairs ? pairs : yield* decideBagHistory(pairs, budget);
     };
   },
 };
 
-function* decide(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+function* decideBagHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
   if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
   const need = new Int32Array(pairs.size).fill(NEVER);
   const placed = resolveEmptyTakes(pairs, new BestRefutation());
@@ -45,7 +45,7 @@ function* decide(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> 
   assert(isInTime, 'an unrefuted history has enough crashed dequeues');
   yield 'running';
   if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
-  return { type: 'linearizable', order: buildOrder(pairs, need, placed) };
+  return { type: 'linearizable', order: buildLinearization(pairs, need, placed) };
 }
 
 /**
@@ -58,10 +58,10 @@ function* decide(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> 
  * - A crashed take is linearized at the first such point after the put of its value returned. So
  *   the crashed takes at a point remove all values, and their assignment to values is irrelevant.
  */
-function buildOrder(
+function buildLinearization(
   pairs: ValuePairs,
   need: Int32Array,
-  { rowAt, nextRow }: EmptyPoints,
+  { rowAt, nextRow }: EmptyTakePoints,
 ): Int32Array {
   const { putInvoke, putReturn, takeInvoke, putRow, takeRow, valueOf, table } = pairs;
   const { events } = table;

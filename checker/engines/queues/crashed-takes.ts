@@ -5,7 +5,7 @@ import {
   buildEmptyTakeConflict,
   countCertainlyPresent,
   linearizeEmptyTakes,
-  type EmptyPoints,
+  type EmptyTakePoints,
 } from './empties.ts';
 import { NONE } from '../numbering.ts';
 import type { ValuePairs, BestRefutation } from './pairs.ts';
@@ -56,7 +56,7 @@ import type { ValuePairs, BestRefutation } from './pairs.ts';
  */
 
 /** Returns, for each rank, the crashed takes invoked before it minus the values due by then. */
-function computeSlack(pairs: ValuePairs, need: Int32Array): Int32Array {
+function countSpareCrashedTakes(pairs: ValuePairs, need: Int32Array): Int32Array {
   const { crashedTakes, table, size, takeRow } = pairs;
   const slack = new Int32Array(table.events.length + 1);
   for (let i = 0; i < crashedTakes.length; i++) {
@@ -83,7 +83,7 @@ function computeSlack(pairs: ValuePairs, need: Int32Array): Int32Array {
  *   ignored.
  */
 export function findFirstShortage(pairs: ValuePairs, need: Int32Array): number {
-  return computeSlack(pairs, need).findIndex((slack) => slack < 0);
+  return countSpareCrashedTakes(pairs, need).findIndex((slack) => slack < 0);
 }
 
 /**
@@ -96,7 +96,7 @@ export function findFirstShortage(pairs: ValuePairs, need: Int32Array): number {
 export function resolveEmptyTakes(
   pairs: ValuePairs,
   refutation: BestRefutation,
-): EmptyPoints | NotLinearizable {
+): EmptyTakePoints | NotLinearizable {
   const counts = countCertainlyPresent(pairs);
   const certain = linearizeEmptyTakes(pairs, counts);
   if (typeof certain === 'number') {
@@ -109,7 +109,7 @@ export function resolveEmptyTakes(
     'every empty take of an unrefuted history has a linearization point',
   );
   if (pairs.crashedTakes.length === 0 || pairs.empties.length === 0) return certain;
-  closePoints(pairs, counts);
+  markNonEmptyPoints(pairs, counts);
   const placed = linearizeEmptyTakes(pairs, counts);
   return typeof placed === 'object'
     ? placed
@@ -120,7 +120,7 @@ export function resolveEmptyTakes(
  * Sets `counts` to nonzero at the points where the container cannot be empty, because it holds more
  * untaken values than crashed takes can have removed.
  */
-function closePoints(pairs: ValuePairs, counts: Int32Array): void {
+function markNonEmptyPoints(pairs: ValuePairs, counts: Int32Array): void {
   const { crashedTakes, putReturn, takeRow, table, valueOf } = pairs;
   let inside = 0;
   let next = 0;
@@ -139,7 +139,7 @@ function closePoints(pairs: ValuePairs, counts: Int32Array): void {
  *
  * @param need - the need of each value. For a value without a completed take, it is updated to the
  *   deadline.
- * @param rowAt - the points at which takes found the container empty, see `EmptyPoints`
+ * @param rowAt - the points at which takes found the container empty, see `EmptyTakePoints`
  * @returns false, without assigning any, if too few crashed takes were invoked in time
  */
 export function assignCrashedTakes(
@@ -163,7 +163,8 @@ export function assignCrashedTakes(
     return row !== undefined && (table.invoke[row] as number) < (need[value] as number);
   });
   if (!isInTime) return false;
-  for (const [i, value] of late.entries()) assignTake(pairs, value, crashedTakes[i] as number);
+  for (const [i, value] of late.entries())
+    assignTakeToValue(pairs, value, crashedTakes[i] as number);
   return true;
 }
 
@@ -179,7 +180,7 @@ export function unassignCrashedTakes(pairs: ValuePairs): void {
   }
 }
 
-function assignTake(pairs: ValuePairs, value: number, row: number): void {
+function assignTakeToValue(pairs: ValuePairs, value: number, row: number): void {
   const { putInvoke, takeInvoke, takeRow, valueOf, table } = pairs;
   takeRow[value] = row;
   takeInvoke[value] = Math.max(table.invoke[row] as number, putInvoke[value] as number);

@@ -59,7 +59,7 @@ export function countCertainlyPresent(pairs: ValuePairs): Int32Array {
 }
 
 /** The linearization points of the takes that found the container empty, as linked lists. */
-export interface EmptyPoints {
+export interface EmptyTakePoints {
   /** The row of the first empty take at each point, or NONE. */
   readonly rowAt: Int32Array;
   /** The row of the next empty take at the same point, or NONE for the last. */
@@ -72,13 +72,16 @@ export interface EmptyPoints {
  * @param counts - the number of values that are certainly inside at each point
  * @returns the points or, if some takes have none, the row of the first of those takes to return
  */
-export function linearizeEmptyTakes(pairs: ValuePairs, counts: Int32Array): EmptyPoints | number {
+export function linearizeEmptyTakes(
+  pairs: ValuePairs,
+  counts: Int32Array,
+): EmptyTakePoints | number {
   const { empties, table } = pairs;
   const points = counts.length;
   const rowAt = new Int32Array(points).fill(NONE);
   const nextRow = new Int32Array(empties.length === 0 ? 0 : table.size).fill(NONE);
   if (empties.length === 0) return { rowAt, nextRow };
-  const nextOpen = nextPoint(counts, 0);
+  const nextOpen = buildNextMatchIndex(counts, 0);
   let misplaced = NONE;
   let first = NEVER;
   for (let i = 0; i < empties.length; i++) {
@@ -97,7 +100,7 @@ export function linearizeEmptyTakes(pairs: ValuePairs, counts: Int32Array): Empt
 }
 
 /** Returns, for each index, the first index from there on that holds `wanted`, or NEVER. */
-function nextPoint(numbers: Int32Array, wanted: number): Int32Array {
+function buildNextMatchIndex(numbers: Int32Array, wanted: number): Int32Array {
   const next = new Int32Array(numbers.length);
   let found = NEVER;
   for (let point = numbers.length - 1; point >= 0; point--) {

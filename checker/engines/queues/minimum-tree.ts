@@ -1,8 +1,8 @@
 /** Marks a removed number. It exceeds every sum that occurs, yet is too small to overflow. */
-const REMOVED = 0x3fff_ffff;
+const REMOVED_LEAF_VALUE = 0x3fff_ffff;
 
 /** A segment tree that supports range addition and range minimum queries in O(log n). */
-export class MinimumTree {
+export class RangeMinimumTree {
   readonly length: number;
   /** The number of leaves. The leaf of an array index is the node `#leaves` + index. */
   readonly #leaves: number;
@@ -15,7 +15,7 @@ export class MinimumTree {
     let leaves = 1;
     while (leaves < numbers.length) leaves *= 2;
     this.#leaves = leaves;
-    this.#least = new Int32Array(2 * leaves).fill(REMOVED);
+    this.#least = new Int32Array(2 * leaves).fill(REMOVED_LEAF_VALUE);
     this.#added = new Int32Array(2 * leaves);
     this.#least.set(numbers, leaves);
     for (let node = leaves - 1; node > 0; node--) {
@@ -50,8 +50,8 @@ export class MinimumTree {
     const first = low;
     const last = high - 1;
     for (; low < high; low >>>= 1, high >>>= 1) {
-      if ((low & 1) === 1) this.#apply(low++, amount);
-      if ((high & 1) === 1) this.#apply(--high, amount);
+      if ((low & 1) === 1) this.#addToSubtree(low++, amount);
+      if ((high & 1) === 1) this.#addToSubtree(--high, amount);
     }
     this.#updateAncestors(first);
     this.#updateAncestors(last);
@@ -60,7 +60,7 @@ export class MinimumTree {
   /** Excludes the number at `index` from all minimum queries. */
   remove(index: number): void {
     const node = index + this.#leaves;
-    this.#least[node] = REMOVED;
+    this.#least[node] = REMOVED_LEAF_VALUE;
     this.#updateAncestors(node);
   }
 
@@ -85,7 +85,7 @@ export class MinimumTree {
     return both;
   }
 
-  #apply(node: number, amount: number): void {
+  #addToSubtree(node: number, amount: number): void {
     this.#least[node] = (this.#least[node] as number) + amount;
     this.#added[node] = (this.#added[node] as number) + amount;
   }

@@ -45,7 +45,7 @@ export const BYTES_PER_ROW = 110;
  * @returns a refutation if a value was taken twice or without being put; undefined if a value was
  *   put twice, which these engines do not support
  */
-export function pairValues(
+export function pairPutsWithTakes(
   table: Table,
   put: string,
   take: string,
@@ -54,7 +54,7 @@ export function pairValues(
   const { f, output } = columns;
   const putNumber = columns.functions.indexOf(put);
   const takeNumber = columns.functions.indexOf(take);
-  const numbers = numberPuts(table, putNumber);
+  const numbers = numberValuesByPut(table, putNumber);
   if (numbers === undefined) return undefined;
   const takeRow = new Int32Array(numbers.size).fill(NONE);
   const empties = new Int32Array(size);
@@ -78,14 +78,14 @@ export function pairValues(
       } else takeRow[number] = row;
     }
   }
-  return buildPairs(table, putNumber, takeRow, refutation, {
+  return buildPutTakePairs(table, putNumber, takeRow, refutation, {
     empties: empties.slice(0, emptyCount),
     crashedTakes: crashedTakes.slice(0, crashedCount),
   });
 }
 
 /** Numbers the values in the order of their puts. Returns undefined if a value is put twice. */
-function numberPuts(table: Table, putNumber: number): Numbering | undefined {
+function numberValuesByPut(table: Table, putNumber: number): Numbering | undefined {
   const { f, input } = table.columns;
   const numbers = new Numbering([input], NULL);
   for (let row = 0; row < table.size; row++) {
@@ -97,7 +97,7 @@ function numberPuts(table: Table, putNumber: number): Numbering | undefined {
 }
 
 /** Drops the crashed puts of values that were never taken, and tightens all other intervals. */
-function buildPairs(
+function buildPutTakePairs(
   table: Table,
   putNumber: number,
   takes: Int32Array,
@@ -152,7 +152,7 @@ function buildPairs(
 }
 
 /** A conflict with more operations than this is hard for a user to read. */
-const SHORT_CONFLICT_MAX = 12;
+const READABLE_CONFLICT_OPS_MAX = 12;
 
 /** Keeps the best refutation offered: short conflicts first, then the shortest refuted prefix. */
 export class BestRefutation {
@@ -169,7 +169,7 @@ export class BestRefutation {
    * @param conflict - the rows of the operations that refute the history on their own
    */
   offer(byRank: number, conflict: readonly number[]): void {
-    const isShort = conflict.length <= SHORT_CONFLICT_MAX;
+    const isShort = conflict.length <= READABLE_CONFLICT_OPS_MAX;
     const isBetter = isShort === this.#isShort ? byRank < this.#byRank : isShort;
     if (!isBetter) return;
     this.#byRank = byRank;

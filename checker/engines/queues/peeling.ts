@@ -1,9 +1,9 @@
 import { NEVER } from '../../history/table.ts';
-import { MinimumTree } from './minimum-tree.ts';
+import { RangeMinimumTree } from './minimum-tree.ts';
 import { NONE } from '../numbering.ts';
 import type { ValuePairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
-import { SpanTree } from './span-tree.ts';
+import { IntervalTree } from './span-tree.ts';
 
 /*
  * Decides stacks of unique values by removing (peeling) one value at a time (after Lee & Mathur,
@@ -39,7 +39,7 @@ import { SpanTree } from './span-tree.ts';
  * operations have a point. The running time is O(n log n).
  */
 
-export interface PeelingResult {
+export interface ValueRemovalResult {
   /** The removed values, in order of removal. */
   readonly values: Int32Array;
   /** The linearization points of the put and the take of each removed value. */
@@ -56,11 +56,14 @@ const VALUES_PER_SLICE = 4_096;
  * Removes values from a stack history one by one, as long as no other value blocks their put and
  * take. Only the `chosen` values are considered, and each must be certainly inside at some point.
  */
-export function* peel(pairs: ValuePairs, chosen: Int32Array): Generator<Slice, PeelingResult> {
+export function* removeUnblockedValues(
+  pairs: ValuePairs,
+  chosen: Int32Array,
+): Generator<Slice, ValueRemovalResult> {
   const events = renumberEvents(pairs, chosen);
   const { rankOf, valueAt, endOf } = events;
-  const cover = new MinimumTree(events.inside);
-  const spans = new SpanTree(endOf);
+  const cover = new RangeMinimumTree(events.inside);
+  const spans = new IntervalTree(endOf);
   const left = new Uint8Array(pairs.size);
   for (let i = 0; i < chosen.length; i++) {
     const value = chosen[i] as number;
@@ -96,7 +99,7 @@ export function* peel(pairs: ValuePairs, chosen: Int32Array): Generator<Slice, P
 }
 
 /** The events of the chosen values, renumbered. Point i lies right after event i. */
-interface LocalEvents {
+interface RenumberedEvents {
   readonly count: number;
   /** The rank of each event in the whole history. */
   readonly rankOf: Int32Array;
@@ -110,7 +113,7 @@ interface LocalEvents {
   readonly takeInvoke: Int32Array;
 }
 
-function renumberEvents(pairs: ValuePairs, chosen: Int32Array): LocalEvents {
+function renumberEvents(pairs: ValuePairs, chosen: Int32Array): RenumberedEvents {
   const { putInvoke, putReturn, takeInvoke, takeReturn, table } = pairs;
   const ranks = table.events.length;
   const owner = new Int32Array(ranks).fill(NONE);

@@ -1,5 +1,5 @@
 /** An insert-only set of non-negative integers with fast predecessor queries. */
-export class PointSet {
+export class PredecessorBitSet {
   /** A tree of bitmaps: bit i of a level is set if word i of the level below is nonzero. */
   readonly #levels: Int32Array[] = [];
 
@@ -24,14 +24,14 @@ export class PointSet {
   predecessor(bound: number): number {
     let at = bound;
     for (let level = 0; level < this.#levels.length; level++) {
-      const word = this.#word(level, at >>> 5) & ((1 << (at & 31)) - 1);
+      const word = this.#bitmapWordAt(level, at >>> 5) & ((1 << (at & 31)) - 1);
       if (word === 0) {
         at >>>= 5;
         continue;
       }
       at = (at & ~31) | (31 - Math.clz32(word));
       for (let lower = level - 1; lower >= 0; lower--) {
-        at = (at << 5) | (31 - Math.clz32(this.#word(lower, at)));
+        at = (at << 5) | (31 - Math.clz32(this.#bitmapWordAt(lower, at)));
       }
       return at;
     }
@@ -39,7 +39,7 @@ export class PointSet {
   }
 
   /** Returns a bitmap word, or 0 past the end, which a query for the maximum bound can reach. */
-  #word(level: number, index: number): number {
+  #bitmapWordAt(level: number, index: number): number {
     return this.#levels[level]?.[index] ?? 0;
   }
 }

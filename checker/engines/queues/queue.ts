@@ -4,9 +4,9 @@ import { NEVER, type Table } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import { assignCrashedTakes, findFirstShortage, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
-import { completedTakesBefore, type EmptyPoints } from './empties.ts';
+import { completedTakesBefore, type EmptyTakePoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import { BYTES_PER_ROW, pairValues, BestRefutation, type ValuePairs } from './pairs.ts';
+import { BYTES_PER_ROW, pairPutsWithTakes, BestRefutation, type ValuePairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
 import { unknownDecision } from '../wgl/slots.ts';
 
@@ -54,33 +54,33 @@ export const queueEngine: Engine = {
   name: 'queue',
   prepare(table: Table, model: Model) {
     if (model.structure !== 'queue') return undefined;
-    const pairs = pairValues(table, 'enqueue', 'dequeue');
+    const pairs = pairPutsWithTakes(table, 'enqueue', 'dequeue');
     if (pairs === undefined) return undefined;
     return function* (budget) {
-      return 'type' in pairs ? pairs : yield* decide(pairs, budget);
+      return 'type' in pairs ? pairs : yield* decideQueueHistory(pairs, budget);
     };
   },
 };
 
-function* decide(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+function* decideQueueHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
   if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
-  const need = computeNeeds(pairs);
+  const need = computeTakeDeadlines(pairs);
   yield 'running';
   const refutation = new BestRefutation();
-  findOvertaken(pairs, need, refutation);
+  findFifoViolation(pairs, need, refutation);
   const shortage = findFirstShortage(pairs, need);
-  if (shortage !== NONE) reportShortage(pairs, need, shortage, refutation);
+  if (shortage !== NONE) reportTakeShortage(pairs, need, shortage, refutation);
   const placed = resolveEmptyTakes(pairs, refutation);
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
   assert(isInTime, 'an unrefuted history has enough crashed dequeues');
   yield 'running';
   if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
-  return { type: 'linearizable', order: buildOrder(pairs, placed) };
+  return { type: 'linearizable', order: buildLinearization(pairs, placed) };
 }
 
 /** Returns, for each value, the earliest return of a take of a value that was put after it. */
-function computeNeeds(pairs: ValuePairs): Int32Array {
+function computeTakeDeadlines(pairs: ValuePairs): Int32Array {
   const { putInvoke, putReturn, takeReturn, valueOf, table } = pairs;
   const need = new Int32Array(pairs.size).fill(NEVER);
   let least = NEVER;
@@ -94,7 +94,7 @@ function computeNeeds(pairs: ValuePairs): Int32Array {
 }
 
 /** Reports a FIFO violation: a value that was taken only after a newer value had been taken. */
-function findOvertaken(pairs: ValuePairs, need: Int32Array, refutation: BestRefutation): void {
+function findFifoViolation(pairs: ValuePairs, need: Int32Array, refutation: BestRefutation): void {
   const { putRow, takeRow, takeInvoke, takeReturn } = pairs;
   let first = NONE;
   for (let value = 0; value < pairs.size; value++) {
@@ -116,7 +116,7 @@ function findOvertaken(pairs: ValuePairs, need: Int32Array, refutation: BestRefu
  * Reports that more values were overtaken and never returned than crashed takes can have removed.
  * The conflict includes all completed takes invoked earlier, because each returned another value.
  */
-function reportShortage(
+function reportTakeShortage(
   pairs: ValuePairs,
   need: Int32Array,
   shortage: number,
@@ -137,7 +137,7 @@ function reportShortage(
 }
 
 /** An order in which values can pass through the queue, and the points at which it is empty. */
-interface ValueOrder {
+interface QueueValueOrder {
   readonly values: Int32Array;
   /** The number of values taken by each of those points. */
   readonly takenBy: readonly number[];
@@ -162,7 +162,7 @@ interface ValueOrder {
  *   point is not open, a contradiction. At the end, u may instead have been assigned a crashed
  *   take; then a has the same need, and so has a take too.
  */
-function orderValues(pairs: ValuePairs, { rowAt }: EmptyPoints): ValueOrder {
+function orderValues(pairs: ValuePairs, { rowAt }: EmptyTakePoints): QueueValueOrder {
   const { putInvoke, putReturn, takeInvoke, takeReturn, valueOf, table, size } = pairs;
   const { events } = table;
   const end = events.length;
@@ -214,7 +214,7 @@ function orderValues(pairs: ValuePairs, { rowAt }: EmptyPoints): ValueOrder {
   return { values, takenBy, points };
 }
 
-function buildOrder(pairs: ValuePairs, empty: EmptyPoints): Int32Array {
+function buildLinearization(pairs: ValuePairs, empty: EmptyTakePoints): Int32Array {
   const { putInvoke, takeInvoke, putRow, takeRow, table } = pairs;
   const { values, takenBy, points } = orderValues(pairs, empty);
   const order = new Int32Array(table.size);

@@ -4,7 +4,7 @@ import { NONE } from '../numbering.ts';
  * A set of intervals [begin, end) that removes an interval covering a given point in O(log n). At
  * most one interval begins at each point.
  */
-export class SpanTree {
+export class IntervalTree {
   readonly #leaves: number;
   /** The latest end of an interval in each node's subtree, or 0 if the subtree is empty. */
   readonly #latest: Int32Array;

@@ -9,12 +9,12 @@ import {
   unassignCrashedTakes,
 } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
-import { completedTakesBefore, type EmptyPoints } from './empties.ts';
-import { MinimumTree } from './minimum-tree.ts';
+import { completedTakesBefore, type EmptyTakePoints } from './empties.ts';
+import { RangeMinimumTree } from './minimum-tree.ts';
 import { NONE } from '../numbering.ts';
-import { pairValues, BestRefutation, type ValuePairs } from './pairs.ts';
-import { peel, type PeelingResult } from './peeling.ts';
-import { PointSet } from './point-set.ts';
+import { pairPutsWithTakes, BestRefutation, type ValuePairs } from './pairs.ts';
+import { removeUnblockedValues, type ValueRemovalResult } from './peeling.ts';
+import { PredecessorBitSet } from './point-set.ts';
 import { within, type Slice } from '../run.ts';
 import { unknownDecision, yieldDecision } from '../wgl/slots.ts';
 
@@ -49,23 +49,26 @@ export const stackEngine: Engine = {
   name: 'stack',
   prepare(table: Table, model: Model) {
     if (model.structure !== 'stack') return undefined;
-    const pairs = pairValues(table, 'push', 'pop');
+    const pairs = pairPutsWithTakes(table, 'push', 'pop');
     if (pairs === undefined) return undefined;
     if ('type' in pairs) return () => yieldDecision(pairs);
     if (pairs.crashedTakes.length > 0) return (budget) => decideWithCrashedPops(pairs, budget);
-    return (budget) => decide(pairs, budget);
+    return (budget) => decideStackHistory(pairs, budget);
   },
 };
 
-function* decide(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
+function* decideStackHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
   if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
   const empty = resolveEmptyTakes(pairs, new BestRefutation());
   if ('type' in empty) return empty;
   yield 'running';
-  const peeled = (yield* within(budget, peel(pairs, criticalValues(pairs))))?.result;
+  const peeled = (yield* within(
+    budget,
+    removeUnblockedValues(pairs, valuesCertainlyOnStack(pairs)),
+  ))?.result;
   if (peeled === undefined) return unknownDecision('time');
   if (peeled.stuck.length > 0) return yield* shrinkConflict(pairs, peeled.stuck, budget);
-  return { type: 'linearizable', order: buildOrder(pairs, empty, peeled) };
+  return { type: 'linearizable', order: buildLinearization(pairs, empty, peeled) };
 }
 
 /** The maximum number of assignments of values to crashed pops that are tried. */
@@ -87,16 +90,16 @@ const ASSIGNMENT_ROUNDS_MAX = 16;
  */
 function* decideWithCrashedPops(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
   const { takeRow } = pairs;
-  const taken = criticalValues(pairs).filter((value) => takeRow[value] !== NONE);
-  const stuck = (yield* within(budget, findUnremovable(pairs, taken)))?.result;
+  const taken = valuesCertainlyOnStack(pairs).filter((value) => takeRow[value] !== NONE);
+  const stuck = (yield* within(budget, findUnremovableValues(pairs, taken)))?.result;
   if (stuck === undefined) return unknownDecision('time');
   if (stuck.length > 0) return yield* shrinkConflict(pairs, stuck, budget);
-  return (yield* within(budget, assignPops(pairs)))?.result ?? unknownDecision('time');
+  return (yield* within(budget, assignCrashedPops(pairs)))?.result ?? unknownDecision('time');
 }
 
 /** Decides a history whose completed pops have a legal order on their own. */
-function* assignPops(pairs: ValuePairs): Generator<Slice, Decision> {
-  const need = computeNeeds(pairs);
+function* assignCrashedPops(pairs: ValuePairs): Generator<Slice, Decision> {
+  const need = computePopDeadlines(pairs);
   if (findFirstShortage(pairs, need) !== NONE) {
     return { type: 'not-linearizable', byRank: undefined, conflict: undefined };
   }
@@ -105,11 +108,11 @@ function* assignPops(pairs: ValuePairs): Generator<Slice, Decision> {
   for (let round = 0; round < ASSIGNMENT_ROUNDS_MAX; round++) {
     const deadlines = need.slice();
     if (!assignCrashedTakes(pairs, deadlines, empty.rowAt)) break;
-    const peeled = yield* peel(pairs, criticalValues(pairs));
+    const peeled = yield* removeUnblockedValues(pairs, valuesCertainlyOnStack(pairs));
     if (peeled.stuck.length === 0) {
-      return { type: 'linearizable', order: buildOrder(pairs, empty, peeled) };
+      return { type: 'linearizable', order: buildLinearization(pairs, empty, peeled) };
     }
-    if (!(yield* findNeeds(pairs, peeled.stuck, need))) break;
+    if (!(yield* requireBlockerPops(pairs, peeled.stuck, need))) break;
     unassignCrashedTakes(pairs);
   }
   return unknownDecision('engine');
@@ -119,46 +122,46 @@ function* assignPops(pairs: ValuePairs): Generator<Slice, Decision> {
  * Unblocks peeling: finds a value that only unpopped values block, and requires crashed pops to
  * remove those values in time. Returns false if there is no such value.
  */
-function* findNeeds(
+function* requireBlockerPops(
   pairs: ValuePairs,
   stuck: Int32Array,
   need: Int32Array,
 ): Generator<Slice, boolean> {
   const { takeRow, takeReturn, putReturn } = pairs;
   const others = stuck.filter((value) => takeRow[value] !== NONE);
-  const { values, takePoint } = yield* peel(pairs, others);
+  const { values, takePoint } = yield* removeUnblockedValues(pairs, others);
   const next = values.find((value) => takeReturn[value] !== NEVER);
   if (next === undefined) return false;
   let hasFound = false;
   for (const value of stuck) {
-    if (takeRow[value] !== NONE || at(putReturn, value) > at(takePoint, next)) continue;
-    if (at(need, value) <= at(takeReturn, next)) continue;
-    need[value] = at(takeReturn, next);
+    if (takeRow[value] !== NONE || int32At(putReturn, value) > int32At(takePoint, next)) continue;
+    if (int32At(need, value) <= int32At(takeReturn, next)) continue;
+    need[value] = int32At(takeReturn, next);
     hasFound = true;
   }
   return hasFound;
 }
 
-function at(numbers: Int32Array, index: number): number {
+function int32At(numbers: Int32Array, index: number): number {
   return numbers[index] as number;
 }
 
 /** Returns, for each unpopped value, the earliest return of a pop of a value certainly below it. */
-function computeNeeds(pairs: ValuePairs): Int32Array {
+function computePopDeadlines(pairs: ValuePairs): Int32Array {
   const { putInvoke, putReturn, takeInvoke, takeReturn, takeRow, table, valueOf } = pairs;
   const need = new Int32Array(pairs.size).fill(NEVER);
   const points = table.events.length;
   // Maps the invocation rank of a pop to its return, once the push of its value has returned.
-  const returns = new MinimumTree(new Int32Array(points).fill(points));
+  const returns = new RangeMinimumTree(new Int32Array(points).fill(points));
   for (let rank = 0; rank < points; rank++) {
-    const value = valueOf[at(table.events, rank) >>> 1] as number;
+    const value = valueOf[int32At(table.events, rank) >>> 1] as number;
     if (value === NONE) continue;
     const isTaken = takeRow[value] !== NONE;
-    if (isTaken && rank === putReturn[value] && rank < at(takeInvoke, value)) {
-      const begin = at(takeInvoke, value);
-      returns.add(begin, begin + 1, at(takeReturn, value) - points);
+    if (isTaken && rank === putReturn[value] && rank < int32At(takeInvoke, value)) {
+      const begin = int32At(takeInvoke, value);
+      returns.add(begin, begin + 1, int32At(takeReturn, value) - points);
     } else if (!isTaken && rank === putInvoke[value]) {
-      const least = returns.rangeMinimum(at(putReturn, value), points);
+      const least = returns.rangeMinimum(int32At(putReturn, value), points);
       if (least < points) need[value] = least;
     }
   }
@@ -166,11 +169,11 @@ function computeNeeds(pairs: ValuePairs): Int32Array {
 }
 
 /** Returns the values that are certainly on the stack at some point. */
-function criticalValues({ putReturn, takeInvoke, size }: ValuePairs): Int32Array {
+function valuesCertainlyOnStack({ putReturn, takeInvoke, size }: ValuePairs): Int32Array {
   const values = new Int32Array(size);
   let count = 0;
   for (let value = 0; value < size; value++) {
-    if (at(putReturn, value) < at(takeInvoke, value)) values[count++] = value;
+    if (int32At(putReturn, value) < int32At(takeInvoke, value)) values[count++] = value;
   }
   return values.subarray(0, count);
 }
@@ -180,7 +183,7 @@ class LinearizationList {
   readonly #next: Int32Array;
   readonly #pointOf: Int32Array;
   readonly #lastAt: Int32Array;
-  readonly #points: PointSet;
+  readonly #points: PredecessorBitSet;
   readonly #head: number;
   #length = 0;
 
@@ -190,7 +193,7 @@ class LinearizationList {
     this.#pointOf = new Int32Array(rows + 1);
     this.#pointOf[rows] = -1;
     this.#lastAt = new Int32Array(points).fill(NONE);
-    this.#points = new PointSet(points);
+    this.#points = new PredecessorBitSet(points);
   }
 
   /** Returns the last row that is linearized before `bound`, or the list head if there is none. */
@@ -224,10 +227,10 @@ class LinearizationList {
   }
 }
 
-function buildOrder(
+function buildLinearization(
   pairs: ValuePairs,
-  { rowAt, nextRow }: EmptyPoints,
-  peeled: PeelingResult,
+  { rowAt, nextRow }: EmptyTakePoints,
+  peeled: ValueRemovalResult,
 ): Int32Array {
   const { putRow, takeRow, putReturn, takeInvoke, table } = pairs;
   const line = new LinearizationList(table.size, table.events.length);
@@ -277,7 +280,10 @@ function* shrinkConflict(
     // are legal.
     while (low + 1 < high) {
       const middle = (low + high) >>> 1;
-      const tried = yield* findUnremovable(pairs, concatenate(needed, rest.subarray(0, middle)));
+      const tried = yield* findUnremovableValues(
+        pairs,
+        concatInt32Arrays(needed, rest.subarray(0, middle)),
+      );
       if (tried.length > 0) high = middle;
       else low = middle;
       // In a long history every attempt is slow, even with few values.
@@ -286,11 +292,11 @@ function* shrinkConflict(
       yield 'running';
     }
     assert(high > 0, 'the conflict needs at least one of the remaining values');
-    needed = concatenate(needed, rest.subarray(high - 1, high));
+    needed = concatInt32Arrays(needed, rest.subarray(high - 1, high));
     rest = rest.subarray(0, high - 1);
-    isStuck = (yield* findUnremovable(pairs, needed)).length > 0;
+    isStuck = (yield* findUnremovableValues(pairs, needed)).length > 0;
   }
-  const values = isStuck ? needed : concatenate(needed, rest);
+  const values = isStuck ? needed : concatInt32Arrays(needed, rest);
   const rows: number[] = [];
   let latest = 0;
   for (const value of values) {
@@ -309,11 +315,14 @@ function* shrinkConflict(
   return { type: 'not-linearizable', byRank, conflict };
 }
 
-function* findUnremovable(pairs: ValuePairs, values: Int32Array): Generator<Slice, Int32Array> {
-  return (yield* peel(pairs, values)).stuck;
+function* findUnremovableValues(
+  pairs: ValuePairs,
+  values: Int32Array,
+): Generator<Slice, Int32Array> {
+  return (yield* removeUnblockedValues(pairs, values)).stuck;
 }
 
-function concatenate(a: Int32Array, b: Int32Array): Int32Array {
+function concatInt32Arrays(a: Int32Array, b: Int32Array): Int32Array {
   const both = new Int32Array(a.length + b.length);
   both.set(a);
   both.set(b, a.length);

@@ -1,4 +1,4 @@
-import { packCounters, type CounterLayout } from './memo.ts';
+import { packCounters, type PackedCounterLayout } from './memo.ts';
 import { NONE } from '../numbering.ts';
 import type { SearchProblem } from './problem.ts';
 
@@ -21,7 +21,7 @@ export class CrashedOperationCounter {
   readonly #invoked: readonly Int32Array[];
   readonly #usedOf: Int32Array;
   readonly #runOf: Int32Array;
-  readonly #packing: CounterLayout;
+  readonly #packing: PackedCounterLayout;
   /** For each state: a linked list of the runs of CAS operations that produce it. */
   readonly #firstProducer: Int32Array;
   readonly #nextProducer: Int32Array;
@@ -95,14 +95,14 @@ export class CrashedOperationCounter {
   }
 
   take(operation: number): void {
-    this.#change(operation, 1);
+    this.#adjustUseCount(operation, 1);
   }
 
   release(operation: number): void {
-    this.#change(operation, -1);
+    this.#adjustUseCount(operation, -1);
   }
 
-  #change(operation: number, change: 1 | -1): void {
+  #adjustUseCount(operation: number, change: 1 | -1): void {
     const run = this.#runOf[operation - this.#problem.completed] as number;
     const pool = this.#poolOf[run] as number;
     if (pool === NONE) return;

@@ -80,7 +80,7 @@ export function findObservableWrites(problem: SearchProblem, { events }: EventLa
  * returned, so they were invoked before then. The latest suitable position is used. One always
  * exists, or the search would not have let `w` return.
  */
-export function trailToOrder(problem: SearchProblem, trail: ArrayLike<number>): Int32Array {
+export function trailToLinearization(problem: SearchProblem, trail: ArrayLike<number>): Int32Array {
   const { values, initial } = problem;
   const { length } = trail;
   const order = new Int32Array(length);

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isAtMost, ConfigurationCache, packCounters } from './memo.ts';
+import { arePackedCountsAtMost, ConfigurationCache, packCounters } from './memo.ts';
 
 test('isAtMost on packed counters agrees with comparing each counter separately', () => {
   let atMost = 0;
@@ -30,7 +30,9 @@ test('isAtMost on packed counters agrees with comparing each counter separately'
           return packed;
         };
         const [packedA, packedB] = [pack(a), pack(b)];
-        const found = guards.every((guard, i) => isAtMost(packedA[i] ?? 0, packedB[i] ?? 0, guard));
+        const found = guards.every((guard, i) =>
+          arePackedCountsAtMost(packedA[i] ?? 0, packedB[i] ?? 0, guard),
+        );
         const expected = a.every((each, i) => each <= (b[i] ?? 0));
         if (expected) atMost++;
         expect(found).toBe(expected);

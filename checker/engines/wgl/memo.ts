@@ -1,5 +1,5 @@
 /** The current search configuration, without its position and state. The lengths are fixed. */
-export interface Configuration {
+export interface SearchConfiguration {
   /** Two configurations are comparable only if their keys are equal. */
   readonly key: Int32Array;
   /** A bit set of constraints. Each set bit makes a legal continuation harder to find. */
@@ -13,7 +13,7 @@ export interface Configuration {
 /**
  * Lowe's memoization cache: stores the configurations that led to no legal order, so that the
  * search does not revisit them. An entry consists of a position in the history up to which all
- * operations are linearized, a state, and the fields of `Configuration`.
+ * operations are linearized, a state, and the fields of `SearchConfiguration`.
  *
  * Of two configurations with the same position, state and key, one *dominates* the other if its
  * constraints are a subset of the other's and it has used at most as many crashed operations of
@@ -27,28 +27,28 @@ export interface Configuration {
  * one is cleared and the two swap roles.
  */
 export class ConfigurationCache {
-  readonly #current: Configuration;
+  readonly #current: SearchConfiguration;
   readonly #bytesMax: number;
   readonly #key: number;
   readonly #constraintWords: number;
   readonly #used: number;
   /** The size of an entry in words: `[next, hash, position, state, …key, …constraints, …used]`. */
   readonly #stride: number;
-  #young: Generation;
-  #old: Generation;
+  #young: CacheGeneration;
+  #old: CacheGeneration;
   #evicted = 0;
   #compared = 0;
 
   /** @param bytesMax - the limit for both generations together. A few entries are always kept. */
-  constructor(configuration: Configuration, bytesMax: number) {
+  constructor(configuration: SearchConfiguration, bytesMax: number) {
     this.#current = configuration;
     this.#key = configuration.key.length;
     this.#constraintWords = configuration.constraints.length;
     this.#used = configuration.used.length;
-    this.#stride = HEADER_WORDS + this.#key + this.#constraintWords + this.#used;
-    this.#bytesMax = Math.min(bytesMax, BYTES_MAX);
-    this.#young = new Generation(this.#stride);
-    this.#old = new Generation(this.#stride);
+    this.#stride = ENTRY_HEADER_WORDS + this.#key + this.#constraintWords + this.#used;
+    this.#bytesMax = Math.min(bytesMax, CACHE_BYTES_MAX);
+    this.#young = new CacheGeneration(this.#stride);
+    this.#old = new CacheGeneration(this.#stride);
   }
 
   get bytes(): number {
@@ -62,24 +62,25 @@ export class ConfigurationCache {
 
   /** Adds the current configuration. Returns false if an entry already equals or dominates it. */
   add(position: number, state: number): boolean {
-    const hash = this.#hash(position, state);
-    const found = this.#find(this.#young, hash, position, state);
+    const hash = this.#hashConfiguration(position, state);
+    const found = this.#findDominatingEntry(this.#young, hash, position, state);
     if (found > 0) return false;
-    const old = this.#old.entries === 0 ? 0 : this.#find(this.#old, hash, position, state);
+    const old =
+      this.#old.entries === 0 ? 0 : this.#findDominatingEntry(this.#old, hash, position, state);
     if (old > 0) {
       const from = this.#old.arena;
-      const at = this.#allocate(hash);
+      const at = this.#allocateEntry(hash);
       const { arena } = this.#young;
       for (let i = 1; i < this.#stride; i++) arena[at + i] = from[old + i] as number;
       return false;
     }
-    const at = found < 0 ? -found : this.#allocate(hash);
+    const at = found < 0 ? -found : this.#allocateEntry(hash);
     const { arena } = this.#young;
     const { key, constraints, used } = this.#current;
     arena[at + 1] = hash;
     arena[at + 2] = position;
     arena[at + 3] = state;
-    let word = at + HEADER_WORDS;
+    let word = at + ENTRY_HEADER_WORDS;
     for (let i = 0; i < this.#key; i++) arena[word++] = key[i] as number;
     for (let i = 0; i < this.#constraintWords; i++) arena[word++] = constraints[i] as number;
     for (let i = 0; i < this.#used; i++) arena[word++] = used[i] as number;
@@ -103,14 +104,19 @@ export class ConfigurationCache {
    * Returns the offset of an entry that equals or dominates the current configuration, or else the
    * negated offset of an entry that the configuration dominates, or else 0.
    */
-  #find(generation: Generation, hash: number, position: number, state: number): number {
+  #findDominatingEntry(
+    generation: CacheGeneration,
+    hash: number,
+    position: number,
+    state: number,
+  ): number {
     const { arena } = generation;
     let dominated = 0;
     let at = generation.first(hash);
     for (; at !== 0; at = arena[at] as number) {
       if (arena[at + 1] !== hash || arena[at + 2] !== position || arena[at + 3] !== state) continue;
       this.#compared++;
-      const order = this.#compare(arena, at + HEADER_WORDS);
+      const order = this.#compareDominance(arena, at + ENTRY_HEADER_WORDS);
       if (order > 0) return at;
       if (order < 0) dominated = -at;
     }
@@ -118,7 +124,7 @@ export class ConfigurationCache {
   }
 
   /** Returns 1 if the entry equals or dominates the configuration, -1 if vice versa, else 0. */
-  #compare(arena: Int32Array, entry: number): number {
+  #compareDominance(arena: Int32Array, entry: number): number {
     const { key, constraints, used, guards } = this.#current;
     let at = entry;
     for (let i = 0; i < this.#key; i++) if (arena[at++] !== key[i]) return 0;
@@ -135,13 +141,13 @@ export class ConfigurationCache {
       const stored = arena[at++] as number;
       const current = used[i] as number;
       const guard = guards[i] as number;
-      if (!isAtMost(stored, current, guard)) isBetter = false;
-      if (!isAtMost(current, stored, guard)) isWorse = false;
+      if (!arePackedCountsAtMost(stored, current, guard)) isBetter = false;
+      if (!arePackedCountsAtMost(current, stored, guard)) isWorse = false;
     }
     return isBetter ? 1 : isWorse ? -1 : 0;
   }
 
-  #hash(position: number, state: number): number {
+  #hashConfiguration(position: number, state: number): number {
     const { key } = this.#current;
     let hash = Math.imul(state ^ 0x9e3779b9, 0x85ebca6b) ^ Math.imul(position + 1, 0xc2b2ae35);
     for (let i = 0; i < this.#key; i++) {
@@ -153,7 +159,7 @@ export class ConfigurationCache {
   }
 
   /** Allocates an entry in the young generation and links it into its hash bucket. */
-  #allocate(hash: number): number {
+  #allocateEntry(hash: number): number {
     if (this.#young.isFull) {
       // While an array grows, both the old and the new copy occupy memory.
       const { bytes, bytesGrown } = this.#young;
@@ -172,14 +178,14 @@ export class ConfigurationCache {
   }
 }
 
-const HEADER_WORDS = 4;
+const ENTRY_HEADER_WORDS = 4;
 /** The maximum size of a generation in bytes. Offsets into a larger array would exceed 32 bits. */
 const GENERATION_BYTES_MAX = 0x7fff_ffff;
-const BYTES_MAX = 4 * GENERATION_BYTES_MAX;
+const CACHE_BYTES_MAX = 4 * GENERATION_BYTES_MAX;
 const INITIAL_CAPACITY = 16;
 
 /** A chained hash table whose entries are stored in one array. */
-class Generation {
+class CacheGeneration {
   readonly #stride: number;
   arena: Int32Array;
   entries = 0;
@@ -243,12 +249,12 @@ class Generation {
  * has a zero guard bit above it. The guard is set in `b` before subtracting, and stays set iff the
  * subtraction did not borrow.
  */
-export function isAtMost(a: number, b: number, guards: number): boolean {
+export function arePackedCountsAtMost(a: number, b: number, guards: number): boolean {
   return ((((b | guards) - a) | 0) & guards) === guards;
 }
 
 /** The layout of several small counters in an array of 32-bit words. */
-export interface CounterLayout {
+export interface PackedCounterLayout {
   readonly wordCount: number;
   readonly wordOf: Int32Array;
   /** The amount to add to a counter's word to increment the counter. */
@@ -257,7 +263,7 @@ export interface CounterLayout {
 }
 
 /** @param maxima - the maximum value of each counter */
-export function packCounters(maxima: readonly number[]): CounterLayout {
+export function packCounters(maxima: readonly number[]): PackedCounterLayout {
   const wordOf = new Int32Array(maxima.length);
   const increments = new Int32Array(maxima.length);
   const guards: number[] = [];

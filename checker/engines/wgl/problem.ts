@@ -81,7 +81,7 @@ export interface Overwrites {
 export const NO_VALUE = 0x7fff_ffff;
 
 /** Collects the effect of each row. Returns undefined if an effect depends on the state. */
-export function collectOverwrites(table: Table, model: Model): Overwrites | undefined {
+export function collectRowEffects(table: Table, model: Model): Overwrites | undefined {
   if (model.overwrite === undefined) return undefined;
   const { size, columns } = table;
   const { values } = columns;
@@ -103,15 +103,18 @@ export function collectOverwrites(table: Table, model: Model): Overwrites | unde
 
 /** Compiles the history of one object for the search. */
 export function compileSearchProblem(table: Table, model: Model): SearchProblem {
-  return runToCompletion(compileInSlices(table, model));
+  return runToCompletion(compileProblemInSlices(table, model));
 }
 
 /** Like `compileSearchProblem`, but yields periodically for a large history. */
-export function* compileInSlices(table: Table, model: Model): Generator<Slice, SearchProblem> {
-  const overwrites = collectOverwrites(table, model);
+export function* compileProblemInSlices(
+  table: Table,
+  model: Model,
+): Generator<Slice, SearchProblem> {
+  const overwrites = collectRowEffects(table, model);
   return overwrites === undefined
-    ? yield* compileGeneric(table, model)
-    : yield* compileOverwriting(table, model, overwrites);
+    ? yield* compileGenericModel(table, model)
+    : yield* compileOverwriteModel(table, model, overwrites);
 }
 
 /**
@@ -170,7 +173,7 @@ export function findRelevantCrashed(table: Table, overwrites: Overwrites): reado
   return [...retained].toSorted((a, b) => a - b);
 }
 
-function* compileOverwriting(
+function* compileOverwriteModel(
   table: Table,
   model: Model,
   overwrites: Overwrites,
@@ -203,9 +206,11 @@ function* compileOverwriting(
     const required = stateOf(overwrites.requires[row] as number) + 1;
     const forbidden = stateOf(overwrites.forbids[row] as number) + 1;
     const condition =
-      forbidden === 0 ? required : width + classNumber(conditions, required * width + forbidden);
+      forbidden === 0
+        ? required
+        : width + internOperationClass(conditions, required * width + forbidden);
     const produced = stateOf(overwrites.produces[row] as number) + 1;
-    return classNumber(classNumbers, condition * width + produced);
+    return internOperationClass(classNumbers, condition * width + produced);
   });
   const { rows } = numbered;
   const requires = new Int32Array(size);
@@ -245,7 +250,7 @@ function* compileOverwriting(
   };
 }
 
-function* compileGeneric(table: Table, model: Model): Generator<Slice, SearchProblem> {
+function* compileGenericModel(table: Table, model: Model): Generator<Slice, SearchProblem> {
   const cursor = new Cursor(table.columns);
   const isReadOnly = new Uint8Array(table.size);
   yield* runInSlices(table.size, (from, to) => {
@@ -259,7 +264,7 @@ function* compileGeneric(table: Table, model: Model): Generator<Slice, SearchPro
   }
   const classNumbers = new Map<string, number>();
   const numbered = yield* numberOperations(table, completed, crashed, (row) =>
-    classNumber(classNumbers, model.effectKey(cursor.at(row))),
+    internOperationClass(classNumbers, model.effectKey(cursor.at(row))),
   );
   const { rows, classOf } = numbered;
   const operations: Operation[] = [];
@@ -316,7 +321,7 @@ function* compileGeneric(table: Table, model: Model): Generator<Slice, SearchPro
  * The maximum number of overlapping pairs to test for commutativity. With more overlaps, the search
  * would not finish in time anyway.
  */
-const PAIRS_MAX = 4_000_000;
+const COMMUTATIVITY_PAIRS_MAX = 4_000_000;
 const PAIRS_PER_SLICE = 50_000;
 
 function* findCommutingOperations(
@@ -345,7 +350,7 @@ function* findCommutingOperations(
     const begin = invoke[operation] as number;
     open = open.filter((other) => (returns[other] as number) > begin);
     pairs += open.length;
-    if (pairs > PAIRS_MAX) return undefined;
+    if (pairs > COMMUTATIVITY_PAIRS_MAX) return undefined;
     for (const other of open) {
       if (commute(other, operation)) continue;
       commutesWithConcurrent[operation] = 0;
@@ -366,7 +371,7 @@ function completedRows(table: Table): Int32Array {
   return rows;
 }
 
-function classNumber<T>(numbers: Map<T, number>, text: T): number {
+function internOperationClass<T>(numbers: Map<T, number>, text: T): number {
   const known = numbers.get(text);
   if (known !== undefined) return known;
   numbers.set(text, numbers.size);
@@ -416,6 +421,6 @@ function* numberOperations(
 }
 
 /** Converts operation numbers to table rows. */
-export function toRows(problem: SearchProblem, order: ArrayLike<number>): Int32Array {
+export function operationsToRows(problem: SearchProblem, order: ArrayLike<number>): Int32Array {
   return Int32Array.from(order, (operation) => problem.rows[operation] as number);
 }

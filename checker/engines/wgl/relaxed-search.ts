@@ -39,7 +39,7 @@ export class RelaxedSearch {
       problem.crashedRuns,
       ({ first }) => problem.values?.produces[first] ?? NONE,
     );
-    this.#countingModes = new Uint8Array(this.#producedStates.length).fill(UNCOUNTED);
+    this.#countingModes = new Uint8Array(this.#producedStates.length).fill(COUNTING_MODE_NONE);
     this.#search = this.#startSearch(this.#countingModes);
   }
 
@@ -56,35 +56,38 @@ export class RelaxedSearch {
   advance(steps: number): SearchResult | undefined {
     const result = this.#search.advance(steps);
     if (result?.type !== 'overused') return result;
-    this.#refine(result.runs);
-    const single = (this.#pendingStates ??= this.#statesCounted()).shift();
+    this.#refineCountingModes(result.runs);
+    const single = (this.#pendingStates ??= this.#listCountedStates()).shift();
     const countingModes =
       single === undefined
         ? this.#countingModes
         : this.#producedStates.map((produced) =>
-            produced === single ? COUNTED_PER_STATE : UNCOUNTED,
+            produced === single ? COUNTED_PER_STATE : COUNTING_MODE_NONE,
           );
     this.#search = this.#startSearch(countingModes);
     return undefined;
   }
 
-  #refine(overused: readonly number[]): void {
+  #refineCountingModes(overused: readonly number[]): void {
     const together = new Set<number>();
     for (const run of overused) {
       const produced = this.#producedStates[run] as number;
-      if (this.#countingModes[run] === UNCOUNTED && !together.has(produced)) together.add(produced);
+      if (this.#countingModes[run] === COUNTING_MODE_NONE && !together.has(produced))
+        together.add(produced);
       // Count the groups of one state separately only after every state has had its own search.
       else if (this.#pendingStates?.length === 0) this.#countingModes[run] = COUNTED_PER_RUN;
     }
     for (const [run, produced] of this.#producedStates.entries()) {
-      if (this.#countingModes[run] === UNCOUNTED && together.has(produced))
+      if (this.#countingModes[run] === COUNTING_MODE_NONE && together.has(produced))
         this.#countingModes[run] = COUNTED_PER_STATE;
     }
   }
 
-  #statesCounted(): number[] {
+  #listCountedStates(): number[] {
     return [
-      ...new Set(this.#producedStates.filter((_, run) => this.#countingModes[run] !== UNCOUNTED)),
+      ...new Set(
+        this.#producedStates.filter((_, run) => this.#countingModes[run] !== COUNTING_MODE_NONE),
+      ),
     ];
   }
 
@@ -93,7 +96,7 @@ export class RelaxedSearch {
     const poolOfState = new Map<number, number>();
     let pools = 0;
     const numbers = Int32Array.from(this.#producedStates, (produced, run) => {
-      if (countingModes[run] === UNCOUNTED) return NONE;
+      if (countingModes[run] === COUNTING_MODE_NONE) return NONE;
       if (countingModes[run] === COUNTED_PER_RUN) return pools++;
       const known = poolOfState.get(produced);
       if (known !== undefined) return known;
@@ -104,6 +107,6 @@ export class RelaxedSearch {
   }
 }
 
-const UNCOUNTED = 0;
+const COUNTING_MODE_NONE = 0;
 const COUNTED_PER_STATE = 1;
 const COUNTED_PER_RUN = 2;

@@ -6,14 +6,14 @@ import { kv } from '../../models/kv.ts';
 import type { Model } from '../../models/model.ts';
 import type { Operation } from '../../history/history.ts';
 import { Table } from '../../history/table.ts';
-import { largerOptions, modelNamed, weakenOthers } from '../../testing/agreement.ts';
+import { largeHistoryArbitrary, modelNamed, forgetOtherOutcomes } from '../../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { mulberry32 } from '../../testing/generate.ts';
 import { scaleRuns } from '../../testing/runs.ts';
 import { simulate, type SimulateOptions } from '../../testing/simulate.ts';
 import type { Decision } from '../decision.ts';
 import { RelaxedSearch } from './relaxed-search.ts';
-import { compileSearchProblem, toRows } from './problem.ts';
+import { compileSearchProblem, operationsToRows } from './problem.ts';
 import { wglEngine } from './search.ts';
 import { WglSearch } from './wgl.ts';
 
@@ -91,7 +91,7 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
         if (search.evicted > 0) seen.forgotten++;
         expect(result.type).toBe(expected ? 'linearizable' : 'not-linearizable');
         if (result.type !== 'linearizable') return;
-        const witness = toRows(problem, result.order).map((row) => table.id(row));
+        const witness = operationsToRows(problem, result.order).map((row) => table.id(row));
         expect(verifyWitness(table, model, witness)).toBeUndefined();
       }),
       { numRuns: 1_000 },
@@ -104,7 +104,7 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
   test('an unfinished search has a legal order of all operations that completed before the blocking one', () => {
     let cut = 0;
     fc.assert(
-      fc.property(largerOptions(name), fc.nat(60), (options, steps) => {
+      fc.property(largeHistoryArbitrary(name), fc.nat(60), (options, steps) => {
         const operations = simulate(options);
         const table = Table.of(operations);
         const problem = compileSearchProblem(table, model);
@@ -115,7 +115,7 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
         cut++;
         const rank = problem.return[deepest.blocked] as number;
         const prefix = takePrefix(table, rank, (each) => model.isReadOnly(each));
-        const ids = toRows(problem, deepest.order).map((row) => table.id(row));
+        const ids = operationsToRows(problem, deepest.order).map((row) => table.id(row));
         // The order may also contain pending reads, which are not part of the prefix.
         const known = new Set(prefix.map(({ id }) => id));
         const witness = ids.filter((id) => known.has(id));
@@ -185,7 +185,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
             if (search.rounds > 3) seen.alone++;
             expect(result.type).toBe(expected ? 'linearizable' : 'not-linearizable');
             if (result.type !== 'linearizable') return;
-            const witness = toRows(problem, result.order).map((row) => table.id(row));
+            const witness = operationsToRows(problem, result.order).map((row) => table.id(row));
             expect(verifyWitness(table, model, witness)).toBeUndefined();
           },
         ),
@@ -217,7 +217,7 @@ test('the search reports a read of a never-written value as a single-operation c
         conflict: [at],
         byRank: table.return[at],
       });
-      const rest = weakenOthers(table, model, (row) => row === at);
+      const rest = forgetOtherOutcomes(table, model, (row) => row === at);
       expect(isLinearizableByBruteForce(rest, 'cas-register')).toBe(false);
       refuted++;
     }),

@@ -1,5 +1,5 @@
 import { RelaxedSearch } from './relaxed-search.ts';
-import { compileInSlices, toRows, type SearchProblem } from './problem.ts';
+import { compileProblemInSlices, operationsToRows, type SearchProblem } from './problem.ts';
 import { within, type Slice } from '../run.ts';
 import { WglSearch, type SearchResult } from './wgl.ts';
 import type { Model } from '../../models/model.ts';
@@ -18,7 +18,7 @@ export const wglEngine: Engine = {
  * those rarely need backtracking. Counting steps instead of time makes the strategy independent of
  * the machine.
  */
-function expectedSteps(operations: number): number {
+function expectedSearchSteps(operations: number): number {
   return EXPECTED_STEPS_BASE + EXPECTED_STEPS_PER_OPERATION * operations;
 }
 
@@ -36,17 +36,17 @@ const STEPS_PER_SLICE_WITH_MODEL = 1_000;
  * The second uses relaxed counting and is good at refuting.
  */
 function* decideBySearch(table: Table, model: Model, budget: Budget): Generator<Slice, Decision> {
-  const problem = (yield* within(budget, compileInSlices(table, model)))?.result;
+  const problem = (yield* within(budget, compileProblemInSlices(table, model)))?.result;
   if (problem === undefined) return { type: 'unknown', reason: 'time', provenRank: 0 };
   const isCounting = problem.values !== undefined && problem.crashedRuns.length > 0;
   const share = isCounting ? budget.memoryBytesMax / 2 : budget.memoryBytesMax;
   const search = new WglSearch(problem, { memoryBytesMax: share });
   const steps = problem.space === undefined ? STEPS_PER_SLICE : STEPS_PER_SLICE_WITH_MODEL;
-  const relaxAfterSteps = expectedSteps(problem.size);
+  const relaxAfterSteps = expectedSearchSteps(problem.size);
   let relaxed: RelaxedSearch | undefined;
   for (;;) {
     const result = search.advance(steps) ?? relaxed?.advance(steps);
-    if (result !== undefined) return toDecision(problem, search, result);
+    if (result !== undefined) return searchResultToDecision(problem, search, result);
     if (isCounting && search.steps >= relaxAfterSteps)
       relaxed ??= new RelaxedSearch(problem, share);
     const bytes = search.bytes + (relaxed?.bytes ?? 0);
@@ -56,9 +56,13 @@ function* decideBySearch(table: Table, model: Model, budget: Budget): Generator<
   }
 }
 
-function toDecision(problem: SearchProblem, search: WglSearch, result: SearchResult): Decision {
+function searchResultToDecision(
+  problem: SearchProblem,
+  search: WglSearch,
+  result: SearchResult,
+): Decision {
   if (result.type === 'linearizable') {
-    return { type: 'linearizable', order: toRows(problem, result.order) };
+    return { type: 'linearizable', order: operationsToRows(problem, result.order) };
   }
   if (result.type === 'unknown') return unknownDecision(problem, search, result.reason);
   const refuted = { type: 'not-linearizable' } as const;

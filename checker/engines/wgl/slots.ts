@@ -4,10 +4,10 @@ import type { Decision, NotLinearizable } from '../decision.ts';
 import type { Slice } from '../run.ts';
 
 /** The slot of a crashed operation that is omitted because no other operation needs it. */
-export const LEFT_OUT = -1;
+export const OMITTED_OPERATION_SLOT = -1;
 
 /** Assigns slots to operations such that an order is legal iff its slots never decrease. */
-export interface Slots {
+export interface OrderSlotAssignment {
   /** The slot of each operation, from 0, or LEFT_OUT. */
   readonly slot: Int32Array;
   /** 1 for each operation that may also take any later slot. */
@@ -38,16 +38,16 @@ export type SlotOrderResult =
  *
  * @param slots - the slots of flexible operations are updated in place
  */
-export function placeInSlots(table: Table, slots: Slots): SlotOrderResult {
+export function findOrderBySlots(table: Table, slots: OrderSlotAssignment): SlotOrderResult {
   const { events } = table;
   const { slot, isFlexible } = slots;
-  let greatest = LEFT_OUT;
+  let greatest = OMITTED_OPERATION_SLOT;
   let before = -1;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
     const row = event >>> 1;
     const rowSlot = slot[row] as number;
-    if (rowSlot === LEFT_OUT) continue;
+    if (rowSlot === OMITTED_OPERATION_SLOT) continue;
     if ((event & 1) === 1) {
       if (rowSlot <= greatest) continue;
       greatest = rowSlot;
@@ -61,15 +61,15 @@ export function placeInSlots(table: Table, slots: Slots): SlotOrderResult {
 }
 
 /** Sorts rows by slot with a stable counting sort, which preserves their invocation order. */
-function sortBySlot({ slot, last }: Slots): Int32Array {
+function sortBySlot({ slot, last }: OrderSlotAssignment): Int32Array {
   const begin = new Int32Array(last + 2);
   for (const rowSlot of slot)
-    if (rowSlot !== LEFT_OUT) begin[rowSlot + 1] = (begin[rowSlot + 1] as number) + 1;
+    if (rowSlot !== OMITTED_OPERATION_SLOT) begin[rowSlot + 1] = (begin[rowSlot + 1] as number) + 1;
   for (let i = 1; i < begin.length; i++) begin[i] = (begin[i] as number) + (begin[i - 1] as number);
   const order = new Int32Array(begin[last + 1] as number);
   for (let row = 0; row < slot.length; row++) {
     const rowSlot = slot[row] as number;
-    if (rowSlot === LEFT_OUT) continue;
+    if (rowSlot === OMITTED_OPERATION_SLOT) continue;
     const at = begin[rowSlot] as number;
     order[at] = row;
     begin[rowSlot] = at + 1;

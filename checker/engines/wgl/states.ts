@@ -38,7 +38,7 @@ export class StateInterner {
       const known = this.#strings.get(value);
       if (known !== undefined) return known;
       this.#strings.set(value, this.#values.length);
-      return this.#add(value, 0);
+      return this.#addState(value, 0);
     }
     const hash = hashJson(value);
     let slot = hash & (this.#table.length - 1);
@@ -49,12 +49,12 @@ export class StateInterner {
       slot = (slot + 1) & (this.#table.length - 1);
     }
     this.#table[slot] = this.#values.length + 1;
-    const number = this.#add(value, hash);
+    const number = this.#addState(value, hash);
     if (this.#values.length * 2 > this.#table.length) this.#rehash();
     return number;
   }
 
-  #add(value: Json, hash: number): number {
+  #addState(value: Json, hash: number): number {
     const number = this.#values.push(value) - 1;
     if (number === this.#hashes.length) {
       const larger = new Int32Array(this.#hashes.length * 2);
@@ -62,7 +62,7 @@ export class StateInterner {
       this.#hashes = larger;
     }
     this.#hashes[number] = hash;
-    const bytes = bytesOf(value);
+    const bytes = estimateJsonBytes(value);
     this.#sizes.push(bytes);
     this.#bytes += bytes;
     return number;
@@ -85,40 +85,40 @@ function hashJson(value: Json): number {
   if (value === null) return 0x2545f491;
   if (typeof value === 'boolean') return value ? 0x3c6ef372 : 0x1f83d9ab;
   if (typeof value === 'number') {
-    return mix(0x5be0cd19, Number.isInteger(value) ? value | 0 : Math.fround(value) * 1e6);
+    return mixHash(0x5be0cd19, Number.isInteger(value) ? value | 0 : Math.fround(value) * 1e6);
   }
   if (typeof value === 'string') {
     let hash = 0x811c9dc5;
-    for (let i = 0; i < value.length; i++) hash = mix(hash, value.charCodeAt(i));
+    for (let i = 0; i < value.length; i++) hash = mixHash(hash, value.charCodeAt(i));
     return hash;
   }
   if (isArray(value)) {
     let hash = 0x6a09e667;
-    for (const element of value) hash = mix(hash, hashJson(element));
+    for (const element of value) hash = mixHash(hash, hashJson(element));
     return hash;
   }
   // Member order is irrelevant, so the hashes of the members are summed.
   let sum = 0;
   for (const key of Object.keys(value)) {
-    sum = (sum + mix(hashJson(key), hashJson(value[key] ?? null))) | 0;
+    sum = (sum + mixHash(hashJson(key), hashJson(value[key] ?? null))) | 0;
   }
-  return mix(0x510e527f, sum);
+  return mixHash(0x510e527f, sum);
 }
 
-function mix(hash: number, value: number): number {
+function mixHash(hash: number, value: number): number {
   const mixed = Math.imul((hash ^ value) | 0, 0x5bd1e995);
   return mixed ^ (mixed >>> 15);
 }
 
-function bytesOf(value: Json): number {
+function estimateJsonBytes(value: Json): number {
   if (typeof value === 'string') return 48 + value.length;
   if (value === null || typeof value !== 'object') return 16;
   let bytes = 48;
   if (isArray(value)) {
-    for (const element of value) bytes += bytesOf(element);
+    for (const element of value) bytes += estimateJsonBytes(element);
     return bytes;
   }
-  for (const key of Object.keys(value)) bytes += 16 + bytesOf(value[key] ?? null);
+  for (const key of Object.keys(value)) bytes += 16 + estimateJsonBytes(value[key] ?? null);
   return bytes;
 }
 
@@ -136,17 +136,17 @@ export class TransitionCache {
   /** Returns the cached next state, or undefined on a cache miss. */
   get(state: number, operationClass: number): number | undefined {
     const table = this.#table;
-    const at = this.#find(state, operationClass);
+    const at = this.#findHashSlot(state, operationClass);
     return table[at] === 0 ? undefined : table[at + 2];
   }
 
   set(state: number, operationClass: number, next: number): void {
-    const at = this.#find(state, operationClass);
+    const at = this.#findHashSlot(state, operationClass);
     if (this.#table[at] === 0) this.#entries++;
     this.#table[at] = state + 1;
     this.#table[at + 1] = operationClass;
     this.#table[at + 2] = next;
-    if (this.#entries * 6 > this.#table.length) this.#grow();
+    if (this.#entries * 6 > this.#table.length) this.#growHashTable();
   }
 
   clear(): void {
@@ -154,7 +154,7 @@ export class TransitionCache {
     this.#entries = 0;
   }
 
-  #find(state: number, operationClass: number): number {
+  #findHashSlot(state: number, operationClass: number): number {
     const hash = Math.imul(Math.imul(state + 1, 0x85ebca6b) ^ operationClass, 0xc2b2ae35);
     let slot = (hash ^ (hash >>> 15)) & this.#mask;
     for (;;) {
@@ -165,7 +165,7 @@ export class TransitionCache {
     }
   }
 
-  #grow(): void {
+  #growHashTable(): void {
     const old = this.#table;
     this.#entries = 0;
     this.#table = new Int32Array(old.length * 2);

@@ -7,7 +7,7 @@ import { Table } from '../../history/table.ts';
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { generateHistory, mulberry32, type GenerateOptions } from '../../testing/generate.ts';
 import { scaleRuns } from '../../testing/runs.ts';
-import { compileSearchProblem, collectOverwrites } from './problem.ts';
+import { compileSearchProblem, collectRowEffects } from './problem.ts';
 import { findWriteShortage, type WriteShortage } from './visits.ts';
 import { WglSearch } from './wgl.ts';
 
@@ -51,7 +51,7 @@ function generateCorruptedHistory({ damages, ...options }: HistoryShape): readon
 function find(table: Table, model: HistoryShape['model']): WriteShortage | undefined {
   const { initial, ...rest } = defined(MODELS.get(model), 'a model');
   const overwrites = defined(
-    collectOverwrites(table, { initial, ...rest }),
+    collectRowEffects(table, { initial, ...rest }),
     'the effects of register operations',
   );
   return findWriteShortage(table, overwrites, table.columns.values.id(initial));

@@ -3,7 +3,7 @@ import { NONE, Numbering } from '../numbering.ts';
 import { NO_VALUE, type Overwrites } from './problem.ts';
 
 /** The maximum size of a reported conflict. A larger one does not help to explain the violation. */
-const CONFLICT_MAX = 100;
+const CONFLICT_OPERATIONS_MAX = 100;
 
 /** A prefix of the history with too few writes to explain the observed values. */
 export interface WriteShortage {
@@ -55,7 +55,7 @@ export function findWriteShortage(
   const sinceApart = new Int32Array(count).fill(NONE);
   const visits = new Int32Array(count);
   // The new visits in completion order. They never outnumber the crashed mutations.
-  const newVisits: NewVisit[] = [];
+  const newVisits: OpNeedingCrashedWrite[] = [];
   sinceMade[0] = 0;
   let invoked = 0;
   for (let rank = 0; rank < events.length; rank++) {
@@ -83,7 +83,7 @@ export function findWriteShortage(
         const needed = (visits[value] as number) + 1;
         if (needed > (crashed[value] as number)) {
           const those = newVisits.filter((each) => each.value === value);
-          return { rank, conflict: buildConflict(table, produced, those) };
+          return { rank, conflict: collectConflictingOps(table, produced, those) };
         }
         visits[value] = needed;
       }
@@ -97,7 +97,7 @@ export function findWriteShortage(
 }
 
 /** An operation whose observed value can only be explained by one more crashed mutation. */
-interface NewVisit {
+interface OpNeedingCrashedWrite {
   readonly row: number;
   readonly value: number;
   /** The ranks of two completions that prove that earlier writes of the value were overwritten. */
@@ -110,10 +110,10 @@ interface NewVisit {
  *
  * @param visits - the new visits to one value, which outnumber its crashed mutations by one
  */
-function buildConflict(
+function collectConflictingOps(
   table: Table,
   produced: Int32Array,
-  visits: NewVisit[],
+  visits: OpNeedingCrashedWrite[],
 ): number[] | undefined {
   const { events, invoke, return: returns, size } = table;
   const rows = new Set<number>();
@@ -128,7 +128,7 @@ function buildConflict(
   for (let row = 0; row < size && (invoke[row] as number) < end; row++) {
     if (produced[row] !== last?.value || returns[row] === NEVER) continue;
     rows.add(row);
-    if (rows.size > CONFLICT_MAX) return undefined;
+    if (rows.size > CONFLICT_OPERATIONS_MAX) return undefined;
   }
   return [...rows].toSorted((a, b) => a - b);
 }

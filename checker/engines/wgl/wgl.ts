@@ -3,7 +3,7 @@ import { CrashedOperationCounter } from './crashed.ts';
 import { ConfigurationCache } from './memo.ts';
 import { NONE } from '../numbering.ts';
 import type { StateEffects, SearchProblem } from './problem.ts';
-import { trailToOrder, layOutEvents, findObservableWrites } from './event-layout.ts';
+import { trailToLinearization, layOutEvents, findObservableWrites } from './event-layout.ts';
 
 export type SearchResult =
   /** `order` is a legal order of all completed operations and the crashed ones that they need. */
@@ -59,7 +59,7 @@ export interface SearchOptions {
  * requires no state, unlike a CAS. A pending blind write is *fresh* if, since its invocation, no
  * blind write was placed and the state never equalled its value. A blind write that is not fresh
  * may be omitted from the remaining operations: it can take effect unobserved directly before that
- * other write, or in that state, and `trailToOrder` inserts it there. From here on, *alive* means
+ * other write, or in that state, and `trailToLinearization` inserts it there. From here on, *alive* means
  * that some legal order places all remaining operations, except possibly some writes that are not
  * fresh.
  *
@@ -136,7 +136,7 @@ export class WglSearch {
   readonly #bestOfClass: Int32Array;
   readonly #stampOfClass: Int32Array;
   readonly #stampOfNeed: Int32Array;
-  /** The worklist of states whose producers `#findNeeds` has yet to examine. */
+  /** The worklist of states whose producers `#markRequiredStates` has yet to examine. */
   readonly #needsFound: Int32Array;
   #stamp = 0;
 
@@ -185,14 +185,14 @@ export class WglSearch {
     this.#demand = new Int32Array(states);
     this.#forbidden = new Int32Array(states);
     this.#supply = new Int32Array(states);
-    for (let i = 0; i < size; i++) this.#count(i, 1);
+    for (let i = 0; i < size; i++) this.#adjustUnplacedCounts(i, 1);
     this.#stampOfNeed = new Int32Array(states);
     this.#needsFound = new Int32Array(states);
     this.#bestOfClass = new Int32Array(problem.classes);
     this.#stampOfClass = new Int32Array(problem.classes);
     this.#stride = FRAME_HEADER_WORDS + 2 * wordCount;
     this.#frames = new Int32Array(64 * this.#stride);
-    const bytes = this.#fixedBytes();
+    const bytes = this.#fixedMemoryBytes();
     const share = problem.space === undefined ? 1 : 1 / 2;
     this.#reads = new Int32Array(wordCount);
     this.#writes = new Int32Array(wordCount);
@@ -201,9 +201,9 @@ export class WglSearch {
     const { used, guards } = this.#crashed;
     const configuration = { key: this.#key, constraints: this.#constraints, used, guards };
     this.#memo = new ConfigurationCache(configuration, (this.#memoryBytesMax - bytes) * share);
-    const unsatisfiable = this.#isLookingAhead ? this.#findUnsatisfiable() : NONE;
+    const unsatisfiable = this.#isLookingAhead ? this.#findUnsatisfiableOp() : NONE;
     if (unsatisfiable === NONE) {
-      this.#enter(problem.initial);
+      this.#enterConfiguration(problem.initial);
     } else {
       this.#unsatisfiable = unsatisfiable;
       this.#result = { type: 'not-linearizable' };
@@ -217,7 +217,7 @@ export class WglSearch {
 
   /** The memory use in bytes. It may exceed the limit if eviction cannot free enough. */
   get bytes(): number {
-    return this.#fixedBytes() + this.#memo.bytes + (this.#problem.space?.bytes ?? 0);
+    return this.#fixedMemoryBytes() + this.#memo.bytes + (this.#problem.space?.bytes ?? 0);
   }
 
   /** The number of configurations evicted from the cache to save memory. */
@@ -239,7 +239,10 @@ export class WglSearch {
    */
   get deepest(): { readonly blocked: number; readonly order: readonly number[] } | undefined {
     if (this.#blocked === NONE) return undefined;
-    const order = trailToOrder(this.#problem, this.#deepest.subarray(0, this.#deepestLength));
+    const order = trailToLinearization(
+      this.#problem,
+      this.#deepest.subarray(0, this.#deepestLength),
+    );
     return { blocked: this.#blocked, order: [...order] };
   }
 
@@ -270,23 +273,23 @@ export class WglSearch {
         break;
       }
       const frame = (this.#depth - 1) * this.#stride;
-      this.#restore(frame);
-      const at = this.#frames[frame + CANDIDATE] as number;
-      if (at === this.#frames[frame + CANDIDATES_END]) {
-        this.#candidatesLength = this.#frames[frame + CANDIDATES_BEGIN] as number;
+      this.#backtrackToFrame(frame);
+      const at = this.#frames[frame + FRAME_CANDIDATE_OFFSET] as number;
+      if (at === this.#frames[frame + CANDIDATES_END_OFFSET]) {
+        this.#candidatesLength = this.#frames[frame + CANDIDATES_START_OFFSET] as number;
         this.#depth--;
         continue;
       }
-      this.#frames[frame + CANDIDATE] = at + 1;
+      this.#frames[frame + FRAME_CANDIDATE_OFFSET] = at + 1;
       const candidate = this.#candidates[at] as number;
-      const state = this.#frames[frame + STATE] as number;
+      const state = this.#frames[frame + FRAME_STATE_OFFSET] as number;
       if (candidate < 0) {
-        this.#leaveOut(~candidate);
-        this.#enter(state, true);
+        this.#deferBlindWrite(~candidate);
+        this.#enterConfiguration(state, true);
       } else {
         const next = this.#problem.transition(state, candidate);
-        this.#place(candidate);
-        this.#enter(next, next === state);
+        this.#linearizeOperation(candidate);
+        this.#enterConfiguration(next, next === state);
       }
     }
     return this.#result;
@@ -296,13 +299,13 @@ export class WglSearch {
    * Enters a new configuration: places the legal reads, advances to the next completion of an
    * unplaced operation and, unless the configuration is cached, collects the steps to try.
    */
-  #enter(state: number, isSameState = false): void {
+  #enterConfiguration(state: number, isSameState = false): void {
     this.#steps++;
     this.#work += this.#workPerStep;
     if (!isSameState) this.#onStateChange(state);
-    const blocked = this.#advancePosition(state);
+    const blocked = this.#advanceToNextReturn(state);
     if (blocked === NONE) {
-      const order = trailToOrder(this.#problem, this.#trail.subarray(0, this.#trailLength));
+      const order = trailToLinearization(this.#problem, this.#trail.subarray(0, this.#trailLength));
       const runs = this.#crashed.isExact ? [] : this.#crashed.assign(order);
       this.#result =
         runs.length === 0 ? { type: 'linearizable', order } : { type: 'overused', runs };
@@ -312,11 +315,11 @@ export class WglSearch {
     const isNew = this.#memo.add(this.#position, this.#canonicalState(state));
     this.#work += this.#memo.takeWork();
     if (!isNew) return;
-    if (this.#unplacedCount === 1) this.#recordEnd(state);
+    if (this.#unplacedCount === 1) this.#recordFinalState(state);
     this.#recordProgress(blocked);
     const begin = this.#candidatesLength;
-    if (this.#mayOmitWrites) this.#collectUseful(state, blocked);
-    else this.#collect(state, blocked);
+    if (this.#mayOmitWrites) this.#collectUsefulMutations(state, blocked);
+    else this.#collectCandidates(state, blocked);
     this.#pushFrame(state, begin);
   }
 
@@ -330,7 +333,7 @@ export class WglSearch {
         bits ^= bit;
         const operation = this.#occupant[32 * word + 31 - Math.clz32(bit)] as number;
         if (isReadOnly[operation] === 1) {
-          if (this.#fits(state, operation)) this.#place(operation);
+          if (this.#isLegalInState(state, operation)) this.#linearizeOperation(operation);
         } else if (this.#mayOmitWrites && this.#isBlindWriteOf(operation, state)) {
           this.#fresh[word] = (this.#fresh[word] as number) & ~bit;
         }
@@ -339,7 +342,7 @@ export class WglSearch {
   }
 
   /** Advances to the next completion of an unplaced operation. Returns it, or NONE at the end. */
-  #advancePosition(state: number): number {
+  #advanceToNextReturn(state: number): number {
     const { isReadOnly } = this.#problem;
     const events = this.#events;
     for (; this.#position < events.length; this.#position++) {
@@ -352,16 +355,16 @@ export class WglSearch {
         const isOpen = ((this.#open[word] as number) & bit) !== 0;
         if (
           isOpen &&
-          !(this.#mayOmitWrites && this.#returnsUnobserved(state, operation, word, bit))
+          !(this.#mayOmitWrites && this.#settleUnobservedWrite(state, operation, word, bit))
         ) {
           return operation;
         }
-        this.#vacate(slot);
+        this.#vacateSlot(slot);
         continue;
       }
-      this.#occupy(slot, operation);
-      if (isReadOnly[operation] === 1 && this.#fits(state, operation)) {
-        this.#record(operation, operation);
+      this.#occupySlot(slot, operation);
+      if (isReadOnly[operation] === 1 && this.#isLegalInState(state, operation)) {
+        this.#appendToTrail(operation, operation);
         continue;
       }
       this.#open[word] = (this.#open[word] as number) | bit;
@@ -376,7 +379,7 @@ export class WglSearch {
     return NONE;
   }
 
-  #occupy(slot: number, operation: number): void {
+  #occupySlot(slot: number, operation: number): void {
     this.#occupant[slot] = operation;
     const bit = 1 << (slot & 31);
     const word = slot >>> 5;
@@ -387,7 +390,7 @@ export class WglSearch {
     }
   }
 
-  #vacate(slot: number): void {
+  #vacateSlot(slot: number): void {
     const mask = ~(1 << (slot & 31));
     this.#reads[slot >>> 5] = (this.#reads[slot >>> 5] as number) & mask;
     this.#writes[slot >>> 5] = (this.#writes[slot >>> 5] as number) & mask;
@@ -416,7 +419,7 @@ export class WglSearch {
    * placed if it writes the current state, and is otherwise omitted, because it can take effect
    * unobserved earlier. Returns false if the search must branch on the write as usual.
    */
-  #returnsUnobserved(state: number, operation: number, word: number, bit: number): boolean {
+  #settleUnobservedWrite(state: number, operation: number, word: number, bit: number): boolean {
     if (!this.#isBlindWrite(operation) || ((this.#fresh[word] as number) & bit) !== 0) return false;
     if (this.#isVisible[operation] !== 0) return false;
     // Many writes may return in one step, and each examines all open operations.
@@ -434,8 +437,8 @@ export class WglSearch {
       }
     }
     if (this.#isLastProducer(state, operation)) return false;
-    if (this.#isBlindWriteOf(operation, state)) this.#place(operation);
-    else this.#leaveOut(operation);
+    if (this.#isBlindWriteOf(operation, state)) this.#linearizeOperation(operation);
+    else this.#deferBlindWrite(operation);
     return true;
   }
 
@@ -455,7 +458,7 @@ export class WglSearch {
   }
 
   /** Collects the mutations to try next: one legal mutation of each class. */
-  #collect(state: number, blocked: number): void {
+  #collectCandidates(state: number, blocked: number): void {
     const { isReadOnly, commutesWithConcurrent, classOf, return: returns } = this.#problem;
     const firstReturn = returns[blocked] as number;
     const stamp = ++this.#stamp;
@@ -468,14 +471,14 @@ export class WglSearch {
         bits ^= bit;
         const operation = this.#occupant[32 * word + 31 - Math.clz32(bit)] as number;
         if (isReadOnly[operation] === 1) continue;
-        const isLegal = this.#fits(state, operation);
+        const isLegal = this.#isLegalInState(state, operation);
         if (commutesWithConcurrent?.[operation] === 1) {
           // A commuting operation that is illegal now will never become legal.
           this.#candidatesLength = begin;
-          if (isLegal) this.#push(operation);
+          if (isLegal) this.#pushCandidate(operation);
           return;
         }
-        if (isLegal) this.#consider(operation, stamp);
+        if (isLegal) this.#considerCandidate(operation, stamp);
       }
     }
     this.#sortByReturn(begin);
@@ -483,7 +486,8 @@ export class WglSearch {
       const operation = this.#crashed.next(run, firstReturn);
       if (operation === NONE || this.#stampOfClass[classOf[operation] as number] === stamp)
         continue;
-      if (this.#fits(state, operation) && this.#isUseful(state, operation)) this.#push(operation);
+      if (this.#isLegalInState(state, operation) && this.#isCrashedOpUseful(state, operation))
+        this.#pushCandidate(operation);
       if (run >= 32 && this.#runsOutOfMemory()) return;
     }
   }
@@ -497,12 +501,12 @@ export class WglSearch {
   }
 
   /** Collects the useful mutations (see the class comment) if no effect depends on the state. */
-  #collectUseful(state: number, blocked: number): void {
+  #collectUsefulMutations(state: number, blocked: number): void {
     const { classOf, isReadOnly, return: returns } = this.#problem;
     const { requires, produces } = this.#values as StateEffects;
     const firstReturn = returns[blocked] as number;
     const stamp = ++this.#stamp;
-    const isLeaving = this.#findNeeds(state, firstReturn, stamp);
+    const isLeaving = this.#markRequiredStates(state, firstReturn, stamp);
     const needs = this.#stampOfNeed;
     const hasFresh = this.#hasFresh();
     let begin = this.#candidatesLength;
@@ -514,9 +518,9 @@ export class WglSearch {
       !this.#isFresh(blocked) &&
       !(hasFresh && produced === state) &&
       !this.#isLastProducer(state, blocked);
-    const isLeftOutLast = mayBeLeftOut && this.#nextRequired(state) === produced;
+    const isLeftOutLast = mayBeLeftOut && this.#nextRequiredState(state) === produced;
     if (mayBeLeftOut && !isLeftOutLast) {
-      this.#push(~blocked);
+      this.#pushCandidate(~blocked);
       begin++;
     }
     for (let word = 0; word < this.#open.length; word++) {
@@ -537,23 +541,23 @@ export class WglSearch {
             ? hasFresh && (needs[next] === stamp || operation === blocked)
             : needs[next] === stamp || isLeaving || operation === blocked;
         if (isUseful) this.#considerUnlessDead(state, operation, stamp);
-        else this.#excludeClass(classOf[operation] as number, stamp);
+        else this.#excludeOperationClass(classOf[operation] as number, stamp);
       }
     }
     this.#sortByReturn(begin);
-    if (isLeftOutLast) this.#push(~blocked);
+    if (isLeftOutLast) this.#pushCandidate(~blocked);
     for (let run = 0; run < this.#crashed.runs; run++) {
       const operation = this.#crashed.next(run, firstReturn);
       if (operation === NONE || this.#stampOfClass[classOf[operation] as number] === stamp)
         continue;
       const next = produces[operation] as number;
-      if (!this.#fits(state, operation)) continue;
+      if (!this.#isLegalInState(state, operation)) continue;
       if (
         next === state ? !hasFresh || needs[next] !== stamp : needs[next] !== stamp && !isLeaving
       ) {
         continue;
       }
-      if (!this.#isDeadEnd(state, operation)) this.#push(operation);
+      if (!this.#isDeadEnd(state, operation)) this.#pushCandidate(operation);
     }
   }
 
@@ -561,7 +565,7 @@ export class WglSearch {
    * Marks the states that open operations require, and the states that crashed operations need to
    * produce those. Returns true if an open operation forbids the current state.
    */
-  #findNeeds(state: number, firstReturn: number, stamp: number): boolean {
+  #markRequiredStates(state: number, firstReturn: number, stamp: number): boolean {
     const { requires, forbids } = this.#values as StateEffects;
     const needs = this.#stampOfNeed;
     const found = this.#needsFound;
@@ -596,7 +600,7 @@ export class WglSearch {
   }
 
   /** Returns the state that the next returning operations require, or NONE if it is current. */
-  #nextRequired(state: number): number {
+  #nextRequiredState(state: number): number {
     const { requires } = this.#values as StateEffects;
     const end = Math.min(this.#events.length, this.#position + LOOK_AHEAD_EVENTS);
     for (let at = this.#position + 1; at < end; at++) {
@@ -619,7 +623,7 @@ export class WglSearch {
     return ((this.#open[slot >>> 5] as number) & (1 << (slot & 31))) !== 0;
   }
 
-  #fits(state: number, operation: number): boolean {
+  #isLegalInState(state: number, operation: number): boolean {
     const values = this.#values;
     if (values === undefined) return this.#problem.transition(state, operation) !== NONE;
     const required = values.requires[operation] as number;
@@ -671,7 +675,7 @@ export class WglSearch {
    * Returns false for a crashed operation that can be omitted: it does not change the state, or no
    * operation requires the new state or forbids the old one.
    */
-  #isUseful(state: number, operation: number): boolean {
+  #isCrashedOpUseful(state: number, operation: number): boolean {
     const values = this.#values;
     if (values === undefined) return true;
     const produced = values.produces[operation] as number;
@@ -684,7 +688,7 @@ export class WglSearch {
   }
 
   /** Returns a completed operation that requires a state that is never produced, or NONE. */
-  #findUnsatisfiable(): number {
+  #findUnsatisfiableOp(): number {
     const { completed, initial } = this.#problem;
     const values = this.#values;
     if (values === undefined) return NONE;
@@ -696,11 +700,11 @@ export class WglSearch {
   }
 
   #considerUnlessDead(state: number, operation: number, stamp: number): void {
-    if (!this.#isDeadEnd(state, operation)) this.#consider(operation, stamp);
+    if (!this.#isDeadEnd(state, operation)) this.#considerCandidate(operation, stamp);
   }
 
   /** Adds a candidate step. Of interchangeable operations, only the first to return is kept. */
-  #consider(operation: number, stamp: number): void {
+  #considerCandidate(operation: number, stamp: number): void {
     const { classOf, return: returns } = this.#problem;
     const operationClass = classOf[operation] as number;
     const at =
@@ -710,7 +714,7 @@ export class WglSearch {
     if (at === NONE) {
       this.#stampOfClass[operationClass] = stamp;
       this.#bestOfClass[operationClass] = this.#candidatesLength;
-      this.#push(operation);
+      this.#pushCandidate(operation);
     } else if (
       (returns[operation] as number) < (returns[this.#candidates[at] as number] as number)
     ) {
@@ -719,13 +723,13 @@ export class WglSearch {
   }
 
   /** Excludes all operations of a class from the candidates, including crashed ones. */
-  #excludeClass(operationClass: number, stamp: number): void {
+  #excludeOperationClass(operationClass: number, stamp: number): void {
     if (this.#stampOfClass[operationClass] === stamp) return;
     this.#stampOfClass[operationClass] = stamp;
     this.#bestOfClass[operationClass] = NONE;
   }
 
-  #push(operation: number): void {
+  #pushCandidate(operation: number): void {
     if (this.#candidatesLength === this.#candidates.length) {
       this.#candidates = doubleCapacity(this.#candidates);
     }
@@ -736,7 +740,7 @@ export class WglSearch {
   #sortByReturn(begin: number): void {
     const { return: returns } = this.#problem;
     const items = this.#candidates;
-    if (this.#candidatesLength - begin > INSERTION_SORT_MAX) {
+    if (this.#candidatesLength - begin > INSERTION_SORT_SIZE_MAX) {
       const many = items.subarray(begin, this.#candidatesLength);
       many.sort((a, b) => (returns[a] as number) - (returns[b] as number));
       this.#work += 16 * many.length;
@@ -754,30 +758,30 @@ export class WglSearch {
   }
 
   /** Appends a pending or crashed operation to the order. */
-  #place(operation: number): void {
-    this.#record(operation, operation);
+  #linearizeOperation(operation: number): void {
+    this.#appendToTrail(operation, operation);
     if (this.#mayOmitWrites && this.#isBlindWrite(operation)) this.#fresh.fill(0);
     if (operation < this.#problem.completed) {
-      this.#close(operation);
+      this.#clearOpenSlot(operation);
       return;
     }
     this.#crashed.take(operation);
   }
 
-  /** Lets a pending write return without being placed. `trailToOrder` inserts it later. */
-  #leaveOut(operation: number): void {
-    this.#record(operation, ~operation);
-    this.#close(operation);
+  /** Lets a pending write return without being placed. `trailToLinearization` inserts it later. */
+  #deferBlindWrite(operation: number): void {
+    this.#appendToTrail(operation, ~operation);
+    this.#clearOpenSlot(operation);
   }
 
-  #close(operation: number): void {
+  #clearOpenSlot(operation: number): void {
     const slot = this.#slotOf[operation] as number;
     const mask = ~(1 << (slot & 31));
     this.#open[slot >>> 5] = (this.#open[slot >>> 5] as number) & mask;
     this.#fresh[slot >>> 5] = (this.#fresh[slot >>> 5] as number) & mask;
   }
 
-  #record(operation: number, entry: number): void {
+  #appendToTrail(operation: number, entry: number): void {
     if (this.#trailLength === this.#trail.length) {
       // Under relaxed counting, a crashed operation may appear several times.
       this.#trail = doubleCapacity(this.#trail);
@@ -787,7 +791,7 @@ export class WglSearch {
     const isCompleted = operation < this.#problem.completed;
     if (isCompleted) this.#unplacedCount--;
     // Under relaxed counting, crashed operations are never used up.
-    if (isCompleted || this.#crashed.isExact) this.#count(operation, -1);
+    if (isCompleted || this.#crashed.isExact) this.#adjustUnplacedCounts(operation, -1);
   }
 
   #pushFrame(state: number, candidatesBegin: number): void {
@@ -796,12 +800,12 @@ export class WglSearch {
       this.#frames = doubleCapacity(this.#frames);
     }
     const frames = this.#frames;
-    frames[at + POSITION] = this.#position;
-    frames[at + STATE] = state;
-    frames[at + TRAIL] = this.#trailLength;
-    frames[at + CANDIDATE] = candidatesBegin;
-    frames[at + CANDIDATES_BEGIN] = candidatesBegin;
-    frames[at + CANDIDATES_END] = this.#candidatesLength;
+    frames[at + FRAME_POSITION_OFFSET] = this.#position;
+    frames[at + FRAME_STATE_OFFSET] = state;
+    frames[at + FRAME_TRAIL_OFFSET] = this.#trailLength;
+    frames[at + FRAME_CANDIDATE_OFFSET] = candidatesBegin;
+    frames[at + CANDIDATES_START_OFFSET] = candidatesBegin;
+    frames[at + CANDIDATES_END_OFFSET] = this.#candidatesLength;
     const wordCount = this.#open.length;
     for (let word = 0; word < wordCount; word++) {
       frames[at + FRAME_HEADER_WORDS + word] = this.#open[word] as number;
@@ -810,17 +814,17 @@ export class WglSearch {
   }
 
   /** Backtracks to an earlier configuration, to try another step from there. */
-  #restore(at: number): void {
+  #backtrackToFrame(at: number): void {
     const frames = this.#frames;
-    const position = frames[at + POSITION] as number;
+    const position = frames[at + FRAME_POSITION_OFFSET] as number;
     while (this.#position > position) {
       const event = this.#events[--this.#position] as number;
       const slot = this.#slotOf[event >>> 1] as number;
       // Before its completion, the operation was pending and occupied its slot.
-      if ((event & 1) === 1) this.#occupy(slot, event >>> 1);
-      else this.#vacate(slot);
+      if ((event & 1) === 1) this.#occupySlot(slot, event >>> 1);
+      else this.#vacateSlot(slot);
     }
-    this.#undo(frames[at + TRAIL] as number);
+    this.#undoTrailTo(frames[at + FRAME_TRAIL_OFFSET] as number);
     const wordCount = this.#open.length;
     for (let word = 0; word < wordCount; word++) {
       this.#open[word] = frames[at + FRAME_HEADER_WORDS + word] as number;
@@ -828,7 +832,7 @@ export class WglSearch {
     }
   }
 
-  #undo(trailLength: number): void {
+  #undoTrailTo(trailLength: number): void {
     const { completed } = this.#problem;
     while (this.#trailLength > trailLength) {
       const entry = this.#trail[--this.#trailLength] as number;
@@ -836,13 +840,13 @@ export class WglSearch {
       const isCompleted = operation < completed;
       if (isCompleted) this.#unplacedCount++;
       else this.#crashed.release(operation);
-      if (isCompleted || this.#crashed.isExact) this.#count(operation, 1);
+      if (isCompleted || this.#crashed.isExact) this.#adjustUnplacedCounts(operation, 1);
     }
     if (trailLength < this.#unchanged) this.#unchanged = trailLength;
   }
 
   /** Adds an operation to the counts of unplaced operations (1), or removes it (-1). */
-  #count(operation: number, change: 1 | -1): void {
+  #adjustUnplacedCounts(operation: number, change: 1 | -1): void {
     const values = this.#values;
     if (values === undefined) return;
     const produced = values.produces[operation] as number;
@@ -854,11 +858,11 @@ export class WglSearch {
     if (forbids !== NONE) this.#forbidden[forbids] = (this.#forbidden[forbids] as number) + change;
   }
 
-  #recordEnd(state: number): void {
+  #recordFinalState(state: number): void {
     if (this.#ends.size >= FINAL_STATES_MAX || this.#ends.has(state)) return;
     if (this.#position !== this.#events.length - 1) return;
     this.#ends.set(state, [
-      ...trailToOrder(this.#problem, this.#trail.subarray(0, this.#trailLength)),
+      ...trailToLinearization(this.#problem, this.#trail.subarray(0, this.#trailLength)),
     ]);
   }
 
@@ -880,11 +884,11 @@ export class WglSearch {
     if (space === undefined || space.bytes <= this.#spaceBytesMax) return;
     const live = new Int32Array(this.#depth);
     for (let i = 0; i < live.length; i++) {
-      live[i] = this.#frames[i * this.#stride + STATE] as number;
+      live[i] = this.#frames[i * this.#stride + FRAME_STATE_OFFSET] as number;
     }
     space.retainOnly(live);
     for (let i = 0; i < live.length; i++) {
-      this.#frames[i * this.#stride + STATE] = live[i] as number;
+      this.#frames[i * this.#stride + FRAME_STATE_OFFSET] = live[i] as number;
     }
     this.#memo.clear();
     this.#ends.clear();
@@ -893,7 +897,7 @@ export class WglSearch {
   }
 
   /** Returns the memory in bytes that does not depend on the size of the cache. */
-  #fixedBytes(): number {
+  #fixedMemoryBytes(): number {
     const perOperation = 4 * (4 + 1 + 2) + 1;
     return perOperation * this.#problem.size + 4 * (this.#frames.length + this.#candidates.length);
   }
@@ -912,19 +916,19 @@ const STATE_BYTES_PER_STEP = 32_000;
 const FIRST_STEP_WORK_MAX = 1_000_000;
 /** States of up to this many bytes in total never abort a step, regardless of the memory limit. */
 const STATE_BYTES_MIN_LIMIT = 2 ** 24;
-const INSERTION_SORT_MAX = 256;
+const INSERTION_SORT_SIZE_MAX = 256;
 
 /** The maximum number of orders with different final states that are kept as evidence. */
 export const FINAL_STATES_MAX = 8;
 
-/** The number of events that `#nextRequired` scans, roughly the number of pending operations. */
+/** The number of events that `#nextRequiredState` scans, roughly the number of pending operations. */
 const LOOK_AHEAD_EVENTS = 24;
 
 // The offsets of the fields of a stack frame.
-const POSITION = 0;
-const STATE = 1;
-const TRAIL = 2;
-const CANDIDATE = 3;
-const CANDIDATES_BEGIN = 4;
-const CANDIDATES_END = 5;
+const FRAME_POSITION_OFFSET = 0;
+const FRAME_STATE_OFFSET = 1;
+const FRAME_TRAIL_OFFSET = 2;
+const FRAME_CANDIDATE_OFFSET = 3;
+const CANDIDATES_START_OFFSET = 4;
+const CANDIDATES_END_OFFSET = 5;
 const FRAME_HEADER_WORDS = 6;

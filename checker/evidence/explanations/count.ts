@@ -25,7 +25,7 @@ export function explainCounterViolation({
   );
 }
 
-interface Additions {
+interface AdditionTotals {
   readonly count: number;
   readonly sum: number;
   /** The last of the additions to be acknowledged. */
@@ -37,7 +37,7 @@ function sumAdditions(
   whole: WholeHistory,
   until: number,
   acknowledgedBy: number = Infinity,
-): Additions {
+): AdditionTotals {
   let count = 0;
   let sum = 0;
   let last: Operation | undefined;

@@ -1,5 +1,5 @@
 import type { Operation } from '../../history/history.ts';
-import { describeFailed, formatFirstInvoker } from '../failed-writes.ts';
+import { describeFailedWrites, formatFirstInvoker } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
 
 /** Explains an acquire that succeeded while the lock was held and no release was invoked. */
@@ -56,5 +56,5 @@ function formatNoneInvoked(
   const failed = whole.failedOperations(matches, { from, until });
   return failed.length === 0
     ? `no ${f} had been invoked${when}`
-    : `only ${describeFailed(failed)} had been invoked${when}${formatFirstInvoker(failed, phrases)}`;
+    : `only ${describeFailedWrites(failed)} had been invoked${when}${formatFirstInvoker(failed, phrases)}`;
 }

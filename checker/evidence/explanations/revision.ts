@@ -1,5 +1,5 @@
 import { defined } from '../../assert.ts';
-import { explain } from '../../models/kubernetes/violation.ts';
+import { explainRuleViolation } from '../../models/kubernetes/violation.ts';
 import { extractFacts } from '../../models/kubernetes/facts.ts';
 import { findRuleViolations } from '../../models/kubernetes/ledger.ts';
 import type { Table } from '../../history/table.ts';
@@ -7,7 +7,7 @@ import type { Counterexample } from '../../verdict.ts';
 import type { Phrases } from '../phrases.ts';
 
 /** Checking the rules takes quadratic time, so a longer history needs a counterexample. */
-const OPERATIONS_MAX = 2_000;
+const RULE_CHECK_OPS_MAX = 2_000;
 
 /** Explains the `kubernetes` rule that the counterexample, or else the history, violates. */
 export function explainRevisionViolation(
@@ -15,12 +15,12 @@ export function explainRevisionViolation(
   counterexample: Counterexample | undefined,
   phrases: Phrases,
 ): string | undefined {
-  if (counterexample === undefined && table.size > OPERATIONS_MAX) return undefined;
+  if (counterexample === undefined && table.size > RULE_CHECK_OPS_MAX) return undefined;
   const all = table.operations().map(extractFacts);
   const checked = counterexample?.operations.map(({ operation }) => extractFacts(operation)) ?? all;
   const breach = findRuleViolations(checked, all).find((found) => found !== undefined);
   if (breach === undefined) return undefined;
-  return explain(breach, (operation) => {
+  return explainRuleViolation(breach, (operation) => {
     const found = checked.find((one) => one === operation);
     return phrases.named(defined(found, 'an operation of the rule violation').call);
   });

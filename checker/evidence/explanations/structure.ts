@@ -8,12 +8,12 @@ import { txnKv } from '../../models/txn-kv.ts';
 import { explainBankViolation } from './balance.ts';
 import { explainCounterViolation } from './count.ts';
 import { explainAcquireWhileHeld, explainMutexViolation } from './lock.ts';
-import { COLLECTIONS, CONTAINERS } from '../relevance.ts';
+import { COLLECTION_FUNCTIONS, CONTAINER_FUNCTIONS } from '../relevance.ts';
 import { formatKeySuffix, type Phrases } from '../phrases.ts';
 import {
   formatUncountedFailures,
   formatOnlyFailedWriters,
-  describeFailed,
+  describeFailedWrites,
   formatFirstInvoker,
 } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
@@ -35,9 +35,9 @@ export function explainStructureViolation(context: ExplanationContext): string |
   const isLock = structure.endsWith('mutex') || structure === 'fenced-lock';
   if (context.before !== undefined)
     return isLock ? explainAcquireWhileHeld(context, context.before) : undefined;
-  const container = CONTAINERS[structure];
+  const container = CONTAINER_FUNCTIONS[structure];
   if (container !== undefined) return explainContainerViolation(context, container);
-  const collection = COLLECTIONS[structure];
+  const collection = COLLECTION_FUNCTIONS[structure];
   if (collection !== undefined) return explainCollectionViolation(context, collection);
   if (structure === 'counter' || structure === 'grow-counter')
     return explainCounterViolation(context);
@@ -134,7 +134,7 @@ function explainFalseEmpty(
   const removalClause =
     failed.length === 0
       ? others
-      : `only ${describeFailed(failed)} can have removed that value by then${formatFirstInvoker(failed, phrases)}`;
+      : `only ${describeFailedWrites(failed)} can have removed that value by then${formatFirstInvoker(failed, phrases)}`;
   return (
     `${phrases.named(empty)} found no element, but ${put} of ${show(inside.input)} had been ` +
     `acknowledged ${phrases.completedBy(inside)}${phrases.earlier(inside, empty)}, and ${removalClause}`

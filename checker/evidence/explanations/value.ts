@@ -28,7 +28,7 @@ export function explainRegisterViolation(context: ExplanationContext): string | 
     if (value === undefined) continue;
     const begins = before === undefined ? model.initial : before.state;
     const isInitial = sameJson(value, model.initial) && sameJson(begins, model.initial);
-    const writers = all.filter(({ effect }) => isSame(effect.produces, value));
+    const writers = all.filter(({ effect }) => isDefinedAndEqual(effect.produces, value));
     if (writers.length === 0 && !isInitial) return explainUnwrittenValue(context, entry, value);
     const times = writers.length + (isInitial ? 1 : 0);
     const found =
@@ -53,7 +53,8 @@ function explainUnwrittenValue(
 ): string {
   const until = entry.operation.return;
   const isWriter = (operation: Operation): boolean =>
-    isSame(model.overwrite?.(operation)?.produces, value) || isAppendOfSuffix(operation, value);
+    isDefinedAndEqual(model.overwrite?.(operation)?.produces, value) ||
+    isAppendOfSuffix(operation, value);
   const isEver =
     before !== undefined &&
     (sameJson(value, model.initial) || whole.invokedBefore(until).some(isWriter));
@@ -91,7 +92,7 @@ function pairWithEffects(
   return entries;
 }
 
-function isSame(a: Json | undefined, b: Json): boolean {
+function isDefinedAndEqual(a: Json | undefined, b: Json): boolean {
   return a !== undefined && sameJson(a, b);
 }
 
@@ -109,8 +110,8 @@ function formatObservation(
 
 /** Returns true for a CAS that replaced a value that was the state only once. */
 function replacesUniqueValue({ effect }: OperationEffect, value: Json, times: number): boolean {
-  const isEnd = effect.produces !== undefined && !isSame(effect.produces, value);
-  return times === 1 && isEnd && isSame(effect.requires, value);
+  const isEnd = effect.produces !== undefined && !isDefinedAndEqual(effect.produces, value);
+  return times === 1 && isEnd && isDefinedAndEqual(effect.requires, value);
 }
 
 /** Explains two CAS operations that both replaced a value that was the state only once. */
@@ -170,7 +171,10 @@ function explainOverwrittenValue(
   }
   const only = times === 1 ? writers[0] : undefined;
   const seen = certain
-    .filter((each) => each !== entry && only !== undefined && isSame(each.effect.requires, value))
+    .filter(
+      (each) =>
+        each !== entry && only !== undefined && isDefinedAndEqual(each.effect.requires, value),
+    )
     .toSorted((a, b) => a.operation.return - b.operation.return)[0];
   const isSeenFirst = seen !== undefined && seen.operation.return < over;
   if (isSeenFirst) over = seen.operation.return;
@@ -180,7 +184,7 @@ function explainOverwrittenValue(
         each !== entry &&
         (each.operation.invoke > over || replacesUniqueValue(each, value, times)) &&
         each.operation.return < entry.operation.invoke &&
-        differs(each, value),
+        provesStateDiffered(each, value),
     )
     .toSorted((a, b) => a.operation.return - b.operation.return)[0];
   if (witness === undefined) return undefined;
@@ -194,7 +198,7 @@ function explainOverwrittenValue(
 }
 
 /** Returns true if the state certainly differed from `value` at some point during the operation. */
-function differs({ effect }: OperationEffect, value: Json): boolean {
+function provesStateDiffered({ effect }: OperationEffect, value: Json): boolean {
   if (effect.produces !== undefined) return !sameJson(effect.produces, value);
   return effect.requires !== undefined && !sameJson(effect.requires, value);
 }

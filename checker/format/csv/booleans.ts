@@ -9,8 +9,8 @@ const LOCALIZED_BOOLEANS: ReadonlyMap<string, boolean> = new Map([
     .split(' ')
     .map((word) => [word, false] as const),
 ]);
-const YES = ['true', 'yes', 'y', 't', '1'];
-const NO = ['false', 'no', 'n', 'f', '0'];
+const TRUE_SPELLINGS = ['true', 'yes', 'y', 't', '1'];
+const FALSE_SPELLINGS = ['false', 'no', 'n', 'f', '0'];
 
 /** Parses a localized TRUE or FALSE; undefined for any other text. */
 export function parseLocalizedBoolean(text: string): boolean | undefined {
@@ -22,6 +22,6 @@ export function parseBoolean(value: Json): boolean | undefined {
   if (typeof value === 'boolean') return value;
   if (typeof value !== 'string' && typeof value !== 'number') return undefined;
   const word = String(value).trim().toLowerCase();
-  if (YES.includes(word)) return true;
-  return NO.includes(word) ? false : parseLocalizedBoolean(word.toUpperCase());
+  if (TRUE_SPELLINGS.includes(word)) return true;
+  return FALSE_SPELLINGS.includes(word) ? false : parseLocalizedBoolean(word.toUpperCase());
 }

@@ -44,13 +44,13 @@ export function parseCellName(cell: string): string | undefined {
 export function normalizeNumber(text: string, decimal: DecimalSign): string {
   if (!/^[+-]?\d[\d.,]*(?:[eE][+-]?\d+)?$/.test(text)) return text;
   const thousands = decimal === '.' ? ',' : '.';
-  const isGrouped = text.includes(thousands) && hasGroups(text, thousands);
+  const isGrouped = text.includes(thousands) && hasDigitGroups(text, thousands);
   const digits = isGrouped ? text.replaceAll(thousands, '') : text;
   const number = decimal === ',' ? digits.replace(',', '.') : digits;
   return /^\+?0\d/.test(number) ? text : number.replace(/^\+/, '');
 }
 
-function hasGroups(text: string, sign: string): boolean {
+function hasDigitGroups(text: string, sign: string): boolean {
   const [whole = ''] = text.split(sign === '.' ? ',' : '.');
   return whole
     .split(sign)
@@ -65,20 +65,20 @@ function parsePrintedList(text: string): Json | undefined {
   );
 }
 
-const PYTHON =
+const PYTHON_TOKEN_PATTERN =
   /'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|\b(?:True|False|None)\b|[()]|,\s*(?=[)\]}])/gs;
-const ESCAPE = /\\(?:x([\da-f]{2})|u([\da-f]{4})|U([\da-f]{8})|(.))/gis;
-const ESCAPED: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
+const PYTHON_ESCAPE_PATTERN = /\\(?:x([\da-f]{2})|u([\da-f]{4})|U([\da-f]{8})|(.))/gis;
+const CHARACTER_BY_ESCAPE: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 
-const SET = /^(?:frozen)?set\((.*)\)$/s;
+const PYTHON_SET_CALL_PATTERN = /^(?:frozen)?set\((.*)\)$/s;
 /** Matches a Python set: braces around elements instead of key-value pairs. */
 const PYTHON_SET_LITERAL = /^\{((?:[^'"{}:]|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")+)\}$/s;
 
 function pythonToJson(printed: string): string {
   const text = printed
-    .replace(SET, (_, inner: string) => inner || '[]')
+    .replace(PYTHON_SET_CALL_PATTERN, (_, inner: string) => inner || '[]')
     .replace(PYTHON_SET_LITERAL, '[$1]');
-  return text.replaceAll(PYTHON, (token, single?: string, double?: string) => {
+  return text.replaceAll(PYTHON_TOKEN_PATTERN, (token, single?: string, double?: string) => {
     const inner = single ?? double;
     if (inner !== undefined) return JSON.stringify(unescapePython(inner));
     if (token === 'None') return 'null';
@@ -90,10 +90,10 @@ function pythonToJson(printed: string): string {
 
 function unescapePython(text: string): string {
   return text.replaceAll(
-    ESCAPE,
+    PYTHON_ESCAPE_PATTERN,
     (_, two?: string, four?: string, eight?: string, character: string = '') => {
       const digits = two ?? four ?? eight;
-      if (digits === undefined) return ESCAPED[character] ?? character;
+      if (digits === undefined) return CHARACTER_BY_ESCAPE[character] ?? character;
       const code = Number.parseInt(digits, 16);
       return code > 0x10_ffff ? digits : String.fromCodePoint(code);
     },
@@ -130,7 +130,7 @@ export function detectDecimalSeparator(
       hasLong ||= /\d{4}/.test(text);
     } else if (marks.length > 1) {
       if (marks !== last.repeat(marks.length)) return { sign: last };
-      if (hasGroups(text, last)) return { sign: oppositeSeparator(last) };
+      if (hasDigitGroups(text, last)) return { sign: oppositeSeparator(last) };
     } else if (/^[+-]?[1-9]\d{0,2}[.,]\d{3}$/.test(text)) open ??= text;
     else return { sign: last };
   }

@@ -6,7 +6,7 @@ import type { Mapping } from '../mapping.ts';
 import { RowSplitter, type CsvCell, type CsvRow } from './rows.ts';
 import {
   identifyColumns,
-  findTable,
+  detectTableShape,
   isComment,
   isSkippedRow,
   looksLikeTable,
@@ -18,7 +18,7 @@ import {
 const VALUE_FIELDS: readonly FieldName[] = ['value', 'input', 'output', 'applied'];
 const TIME_FIELDS: readonly FieldName[] = ['start', 'end', 'time', 'intended'];
 /** The number of leading characters used to find the header and infer the columns. */
-const HEAD_CHARACTERS = 1 << 15;
+const HEADER_SAMPLE_CHARS = 1 << 15;
 
 export interface CsvOptions {
   readonly mapping?: Mapping | undefined;
@@ -77,22 +77,22 @@ export class CsvReader implements EntryReader {
   push(text: string): Entries {
     if (this.#table !== undefined) return this.#table.push(text);
     this.#head += text;
-    return this.#head.length < HEAD_CHARACTERS ? { entries: [] } : this.#begin();
+    return this.#head.length < HEADER_SAMPLE_CHARS ? { entries: [] } : this.#detectLayoutAndRead();
   }
 
   end(): Entries {
     if (this.#table !== undefined) return this.#table.end();
-    const initial = this.#begin();
+    const initial = this.#detectLayoutAndRead();
     if (initial.error !== undefined || this.#table === undefined) return initial;
     const last: Entries = (this.#table as RowConverter).end();
     return { ...last, entries: [...initial.entries, ...last.entries] };
   }
 
-  #begin(): Entries {
+  #detectLayoutAndRead(): Entries {
     const head = this.#head;
     this.#head = '';
     const { mapping, decimal } = this.#options;
-    const shape = findTable(head, mapping) ?? looksLikeTable(head);
+    const shape = detectTableShape(head, mapping) ?? looksLikeTable(head);
     if (shape === undefined) {
       if (head.trim() === '') return { entries: [] };
       return {
@@ -176,7 +176,7 @@ class RowConverter {
       decimal === undefined ? detectTableDecimal(data, columns, separator) : { sign: decimal };
     if ('ambiguous' in found) {
       return errorAtLine(
-        lineOf(data, found.ambiguous) ?? header.line,
+        findLineOfCell(data, found.ambiguous) ?? header.line,
         `${found.ambiguous} may contain a decimal or a thousands separator: pass --decimal ` +
           'point or --decimal comma',
       );
@@ -208,7 +208,7 @@ class RowConverter {
     for (const row of rows) {
       if (isComment(row) && row.cells.length === this.#columns.length) this.commentedRows++;
       if (isSkippedRow(row) || this.#isHeader(row)) continue;
-      const value = this.#entryOf(row);
+      const value = this.#rowToEntry(row);
       if (typeof value === 'string') return { entries, error: errorAtLine(row.line, value) };
       entries.push({ value, line: row.line, column: 1 });
     }
@@ -226,31 +226,31 @@ class RowConverter {
   }
 
   /** Returns the entry, or an error message. */
-  #entryOf(row: CsvRow): { readonly [name: string]: Json } | string {
+  #rowToEntry(row: CsvRow): { readonly [name: string]: Json } | string {
     const columns = this.#columns;
     const cells =
       row.cells.length > columns.length ? repairExtraCells(row.cells, columns.length) : row.cells;
-    if (cells.length !== columns.length && !this.#canEnd(cells.length)) {
+    if (cells.length !== columns.length && !this.#canRowEndEarly(cells.length)) {
       return `the row has ${row.cells.length} fields, expected ${columns.length} as in the first row`;
     }
     const value: Record<string, Json> = {};
     for (let i = 0; i < cells.length; i++) {
       const name = columns[i];
       if (name === undefined) continue;
-      const its = this.#valueOf(name, cells[i] as CsvCell);
+      const its = this.#parseCellValue(name, cells[i] as CsvCell);
       if (its !== undefined) value[name] = its;
     }
     return value;
   }
 
   /** Whether a row may end early. Spreadsheets omit empty optional cells at the end. */
-  #canEnd(length: number): boolean {
+  #canRowEndEarly(length: number): boolean {
     return this.#columns
       .slice(length)
       .every((name) => name === undefined || !REQUIRED_FIELDS.includes(name));
   }
 
-  #valueOf(name: FieldName, { text, isQuoted }: CsvCell): Json | undefined {
+  #parseCellValue(name: FieldName, { text, isQuoted }: CsvCell): Json | undefined {
     if (TIME_FIELDS.includes(name)) {
       return parseCellName(text) === undefined
         ? undefined
@@ -294,7 +294,7 @@ function repairExtraCells(cells: readonly CsvCell[], count: number): readonly Cs
   return joined.length === count ? joined : cells;
 }
 
-function lineOf(rows: readonly CsvRow[], text: string): number | undefined {
+function findLineOfCell(rows: readonly CsvRow[], text: string): number | undefined {
   return rows.find(({ cells }) => cells.some((cell) => cell.text.trim() === text))?.line;
 }
 

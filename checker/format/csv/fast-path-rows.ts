@@ -5,25 +5,25 @@ import { ABSENT } from '../../history/table.ts';
 import { NULL, type Values } from '../../history/values.ts';
 import { parseCellName, parseCellValue } from './cells.ts';
 import type { TableLayout } from './csv-reader.ts';
-import { SUCCESS_FLAGS, type FieldName } from '../field-names.ts';
+import { SUCCESS_FLAG_FIELDS, type FieldName } from '../field-names.ts';
 import type { CsvPipeline } from '../formats.ts';
-import { NULLARY_FUNCTIONS, CONDITIONAL, READS } from '../functions.ts';
-import { isUnended } from '../timestamps.ts';
+import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from '../functions.ts';
+import { lacksEndTime } from '../timestamps.ts';
 import { UNKNOWN as NOT_TAKEN } from '../json/json-bytes.ts';
 import { INTEGER_PATTERN } from '../operations.ts';
-import { FastPathTimes, textAt } from './fast-path-times.ts';
-import { RowCells } from './row-cells.ts';
+import { FastPathTimes, decodeAsciiRange } from './fast-path-times.ts';
+import { RowCellLocator } from './row-cells.ts';
 import { parseBoolean } from './booleans.ts';
 
-const MINUS = 0x2d;
-const ZERO = 0x30;
+const ASCII_MINUS = 0x2d;
+const ASCII_ZERO = 0x30;
 /** Marks a cell that only the general reader can interpret. It is larger than any id. */
-const UNKNOWN = 0x7fff_ffff;
+const NEEDS_GENERAL_READER = 0x7fff_ffff;
 const NOT_CACHED = 0x7fff_fffe;
 /** Integers up to this length are exact. Longer ones go to the general reader. */
-const DIGITS_MAX = 15;
+const EXACT_DIGITS_MAX = 15;
 
-const TYPES: readonly (Json | undefined)[] = ['invoke', 'ok', 'fail', 'info'];
+const EVENT_TYPE_NAMES: readonly (Json | undefined)[] = ['invoke', 'ok', 'fail', 'info'];
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
 
 /** Cached properties of a function name. */
@@ -46,13 +46,13 @@ export class FastPathRows {
   readonly #pairing: ColumnPairing;
   readonly #isNilKnown: boolean;
   readonly #values: Values;
-  readonly #cells: RowCells;
+  readonly #cells: RowCellLocator;
   readonly #times: FastPathTimes;
   readonly #columns: ReturnType<typeof findColumnIndexes>;
   readonly #functions: FunctionInfo[] = [];
   /** Maps cells to indexes into `#functions`. */
   readonly #f: CellCache;
-  /** Maps cells to indexes into `TYPES`. */
+  /** Maps cells to indexes into `EVENT_TYPE_NAMES`. */
   readonly #type: CellCache;
   readonly #key: CellCache;
   readonly #value: CellCache;
@@ -76,7 +76,7 @@ export class FastPathRows {
     this.#pipeline = pipeline;
     this.#pairing = pairing;
     this.#isNilKnown = isNilKnown;
-    this.#cells = new RowCells(separator, columns.length);
+    this.#cells = new RowCellLocator(separator, columns.length);
     this.#times = new FastPathTimes(operations.instants, decimal);
     this.#columns = findColumnIndexes(columns);
     const values = this.#columns.start < 0 ? pairing.values : operations.intervals.values;
@@ -87,17 +87,17 @@ export class FastPathRows {
         const name = parseCellName(text);
         return name === undefined ? NULL : meaningOf(name);
       });
-    this.#f = named((name) => this.#functionOf(operations.translate({ f: name })['f']));
+    this.#f = named((name) => this.#registerFunction(operations.translate({ f: name })['f']));
     this.#type = named((name) => {
-      const type = TYPES.indexOf(operations.translate({ type: name })['type']);
-      return type < 0 ? UNKNOWN : type;
+      const type = EVENT_TYPE_NAMES.indexOf(operations.translate({ type: name })['type']);
+      return type < 0 ? NEEDS_GENERAL_READER : type;
     });
     this.#key = named((name) => values.id(operations.keys.of(name)));
     this.#name = named((name) => values.id(name));
     this.#process = named((name) =>
       values.id(INTEGER_PATTERN.test(name) ? Number.parseInt(name, 10) : name),
     );
-    this.#flags = SUCCESS_FLAGS.map(([field, denial]) => ({
+    this.#flags = SUCCESS_FLAG_FIELDS.map(([field, denial]) => ({
       column: columns.indexOf(field),
       isDenial: named((name) => Number(parseBoolean(name) === denial)),
     })).filter(({ column }) => column >= 0);
@@ -107,21 +107,23 @@ export class FastPathRows {
   /** Parses one row. Returns the start of the next, or NOT_TAKEN without side effects. */
   take(bytes: Uint8Array, start: number): number {
     const next = this.#cells.find(bytes, start);
-    if (next === NOT_TAKEN || !this.#isEmpty(this.#columns.applied)) return NOT_TAKEN;
+    if (next === NOT_TAKEN || !this.#isCellEmpty(this.#columns.applied)) return NOT_TAKEN;
     for (const { column, isDenial } of this.#flags) {
-      if (this.#meaning(isDenial, column, bytes) === 1) return NOT_TAKEN;
+      if (this.#lookUpCellMeaning(isDenial, column, bytes) === 1) return NOT_TAKEN;
     }
-    const isTaken = this.#columns.start < 0 ? this.#takeEvent(bytes) : this.#takeInterval(bytes);
+    const isTaken =
+      this.#columns.start < 0 ? this.#readEventRow(bytes) : this.#readIntervalRow(bytes);
     return isTaken ? next : NOT_TAKEN;
   }
 
-  #takeInterval(bytes: Uint8Array): boolean {
+  #readIntervalRow(bytes: Uint8Array): boolean {
     const { operations, reader } = this.#pipeline;
     const columns = this.#columns;
-    const f = this.#functions[this.#meaning(this.#f, columns.f, bytes)];
-    const type = this.#meaning(this.#type, columns.type, bytes);
+    const f = this.#functions[this.#lookUpCellMeaning(this.#f, columns.f, bytes)];
+    const type = this.#lookUpCellMeaning(this.#type, columns.type, bytes);
     if (f === undefined || operations.hasEvents) return false;
-    if (type === UNKNOWN || type === INVOKE || !this.#readTime(columns.start, bytes)) return false;
+    if (type === NEEDS_GENERAL_READER || type === INVOKE || !this.#readTime(columns.start, bytes))
+      return false;
     const { whole: start, rest: startRest } = this.#times;
     let end = Infinity;
     let endRest = 0;
@@ -130,13 +132,14 @@ export class FastPathRows {
       ({ whole: end, rest: endRest } = this.#times);
       if (end < start || (end === start && endRest < startRest)) return false;
       // A placeholder end time or an error makes the outcome indeterminate.
-      if (type === NULL && isUnended(undefined, this.#text(columns.end, bytes))) return false;
-      if (type === NULL && !this.#isEmpty(columns.error)) return false;
+      if (type === NULL && lacksEndTime(undefined, this.#cellText(columns.end, bytes)))
+        return false;
+      if (type === NULL && !this.#isCellEmpty(columns.error)) return false;
     }
-    const key = this.#meaning(this.#key, columns.key, bytes);
-    const value = this.#valueAt(columns.value, bytes);
-    const input = this.#valueAt(columns.input, bytes);
-    const answer = this.#valueAt(columns.output, bytes);
+    const key = this.#lookUpCellMeaning(this.#key, columns.key, bytes);
+    const value = this.#cellValueId(columns.value, bytes);
+    const input = this.#cellValueId(columns.input, bytes);
+    const answer = this.#cellValueId(columns.output, bytes);
     const output = answer === NULL ? value : answer;
     const isOk = type === OK || type === NULL;
     if (isOk && (this.#needsGeneralReader(f, output) || (f.isConditional && answer !== NULL)))
@@ -147,13 +150,13 @@ export class FastPathRows {
       end,
       endRest,
       outcome: isOk ? 0 : type === FAIL ? 1 : 2,
-      process: this.#processNamed(bytes),
+      process: this.#processNameId(bytes),
       f: f.id,
       key,
       input: input === NULL && !f.isNullary ? value : input,
       output,
-      node: this.#meaning(this.#name, columns.node, bytes),
-      servedBy: this.#meaning(this.#name, columns.servedBy, bytes),
+      node: this.#lookUpCellMeaning(this.#name, columns.node, bytes),
+      servedBy: this.#lookUpCellMeaning(this.#name, columns.servedBy, bytes),
       line: reader.line,
     });
     operations.count(key !== NULL);
@@ -162,19 +165,19 @@ export class FastPathRows {
     return true;
   }
 
-  #takeEvent(bytes: Uint8Array): boolean {
+  #readEventRow(bytes: Uint8Array): boolean {
     const { operations, reader } = this.#pipeline;
     const pairing = this.#pairing;
     const columns = this.#columns;
-    const its = this.#functions[this.#meaning(this.#f, columns.f, bytes)];
-    const type = this.#meaning(this.#type, columns.type, bytes);
-    if (its === undefined || type === UNKNOWN || type === NULL) return false;
+    const its = this.#functions[this.#lookUpCellMeaning(this.#f, columns.f, bytes)];
+    const type = this.#lookUpCellMeaning(this.#type, columns.type, bytes);
+    if (its === undefined || type === NEEDS_GENERAL_READER || type === NULL) return false;
     const hasTime = columns.time >= 0;
     if (hasTime && !this.#readTime(columns.time, bytes)) return false;
     const time = hasTime ? operations.instants.ns(this.#times) : pairing.position;
     const valueColumn = type === INVOKE ? columns.input : type === OK ? columns.output : -1;
-    const own = this.#valueAt(valueColumn, bytes);
-    const value = own === NULL ? this.#valueAt(columns.value, bytes) : own;
+    const own = this.#cellValueId(valueColumn, bytes);
+    const value = own === NULL ? this.#cellValueId(columns.value, bytes) : own;
     // The argument of a read may reveal the shape of the history.
     if (type === INVOKE && its.isRead && value < NULL) return false;
     if (
@@ -183,8 +186,8 @@ export class FastPathRows {
     )
       return false;
     const process = this.#processNumber(bytes);
-    if (process === UNKNOWN) return false;
-    const named = this.#meaning(this.#key, columns.key, bytes);
+    if (process === NEEDS_GENERAL_READER) return false;
+    const named = this.#lookUpCellMeaning(this.#key, columns.key, bytes);
     const key = named === NULL ? ABSENT : pairing.keyNumber(named);
     const f = pairing.functionNumber(its.id);
     let step: PairingResult;
@@ -216,79 +219,79 @@ export class FastPathRows {
     return isNil || (isConditional && this.#booleans.includes(answer));
   }
 
-  #functionOf(name: Json | undefined): number {
-    if (typeof name !== 'string') return UNKNOWN;
+  #registerFunction(name: Json | undefined): number {
+    if (typeof name !== 'string') return NEEDS_GENERAL_READER;
     return (
       this.#functions.push({
         id: this.#values.id(name),
-        isRead: READS.includes(name),
+        isRead: READ_FUNCTIONS.includes(name),
         isNullary: NULLARY_FUNCTIONS.includes(name),
-        isConditional: CONDITIONAL.includes(name),
+        isConditional: CONDITIONAL_FUNCTIONS.includes(name),
       }) - 1
     );
   }
 
-  #isEmpty(column: number): boolean {
+  #isCellEmpty(column: number): boolean {
     return column < 0 || this.#cells.begins[column] === this.#cells.ends[column];
   }
 
   /** Returns NULL for an empty cell or a missing column. */
-  #meaning(meanings: CellCache, column: number, bytes: Uint8Array): number {
-    if (this.#isEmpty(column)) return NULL;
+  #lookUpCellMeaning(meanings: CellCache, column: number, bytes: Uint8Array): number {
+    if (this.#isCellEmpty(column)) return NULL;
     const { begins, ends } = this.#cells;
     return meanings.of(bytes, begins[column] as number, ends[column] as number);
   }
 
-  #text(column: number, bytes: Uint8Array): string {
+  #cellText(column: number, bytes: Uint8Array): string {
     const { begins, ends } = this.#cells;
-    return textAt(bytes, begins[column] as number, ends[column] as number);
+    return decodeAsciiRange(bytes, begins[column] as number, ends[column] as number);
   }
 
   #readTime(column: number, bytes: Uint8Array): boolean {
-    if (this.#isEmpty(column)) return false;
+    if (this.#isCellEmpty(column)) return false;
     const { begins, ends } = this.#cells;
     return this.#times.read(bytes, begins[column] as number, ends[column] as number);
   }
 
   /** Returns the value id of a cell, with shortcuts for integers and names such as `x12`. */
-  #valueAt(column: number, bytes: Uint8Array): number {
-    if (this.#isEmpty(column)) return NULL;
+  #cellValueId(column: number, bytes: Uint8Array): number {
+    if (this.#isCellEmpty(column)) return NULL;
     const begin = this.#cells.begins[column] as number;
     const end = this.#cells.ends[column] as number;
-    const integer = integerAt(bytes, begin, end);
-    if (integer !== UNKNOWN) return this.#values.number(integer);
+    const integer = parseIntegerAt(bytes, begin, end);
+    if (integer !== NEEDS_GENERAL_READER) return this.#values.number(integer);
     return isWordWithDigit(bytes, begin, end)
       ? this.#values.ascii(bytes, begin, end)
       : this.#value.of(bytes, begin, end);
   }
 
   /** Returns the value id of the process cell. */
-  #processNamed(bytes: Uint8Array): number {
+  #processNameId(bytes: Uint8Array): number {
     const { process } = this.#columns;
-    if (this.#isEmpty(process)) return NULL;
+    if (this.#isCellEmpty(process)) return NULL;
     const { begins, ends } = this.#cells;
-    const integer = integerAt(bytes, begins[process] as number, ends[process] as number);
-    return integer === UNKNOWN
-      ? this.#meaning(this.#process, process, bytes)
+    const integer = parseIntegerAt(bytes, begins[process] as number, ends[process] as number);
+    return integer === NEEDS_GENERAL_READER
+      ? this.#lookUpCellMeaning(this.#process, process, bytes)
       : this.#values.number(integer);
   }
 
   /** Returns the process number, or UNKNOWN for an empty cell or the nemesis. */
   #processNumber(bytes: Uint8Array): number {
-    const name = this.#processNamed(bytes);
+    const name = this.#processNameId(bytes);
     const { processes } = this.#pipeline.operations;
     if (name >= 0) return processes.of(name);
     const known = this.#processes.get(name);
     if (known !== undefined) return known;
     const its = this.#values.value(name);
-    if (its === null || its === 'nemesis') return UNKNOWN;
+    if (its === null || its === 'nemesis') return NEEDS_GENERAL_READER;
     const number = processes.of(its);
     this.#processes.set(name, number);
     return number;
   }
 
   #nodeNumber(column: number, bytes: Uint8Array): number {
-    const name = this.#meaning(this.#name, column, bytes);
+    const name = this.#lookUpCellMeaning(this.#name, column, bytes);
     return name === NULL ? ABSENT : this.#pairing.nodeNumber(name);
   }
 }
@@ -315,15 +318,15 @@ function findColumnIndexes(columns: TableLayout['columns']) {
 }
 
 /** Parses a short JSON integer. Returns UNKNOWN for anything else. */
-function integerAt(bytes: Uint8Array, begin: number, end: number): number {
-  const first = bytes[begin] === MINUS ? begin + 1 : begin;
+function parseIntegerAt(bytes: Uint8Array, begin: number, end: number): number {
+  const first = bytes[begin] === ASCII_MINUS ? begin + 1 : begin;
   const digits = end - first;
-  if (digits < 1 || digits > DIGITS_MAX) return UNKNOWN;
-  if (bytes[first] === ZERO && (digits > 1 || first > begin)) return UNKNOWN;
+  if (digits < 1 || digits > EXACT_DIGITS_MAX) return NEEDS_GENERAL_READER;
+  if (bytes[first] === ASCII_ZERO && (digits > 1 || first > begin)) return NEEDS_GENERAL_READER;
   let number = 0;
   for (let at = first; at < end; at++) {
-    const digit = (bytes[at] as number) - ZERO;
-    if (digit >>> 0 > 9) return UNKNOWN;
+    const digit = (bytes[at] as number) - ASCII_ZERO;
+    if (digit >>> 0 > 9) return NEEDS_GENERAL_READER;
     number = 10 * number + digit;
   }
   return first === begin ? number : -number;
@@ -334,7 +337,7 @@ function isWordWithDigit(bytes: Uint8Array, begin: number, end: number): boolean
   const letter = ((bytes[begin] as number) | 0x20) - 0x61;
   if (letter >>> 0 > 25) return false;
   for (let at = begin + 1; at < end; at++) {
-    if (((bytes[at] as number) - ZERO) >>> 0 <= 9) return true;
+    if (((bytes[at] as number) - ASCII_ZERO) >>> 0 <= 9) return true;
   }
   return false;
 }

@@ -2,12 +2,12 @@ import { parseCellName, normalizeNumber, type DecimalSign } from './cells.ts';
 import { EntryError } from '../entries.ts';
 import type { TimestampParser } from '../timestamps.ts';
 
-const ZERO = 0x30;
+const ASCII_ZERO = 0x30;
 /** Numbers up to this length are parsed exactly. Longer ones go to `TimestampParser`. */
-const DIGITS_MAX = 19;
+const TIMESTAMP_DIGITS_MAX = 19;
 const FRACTION_DIGITS_MAX = 15;
 /** The number of low-order digits that are parsed separately from the billions. */
-const REST_DIGITS = 9;
+const LOW_ORDER_DIGITS = 9;
 const POWERS_OF_TEN = Float64Array.from({ length: FRACTION_DIGITS_MAX + 1 }, (_, i) => 10 ** i);
 
 /** Parses numeric timestamps directly from bytes, and all others by way of a string. */
@@ -30,30 +30,36 @@ export class FastPathTimes {
     const digits = point - begin;
     const fraction = Math.max(0, end - point - 1);
     const isPlain =
-      digits > 0 && digits <= DIGITS_MAX && fraction <= FRACTION_DIGITS_MAX && point !== end - 1;
-    if (!isPlain || !this.#isFraction(bytes, point, end)) return this.#readText(bytes, begin, end);
-    const middle = Math.max(begin, point - REST_DIGITS);
+      digits > 0 &&
+      digits <= TIMESTAMP_DIGITS_MAX &&
+      fraction <= FRACTION_DIGITS_MAX &&
+      point !== end - 1;
+    if (!isPlain || !this.#isFractionOrEmpty(bytes, point, end))
+      return this.#parseTimestampText(bytes, begin, end);
+    const middle = Math.max(begin, point - LOW_ORDER_DIGITS);
     this.whole = this.#instants.wholeOf(
-      numberAt(bytes, begin, middle),
-      numberAt(bytes, middle, point),
+      parseDigitsAt(bytes, begin, middle),
+      parseDigitsAt(bytes, middle, point),
     );
-    if (Number.isNaN(this.whole)) return this.#readText(bytes, begin, end);
+    if (Number.isNaN(this.whole)) return this.#parseTimestampText(bytes, begin, end);
     // Both operands are exact, so the quotient equals the result of parsing the text.
     this.rest =
-      fraction === 0 ? 0 : numberAt(bytes, point + 1, end) / (POWERS_OF_TEN[fraction] as number);
+      fraction === 0
+        ? 0
+        : parseDigitsAt(bytes, point + 1, end) / (POWERS_OF_TEN[fraction] as number);
     return true;
   }
 
   /** Whether the rest of the cell is empty, or a decimal separator followed by digits. */
-  #isFraction(bytes: Uint8Array, point: number, end: number): boolean {
+  #isFractionOrEmpty(bytes: Uint8Array, point: number, end: number): boolean {
     if (point === end) return true;
     if (bytes[point] !== this.#decimal.charCodeAt(0)) return false;
     for (let at = point + 1; at < end; at++) if (!isDigit(bytes[at])) return false;
     return true;
   }
 
-  #readText(bytes: Uint8Array, begin: number, end: number): boolean {
-    const text = textAt(bytes, begin, end);
+  #parseTimestampText(bytes: Uint8Array, begin: number, end: number): boolean {
+    const text = decodeAsciiRange(bytes, begin, end);
     if (parseCellName(text) === undefined) return false;
     try {
       const instant = this.#instants.of(normalizeNumber(text, this.#decimal));
@@ -69,16 +75,16 @@ export class FastPathTimes {
 }
 
 /** @param end - exclusive; all bytes are ASCII */
-export function textAt(bytes: Uint8Array, begin: number, end: number): string {
+export function decodeAsciiRange(bytes: Uint8Array, begin: number, end: number): string {
   return String.fromCharCode(...bytes.subarray(begin, end));
 }
 
 function isDigit(byte: number | undefined): boolean {
-  return ((byte as number) - ZERO) >>> 0 <= 9;
+  return ((byte as number) - ASCII_ZERO) >>> 0 <= 9;
 }
 
-function numberAt(bytes: Uint8Array, begin: number, end: number): number {
+function parseDigitsAt(bytes: Uint8Array, begin: number, end: number): number {
   let number = 0;
-  for (let at = begin; at < end; at++) number = 10 * number + (bytes[at] as number) - ZERO;
+  for (let at = begin; at < end; at++) number = 10 * number + (bytes[at] as number) - ASCII_ZERO;
   return number;
 }

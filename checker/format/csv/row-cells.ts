@@ -1,14 +1,14 @@
 import { UNKNOWN } from '../json/json-bytes.ts';
 
 const NEWLINE = 0x0a;
-const RETURN = 0x0d;
+const CARRIAGE_RETURN = 0x0d;
 const SPACE = 0x20;
-const QUOTE = 0x22;
-const HASH = 0x23;
-const TILDE = 0x7e;
+const ASCII_DOUBLE_QUOTE = 0x22;
+const ASCII_HASH_SIGN = 0x23;
+const ASCII_TILDE = 0x7e;
 
 /** Locates the cells of a simple row in its bytes. Other rows need `RowSplitter`. */
-export class RowCells {
+export class RowCellLocator {
   readonly #separator: number;
   readonly #count: number;
   /** 1 for each byte that is allowed in an unquoted cell. */
@@ -36,12 +36,12 @@ export class RowCells {
     for (let i = 0; i <= last; i++) {
       while (bytes[at] === SPACE) at++;
       // The row is a comment.
-      if (i === 0 && bytes[at] === HASH) return UNKNOWN;
-      if (bytes[at] === QUOTE) {
+      if (i === 0 && bytes[at] === ASCII_HASH_SIGN) return UNKNOWN;
+      if (bytes[at] === ASCII_DOUBLE_QUOTE) {
         const begin = ++at;
         while (IS_ALLOWED_IN_QUOTES[bytes[at] as number] === 1) at++;
         // Spaces inside quotes may be significant.
-        if (bytes[at] !== QUOTE || bytes[begin] === SPACE || bytes[at - 1] === SPACE)
+        if (bytes[at] !== ASCII_DOUBLE_QUOTE || bytes[begin] === SPACE || bytes[at - 1] === SPACE)
           return UNKNOWN;
         this.begins[i] = begin;
         this.ends[i] = at++;
@@ -55,11 +55,11 @@ export class RowCells {
       }
       if (i < last && bytes[at++] !== separator) return UNKNOWN;
     }
-    if (bytes[at] === RETURN) at++;
+    if (bytes[at] === CARRIAGE_RETURN) at++;
     return bytes[at] === NEWLINE ? at + 1 : UNKNOWN;
   }
 }
 
 const IS_ALLOWED_IN_QUOTES = Uint8Array.from({ length: 256 }, (_, byte) =>
-  byte >= SPACE && byte <= TILDE && byte !== QUOTE ? 1 : 0,
+  byte >= SPACE && byte <= ASCII_TILDE && byte !== ASCII_DOUBLE_QUOTE ? 1 : 0,
 );

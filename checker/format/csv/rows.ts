@@ -59,34 +59,36 @@ export class RowSplitter {
   push(text: string, rows: CsvRow[]): RowError | undefined {
     for (let at = 0; at < text.length;) {
       const next =
-        this.#state === 'quoted' ? this.#quoted(text, at) : this.#unquoted(text, at, rows);
+        this.#state === 'quoted'
+          ? this.#consumeQuotedText(text, at)
+          : this.#consumeUnquotedText(text, at, rows);
       if (typeof next !== 'number') return next;
       at = next;
     }
     if (this.#length <= LINE_BYTES_MAX) return undefined;
-    return this.#error(
+    return this.#createRowError(
       `the row is longer than ${LINE_BYTES_MAX} characters, expected one operation`,
     );
   }
 
   end(rows: CsvRow[]): RowError | undefined {
-    if (this.#state === 'quoted') return this.#error('unterminated quoted field');
+    if (this.#state === 'quoted') return this.#createRowError('unterminated quoted field');
     return this.isBetweenRows ? undefined : this.push('\n', rows);
   }
 
   /** Consumes quoted text and returns the next offset. */
-  #quoted(text: string, at: number): number {
+  #consumeQuotedText(text: string, at: number): number {
     const quote = text.indexOf('"', at);
     const end = quote < 0 ? text.length : quote;
     const chunk = text.slice(at, end);
     for (let i = chunk.indexOf('\n'); i >= 0; i = chunk.indexOf('\n', i + 1)) this.#line++;
-    this.#add(chunk);
+    this.#appendToCell(chunk);
     if (quote < 0) return end;
     this.#state = 'after-quote';
     return quote + 1;
   }
 
-  #unquoted(text: string, at: number, rows: CsvRow[]): number | RowError {
+  #consumeUnquotedText(text: string, at: number, rows: CsvRow[]): number | RowError {
     const character = text[at] ?? '';
     if (this.#isAfterCarriageReturn) {
       // Classic Mac OS ends lines with a carriage return alone.
@@ -94,7 +96,7 @@ export class RowSplitter {
       this.#endRow(rows);
       return character === '\n' ? at + 1 : at;
     }
-    if (character === '"') return this.#quote(at);
+    if (character === '"') return this.#consumeQuoteMark(at);
     if (character === this.#separator) {
       this.#endCell();
       return at + 1;
@@ -108,21 +110,21 @@ export class RowSplitter {
       return at + 1;
     }
     if (character === ' ' && this.#state !== 'plain') {
-      if (this.#state === 'begin') this.#add(' ');
+      if (this.#state === 'begin') this.#appendToCell(' ');
       else this.#state = 'after-cell';
       return at + 1;
     }
     if (this.#state === 'after-quote' || this.#state === 'after-cell') {
-      return this.#error('unexpected text after a quoted field');
+      return this.#createRowError('unexpected text after a quoted field');
     }
     this.#special.lastIndex = at + 1;
     const end = this.#special.exec(text)?.index ?? text.length;
-    this.#add(text.slice(at, end));
+    this.#appendToCell(text.slice(at, end));
     this.#state = 'plain';
     return end;
   }
 
-  #quote(at: number): number | RowError {
+  #consumeQuoteMark(at: number): number | RowError {
     switch (this.#state) {
       case 'begin':
         // Spaces before the opening quote are not part of the cell.
@@ -131,25 +133,25 @@ export class RowSplitter {
         return at + 1;
       case 'after-quote':
         // A doubled quote is an escaped quote.
-        this.#add('"');
+        this.#appendToCell('"');
         this.#state = 'quoted';
         return at + 1;
       case 'plain':
         // An unquoted list or object may contain quotes.
         if (!/^\s*[[{(#]/.test(this.#cell)) {
-          return this.#error('unexpected quote in an unquoted field');
+          return this.#createRowError('unexpected quote in an unquoted field');
         }
-        this.#add('"');
+        this.#appendToCell('"');
         return at + 1;
       case 'quoted':
       case 'after-cell':
-        return this.#error('unexpected text after a quoted field');
+        return this.#createRowError('unexpected text after a quoted field');
       default:
         return assertNever(this.#state);
     }
   }
 
-  #add(chunk: string): void {
+  #appendToCell(chunk: string): void {
     this.#cell += chunk;
     this.#length += chunk.length;
   }
@@ -169,7 +171,7 @@ export class RowSplitter {
     this.#rowLine = ++this.#line;
   }
 
-  #error(message: string): RowError {
+  #createRowError(message: string): RowError {
     return { line: this.#rowLine, message };
   }
 }

@@ -7,7 +7,7 @@ import { Table, type Columns } from '../../history/table.ts';
 import { mulberry32 } from '../../testing/generate.ts';
 import { scaleRuns } from '../../testing/runs.ts';
 import {
-  finishColumns,
+  finishColumnReading,
   toColumnError,
   type ColumnReader,
   type ColumnResult,
@@ -24,7 +24,7 @@ function openGeneralReader(options: ReadOptions): ColumnReader {
   return {
     push: (chunk) => toColumnError(reader.push(chunk)),
     finish: (isWhole) =>
-      finishColumns(reader, pairing, { isWhole, completions, order: options.order }),
+      finishColumnReading(reader, pairing, { isWhole, completions, order: options.order }),
   };
 }
 

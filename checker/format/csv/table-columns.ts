@@ -1,7 +1,7 @@
 import { ColumnPairing } from '../../history/column-pairing.ts';
 import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
 import { completionsOf, type Completions } from '../completions.ts';
-import { openTable, type CsvPipeline, type ReadOptions } from '../formats.ts';
+import { openCsvPipeline, type CsvPipeline, type ReadOptions } from '../formats.ts';
 import { UNKNOWN } from '../json/json-bytes.ts';
 import { FastPathLines } from '../fast-path-lines.ts';
 import { FastPathRows } from './fast-path-rows.ts';
@@ -27,8 +27,10 @@ export class CsvColumnReader implements ColumnReader {
     this.#options = options;
     this.#completions = completionsOf('csv', options);
     this.#pairing = new ColumnPairing(isShared, 0, this.#completions);
-    this.#pipeline = openTable(options, this.#pairing, isShared);
-    this.#lines = new FastPathLines(this.#pipeline.reader, (bytes, at) => this.#row(bytes, at));
+    this.#pipeline = openCsvPipeline(options, this.#pairing, isShared);
+    this.#lines = new FastPathLines(this.#pipeline.reader, (bytes, at) =>
+      this.#parseRow(bytes, at),
+    );
   }
 
   push(chunk: Uint8Array): ColumnError | undefined {
@@ -40,7 +42,7 @@ export class CsvColumnReader implements ColumnReader {
     return this.#lines.finish(this.#pairing, options);
   }
 
-  #row(bytes: Uint8Array, at: number): number {
+  #parseRow(bytes: Uint8Array, at: number): number {
     const { layout } = this.#pipeline.table;
     if (layout === undefined) return UNKNOWN;
     const { operations } = this.#pipeline;

@@ -11,17 +11,17 @@ export interface TableShape {
   readonly titles: number;
 }
 
-const SEPARATORS = [',', ';', '\t', '|'];
+const CELL_SEPARATORS = [',', ';', '\t', '|'];
 /** The header must be within this many rows. */
-const HEADER_ROWS = 60;
+const HEADER_SEARCH_ROWS = 60;
 /** The number of leading characters that are searched for the header. */
-const HEAD_CHARACTERS = 1 << 15;
+const HEADER_SEARCH_CHARS = 1 << 15;
 /** Matches the row count that database clients print below a table. */
-const ROW_COUNT = /^\s*\(\d+ rows?\)\s*$/;
-const SEPARATOR_LINE = /^\s*"?sep=(.)"?\s*$/i;
+const ROW_COUNT_FOOTER = /^\s*\(\d+ rows?\)\s*$/;
+const SEPARATOR_DIRECTIVE = /^\s*"?sep=(.)"?\s*$/i;
 
 /** Finds the separator and the header: the row with `f` and the most other known fields. */
-export function findTable(head: string, mapping?: Mapping): TableShape | undefined {
+export function detectTableShape(head: string, mapping?: Mapping): TableShape | undefined {
   let best: (TableShape & { readonly fields: number }) | undefined;
   for (const separator of candidateSeparators(head)) {
     const rows = parseHeadRows(head, separator);
@@ -56,10 +56,13 @@ export function isComment({ cells: [first] }: Pick<CsvRow, 'cells'>): boolean {
 export function isSkippedRow({ cells }: CsvRow): boolean {
   const [first] = cells;
   if (isComment({ cells })) return true;
-  if (cells.length <= 2 && SEPARATOR_LINE.test(`${first?.text}${cells.length === 2 ? ',' : ''}`))
+  if (
+    cells.length <= 2 &&
+    SEPARATOR_DIRECTIVE.test(`${first?.text}${cells.length === 2 ? ',' : ''}`)
+  )
     return true;
-  if (cells.length === 1 && ROW_COUNT.test(first?.text ?? '')) return true;
-  return cells.every(({ text }) => text.trim() === '') || isRuler(cells);
+  if (cells.length === 1 && ROW_COUNT_FOOTER.test(first?.text ?? '')) return true;
+  return cells.every(({ text }) => text.trim() === '') || isHeaderUnderline(cells);
 }
 
 /** Detects the decimal separator from the time and value columns. */
@@ -83,23 +86,23 @@ export function detectTableDecimal(
 }
 
 /** Whether a row is the ruler below the header of an ASCII or Markdown table. */
-function isRuler(cells: readonly CsvCell[]): boolean {
+function isHeaderUnderline(cells: readonly CsvCell[]): boolean {
   const declared = cells.filter(({ text }) => text.trim() !== '');
   return declared.every(({ text, isQuoted }) => !isQuoted && /^\s*:?-{2,}[-+]*:?\s*$/.test(text));
 }
 
 function candidateSeparators(head: string): readonly string[] {
-  const [, declared] = SEPARATOR_LINE.exec(head.split('\n', 1)[0] ?? '') ?? [];
-  return declared === undefined ? SEPARATORS : [declared];
+  const [, declared] = SEPARATOR_DIRECTIVE.exec(head.split('\n', 1)[0] ?? '') ?? [];
+  return declared === undefined ? CELL_SEPARATORS : [declared];
 }
 
 function parseHeadRows(head: string, separator: string): readonly CsvRow[] {
   const rows: CsvRow[] = [];
   const reader = new RowSplitter(separator);
-  const text = head.slice(0, HEAD_CHARACTERS);
+  const text = head.slice(0, HEADER_SEARCH_CHARS);
   // The full parse reports later errors. The last line may be truncated.
   if (reader.push(text, rows) === undefined && text.length === head.length) reader.end(rows);
-  return rows.slice(0, HEADER_ROWS);
+  return rows.slice(0, HEADER_SEARCH_ROWS);
 }
 
 /** Counts the known fields that a row names; 0 unless one of them is the function. */

@@ -1,7 +1,7 @@
 import { ColumnPairing, ACCEPTED, type PairingResult } from '../../history/column-pairing.ts';
 import { ABSENT } from '../../history/table.ts';
 import { NULL } from '../../history/values.ts';
-import { BracketReader } from '../bracket-reader.ts';
+import { BracketedEntryReader } from '../bracket-reader.ts';
 import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
 import { completionsOf, type Completions } from '../completions.ts';
 import { parseEdnOperation } from './edn-operation.ts';
@@ -14,35 +14,35 @@ import type { ReadOptions } from '../formats.ts';
 import type { ScanOptions } from '../json/scan.ts';
 
 const NEWLINE = 0x0a;
-const RETURN = 0x0d;
+const CARRIAGE_RETURN = 0x0d;
 const SPACE = 0x20;
-const QUOTE = 0x22;
+const ASCII_DOUBLE_QUOTE = 0x22;
 const COMMA = 0x2c;
 const MINUS = 0x2d;
-const ZERO = 0x30;
+const ASCII_ZERO = 0x30;
 const COLON = 0x3a;
 const OPEN_BRACKET = 0x5b;
 const BACKSLASH = 0x5c;
 const CLOSE_BRACKET = 0x5d;
-const LETTER_N = 0x6e;
+const ASCII_LOWERCASE_N = 0x6e;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
 /** Byte classes: 1 if allowed unescaped in a string, 2 if also allowed in a keyword. */
-const BYTE_CLASS = Uint8Array.from({ length: 256 }, (_, byte) => {
-  if (byte < SPACE || byte > 0x7e || byte === QUOTE || byte === BACKSLASH) return 0;
+const BYTE_CLASS_TABLE = Uint8Array.from({ length: 256 }, (_, byte) => {
+  if (byte < SPACE || byte > 0x7e || byte === ASCII_DOUBLE_QUOTE || byte === BACKSLASH) return 0;
   return /[\w.*+!?<>=/:-]/.test(String.fromCharCode(byte)) ? 2 : 1;
 });
 
 /** Integers up to this length are exact. Longer ones go to the general parser. */
-const DIGITS_MAX = 15;
+const EXACT_DIGITS_MAX = 15;
 /** Marks a value that the fast path cannot parse. It differs from every id. */
 const NO_VALUE = 0x7fff_ffff;
 
-const TYPES = ['invoke', 'ok', 'fail', 'info'].map(bytesOf);
+const EVENT_TYPE_BYTES = ['invoke', 'ok', 'fail', 'info'].map(encodeUtf8);
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
-const READS = ['read', 'get'].map(bytesOf);
-const FIELDS = ['type', 'process', 'f', 'value', 'key', 'time', 'index'].map(bytesOf);
+const READ_FUNCTION_BYTES = ['read', 'get'].map(encodeUtf8);
+const FIELD_NAME_BYTES = ['type', 'process', 'f', 'value', 'key', 'time', 'index'].map(encodeUtf8);
 const [TYPE, PROCESS, F, VALUE, KEY, TIME, INDEX] = [0, 1, 2, 3, 4, 5, 6];
 
 /**
@@ -74,10 +74,10 @@ export class EdnColumnReader implements ColumnReader {
       { nil: 'unknown', ...options },
       { fields: 'exact', isShared },
     );
-    const entries = new BracketReader(parseEdnOperation);
+    const entries = new BracketedEntryReader(parseEdnOperation);
     this.#reader = new HistoryReader(entries, this.#operations, this.#pairing);
     this.#lines = new FastPathLines(this.#reader, (bytes, at) =>
-      this.#line(bytes, at) ? bytes.indexOf(NEWLINE, at) + 1 : UNKNOWN,
+      this.#parseLine(bytes, at) ? bytes.indexOf(NEWLINE, at) + 1 : UNKNOWN,
     );
     this.#isNilKnown = options.nil === 'absent';
     this.#order = options.order;
@@ -94,7 +94,7 @@ export class EdnColumnReader implements ColumnReader {
   }
 
   /** Parses one newline-terminated line. Returns false if it needs the general reader. */
-  #line(bytes: Uint8Array, start: number): boolean {
+  #parseLine(bytes: Uint8Array, start: number): boolean {
     const pairing = this.#pairing;
     const { processes, shape } = this.#operations;
     let at = skipWhitespace(bytes, start);
@@ -113,7 +113,7 @@ export class EdnColumnReader implements ColumnReader {
     while (bytes[at] !== CLOSE_BRACE) {
       if (bytes[at] !== COLON) return false;
       const nameEnd = keywordEnd(bytes, at + 1);
-      const field = matchToken(FIELDS, bytes, at + 1, nameEnd);
+      const field = matchToken(FIELD_NAME_BYTES, bytes, at + 1, nameEnd);
       if (field === UNKNOWN || (seen & (1 << field)) !== 0) return false;
       seen |= 1 << field;
       at = skipWhitespace(bytes, nameEnd);
@@ -121,29 +121,30 @@ export class EdnColumnReader implements ColumnReader {
       if (field === TYPE || field === F) {
         if (bytes[at] !== COLON) return false;
         at = keywordEnd(bytes, begin + 1);
-        if (field === TYPE) type = matchToken(TYPES, bytes, begin + 1, at);
+        if (field === TYPE) type = matchToken(EVENT_TYPE_BYTES, bytes, begin + 1, at);
         else {
-          isRead = matchToken(READS, bytes, begin + 1, at) !== UNKNOWN;
+          isRead = matchToken(READ_FUNCTION_BYTES, bytes, begin + 1, at) !== UNKNOWN;
           f = pairing.values.ascii(bytes, begin + 1, at);
         }
       } else if (field === VALUE && shape.isIndependent) {
         // The value is a pair whose key is a number, keyword or string.
         if (bytes[at] !== OPEN_BRACKET) return false;
         const first = skipWhitespace(bytes, at + 1);
-        key = this.#name(bytes, first);
+        key = this.#parseNameId(bytes, first);
         isNumberKey = isNumberAt(bytes, first);
-        if (key === NO_VALUE || BYTE_CLASS[bytes[this.#end] as number] === 2) return false;
-        value = this.#simple(bytes, skipWhitespace(bytes, this.#end));
+        if (key === NO_VALUE || BYTE_CLASS_TABLE[bytes[this.#end] as number] === 2) return false;
+        value = this.#parseSimpleValue(bytes, skipWhitespace(bytes, this.#end));
         at = skipWhitespace(bytes, this.#end);
         if (value === NO_VALUE || bytes[at++] !== CLOSE_BRACKET) return false;
       } else if (field === KEY) {
         if (shape.isIndependent) return false;
-        key = this.#name(bytes, at);
+        key = this.#parseNameId(bytes, at);
         if (key === NO_VALUE) return false;
         isNumberKey = isNumberAt(bytes, at);
         at = this.#end;
       } else {
-        const its = field === VALUE ? this.#simple(bytes, at) : this.#integer(bytes, at);
+        const its =
+          field === VALUE ? this.#parseSimpleValue(bytes, at) : this.#parseInteger(bytes, at);
         if (its === NO_VALUE) return false;
         at = this.#end;
         if (field === VALUE) value = its;
@@ -151,11 +152,11 @@ export class EdnColumnReader implements ColumnReader {
         else if (field === TIME) time = its;
         else if (field === INDEX) index = its;
       }
-      if (BYTE_CLASS[bytes[at] as number] === 2) return false;
+      if (BYTE_CLASS_TABLE[bytes[at] as number] === 2) return false;
       at = skipWhitespace(bytes, at);
     }
     at = skipWhitespace(bytes, at + 1);
-    if (bytes[at] === RETURN) at++;
+    if (bytes[at] === CARRIAGE_RETURN) at++;
     const needed = (1 << TYPE) | (1 << PROCESS) | (1 << F);
     if (bytes[at] !== NEWLINE || (seen & needed) !== needed || process < 0 || time < 0)
       return false;
@@ -165,7 +166,7 @@ export class EdnColumnReader implements ColumnReader {
       this.#hasTime = true;
       return false;
     }
-    if (key !== NULL && !this.#isPlainKey(key, isNumberKey)) return false;
+    if (key !== NULL && !this.#keepsUnqualifiedName(key, isNumberKey)) return false;
     const keyNumber = key === NULL ? ABSENT : pairing.keyNumber(key);
     if (this.#hasInitial && !this.#known.has(keyNumber)) {
       // The general reader now emits the initial write for this key.
@@ -173,13 +174,13 @@ export class EdnColumnReader implements ColumnReader {
       return false;
     }
     if ((seen & (1 << TIME)) !== 0) this.#operations.hasTimes = true;
-    if (!this.#take({ type, process, f, isRead, keyNumber, value, time })) return false;
+    if (!this.#addParsedEvent({ type, process, f, isRead, keyNumber, value, time })) return false;
     this.#operations.number(index);
     return true;
   }
 
   /** Whether a key keeps its unqualified name. If both 7 and "7" occur, only one of them does. */
-  #isPlainKey(key: number, isNumber: boolean): boolean {
+  #keepsUnqualifiedName(key: number, isNumber: boolean): boolean {
     const owner = this.#isNumber.get(key);
     if (owner !== undefined) return owner === isNumber;
     const name = this.#pairing.values.value(key) as string;
@@ -188,7 +189,7 @@ export class EdnColumnReader implements ColumnReader {
     return isPlain;
   }
 
-  #take(operation: {
+  #addParsedEvent(operation: {
     readonly type: number;
     readonly process: number;
     /** A string id. */
@@ -227,62 +228,62 @@ export class EdnColumnReader implements ColumnReader {
   }
 
   /** Returns the string id of a keyword, string or integer, or NO_VALUE for anything else. */
-  #name(bytes: Uint8Array, start: number): number {
+  #parseNameId(bytes: Uint8Array, start: number): number {
     const byte = bytes[start] as number;
-    if (byte === QUOTE) return this.#text(bytes, start);
+    if (byte === ASCII_DOUBLE_QUOTE) return this.#parseString(bytes, start);
     const begin = byte === COLON ? start + 1 : start;
     this.#end = keywordEnd(bytes, begin);
-    if (byte !== COLON && this.#integer(bytes, start) === NO_VALUE) return NO_VALUE;
+    if (byte !== COLON && this.#parseInteger(bytes, start) === NO_VALUE) return NO_VALUE;
     return this.#end === begin ? NO_VALUE : this.#pairing.values.ascii(bytes, begin, this.#end);
   }
 
-  #text(bytes: Uint8Array, start: number): number {
+  #parseString(bytes: Uint8Array, start: number): number {
     let at = start + 1;
-    while (BYTE_CLASS[bytes[at] as number] !== 0) at++;
-    if (bytes[at] !== QUOTE) return NO_VALUE;
+    while (BYTE_CLASS_TABLE[bytes[at] as number] !== 0) at++;
+    if (bytes[at] !== ASCII_DOUBLE_QUOTE) return NO_VALUE;
     this.#end = at + 1;
     return this.#pairing.values.ascii(bytes, start + 1, at);
   }
 
   /** Parses an integer and stores its end offset in `#end`. */
-  #integer(bytes: Uint8Array, start: number): number {
+  #parseInteger(bytes: Uint8Array, start: number): number {
     const first = bytes[start] === MINUS ? start + 1 : start;
     let at = first;
     let number = 0;
-    for (let digit = (bytes[at] as number) - ZERO; digit >>> 0 <= 9;) {
+    for (let digit = (bytes[at] as number) - ASCII_ZERO; digit >>> 0 <= 9;) {
       number = 10 * number + digit;
-      digit = (bytes[++at] as number) - ZERO;
+      digit = (bytes[++at] as number) - ASCII_ZERO;
     }
     this.#end = at;
-    const hasZero = bytes[first] === ZERO && (at > first + 1 || first > start);
-    if (at === first || at > first + DIGITS_MAX || hasZero) return NO_VALUE;
+    const hasZero = bytes[first] === ASCII_ZERO && (at > first + 1 || first > start);
+    if (at === first || at > first + EXACT_DIGITS_MAX || hasZero) return NO_VALUE;
     return first === start ? number : -number;
   }
 
   /** Returns the id of a simple value and stores its end offset in `#end`. */
-  #simple(bytes: Uint8Array, start: number): number {
+  #parseSimpleValue(bytes: Uint8Array, start: number): number {
     const { values } = this.#pairing;
     const byte = bytes[start] as number;
-    if (byte === QUOTE) return this.#text(bytes, start);
-    if (byte === COLON) return this.#name(bytes, start);
-    if (byte === OPEN_BRACKET) return this.#array(bytes, start);
-    if (byte === LETTER_N) {
+    if (byte === ASCII_DOUBLE_QUOTE) return this.#parseString(bytes, start);
+    if (byte === COLON) return this.#parseNameId(bytes, start);
+    if (byte === OPEN_BRACKET) return this.#parseArray(bytes, start);
+    if (byte === ASCII_LOWERCASE_N) {
       this.#end = start + 3;
       const isNil = bytes[start + 1] === 0x69 && bytes[start + 2] === 0x6c;
-      return isNil && BYTE_CLASS[bytes[start + 3] as number] !== 2 ? NULL : NO_VALUE;
+      return isNil && BYTE_CLASS_TABLE[bytes[start + 3] as number] !== 2 ? NULL : NO_VALUE;
     }
-    const number = this.#integer(bytes, start);
+    const number = this.#parseInteger(bytes, start);
     return number === NO_VALUE ? NO_VALUE : values.number(number);
   }
 
-  #array(bytes: Uint8Array, start: number): number {
+  #parseArray(bytes: Uint8Array, start: number): number {
     const { values } = this.#pairing;
     const array = values.beginArray();
     let at = skipWhitespace(bytes, start + 1);
     while (bytes[at] !== CLOSE_BRACKET) {
       // Nested arrays and syntax errors go to the general parser.
-      const element = bytes[at] === OPEN_BRACKET ? NO_VALUE : this.#simple(bytes, at);
-      if (element === NO_VALUE || BYTE_CLASS[bytes[this.#end] as number] === 2) {
+      const element = bytes[at] === OPEN_BRACKET ? NO_VALUE : this.#parseSimpleValue(bytes, at);
+      if (element === NO_VALUE || BYTE_CLASS_TABLE[bytes[this.#end] as number] === 2) {
         values.abandonArrays();
         return NO_VALUE;
       }
@@ -294,12 +295,12 @@ export class EdnColumnReader implements ColumnReader {
   }
 }
 
-function bytesOf(word: string): Uint8Array {
+function encodeUtf8(word: string): Uint8Array {
   return new TextEncoder().encode(word);
 }
 
 function isNumberAt(bytes: Uint8Array, at: number): boolean {
-  return bytes[at] !== QUOTE && bytes[at] !== COLON;
+  return bytes[at] !== ASCII_DOUBLE_QUOTE && bytes[at] !== COLON;
 }
 
 /** In EDN, commas are whitespace. */
@@ -311,7 +312,7 @@ function skipWhitespace(bytes: Uint8Array, start: number): number {
 
 function keywordEnd(bytes: Uint8Array, start: number): number {
   let at = start;
-  while (BYTE_CLASS[bytes[at] as number] === 2) at++;
+  while (BYTE_CLASS_TABLE[bytes[at] as number] === 2) at++;
   return at;
 }
 

@@ -5,8 +5,8 @@ import type { Json } from '../../history/history.ts';
  * decimal, tagged value. If keys collide in JSON, the earliest kind keeps the unqualified name,
  * because numbers have no other spelling and operation fields are keywords.
  */
-const KINDS = ['', ':', '"', "'", '\\', '.', '#'] as const;
-export type KeyKind = (typeof KINDS)[number];
+const KEY_KIND_PREFIXES = ['', ':', '"', "'", '\\', '.', '#'] as const;
+export type MapKeyKind = (typeof KEY_KIND_PREFIXES)[number];
 
 /**
  * Builds a JSON object from an EDN map. If two keys have the same string form (`:a` and `"a"`), one
@@ -18,34 +18,35 @@ export class EdnMapBuilder {
   #kinds: Map<string, string> | undefined;
 
   /** Returns false for a duplicate key. */
-  add(name: string, kind: KeyKind, value: Json): boolean {
+  add(name: string, kind: MapKeyKind, value: Json): boolean {
     if (kind !== ':' || name === '__proto__' || Object.hasOwn(this.value, name)) {
-      return this.#add(name, kind, value);
+      return this.#addMember(name, kind, value);
     }
     this.value[name] = value;
     return true;
   }
 
-  #add(name: string, kind: string, value: Json): boolean {
+  #addMember(name: string, kind: string, value: Json): boolean {
     if (!Object.hasOwn(this.value, name)) {
-      this.#set(name, kind, value);
+      this.#setMember(name, kind, value);
       return true;
     }
     const other = this.#kinds?.get(name) ?? ':';
     if (other === kind) return false;
-    if (rank(kind) > rank(other)) return this.#rename(name, kind, value);
+    if (keyKindPrecedence(kind) > keyKindPrecedence(other))
+      return this.#addUnderPrefixedName(name, kind, value);
     const before = this.value[name] ?? null;
-    this.#set(name, kind, value);
-    return this.#rename(name, other, before);
+    this.#setMember(name, kind, value);
+    return this.#addUnderPrefixedName(name, other, before);
   }
 
-  #rename(name: string, kind: string, value: Json): boolean {
+  #addUnderPrefixedName(name: string, kind: string, value: Json): boolean {
     const [mark = ''] = kind;
     const written = mark === '"' ? JSON.stringify(name) : mark + name;
-    return this.#add(written, kind + mark, value);
+    return this.#addMember(written, kind + mark, value);
   }
 
-  #set(name: string, kind: string, value: Json): void {
+  #setMember(name: string, kind: string, value: Json): void {
     if (kind !== ':') (this.#kinds ??= new Map<string, string>()).set(name, kind);
     else this.#kinds?.delete(name);
     if (name !== '__proto__') this.value[name] = value;
@@ -53,6 +54,9 @@ export class EdnMapBuilder {
   }
 }
 
-function rank(kind: string): number {
-  return KINDS.length * kind.length + KINDS.findIndex((each) => each === kind.slice(0, 1));
+function keyKindPrecedence(kind: string): number {
+  return (
+    KEY_KIND_PREFIXES.length * kind.length +
+    KEY_KIND_PREFIXES.findIndex((each) => each === kind.slice(0, 1))
+  );
 }

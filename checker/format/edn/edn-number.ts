@@ -1,47 +1,48 @@
 import type { Json } from '../../history/history.ts';
-import { isExact } from '../json/json-value.ts';
+import { isExactAsDouble } from '../json/json-value.ts';
 
 /** Matches the common case: integers that a double represents exactly. */
-const SHORT_INTEGER = /^-?[1-9]\d{0,14}$/;
+const SHORT_INTEGER_PATTERN = /^-?[1-9]\d{0,14}$/;
 const DECIMAL_INTEGER = /^[+-]?(?:0|[1-9]\d*)N?$/;
-const FLOAT = /^[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?$/;
+const FLOAT_PATTERN = /^[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?$/;
 /** Matches Clojure's hexadecimal, octal and radix (up to 36) notations. */
-const WITH_BASE = /^([+-]?)(?:0[xX]([\da-fA-F]+)|(0[0-7]+)|([1-9]\d?)[rR]([\da-zA-Z]+))N?$/;
-const RATIO = /^([+-]?\d+)\/(\d+)$/;
+const RADIX_INTEGER_PATTERN =
+  /^([+-]?)(?:0[xX]([\da-fA-F]+)|(0[0-7]+)|([1-9]\d?)[rR]([\da-zA-Z]+))N?$/;
+const RATIO_PATTERN = /^([+-]?\d+)\/(\d+)$/;
 
 /**
  * Parses a Clojure number, or returns undefined. A number that a double cannot represent becomes a
  * string of decimal digits or a ratio in lowest terms.
  */
 export function parseEdnNumber(word: string): Json | undefined {
-  if (SHORT_INTEGER.test(word)) return Number(word);
-  if (DECIMAL_INTEGER.test(word)) return decimal(word);
-  const [, sign, hex, octal, base, digits] = WITH_BASE.exec(word) ?? [];
-  if (hex !== undefined) return integer(BigInt(`0x${hex}`), sign);
-  if (octal !== undefined) return integer(BigInt(`0o${octal}`), sign);
+  if (SHORT_INTEGER_PATTERN.test(word)) return Number(word);
+  if (DECIMAL_INTEGER.test(word)) return parseDecimal(word);
+  const [, sign, hex, octal, base, digits] = RADIX_INTEGER_PATTERN.exec(word) ?? [];
+  if (hex !== undefined) return bigintToJson(BigInt(`0x${hex}`), sign);
+  if (octal !== undefined) return bigintToJson(BigInt(`0o${octal}`), sign);
   if (base !== undefined && digits !== undefined) {
-    const value = inBase(digits, Number(base));
-    return value === undefined ? undefined : integer(value, sign);
+    const value = parseDigitsInBase(digits, Number(base));
+    return value === undefined ? undefined : bigintToJson(value, sign);
   }
   // A leading zero means octal, so 08 is invalid, but 08.5 is valid.
-  if (FLOAT.test(word) && !/^[+-]?0\d+$/.test(word)) return decimal(word);
-  const [, numerator, denominator] = RATIO.exec(word) ?? [];
+  if (FLOAT_PATTERN.test(word) && !/^[+-]?0\d+$/.test(word)) return parseDecimal(word);
+  const [, numerator, denominator] = RATIO_PATTERN.exec(word) ?? [];
   return numerator === undefined || denominator === undefined
     ? undefined
-    : ratio(BigInt(numerator.replace('+', '')), BigInt(denominator));
+    : ratioToJson(BigInt(numerator.replace('+', '')), BigInt(denominator));
 }
 
-function decimal(word: string): Json {
+function parseDecimal(word: string): Json {
   const digits = word.replace(/[NM]$/, '').replace(/^\+/, '');
   const number = Number(digits);
-  return isExact(number, digits) ? number + 0 : digits;
+  return isExactAsDouble(number, digits) ? number + 0 : digits;
 }
 
-function integer(value: bigint, sign: string = ''): Json {
-  return decimal(String(sign === '-' ? -value : value));
+function bigintToJson(value: bigint, sign: string = ''): Json {
+  return parseDecimal(String(sign === '-' ? -value : value));
 }
 
-function inBase(digits: string, base: number): bigint | undefined {
+function parseDigitsInBase(digits: string, base: number): bigint | undefined {
   if (base < 2 || base > 36) return undefined;
   let value = 0n;
   for (const character of digits) {
@@ -52,10 +53,10 @@ function inBase(digits: string, base: number): bigint | undefined {
   return value;
 }
 
-function ratio(numerator: bigint, denominator: bigint): Json | undefined {
+function ratioToJson(numerator: bigint, denominator: bigint): Json | undefined {
   if (denominator === 0n) return undefined;
   let [a, b] = [numerator < 0n ? -numerator : numerator, denominator];
   while (b > 0n) [a, b] = [b, a % b];
   const [over, under] = [numerator / a, denominator / a];
-  return under === 1n ? integer(over) : `${over}/${under}`;
+  return under === 1n ? bigintToJson(over) : `${over}/${under}`;
 }

@@ -2,7 +2,7 @@ import type { Json } from '../../history/history.ts';
 import { isArray } from '../../history/json.ts';
 import { parseEdn } from './edn-value.ts';
 
-const TYPES: readonly Json[] = ['invoke', 'ok', 'fail', 'info'];
+const EVENT_TYPE_NAMES: readonly Json[] = ['invoke', 'ok', 'fail', 'info'];
 
 /**
  * Parses one operation: a map, or a vector `[process type f value]` as in older Knossos data.
@@ -16,5 +16,5 @@ export function parseEdnOperation(text: string): Json | undefined {
   if (operation === undefined || !isArray(operation)) return operation;
   const [process, type, f, value = null] = operation;
   if (process === undefined || type === undefined || f === undefined) return operation;
-  return TYPES.includes(type) ? { process, type, f, value } : operation;
+  return EVENT_TYPE_NAMES.includes(type) ? { process, type, f, value } : operation;
 }

@@ -1,9 +1,9 @@
 import type { Json } from '../../history/history.ts';
 import { canonicalJson } from '../../history/json.ts';
-import { EdnMapBuilder, type KeyKind } from './edn-members.ts';
+import { EdnMapBuilder, type MapKeyKind } from './edn-members.ts';
 import { parseEdnNumber } from './edn-number.ts';
 import { EntryError } from '../entries.ts';
-import { DEPTH_MAX } from '../json/json-value.ts';
+import { NESTING_DEPTH_MAX } from '../json/json-value.ts';
 
 /** The characters that end a number, symbol or keyword. */
 const DELIMITERS = ' \t\r\n\f\v,;"()[]{}\\';
@@ -11,8 +11,8 @@ const IS_DELIMITER = Uint8Array.from({ length: 128 }, (_, code) =>
   DELIMITERS.includes(String.fromCharCode(code)) ? 1 : 0,
 );
 /** Clojure's quoting prefixes, which the parser ignores. */
-const QUOTES = ["'", '`', '~', '@'];
-const ESCAPES: ReadonlyMap<string, string> = new Map([
+const QUOTING_PREFIXES = ["'", '`', '~', '@'];
+const STRING_ESCAPES: ReadonlyMap<string, string> = new Map([
   ['t', '\t'],
   ['r', '\r'],
   ['n', '\n'],
@@ -41,7 +41,7 @@ const NAMED_CHARACTERS: ReadonlyMap<string, string> = new Map([
  * @throws EntryError
  */
 export function parseEdn(text: string): Json | undefined {
-  const parser = new Parser(text);
+  const parser = new EdnParser(text);
   const value = parser.next(0);
   const second = value === undefined ? undefined : parser.next(0);
   if (second !== undefined) throw new EntryError('unexpected second value', parser.at);
@@ -53,12 +53,12 @@ export function parseEdn(text: string): Json | undefined {
 export function parseFirstEdn(
   text: string,
 ): { readonly value: Json; readonly end: number } | undefined {
-  const parser = new Parser(text);
+  const parser = new EdnParser(text);
   const value = parser.next(0);
   return value === undefined ? undefined : { value, end: parser.at };
 }
 
-class Parser {
+class EdnParser {
   readonly #text: string;
   at = 0;
 
@@ -77,44 +77,44 @@ class Parser {
       this.#skipWhitespace();
       const first = this.#text[this.at];
       if (first === undefined || first === ')' || first === ']' || first === '}') return undefined;
-      if (first !== '#' || this.#text[this.at + 1] !== '_') return this.#value(first, depth);
+      if (first !== '#' || this.#text[this.at + 1] !== '_') return this.#parseValue(first, depth);
       this.#checkDepth(depth);
       this.at += 2;
-      this.#required(depth + 1, 'a value to discard after #_');
+      this.#parseRequiredValue(depth + 1, 'a value to discard after #_');
     }
   }
 
-  #required(depth: number, what: string): Json {
+  #parseRequiredValue(depth: number, what: string): Json {
     const value = this.next(depth);
     if (value === undefined) throw new EntryError(`expected ${what}`, this.at);
     return value;
   }
 
-  #value(first: string, depth: number): Json {
+  #parseValue(first: string, depth: number): Json {
     this.#checkDepth(depth);
     switch (first) {
       case '{':
-        return this.#map(depth, '');
+        return this.#parseMap(depth, '');
       case '[':
-        return this.#sequence(']', depth);
+        return this.#parseSequence(']', depth);
       case '(':
-        return this.#sequence(')', depth);
+        return this.#parseSequence(')', depth);
       case '"':
-        return this.#string();
+        return this.#parseString();
       case '\\':
-        return this.#character();
+        return this.#parseCharacter();
       case '#':
-        return this.#dispatched(depth);
+        return this.#parseDispatchForm(depth);
       case '^':
-        return this.#withMetadata(depth);
+        return this.#parseWithMetadata(depth);
       default:
-        return QUOTES.includes(first) ? this.#quoted(depth) : this.#atom();
+        return QUOTING_PREFIXES.includes(first) ? this.#parseQuotedForm(depth) : this.#parseAtom();
     }
   }
 
   #checkDepth(depth: number): void {
-    if (depth <= DEPTH_MAX) return;
-    throw new EntryError(`values are nested more than ${DEPTH_MAX} levels deep`, this.at);
+    if (depth <= NESTING_DEPTH_MAX) return;
+    throw new EntryError(`values are nested more than ${NESTING_DEPTH_MAX} levels deep`, this.at);
   }
 
   #skipWhitespace(): void {
@@ -130,18 +130,18 @@ class Parser {
     }
   }
 
-  #sequence(close: string, depth: number): Json[] {
+  #parseSequence(close: string, depth: number): Json[] {
     const begin = this.at++;
     const values: Json[] = [];
     for (let value = this.next(depth + 1); value !== undefined; value = this.next(depth + 1)) {
       values.push(value);
     }
-    this.#close(close, begin);
+    this.#expectClosingBracket(close, begin);
     return values;
   }
 
   /** @param namespace - the prefix for unqualified keyword and symbol keys, including the slash */
-  #map(depth: number, namespace: string): Json {
+  #parseMap(depth: number, namespace: string): Json {
     const begin = this.at++;
     const members = new EdnMapBuilder();
     for (;;) {
@@ -150,40 +150,41 @@ class Parser {
       const key = this.next(depth + 1);
       if (key === undefined) break;
       const keyEnd = this.at;
-      const kind = this.#text[keyBegin] === ':' ? ':' : kindOf(this.#text.slice(keyBegin, keyEnd));
+      const kind =
+        this.#text[keyBegin] === ':' ? ':' : mapKeyKindOf(this.#text.slice(keyBegin, keyEnd));
       let name = typeof key === 'string' ? key : canonicalJson(key);
       if (namespace !== '' && (kind === ':' || kind === "'")) name = qualifyName(namespace, name);
-      const value = this.#required(depth + 1, `a value for the key ${name}`);
+      const value = this.#parseRequiredValue(depth + 1, `a value for the key ${name}`);
       if (!members.add(name, kind, value)) {
         throw new EntryError(`duplicate map key ${name}`, keyEnd);
       }
     }
-    this.#close('}', begin);
+    this.#expectClosingBracket('}', begin);
     return members.value;
   }
 
-  #close(close: string, begin: number): void {
+  #expectClosingBracket(close: string, begin: number): void {
     const found = this.#text[this.at];
     if (found === close) this.at++;
     else if (found === undefined) throw new EntryError(`unclosed "${this.#text[begin]}"`, begin);
     else throw new EntryError(`unexpected "${found}", expected "${close}"`, this.at);
   }
 
-  #string(): string {
+  #parseString(): string {
     const begin = this.at++;
     let value = '';
     for (;;) {
-      const end = this.#endOfPlain();
+      const end = this.#findQuoteOrBackslash();
       value += this.#text.slice(this.at, end);
       this.at = end + 1;
       if (this.#text[end] === '"') return value;
       if (end >= this.#text.length) throw new EntryError('unterminated string', begin);
-      value += this.#escaped(end);
+      value += this.#parseEscape(end);
     }
   }
 
   /** Returns the offset of the next quote or backslash. */
-  #endOfPlain(): number {
+  #findQuoteOrBackslash(): number {
     let end = this.at;
     for (; end < this.#text.length; end++) {
       const code = this.#text.charCodeAt(end);
@@ -192,7 +193,7 @@ class Parser {
     return end;
   }
 
-  #escaped(begin: number): string {
+  #parseEscape(begin: number): string {
     const letter = this.#text[this.at++] ?? '';
     if (letter === 'u') {
       const digits = this.#text.slice(this.at, this.at + 4);
@@ -207,17 +208,17 @@ class Parser {
       this.at = begin + 1 + octal.length;
       return String.fromCharCode(Number.parseInt(octal, 8));
     }
-    const character = ESCAPES.get(letter);
+    const character = STRING_ESCAPES.get(letter);
     if (character === undefined) throw new EntryError(`invalid escape sequence \\${letter}`, begin);
     return character;
   }
 
-  #character(): string {
+  #parseCharacter(): string {
     const begin = this.at++;
     // The first character may be a delimiter, such as a bracket.
     const first = String.fromCodePoint(this.#text.codePointAt(this.at) ?? 32);
     this.at += first.length;
-    const name = first + this.#token();
+    const name = first + this.#readToken();
     if (name === first) return first;
     if (/^u[\da-fA-F]{4}$/.test(name))
       return String.fromCharCode(Number.parseInt(name.slice(1), 16));
@@ -229,41 +230,41 @@ class Parser {
   }
 
   /** Parses a form that starts with `#`. */
-  #dispatched(depth: number): Json {
+  #parseDispatchForm(depth: number): Json {
     const begin = this.at++;
     switch (this.#text[this.at] ?? '') {
       case '{':
-        return this.#set(depth);
+        return this.#parseSet(depth);
       case '(':
-        return this.#sequence(')', depth);
+        return this.#parseSequence(')', depth);
       case '"':
-        return this.#pattern();
+        return this.#parseRegexLiteral();
       case '<':
-        return this.#unreadable(begin);
+        return this.#parseUnreadableObject(begin);
       case '^':
-        return this.#withMetadata(depth);
+        return this.#parseWithMetadata(depth);
       case '#':
         this.at++;
-        return this.#token();
+        return this.#readToken();
       case "'":
-        return `#${this.#token()}`;
+        return `#${this.#readToken()}`;
       default:
-        return this.#tagged(begin, depth);
+        return this.#parseTaggedValue(begin, depth);
     }
   }
 
-  #tagged(begin: number, depth: number): Json {
-    const tag = this.#token();
+  #parseTaggedValue(begin: number, depth: number): Json {
+    const tag = this.#readToken();
     if (tag === '') throw new EntryError('expected a tag after "#"', begin);
     if (tag.startsWith(':')) {
       this.#skipWhitespace();
-      if (this.#text[this.at] === '{') return this.#map(depth, `${tag.replace(/^:+/, '')}/`);
+      if (this.#text[this.at] === '{') return this.#parseMap(depth, `${tag.replace(/^:+/, '')}/`);
     }
-    return this.#required(depth + 1, `a value after #${tag}`);
+    return this.#parseRequiredValue(depth + 1, `a value after #${tag}`);
   }
 
-  #set(depth: number): Json {
-    const elements = this.#sequence('}', depth);
+  #parseSet(depth: number): Json {
+    const elements = this.#parseSequence('}', depth);
     if (elements.length < 2) return elements;
     return elements
       .map((element) => ({ element, text: canonicalJson(element) }))
@@ -272,10 +273,14 @@ class Parser {
   }
 
   /** Returns the source text of a regular expression. */
-  #pattern(): string {
+  #parseRegexLiteral(): string {
     const begin = this.at++;
     const first = this.at;
-    for (let end = this.#endOfPlain(); end < this.#text.length; end = this.#endOfPlain()) {
+    for (
+      let end = this.#findQuoteOrBackslash();
+      end < this.#text.length;
+      end = this.#findQuoteOrBackslash()
+    ) {
       const isOver = this.#text[end] === '"';
       this.at = end + (isOver ? 1 : 2);
       if (isOver) return this.#text.slice(first, end);
@@ -284,7 +289,7 @@ class Parser {
   }
 
   /** Parses an object as Clojure printed it before 1.7: `#<Object java.lang.Object@1f>`. */
-  #unreadable(begin: number): string {
+  #parseUnreadableObject(begin: number): string {
     let open = 0;
     for (; this.at < this.#text.length; this.at++) {
       const character = this.#text[this.at];
@@ -294,19 +299,19 @@ class Parser {
     throw new EntryError('unclosed "#<"', begin);
   }
 
-  #withMetadata(depth: number): Json {
+  #parseWithMetadata(depth: number): Json {
     this.at++;
-    this.#required(depth + 1, 'metadata');
-    return this.#required(depth + 1, 'a value after the metadata');
+    this.#parseRequiredValue(depth + 1, 'metadata');
+    return this.#parseRequiredValue(depth + 1, 'a value after the metadata');
   }
 
-  #quoted(depth: number): Json {
+  #parseQuotedForm(depth: number): Json {
     const quote = this.#text[this.at++];
     if (quote === '~' && this.#text[this.at] === '@') this.at++;
-    return this.#required(depth + 1, `a value after ${quote}`);
+    return this.#parseRequiredValue(depth + 1, `a value after ${quote}`);
   }
 
-  #token(): string {
+  #readToken(): string {
     const begin = this.at;
     for (;;) {
       const code = this.#text.charCodeAt(this.at);
@@ -317,9 +322,9 @@ class Parser {
     return this.#text.slice(begin, this.at);
   }
 
-  #atom(): Json {
+  #parseAtom(): Json {
     const begin = this.at;
-    const word = this.#token();
+    const word = this.#readToken();
     if (word === 'nil') return null;
     if (word === 'true') return true;
     if (word === 'false') return false;
@@ -337,7 +342,7 @@ class Parser {
 }
 
 /** @param source - the source text of a key that is not a keyword */
-function kindOf(source: string): KeyKind {
+function mapKeyKindOf(source: string): MapKeyKind {
   const [first = ''] = source;
   if (first === '"' || first === '\\' || first === '#') return first;
   if ('[({'.includes(first) || /^(?:nil|true|false)$/.test(source)) return '';

@@ -2,7 +2,7 @@ import type { HistoryEvent, Json } from '../../history/history.ts';
 import { isArray } from '../../history/json.ts';
 
 /** Matches names that are valid as a keyword. */
-const KEYWORD = /^[A-Za-z][\w.*+!?<>=-]*$/;
+const VALID_KEYWORD_PATTERN = /^[A-Za-z][\w.*+!?<>=-]*$/;
 
 /** Serializes a JSON value as EDN. Strings and object keys become EDN strings. */
 export function writeEdn(value: Json): string {
@@ -39,7 +39,7 @@ export function writeEdnLine(event: HistoryEvent): string {
 
 /** Serializes a name as a keyword if possible, and otherwise as a string. */
 export function writeKeyword(name: string): string {
-  return KEYWORD.test(name) ? `:${name}` : writeString(name);
+  return VALID_KEYWORD_PATTERN.test(name) ? `:${name}` : writeString(name);
 }
 
 /** EDN strings use JSON's escapes, except for \b and \f. */

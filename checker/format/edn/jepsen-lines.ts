@@ -3,29 +3,30 @@ import { fieldsOf, textOf } from '../../history/json.ts';
 import { parseFirstEdn } from './edn-value.ts';
 import { EntryError, formatValue } from '../entries.ts';
 
-const ESCAPE = '\u001B';
+const ANSI_ESCAPE_CHARACTER = '\u001B';
 /** Matches ANSI escape sequences. */
-const COLOURS = new RegExp(`${ESCAPE}\\[[\\d;]*[A-Za-z]`, 'g');
+const ANSI_COLOUR_PATTERN = new RegExp(`${ANSI_ESCAPE_CHARACTER}\\[[\\d;]*[A-Za-z]`, 'g');
 /** Matches the process and type. Files separate them by tabs, pasted logs by any whitespace. */
 const PROCESS_AND_TYPE = /^\s*(-?\d+|:[^\s:]+)\s+:([^\s:]+)\s+(?=\S)/;
 /** Matches an operation without a logger prefix. */
-const BARE_OPERATION = /^\s*(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/;
+const UNPREFIXED_OP_PATTERN = /^\s*(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/;
 const STRING_LITERALS = /"(?:[^"\\]|\\.)*"/g;
 /** Matches an operation anywhere in a line. */
-const EMBEDDED_OPERATION = /(?:\d|:nemesis)\s+:(?:invoke|ok|fail|info)\s+:/;
+const OP_ANYWHERE_PATTERN = /(?:\d|:nemesis)\s+:(?:invoke|ok|fail|info)\s+:/;
 /**
  * Matches the name of the logger that prints operations. The layouts are ` %-5p %c - %m`
  * (log4j.properties, until 0.1.2), `%p [%d] %t - %c %m` (unilog, before a test starts), and
  * `%p\t[%t] %c: %m` (the console; jepsen.log prefixes it with `%d{ISO8601}{GMT}`, see
  * jepsen.store). `log-op` moved from jepsen.util to jepsen.print in 0.3.12.
  */
-const LOGGER = /\bjepsen\.(?:util|print)(?:\s+-|:)?\s+/;
+const OP_LOGGER_PATTERN = /\bjepsen\.(?:util|print)(?:\s+-|:)?\s+/;
 /** Matches a log message that is an operation, even a corrupted one. */
-const OPERATION_MESSAGE = /^(?:-?\d+|:nemesis)\s+\S|:(?:invoke|ok|fail|info)\s/;
+const OP_MESSAGE_PATTERN = /^(?:-?\d+|:nemesis)\s+\S|:(?:invoke|ok|fail|info)\s/;
 /** Matches any Jepsen log message in any layout. */
-const ANY_LOGGER = /\bjepsen\.[\w.-]+(?:\s+-|:)\s|^\W*(?:INFO|WARN|ERROR)\b.*\sjepsen\.[\w.-]+\s/;
+const ANY_LOGGER_PATTERN =
+  /\bjepsen\.[\w.-]+(?:\s+-|:)\s|^\W*(?:INFO|WARN|ERROR)\b.*\sjepsen\.[\w.-]+\s/;
 /** Matches a line from a test that ran with `:logging-json?`. */
-const JSON_LINE = /^\s*\{.*"logger_name"\s*:\s*"jepsen\./;
+const JSON_LOG_LINE_PATTERN = /^\s*\{.*"logger_name"\s*:\s*"jepsen\./;
 const LOG_TIMESTAMP = /(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)[.,](\d+)/;
 
 type Operation = { readonly [name: string]: Json };
@@ -39,9 +40,10 @@ export function createHistoryTxtParser(): (line: string) => Json | undefined {
   let hasError = false;
   return (coloured) => {
     const line = normalizeLine(coloured);
-    if (LOGGER.test(line) && !BARE_OPERATION.test(line)) return logLine(line);
+    if (OP_LOGGER_PATTERN.test(line) && !UNPREFIXED_OP_PATTERN.test(line)) return logLine(line);
     // A continuation line is indented or does not look like an operation.
-    const goesOn = !BARE_OPERATION.test(line) && (/^\s/.test(line) || !PROCESS_AND_TYPE.test(line));
+    const goesOn =
+      !UNPREFIXED_OP_PATTERN.test(line) && (/^\s/.test(line) || !PROCESS_AND_TYPE.test(line));
     if (line.trim() === '' || (hasError && goesOn)) return undefined;
     const operation = parseOperation(line, 0);
     hasError = operation['error'] !== undefined;
@@ -57,14 +59,14 @@ export function createJepsenLogParser(): (line: string) => Json | undefined {
   let latest = '';
   return (coloured) => {
     const line = normalizeLine(coloured);
-    const logger = LOGGER.exec(line);
-    if (logger === null && !BARE_OPERATION.test(line)) {
-      if (!EMBEDDED_OPERATION.test(line)) return undefined;
+    const logger = OP_LOGGER_PATTERN.exec(line);
+    if (logger === null && !UNPREFIXED_OP_PATTERN.test(line)) {
+      if (!OP_ANYWHERE_PATTERN.test(line)) return undefined;
       throw new EntryError('expected this operation to be logged by "jepsen.util"', 0);
     }
     const begin =
-      logger === null || BARE_OPERATION.test(line) ? 0 : logger.index + logger[0].length;
-    if (!OPERATION_MESSAGE.test(line.slice(begin).trimStart())) return undefined;
+      logger === null || UNPREFIXED_OP_PATTERN.test(line) ? 0 : logger.index + logger[0].length;
+    if (!OP_MESSAGE_PATTERN.test(line.slice(begin).trimStart())) return undefined;
     const [, day, time, fraction] = LOG_TIMESTAMP.exec(line.slice(0, begin)) ?? [];
     const instant = day === undefined ? '' : `${day}T${time}.${fraction}Z`;
     // Threads may log out of timestamp order. The line order is authoritative.
@@ -77,17 +79,22 @@ export function createJepsenLogParser(): (line: string) => Json | undefined {
 /** Whether a line comes from Jepsen's log. */
 export function isJepsenLogLine(line: string): boolean {
   const text = normalizeLine(line);
-  return ANY_LOGGER.test(text) || LOGGER.test(text) || BARE_OPERATION.test(text);
+  return (
+    ANY_LOGGER_PATTERN.test(text) ||
+    OP_LOGGER_PATTERN.test(text) ||
+    UNPREFIXED_OP_PATTERN.test(text)
+  );
 }
 
 /** Whether a text contains lines of Jepsen's JSON log. */
 export function isJsonLog(head: string): boolean {
-  return head.split('\n').some((line) => JSON_LINE.test(line));
+  return head.split('\n').some((line) => JSON_LOG_LINE_PATTERN.test(line));
 }
 
 /** Strips colours from a log line, or converts a JSON log line to text. */
 function normalizeLine(line: string): string {
-  if (!JSON_LINE.test(line)) return line.includes(ESCAPE) ? line.replaceAll(COLOURS, '') : line;
+  if (!JSON_LOG_LINE_PATTERN.test(line))
+    return line.includes(ANSI_ESCAPE_CHARACTER) ? line.replaceAll(ANSI_COLOUR_PATTERN, '') : line;
   try {
     const fields = fieldsOf(JSON.parse(line) as Json);
     const [time, logger, message] = ['@timestamp', 'logger_name', 'message'].map((name) =>
@@ -118,8 +125,8 @@ function parseOperation(line: string, begin: number): Operation {
   const error = text.slice(value.end).trim();
   const rest = text.slice(f.end);
   if (
-    EMBEDDED_OPERATION.test(rest) &&
-    EMBEDDED_OPERATION.test(rest.replaceAll(STRING_LITERALS, '""'))
+    OP_ANYWHERE_PATTERN.test(rest) &&
+    OP_ANYWHERE_PATTERN.test(rest.replaceAll(STRING_LITERALS, '""'))
   ) {
     throw new EntryError('unexpected second operation in the line', begin + f.end);
   }

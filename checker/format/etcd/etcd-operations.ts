@@ -10,11 +10,11 @@ import {
   type EtcdRequest,
 } from './etcd-requests.ts';
 import { TimestampParser } from '../timestamps.ts';
-import type { Emit, Interpreter } from '../interpreter.ts';
-import { emitIntervals, type Interval } from '../intervals.ts';
+import type { Emit, EntryInterpreter } from '../interpreter.ts';
+import { emitIntervals, type OperationInterval } from '../intervals.ts';
 
 /** The largest int64 as a double, which marks an unknown end time. */
-const NEVER = 2 ** 63;
+const UNKNOWN_END_TIME = 2 ** 63;
 /** The revision that the first write to an empty store creates. */
 const FIRST_WRITE_REVISION = 2;
 
@@ -29,8 +29,8 @@ const FIRST_WRITE_REVISION = 2;
  *
  * Source: tests/robustness/model/non_deterministic.go and validate/validate.go, up to etcd 3.6.
  */
-export class EtcdOperations implements Interpreter {
-  readonly #intervals: Interval<number>[] = [];
+export class EtcdOperationConverter implements EntryInterpreter {
+  readonly #intervals: OperationInterval<number>[] = [];
   readonly #instants = new TimestampParser();
   #last = -Infinity;
   #lowest = Infinity;
@@ -69,7 +69,7 @@ export class EtcdOperations implements Interpreter {
       return undefined;
     }
     // Older files use 0 for an unknown end time.
-    const isEnded = end >= start && Number(Return) < NEVER;
+    const isEnded = end >= start && Number(Return) < UNKNOWN_END_TIME;
     this.#last = Math.max(this.#last, start, isEnded ? end : start);
     this.#intervals.push({
       start,
@@ -77,7 +77,10 @@ export class EtcdOperations implements Interpreter {
       input: request.input,
       common: { f: request.f },
       location: { line, column },
-      ...this.#completion(request, fieldsOf(output), { start, end: isEnded ? end : undefined }),
+      ...this.#buildCompletion(request, fieldsOf(output), {
+        start,
+        end: isEnded ? end : undefined,
+      }),
     });
     return undefined;
   }
@@ -91,12 +94,12 @@ export class EtcdOperations implements Interpreter {
   }
 
   /** The end is Infinity for an operation that took effect at an unknown time. */
-  #completion(
+  #buildCompletion(
     request: EtcdRequest,
     output: Fields,
-    { start, end }: Pick<Interval<number>, 'start' | 'end'>,
-  ): Pick<Interval<number>, 'end' | 'outcome' | 'output' | 'more'> {
-    const failure = failureOf(output);
+    { start, end }: Pick<OperationInterval<number>, 'start' | 'end'>,
+  ): Pick<OperationInterval<number>, 'end' | 'outcome' | 'output' | 'more'> {
+    const failure = errorMessageOf(output);
     if (failure !== undefined) {
       const more = failure === '' ? {} : { error: failure };
       // A failed read has no effect.
@@ -104,7 +107,7 @@ export class EtcdOperations implements Interpreter {
         ? { end: end ?? start, outcome: 'fail', output: null, more }
         : { end: undefined, outcome: 'info', output: null, more };
     }
-    const known = persistedOf(output);
+    const known = persistedOutputOf(output);
     if (known === undefined && (end === undefined || !hasResponse(output))) {
       return { end: undefined, outcome: 'info', output: null, more: {} };
     }
@@ -117,7 +120,11 @@ export class EtcdOperations implements Interpreter {
 }
 
 /** Returns the error message, an empty string for an unnamed error, or undefined on success. */
-function failureOf({ Error: error, ClientError: refusal, Err: older }: Fields): string | undefined {
+function errorMessageOf({
+  Error: error,
+  ClientError: refusal,
+  Err: older,
+}: Fields): string | undefined {
   const named = [error, refusal].find((text) => typeof text === 'string' && text !== '');
   if (typeof named === 'string') return named;
   // Go serializes an error as an empty object.
@@ -125,7 +132,7 @@ function failureOf({ Error: error, ClientError: refusal, Err: older }: Fields): 
 }
 
 /** Returns the known output of an operation that took effect without a response, if this is one. */
-function persistedOf(output: Fields): Fields | undefined {
+function persistedOutputOf(output: Fields): Fields | undefined {
   const isTrue = (name: string): boolean => output[name] === true;
   if (isTrue('Persisted')) return revisionField(output['PersistedRevision']);
   const isPartial = isTrue('PartialResponse') || isTrue('ResultUnknown');

@@ -13,7 +13,7 @@ export interface EtcdRequest {
 }
 
 /** Values of at least this many bytes are stored as a hash. */
-const HASHED_BYTES = 20;
+const HASHED_VALUE_BYTES_MIN = 20;
 /** Matches the operation types within a transaction, in all file layouts. */
 const TXN_OPERATION_TYPE = /^(?:get|(?:range|put|delete)(?:-operation)?)$/;
 
@@ -40,7 +40,7 @@ export function parseRequest(input: Fields): EtcdRequest | string | undefined {
       const done = listOf(requested['OperationsOnSuccess'] ?? requested['Ops']);
       const otherwise = listOf(requested['OperationsOnFailure']);
       const unknown = [...done, ...otherwise].find(
-        (each) => !TXN_OPERATION_TYPE.test(typeOf(each)),
+        (each) => !TXN_OPERATION_TYPE.test(operationTypeOf(each)),
       );
       if (unknown !== undefined) {
         return `a transaction has ${formatValue(unknown)}, expected operations of Type range, put or delete`;
@@ -80,13 +80,13 @@ function parseCondition(condition: Json): Json {
   return version === 0 ? { key, mod } : { key, version };
 }
 
-function typeOf(operation: Json): string {
+function operationTypeOf(operation: Json): string {
   return textOf(fieldsOf(operation)['Type']);
 }
 
 function parseTxnOperation(operation: Json): Fields {
   const its = fieldsOf(operation);
-  const type = typeOf(operation);
+  const type = operationTypeOf(operation);
   if (type.startsWith('range') || type === 'get') {
     return { get: parseRange(fieldsOf(its['Range'] ?? operation)) };
   }
@@ -190,7 +190,7 @@ function parseValue(value: Json | undefined): Json {
   const { Value: text = '', Hash: hash = 0 } = fieldsOf(value);
   if (hash !== 0) return { hash };
   const bytes = new TextEncoder().encode(textOf(text));
-  return bytes.length < HASHED_BYTES ? text : { hash: fnv1a(bytes) };
+  return bytes.length < HASHED_VALUE_BYTES_MIN ? text : { hash: fnv1a(bytes) };
 }
 
 /** 32-bit FNV-1a. @see http://www.isthe.com/chongo/tech/comp/fnv/ */

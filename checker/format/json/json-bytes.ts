@@ -1,40 +1,40 @@
-import { isExact } from './json-value.ts';
+import { isExactAsDouble } from './json-value.ts';
 
 const SPACE = 0x20;
-const QUOTE = 0x22;
+const ASCII_DOUBLE_QUOTE = 0x22;
 const COMMA = 0x2c;
 const MINUS = 0x2d;
-const POINT = 0x2e;
-const ZERO = 0x30;
+const ASCII_DECIMAL_POINT = 0x2e;
+const ASCII_ZERO = 0x30;
 const COLON = 0x3a;
 const OPEN_BRACKET = 0x5b;
 const BACKSLASH = 0x5c;
 const CLOSE_BRACKET = 0x5d;
-const LETTER_E = 0x65;
-const LETTER_U = 0x75;
+const ASCII_LOWERCASE_E = 0x65;
+const ASCII_LOWERCASE_U = 0x75;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
-const TILDE = 0x7e;
+const ASCII_TILDE = 0x7e;
 
 /** The result with which the fast path defers to the general parser. */
 export const UNKNOWN = -1;
 
 /** 1 for each ASCII byte that needs no escape in a string. */
-export const IS_UNESCAPED: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
-  byte >= SPACE && byte <= TILDE && byte !== QUOTE && byte !== BACKSLASH ? 1 : 0,
+export const UNESCAPED_BYTE_TABLE: Uint8Array = Uint8Array.from({ length: 256 }, (_, byte) =>
+  byte >= SPACE && byte <= ASCII_TILDE && byte !== ASCII_DOUBLE_QUOTE && byte !== BACKSLASH ? 1 : 0,
 );
 
 /** 1 for each character that may follow a backslash, except `u`. */
-const IS_ESCAPE = Uint8Array.from({ length: 256 }, (_, byte) =>
+const ESCAPE_LETTER_TABLE = Uint8Array.from({ length: 256 }, (_, byte) =>
   '"\\/bfnrt'.includes(String.fromCharCode(byte)) ? 1 : 0,
 );
 
-const IS_HEX = Uint8Array.from({ length: 256 }, (_, byte) =>
+const HEX_DIGIT_TABLE = Uint8Array.from({ length: 256 }, (_, byte) =>
   /[\da-f]/i.test(String.fromCharCode(byte)) ? 1 : 0,
 );
 
 /** Numbers of up to this many digits are always exact. */
-const DIGITS_MAX = 15;
+const EXACT_DIGITS_MAX = 15;
 
 /** Skips spaces. Other whitespace is left to the general parser. */
 export function skipSpaces(bytes: Uint8Array, start: number): number {
@@ -47,7 +47,7 @@ export function skipSpaces(bytes: Uint8Array, start: number): number {
 export function literalEnd(bytes: Uint8Array, at: number): number {
   const first = readInt32(bytes, at);
   if (first === 0x6c6c756e || first === 0x65757274) return at + 4; // null, true
-  return first === 0x736c6166 && bytes[at + 4] === LETTER_E ? at + 5 : UNKNOWN; // fals|e
+  return first === 0x736c6166 && bytes[at + 4] === ASCII_LOWERCASE_E ? at + 5 : UNKNOWN; // fals|e
 }
 
 /** Reads four bytes as a little-endian integer. */
@@ -74,8 +74,8 @@ export function valueEnd(
   mustBeExact: boolean,
 ): number {
   const byte = bytes[start] as number;
-  if (byte === QUOTE) return stringEnd(bytes, start);
-  if ((byte - ZERO) >>> 0 <= 9 || byte === MINUS) return numberEnd(bytes, start, mustBeExact);
+  if (byte === ASCII_DOUBLE_QUOTE) return stringEnd(bytes, start);
+  if ((byte - ASCII_ZERO) >>> 0 <= 9 || byte === MINUS) return numberEnd(bytes, start, mustBeExact);
   if (byte !== OPEN_BRACKET && byte !== OPEN_BRACE) return literalEnd(bytes, start);
   if (depth === 0) return UNKNOWN;
   const close = byte === OPEN_BRACKET ? CLOSE_BRACKET : CLOSE_BRACE;
@@ -83,7 +83,7 @@ export function valueEnd(
   if (bytes[at] === close) return at + 1;
   for (;;) {
     if (close === CLOSE_BRACE) {
-      if (bytes[at] !== QUOTE) return UNKNOWN;
+      if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
       at = stringEnd(bytes, at);
       if (at === UNKNOWN) return UNKNOWN;
       at = skipSpaces(bytes, at);
@@ -104,15 +104,15 @@ export function valueEnd(
 function stringEnd(bytes: Uint8Array, start: number): number {
   let at = start + 1;
   for (;;) {
-    while (IS_UNESCAPED[bytes[at] as number] === 1) at++;
-    if (bytes[at] === QUOTE) return at + 1;
+    while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1) at++;
+    if (bytes[at] === ASCII_DOUBLE_QUOTE) return at + 1;
     if (bytes[at] !== BACKSLASH) return UNKNOWN;
     const escaped = bytes[at + 1] as number;
     at += 2;
-    if (IS_ESCAPE[escaped] === 1) continue;
-    if (escaped !== LETTER_U) return UNKNOWN;
+    if (ESCAPE_LETTER_TABLE[escaped] === 1) continue;
+    if (escaped !== ASCII_LOWERCASE_U) return UNKNOWN;
     for (const end = at + 4; at < end; at++) {
-      if (IS_HEX[bytes[at] as number] !== 1) return UNKNOWN;
+      if (HEX_DIGIT_TABLE[bytes[at] as number] !== 1) return UNKNOWN;
     }
   }
 }
@@ -120,21 +120,21 @@ function stringEnd(bytes: Uint8Array, start: number): number {
 function numberEnd(bytes: Uint8Array, start: number, mustBeExact: boolean): number {
   const first = bytes[start] === MINUS ? start + 1 : start;
   let at = digitsEnd(bytes, first);
-  if (at === first || (bytes[first] === ZERO && at > first + 1)) return UNKNOWN;
-  if (bytes[at] === POINT) {
+  if (at === first || (bytes[first] === ASCII_ZERO && at > first + 1)) return UNKNOWN;
+  if (bytes[at] === ASCII_DECIMAL_POINT) {
     const fraction = at + 1;
     at = digitsEnd(bytes, fraction);
     if (at === fraction) return UNKNOWN;
   }
   // Exponents are too rare to need a fast path.
-  if (((bytes[at] as number) | 0x20) === LETTER_E) return UNKNOWN;
-  if (!mustBeExact || at - first <= DIGITS_MAX) return at;
+  if (((bytes[at] as number) | 0x20) === ASCII_LOWERCASE_E) return UNKNOWN;
+  if (!mustBeExact || at - first <= EXACT_DIGITS_MAX) return at;
   const source = String.fromCharCode(...bytes.subarray(start, Math.min(at, start + 100)));
-  return at < start + 100 && isExact(Number(source), source) ? at : UNKNOWN;
+  return at < start + 100 && isExactAsDouble(Number(source), source) ? at : UNKNOWN;
 }
 
 export function digitsEnd(bytes: Uint8Array, start: number): number {
   let at = start;
-  while (((bytes[at] as number) - ZERO) >>> 0 <= 9) at++;
+  while (((bytes[at] as number) - ASCII_ZERO) >>> 0 <= 9) at++;
   return at;
 }

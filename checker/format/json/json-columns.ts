@@ -1,7 +1,7 @@
 import { ColumnPairing, ACCEPTED } from '../../history/column-pairing.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { NULL } from '../../history/values.ts';
-import { BracketReader } from '../bracket-reader.ts';
+import { BracketedEntryReader } from '../bracket-reader.ts';
 import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
 import { completionsOf, type Completions } from '../completions.ts';
 import type { EventOrder } from '../event-order.ts';
@@ -9,27 +9,27 @@ import type { ReadOptions } from '../formats.ts';
 import { HistoryReader, type EventSink } from '../history-reader.ts';
 import { UNKNOWN } from './json-bytes.ts';
 import {
-  APPLIED,
-  F,
-  FAIL,
-  FIELDS,
-  INFO,
-  INVOKE,
-  OK,
-  PROCESS,
-  TIME,
-  TYPE,
-  VALUE,
+  FIELD_APPLIED,
+  FIELD_FUNCTION,
+  EVENT_TYPE_FAIL,
+  FIELD_CODE_BY_NAME,
+  EVENT_TYPE_INFO,
+  EVENT_TYPE_INVOKE,
+  EVENT_TYPE_OK,
+  FIELD_PROCESS,
+  FIELD_TIME,
+  FIELD_TYPE,
+  FIELD_VALUE,
 } from './json-fields.ts';
-import { addLine, LineScanner } from './json-line.ts';
-import { isExact, parseJson } from './json-value.ts';
-import { READS } from '../functions.ts';
+import { addScannedEvent, LineScanner } from './json-line.ts';
+import { isExactAsDouble, parseJson } from './json-value.ts';
+import { READ_FUNCTIONS } from '../functions.ts';
 import { OperationInterpreter } from '../operations.ts';
 import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
 import { FastPathLines } from '../fast-path-lines.ts';
-import { OPERATION_BYTES, type ScanOptions } from './scan.ts';
+import { BYTES_PER_OP_ESTIMATE, type ScanOptions } from './scan.ts';
 
-const REQUIRED = (TYPE | PROCESS | F) & 0xffff;
+const REQUIRED_FIELDS_MASK = (FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION) & 0xffff;
 
 /**
  * Reads JSON lines from other tools into columns, as `HistoryScanner` does for Gong's format. The
@@ -75,7 +75,11 @@ export class JsonColumnReader implements ColumnReader {
   ) {
     this.#completions = completionsOf(format, options);
     this.#order = options.order;
-    const pairing = new ColumnPairing(isShared, bytesExpected / OPERATION_BYTES, this.#completions);
+    const pairing = new ColumnPairing(
+      isShared,
+      bytesExpected / BYTES_PER_OP_ESTIMATE,
+      this.#completions,
+    );
     this.#pairing = pairing;
     this.#operations = new OperationInterpreter(
       { nil: 'absent', ...options },
@@ -83,12 +87,12 @@ export class JsonColumnReader implements ColumnReader {
     );
     const add: EventSink['add'] = (event, lineOf) => {
       this.#deferredEvent = event;
-      if (event.type === 'info' && event.process !== 'nemesis') this.#retire(event.process);
+      if (event.type === 'info' && event.process !== 'nemesis') this.#retireProcess(event.process);
       return pairing.add(event, lineOf);
     };
-    const entries = new BracketReader(parseJson);
+    const entries = new BracketedEntryReader(parseJson);
     this.#reader = new HistoryReader(entries, this.#operations, { add }, format === 'jsonl');
-    this.#lines = new FastPathLines(this.#reader, (bytes, at) => this.#take(bytes, at));
+    this.#lines = new FastPathLines(this.#reader, (bytes, at) => this.#tryParseLine(bytes, at));
     this.#line = new LineScanner(pairing.values, this.#others, false);
     this.#booleans = [pairing.values.boolean(true), pairing.values.boolean(false)];
     this.#isNilUnknown = options.nil === 'unknown';
@@ -104,9 +108,9 @@ export class JsonColumnReader implements ColumnReader {
     return this.#lines.finish(this.#pairing, options);
   }
 
-  #take(bytes: Uint8Array, start: number): number {
+  #tryParseLine(bytes: Uint8Array, start: number): number {
     if (!this.#operations.hasPlainValues) return UNKNOWN;
-    if (this.#wasDeferred) this.#learn();
+    if (this.#wasDeferred) this.#cacheLineMeaning();
     const line = this.#line;
     const next = line.scan(bytes, start);
     if (next === UNKNOWN) {
@@ -116,17 +120,17 @@ export class JsonColumnReader implements ColumnReader {
     }
     const isRead = this.#functions.get(line.f);
     const isPlain = (line.names & ~this.#plainNames) === 0;
-    if (isPlain && (line.seen & REQUIRED) !== REQUIRED) return UNKNOWN;
-    if (isRead === undefined || !isPlain || !this.#isResolved(line)) {
+    if (isPlain && (line.seen & REQUIRED_FIELDS_MASK) !== REQUIRED_FIELDS_MASK) return UNKNOWN;
+    if (isRead === undefined || !isPlain || !this.#tryResolveFields(line)) {
       this.#wasDeferred = true;
       this.#deferredEvent = undefined;
       return UNKNOWN;
     }
-    return this.#add(isRead, bytes) ? next : UNKNOWN;
+    return this.#tryAddEvent(isRead, bytes) ? next : UNKNOWN;
   }
 
   /** Resolves the process, key and time. Returns false if that needs the general reader. */
-  #isResolved(line: LineScanner): boolean {
+  #tryResolveFields(line: LineScanner): boolean {
     if (line.processName !== NULL) {
       const process = this.#processes.get(line.processName);
       if (process === undefined) return false;
@@ -145,13 +149,13 @@ export class JsonColumnReader implements ColumnReader {
     const { instants } = this.#operations;
     if (line.timeText !== '') {
       const { time, timeText } = line;
-      const instant = instants.of(isExact(time, timeText) ? time : timeText);
+      const instant = instants.of(isExactAsDouble(time, timeText) ? time : timeText);
       if (instant === undefined) return false;
       line.time = instants.ns(instant);
       return true;
     }
     const { high, low, whole } = this.#referenceTime;
-    const distance = (line.timeHigh - high) * 1e9 + (timeLowOf(line) - low);
+    const distance = (line.timeHigh - high) * 1e9 + (lowTimeDigitsOf(line) - low);
     const units = distance + whole;
     // Larger sums may have been rounded.
     if (Math.abs(distance) > 2 ** 52 || Math.abs(units) > 2 ** 52) return false;
@@ -160,7 +164,7 @@ export class JsonColumnReader implements ColumnReader {
   }
 
   /** Returns false if the line needs the general reader. */
-  #add(isRead: boolean, bytes: Uint8Array): boolean {
+  #tryAddEvent(isRead: boolean, bytes: Uint8Array): boolean {
     const line = this.#line;
     const { processes } = this.#operations;
     const { type, seen } = line;
@@ -170,36 +174,36 @@ export class JsonColumnReader implements ColumnReader {
       line.process = processes.of(line.process);
     }
     let isUnknown = false;
-    if (type === INVOKE) {
+    if (type === EVENT_TYPE_INVOKE) {
       if (this.#hasInitial && !this.#seenKeys.has(line.key)) {
         // The general reader now emits the initial write for this key.
         this.#seenKeys.add(line.key);
         return false;
       }
       if (isRead) line.value = NULL;
-    } else if (type === OK) {
+    } else if (type === EVENT_TYPE_OK) {
       // The general reader decides whether a missing value is an error.
-      if (isRead && (seen & VALUE & 0xffff) === 0) return false;
+      if (isRead && (seen & FIELD_VALUE & 0xffff) === 0) return false;
       // A boolean response may mean that the operation was not applied.
       if (this.#booleans.includes(line.value)) return false;
       isUnknown = isRead && line.value === NULL && this.#isNilUnknown;
-      if (isUnknown) line.type = FAIL;
-    } else if ((seen & APPLIED & 0xffff) !== 0) return false;
-    if (addLine(this.#pairing, line, bytes) !== ACCEPTED) return false;
+      if (isUnknown) line.type = EVENT_TYPE_FAIL;
+    } else if ((seen & FIELD_APPLIED & 0xffff) !== 0) return false;
+    if (addScannedEvent(this.#pairing, line, bytes) !== ACCEPTED) return false;
     this.#operations.number(line.index);
-    if (type === INVOKE) this.#operations.count(line.key !== NULL);
+    if (type === EVENT_TYPE_INVOKE) this.#operations.count(line.key !== NULL);
     if (isUnknown) this.#operations.unknownReads++;
     if (hasTime(line)) this.#operations.hasTimes = true;
-    if (type === INFO) {
+    if (type === EVENT_TYPE_INFO) {
       processes.retire(line.process);
-      this.#retire(line.process);
+      this.#retireProcess(line.process);
     }
     this.#reader.skipLine();
     return true;
   }
 
   /** Forgets the process's number, so that it gets a new one if it continues. */
-  #retire(process: number): void {
+  #retireProcess(process: number): void {
     const name = this.#processNames.get(process);
     if (name === undefined) return;
     this.#processNames.delete(process);
@@ -207,16 +211,16 @@ export class JsonColumnReader implements ColumnReader {
   }
 
   /** Caches how the general reader interpreted the last scanned line. */
-  #learn(): void {
+  #cacheLineMeaning(): void {
     this.#wasDeferred = false;
     const line = this.#line;
     const event = this.#deferredEvent;
     if (event === undefined || event.process === 'nemesis') return;
     const { values } = this.#pairing;
-    this.#learnNames(line.names);
+    this.#learnFieldNames(line.names);
     // Functions that need translation always go to the general reader.
     if (event.f !== values.value(line.f) || (line.names & ~this.#plainNames) !== 0) return;
-    this.#functions.set(line.f, READS.includes(event.f));
+    this.#functions.set(line.f, READ_FUNCTIONS.includes(event.f));
     if (line.processName !== NULL && event.type !== 'info') {
       this.#processes.set(line.processName, event.process);
       this.#processNames.set(event.process, line.processName);
@@ -225,7 +229,7 @@ export class JsonColumnReader implements ColumnReader {
       this.#keys.set(line.key, values.id(event.key));
     }
     if (this.#referenceTime === undefined && hasTime(line) && line.time >= 0) {
-      const [high, low] = [line.timeHigh, timeLowOf(line)];
+      const [high, low] = [line.timeHigh, lowTimeDigitsOf(line)];
       const text = high === 0 ? String(low) : `${high}${String(low).padStart(9, '0')}`;
       const instant = this.#operations.instants.of(text);
       if (instant !== undefined) this.#referenceTime = { high, low, whole: instant.whole };
@@ -233,11 +237,11 @@ export class JsonColumnReader implements ColumnReader {
   }
 
   /** Looks up the meaning of the field names that the general reader has seen by now. */
-  #learnNames(names: number): void {
+  #learnFieldNames(names: number): void {
     const operations = this.#operations;
     const unknown = names & ~this.#plainNames;
     if (unknown === 0) return;
-    for (const [name, field] of FIELDS) {
+    for (const [name, field] of FIELD_CODE_BY_NAME) {
       const bit = field & 0xffff & unknown;
       if (bit !== 0 && (name === 'index' || operations.meaningOf(name) === name)) {
         this.#plainNames |= bit;
@@ -248,16 +252,16 @@ export class JsonColumnReader implements ColumnReader {
       if ((unknown & unknownFieldBit(i)) === 0) continue;
       const meaning = operations.meaningOf(this.#others.name(i));
       if (meaning === undefined) this.#plainNames |= unknownFieldBit(i);
-      else fields[i] = FIELDS.get(meaning) ?? 0;
+      else fields[i] = FIELD_CODE_BY_NAME.get(meaning) ?? 0;
     }
   }
 }
 
 function hasTime({ seen, nulls }: LineScanner): boolean {
-  return (seen & ~nulls & TIME & 0xffff) !== 0;
+  return (seen & ~nulls & FIELD_TIME & 0xffff) !== 0;
 }
 
 /** Returns the last nine digits of a time that exceeds a double, or else its integer part. */
-function timeLowOf({ time, timeHigh, timeLow }: LineScanner): number {
+function lowTimeDigitsOf({ time, timeHigh, timeLow }: LineScanner): number {
   return timeHigh === 0 ? Math.trunc(time) : timeLow;
 }

@@ -4,66 +4,66 @@ import { NULL, type Values } from '../../history/values.ts';
 import {
   skipSpaces,
   digitsEnd,
-  IS_UNESCAPED,
+  UNESCAPED_BYTE_TABLE,
   literalEnd,
   UNKNOWN,
   valueEnd,
 } from './json-bytes.ts';
 import {
-  APPLIED,
-  ERROR,
-  F,
-  FAIL,
-  fieldAt,
-  INDEX,
-  INVOKE,
-  isUnused,
-  KEY,
+  FIELD_APPLIED,
+  FIELD_ERROR,
+  FIELD_FUNCTION,
+  EVENT_TYPE_FAIL,
+  fieldCodeAt,
+  FIELD_INDEX,
+  EVENT_TYPE_INVOKE,
+  isFieldIgnored,
+  FIELD_KEY,
   NAME_LENGTH_SHIFT,
-  NODE,
-  OK,
-  PROCESS,
-  PRESENCE_MASK,
-  SERVED_BY,
-  TIME,
-  TYPE,
-  typeAt,
-  VALUE,
+  FIELD_NODE,
+  EVENT_TYPE_OK,
+  FIELD_PROCESS,
+  FIELD_PRESENCE_MASK,
+  FIELD_SERVED_BY,
+  FIELD_TIME,
+  FIELD_TYPE,
+  eventTypeAt,
+  FIELD_VALUE,
 } from './json-fields.ts';
 import { LINE_BYTES_MAX } from './jsonl.ts';
 import { unknownFieldBit, type UnknownFieldNames } from './unknown-field-names.ts';
 
 const NEWLINE = 0x0a;
-const RETURN = 0x0d;
+const CARRIAGE_RETURN = 0x0d;
 const SPACE = 0x20;
-const QUOTE = 0x22;
+const ASCII_DOUBLE_QUOTE = 0x22;
 const COMMA = 0x2c;
 const MINUS = 0x2d;
-const POINT = 0x2e;
-const ZERO = 0x30;
+const ASCII_DECIMAL_POINT = 0x2e;
+const ASCII_ZERO = 0x30;
 const COLON = 0x3a;
 const OPEN_BRACKET = 0x5b;
 const CLOSE_BRACKET = 0x5d;
-const LETTER_N = 0x6e;
-const LETTER_T = 0x74;
+const ASCII_LOWERCASE_N = 0x6e;
+const ASCII_LOWERCASE_T = 0x74;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
 /** The number of digits that always fit in a 32-bit integer. */
 const INT32_DIGITS = 9;
 /** Numbers up to this length are exact. Longer ones, except times, go to the general parser. */
-const DIGITS_MAX = 15;
-const POWERS_OF_10 = Float64Array.from({ length: DIGITS_MAX + 1 }, (_, i) => 10 ** i);
+const EXACT_DIGITS_MAX = 15;
+const POWERS_OF_10 = Float64Array.from({ length: EXACT_DIGITS_MAX + 1 }, (_, i) => 10 ** i);
 /** The limit for the digits above the last nine, so that their product with 10⁹ is exact. */
-const HIGH_MAX = 2 ** 53 / 5 ** 9;
+const TIME_HIGH_PART_MAX = 2 ** 53 / 5 ** 9;
 
 /** Arrays nested more deeply go to the general parser. */
-const DEPTH_MAX = 16;
+const ARRAY_NESTING_MAX = 16;
 
 /** No array has this id. */
-const NO_ARRAY = 0;
+const INVALID_ARRAY_ID = 0;
 /** No value has this id. */
-const NO_ELEMENT = 0x7fff_ffff;
+const INVALID_ELEMENT_ID = 0x7fff_ffff;
 
 /** 1 for each byte that can start a JSON value other than a string. */
 const STARTS_NON_STRING = Uint8Array.from({ length: 256 }, (_, byte) =>
@@ -71,11 +71,11 @@ const STARTS_NON_STRING = Uint8Array.from({ length: 256 }, (_, byte) =>
 );
 
 /** The JSON types that the field checks distinguish. */
-const NUMBER = 0;
-const STRING = 1;
-const BOOLEAN = 2;
-const NULL_LITERAL = 3;
-const ARRAY = 4;
+const JSON_TYPE_NUMBER = 0;
+const JSON_TYPE_STRING = 1;
+const JSON_TYPE_BOOLEAN = 2;
+const JSON_TYPE_NULL = 3;
+const JSON_TYPE_ARRAY = 4;
 
 /**
  * Scans one JSON event from bytes without allocating. It accepts fields in any order, unknown
@@ -156,146 +156,150 @@ export class LineScanner {
     let value = NULL;
     let servedBy = NULL;
     for (;;) {
-      let field = fieldAt(bytes, at);
+      let field = fieldCodeAt(bytes, at);
       if (field === UNKNOWN) {
         const begin = at + 1;
-        if (bytes[at] !== QUOTE) return UNKNOWN;
+        if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
         do at++;
-        while (IS_UNESCAPED[bytes[at] as number] === 1);
-        if (bytes[at] !== QUOTE) return UNKNOWN;
+        while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1);
+        if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
         const number = others.number(bytes, begin, at);
         if (number < 0) return UNKNOWN;
         const its = others.fields[number] as number;
         if (its === 0) names |= unknownFieldBit(number);
         else {
-          if ((seen & its & PRESENCE_MASK) !== 0) return UNKNOWN;
-          seen |= its & PRESENCE_MASK;
+          if ((seen & its & FIELD_PRESENCE_MASK) !== 0) return UNKNOWN;
+          seen |= its & FIELD_PRESENCE_MASK;
           field = its;
         }
         at++;
       } else {
-        if ((seen & field & PRESENCE_MASK) !== 0) return UNKNOWN;
-        seen |= field & PRESENCE_MASK;
-        names |= field & PRESENCE_MASK;
+        if ((seen & field & FIELD_PRESENCE_MASK) !== 0) return UNKNOWN;
+        seen |= field & FIELD_PRESENCE_MASK;
+        names |= field & FIELD_PRESENCE_MASK;
         at += field >>> NAME_LENGTH_SHIFT;
       }
       at = skipSpaces(bytes, at);
       if (bytes[at] !== COLON) return UNKNOWN;
       at = skipSpaces(bytes, at + 1);
 
-      if (field === UNKNOWN || (!isNativeFormat && isUnused(field))) {
-        at = valueEnd(bytes, at, DEPTH_MAX, isNativeFormat);
+      if (field === UNKNOWN || (!isNativeFormat && isFieldIgnored(field))) {
+        at = valueEnd(bytes, at, ARRAY_NESTING_MAX, isNativeFormat);
         if (at === UNKNOWN) return UNKNOWN;
       } else {
         // The value is parsed first and then checked against its field.
         const begin = at;
         const byte = bytes[at] as number;
-        let kind = NULL_LITERAL;
+        let kind = JSON_TYPE_NULL;
         let number = 0;
         let id = NULL;
-        if (byte === QUOTE) {
-          kind = STRING;
+        if (byte === ASCII_DOUBLE_QUOTE) {
+          kind = JSON_TYPE_STRING;
           do at++;
-          while (IS_UNESCAPED[bytes[at] as number] === 1);
-          if (bytes[at++] !== QUOTE) return UNKNOWN;
-        } else if ((byte - ZERO) >>> 0 <= 9 || byte === MINUS) {
-          kind = NUMBER;
+          while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1);
+          if (bytes[at++] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
+        } else if ((byte - ASCII_ZERO) >>> 0 <= 9 || byte === MINUS) {
+          kind = JSON_TYPE_NUMBER;
           const first = byte === MINUS ? at + 1 : at;
-          let digit = (bytes[first] as number) - ZERO;
+          let digit = (bytes[first] as number) - ASCII_ZERO;
           at = first;
           while (digit >>> 0 <= 9 && at < first + INT32_DIGITS) {
             number = (Math.imul(number, 10) + digit) | 0;
-            digit = (bytes[++at] as number) - ZERO;
+            digit = (bytes[++at] as number) - ASCII_ZERO;
           }
           if (at === first + INT32_DIGITS) {
             let low = 0;
-            while (digit >>> 0 <= 9 && at < first + DIGITS_MAX) {
+            while (digit >>> 0 <= 9 && at < first + EXACT_DIGITS_MAX) {
               low = (Math.imul(low, 10) + digit) | 0;
-              digit = (bytes[++at] as number) - ZERO;
+              digit = (bytes[++at] as number) - ASCII_ZERO;
             }
             number = number * (POWERS_OF_10[at - first - INT32_DIGITS] as number) + low;
           }
           // The fast path rejects missing digits, a leading zero, and -0, which does not always
           // equal 0. Excess digits are rejected below, like any other unexpected byte.
           if (at === first) return UNKNOWN;
-          if (bytes[first] === ZERO && (at > first + 1 || byte === MINUS)) return UNKNOWN;
+          if (bytes[first] === ASCII_ZERO && (at > first + 1 || byte === MINUS)) return UNKNOWN;
           if (byte === MINUS) number = -number;
         } else if (byte === OPEN_BRACKET) {
-          kind = ARRAY;
-          id = this.#array(bytes, at, DEPTH_MAX);
-          if (id === NO_ARRAY) return UNKNOWN;
+          kind = JSON_TYPE_ARRAY;
+          id = this.#parseArray(bytes, at, ARRAY_NESTING_MAX);
+          if (id === INVALID_ARRAY_ID) return UNKNOWN;
           at = this.#end;
         } else {
           at = literalEnd(bytes, at);
           if (at === UNKNOWN) return UNKNOWN;
-          if (byte !== LETTER_N) kind = BOOLEAN;
-          else if (!isNativeFormat) this.nulls |= field & PRESENCE_MASK;
+          if (byte !== ASCII_LOWERCASE_N) kind = JSON_TYPE_BOOLEAN;
+          else if (!isNativeFormat) this.nulls |= field & FIELD_PRESENCE_MASK;
         }
 
         switch (field) {
-          case INDEX:
-            if (kind !== NUMBER) return UNKNOWN;
+          case FIELD_INDEX:
+            if (kind !== JSON_TYPE_NUMBER) return UNKNOWN;
             this.index = number;
             break;
-          case TIME:
-            if (kind !== NUMBER) {
-              if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
+          case FIELD_TIME:
+            if (kind !== JSON_TYPE_NUMBER) {
+              if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
               break;
             }
             this.time = number;
-            if (bytes[at] === POINT || ((bytes[at] as number) - ZERO) >>> 0 <= 9) {
-              at = this.#longTime(bytes, begin);
+            if (
+              bytes[at] === ASCII_DECIMAL_POINT ||
+              ((bytes[at] as number) - ASCII_ZERO) >>> 0 <= 9
+            ) {
+              at = this.#parseLongTimestamp(bytes, begin);
               if (at === UNKNOWN) return UNKNOWN;
             }
             break;
-          case TYPE:
-            if (kind !== STRING) return UNKNOWN;
-            this.type = typeAt(bytes, begin);
+          case FIELD_TYPE:
+            if (kind !== JSON_TYPE_STRING) return UNKNOWN;
+            this.type = eventTypeAt(bytes, begin);
             if (this.type === UNKNOWN) return UNKNOWN;
             break;
-          case PROCESS:
-            if (kind === NUMBER) this.process = number;
-            else if (kind === STRING && !isNativeFormat) {
+          case FIELD_PROCESS:
+            if (kind === JSON_TYPE_NUMBER) this.process = number;
+            else if (kind === JSON_TYPE_STRING && !isNativeFormat) {
               this.processName = values.ascii(bytes, begin + 1, at - 1);
             } else return UNKNOWN;
             break;
-          case F:
-            if (kind !== STRING) return UNKNOWN;
+          case FIELD_FUNCTION:
+            if (kind !== JSON_TYPE_STRING) return UNKNOWN;
             f = values.ascii(bytes, begin + 1, at - 1);
             break;
-          case VALUE:
-            if (kind === NUMBER) value = values.number(number);
-            else if (kind === STRING) value = values.ascii(bytes, begin + 1, at - 1);
-            else value = kind === BOOLEAN ? values.boolean(byte === LETTER_T) : id;
+          case FIELD_VALUE:
+            if (kind === JSON_TYPE_NUMBER) value = values.number(number);
+            else if (kind === JSON_TYPE_STRING) value = values.ascii(bytes, begin + 1, at - 1);
+            else
+              value = kind === JSON_TYPE_BOOLEAN ? values.boolean(byte === ASCII_LOWERCASE_T) : id;
             break;
-          case KEY:
-            if (kind === STRING) {
+          case FIELD_KEY:
+            if (kind === JSON_TYPE_STRING) {
               key = values.ascii(bytes, begin + 1, at - 1);
               this.isKeyAmbiguous = STARTS_NON_STRING[bytes[begin + 1] as number] === 1;
-            } else if (kind === NUMBER && !isNativeFormat) {
+            } else if (kind === JSON_TYPE_NUMBER && !isNativeFormat) {
               key = values.number(number);
               this.isKeyAmbiguous = true;
-            } else if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
+            } else if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
             break;
-          case NODE:
-            if (kind === STRING) {
+          case FIELD_NODE:
+            if (kind === JSON_TYPE_STRING) {
               this.node = begin + 1;
               this.nodeEnd = at - 1;
-            } else if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
+            } else if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
             break;
-          case SERVED_BY:
-            if (kind === STRING) servedBy = values.ascii(bytes, begin + 1, at - 1);
-            else if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
+          case FIELD_SERVED_BY:
+            if (kind === JSON_TYPE_STRING) servedBy = values.ascii(bytes, begin + 1, at - 1);
+            else if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
             break;
-          case APPLIED:
-            if (kind === BOOLEAN) this.applied = byte === LETTER_T ? 1 : 0;
-            else if (isNativeFormat || kind !== NULL_LITERAL) return UNKNOWN;
+          case FIELD_APPLIED:
+            if (kind === JSON_TYPE_BOOLEAN) this.applied = byte === ASCII_LOWERCASE_T ? 1 : 0;
+            else if (isNativeFormat || kind !== JSON_TYPE_NULL) return UNKNOWN;
             break;
-          case ERROR:
-            if (kind !== STRING) return UNKNOWN;
+          case FIELD_ERROR:
+            if (kind !== JSON_TYPE_STRING) return UNKNOWN;
             break;
           default:
-            if (kind !== NUMBER) return UNKNOWN;
+            if (kind !== JSON_TYPE_NUMBER) return UNKNOWN;
         }
       }
 
@@ -307,7 +311,7 @@ export class LineScanner {
     }
     at = skipSpaces(bytes, at);
     if (!isNativeFormat && bytes[at] === COMMA) at = skipSpaces(bytes, at + 1);
-    if (bytes[at] === RETURN) at++;
+    if (bytes[at] === CARRIAGE_RETURN) at++;
     if (bytes[at] !== NEWLINE || at - start > LINE_BYTES_MAX) return UNKNOWN;
     this.seen = seen;
     this.names = names;
@@ -319,13 +323,13 @@ export class LineScanner {
   }
 
   /** Parses a time with a fraction or more than DIGITS_MAX digits. Returns its end, or UNKNOWN. */
-  #longTime(bytes: Uint8Array, start: number): number {
+  #parseLongTimestamp(bytes: Uint8Array, start: number): number {
     const point = digitsEnd(bytes, start);
     if (point === start) return UNKNOWN;
-    if (bytes[point] !== POINT) {
-      const high = integerAt(bytes, start, point - INT32_DIGITS);
-      if (high >= HIGH_MAX) return UNKNOWN;
-      const low = integerAt(bytes, point - INT32_DIGITS, point);
+    if (bytes[point] !== ASCII_DECIMAL_POINT) {
+      const high = parseIntegerAt(bytes, start, point - INT32_DIGITS);
+      if (high >= TIME_HIGH_PART_MAX) return UNKNOWN;
+      const low = parseIntegerAt(bytes, point - INT32_DIGITS, point);
       this.time = high * 1e9 + low;
       if (this.time > Number.MAX_SAFE_INTEGER) {
         this.timeHigh = high;
@@ -335,11 +339,12 @@ export class LineScanner {
     }
     const end = digitsEnd(bytes, point + 1);
     const decimals = end - point - 1;
-    if (decimals === 0 || decimals > DIGITS_MAX || point - start > DIGITS_MAX) return UNKNOWN;
+    if (decimals === 0 || decimals > EXACT_DIGITS_MAX || point - start > EXACT_DIGITS_MAX)
+      return UNKNOWN;
     const unit = POWERS_OF_10[decimals] as number;
-    const whole = integerAt(bytes, start, point);
-    const part = integerAt(bytes, point + 1, end);
-    if (end - start - 1 <= DIGITS_MAX) {
+    const whole = parseIntegerAt(bytes, start, point);
+    const part = parseIntegerAt(bytes, point + 1, end);
+    if (end - start - 1 <= EXACT_DIGITS_MAX) {
       this.timeRest = part / unit;
       // Dividing two exact numbers rounds once, just as parsing does.
       this.time = (whole * unit + part) / unit;
@@ -351,7 +356,7 @@ export class LineScanner {
   }
 
   /** Returns the array's id, or NO_ARRAY, and stores its end offset in `#end`. */
-  #array(bytes: Uint8Array, start: number, depth: number): number {
+  #parseArray(bytes: Uint8Array, start: number, depth: number): number {
     const values = this.#values;
     const array = values.beginArray();
     let at = skipSpaces(bytes, start + 1);
@@ -361,25 +366,26 @@ export class LineScanner {
     }
     for (;;) {
       const first = at;
-      let digit = (bytes[at] as number) - ZERO;
+      let digit = (bytes[at] as number) - ASCII_ZERO;
       let id = 0;
       if (digit >>> 0 <= 9) {
         // Most arrays are long sets of small integers.
         do {
           id = (Math.imul(id, 10) + digit) | 0;
-          digit = (bytes[++at] as number) - ZERO;
+          digit = (bytes[++at] as number) - ASCII_ZERO;
         } while (digit >>> 0 <= 9);
-        if (at > first + INT32_DIGITS || (bytes[first] === ZERO && at > first + 1)) return NO_ARRAY;
+        if (at > first + INT32_DIGITS || (bytes[first] === ASCII_ZERO && at > first + 1))
+          return INVALID_ARRAY_ID;
       } else {
-        id = this.#element(bytes, at, depth);
-        if (id === NO_ELEMENT) return NO_ARRAY;
+        id = this.#parseArrayElement(bytes, at, depth);
+        if (id === INVALID_ELEMENT_ID) return INVALID_ARRAY_ID;
         at = this.#end;
       }
       values.element(id);
       if (bytes[at] === SPACE) at = skipSpaces(bytes, at);
       const after = bytes[at++];
       if (after === CLOSE_BRACKET) break;
-      if (after !== COMMA) return NO_ARRAY;
+      if (after !== COMMA) return INVALID_ARRAY_ID;
       if (bytes[at] === SPACE) at = skipSpaces(bytes, at);
     }
     this.#end = at;
@@ -387,28 +393,28 @@ export class LineScanner {
   }
 
   /** Parses any element but a small integer. Returns its id, or NO_ELEMENT, and sets `#end`. */
-  #element(bytes: Uint8Array, start: number, depth: number): number {
+  #parseArrayElement(bytes: Uint8Array, start: number, depth: number): number {
     const values = this.#values;
     const byte = bytes[start] as number;
-    if (byte === QUOTE) {
+    if (byte === ASCII_DOUBLE_QUOTE) {
       let at = start + 1;
-      while (IS_UNESCAPED[bytes[at] as number] === 1) at++;
-      if (bytes[at] !== QUOTE) return NO_ELEMENT;
+      while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1) at++;
+      if (bytes[at] !== ASCII_DOUBLE_QUOTE) return INVALID_ELEMENT_ID;
       this.#end = at + 1;
       return values.ascii(bytes, start + 1, at);
     }
     if (byte === OPEN_BRACKET) {
-      const id = depth > 1 ? this.#array(bytes, start, depth - 1) : NO_ARRAY;
-      return id === NO_ARRAY ? NO_ELEMENT : id;
+      const id = depth > 1 ? this.#parseArray(bytes, start, depth - 1) : INVALID_ARRAY_ID;
+      return id === INVALID_ARRAY_ID ? INVALID_ELEMENT_ID : id;
     }
     this.#end = literalEnd(bytes, start);
-    if (this.#end === UNKNOWN) return NO_ELEMENT;
-    return byte === LETTER_N ? NULL : values.boolean(byte === LETTER_T);
+    if (this.#end === UNKNOWN) return INVALID_ELEMENT_ID;
+    return byte === ASCII_LOWERCASE_N ? NULL : values.boolean(byte === ASCII_LOWERCASE_T);
   }
 }
 
 /** Adds the scanned event to the pairing. Any result but ACCEPTED leaves the pairing unchanged. */
-export function addLine(
+export function addScannedEvent(
   pairing: ColumnPairing,
   line: LineScanner,
   bytes: Uint8Array,
@@ -417,23 +423,23 @@ export function addLine(
   // Names are numbered only now that the line is known to be an operation.
   const f = pairing.functionNumber(line.f);
   const key = line.key === NULL ? ABSENT : pairing.keyNumber(line.key);
-  if (type === INVOKE) {
+  if (type === EVENT_TYPE_INVOKE) {
     const name = node === 0 ? NULL : pairing.values.ascii(bytes, node, line.nodeEnd);
     const on = name === NULL ? ABSENT : pairing.nodeNumber(name);
     return pairing.invoke(process, f, key, value, on, time);
   }
-  if (type === OK) {
+  if (type === EVENT_TYPE_OK) {
     const by = servedBy === NULL ? ABSENT : pairing.nodeNumber(servedBy);
     return pairing.ok(process, f, key, value, line.applied, by, time);
   }
-  return type === FAIL
+  return type === EVENT_TYPE_FAIL
     ? pairing.fail(process, f, key, value)
     : pairing.info(process, f, key, value);
 }
 
 /** Parses an integer of at most 15 digits. */
-function integerAt(bytes: Uint8Array, start: number, end: number): number {
+function parseIntegerAt(bytes: Uint8Array, start: number, end: number): number {
   let number = 0;
-  for (let at = start; at < end; at++) number = 10 * number + (bytes[at] as number) - ZERO;
+  for (let at = start; at < end; at++) number = 10 * number + (bytes[at] as number) - ASCII_ZERO;
   return number;
 }

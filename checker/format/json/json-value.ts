@@ -3,13 +3,13 @@ import { isArray } from '../../history/json.ts';
 import { EntryError } from '../entries.ts';
 
 /** The nesting limit for values, which are traversed recursively. */
-export const DEPTH_MAX = 256;
+export const NESTING_DEPTH_MAX = 256;
 
 /** Matches text that may contain a number that a double cannot represent. */
-export const MANY_DIGITS: RegExp = /[\d.]{16}|\d[eE][+-]?\d{3}/;
+export const LONG_NUMBER_PATTERN: RegExp = /[\d.]{16}|\d[eE][+-]?\d{3}/;
 
 /** The largest precision that `toPrecision` accepts. */
-const PRECISION_MAX = 100;
+const PRECISION_DIGITS_MAX = 100;
 
 /**
  * Parses one JSON value. A number that a double cannot represent becomes a string of its source
@@ -20,10 +20,10 @@ const PRECISION_MAX = 100;
 export function parseJson(text: string): Json {
   try {
     const value: Json = JSON.parse(text);
-    if (exceedsDepth(value, DEPTH_MAX)) {
-      throw new EntryError(`values are nested more than ${DEPTH_MAX} levels deep`, 0);
+    if (exceedsDepth(value, NESTING_DEPTH_MAX)) {
+      throw new EntryError(`values are nested more than ${NESTING_DEPTH_MAX} levels deep`, 0);
     }
-    return MANY_DIGITS.test(text) ? JSON.parse(text, inexactAsText) : value;
+    return LONG_NUMBER_PATTERN.test(text) ? JSON.parse(text, inexactAsText) : value;
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
     const [, at = '0'] = /at position (\d+)/.exec(cause.message) ?? [];
@@ -33,7 +33,8 @@ export function parseJson(text: string): Json {
 
 function inexactAsText(_: string, value: unknown, context?: { readonly source?: string }): unknown {
   const source = context?.source ?? '';
-  return typeof value === 'number' && !(isExact(value, source) && isShortestForm(value, source))
+  return typeof value === 'number' &&
+    !(isExactAsDouble(value, source) && isShortestForm(value, source))
     ? source
     : value;
 }
@@ -47,10 +48,10 @@ function isShortestForm(value: number, source: string): boolean {
  * Whether the source equals its double, rounded to the same number of digits. At most one source of
  * each length does. Integers must also be safe, because their writer may use larger types.
  */
-export function isExact(value: number, source: string): boolean {
+export function isExactAsDouble(value: number, source: string): boolean {
   if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value);
   const digits = significantDigits(source);
-  if (digits === '' || digits.length > PRECISION_MAX) return digits === '';
+  if (digits === '' || digits.length > PRECISION_DIGITS_MAX) return digits === '';
   return significantDigits(value.toPrecision(digits.length)) === digits;
 }
 

@@ -1,6 +1,11 @@
 import type { EventType, HistoryEvent, Json } from '../../history/history.ts';
 import { formatValue } from '../entries.ts';
-import { DEPTH_MAX, exceedsDepth, isExact, MANY_DIGITS } from './json-value.ts';
+import {
+  NESTING_DEPTH_MAX,
+  exceedsDepth,
+  isExactAsDouble,
+  LONG_NUMBER_PATTERN,
+} from './json-value.ts';
 
 /** The line length limit, which bounds a reader's buffer. No real event is this large. */
 export const LINE_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -49,7 +54,7 @@ export class JsonlReader {
         }
         return { events };
       }
-      const parsed = parseLine(this.#decoder, this.#complete(segment));
+      const parsed = parseLine(this.#decoder, this.#completePartialLine(segment));
       if (typeof parsed === 'string')
         return { events, error: { line: this.#line, message: parsed } };
       if (parsed !== undefined) events.push(parsed);
@@ -61,11 +66,11 @@ export class JsonlReader {
   /** Ends the input. An unterminated last line is `torn`: used if complete, never an error. */
   end(): Lines & { readonly torn: boolean } {
     if (this.#partialBytes === 0) return { events: [], torn: false };
-    const parsed = parseLine(this.#decoder, this.#complete(new Uint8Array(0)));
+    const parsed = parseLine(this.#decoder, this.#completePartialLine(new Uint8Array(0)));
     return { events: typeof parsed === 'object' ? [parsed] : [], torn: parsed !== undefined };
   }
 
-  #complete(segment: Uint8Array): Uint8Array {
+  #completePartialLine(segment: Uint8Array): Uint8Array {
     if (this.#partialBytes === 0) return segment;
     const whole = new Uint8Array(this.#partialBytes + segment.length);
     let offset = 0;
@@ -140,10 +145,10 @@ export function parseLine(
   }
   const fields = value as Readonly<Record<string, Json | undefined>>;
   // Deep nesting would overflow the stack of the functions that traverse the value.
-  if (exceedsDepth(fields as Json, DEPTH_MAX + 1)) {
-    return `values are nested more than ${DEPTH_MAX} levels deep`;
+  if (exceedsDepth(fields as Json, NESTING_DEPTH_MAX + 1)) {
+    return `values are nested more than ${NESTING_DEPTH_MAX} levels deep`;
   }
-  const inexact = MANY_DIGITS.test(text) ? findInexact(text) : undefined;
+  const inexact = LONG_NUMBER_PATTERN.test(text) ? findInexactNumber(text) : undefined;
   if (inexact !== undefined) {
     const number = inexact.length > 40 ? `${inexact.slice(0, 39)}…` : inexact;
     return `the number ${number} is too large or too precise for a double; write it as a string`;
@@ -157,13 +162,13 @@ export function parseLine(
  * hide a violation or duplicate a set element. The event's own times are exempt, because they are
  * not compared, but a `time` member inside a value is not.
  */
-function findInexact(text: string): string | undefined {
+function findInexactNumber(text: string): string | undefined {
   const found: { readonly holder: unknown; readonly key: string; readonly source: string }[] = [];
   const event: unknown = JSON.parse(
     text,
     function (this: unknown, key: string, value: unknown, context?: { readonly source?: string }) {
       const source = context?.source ?? '';
-      if (typeof value === 'number' && !isExact(value, source)) {
+      if (typeof value === 'number' && !isExactAsDouble(value, source)) {
         found.push({ holder: this, key, source });
       }
       return value;
@@ -175,8 +180,8 @@ function findInexact(text: string): string | undefined {
 
 /** Validates an event's fields and drops unknown ones. Returns the event or an error message. */
 export function toEvent(fields: Readonly<Record<string, Json | undefined>>): HistoryEvent | string {
-  const { index, time, type, process, f, key, value, node } = fields as Fields;
-  const { intended, applied, error, servedBy, term, appliedIndex } = fields as Fields;
+  const { index, time, type, process, f, key, value, node } = fields as RawEventFields;
+  const { intended, applied, error, servedBy, term, appliedIndex } = fields as RawEventFields;
   const wrong = (field: string, expected: string): string =>
     `"${field}" is ${formatValue(fields[field])}, expected ${expected}`;
   if (!isInteger(index) || index < 0) return wrong('index', 'a non-negative integer');
@@ -186,14 +191,14 @@ export function toEvent(fields: Readonly<Record<string, Json | undefined>>): His
     return wrong('process', 'an integer or "nemesis"');
   if (typeof f !== 'string') return wrong('f', 'a string');
   if (value === undefined) return wrong('value', 'a JSON value (null for none)');
-  if (!isOptional(key, 'string')) return wrong('key', 'a string if present');
-  if (!isOptional(node, 'string')) return wrong('node', 'a string if present');
-  if (!isOptional(intended, 'number')) return wrong('intended', 'a number if present');
-  if (!isOptional(applied, 'boolean')) return wrong('applied', 'true or false if present');
-  if (!isOptional(error, 'string')) return wrong('error', 'a string if present');
-  if (!isOptional(servedBy, 'string')) return wrong('servedBy', 'a string if present');
-  if (!isOptional(term, 'number')) return wrong('term', 'a number if present');
-  if (!isOptional(appliedIndex, 'number')) {
+  if (!isAbsentOrOfType(key, 'string')) return wrong('key', 'a string if present');
+  if (!isAbsentOrOfType(node, 'string')) return wrong('node', 'a string if present');
+  if (!isAbsentOrOfType(intended, 'number')) return wrong('intended', 'a number if present');
+  if (!isAbsentOrOfType(applied, 'boolean')) return wrong('applied', 'true or false if present');
+  if (!isAbsentOrOfType(error, 'string')) return wrong('error', 'a string if present');
+  if (!isAbsentOrOfType(servedBy, 'string')) return wrong('servedBy', 'a string if present');
+  if (!isAbsentOrOfType(term, 'number')) return wrong('term', 'a number if present');
+  if (!isAbsentOrOfType(appliedIndex, 'number')) {
     return wrong('appliedIndex', 'a number if present');
   }
   // Assignment is several times faster than object spread, and live checking creates tens of
@@ -212,7 +217,7 @@ export function toEvent(fields: Readonly<Record<string, Json | undefined>>): His
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
-type Fields = Readonly<Partial<Record<keyof HistoryEvent, Json>>>;
+type RawEventFields = Readonly<Partial<Record<keyof HistoryEvent, Json>>>;
 
 interface TypeByName {
   readonly string: string;
@@ -220,7 +225,7 @@ interface TypeByName {
   readonly boolean: boolean;
 }
 
-function isOptional<T extends keyof TypeByName>(
+function isAbsentOrOfType<T extends keyof TypeByName>(
   value: Json | undefined,
   type: T,
 ): value is TypeByName[T] | undefined {

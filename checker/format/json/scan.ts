@@ -2,11 +2,20 @@ import { ColumnPairing, ACCEPTED, type ColumnHistory } from '../../history/colum
 import type { HistoryError } from '../../history/history-error.ts';
 import type { Fields } from '../../history/json.ts';
 import { UNKNOWN } from './json-bytes.ts';
-import { F, FAIL, INDEX, NATIVE_FIELD_BITS, PROCESS, TIME, TYPE, VALUE } from './json-fields.ts';
-import { addLine, LineScanner } from './json-line.ts';
+import {
+  FIELD_FUNCTION,
+  EVENT_TYPE_FAIL,
+  FIELD_INDEX,
+  NATIVE_FIELD_BITS,
+  FIELD_PROCESS,
+  FIELD_TIME,
+  FIELD_TYPE,
+  FIELD_VALUE,
+} from './json-fields.ts';
+import { addScannedEvent, LineScanner } from './json-line.ts';
 import { LINE_BYTES_MAX, parseLine, type LineError } from './jsonl.ts';
 import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
-import { findIgnoredField, isOverriding } from '../strict-jsonl.ts';
+import { findIgnoredField, isMeaningChangingField } from '../strict-jsonl.ts';
 
 /** A malformed line, or an event that is inconsistent with the earlier events. */
 export type ScanError =
@@ -40,9 +49,10 @@ const NEWLINE = 0x0a;
 const BLANK_LINE_BYTES_MIN = 256;
 
 /** The size of two short lines. Overestimating is free, because untouched pages use no memory. */
-export const OPERATION_BYTES = 128;
+export const BYTES_PER_OP_ESTIMATE = 128;
 
-const REQUIRED = (INDEX | TIME | TYPE | PROCESS | F | VALUE) & 0xffff;
+const REQUIRED_FIELDS_MASK =
+  (FIELD_INDEX | FIELD_TIME | FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION | FIELD_VALUE) & 0xffff;
 
 /**
  * A streaming parser from `history.jsonl` to columns, without an object per event. Use it for large
@@ -71,35 +81,35 @@ export class HistoryScanner {
 
   constructor(options: ScanOptions = {}) {
     const { isShared = false, bytesExpected = 0, refusesAliases = false } = options;
-    this.#pairing = new ColumnPairing(isShared, bytesExpected / OPERATION_BYTES);
+    this.#pairing = new ColumnPairing(isShared, bytesExpected / BYTES_PER_OP_ESTIMATE);
     this.#scanner = new LineScanner(this.#pairing.values, this.#others, true);
-    this.#objection = refusesAliases ? (fields) => this.#rejectAlias(fields) : undefined;
+    this.#objection = refusesAliases ? (fields) => this.#rejectFieldAlias(fields) : undefined;
   }
 
   /** Parses a chunk, which the caller may then reuse. Returns the first error, which is final. */
   push(chunk: Uint8Array): ScanError | undefined {
     const last = chunk.lastIndexOf(NEWLINE);
-    if (last < 0) return this.#hold(chunk);
+    if (last < 0) return this.#bufferPartialLine(chunk);
     let at = 0;
     if (this.#partialBytes > 0) {
       at = chunk.indexOf(NEWLINE) + 1;
-      const error = this.#hold(chunk.subarray(0, at - 1)) ?? this.#endPartial();
+      const error = this.#bufferPartialLine(chunk.subarray(0, at - 1)) ?? this.#flushPartialLine();
       if (error !== undefined) return error;
     }
-    const error = this.#lines(chunk, at, last + 1);
-    return error ?? this.#hold(chunk.subarray(last + 1));
+    const error = this.#parseCompleteLines(chunk, at, last + 1);
+    return error ?? this.#bufferPartialLine(chunk.subarray(last + 1));
   }
 
   /** Ends the input. An unterminated last line is `torn`: used if complete, never malformed. */
   finish(): ScanResult {
     const blanks = this.#blanks.length;
     const hasRest = this.#partialBytes > 0;
-    const error = hasRest ? this.#endPartial() : undefined;
+    const error = hasRest ? this.#flushPartialLine() : undefined;
     if (error?.type === 'history' || (error !== undefined && this.#isRefused))
       return { ok: false, error };
     const history = { ...this.#pairing.finish(), torn: hasRest && this.#blanks.length === blanks };
     if ((this.#blanks[0] ?? Infinity) >= history.events) return { ok: true, history };
-    return { ok: true, history: { ...history, lines: this.#allLines(history.events) } };
+    return { ok: true, history: { ...history, lines: this.#eventLineNumbers(history.events) } };
   }
 
   /** The position of each `info`, by the position of its invocation. */
@@ -107,7 +117,7 @@ export class HistoryScanner {
     return this.#pairing.infoPositions;
   }
 
-  #allLines(events: number): Int32Array {
+  #eventLineNumbers(events: number): Int32Array {
     const lines = new Int32Array(events);
     let blanks = 0;
     for (let position = 0; position < events; position++) {
@@ -120,9 +130,9 @@ export class HistoryScanner {
   readonly #lineOf = (position: number): number =>
     position + 1 + this.#blanks.findLastIndex((next) => next <= position) + 1;
 
-  #hold(chunk: Uint8Array): ScanError | undefined {
+  #bufferPartialLine(chunk: Uint8Array): ScanError | undefined {
     const length = this.#partialBytes + chunk.length;
-    if (length > LINE_BYTES_MAX) return this.#tooLong();
+    if (length > LINE_BYTES_MAX) return this.#lineTooLongError();
     if (length >= this.#partial.length) {
       const grown = new Uint8Array(2 * length + 1);
       grown.set(this.#partial.subarray(0, this.#partialBytes));
@@ -133,24 +143,24 @@ export class HistoryScanner {
     return undefined;
   }
 
-  #endPartial(): ScanError | undefined {
+  #flushPartialLine(): ScanError | undefined {
     const length = this.#partialBytes;
     this.#partial[length] = NEWLINE;
     this.#partialBytes = 0;
-    return this.#lines(this.#partial, 0, length + 1);
+    return this.#parseCompleteLines(this.#partial, 0, length + 1);
   }
 
   /** Parses complete lines. `end` must follow a newline, which stops the scanner. */
-  #lines(bytes: Uint8Array, start: number, end: number): ScanError | undefined {
+  #parseCompleteLines(bytes: Uint8Array, start: number, end: number): ScanError | undefined {
     let at = start;
     while (at < end) {
-      const next = this.#line(bytes, at);
+      const next = this.#parseLineFastPath(bytes, at);
       if (next !== UNKNOWN) {
         at = next;
         continue;
       }
       const newline = bytes.indexOf(NEWLINE, at);
-      const error = this.#parse(bytes.subarray(at, newline));
+      const error = this.#parseLineSlowPath(bytes.subarray(at, newline));
       if (error !== undefined) return error;
       at = newline + 1;
     }
@@ -158,13 +168,13 @@ export class HistoryScanner {
   }
 
   /** Parses a line with the general parser. */
-  #parse(line: Uint8Array): ScanError | undefined {
+  #parseLineSlowPath(line: Uint8Array): ScanError | undefined {
     // The fast path may have stopped inside an array.
     this.#pairing.values.abandonArrays();
-    if (line.length > LINE_BYTES_MAX) return this.#tooLong();
+    if (line.length > LINE_BYTES_MAX) return this.#lineTooLongError();
     const { position } = this.#pairing;
     const event = parseLine(this.#decoder, line, this.#objection);
-    if (event === undefined) return this.#skipBlank(line.length);
+    if (event === undefined) return this.#skipBlankLine(line.length);
     if (typeof event === 'string')
       return { type: 'line', line: this.#lineOf(position), message: event };
     const error = this.#pairing.add(event, this.#lineOf);
@@ -172,7 +182,7 @@ export class HistoryScanner {
   }
 
   /** Skips a blank line, with a limit so that an endless stream of them fails. */
-  #skipBlank(length: number): ScanError | undefined {
+  #skipBlankLine(length: number): ScanError | undefined {
     const { position } = this.#pairing;
     const before = this.#blanks.at(-1) === position ? this.#blankBytes : 0;
     this.#blankBytes = before + Math.max(length, BLANK_LINE_BYTES_MIN);
@@ -182,23 +192,24 @@ export class HistoryScanner {
     return { type: 'line', line: this.#lineOf(position) - 1, message };
   }
 
-  #tooLong(): ScanError {
+  #lineTooLongError(): ScanError {
     const message = `the line is longer than ${LINE_BYTES_MAX} bytes, expected one event`;
     return { type: 'line', line: this.#lineOf(this.#pairing.position), message };
   }
 
   /** The fast path. Returns the start of the next line, or UNKNOWN without side effects. */
-  #line(bytes: Uint8Array, start: number): number {
+  #parseLineFastPath(bytes: Uint8Array, start: number): number {
     const pairing = this.#pairing;
     const line = this.#scanner;
     const next = line.scan(bytes, start);
-    if (next === UNKNOWN || (line.seen & REQUIRED) !== REQUIRED) return UNKNOWN;
+    if (next === UNKNOWN || (line.seen & REQUIRED_FIELDS_MASK) !== REQUIRED_FIELDS_MASK)
+      return UNKNOWN;
     if (line.index !== pairing.position) return UNKNOWN;
-    if (this.#objection !== undefined && !this.#isHarmless(line)) return UNKNOWN;
-    return addLine(pairing, line, bytes) === ACCEPTED ? next : UNKNOWN;
+    if (this.#objection !== undefined && !this.#canIgnoreExtraFields(line)) return UNKNOWN;
+    return addScannedEvent(pairing, line, bytes) === ACCEPTED ? next : UNKNOWN;
   }
 
-  #rejectAlias(fields: Fields): string | undefined {
+  #rejectFieldAlias(fields: Fields): string | undefined {
     const name = findIgnoredField(fields);
     this.#isRefused = name !== undefined;
     return (
@@ -208,12 +219,13 @@ export class HistoryScanner {
     );
   }
 
-  #isHarmless({ names, type, applied }: LineScanner): boolean {
+  #canIgnoreExtraFields({ names, type, applied }: LineScanner): boolean {
     if ((names & ~this.#harmless) !== 0) {
       for (const number of this.#others.fields.keys()) {
-        if (!isOverriding(this.#others.name(number))) this.#harmless |= unknownFieldBit(number);
+        if (!isMeaningChangingField(this.#others.name(number)))
+          this.#harmless |= unknownFieldBit(number);
       }
     }
-    return (names & ~this.#harmless) === 0 && (type !== FAIL || applied === 1);
+    return (names & ~this.#harmless) === 0 && (type !== EVENT_TYPE_FAIL || applied === 1);
   }
 }

@@ -1,5 +1,5 @@
 /** The limit on unknown names. Together with Gong's fields, their bits fit in 30 bits. */
-const NAMES_MAX = 16;
+const UNKNOWN_FIELD_NAMES_MAX = 16;
 const NATIVE_FIELD_COUNT = 14;
 
 /** Numbers the unknown field names of a file by their bytes. */
@@ -19,7 +19,7 @@ export class UnknownFieldNames {
       while (at < length && name[at] === bytes[start + at]) at++;
       if (at === length) return i;
     }
-    if (known === NAMES_MAX) return -1;
+    if (known === UNKNOWN_FIELD_NAMES_MAX) return -1;
     this.#names.push(new Uint8Array(bytes.subarray(start, end)));
     this.fields.push(0);
     return known;

@@ -1,13 +1,13 @@
 import type { Json } from '../../history/history.ts';
 import type { ReadOptions } from '../formats.ts';
-import type { SeededRandom, Recording } from './recordings.ts';
+import type { SeededRandom, RecordedHistory } from './recordings.ts';
 import {
   eventRows,
   operationRows,
   FormattedTime,
-  type Column,
-  type Field,
-  type Row,
+  type LogColumnName,
+  type LogFieldValue,
+  type LogRow,
 } from './log-rows.ts';
 import {
   dateTimestamps,
@@ -19,16 +19,16 @@ import {
 } from './timestamp-formats.ts';
 
 /** Imitates how a particular tool or person writes a history file. */
-export interface ForeignWriter {
+export interface ThirdPartyLogWriter {
   readonly name: string;
   /** The options that are needed to read the file. */
   readonly options?: ReadOptions;
-  readonly write: (recording: Recording, dice: SeededRandom) => string;
+  readonly write: (recording: RecordedHistory, dice: SeededRandom) => string;
 }
 
-type Names = Readonly<Record<Column, string>>;
+type ColumnNames = Readonly<Record<LogColumnName, string>>;
 
-const GONG_NAMES: Names = {
+const GONG_COLUMN_NAMES: ColumnNames = {
   client: 'process',
   f: 'f',
   key: 'key',
@@ -41,8 +41,8 @@ const GONG_NAMES: Names = {
   end: 'end',
   time: 'time',
 };
-const SNAKE_CASE_NAMES: Names = {
-  ...GONG_NAMES,
+const SNAKE_CASE_NAMES: ColumnNames = {
+  ...GONG_COLUMN_NAMES,
   client: 'client_id',
   f: 'operation',
   outcome: 'status',
@@ -50,8 +50,8 @@ const SNAKE_CASE_NAMES: Names = {
   end: 'end_time',
   time: 'timestamp',
 };
-const CAMEL_CASE_NAMES: Names = {
-  ...GONG_NAMES,
+const CAMEL_CASE_NAMES: ColumnNames = {
+  ...GONG_COLUMN_NAMES,
   client: 'clientId',
   f: 'op',
   input: 'arg',
@@ -61,8 +61,8 @@ const CAMEL_CASE_NAMES: Names = {
   end: 'endTime',
   time: 'timestamp',
 };
-const GO_NAMES: Names = {
-  ...GONG_NAMES,
+const GO_COLUMN_NAMES: ColumnNames = {
+  ...GONG_COLUMN_NAMES,
   client: 'Client',
   f: 'Op',
   key: 'Key',
@@ -75,8 +75,8 @@ const GO_NAMES: Names = {
   end: 'Return',
   time: 'Time',
 };
-const HEADINGS: Names = {
-  ...GO_NAMES,
+const SPREADSHEET_HEADINGS: ColumnNames = {
+  ...GO_COLUMN_NAMES,
   client: 'Client ID',
   f: 'Operation',
   outcome: 'Outcome',
@@ -85,7 +85,7 @@ const HEADINGS: Names = {
 };
 
 /** The formatting of a CSV file. */
-interface Dialect {
+interface CsvDialect {
   readonly separator: string;
   readonly end: string;
   readonly cell: (value: Json) => string;
@@ -95,30 +95,30 @@ interface Dialect {
   readonly isDecimalComma?: boolean;
 }
 
-function table(
-  rows: readonly Row[],
-  names: Names,
+function formatCsvTable(
+  rows: readonly LogRow[],
+  names: ColumnNames,
   times: TimestampFormat,
-  dialect: Dialect,
+  dialect: CsvDialect,
 ): string {
-  const columns = [...new Set(rows.flatMap((row) => Object.keys(row) as Column[]))];
+  const columns = [...new Set(rows.flatMap((row) => Object.keys(row) as LogColumnName[]))];
   const { separator, end, cell, blank = '', isDecimalComma = false } = dialect;
   const isQuoted = dialect.isQuoted ?? ((text) => text.includes(separator) || /["\r\n]/.test(text));
   const quoted = (text: string): string =>
     isQuoted(text) ? `"${text.replaceAll('"', '""')}"` : text;
-  const textOf = (field: Field): string => {
+  const textOf = (field: LogFieldValue): string => {
     if (field === undefined) return '';
     if (!(field instanceof FormattedTime)) return cell(field);
     return field.isNumber && isDecimalComma ? field.text.replace('.', ',') : field.text;
   };
   const lines = [
-    columns.map((column) => withUnit(names[column], column, times)),
+    columns.map((column) => appendTimeUnit(names[column], column, times)),
     ...rows.map((row) => columns.map((column) => textOf(row[column]))),
   ];
   return lines.map((cells) => cells.map(quoted).join(separator + blank) + end).join('');
 }
 
-function withUnit(name: string, column: Column, { unit }: TimestampFormat): string {
+function appendTimeUnit(name: string, column: LogColumnName, { unit }: TimestampFormat): string {
   if (unit === '' || !['start', 'end', 'time'].includes(column)) return name;
   if (name.includes('_')) return `${name}_${unit}`;
   return /^[a-z]+$/.test(name)
@@ -129,16 +129,16 @@ function withUnit(name: string, column: Column, { unit }: TimestampFormat): stri
 }
 
 /** @param one - formats an object from its serialized fields */
-function objects(
-  rows: readonly Row[],
-  names: Names,
+function formatRowsAsObjects(
+  rows: readonly LogRow[],
+  names: ColumnNames,
   times: TimestampFormat,
   one: (fields: readonly (readonly [string, string])[]) => string,
   nothing: string | undefined = 'null',
 ): readonly string[] {
   return rows.map((row) => {
     const fields = Object.entries(row).flatMap(([column, field]): [string, string][] => {
-      const name = withUnit(names[column as Column], column as Column, times);
+      const name = appendTimeUnit(names[column as LogColumnName], column as LogColumnName, times);
       if (field === undefined) return nothing === undefined ? [] : [[name, nothing]];
       if (!(field instanceof FormattedTime)) return [[name, JSON.stringify(field)]];
       return [[name, field.isNumber ? field.text : JSON.stringify(field.text)]];
@@ -153,10 +153,10 @@ const formatCompactObject = (fields: readonly (readonly [string, string])[]): st
   `{${fields.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(',')}}`;
 
 const rowsOf = (
-  recording: Recording,
+  recording: RecordedHistory,
   times: TimestampFormat,
   dice: SeededRandom,
-): readonly Row[] =>
+): readonly LogRow[] =>
   dice.chance(0.6) ? operationRows(recording, times, dice) : eventRows(recording, times, dice);
 
 /** Writes strings unquoted and all other values as JSON. */
@@ -164,40 +164,44 @@ const plainCell = (value: Json): string =>
   value === null ? '' : typeof value === 'string' ? value : JSON.stringify(value);
 
 /** Formats like Excel: ten digits, a capital E and localized booleans. */
-function excelCell(value: Json, [yes, no]: readonly [string, string], sign: string): string {
+function formatExcelCell(value: Json, [yes, no]: readonly [string, string], sign: string): string {
   if (typeof value === 'boolean') return value ? yes : no;
   if (typeof value !== 'number') return plainCell(value);
   const rounded = Number(value.toPrecision(10));
   const isSmall = rounded !== 0 && Math.abs(rounded) < 1e-4;
-  const text = isSmall ? scientific(rounded).replace('e', 'E') : String(rounded);
+  const text = isSmall ? formatScientific(rounded).replace('e', 'E') : String(rounded);
   return text.replace('.', sign);
 }
 
 /** Python and spreadsheets write at least two exponent digits: 4e-05. */
-function scientific(value: number): string {
+function formatScientific(value: number): string {
   return value.toExponential().replace(/e([+-])(\d)$/, 'e$10$2');
 }
 
-/** Formats like Python's `str`, which uses `repr` inside lists. */
-function pythonCell(value: Json): string {
-  return value === null ? '' : typeof value === 'string' ? value : repr(value);
+/** Formats like Python's `str`, which uses `pythonRepr` inside lists. */
+function formatPythonCell(value: Json): string {
+  return value === null ? '' : typeof value === 'string' ? value : pythonRepr(value);
 }
 
-function repr(value: Json): string {
+function pythonRepr(value: Json): string {
   if (value === null) return 'None';
   if (typeof value === 'boolean') return value ? 'True' : 'False';
   if (typeof value === 'number') {
-    return value !== 0 && Math.abs(value) < 1e-4 ? scientific(value) : String(value);
+    return value !== 0 && Math.abs(value) < 1e-4 ? formatScientific(value) : String(value);
   }
   if (typeof value === 'string') {
     const inner = JSON.stringify(value).slice(1, -1).replaceAll('\\"', '"');
     return value.includes("'") && !value.includes('"') ? `"${inner}"` : `'${inner}'`;
   }
-  return Array.isArray(value) ? `[${value.map(repr).join(', ')}]` : JSON.stringify(value);
+  return Array.isArray(value) ? `[${value.map(pythonRepr).join(', ')}]` : JSON.stringify(value);
 }
 
 /** Formats like pandas, which adds an index column and turns integers with gaps into floats. */
-function dataFrame(rows: readonly Row[], names: Names, times: TimestampFormat): string {
+function formatPandasCsv(
+  rows: readonly LogRow[],
+  names: ColumnNames,
+  times: TimestampFormat,
+): string {
   const isGapped = (['value', 'input', 'output'] as const).filter((column) => {
     const all = rows.map((row) => row[column] ?? null);
     return all.includes(null) && all.every((each) => each === null || typeof each === 'number');
@@ -209,9 +213,13 @@ function dataFrame(rows: readonly Row[], names: Names, times: TimestampFormat): 
         ? [[column, new FormattedTime(`${Number(value)}.0`, true)]]
         : [];
     });
-    return { ...row, ...Object.fromEntries(its) } as Row;
+    return { ...row, ...Object.fromEntries(its) } as LogRow;
   });
-  const text = table(floats, names, times, { separator: ',', end: '\n', cell: pythonCell });
+  const text = formatCsvTable(floats, names, times, {
+    separator: ',',
+    end: '\n',
+    cell: formatPythonCell,
+  });
   const isRow = /^(?=(?:[^"]*"[^"]*")*[^"]*$)/;
   let index = -1;
   return text
@@ -235,7 +243,7 @@ const edn = (value: Json): string =>
       : JSON.stringify(value);
 
 /** Formats events like Jepsen, with keys as [key value] pairs. */
-function jepsenRows({ events }: Recording): readonly (readonly [string, string])[][] {
+function jepsenRows({ events }: RecordedHistory): readonly (readonly [string, string])[][] {
   return events.map(({ process, type, f, key, value, applied, time }) => {
     const its = applied === false ? 'fail' : type;
     const fieldsText = key === undefined ? edn(value) : `[${edn(key)} ${edn(value)}]`;
@@ -250,14 +258,14 @@ function jepsenRows({ events }: Recording): readonly (readonly [string, string])
 }
 
 /** One writer for each common way to produce a history file. */
-export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
+export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
   {
     name: 'by hand',
     write: (recording, dice) => {
       const times = numericTimestamps(dice, 3);
       const rows = operationRows(recording, times, dice);
       const dialect = { separator: ',', end: '\n', cell: plainCell, blank: dice.pick(['', ' ']) };
-      return `${dice.pick(['', '# second try, three clients\n'])}${table(rows, dice.pick([GONG_NAMES, HEADINGS]), times, dialect)}\n`;
+      return `${dice.pick(['', '# second try, three clients\n'])}${formatCsvTable(rows, dice.pick([GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS]), times, dialect)}\n`;
     },
   },
   {
@@ -268,11 +276,16 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         spreadsheetTimestamps(),
         dateTimestamps(dice, 's', DATE_STYLES.excelEnglish),
       ]);
-      return table(rowsOf(recording, times, dice), dice.pick([GONG_NAMES, HEADINGS]), times, {
-        separator: ',',
-        end: '\r\n',
-        cell: (value) => excelCell(value, ['TRUE', 'FALSE'], '.'),
-      });
+      return formatCsvTable(
+        rowsOf(recording, times, dice),
+        dice.pick([GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS]),
+        times,
+        {
+          separator: ',',
+          end: '\r\n',
+          cell: (value) => formatExcelCell(value, ['TRUE', 'FALSE'], '.'),
+        },
+      );
     },
   },
   {
@@ -284,22 +297,27 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         dateTimestamps(dice, 's', DATE_STYLES.excelGerman),
         dateTimestamps(dice, 'ms', DATE_STYLES.excelGermanMillis),
       ]);
-      return table(rowsOf(recording, times, dice), dice.pick([GONG_NAMES, HEADINGS]), times, {
-        separator: ';',
-        end: '\r\n',
-        cell: (value) => excelCell(value, ['WAHR', 'FALSCH'], ','),
-        isDecimalComma: true,
-      });
+      return formatCsvTable(
+        rowsOf(recording, times, dice),
+        dice.pick([GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS]),
+        times,
+        {
+          separator: ';',
+          end: '\r\n',
+          cell: (value) => formatExcelCell(value, ['WAHR', 'FALSCH'], ','),
+          isDecimalComma: true,
+        },
+      );
     },
   },
   {
     name: 'a spreadsheet, as text with tabs',
     write: (recording, dice) => {
       const times = numericTimestamps(dice, 6);
-      return table(rowsOf(recording, times, dice), HEADINGS, times, {
+      return formatCsvTable(rowsOf(recording, times, dice), SPREADSHEET_HEADINGS, times, {
         separator: '\t',
         end: '\r\n',
-        cell: (value) => excelCell(value, ['TRUE', 'FALSE'], '.'),
+        cell: (value) => formatExcelCell(value, ['TRUE', 'FALSE'], '.'),
       });
     },
   },
@@ -310,14 +328,14 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         numericTimestamps(dice),
         dateTimestamps(dice, 'us', DATE_STYLES.python),
       ]);
-      return table(
+      return formatCsvTable(
         rowsOf(recording, times, dice),
-        dice.pick([GONG_NAMES, SNAKE_CASE_NAMES]),
+        dice.pick([GONG_COLUMN_NAMES, SNAKE_CASE_NAMES]),
         times,
         {
           separator: ',',
           end: '\r\n',
-          cell: pythonCell,
+          cell: formatPythonCell,
         },
       );
     },
@@ -329,9 +347,9 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         numericTimestamps(dice),
         dateTimestamps(dice, 'us', DATE_STYLES.python),
       ]);
-      return dataFrame(
+      return formatPandasCsv(
         rowsOf(recording, times, dice),
-        dice.pick([GONG_NAMES, SNAKE_CASE_NAMES]),
+        dice.pick([GONG_COLUMN_NAMES, SNAKE_CASE_NAMES]),
         times,
       );
     },
@@ -344,7 +362,7 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         dateTimestamps(dice, 'us', DATE_STYLES.pythonIso),
       ]);
       const rows = rowsOf(recording, times, dice);
-      return `${objects(rows, dice.pick([GONG_NAMES, SNAKE_CASE_NAMES]), times, formatSpacedObject).join('\n')}\n`;
+      return `${formatRowsAsObjects(rows, dice.pick([GONG_COLUMN_NAMES, SNAKE_CASE_NAMES]), times, formatSpacedObject).join('\n')}\n`;
     },
   },
   {
@@ -357,7 +375,7 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
       const rows = rowsOf(recording, times, dice);
       const one = (fields: readonly (readonly [string, string])[]): string =>
         `    {\n${fields.map(([name, text]) => `        ${JSON.stringify(name)}: ${text}`).join(',\n')}\n    }`;
-      return `[\n${objects(rows, dice.pick([GONG_NAMES, SNAKE_CASE_NAMES]), times, one).join(',\n')}\n]`;
+      return `[\n${formatRowsAsObjects(rows, dice.pick([GONG_COLUMN_NAMES, SNAKE_CASE_NAMES]), times, one).join(',\n')}\n]`;
     },
   },
   {
@@ -369,11 +387,16 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         dateTimestamps(dice, 'ns', DATE_STYLES.rfc3339Nano),
         durationTimestamps(dice),
       ]);
-      return table(rowsOf(recording, times, dice), dice.pick([GO_NAMES, GONG_NAMES]), times, {
-        separator: ',',
-        end: '\n',
-        cell: plainCell,
-      });
+      return formatCsvTable(
+        rowsOf(recording, times, dice),
+        dice.pick([GO_COLUMN_NAMES, GONG_COLUMN_NAMES]),
+        times,
+        {
+          separator: ',',
+          end: '\n',
+          cell: plainCell,
+        },
+      );
     },
   },
   {
@@ -384,7 +407,7 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         dateTimestamps(dice, dice.pick(['ns', 'us']), DATE_STYLES.rfc3339Nano),
       ]);
       const rows = rowsOf(recording, times, dice);
-      return `${objects(rows, GO_NAMES, times, formatCompactObject).join('\n')}\n`;
+      return `${formatRowsAsObjects(rows, GO_COLUMN_NAMES, times, formatCompactObject).join('\n')}\n`;
     },
   },
   {
@@ -395,7 +418,7 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         dateTimestamps(dice, 'ms', DATE_STYLES.iso),
       ]);
       const rows = rowsOf(recording, times, dice);
-      return `${objects(rows, CAMEL_CASE_NAMES, times, formatCompactObject, undefined).join('\n')}\n`;
+      return `${formatRowsAsObjects(rows, CAMEL_CASE_NAMES, times, formatCompactObject, undefined).join('\n')}\n`;
     },
   },
   {
@@ -406,14 +429,14 @@ export const FOREIGN_WRITERS: readonly ForeignWriter[] = [
         dateTimestamps(dice, 'ms', DATE_STYLES.iso),
       ]);
       const rows = rowsOf(recording, times, dice);
-      return `[${objects(rows, dice.pick([CAMEL_CASE_NAMES, GONG_NAMES]), times, formatCompactObject, undefined).join(',')}]`;
+      return `[${formatRowsAsObjects(rows, dice.pick([CAMEL_CASE_NAMES, GONG_COLUMN_NAMES]), times, formatCompactObject, undefined).join(',')}]`;
     },
   },
   {
     name: 'R',
     write: (recording, dice) => {
       const times = numericTimestamps(dice, 3);
-      return table(rowsOf(recording, times, dice), GONG_NAMES, times, {
+      return formatCsvTable(rowsOf(recording, times, dice), GONG_COLUMN_NAMES, times, {
         separator: ',',
         end: '\n',
         cell: (value) =>

@@ -1,9 +1,9 @@
 import type { Json } from '../../history/history.ts';
-import type { Call, SeededRandom, Recording } from './recordings.ts';
+import type { RecordedClientCall, SeededRandom, RecordedHistory } from './recordings.ts';
 import type { TimestampFormat } from './timestamp-formats.ts';
 
 /** A column that a log may have. */
-export type Column =
+export type LogColumnName =
   | 'client'
   | 'f'
   | 'key'
@@ -28,29 +28,29 @@ export class FormattedTime {
 }
 
 /** The value of a field; undefined if it is empty. */
-export type Field = Json | FormattedTime | undefined;
-export type Row = Readonly<Partial<Record<Column, Field>>>;
+export type LogFieldValue = Json | FormattedTime | undefined;
+export type LogRow = Readonly<Partial<Record<LogColumnName, LogFieldValue>>>;
 
 /** Common spellings of the four event types. */
-const TYPE_SPELLINGS = [
+const EVENT_TYPE_SPELLINGS = [
   { invoke: 'invoke', ok: 'ok', fail: 'fail', info: 'info' },
   { invoke: 'INVOKE', ok: 'OK', fail: 'FAIL', info: 'INFO' },
   { invoke: 'call', ok: 'return', fail: 'failed', info: 'timeout' },
   { invoke: 'Request', ok: 'Success', fail: 'Failure', info: 'Unknown' },
 ];
-const FUNCTIONS: readonly ((f: string) => string)[] = [
+const FUNCTION_NAME_STYLES: readonly ((f: string) => string)[] = [
   (f) => f,
   (f) => f,
   (f) => f.toUpperCase(),
   (f) => f.charAt(0).toUpperCase() + f.slice(1),
   (f) => (f === 'cas' ? 'compareAndSet' : f),
 ];
-const CLIENTS: readonly ((client: number) => Json)[] = [
+const CLIENT_NAME_STYLES: readonly ((client: number) => Json)[] = [
   (client) => client,
   (client) => `client-${client}`,
   (client) => `Worker ${client + 1}`,
 ];
-const KEYS: readonly ((key: string) => Json)[] = [
+const KEY_NAME_STYLES: readonly ((key: string) => Json)[] = [
   (key) => key,
   (key) => Number(key.slice(1)) + 7,
   (key) => `user ${key}`,
@@ -64,20 +64,20 @@ interface NamingStyle {
 }
 
 const pickNamingStyle = (dice: SeededRandom): NamingStyle => ({
-  types: dice.pick(TYPE_SPELLINGS),
-  f: dice.pick(FUNCTIONS),
-  client: dice.pick(CLIENTS),
-  key: dice.pick(KEYS),
+  types: dice.pick(EVENT_TYPE_SPELLINGS),
+  f: dice.pick(FUNCTION_NAME_STYLES),
+  client: dice.pick(CLIENT_NAME_STYLES),
+  key: dice.pick(KEY_NAME_STYLES),
 });
 
 const returnsValue = (f: string): boolean => ['read', 'get', 'dequeue', 'pop'].includes(f);
 
 /** Returns one row per operation, ordered by start, by end or by client. */
 export function operationRows(
-  { calls }: Recording,
+  { calls }: RecordedHistory,
   times: TimestampFormat,
   dice: SeededRandom,
-): readonly Row[] {
+): readonly LogRow[] {
   const names = pickNamingStyle(dice);
   const at = (tick: number): FormattedTime => new FormattedTime(times.of(tick), times.isNumber);
   const hasAnswers = dice.chance(0.5);
@@ -87,13 +87,13 @@ export function operationRows(
   const never = dice.pick([undefined, undefined, 0, -1]);
   const logged = calls.filter(({ outcome }) => hasOutcome || outcome !== 'fail');
   const order = dice.pick([
-    (call: Call) => call.start,
-    (call: Call) => call.end ?? Infinity,
-    (call: Call) => 1e6 * call.client + call.start,
+    (call: RecordedClientCall) => call.start,
+    (call: RecordedClientCall) => call.end ?? Infinity,
+    (call: RecordedClientCall) => 1e6 * call.client + call.start,
   ]);
   return logged
     .toSorted((a, b) => order(a) - order(b) || a.start - b.start)
-    .map((call): Row => {
+    .map((call): LogRow => {
       const { f, key, input, output, outcome, applied, start, end } = call;
       const isHeard = end !== undefined && (hasOutcome || outcome !== 'info');
       const condition = f === 'cas' || hasConditions ? applied : undefined;
@@ -117,16 +117,16 @@ export function operationRows(
 
 /** Returns one row per event, in time order. */
 export function eventRows(
-  { calls }: Recording,
+  { calls }: RecordedHistory,
   times: TimestampFormat,
   dice: SeededRandom,
-): readonly Row[] {
+): readonly LogRow[] {
   const names = pickNamingStyle(dice);
   const hasTimes = dice.chance(0.8);
   const hasConditions = calls.some(({ applied }) => !applied);
-  const rows = calls.flatMap((call): (readonly [number, Row])[] => {
+  const rows = calls.flatMap((call): (readonly [number, LogRow])[] => {
     const { f, key, input, output, outcome, applied, start, end } = call;
-    const row = (tick: number, type: keyof NamingStyle['types'], value: Json): [number, Row] => [
+    const row = (tick: number, type: keyof NamingStyle['types'], value: Json): [number, LogRow] => [
       tick,
       {
         ...(hasTimes ? { time: new FormattedTime(times.of(tick), times.isNumber) } : {}),

@@ -26,7 +26,7 @@ export class SeededRandom {
 }
 
 /** One operation from the client's point of view. */
-export interface Call {
+export interface RecordedClientCall {
   readonly client: number;
   readonly f: string;
   readonly key: string | undefined;
@@ -43,10 +43,10 @@ export interface Call {
 }
 
 /** A history, both as events and as client calls. */
-export interface Recording {
+export interface RecordedHistory {
   readonly model: string;
   readonly events: readonly HistoryEvent[];
-  readonly calls: readonly Call[];
+  readonly calls: readonly RecordedClientCall[];
 }
 
 /** Maps numbers to realistic values that stay distinct in every notation. */
@@ -77,7 +77,7 @@ const OPAQUE_VALUE_MODELS = [
   'set',
 ];
 const KEYED_MODELS = ['register', 'cas-register', 'kv'];
-export const RECORDED_MODELS: readonly string[] = [
+export const RECORDABLE_MODEL_NAMES: readonly string[] = [
   ...OPAQUE_VALUE_MODELS,
   'kv',
   'counter',
@@ -93,7 +93,12 @@ export interface RecordOptions {
 }
 
 /** Generates the history of a few clients, including failed and indeterminate operations. */
-export function record({ seed, model, operations, changes }: RecordOptions): Recording {
+export function generateRecording({
+  seed,
+  model,
+  operations,
+  changes,
+}: RecordOptions): RecordedHistory {
   const dice = new SeededRandom(seed);
   const common = { seed, operations, processes: 1 + dice.below(4), values: 4 } as const;
   const more = { crashRate: dice.pick([0, 0.1, 0.3]), isCasObserved: dice.chance(0.5) };
@@ -110,7 +115,7 @@ export function record({ seed, model, operations, changes }: RecordOptions): Rec
     ...event,
     value: substituteValues(event.value, defined(valueOf, 'a way to name values')),
   }));
-  return { model, events, calls: toCalls(events, dice) };
+  return { model, events, calls: eventsToClientCalls(events, dice) };
 }
 
 function substituteValues(value: Json, valueOf: (n: number) => Json): Json {
@@ -135,8 +140,11 @@ function corruptResults(
   return all;
 }
 
-function toCalls(events: readonly HistoryEvent[], dice: SeededRandom): readonly Call[] {
-  const calls: Call[] = [];
+function eventsToClientCalls(
+  events: readonly HistoryEvent[],
+  dice: SeededRandom,
+): readonly RecordedClientCall[] {
+  const calls: RecordedClientCall[] = [];
   const pending = new Map<HistoryEvent['process'], number>();
   let tick = 0;
   for (const { type, process, f, key, value, applied } of events) {

@@ -7,7 +7,7 @@ import { exampleOperation, type Word } from '../example-operation.ts';
 export type Call = Pick<Operation, 'f' | 'input' | 'output' | 'outcome' | 'applied'>;
 
 /** The input of `create`, `update` and `delete`. */
-export type Write = {
+export type WriteRequest = {
   readonly name: string;
   /** The precondition: the revision of the object's last change. A create has none. */
   readonly mod?: number;
@@ -29,9 +29,9 @@ export type StoredObject = {
 export type WatchEvent = StoredObject & { readonly previous: number };
 
 const A = { name: 'a', mod: 7, value: 1 };
-const UPDATE = { ...A, value: 2 };
+const EXAMPLE_UPDATE_INPUT = { ...A, value: 2 };
 
-export const EXAMPLES: readonly Word[] = [
+export const EXAMPLE_OPERATIONS: readonly Word[] = [
   exampleOperation(
     'list',
     null,
@@ -52,14 +52,14 @@ export const EXAMPLES: readonly Word[] = [
   ),
   exampleOperation(
     'update',
-    UPDATE,
+    EXAMPLE_UPDATE_INPUT,
     { revision: 9 },
     'succeeds if the last change was in revision mod',
   ),
   {
     ...exampleOperation(
       'update',
-      UPDATE,
+      EXAMPLE_UPDATE_INPUT,
       { revision: 9, objects: [] },
       'the precondition failed; returns the current object',
     ),
@@ -85,32 +85,47 @@ const whole: Validator = (value) => Number.isSafeInteger(value) && Number(value)
 const revision: Validator = (value) => whole(value) && value !== 0;
 const lease: Validator = (value) => value === undefined || text(value);
 
-function record(tests: Readonly<Record<string, Validator>>): Validator {
+function recordValidator(tests: Readonly<Record<string, Validator>>): Validator {
   return (value) => Object.entries(tests).every(([name, test]) => test(fieldsOf(value)[name]));
 }
 
-function array(test: Validator): Validator {
+function arrayValidator(test: Validator): Validator {
   return (value) => value !== undefined && isArray(value) && value.every(test);
 }
 
-const STORED = { name: text, mod: revision, value: notNull, lease };
-const LISTED = record({ revision, objects: array(record(STORED)) });
-const DONE = record({ revision });
+const STORED_OBJECT_VALIDATORS = { name: text, mod: revision, value: notNull, lease };
+const LIST_RESPONSE_VALIDATOR = recordValidator({
+  revision,
+  objects: arrayValidator(recordValidator(STORED_OBJECT_VALIDATORS)),
+});
+const WRITE_RESULT_VALIDATOR = recordValidator({ revision });
 
-const SHAPES: ReadonlyMap<string, readonly [input: Validator, output: Validator]> = new Map([
-  ['list', [anything, LISTED]],
-  [
-    'watch',
-    [record({ after: whole }), array(record({ ...STORED, value: given, previous: whole }))],
-  ],
-  ['create', [record({ ...STORED, mod: (value) => !given(value) }), DONE]],
-  ['update', [record(STORED), DONE]],
-  ['delete', [record({ name: text, mod: revision }), DONE]],
-  ['grant', [anything, text]],
-  ['revoke', [text, DONE]],
-]);
+const VALIDATORS_BY_FUNCTION: ReadonlyMap<string, readonly [input: Validator, output: Validator]> =
+  new Map([
+    ['list', [anything, LIST_RESPONSE_VALIDATOR]],
+    [
+      'watch',
+      [
+        recordValidator({ after: whole }),
+        arrayValidator(
+          recordValidator({ ...STORED_OBJECT_VALIDATORS, value: given, previous: whole }),
+        ),
+      ],
+    ],
+    [
+      'create',
+      [
+        recordValidator({ ...STORED_OBJECT_VALIDATORS, mod: (value) => !given(value) }),
+        WRITE_RESULT_VALIDATOR,
+      ],
+    ],
+    ['update', [recordValidator(STORED_OBJECT_VALIDATORS), WRITE_RESULT_VALIDATOR]],
+    ['delete', [recordValidator({ name: text, mod: revision }), WRITE_RESULT_VALIDATOR]],
+    ['grant', [anything, text]],
+    ['revoke', [text, WRITE_RESULT_VALIDATOR]],
+  ]);
 
-export const FUNCTIONS: readonly string[] = [...SHAPES.keys()];
+export const KUBERNETES_FUNCTIONS: readonly string[] = [...VALIDATORS_BY_FUNCTION.keys()];
 
 export function isWrite(f: string): boolean {
   return f === 'create' || f === 'update' || f === 'delete';
@@ -118,10 +133,10 @@ export function isWrite(f: string): boolean {
 
 /** Implements `Model.malformed`. A call that passes has values of the types above. */
 export function validateCall({ f, input, output, outcome, applied }: Call): string | undefined {
-  const shape = SHAPES.get(f);
-  const example = EXAMPLES.find((one) => one.f === f);
+  const shape = VALIDATORS_BY_FUNCTION.get(f);
+  const example = EXAMPLE_OPERATIONS.find((one) => one.f === f);
   if (shape === undefined || example === undefined) {
-    return unknownFunctionMessage('kubernetes', FUNCTIONS, { f });
+    return unknownFunctionMessage('kubernetes', KUBERNETES_FUNCTIONS, { f });
   }
   const [isInput, isOutput] = shape;
   if (!isInput(input)) {
@@ -130,7 +145,7 @@ export function validateCall({ f, input, output, outcome, applied }: Call): stri
   if (outcome === 'info') return undefined;
   if (!applied && !isWrite(f))
     return `${f} has "applied": false, but only writes have a precondition`;
-  if ((applied ? isOutput : LISTED)(output)) return undefined;
+  if ((applied ? isOutput : LIST_RESPONSE_VALIDATOR)(output)) return undefined;
   const expected = applied
     ? `a value like ${JSON.stringify(example.output)}`
     : '{revision, objects}';

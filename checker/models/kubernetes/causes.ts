@@ -5,7 +5,7 @@ import type { Facts, Span } from './facts.ts';
  * The operations that may have changed objects. An indeterminate operation can explain a change at
  * any revision, so a lost response never causes a violation.
  */
-export class Causes {
+export class ChangeCauseIndex {
   /** The operations that have explained a change. */
   readonly used: Set<Facts> = new Set();
   readonly #writes = new Map<string, Facts[]>();
@@ -23,18 +23,18 @@ export class Causes {
 
   /** Whether some write may have created this version. */
   explainsVersion(span: Span): boolean {
-    return this.#use(this.#writes.get(span.name)?.find((one) => mayHaveMade(one, span)));
+    return this.#markCauseUsed(this.#writes.get(span.name)?.find((one) => mayHaveMade(one, span)));
   }
 
   /** Whether a delete or a lease expiry may have removed an object by revision `goneAt`. */
   explainsRemoval(present: Span, goneAt: number): boolean {
     if ((this.#removedBy.get(present) ?? Infinity) <= goneAt) return true;
-    const isExplained = this.#use(this.#removerOf(present, goneAt));
+    const isExplained = this.#markCauseUsed(this.#findRemovingOperation(present, goneAt));
     if (isExplained) this.#removedBy.set(present, goneAt);
     return isExplained;
   }
 
-  #removerOf(present: Span, goneAt: number): Facts | undefined {
+  #findRemovingOperation(present: Span, goneAt: number): Facts | undefined {
     const isBetween = ({ revision }: Facts): boolean =>
       revision === undefined || (revision > present.to && revision <= goneAt);
     // The removed version is this one or a later one.
@@ -46,12 +46,14 @@ export class Causes {
       if (!isLater(one.revision ?? goneAt - 1) && !mayHaveMade(one, present)) return false;
       // A lease may expire at any time, since only the store's clock decides that.
       if (expires === true) return true;
-      return this.#use(this.#revokes.find((end) => end.call.input === lease && isBetween(end)));
+      return this.#markCauseUsed(
+        this.#revokes.find((end) => end.call.input === lease && isBetween(end)),
+      );
     };
     return this.#writes.get(present.name)?.find(removes);
   }
 
-  #use(cause: Facts | undefined): boolean {
+  #markCauseUsed(cause: Facts | undefined): boolean {
     if (cause !== undefined) this.used.add(cause);
     return cause !== undefined;
   }

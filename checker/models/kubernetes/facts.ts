@@ -1,6 +1,12 @@
 import type { Json } from '../../history/history.ts';
 import { fieldsOf, listOf } from '../../history/json.ts';
-import { type Call, isWrite, type StoredObject, type WatchEvent, type Write } from './calls.ts';
+import {
+  type Call,
+  isWrite,
+  type StoredObject,
+  type WatchEvent,
+  type WriteRequest,
+} from './calls.ts';
 
 /** An inclusive range of revisions in which an object did not change. */
 export interface Span {
@@ -27,7 +33,7 @@ export interface Facts<C extends Call = Call> {
   readonly oldest: number;
   readonly spans: readonly Span[];
   /** A write that took effect, or may have. */
-  readonly write?: Write | undefined;
+  readonly write?: WriteRequest | undefined;
   readonly watch?: { readonly after: number; readonly events: readonly WatchEvent[] } | undefined;
 }
 
@@ -46,11 +52,11 @@ function normalizeSpan({ name, from, to, mod, value, lease, previous, isReplaced
   return { name, from, to, mod, value, lease, previous, isReplaced };
 }
 
-type Observations = Omit<Facts, 'call' | 'oldest'>;
+type CallObservations = Omit<Facts, 'call' | 'oldest'>;
 
-function observeCall(call: Call): Observations {
+function observeCall(call: Call): CallObservations {
   const { f, input, output, outcome, applied } = call;
-  const write = input as Write;
+  const write = input as WriteRequest;
   if (outcome === 'info' || f === 'grant') {
     return isWrite(f) ? { spans: [], write } : { spans: [] };
   }
@@ -62,20 +68,20 @@ function observeCall(call: Call): Observations {
     const spans = objects.map(({ name, mod, value, lease }): Span => {
       return { name, mod, value, lease, from: mod, to: revision };
     });
-    if (!applied && spans.length === 0) spans.push(absentSpan(write.name, revision));
+    if (!applied && spans.length === 0) spans.push(absentObjectSpan(write.name, revision));
     return { revision, spans };
   }
   const value = f === 'delete' ? null : (write.value ?? null);
   const event = { ...write, value, mod: revision, previous: write.mod ?? 0 };
-  return { revision, write, spans: spansAround(event, { from: revision - 1, to: revision }) };
+  return { revision, write, spans: spansAroundEvent(event, { from: revision - 1, to: revision }) };
 }
 
-export function absentSpan(name: string, revision: number): Span {
+export function absentObjectSpan(name: string, revision: number): Span {
   return normalizeSpan({ name, mod: 0, from: revision, to: revision });
 }
 
 /** A watch proves that nothing changed between its events, but nothing about later revisions. */
-function observeWatch(call: Call): Observations {
+function observeWatch(call: Call): CallObservations {
   const after = Number(fieldsOf(call.input)['after']);
   const events = call.output as readonly WatchEvent[];
   const revision = events.at(-1)?.mod;
@@ -83,14 +89,17 @@ function observeWatch(call: Call): Observations {
     its.flatMap((event, i) => {
       const next = its[i + 1];
       const to = next === undefined ? (revision ?? event.mod) : next.mod - 1;
-      return spansAround(event, { from: its[i - 1]?.mod ?? after, to });
+      return spansAroundEvent(event, { from: its[i - 1]?.mod ?? after, to });
     }),
   );
   return { revision, spans, watch: { after, events } };
 }
 
 /** Returns the spans before and after an event, which is the object's only change in the range. */
-function spansAround(event: WatchEvent, { from, to }: Pick<Span, 'from' | 'to'>): readonly Span[] {
+function spansAroundEvent(
+  event: WatchEvent,
+  { from, to }: Pick<Span, 'from' | 'to'>,
+): readonly Span[] {
   const { name, mod, value, lease, previous } = event;
   return [
     { name, mod: previous, from: previous === 0 ? from : previous, to: mod - 1, isReplaced: true },

@@ -3,13 +3,19 @@ import { canonicalJson, listOf } from '../../history/json.ts';
 import { type Model, REJECTED } from '../model.ts';
 import { show } from '../register.ts';
 import { describeCall } from '../describe.ts';
-import { explain } from './violation.ts';
-import { type Call, FUNCTIONS, isWrite, validateCall, EXAMPLES } from './calls.ts';
+import { explainRuleViolation } from './violation.ts';
+import {
+  type Call,
+  KUBERNETES_FUNCTIONS,
+  isWrite,
+  validateCall,
+  EXAMPLE_OPERATIONS,
+} from './calls.ts';
 import { extractFacts } from './facts.ts';
-import { Ledger } from './ledger.ts';
+import { OperationLedger } from './ledger.ts';
 
 /**
- * A namespace of objects, as Kubernetes stores them in etcd. `EXAMPLES` lists the operations, and
+ * A namespace of objects, as Kubernetes stores them in etcd. `EXAMPLE_OPERATIONS` lists the operations, and
  * `RULES` the guarantees.
  *
  * Clients cannot know the store's state: other namespaces consume revisions, leases expire, and an
@@ -22,39 +28,41 @@ import { Ledger } from './ledger.ts';
 export const kubernetes: Model = {
   name: 'kubernetes',
   about: 'objects with revisions: lists, watches, conditional writes and leases',
-  functions: FUNCTIONS,
-  words: EXAMPLES,
+  functions: KUBERNETES_FUNCTIONS,
+  words: EXAMPLE_OPERATIONS,
   initial: [],
   malformed: validateCall,
   step(state, operation) {
     if (isNoOp(operation)) return state;
     if (buildLedger(state).check(extractFacts(operation)) !== undefined) return REJECTED;
-    return [...textsOf(state), textOf(operation)].toSorted();
+    return [...serializedCallsIn(state), serializeCall(operation)].toSorted();
   },
   replay() {
-    const ledger = new Ledger();
+    const ledger = new OperationLedger();
     return {
       apply(operation) {
         if (isNoOp(operation)) return true;
-        const facts = extractFacts(callOf(operation));
+        const facts = extractFacts(pickCallFields(operation));
         if (ledger.check(facts) !== undefined) return false;
         ledger.add(facts);
         return true;
       },
-      state: () => ledger.entries.map(({ call }) => textOf(call)).toSorted(),
+      state: () => ledger.entries.map(({ call }) => serializeCall(call)).toSorted(),
     };
   },
   isReadOnly: isNoOp,
-  effectKey: textOf,
+  effectKey: serializeCall,
   describe: (operation) =>
     describeCall(operation, `${operation.applied ? '' : 'refused: '}${show(operation.output)}`),
-  reportState: (state) => ({ revision: revisionOf(state) }),
-  describeState: (state) => `revision ${revisionOf(state)}`,
+  reportState: (state) => ({ revision: latestRevisionOf(state) }),
+  describeState: (state) => `revision ${latestRevisionOf(state)}`,
   explainRejection(state, operation) {
     const facts = extractFacts(operation);
     const breach = buildLedger(state).check(facts);
     if (breach === undefined) return 'it violates no rule';
-    return explain(breach, (who) => (who === facts ? 'it' : `an earlier ${who.call.f}`));
+    return explainRuleViolation(breach, (who) =>
+      who === facts ? 'it' : `an earlier ${who.call.f}`,
+    );
   },
 };
 
@@ -63,24 +71,24 @@ function isNoOp({ f, outcome }: Call): boolean {
   return f === 'grant' || (outcome === 'info' && !isWrite(f) && f !== 'revoke');
 }
 
-function callOf({ f, input, output, outcome, applied }: Call): Call {
+function pickCallFields({ f, input, output, outcome, applied }: Call): Call {
   return { f, input, output, outcome, applied };
 }
 
-function textOf(call: Call): string {
-  return canonicalJson(callOf(call));
+function serializeCall(call: Call): string {
+  return canonicalJson(pickCallFields(call));
 }
 
-function textsOf(state: Json): readonly string[] {
+function serializedCallsIn(state: Json): readonly string[] {
   return listOf(state) as readonly string[];
 }
 
-function buildLedger(state: Json): Ledger {
-  const ledger = new Ledger();
-  for (const text of textsOf(state)) ledger.add(extractFacts(JSON.parse(text) as Call));
+function buildLedger(state: Json): OperationLedger {
+  const ledger = new OperationLedger();
+  for (const text of serializedCallsIn(state)) ledger.add(extractFacts(JSON.parse(text) as Call));
   return ledger;
 }
 
-function revisionOf(state: Json): number {
+function latestRevisionOf(state: Json): number {
   return buildLedger(state).entries.reduce((most, { revision = 0 }) => Math.max(most, revision), 0);
 }

@@ -1,13 +1,13 @@
 import type { Operation } from '../../history/history.ts';
 import type { RuleViolation } from './violation.ts';
-import { Causes } from './causes.ts';
+import { ChangeCauseIndex } from './causes.ts';
 import type { Facts } from './facts.ts';
 import { findRuleViolation } from './rules.ts';
 
 /** The operations on a namespace, in linearization order. */
-export class Ledger {
+export class OperationLedger {
   readonly entries: Facts[] = [];
-  readonly causes: Causes = new Causes();
+  readonly causes: ChangeCauseIndex = new ChangeCauseIndex();
 
   /** Returns the violation that appending this operation would cause, if any. */
   check(facts: Facts): RuleViolation | undefined {
@@ -35,7 +35,7 @@ export function* findRuleViolations(
   all: readonly RecordedFacts[],
 ): Generator<RuleViolation | undefined, void> {
   const completed = checked.filter(({ call }) => call.outcome === 'ok');
-  const causes = new Causes();
+  const causes = new ChangeCauseIndex();
   const others: RecordedFacts[] = [];
   let invoked = 0;
   for (const one of completed.toSorted((a, b) => a.call.return - b.call.return)) {

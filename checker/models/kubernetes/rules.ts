@@ -1,22 +1,22 @@
 import { sameJson } from '../../history/json.ts';
 import { show } from '../register.ts';
-import { type RuleViolation, type Statement, describeSpan } from './violation.ts';
-import type { Write } from './calls.ts';
-import type { Causes } from './causes.ts';
-import { absentSpan, type Facts, type Span } from './facts.ts';
+import { type RuleViolation, type ExplanationClause, describeSpan } from './violation.ts';
+import type { WriteRequest } from './calls.ts';
+import type { ChangeCauseIndex } from './causes.ts';
+import { absentObjectSpan, type Facts, type Span } from './facts.ts';
 
 /** The operations that an operation is checked against. */
-export interface Context {
+export interface RuleCheckContext {
   readonly others: readonly Facts[];
   /** The subset of `others` that certainly took effect earlier. */
   readonly earlier: readonly Facts[];
-  readonly causes: Causes;
+  readonly causes: ChangeCauseIndex;
 }
 
 /** Returns the first rule that an operation violates, alone or together with one other. */
 export function findRuleViolation(
   one: Facts,
-  { others, earlier, causes }: Context,
+  { others, earlier, causes }: RuleCheckContext,
 ): RuleViolation | undefined {
   const { revision, oldest } = one;
   if (revision === undefined) return undefined;
@@ -28,16 +28,16 @@ export function findRuleViolation(
     checkSelfConsistency(one) ??
     checkRejectedWrite(one) ??
     checkFreshness(one, earlier) ??
-    checkPairs(one, near, checkWatchComplete) ??
-    checkPairs(one, near, checkUniqueRevision) ??
-    checkPairs(one, all, checkRevokedLease) ??
-    checkPairs(one, near, checkSnapshotAgreement) ??
+    checkPairwiseRule(one, near, checkWatchComplete) ??
+    checkPairwiseRule(one, near, checkUniqueRevision) ??
+    checkPairwiseRule(one, all, checkRevokedLease) ??
+    checkPairwiseRule(one, near, checkSnapshotAgreement) ??
     checkVersionCause(one, causes) ??
-    checkPairs(one, all, (a, b) => checkRemovalCause(a, b, causes))
+    checkPairwiseRule(one, all, (a, b) => checkRemovalCause(a, b, causes))
   );
 }
 
-function checkPairs(
+function checkPairwiseRule(
   one: Facts,
   others: readonly Facts[],
   rule: (a: Facts, b: Facts) => RuleViolation | undefined,
@@ -51,7 +51,7 @@ function checkPairs(
 
 function makeViolation(
   rule: RuleViolation['rule'],
-  ...statements: readonly Statement[]
+  ...statements: readonly ExplanationClause[]
 ): RuleViolation {
   return { rule, statements };
 }
@@ -89,7 +89,7 @@ function checkSelfConsistency(one: Facts): RuleViolation | undefined {
 
 function checkRejectedWrite(one: Facts): RuleViolation | undefined {
   if (one.call.applied) return undefined;
-  const { name, mod = 0 } = one.call.input as Write;
+  const { name, mod = 0 } = one.call.input as WriteRequest;
   const expected = one.spans.find((span) => span.name === name && span.mod === mod);
   if (expected === undefined) return undefined;
   const [, found] = describeSpan(one, expected);
@@ -155,17 +155,20 @@ function checkRevokedLease(one: Facts, revoke: Facts): RuleViolation | undefined
 }
 
 /** Returns an operation's spans. A list also implies that the objects it omits are absent. */
-function spansWith({ call, spans, revision }: Facts, objects: readonly Span[]): readonly Span[] {
+function spansWithAbsentObjects(
+  { call, spans, revision }: Facts,
+  objects: readonly Span[],
+): readonly Span[] {
   if (call.f !== 'list' || revision === undefined) return spans;
   const all = [...spans];
   for (const { name } of objects) {
-    if (!all.some((span) => span.name === name)) all.push(absentSpan(name, revision));
+    if (!all.some((span) => span.name === name)) all.push(absentObjectSpan(name, revision));
   }
   return all;
 }
 
 function checkSnapshotAgreement(one: Facts, other: Facts): RuleViolation | undefined {
-  for (const b of spansWith(other, one.spans)) {
+  for (const b of spansWithAbsentObjects(other, one.spans)) {
     for (const a of one.spans) {
       if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
       if (a.name !== b.name || isSameVersion(a, b)) continue;
@@ -191,7 +194,7 @@ function isOwnChange({ write }: Facts, { previous }: Span): boolean {
   return write !== undefined && previous !== undefined;
 }
 
-function checkVersionCause(one: Facts, causes: Causes): RuleViolation | undefined {
+function checkVersionCause(one: Facts, causes: ChangeCauseIndex): RuleViolation | undefined {
   const span = one.spans.find(
     (each) => each.mod > 0 && !isOwnChange(one, each) && !causes.explainsVersion(each),
   );
@@ -203,8 +206,12 @@ function checkVersionCause(one: Facts, causes: Causes): RuleViolation | undefine
   };
 }
 
-function checkRemovalCause(one: Facts, other: Facts, causes: Causes): RuleViolation | undefined {
-  for (const gone of spansWith(other, one.spans)) {
+function checkRemovalCause(
+  one: Facts,
+  other: Facts,
+  causes: ChangeCauseIndex,
+): RuleViolation | undefined {
+  for (const gone of spansWithAbsentObjects(other, one.spans)) {
     if (gone.mod > 0 || isOwnChange(other, gone)) continue;
     for (const present of one.spans) {
       if (present.mod === 0 || present.to >= gone.from || present.name !== gone.name) continue;

@@ -15,17 +15,17 @@ export const RULES = {
 } as const;
 
 /** An operation and the text that follows its name in an explanation. */
-export type Statement = readonly [subject: Facts, text: string];
+export type ExplanationClause = readonly [subject: Facts, text: string];
 
 /** A violation of a rule by one or two operations. */
 export interface RuleViolation {
   readonly rule: keyof typeof RULES;
-  readonly statements: readonly Statement[];
+  readonly statements: readonly ExplanationClause[];
   /** Set if the violation is a change to this object that no operation explains. */
   readonly unexplained?: { readonly name: string; readonly because: string };
 }
 
-export function explain(
+export function explainRuleViolation(
   { rule, statements, unexplained }: RuleViolation,
   nameOf: (subject: Facts) => string,
 ): string {
@@ -41,12 +41,12 @@ export function explain(
 }
 
 /** Describes the observation that one span of an operation represents. */
-export function describeSpan(subject: Facts, span: Span): Statement {
+export function describeSpan(subject: Facts, span: Span): ExplanationClause {
   const { name, from, to, mod, value, lease, previous, isReplaced = false } = span;
   const object = show(name);
   const leased = lease === undefined ? '' : ` with lease ${show(lease)}`;
   const holding = `${object} = ${show(value ?? null)}${leased}`;
-  const did = (what: string): Statement => [
+  const did = (what: string): ExplanationClause => [
     subject,
     subject.watch === undefined ? what : `reported that a client ${what}`,
   ];

@@ -1,36 +1,39 @@
-import { refutes } from '../anomaly.ts';
+import { violatesLevel } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import { type CyclicSubgraph, extractCyclicSubgraph } from '../cyclic-subgraph.ts';
 import type { InferredDependencies } from '../decide-levels.ts';
 import { describeCycle } from '../describe-cycle.ts';
 import { DependencyEdges } from '../edges.ts';
-import { CycleFinder, type StepResolver } from '../find-cycles.ts';
-import { Findings } from '../findings.ts';
+import { CycleFinder, type EdgeCauseResolver } from '../find-cycles.ts';
+import { IsolationFindings } from '../findings.ts';
 import { ABORTED, CRASHED, valueAt } from '../history.ts';
-import { LEVEL_RULES } from '../levels.ts';
-import { orderWrites } from '../search/order-writes.ts';
+import { ISOLATION_LEVEL_RULES } from '../levels.ts';
+import { searchWriteOrder } from '../search/order-writes.ts';
 import type { WriteOrderProblem, Write } from '../search/problem.ts';
-import { toProof } from '../search/proof.ts';
+import { buildRefutationProof } from '../search/proof.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import { addTimeOrder } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
-import { addDependencies } from './dependencies.ts';
-import { orderAppends, type AppendOrders } from './orders.ts';
+import { addListDependencies } from './dependencies.ts';
+import { inferAppendOrder, type AppendOrders } from './orders.ts';
 import { resolveListStep } from './steps.ts';
 
 /** Infers dependencies on lists. Reads reveal the order of all appends except the unread ones. */
-export function* inferLists(context: CheckContext, writes: WriteIndex): Task<InferredDependencies> {
+export function* inferListDependencies(
+  context: CheckContext,
+  writes: WriteIndex,
+): Task<InferredDependencies> {
   const { budget, findings, history, meter } = context;
-  const orders = yield* orderAppends(context, writes);
+  const orders = yield* inferAppendOrder(context, writes);
   const edges = new DependencyEdges(history.size, 2 * history.key.length + 4 * history.size);
-  yield* addDependencies(context, orders, edges);
+  yield* addListDependencies(context, orders, edges);
   yield* addTimeOrder(history, orders.happened, edges, meter);
   const core = yield* extractCyclicSubgraph(history, edges, meter);
-  const problem = core && (yield* findUnordered(context, core, orders));
+  const problem = core && (yield* findUnorderedAppends(context, core, orders));
   const hasSeenCrashed = history.outcome.some(
     (recorded, i) => recorded === CRASHED && orders.happened[i] === 1,
   );
-  const findStep: StepResolver = (link) => resolveListStep(context, orders, link);
+  const findStep: EdgeCauseResolver = (link) => resolveListStep(context, orders, link);
   return {
     core,
     stepOf: findStep,
@@ -41,19 +44,24 @@ export function* inferLists(context: CheckContext, writes: WriteIndex): Task<Inf
       }
       // Any serial order also orders the unread appends, but under snapshots their writers must not
       // overlap.
-      return problem !== undefined && LEVEL_RULES[level].usesSnapshots === true;
+      return problem !== undefined && ISOLATION_LEVEL_RULES[level].usesSnapshots === true;
     },
     *search(level, limit) {
       if (level === 'read-uncommitted') {
-        yield* decideUncommitted(context, writes);
+        yield* decideReadUncommitted(context, writes);
         return;
       }
       if (core === undefined || problem === undefined) return;
-      const ordered = yield* orderWrites(problem, level, limit, budget);
+      const ordered = yield* searchWriteOrder(problem, level, limit, budget);
       if (ordered.type === 'found') findings.satisfy(level);
       else if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else {
-        const { steps } = yield* toProof(ordered.cycles[0] ?? [], findStep, meter, core.rows);
+        const { steps } = yield* buildRefutationProof(
+          ordered.cycles[0] ?? [],
+          findStep,
+          meter,
+          core.rows,
+        );
         const cycle = yield* describeCycle(history, steps, meter);
         findings.add({ ...cycle, name: 'no-append-order', knownAs: undefined, refutes: [level] });
       }
@@ -62,7 +70,7 @@ export function* inferLists(context: CheckContext, writes: WriteIndex): Task<Inf
 }
 
 /** Builds the search problem for the keys with several unread appends in the cyclic subgraph. */
-function* findUnordered(
+function* findUnorderedAppends(
   { history, meter }: CheckContext,
   { edges, numbers, rows: transactions }: CyclicSubgraph,
   { owner, unread }: AppendOrders,
@@ -96,20 +104,22 @@ function* findUnordered(
  * reads of aborted appends and excludes them from the order. So the level holds iff it holds with
  * all crashed transactions aborted.
  */
-function* decideUncommitted(original: CheckContext, writes: WriteIndex): Task {
+function* decideReadUncommitted(original: CheckContext, writes: WriteIndex): Task {
   const outcome = original.history.outcome.map((recorded) =>
     recorded === CRASHED ? ABORTED : recorded,
   );
   const history = { ...original.history, outcome };
-  const context = { ...original, history, findings: new Findings() };
-  const orders = yield* orderAppends(context, writes);
+  const context = { ...original, history, findings: new IsolationFindings() };
+  const orders = yield* inferAppendOrder(context, writes);
   const edges = new DependencyEdges(history.size);
-  yield* addDependencies(context, orders, edges);
+  yield* addListDependencies(context, orders, edges);
   const core = yield* extractCyclicSubgraph(history, edges, context.meter);
   const cycles =
     core && new CycleFinder(context, core, (link) => resolveListStep(context, orders, link));
   if (cycles !== undefined) yield* cycles.check('read-uncommitted');
-  const anomalies = context.findings.all.filter((anomaly) => refutes(anomaly, 'read-uncommitted'));
+  const anomalies = context.findings.all.filter((anomaly) =>
+    violatesLevel(anomaly, 'read-uncommitted'),
+  );
   for (const anomaly of anomalies) original.findings.add(anomaly);
   if (anomalies.length === 0) original.findings.satisfy('read-uncommitted');
 }

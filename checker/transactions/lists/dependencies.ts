@@ -3,7 +3,7 @@ import { describeUnknownOutcome, describeKey, describeRead, describeValue } from
 import { type DependencyEdges, READ_WRITE, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { APPEND, CRASHED, type TransactionHistory } from '../history.ts';
 import { CONSISTENT_READ_LEVELS } from '../levels.ts';
-import { eachOperation } from '../operations.ts';
+import { forEachOperation } from '../operations.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
 import type { AppendOrders } from './orders.ts';
 
@@ -11,7 +11,7 @@ import type { AppendOrders } from './orders.ts';
  * Adds the dependencies between list transactions, and reports the anomalies that are not cycles:
  * aborted reads (G1a), intermediate reads (G1b), lost updates and internal inconsistencies.
  */
-export function addDependencies(
+export function addListDependencies(
   context: CheckContext,
   orders: AppendOrders,
   edges: DependencyEdges,
@@ -52,18 +52,18 @@ class ListDependencyBuilder {
 
   *run(): Task {
     const { happened, order } = this.#orders;
-    yield* eachOperation(this.#history, this.#meter, 2, (transaction, row) => {
-      if (happened[transaction] === 1) this.#checkInternal(transaction, row);
+    yield* forEachOperation(this.#history, this.#meter, 2, (transaction, row) => {
+      if (happened[transaction] === 1) this.#checkReadsOwnAppends(transaction, row);
     });
-    yield* this.#meter.each(order.length, 2, (i) => this.#addOverwrite(i));
-    yield* eachOperation(this.#history, this.#meter, 3, (transaction, row) => {
-      if (happened[transaction] === 1) this.#addRead(transaction, row);
+    yield* this.#meter.each(order.length, 2, (i) => this.#addWriteWriteEdge(i));
+    yield* forEachOperation(this.#history, this.#meter, 3, (transaction, row) => {
+      if (happened[transaction] === 1) this.#addReadEdges(transaction, row);
     });
-    yield* this.#addUnread();
+    yield* this.#addUnreadAppendEdges();
   }
 
   /** Checks that a transaction sees all its earlier appends and none of its later ones. */
-  #checkInternal(transaction: number, row: number): void {
+  #checkReadsOwnAppends(transaction: number, row: number): void {
     const { position } = this.#orders;
     const key = this.#history.key[row] as number;
     if (this.#visited[key] !== transaction) {
@@ -103,7 +103,7 @@ class ListDependencyBuilder {
       transactions: [transaction],
       reasons: isCrashed ? [describeUnknownOutcome('T1')] : [],
       sentences: [
-        `T1 appended ${this.#describe(before)} and then ${this.#describe(after)}, but reads show ` +
+        `T1 appended ${this.#describeAppend(before)} and then ${this.#describeAppend(after)}, but reads show ` +
           (first < 0 ? 'only the second' : 'them in the opposite order'),
       ],
     }));
@@ -120,7 +120,8 @@ class ListDependencyBuilder {
     if (other < 0) return;
     // Positions exclude aborted appends, in which the two reads may differ.
     const isIdentical = version[other] === version[read] && detail[other] === detail[read];
-    if (!isIdentical && (this.#abortedIn(other) >= 0 || this.#abortedIn(read) >= 0)) return;
+    if (!isIdentical && (this.#findAbortedAppend(other) >= 0 || this.#findAbortedAppend(read) >= 0))
+      return;
     this.#context.findings.count('lost-update', CONSISTENT_READ_LEVELS, () => ({
       transactions: [owner[other] as number, owner[read] as number],
       sentences: [
@@ -130,7 +131,7 @@ class ListDependencyBuilder {
   }
 
   /** Adds the write-write edge that leads to the append at an index of `order`. */
-  #addOverwrite(index: number): void {
+  #addWriteWriteEdge(index: number): void {
     const { order, owner, position } = this.#orders;
     const row = order[index] as number;
     if (position[row] === 0) return;
@@ -138,11 +139,11 @@ class ListDependencyBuilder {
     if (from !== owner[row]) this.#edges.add(from, owner[row] as number, WRITE_WRITE);
   }
 
-  #addRead(transaction: number, row: number): void {
+  #addReadEdges(transaction: number, row: number): void {
     const { begin, order, owner, position } = this.#orders;
     if ((this.#history.version[row] as number) < 0) return;
-    const aborted = this.#abortedIn(row);
-    if (aborted >= 0) this.#reportAborted(row, aborted);
+    const aborted = this.#findAbortedAppend(row);
+    if (aborted >= 0) this.#reportAbortedRead(row, aborted);
     const key = this.#history.key[row] as number;
     const seen = position[row] as number;
     if (seen < 0) return;
@@ -152,7 +153,7 @@ class ListDependencyBuilder {
       const writer = owner[append] as number;
       if (writer !== transaction) {
         this.#edges.add(writer, transaction, WRITE_READ);
-        if (this.#nextAppend[append] !== 0) this.#checkIntermediate(row, append);
+        if (this.#nextAppend[append] !== 0) this.#checkIntermediateRead(row, append);
       }
     }
     if (next < (begin[key + 1] as number)) {
@@ -169,7 +170,7 @@ class ListDependencyBuilder {
    * Adds the edges of unread appends. They follow all appends that were read, so they overwrote the
    * last version, and the readers of that version did not see them.
    */
-  *#addUnread(): Task {
+  *#addUnreadAppendEdges(): Task {
     const { begin, order, owner, unread } = this.#orders;
     for (const [key, rows] of unread) {
       const end = begin[key + 1] as number;
@@ -189,24 +190,24 @@ class ListDependencyBuilder {
   }
 
   /** Returns the first aborted append that a read contains, or -1. */
-  #abortedIn(read: number): number {
+  #findAbortedAppend(read: number): number {
     const { detail, version } = this.#history;
     const aborted = this.#orders.aborted.get(version[read] as number);
     return aborted !== undefined && aborted.at < (detail[read] as number) ? aborted.row : -1;
   }
 
-  #reportAborted(read: number, append: number): void {
+  #reportAbortedRead(read: number, append: number): void {
     const { owner } = this.#orders;
     this.#context.findings.count('G1a', ['read-committed'], () => ({
       transactions: [owner[read] as number, owner[append] as number],
       sentences: [
-        `T1 read ${this.#describe(append, 'in')}, which T2 had appended, and T2 was aborted`,
+        `T1 read ${this.#describeAppend(append, 'in')}, which T2 had appended, and T2 was aborted`,
       ],
     }));
   }
 
   /** Reports G1b for a read that ends with an append that is not the last of its transaction. */
-  #checkIntermediate(read: number, append: number): void {
+  #checkIntermediateRead(read: number, append: number): void {
     const { owner, position } = this.#orders;
     const next = this.#nextAppend[append] as number;
     const at = position[next] as number;
@@ -215,7 +216,7 @@ class ListDependencyBuilder {
     this.#context.findings.count('G1b', ['read-committed'], () => ({
       transactions: [owner[read] as number, owner[append] as number],
       sentences: [
-        `T1 read ${this.#describe(append, 'in')}, which T2 had appended, ` +
+        `T1 read ${this.#describeAppend(append, 'in')}, which T2 had appended, ` +
           `but not ${describeValue(this.#history, next)}, which T2 appended next`,
       ],
     }));
@@ -225,7 +226,9 @@ class ListDependencyBuilder {
   #reportFutureRead(append: number): void {
     this.#context.findings.count('internal', ['read-committed'], () => ({
       transactions: [this.#orders.owner[append] as number],
-      sentences: [`T1 read ${this.#describe(append, 'in')} before appending that value itself`],
+      sentences: [
+        `T1 read ${this.#describeAppend(append, 'in')} before appending that value itself`,
+      ],
     }));
   }
 
@@ -234,7 +237,7 @@ class ListDependencyBuilder {
     this.#context.findings.count('internal', CONSISTENT_READ_LEVELS, () => ({
       transactions: [this.#orders.owner[read] as number],
       sentences: [
-        `T1 appended ${this.#describe(append)} and then read ${describeRead(history, read)}, ` +
+        `T1 appended ${this.#describeAppend(append)} and then read ${describeRead(history, read)}, ` +
           `which does not end with ${describeValue(history, append)}`,
       ],
     }));
@@ -248,7 +251,7 @@ class ListDependencyBuilder {
   }
 
   /** Formats an append, such as "5 to x" or "5 in x". */
-  #describe(row: number, where: 'to' | 'in' = 'to'): string {
+  #describeAppend(row: number, where: 'to' | 'in' = 'to'): string {
     return `${describeValue(this.#history, row)} ${where} ${this.#describeKeyOf(row)}`;
   }
 

@@ -4,10 +4,10 @@ import {
   describeKey,
   describeList,
   describeRead,
-  describeReads,
+  describeConflictingReads,
   describeValue,
 } from '../describe.ts';
-import { ABORTED, COMMITTED, CRASHED, type Version } from '../history.ts';
+import { ABORTED, COMMITTED, CRASHED, type ListVersion } from '../history.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 
@@ -33,7 +33,7 @@ export interface AppendOrders {
 }
 
 /** Infers the order of the appends, and reports the reads that no order explains. */
-export function orderAppends(context: CheckContext, writes: WriteIndex): Task<AppendOrders> {
+export function inferAppendOrder(context: CheckContext, writes: WriteIndex): Task<AppendOrders> {
   return new AppendOrderBuilder(context, writes).run();
 }
 
@@ -81,36 +81,43 @@ class AppendOrderBuilder {
     for (let i = 0; i < keys; i++) {
       if (meter.spend(HEAVY_STEP_COST)) yield;
       this.#begin[i + 1] = this.#begin[i] as number;
-      if (firstVersion[i] !== -1) yield* this.#orderKey(i, firstVersion[i] as number, nextVersion);
+      if (firstVersion[i] !== -1)
+        yield* this.#orderAppendsOfKey(i, firstVersion[i] as number, nextVersion);
     }
-    yield* meter.each(key.length, 1, (row) => this.#positionRead(row));
+    yield* meter.each(key.length, 1, (row) => this.#locateReadInOrder(row));
     return {
       owner: this.#writes.owner,
       begin: this.#begin,
       order: this.#order.subarray(0, this.#begin[keys]),
       position: this.#position,
       happened: this.#happened,
-      unread: yield* this.#findUnread(),
+      unread: yield* this.#findUnreadAppends(),
       aborted: this.#aborted,
     };
   }
 
   /** Finds the longest version of a key that was read. All other versions must be prefixes of it. */
-  *#orderKey(key: number, firstVersion: number, nextVersion: Int32Array): Task {
+  *#orderAppendsOfKey(key: number, firstVersion: number, nextVersion: Int32Array): Task {
     const { history, meter } = this.#context;
-    const scans: VersionScan[] = [];
-    let longest: VersionScan | undefined;
-    const initial = history.initial?.has(key) ? this.#findInitial(key, firstVersion) : EMPTY_STATE;
+    const scans: VersionScanState[] = [];
+    let longest: VersionScanState | undefined;
+    const initial = history.initial?.has(key)
+      ? this.#findInitialState(key, firstVersion)
+      : EMPTY_INITIAL_STATE;
     for (let version = firstVersion; version >= 0; version = nextVersion[version] as number) {
       const values = history.versions[version]?.values ?? [];
-      const scan: VersionScan = { key, version, values, rows: [], dirty: -1, isValid: true };
-      if (initial !== EMPTY_STATE && !this.#startsWith(scan, initial)) {
+      const scan: VersionScanState = { key, version, values, rows: [], dirty: -1, isValid: true };
+      if (initial !== EMPTY_INITIAL_STATE && !this.#startsWithInitialState(scan, initial)) {
         scan.isValid = false;
-        this.#reportInitial(initial, () => this.#readOf(version));
+        this.#reportInitialMismatch(initial, () => this.#findReadOfVersion(version));
       }
-      for (let at = initial.values.length; at < values.length && scan.isValid; at += BATCH_SIZE) {
-        const end = Math.min(at + BATCH_SIZE, values.length);
-        this.#scan(scan, at, end);
+      for (
+        let at = initial.values.length;
+        at < values.length && scan.isValid;
+        at += ELEMENTS_PER_BATCH
+      ) {
+        const end = Math.min(at + ELEMENTS_PER_BATCH, values.length);
+        this.#scanVersionElements(scan, at, end);
         if (meter.spend(3 * (end - at))) yield;
       }
       if (meter.spend(HEAVY_STEP_COST)) yield;
@@ -126,7 +133,7 @@ class AppendOrderBuilder {
       const at = scan.rows.findIndex((row, i) => row !== rows[i]);
       if (at < 0) continue;
       this.#isBroken[key] = 1;
-      this.#reportIncompatible([scan, longest], at);
+      this.#reportIncompatibleOrder([scan, longest], at);
     }
     if (this.#isBroken[key] === 1) return;
     const begin = this.#begin[key] as number;
@@ -138,7 +145,7 @@ class AppendOrderBuilder {
   }
 
   /** An unknown initial state is inferred as the unwritten prefix of the first version. */
-  #findInitial(key: number, version: number): InitialState {
+  #findInitialState(key: number, version: number): InitialState {
     const given = this.#context.history.initial?.get(key) ?? [];
     const initial =
       given === 'unknown'
@@ -149,13 +156,16 @@ class AppendOrderBuilder {
   }
 
   #unwrittenPrefix(version: number): readonly number[] {
-    const { key, values } = this.#context.history.versions[version] as Version;
+    const { key, values } = this.#context.history.versions[version] as ListVersion;
     const end = values.findIndex((value) => this.#writes.find(key, value) >= 0);
     return end < 0 ? values : values.slice(0, end);
   }
 
   /** Returns true if a version agrees with the initial state. Short reads are reported later. */
-  #startsWith({ key, values }: VersionScan, { values: initial, shownBy }: InitialState): boolean {
+  #startsWithInitialState(
+    { key, values }: VersionScanState,
+    { values: initial, shownBy }: InitialState,
+  ): boolean {
     const common = Math.min(values.length, initial.length);
     this.#context.meter.steps += common;
     for (let i = 0; i < common; i++) if (values[i] !== initial[i]) return false;
@@ -164,14 +174,15 @@ class AppendOrderBuilder {
   }
 
   /** Finds the appends of the elements of a version in the range [first, end). */
-  #scan(scan: VersionScan, first: number, end: number): void {
+  #scanVersionElements(scan: VersionScanState, first: number, end: number): void {
     const { outcome } = this.#context.history;
     const { key, version, values, rows } = scan;
     for (let at = first; at < end; at++) {
       const value = values[at] as number;
       const row = this.#writes.find(key, value);
-      if (row < 0) return this.#reject(scan, value, 'unwritten-element');
-      if (this.#seenIn[row] === version) return this.#reject(scan, value, 'duplicate-elements');
+      if (row < 0) return this.#reportInvalidElement(scan, value, 'unwritten-element');
+      if (this.#seenIn[row] === version)
+        return this.#reportInvalidElement(scan, value, 'duplicate-elements');
       this.#seenIn[row] = version;
       const owner = this.#writes.owner[row] as number;
       if (outcome[owner] === ABORTED) {
@@ -181,13 +192,13 @@ class AppendOrderBuilder {
       if (scan.effective !== undefined) scan.effective[at + 1] = rows.length;
       if (outcome[owner] === CRASHED) this.#happened[owner] = 1;
       if (outcome[owner] === COMMITTED && scan.dirty >= 0) {
-        this.#reportDirty(version, scan.dirty, row);
+        this.#reportDirtyUpdate(version, scan.dirty, row);
         scan.dirty = -1;
       }
     }
   }
 
-  #onFirstAborted(scan: VersionScan, at: number, row: number): void {
+  #onFirstAborted(scan: VersionScanState, at: number, row: number): void {
     scan.effective = new Int32Array(scan.values.length + 1);
     const initial = at - scan.rows.length;
     for (let i = initial; i <= at; i++) scan.effective[i] = i - initial;
@@ -195,21 +206,21 @@ class AppendOrderBuilder {
     this.#aborted.set(scan.version, { at, row });
   }
 
-  #positionRead(row: number): void {
+  #locateReadInOrder(row: number): void {
     const { key, version, detail } = this.#context.history;
     const read = version[row] as number;
     if (read < 0 || this.#isBroken[key[row] as number] === 1) return;
     const length = detail[row] as number;
     const initial =
       this.#initial.size === 0
-        ? EMPTY_STATE
-        : (this.#initial.get(key[row] as number) ?? EMPTY_STATE);
+        ? EMPTY_INITIAL_STATE
+        : (this.#initial.get(key[row] as number) ?? EMPTY_INITIAL_STATE);
     const seen = length - initial.values.length;
-    if (seen < 0) this.#reportInitial(initial, () => row);
+    if (seen < 0) this.#reportInitialMismatch(initial, () => row);
     else this.#position[row] = this.#effective.get(read)?.[length] ?? seen;
   }
 
-  *#findUnread(): Task<ReadonlyMap<number, readonly number[]>> {
+  *#findUnreadAppends(): Task<ReadonlyMap<number, readonly number[]>> {
     const { history, meter } = this.#context;
     const { owner, rows } = this.#writes;
     const unread = new Map<number, number[]>();
@@ -227,7 +238,7 @@ class AppendOrderBuilder {
   }
 
   /** Returns the row of a read that returned the whole version. */
-  #readOf(version: number): number {
+  #findReadOfVersion(version: number): number {
     const { version: versions, detail } = this.#context.history;
     let found = -1;
     for (let row = 0; row < versions.length; row++) {
@@ -238,11 +249,15 @@ class AppendOrderBuilder {
     return found;
   }
 
-  #reject(scan: VersionScan, value: number, name: keyof typeof INVALID_ELEMENT_MESSAGES): void {
+  #reportInvalidElement(
+    scan: VersionScanState,
+    value: number,
+    name: keyof typeof INVALID_ELEMENT_MESSAGES,
+  ): void {
     const { findings, history } = this.#context;
     scan.isValid = false;
     findings.count(name, ['read-uncommitted'], () => ({
-      transactions: [this.#writes.owner[this.#readOf(scan.version)] as number],
+      transactions: [this.#writes.owner[this.#findReadOfVersion(scan.version)] as number],
       sentences: [
         `T1 read ${history.nameOfValue(value)} in ${describeKey(history, scan.key)} ${INVALID_ELEMENT_MESSAGES[name]}`,
       ],
@@ -250,7 +265,7 @@ class AppendOrderBuilder {
   }
 
   /** @param findRead - finds the read that does not start with the initial state */
-  #reportInitial({ values, shownBy }: InitialState, findRead: () => number): void {
+  #reportInitialMismatch({ values, shownBy }: InitialState, findRead: () => number): void {
     const { findings, history } = this.#context;
     const { owner } = this.#writes;
     findings.count('wrong-initial-state', ['read-uncommitted'], () => {
@@ -259,7 +274,12 @@ class AppendOrderBuilder {
         const prefix = this.#unwrittenPrefix(history.version[row] as number);
         const other = describeList(history, prefix.slice(0, history.detail[row]));
         const why = `they start from different initial states, ${describeList(history, values)} and ${other}`;
-        return describeReads(history, owner, [this.#readOf(shownBy), row], why);
+        return describeConflictingReads(
+          history,
+          owner,
+          [this.#findReadOfVersion(shownBy), row],
+          why,
+        );
       }
       const read = `${describeKey(history, history.key[row] as number)} as ${describeRead(history, row)}`;
       return {
@@ -271,12 +291,12 @@ class AppendOrderBuilder {
     });
   }
 
-  #reportDirty(version: number, aborted: number, committed: number): void {
+  #reportDirtyUpdate(version: number, aborted: number, committed: number): void {
     const { findings, history } = this.#context;
     findings.count('dirty-update', ['read-committed'], () => {
       const [lower, upper] = [aborted, committed].map((row) => describeValue(history, row));
       const key = describeKey(history, history.key[aborted] as number);
-      const rows = [committed, aborted, this.#readOf(version)];
+      const rows = [committed, aborted, this.#findReadOfVersion(version)];
       return {
         transactions: [...new Set(rows.map((row) => this.#writes.owner[row] as number))],
         sentences: [
@@ -288,7 +308,7 @@ class AppendOrderBuilder {
   }
 
   /** @param at - the first index at which the `rows` of the two versions differ */
-  #reportIncompatible(scans: readonly [VersionScan, VersionScan], at: number): void {
+  #reportIncompatibleOrder(scans: readonly [VersionScanState, VersionScanState], at: number): void {
     const { findings, history } = this.#context;
     const { owner } = this.#writes;
     const appends = scans.map(({ rows }) => rows[at] as number);
@@ -299,8 +319,11 @@ class AppendOrderBuilder {
       const index = a.values.findIndex((value, i) => value !== b.values[i]);
       const [one, other] = scans.map(({ values }) => history.nameOfValue(values[index] as number));
       const why = `neither is a prefix of the other (element ${index + 1} is ${one} and ${other})`;
-      const reads = [this.#readOf(a.version), this.#readOf(b.version)] as const;
-      const example = describeReads(history, owner, reads, why);
+      const reads = [
+        this.#findReadOfVersion(a.version),
+        this.#findReadOfVersion(b.version),
+      ] as const;
+      const example = describeConflictingReads(history, owner, reads, why);
       if (doubtful === undefined) return example;
       const transactions = [...example.transactions, owner[doubtful] as number];
       const subject = `T${transactions.length}, which appended ${describeValue(history, doubtful)},`;
@@ -310,7 +333,7 @@ class AppendOrderBuilder {
 }
 
 /** The number of elements that are scanned between two reports to the meter. */
-const BATCH_SIZE = 1024;
+const ELEMENTS_PER_BATCH = 1024;
 
 const INVALID_ELEMENT_MESSAGES = {
   'unwritten-element': 'although no transaction appended it',
@@ -323,10 +346,10 @@ interface InitialState {
   readonly shownBy?: number;
 }
 
-const EMPTY_STATE: InitialState = { values: [] };
+const EMPTY_INITIAL_STATE: InitialState = { values: [] };
 
 /** The state of the scan of one version. */
-interface VersionScan {
+interface VersionScanState {
   readonly key: number;
   readonly version: number;
   readonly values: readonly number[];

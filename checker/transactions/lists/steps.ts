@@ -4,7 +4,7 @@ import type { CheckContext } from '../context.ts';
 import type { CycleEdge } from '../cycles.ts';
 import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ } from '../edges.ts';
 import { APPEND, valueAt } from '../history.ts';
-import { eachOperationOf } from '../operations.ts';
+import { forEachOperationInTxn } from '../operations.ts';
 import type { Task } from '../task.ts';
 import type { AppendOrders } from './orders.ts';
 
@@ -39,7 +39,7 @@ function* findSeenAppend(
   { from, to }: CycleEdge,
 ): Task<number> {
   let first = -1;
-  yield* eachOperationOf(history, to, meter, (row) => {
+  yield* forEachOperationInTxn(history, to, meter, (row) => {
     const seen = position[row] as number;
     if (history.version[row] === APPEND || seen <= 0) return;
     const append = order[(begin[history.key[row] as number] as number) + seen - 1] as number;
@@ -59,19 +59,19 @@ function* findLaterAppend(
   const rankOf = (append: number): number =>
     position[append] === -1 ? Infinity : (position[append] as number);
   const lastRanks = new Map<number, number>();
-  yield* eachOperationOf(history, to, meter, (row) => {
+  yield* forEachOperationInTxn(history, to, meter, (row) => {
     if (version[row] !== APPEND) return;
     const written = key[row] as number;
     lastRanks.set(written, Math.max(rankOf(row), lastRanks.get(written) ?? -1));
   });
   let [first, second] = [-1, -1];
-  yield* eachOperationOf(history, from, meter, (row) => {
+  yield* forEachOperationInTxn(history, from, meter, (row) => {
     const at = position[row] as number;
     if (first >= 0 || at < 0 || (version[row] === APPEND) === (kind === READ_WRITE)) return;
     if ((lastRanks.get(key[row] as number) ?? -1) >= at) first = row;
   });
   assert(first >= 0, `no operations cause this edge of kind ${kind}`);
-  yield* eachOperationOf(history, to, meter, (row) => {
+  yield* forEachOperationInTxn(history, to, meter, (row) => {
     if (second >= 0 || version[row] !== APPEND || key[row] !== key[first]) return;
     if (rankOf(row) >= (position[first] as number)) second = row;
   });

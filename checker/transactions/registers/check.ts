@@ -3,36 +3,36 @@ import type { CheckContext } from '../context.ts';
 import { extractCyclicSubgraph } from '../cyclic-subgraph.ts';
 import type { InferredDependencies } from '../decide-levels.ts';
 import { DependencyEdges } from '../edges.ts';
-import type { StepResolver } from '../find-cycles.ts';
+import type { EdgeCauseResolver } from '../find-cycles.ts';
 import { includes } from '../levels.ts';
-import { orderWrites } from '../search/order-writes.ts';
+import { searchWriteOrder } from '../search/order-writes.ts';
 import { WorkMeter, type Task } from '../task.ts';
 import { addTimeOrder } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
-import { addDependencies } from './dependencies.ts';
-import { selectExamples } from './examples.ts';
+import { addRegisterDependencies } from './dependencies.ts';
+import { selectClearestProofs } from './examples.ts';
 import { replaySchedule } from './replay.ts';
 import { resolveRegisterStep } from './steps.ts';
 
 /** If one of these levels is refuted without a search, a short one seeks its typical anomaly. */
-const TYPICAL_ANOMALIES = [
+const TYPICAL_ANOMALY_BY_LEVEL = [
   ['snapshot-isolation', 'read skew'],
   ['serializable', 'write skew'],
 ] as const;
 const TYPICAL_ANOMALY_STEPS_MAX = 5_000_000;
 
 /** Infers dependencies on registers. A level holds if some order of the writes satisfies it. */
-export function* inferRegisters(
+export function* inferRegisterDependencies(
   context: CheckContext,
   writes: WriteIndex,
 ): Task<InferredDependencies> {
   const { budget, findings, history, meter } = context;
   const edges = new DependencyEdges(history.size, history.key.length + 4 * history.size);
-  const observed = yield* addDependencies(context, writes, edges);
+  const observed = yield* addRegisterDependencies(context, writes, edges);
   const { happened, groups, initialValueOf } = observed;
   yield* addTimeOrder(history, happened, edges, meter);
   const problem = { edges, groups, invoke: history.invoke, complete: history.complete };
-  const findStep: StepResolver = (link) =>
+  const findStep: EdgeCauseResolver = (link) =>
     resolveRegisterStep(context, writes, initialValueOf, link);
   return {
     core: yield* extractCyclicSubgraph(history, edges, meter),
@@ -41,10 +41,10 @@ export function* inferRegisters(
     // Up to read committed, any order in which each write precedes its readers is sufficient.
     needsSearch: (level) => !includes('read-committed', level),
     *search(level, limit) {
-      const ordered = yield* orderWrites(problem, level, limit, budget);
+      const ordered = yield* searchWriteOrder(problem, level, limit, budget);
       if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else if (ordered.type === 'refuted') {
-        for (const example of yield* selectExamples(context, ordered.cycles, findStep)) {
+        for (const example of yield* selectClearestProofs(context, ordered.cycles, findStep)) {
           findings.add(example);
         }
       } else {
@@ -54,16 +54,16 @@ export function* inferRegisters(
       }
     },
     *addExamples() {
-      const missing = TYPICAL_ANOMALIES.filter(
+      const missing = TYPICAL_ANOMALY_BY_LEVEL.filter(
         ([level, name]) =>
           findings.verdict(level) === false &&
           !findings.all.some(({ knownAs }) => knownAs === name),
       );
       for (const [level] of missing) {
         const limit = { meter: new WorkMeter(), stepsMax: TYPICAL_ANOMALY_STEPS_MAX };
-        const ordered = yield* orderWrites(problem, level, limit, budget);
+        const ordered = yield* searchWriteOrder(problem, level, limit, budget);
         if (ordered.type !== 'refuted') continue;
-        for (const example of yield* selectExamples(context, ordered.cycles, findStep)) {
+        for (const example of yield* selectClearestProofs(context, ordered.cycles, findStep)) {
           if (example.knownAs !== undefined) findings.add(example);
         }
       }

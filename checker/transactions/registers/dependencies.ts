@@ -1,9 +1,9 @@
 import type { CheckContext } from '../context.ts';
-import { describeKey, describeReads, describeValue } from '../describe.ts';
+import { describeKey, describeConflictingReads, describeValue } from '../describe.ts';
 import { type DependencyEdges, WRITE_READ, WRITE_WRITE } from '../edges.ts';
 import { ABORTED, APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
 import { type Level, CONSISTENT_READ_LEVELS } from '../levels.ts';
-import { eachOperation } from '../operations.ts';
+import { forEachOperation } from '../operations.ts';
 import type { Write } from '../search/problem.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
@@ -23,7 +23,7 @@ export interface RegisterObservations {
  * cycles. Two facts about the order are certain: the initial version comes first, and a
  * transaction's write follows the versions that it has read.
  */
-export function addDependencies(
+export function addRegisterDependencies(
   context: CheckContext,
   writes: WriteIndex,
   edges: DependencyEdges,
@@ -32,7 +32,7 @@ export function addDependencies(
 }
 
 /** The writer of a register's initial version. */
-const INITIAL_WRITER = -1;
+const INITIAL_VERSION_WRITER = -1;
 
 interface Version extends Write {
   readonly readers: number[];
@@ -42,7 +42,7 @@ interface Version extends Write {
   readonly isFinal: boolean;
 }
 
-interface Register {
+interface RegisterScanState {
   readonly initial: Version;
   /** Undefined for nil. An `unknown` value is replaced at the first read of an unwritten value. */
   initialValue: number | undefined | 'unknown';
@@ -70,7 +70,7 @@ class RegisterDependencyBuilder {
   readonly #history: TransactionHistory;
   readonly #writes: WriteIndex;
   readonly #edges: DependencyEdges;
-  readonly #registers: Register[] = [];
+  readonly #registers: RegisterScanState[] = [];
   /** The written versions, in the order of `WriteIndex.rows`. */
   readonly #versions: Version[] = [];
   /** The index in `#versions` for the row of each write. */
@@ -93,18 +93,18 @@ class RegisterDependencyBuilder {
     yield* meter.each(keys, HEAVY_STEP_COST, (key) => {
       const state = history.initial?.get(key);
       this.#registers.push({
-        initial: createVersion(key, 0, INITIAL_WRITER, true),
+        initial: createVersion(key, 0, INITIAL_VERSION_WRITER, true),
         initialValue: state === 'unknown' ? state : state?.[0],
         initialRead: -1,
-        visitor: INITIAL_WRITER,
+        visitor: INITIAL_VERSION_WRITER,
         read: undefined,
         own: undefined,
         sources: undefined,
       });
     });
     yield* meter.each(this.#writes.rows.length, HEAVY_STEP_COST, (i) => this.#addVersion(i));
-    yield* eachOperation(history, meter, HEAVY_STEP_COST, (transaction, row) => {
-      if (outcome[transaction] === COMMITTED) this.#visit(transaction, row);
+    yield* forEachOperation(history, meter, HEAVY_STEP_COST, (transaction, row) => {
+      if (outcome[transaction] === COMMITTED) this.#visitOperation(transaction, row);
     });
     const groups: (readonly Write[])[] = [];
     for (let key = 0; key < keys; key++) groups.push(yield* this.#addAntiDependencies(key));
@@ -112,7 +112,7 @@ class RegisterDependencyBuilder {
   }
 
   #initialValueOf(key: number): number | undefined {
-    const { initialValue } = this.#registers[key] as Register;
+    const { initialValue } = this.#registers[key] as RegisterScanState;
     return initialValue === 'unknown' ? undefined : initialValue;
   }
 
@@ -143,7 +143,7 @@ class RegisterDependencyBuilder {
       group.push(version);
       writers.push(version.writer);
     }
-    const { initial } = this.#registers[key] as Register;
+    const { initial } = this.#registers[key] as RegisterScanState;
     yield* this.#edges.addAntiDependencies(initial.readers, writers, meter);
     for (const { readers, updaters } of group) {
       if (meter.spend(2)) yield;
@@ -155,16 +155,16 @@ class RegisterDependencyBuilder {
     return group;
   }
 
-  #visit(transaction: number, row: number): void {
+  #visitOperation(transaction: number, row: number): void {
     const key = this.#history.key[row] as number;
-    const register = this.#registers[key] as Register;
+    const register = this.#registers[key] as RegisterScanState;
     if (register.visitor !== transaction) {
       register.visitor = transaction;
       register.read = register.own = register.sources = undefined;
     }
     if (this.#history.version[row] === APPEND) {
       if (register.own === undefined && register.read !== undefined) {
-        this.#update(transaction, register.read);
+        this.#recordReadModifyWrite(transaction, register.read);
       }
       for (; register.sources !== undefined; register.sources = register.sources.next) {
         this.#edges.add(register.sources.writer, transaction, WRITE_WRITE);
@@ -176,46 +176,50 @@ class RegisterDependencyBuilder {
     const write = value === undefined ? -1 : this.#writes.find(key, value);
     if (write > row && this.#writes.owner[write] === transaction) {
       // A value that is not yet written is not committed either, so this violates read committed.
-      this.#report(
+      this.#reportAnomaly(
         'internal',
         ['read-committed'],
         [transaction],
         () =>
-          `T1 read ${this.#describe(this.#versionWrittenAt(write))} before writing that value itself`,
+          `T1 read ${this.#describeVersion(this.#versionWrittenAt(write))} before writing that value itself`,
       );
       return;
     }
     if (write >= 0) {
-      this.#read(transaction, register, this.#versionWrittenAt(write));
+      this.#recordRead(transaction, register, this.#versionWrittenAt(write));
       return;
     }
     if (register.initialValue === 'unknown') {
       register.initialValue = value;
       register.initialRead = row;
     }
-    if (value === register.initialValue) this.#read(transaction, register, register.initial);
-    else this.#reportUnwritten(transaction, row, register);
+    if (value === register.initialValue) this.#recordRead(transaction, register, register.initial);
+    else this.#reportUnwrittenRead(transaction, row, register);
   }
 
   /** Reports a read that returned neither a written value nor the initial value. */
-  #reportUnwritten(reader: number, row: number, { initial, initialRead }: Register): void {
+  #reportUnwrittenRead(
+    reader: number,
+    row: number,
+    { initial, initialRead }: RegisterScanState,
+  ): void {
     const history = this.#history;
     const read = (): string =>
       `T1 read ${describeKey(history, initial.key)} as ${describeValue(history, row)}`;
     if (initialRead >= 0) {
       const why = 'no transaction wrote either value, and a key has only one initial state';
       this.#context.findings.count('wrong-initial-state', ['read-uncommitted'], () =>
-        describeReads(history, this.#writes.owner, [initialRead, row], why),
+        describeConflictingReads(history, this.#writes.owner, [initialRead, row], why),
       );
     } else if (valueAt(history, row) === undefined) {
-      this.#report(
+      this.#reportAnomaly(
         'wrong-initial-state',
         ['read-uncommitted'],
         [reader],
-        () => `${read()}, but its initial value is ${this.#valueOf(initial)}`,
+        () => `${read()}, but its initial value is ${this.#formatVersionValue(initial)}`,
       );
     } else {
-      this.#report(
+      this.#reportAnomaly(
         'unwritten-element',
         ['read-uncommitted'],
         [reader],
@@ -224,13 +228,13 @@ class RegisterDependencyBuilder {
     }
   }
 
-  #read(reader: number, register: Register, seen: Version): void {
+  #recordRead(reader: number, register: RegisterScanState, seen: Version): void {
     const { own, read } = register;
     if (seen === (own ?? read)) return;
     const { writer } = seen;
     if (own !== undefined || read !== undefined) {
-      this.#report('internal', CONSISTENT_READ_LEVELS, [reader], () =>
-        this.#contradiction(register, seen),
+      this.#reportAnomaly('internal', CONSISTENT_READ_LEVELS, [reader], () =>
+        this.#describeInconsistentRead(register, seen),
       );
     }
     if (writer === reader) return;
@@ -238,15 +242,15 @@ class RegisterDependencyBuilder {
       register.read = seen;
       if (seen.readers.at(-1) !== reader) seen.readers.push(reader);
     }
-    if (writer === INITIAL_WRITER) return;
+    if (writer === INITIAL_VERSION_WRITER) return;
     const isAborted = this.#history.outcome[writer] === ABORTED;
     if (isAborted || !seen.isFinal) {
       const fate = isAborted ? 'T2 was aborted' : 'T2 then overwrote that value';
-      this.#report(
+      this.#reportAnomaly(
         isAborted ? 'G1a' : 'G1b',
         ['read-committed'],
         [reader, writer],
-        () => `T1 read ${this.#describe(seen)}, which T2 had written, and ${fate}`,
+        () => `T1 read ${this.#describeVersion(seen)}, which T2 had written, and ${fate}`,
       );
     }
     if (isAborted) return;
@@ -256,35 +260,35 @@ class RegisterDependencyBuilder {
   }
 
   /** Describes a read of `seen`, which differs from what the transaction last read or wrote. */
-  #contradiction({ own, read }: Register, seen: Version): string {
-    const now = this.#describe(seen);
-    if (own !== undefined) return `T1 wrote ${this.#describe(own)}, and then read ${now}`;
-    return `T1 read ${this.#describe(read as Version)}, and then ${now}`;
+  #describeInconsistentRead({ own, read }: RegisterScanState, seen: Version): string {
+    const now = this.#describeVersion(seen);
+    if (own !== undefined) return `T1 wrote ${this.#describeVersion(own)}, and then read ${now}`;
+    return `T1 read ${this.#describeVersion(read as Version)}, and then ${now}`;
   }
 
   /** Records a write after a read of the same key, and detects dirty and lost updates. */
-  #update(updater: number, seen: Version): void {
-    if (seen.writer !== INITIAL_WRITER && this.#history.outcome[seen.writer] === ABORTED) {
-      this.#report(
+  #recordReadModifyWrite(updater: number, seen: Version): void {
+    if (seen.writer !== INITIAL_VERSION_WRITER && this.#history.outcome[seen.writer] === ABORTED) {
+      this.#reportAnomaly(
         'dirty-update',
         ['read-committed'],
         [updater, seen.writer],
         () =>
-          `T1 read ${this.#describe(seen)}, updated it and committed; T2 had written that value and was aborted`,
+          `T1 read ${this.#describeVersion(seen)}, updated it and committed; T2 had written that value and was aborted`,
       );
     }
     const other = seen.updaters?.at(-1);
     (seen.updaters ??= []).push(updater);
     if (other === undefined) return;
-    this.#report(
+    this.#reportAnomaly(
       'lost-update',
       CONSISTENT_READ_LEVELS,
       [other, updater],
-      () => `T1 and T2 read ${this.#describe(seen)}, and both then wrote to it`,
+      () => `T1 and T2 read ${this.#describeVersion(seen)}, and both then wrote to it`,
     );
   }
 
-  #report(
+  #reportAnomaly(
     name: string,
     levels: readonly Level[],
     transactions: readonly number[],
@@ -294,13 +298,13 @@ class RegisterDependencyBuilder {
   }
 
   /** Formats a version, such as "x as 5". */
-  #describe(version: Version): string {
-    return `${describeKey(this.#history, version.key)} as ${this.#valueOf(version)}`;
+  #describeVersion(version: Version): string {
+    return `${describeKey(this.#history, version.key)} as ${this.#formatVersionValue(version)}`;
   }
 
-  #valueOf(version: Version): string {
+  #formatVersionValue(version: Version): string {
     const value =
-      version.writer === INITIAL_WRITER ? this.#initialValueOf(version.key) : version.value;
+      version.writer === INITIAL_VERSION_WRITER ? this.#initialValueOf(version.key) : version.value;
     return value === undefined ? 'nil' : this.#history.nameOfValue(value);
   }
 }

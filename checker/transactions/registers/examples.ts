@@ -1,48 +1,48 @@
-import { type Anomaly, compareExamples, type Step } from '../anomaly.ts';
+import { type Anomaly, compareAnomalyExamples, type Step } from '../anomaly.ts';
 import type { CheckContext } from '../context.ts';
 import { describeCycle } from '../describe-cycle.ts';
-import type { StepResolver } from '../find-cycles.ts';
-import { classifyCycle, mildnessRank } from '../names.ts';
+import type { EdgeCauseResolver } from '../find-cycles.ts';
+import { classifyCycle, anomalySortRank } from '../names.ts';
 import type { Cycle } from '../search/problem.ts';
-import { toProof } from '../search/proof.ts';
+import { buildRefutationProof } from '../search/proof.ts';
 import { WorkMeter, type Task } from '../task.ts';
 import { CycleVerifier } from '../verify-cycle.ts';
 
 /** Only proofs with at most this many cycles are rearranged to find a clearer form. */
-const INVERTED_CYCLES_MAX = 10;
+const INVERTIBLE_CYCLES_MAX = 10;
 /** The number of steps after which no further proof is examined. */
-const STEPS_MAX = 5_000_000;
+const PROOF_SELECTION_STEPS_MAX = 5_000_000;
 
 /** Selects, from several proofs against one level, the clearest and those with a common name. */
-export function* selectExamples(
+export function* selectClearestProofs(
   { budget, history }: CheckContext,
   proofs: readonly Cycle[],
-  stepOf: StepResolver,
+  stepOf: EdgeCauseResolver,
 ): Task<readonly Anomaly[]> {
   const meter = new WorkMeter();
   const verifier = new CycleVerifier(history, meter);
   const all: Anomaly[] = [];
   for (const proof of proofs) {
-    const { steps, cycles } = yield* toProof(proof, stepOf, meter);
+    const { steps, cycles } = yield* buildRefutationProof(proof, stepOf, meter);
     const anomaly = yield* describeCycle(history, steps, meter);
     all.push(anomaly);
     if (budget.isOver) break;
-    for (const other of mainCycleMatchesName(anomaly) || cycles > INVERTED_CYCLES_MAX
+    for (const other of mainCycleMatchesName(anomaly) || cycles > INVERTIBLE_CYCLES_MAX
       ? []
       : invertProof(steps)) {
       if ((yield* verifier.verify(other)) !== undefined) continue;
       all.push(yield* describeCycle(history, other, meter));
     }
-    if (meter.steps > STEPS_MAX) break;
+    if (meter.steps > PROOF_SELECTION_STEPS_MAX) break;
   }
   const clear = all.filter(mainCycleMatchesName);
   return (clear.length > 0 ? clear : all)
-    .toSorted(compareExamples)
+    .toSorted(compareAnomalyExamples)
     .filter(({ knownAs }, i) => i === 0 || knownAs !== undefined);
 }
 
 function mainCycleMatchesName({ name, cycle = [] }: Anomaly): boolean {
-  return mildnessRank(classifyCycle(cycle)) === mildnessRank(name);
+  return anomalySortRank(classifyCycle(cycle)) === anomalySortRank(name);
 }
 
 /**

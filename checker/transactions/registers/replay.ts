@@ -1,5 +1,5 @@
 import { APPEND, COMMITTED, type TransactionHistory, valueAt } from '../history.ts';
-import type { Schedule } from '../search/schedule.ts';
+import type { TopologicalSchedule } from '../search/schedule.ts';
 import type { WorkMeter, Task } from '../task.ts';
 import type { RegisterObservations } from './dependencies.ts';
 
@@ -12,7 +12,7 @@ const NONE = -1;
 export function* replaySchedule(
   history: TransactionHistory,
   { happened, initialValueOf }: RegisterObservations,
-  schedule: Schedule,
+  schedule: TopologicalSchedule,
   meter: WorkMeter,
 ): Task<boolean> {
   const { begin, end, key: keys, outcome, version } = history;

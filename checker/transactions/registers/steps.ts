@@ -4,7 +4,7 @@ import type { CheckContext } from '../context.ts';
 import type { CycleEdge } from '../cycles.ts';
 import { READ_WRITE, REAL_TIME, SESSION, WRITE_READ } from '../edges.ts';
 import { APPEND, valueAt } from '../history.ts';
-import { eachOperationOf } from '../operations.ts';
+import { forEachOperationInTxn } from '../operations.ts';
 import type { Task } from '../task.ts';
 import type { WriteIndex } from '../writes.ts';
 import type { RegisterObservations } from './dependencies.ts';
@@ -28,7 +28,7 @@ export function* resolveRegisterStep(
   // For `to`: its last write to each key, and its first read of each write of another transaction.
   const lastWrites = new Map<number, number>();
   const firstReads = new Map<number, number>();
-  yield* eachOperationOf(history, to, meter, (row) => {
+  yield* forEachOperationInTxn(history, to, meter, (row) => {
     const source = sourceOf(row);
     if (source === row) lastWrites.set(history.key[row] as number, row);
     else if (source >= 0 && writes.owner[source] !== to && !firstReads.has(source)) {
@@ -36,7 +36,7 @@ export function* resolveRegisterStep(
     }
   });
   let step: Step | undefined;
-  yield* eachOperationOf(history, from, meter, (row) => {
+  yield* forEachOperationInTxn(history, from, meter, (row) => {
     const version = history.version[row] as number;
     if (step !== undefined || (kind === READ_WRITE ? version < 0 : version !== APPEND)) return;
     const key = history.key[row] as number;

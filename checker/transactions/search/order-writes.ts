@@ -4,10 +4,10 @@ import type { UnknownReason } from '../findings.ts';
 import type { Level } from '../levels.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
 import type { WriteOrderClaim, Cycle, WriteOrderProblem, Write } from './problem.ts';
-import { Schedule } from './schedule.ts';
+import { TopologicalSchedule } from './schedule.ts';
 
 export type WriteOrderResult =
-  | { readonly type: 'found'; readonly schedule: Schedule }
+  | { readonly type: 'found'; readonly schedule: TopologicalSchedule }
   /** No cycle depends on a guess, so each proves that no valid write order exists. */
   | { readonly type: 'refuted'; readonly cycles: readonly Cycle[] }
   | { readonly type: 'unknown'; readonly reason: UnknownReason };
@@ -20,11 +20,11 @@ export interface SearchLimit {
 }
 
 /** The number of steps that a search may take even after the budget has ended. */
-const STEPS_MIN = 100_000;
+const GUARANTEED_SEARCH_STEPS = 100_000;
 /** The number of searches that can share the memory budget. */
-const CONCURRENT_SEARCHES = 2;
+const CONCURRENT_SEARCH_COUNT = 2;
 /** The search continues briefly after the first proof, because another may be shorter. */
-const PROOFS_MAX = 200;
+const COLLECTED_PROOFS_MAX = 200;
 const STEPS_AFTER_PROOF = 2_000_000;
 
 /**
@@ -38,13 +38,13 @@ const STEPS_AFTER_PROOF = 2_000_000;
  *
  * `found` is meaningful only if the known edges have no cycle that the level forbids.
  */
-export function* orderWrites(
+export function* searchWriteOrder(
   problem: WriteOrderProblem,
   level: Level,
   limit: SearchLimit,
   budget: IsolationBudget,
 ): Task<WriteOrderResult> {
-  const schedule = yield* Schedule.build(problem, level, limit.meter);
+  const schedule = yield* TopologicalSchedule.build(problem, level, limit.meter);
   return yield* new WriteOrderSearch(problem, schedule, limit, budget).run();
 }
 
@@ -59,10 +59,10 @@ interface WriteEntry {
 
 class WriteOrderSearch {
   readonly #problem: WriteOrderProblem;
-  readonly #schedule: Schedule;
+  readonly #schedule: TopologicalSchedule;
   readonly #meter: WorkMeter;
   readonly #budget: IsolationBudget;
-  readonly #memory = new ClaimMemory();
+  readonly #memory = new ClaimMemoryEstimator();
   /** The step count of the meter after the preparation. */
   #firstStep = 0;
   #stepsMax: number;
@@ -78,7 +78,7 @@ class WriteOrderSearch {
 
   constructor(
     problem: WriteOrderProblem,
-    schedule: Schedule,
+    schedule: TopologicalSchedule,
     limit: SearchLimit,
     budget: IsolationBudget,
   ) {
@@ -90,11 +90,11 @@ class WriteOrderSearch {
   }
 
   *run(): Task<WriteOrderResult> {
-    yield* this.#prepare();
+    yield* this.#prepareWriteLists();
     const waiting = this.#waiting;
     this.#firstStep = this.#meter.steps;
     let reason: UnknownReason | undefined;
-    while (waiting.length > 0 && this.#proofs.length < PROOFS_MAX) {
+    while (waiting.length > 0 && this.#proofs.length < COLLECTED_PROOFS_MAX) {
       reason = this.#exceededLimit();
       if (reason !== undefined) break;
       const entry = waiting.at(-1) as WriteEntry;
@@ -102,14 +102,14 @@ class WriteOrderSearch {
       if (obstacle === undefined) {
         entry.isWaiting = false;
         waiting.pop();
-      } else yield* this.#separate(obstacle, entry.write);
+      } else yield* this.#orderConflictingWrites(obstacle, entry.write);
       if (this.#meter.spend(1)) yield;
     }
     if (this.#proofs.length > 0) return { type: 'refuted', cycles: this.#proofs };
     return reason ? { type: 'unknown', reason } : { type: 'found', schedule: this.#schedule };
   }
 
-  *#prepare(): Task {
+  *#prepareWriteLists(): Task {
     const meter = this.#meter;
     const byCommit = (a: Write, b: Write): number =>
       this.#schedule.commitOf(a.writer) - this.#schedule.commitOf(b.writer);
@@ -133,8 +133,8 @@ class WriteOrderSearch {
 
   #exceededLimit(): UnknownReason | undefined {
     const steps = this.#meter.steps - this.#firstStep;
-    if (this.#memory.bytes * CONCURRENT_SEARCHES > this.#budget.memoryBytesMax) return 'memory';
-    if (this.#budget.isOver && steps >= STEPS_MIN) return 'stopped';
+    if (this.#memory.bytes * CONCURRENT_SEARCH_COUNT > this.#budget.memoryBytesMax) return 'memory';
+    if (this.#budget.isOver && steps >= GUARANTEED_SEARCH_STEPS) return 'stopped';
     return steps >= this.#stepsMax ? 'steps' : undefined;
   }
 
@@ -145,7 +145,7 @@ class WriteOrderSearch {
     return this.#refutedWrites.has(before) || this.#refutedWrites.has(write) ? undefined : before;
   }
 
-  *#separate(a: Write, b: Write): Task {
+  *#orderConflictingWrites(a: Write, b: Write): Task {
     const [first, second] =
       this.#realTimePenalty(a, b) <= this.#realTimePenalty(b, a) ? [a, b] : [b, a];
     const number = ++this.#guesses;
@@ -154,12 +154,14 @@ class WriteOrderSearch {
     for (const guess of [{ ...likely, first: second, second: first }, likely]) {
       const cycle = yield* this.#schedule.findCycle(guess);
       if (cycle === undefined) continue;
-      yield* this.#addForcedClaim(this.#opposite(guess, cycle, yield* this.#collectGuesses(cycle)));
+      yield* this.#addForcedClaim(
+        this.#oppositeOrderClaim(guess, cycle, yield* this.#collectGuesses(cycle)),
+      );
       return;
     }
     this.#dependents.set(number, new Set());
     this.#memory.retain(likely);
-    yield* this.#add(likely);
+    yield* this.#addClaim(likely);
   }
 
   /**
@@ -181,7 +183,7 @@ class WriteOrderSearch {
     while (this.#exceededLimit() === undefined) {
       const cycle = yield* this.#schedule.findCycle(claim);
       if (cycle === undefined) {
-        yield* this.#add(claim);
+        yield* this.#addClaim(claim);
         return;
       }
       const guesses = yield* this.#collectGuesses(cycle);
@@ -196,15 +198,19 @@ class WriteOrderSearch {
       const dependents = defined(this.#dependents.get(newest), 'an active guess');
       const guess = defined(dependents.values().next().value, 'the guess among its own dependents');
       const refuted = claim;
-      claim = this.#opposite(guess, cycle, guesses);
+      claim = this.#oppositeOrderClaim(guess, cycle, guesses);
       this.#memory.release(refuted);
       this.#dependents.delete(newest);
-      yield* this.#retract(dependents);
+      yield* this.#retractClaims(dependents);
     }
   }
 
   /** @param guesses - the guesses that `otherwise` depends on, of which `guess` is the newest */
-  #opposite(guess: WriteOrderClaim, otherwise: Cycle, guesses: readonly number[]): WriteOrderClaim {
+  #oppositeOrderClaim(
+    guess: WriteOrderClaim,
+    otherwise: Cycle,
+    guesses: readonly number[],
+  ): WriteOrderClaim {
     const { first: second, second: first } = guess;
     const claim = { first, second, otherwise, guesses: guesses.slice(0, -1), references: 0 };
     this.#memory.retain(claim);
@@ -221,7 +227,7 @@ class WriteOrderSearch {
   }
 
   /** Retracts a guess and all claims that depend on it. */
-  *#retract(claims: ReadonlySet<WriteOrderClaim>): Task {
+  *#retractClaims(claims: ReadonlySet<WriteOrderClaim>): Task {
     for (const claim of claims) {
       this.#schedule.remove(claim);
       this.#memory.release(claim);
@@ -230,25 +236,25 @@ class WriteOrderSearch {
     }
   }
 
-  #add(claim: WriteOrderClaim): Task {
+  #addClaim(claim: WriteOrderClaim): Task {
     for (const number of claim.guesses) this.#dependents.get(number)?.add(claim);
-    return this.#schedule.add(claim, (transactions) => this.#sortAll(transactions));
+    return this.#schedule.add(claim, (transactions) => this.#resortTransactionWrites(transactions));
   }
 
-  *#sortAll(transactions: readonly number[]): Task {
+  *#resortTransactionWrites(transactions: readonly number[]): Task {
     for (const transaction of transactions) {
       for (const entry of this.#entries[transaction] ?? []) {
-        this.#sort(entry);
+        this.#resortWriteEntry(entry);
         if (this.#meter.spend(1)) yield;
       }
     }
   }
 
   /** Moves an entry to its sorted position, and queues each entry that gets a new predecessor. */
-  #sort(entry: WriteEntry): void {
+  #resortWriteEntry(entry: WriteEntry): void {
     const { list, write } = entry;
     const commit = this.#schedule.commitOf(write.writer);
-    this.#enqueue(list[entry.at + 1]);
+    this.#enqueueWriteEntry(list[entry.at + 1]);
     while (entry.at > 0) {
       const before = list[entry.at - 1] as WriteEntry;
       if (this.#schedule.commitOf(before.write.writer) < commit) break;
@@ -256,11 +262,11 @@ class WriteOrderSearch {
       list[--entry.at] = entry;
       this.#meter.steps++;
     }
-    this.#enqueue(list[entry.at + 1]);
-    this.#enqueue(entry);
+    this.#enqueueWriteEntry(list[entry.at + 1]);
+    this.#enqueueWriteEntry(entry);
   }
 
-  #enqueue(entry: WriteEntry | undefined): void {
+  #enqueueWriteEntry(entry: WriteEntry | undefined): void {
     if (entry === undefined || entry.isWaiting) return;
     entry.isWaiting = true;
     this.#waiting.push(entry);
@@ -274,18 +280,18 @@ const [CLAIM_BYTES, GUESS_BYTES, LINK_BYTES] = [400, 48, 64];
  * Estimates the memory of write-order claims by reference counting. A claim is live while it is
  * active or while the cycle of a live claim contains it, so a long search can accumulate many.
  */
-class ClaimMemory {
+class ClaimMemoryEstimator {
   bytes = 0;
 
   retain(claim: WriteOrderClaim): void {
-    this.#change(claim, 1);
+    this.#adjustReferenceCounts(claim, 1);
   }
 
   release(claim: WriteOrderClaim): void {
-    this.#change(claim, -1);
+    this.#adjustReferenceCounts(claim, -1);
   }
 
-  #change(root: WriteOrderClaim, change: 1 | -1): void {
+  #adjustReferenceCounts(root: WriteOrderClaim, change: 1 | -1): void {
     const stack = [root];
     for (let claim = stack.pop(); claim !== undefined; claim = stack.pop()) {
       const wasLive = claim.references > 0;

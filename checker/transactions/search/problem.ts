@@ -34,8 +34,8 @@ export interface WriteOrderClaim {
 }
 
 /** An edge, with the claim that implies it unless it holds in every write order. */
-export interface ClaimedLink extends CycleEdge {
+export interface EdgeWithOrderClaim extends CycleEdge {
   readonly claim?: WriteOrderClaim | undefined;
 }
 
-export type Cycle = readonly ClaimedLink[];
+export type Cycle = readonly EdgeWithOrderClaim[];

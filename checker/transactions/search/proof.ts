@@ -1,12 +1,12 @@
 import type { Step } from '../anomaly.ts';
 import { mergeSessionEdges } from '../cycles.ts';
 import { WRITE_WRITE } from '../edges.ts';
-import type { StepResolver } from '../find-cycles.ts';
+import type { EdgeCauseResolver } from '../find-cycles.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from '../task.ts';
 import type { Cycle } from './problem.ts';
 
 /** A refutation found by the search, as edges that `verifyCycle` can replay. */
-export interface Proof {
+export interface RefutationProof {
   readonly steps: readonly Step[];
   /** The number of cycles, including those that justify write orders. */
   readonly cycles: number;
@@ -16,12 +16,12 @@ export interface Proof {
  * @param stepOf - finds the operations that cause an edge that depends on no claim
  * @param rows - the history row of each transaction, if the search covered only a subgraph
  */
-export function* toProof(
+export function* buildRefutationProof(
   root: Cycle,
-  stepOf: StepResolver,
+  stepOf: EdgeCauseResolver,
   meter: WorkMeter,
   rows?: readonly number[],
-): Task<Proof> {
+): Task<RefutationProof> {
   const converted = new Map<Cycle, Step[]>();
   const stepsOf = (cycle: Cycle): Step[] => {
     if (!converted.has(cycle)) converted.set(cycle, []);

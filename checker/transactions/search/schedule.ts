@@ -2,13 +2,19 @@ import { READ_WRITE, WRITE_WRITE } from '../edges.ts';
 import {
   type Graph,
   buildGraph,
-  START_TO_COMMIT,
+  START_TO_COMMIT_EDGE,
   reverseGraph,
   buildSnapshotGraph,
 } from '../graph.ts';
-import { type Level, LEVEL_RULES } from '../levels.ts';
+import { type Level, ISOLATION_LEVEL_RULES } from '../levels.ts';
 import { type WorkMeter, type Task } from '../task.ts';
-import type { WriteOrderClaim, ClaimedLink, Cycle, WriteOrderProblem, Write } from './problem.ts';
+import type {
+  WriteOrderClaim,
+  EdgeWithOrderClaim,
+  Cycle,
+  WriteOrderProblem,
+  Write,
+} from './problem.ts';
 
 /**
  * A topological order of all transactions under the known edges and a changing set of claims. At
@@ -17,7 +23,7 @@ import type { WriteOrderClaim, ClaimedLink, Cycle, WriteOrderProblem, Write } fr
  * Nodes start in completion order. A new claim moves nodes to earlier positions, and touches only
  * the positions between its endpoints (Marchetti-Spaccamela, Nanni and Rohnert 1996).
  */
-export class Schedule {
+export class TopologicalSchedule {
   /** The reversed graph, which lists the incoming edges of each node. */
   readonly #graph: Graph;
   readonly #transactions: number;
@@ -59,13 +65,17 @@ export class Schedule {
     { edges, complete }: WriteOrderProblem,
     level: Level,
     meter: WorkMeter,
-  ): Task<Schedule> {
-    const { edges: kinds, usesSnapshots = false } = LEVEL_RULES[level];
+  ): Task<TopologicalSchedule> {
+    const { edges: kinds, usesSnapshots = false } = ISOLATION_LEVEL_RULES[level];
     const graph = yield* (usesSnapshots ? buildSnapshotGraph : buildGraph)(edges, kinds, meter);
-    const schedule = new Schedule(yield* reverseGraph(graph, meter), edges.transactions, meter);
+    const schedule = new TopologicalSchedule(
+      yield* reverseGraph(graph, meter),
+      edges.transactions,
+      meter,
+    );
     yield* meter.each(edges.transactions, 1, () => schedule.#claims.push(undefined));
     yield* meter.each(graph.size, 1, () => schedule.#cause.push(undefined));
-    yield* schedule.#arrange(complete);
+    yield* schedule.#sortTopologically(complete);
     return schedule;
   }
 
@@ -104,10 +114,10 @@ export class Schedule {
     const { writer } = claim.second;
     for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
       while (guessLimit > 0) {
-        this.#startWalk(claim, end, guessLimit);
-        while (this.#continueWalk()) yield;
+        this.#startBackwardTraversal(claim, end, guessLimit);
+        while (this.#continueTraversal()) yield;
         if (this.#walk[end] !== this.#walks) break;
-        best = this.#cycleFrom(end);
+        best = this.#traceFoundCycle(end);
         guessLimit = 0;
         for (let i = 0; i < best.length - 1; i++) {
           guessLimit = Math.max(guessLimit, best[i]?.claim?.guesses.at(-1) ?? 0);
@@ -125,9 +135,9 @@ export class Schedule {
   *add(claim: WriteOrderClaim, onMoved: (transactions: readonly number[]) => Task): Task {
     const { writer } = claim.second;
     for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
-      this.#startWalk(claim, end, Infinity);
-      while (this.#continueWalk()) yield;
-      if (this.#reachedCount > 0) yield* onMoved(this.#moveReached());
+      this.#startBackwardTraversal(claim, end, Infinity);
+      while (this.#continueTraversal()) yield;
+      if (this.#reachedCount > 0) yield* onMoved(this.#moveReachedNodes());
     }
     (this.#claims[writer] ??= []).push(claim);
   }
@@ -143,13 +153,13 @@ export class Schedule {
     return (transaction << this.#shift) + this.#shift;
   }
 
-  #put(node: number, at: number): void {
+  #setNodePosition(node: number, at: number): void {
     this.#position[node] = at;
     this.#nodeAt[at] = node;
   }
 
   /** Sorts the transactions topologically, staying close to completion order. */
-  *#arrange(complete: Int32Array): Task {
+  *#sortTopologically(complete: Int32Array): Task {
     const { begin, to, size } = this.#graph;
     const meter = this.#meter;
     const edge = begin.slice();
@@ -175,15 +185,16 @@ export class Schedule {
       isSeen[node] = 1;
       const at = edge[node] as number;
       edge[node] = at + 1;
-      if (at === begin[node + 1]) this.#put(path.pop() as number, placed++);
+      if (at === begin[node + 1]) this.#setNodePosition(path.pop() as number, placed++);
       else if (isSeen[to[at] as number] === 0) path.push(to[at] as number);
     });
     // No transaction depends on the remaining junctions.
-    for (let node = 0; node < size; node++) if (isSeen[node] === 0) this.#put(node, placed++);
+    for (let node = 0; node < size; node++)
+      if (isSeen[node] === 0) this.#setNodePosition(node, placed++);
   }
 
   /** Moves the nodes just traversed before the traversal's target. Returns their transactions. */
-  #moveReached(): readonly number[] {
+  #moveReachedNodes(): readonly number[] {
     const position = this.#position;
     const first = position[this.#end] as number;
     const count = this.#reachedCount;
@@ -194,12 +205,12 @@ export class Schedule {
     for (let at = free, i = count; at >= first; at--) {
       const node = this.#nodeAt[at] as number;
       if (this.#walk[node] === this.#walks) moved[--i] = node;
-      else this.#put(node, free--);
+      else this.#setNodePosition(node, free--);
     }
     const transactions: number[] = [];
     for (let i = 0; i < count; i++) {
       const node = moved[i] as number;
-      this.#put(node, first + i);
+      this.#setNodePosition(node, first + i);
       if (node >> this.#shift < this.#transactions) transactions.push(node >> this.#shift);
     }
     return transactions;
@@ -210,16 +221,16 @@ export class Schedule {
    * claim. It stops if it reaches `end` itself, and ignores claims that depend on guesses from
    * `guessLimit` on.
    */
-  #startWalk(claim: WriteOrderClaim, end: number, guessLimit: number): void {
+  #startBackwardTraversal(claim: WriteOrderClaim, end: number, guessLimit: number): void {
     this.#walks++;
     this.#end = end;
     this.#guessLimit = guessLimit;
     this.#reachedCount = this.#expandedCount = 0;
-    this.#follow(claim, end);
+    this.#followClaimEdges(claim, end);
   }
 
   /** Continues the traversal. Returns true if it was suspended at the end of a slice. */
-  #continueWalk(): boolean {
+  #continueTraversal(): boolean {
     const { begin, to, kind } = this.#graph;
     const position = this.#position;
     while (this.#expandedCount < this.#reachedCount && this.#walk[this.#end] !== this.#walks) {
@@ -228,14 +239,14 @@ export class Schedule {
         const before = to[edge] as number;
         // If the known edges have a cycle, one of them points backwards and is ignored.
         if ((position[before] as number) < (position[node] as number)) {
-          this.#reach(before, node, kind[edge] as number, undefined);
+          this.#markNodeReached(before, node, kind[edge] as number, undefined);
         }
       }
       const transaction = node >> this.#shift;
       const claims = transaction < this.#transactions ? this.#claims[transaction] : undefined;
       if (claims !== undefined) {
         for (const claim of claims) {
-          if ((claim.guesses.at(-1) ?? 0) < this.#guessLimit) this.#follow(claim, node);
+          if ((claim.guesses.at(-1) ?? 0) < this.#guessLimit) this.#followClaimEdges(claim, node);
           else this.#meter.steps++;
         }
       }
@@ -245,17 +256,23 @@ export class Schedule {
   }
 
   /** Follows, backwards, the edges of a claim that end at a node. */
-  #follow(claim: WriteOrderClaim, node: number): void {
+  #followClaimEdges(claim: WriteOrderClaim, node: number): void {
     const shift = this.#shift;
     const { first, second } = claim;
-    if ((node & shift) === 0) this.#reach(this.#commitNode(first.writer), node, WRITE_WRITE, claim);
+    if ((node & shift) === 0)
+      this.#markNodeReached(this.#commitNode(first.writer), node, WRITE_WRITE, claim);
     if ((node & shift) !== shift) return;
     for (const reader of first.readers) {
-      if (reader !== second.writer) this.#reach(reader << shift, node, READ_WRITE, claim);
+      if (reader !== second.writer) this.#markNodeReached(reader << shift, node, READ_WRITE, claim);
     }
   }
 
-  #reach(node: number, next: number, kind: number, cause: WriteOrderClaim | undefined): void {
+  #markNodeReached(
+    node: number,
+    next: number,
+    kind: number,
+    cause: WriteOrderClaim | undefined,
+  ): void {
     this.#meter.steps++;
     const position = this.#position;
     if ((position[node] as number) < (position[this.#end] as number)) return;
@@ -268,15 +285,15 @@ export class Schedule {
   }
 
   /** Returns the cycle that the last traversal found. Its last edge belongs to the new claim. */
-  #cycleFrom(end: number): Cycle {
-    const links: ClaimedLink[] = [];
+  #traceFoundCycle(end: number): Cycle {
+    const links: EdgeWithOrderClaim[] = [];
     let from = end >> this.#shift;
     let node = end;
     do {
       const [kind, claim] = [this.#kind[node] as number, this.#cause[node]];
       node = this.#next[node] as number;
       const to = node >> this.#shift;
-      if (kind === START_TO_COMMIT || to >= this.#transactions) continue;
+      if (kind === START_TO_COMMIT_EDGE || to >= this.#transactions) continue;
       links.push({ from, to, kind, claim });
       from = to;
     } while (node !== end);

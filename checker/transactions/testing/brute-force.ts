@@ -1,7 +1,7 @@
 import { type Level, LEVELS } from '../levels.ts';
 import type { KeyType, HistoryAssumptions, SmallStep, SmallTransaction } from './small-history.ts';
 
-type Lists = ReadonlyMap<string, readonly number[]>;
+type ListsByKey = ReadonlyMap<string, readonly number[]>;
 
 /** Without real time, these levels are violated if their session variant is, else unknown. */
 const WITHOUT_REAL_TIME: Partial<Record<Level, Level>> = {
@@ -16,9 +16,9 @@ export function levelsByBruteForce(
   setting: HistoryAssumptions = {},
 ): Readonly<Partial<Record<Level, boolean>>> {
   const satisfied = new Set<Level>();
-  for (const initial of initialStates(all, objects, setting)) {
+  for (const initial of enumerateInitialStates(all, objects, setting)) {
     for (const decided of enumerateOutcomes(all)) {
-      for (const level of levelsFrom(initial, decided, objects)) satisfied.add(level);
+      for (const level of levelsSatisfiedFrom(initial, decided, objects)) satisfied.add(level);
     }
   }
   const verdicts = LEVELS.map((level) => {
@@ -45,14 +45,14 @@ function enumerateOutcomes(
 }
 
 /** Enumerates the initial states. An unknown state is empty, or an unwritten prefix of a read. */
-function initialStates(
+function enumerateInitialStates(
   all: readonly SmallTransaction[],
   objects: KeyType,
   { initial = {} }: HistoryAssumptions,
-): readonly Lists[] {
-  const written = writtenBy(all);
+): readonly ListsByKey[] {
+  const written = valuesWrittenBy(all);
   const reads = all.flatMap(({ steps }) => steps).filter((step) => step[0] === 'r');
-  let states: readonly Lists[] = [new Map()];
+  let states: readonly ListsByKey[] = [new Map()];
   for (const [key, given] of Object.entries(initial)) {
     const prefixes = reads
       .flatMap(([, read, values]) => (read === key ? [visibleValues(values, objects)] : []))
@@ -67,8 +67,8 @@ function initialStates(
 }
 
 /** Returns the levels satisfied from an initial state, which is first stripped from every read. */
-function levelsFrom(
-  initial: Lists,
+function levelsSatisfiedFrom(
+  initial: ListsByKey,
   recorded: readonly SmallTransaction[],
   objects: KeyType,
 ): ReadonlySet<Level> {
@@ -87,10 +87,10 @@ function levelsFrom(
   }));
   if (!isPossible) return new Set();
   const happened = all.filter(({ outcome }) => outcome !== 'fail');
-  const aborted = writtenBy(all.filter(({ outcome }) => outcome === 'fail'));
+  const aborted = valuesWrittenBy(all.filter(({ outcome }) => outcome === 'fail'));
   const found = new Set<Level>();
   for (const order of permutations(happened)) {
-    const isOrdered = (isBefore: typeof sameProcess): boolean =>
+    const isOrdered = (isBefore: typeof precedesInSameProcess): boolean =>
       order.every(
         (later, i) => !order.slice(i + 1).some((candidate) => isBefore(candidate, later)),
       );
@@ -99,15 +99,15 @@ function levelsFrom(
       found.add('read-uncommitted');
     if (isOfLists ? satisfiesReadCommitted(order) : readsCommittedValues(order))
       found.add('read-committed');
-    if (!isSerial(order, objects)) continue;
+    if (!isValidSerialOrder(order, objects)) continue;
     found.add('serializable').add('repeatable-read');
-    if (isOrdered(sameProcess)) found.add('strong-session-serializable');
-    if (isOrdered(inRealTime)) found.add('strict-serializable');
+    if (isOrdered(precedesInSameProcess)) found.add('strong-session-serializable');
+    if (isOrdered(precedesInRealTime)) found.add('strict-serializable');
   }
   const snapshots = [
     ['snapshot-isolation', () => false],
-    ['strong-session-snapshot-isolation', sameProcess],
-    ['strong-snapshot-isolation', inRealTime],
+    ['strong-session-snapshot-isolation', precedesInSameProcess],
+    ['strong-snapshot-isolation', precedesInRealTime],
   ] as const;
   for (const [level, isBefore] of snapshots)
     if (hasSnapshotSchedule(happened, isBefore, objects)) found.add(level);
@@ -119,7 +119,7 @@ function visibleValues(values: readonly number[], objects: KeyType): readonly nu
   return objects === 'lists' ? values : values.slice(-1);
 }
 
-function writtenBy(some: readonly SmallTransaction[]): ReadonlySet<string> {
+function valuesWrittenBy(some: readonly SmallTransaction[]): ReadonlySet<string> {
   const steps = some.flatMap((candidate) => candidate.steps);
   return new Set(steps.flatMap(([f, key, value]) => (f === 'append' ? [`${key} ${value}`] : [])));
 }
@@ -132,19 +132,23 @@ function writesAfterReads(
   order: readonly SmallTransaction[],
   aborted: ReadonlySet<string>,
 ): boolean {
-  const writes = appendsIn(order);
+  const writes = appendsByKeyInOrder(order);
   return order.every((reader, at) =>
     reader.steps.every(([f, key, seen], step) => {
       if (f === 'append' || reader.outcome !== 'ok' || seen.length === 0) return true;
       const write = writes.get(key)?.find(({ value }) => value === seen.at(-1));
       if (write === undefined) return aborted.has(`${key} ${seen.at(-1)}`);
-      return writtenAfter(reader, step, key).length === 0 || order.indexOf(write.by) <= at;
+      return valuesWrittenFromStep(reader, step, key).length === 0 || order.indexOf(write.by) <= at;
     }),
   );
 }
 
 /** Returns the values that a transaction writes to a key from a given operation on. */
-function writtenAfter({ steps }: SmallTransaction, step: number, key: string): readonly number[] {
+function valuesWrittenFromStep(
+  { steps }: SmallTransaction,
+  step: number,
+  key: string,
+): readonly number[] {
   return steps
     .slice(step)
     .flatMap(([f, candidate, value]) => (f === 'append' && candidate === key ? value : []));
@@ -152,23 +156,24 @@ function writtenAfter({ steps }: SmallTransaction, step: number, key: string): r
 
 /** Returns true if each register read sees nil, its own past write, or a committed value. */
 function readsCommittedValues(order: readonly SmallTransaction[]): boolean {
-  const writes = appendsIn(order);
+  const writes = appendsByKeyInOrder(order);
   return order.every((reader, at) =>
     reader.steps.every(([f, key, seen], step) => {
       if (f === 'append' || reader.outcome !== 'ok' || seen.length === 0) return true;
       const write = writes.get(key)?.find(({ value }) => value === seen.at(-1));
-      if (write?.by === reader) return !writtenAfter(reader, step, key).includes(write.value);
+      if (write?.by === reader)
+        return !valuesWrittenFromStep(reader, step, key).includes(write.value);
       return write?.isLast === true && order.indexOf(write.by) < at;
     }),
   );
 }
 
-function inRealTime(a: SmallTransaction, b: SmallTransaction): boolean {
-  return (a.outcome === 'ok' && a.complete < b.invoke) || sameProcess(a, b);
+function precedesInRealTime(a: SmallTransaction, b: SmallTransaction): boolean {
+  return (a.outcome === 'ok' && a.complete < b.invoke) || precedesInSameProcess(a, b);
 }
 
 /** In a table, a transaction may start at the time at which the previous one of its process ends. */
-function sameProcess(a: SmallTransaction, b: SmallTransaction): boolean {
+function precedesInSameProcess(a: SmallTransaction, b: SmallTransaction): boolean {
   return a.process === b.process && a.outcome === 'ok' && a.complete <= b.invoke;
 }
 
@@ -180,11 +185,11 @@ function* permutations<T>(all: readonly T[]): Generator<readonly T[]> {
 }
 
 /** Executes a transaction. Returns the resulting lists, or undefined if a read does not match. */
-function run(
+function executeTransaction(
   { steps, outcome }: SmallTransaction,
-  before: Lists,
+  before: ListsByKey,
   objects: KeyType,
-): Lists | undefined {
+): ListsByKey | undefined {
   const lists = new Map(before);
   for (const [f, key, value] of steps) {
     const list = lists.get(key) ?? [];
@@ -198,14 +203,15 @@ function run(
   return lists;
 }
 
-function isSerial(order: readonly SmallTransaction[], objects: KeyType): boolean {
-  let lists: Lists | undefined = new Map();
-  for (const each of order) lists = lists === undefined ? undefined : run(each, lists, objects);
+function isValidSerialOrder(order: readonly SmallTransaction[], objects: KeyType): boolean {
+  let lists: ListsByKey | undefined = new Map();
+  for (const each of order)
+    lists = lists === undefined ? undefined : executeTransaction(each, lists, objects);
   return lists !== undefined;
 }
 
 /** Returns the appends to each key if the transactions execute in this order. */
-function appendsIn(
+function appendsByKeyInOrder(
   order: readonly SmallTransaction[],
 ): Map<string, { readonly value: number; readonly by: SmallTransaction; isLast: boolean }[]> {
   const appends = new Map<string, { value: number; by: SmallTransaction; isLast: boolean }[]>();
@@ -226,7 +232,7 @@ function satisfiesReadUncommitted(
   order: readonly SmallTransaction[],
   aborted: ReadonlySet<string>,
 ): boolean {
-  const appends = appendsIn(order);
+  const appends = appendsByKeyInOrder(order);
   return order.every(({ steps, outcome }) =>
     steps.every(([f, key, value]) => {
       if (f === 'append' || outcome !== 'ok') return true;
@@ -239,11 +245,12 @@ function satisfiesReadUncommitted(
 
 /** Returns true if all reads see only whole earlier transactions and their own past appends. */
 function satisfiesReadCommitted(order: readonly SmallTransaction[]): boolean {
-  const appends = appendsIn(order);
+  const appends = appendsByKeyInOrder(order);
   return order.every((reader, at) =>
     reader.steps.every(([f, key, value], step) => {
       if (f === 'append' || reader.outcome !== 'ok') return true;
-      if (writtenAfter(reader, step, key).some((each) => value.includes(each))) return false;
+      if (valuesWrittenFromStep(reader, step, key).some((each) => value.includes(each)))
+        return false;
       const list = appends.get(key) ?? [];
       if (value.some((each, i) => list[i]?.value !== each)) return false;
       const last = list[value.length - 1];
@@ -265,7 +272,7 @@ function hasSnapshotSchedule(
   const writes = ({ steps }: SmallTransaction): readonly string[] =>
     steps.flatMap(([f, key]) => (f === 'append' ? [key] : []));
   const go = (
-    lists: Lists,
+    lists: ListsByKey,
     waiting: readonly SmallTransaction[],
     open: readonly {
       readonly candidate: SmallTransaction;
@@ -289,7 +296,7 @@ function hasSnapshotSchedule(
       const isEarly = [...waiting, ...open.map((other) => other.candidate)].some((other) =>
         isBefore(other, candidate),
       );
-      if (isEarly || run(candidate, lists, objects) === undefined) continue;
+      if (isEarly || executeTransaction(candidate, lists, objects) === undefined) continue;
       if (go(lists, waiting.toSpliced(i, 1), [...open, { candidate, changed: new Set() }]))
         return true;
     }

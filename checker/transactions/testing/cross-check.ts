@@ -6,8 +6,8 @@ import { simulateDatabase } from './database.ts';
 import {
   drawBlindWrites,
   drawDirtyHistory,
-  drawHistory,
-  drawSetting,
+  generateSmallHistory,
+  addRandomAssumptions,
   drawUnreadAppends,
 } from './draw-history.ts';
 import {
@@ -54,17 +54,17 @@ export function checkAgainstBruteForce(
 }
 
 /** Generates a small history. A third have an initial state, and half of those no real time. */
-export function drawCase(seed: number): ReturnType<typeof drawSetting> {
+export function generateRandomCase(seed: number): ReturnType<typeof addRandomAssumptions> {
   const rare = { 0: drawUnreadAppends, 24: drawBlindWrites }[seed % 25];
-  const small = (rare ?? (seed % 5 === 3 ? drawDirtyHistory : drawHistory))(seed);
-  return seed % 3 === 2 ? drawSetting(seed, small) : { small, setting: {} };
+  const small = (rare ?? (seed % 5 === 3 ? drawDirtyHistory : generateSmallHistory))(seed);
+  return seed % 3 === 2 ? addRandomAssumptions(seed, small) : { small, setting: {} };
 }
 
 /** Compares random small histories with brute force. Returns the strongest levels that occurred. */
-export function compareRandom(objects: KeyType, histories: number): ReadonlySet<Level> {
+export function compareWithBruteForce(objects: KeyType, histories: number): ReadonlySet<Level> {
   const strongest = new Set<Level>();
   for (let seed = 0; seed < histories; seed++) {
-    const { small, setting } = drawCase(seed);
+    const { small, setting } = generateRandomCase(seed);
     // The verdicts must not depend on the level that is checked first.
     const wanted = LEVELS[Math.floor(seed / 3) % LEVELS.length];
     for (const level of checkAgainstBruteForce(small, objects, setting, wanted).strongest)
@@ -77,7 +77,7 @@ export function compareRandom(objects: KeyType, histories: number): ReadonlySet<
  * Checks histories of a simulated database that provides a level, and throws if one is not found to
  * satisfy it. Returns the levels that some history violated.
  */
-export function checkSimulated(
+export function checkSimulatedDatabase(
   level: Level,
   objects: KeyType,
   histories: number,

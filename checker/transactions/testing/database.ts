@@ -1,8 +1,8 @@
 import type { Level } from '../levels.ts';
-import { randomIntegers } from './draw-history.ts';
+import { seededIntGenerator } from './draw-history.ts';
 import type { SmallStep, SmallTransaction } from './small-history.ts';
 
-interface Element {
+interface AppendedElement {
   readonly value: number;
   readonly by: ActiveTransaction;
   /** The commit time of the element, or Infinity while it is uncommitted. */
@@ -45,8 +45,8 @@ export function simulateDatabase(
     hasDelays = false,
   }: SimulatedWorkload,
 ): readonly SmallTransaction[] {
-  const below = randomIntegers(seed);
-  const lists = new Map<string, Element[]>(
+  const below = seededIntGenerator(seed);
+  const lists = new Map<string, AppendedElement[]>(
     Array.from({ length: keys }, (_, key) => [`k${key}`, []]),
   );
   const running = new Map<number, ActiveTransaction>();
@@ -68,7 +68,7 @@ export function simulateDatabase(
     const snapshot = Math.max(oldest, now - below(3) * below(40));
     return { process, invoke: now, snapshot, steps: [], left: 1 + below(4) };
   };
-  const isVisible = ({ by, commit }: Element, txn: ActiveTransaction): boolean =>
+  const isVisible = ({ by, commit }: AppendedElement, txn: ActiveTransaction): boolean =>
     isUncommitted || by === txn || (commit < Infinity && (!hasSnapshots || commit <= txn.snapshot));
   /** Executes the next operation. Returns false if the transaction must abort. */
   const step = (txn: ActiveTransaction): boolean => {

@@ -2,7 +2,7 @@ import { mulberry32 } from '../../testing/generate.ts';
 import type { HistoryAssumptions, SmallStep, SmallTransaction } from './small-history.ts';
 
 /** Returns a seeded generator of integers below a limit. */
-export function randomIntegers(seed: number): (limit: number) => number {
+export function seededIntGenerator(seed: number): (limit: number) => number {
   const random = mulberry32(Math.imul(seed + 1, 0x9e3779b1));
   return (limit) => Math.floor(random() * limit);
 }
@@ -11,8 +11,8 @@ export function randomIntegers(seed: number): (limit: number) => number {
  * Generates up to four transactions on two keys. Reads mostly return plausible prefixes of one
  * append order per key, and occasionally an impossible result.
  */
-export function drawHistory(seed: number): readonly SmallTransaction[] {
-  const below = randomIntegers(seed);
+export function generateSmallHistory(seed: number): readonly SmallTransaction[] {
+  const below = seededIntGenerator(seed);
   const count = 2 + below(3);
   const keys = ['x', 'y'];
   const appends: Record<string, number[]> = { x: [], y: [] };
@@ -74,7 +74,7 @@ export function drawHistory(seed: number): readonly SmallTransaction[] {
  * reads lack an element or swap two. Most such histories are borderline for read uncommitted.
  */
 export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
-  const below = randomIntegers(seed);
+  const below = seededIntGenerator(seed);
   const lists = ['x', 'y'].map((key) => ({ key, values: [] as number[] }));
   const plans = Array.from({ length: 3 + below(2) }, () =>
     Array.from({ length: 2 + below(3) }, () => {
@@ -104,7 +104,7 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
  * append is read, so on lists only the write-order search can decide snapshot isolation.
  */
 export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
-  const below = randomIntegers(seed);
+  const below = seededIntGenerator(seed);
   const count = 3 + below(3);
   return Array.from({ length: count }, (_, i) => ({
     process: i,
@@ -125,11 +125,11 @@ export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
  * Gives the keys of a history a known or unknown initial state, and sometimes removes real time.
  * Most reads start with that state, but some lack part of it or start with another.
  */
-export function drawSetting(
+export function addRandomAssumptions(
   seed: number,
   plain: readonly SmallTransaction[],
 ): { readonly small: readonly SmallTransaction[]; readonly setting: HistoryAssumptions } {
-  const below = randomIntegers(~seed);
+  const below = seededIntGenerator(~seed);
   const states = [[], [0], [0], [100, 101]];
   const drawState = (): readonly number[] => states[below(states.length)] ?? [];
   const actual = new Map(['x', 'y', 'z'].map((key) => [key, drawState()]));
@@ -166,7 +166,7 @@ function shuffle(
  * not always the newest. On registers, the write order is mostly unknown, so the search decides.
  */
 export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
-  const below = randomIntegers(seed);
+  const below = seededIntGenerator(seed);
   const lists = ['x', 'y', 'z'].map((key) => ({ key, values: [] as number[] }));
   return Array.from({ length: 5 + below(2) }, (_, i) => {
     const steps = lists.flatMap(({ key, values }): SmallStep[] => {
@@ -197,7 +197,7 @@ export function drawAtomicRun(
     keys,
   }: Readonly<Record<'transactions' | 'processes' | 'keys', number>>,
 ): readonly SmallTransaction[] {
-  const below = randomIntegers(seed);
+  const below = seededIntGenerator(seed);
   const registers = new Map<string, readonly number[]>();
   const clients = Array.from({ length: processes }, (_, process) => ({ process, free: 0 }));
   const done: SmallTransaction[] = [];

@@ -20,16 +20,16 @@ export interface ElleCase {
   readonly gong?: string | undefined;
 }
 
-type Row = readonly [history: string, level: Level, elle: string, gong?: string];
+type ElleCaseRow = readonly [history: string, level: Level, elle: string, gong?: string];
 
-const UNCOMMITTED = 'read-uncommitted';
+const READ_UNCOMMITTED = 'read-uncommitted';
 const COMMITTED = 'read-committed';
-const SNAPSHOT = 'snapshot-isolation';
-const SESSION = 'strong-session-snapshot-isolation';
+const SNAPSHOT_ISOLATION = 'snapshot-isolation';
+const STRONG_SESSION_SI_LEVEL = 'strong-session-snapshot-isolation';
 const SERIAL = 'serializable';
-const STRICT = 'strict-serializable';
+const STRICT_SERIALIZABLE = 'strict-serializable';
 
-const LISTS: readonly Row[] = [
+const LIST_CASE_ROWS: readonly ElleCaseRow[] = [
   ['ax1', SERIAL, 'none'],
   ['rx', SERIAL, 'none'],
   ['!ax1', SERIAL, 'none'],
@@ -43,10 +43,10 @@ const LISTS: readonly Row[] = [
   ['?ax2 ry | ax1 ay1 | rx1,2 ry1', SERIAL, 'none'],
   ['ax1 rx1 ax2', SERIAL, 'none'],
   ['ax1 ax2 ay5 ay6 | ry5,6 ax3 rx1,2,3 ax4 rx1,2,3,4', SERIAL, 'none'],
-  ['rx ax1 ax2 > rx1,2', STRICT, 'none'],
-  ['rx5 ay1 > ry az2 > rz at3 > rt3 au4 > ru ax5', SNAPSHOT, 'none'],
-  ['ax1 ay1 | ax2 ay2 | rx1,2 ry2,1', UNCOMMITTED, 'G0'],
-  ['ax1 ay1 | ax2 ay2 | ax3 ay3 | rx1,2 | ry2', UNCOMMITTED, 'G0'],
+  ['rx ax1 ax2 > rx1,2', STRICT_SERIALIZABLE, 'none'],
+  ['rx5 ay1 > ry az2 > rz at3 > rt3 au4 > ru ax5', SNAPSHOT_ISOLATION, 'none'],
+  ['ax1 ay1 | ax2 ay2 | rx1,2 ry2,1', READ_UNCOMMITTED, 'G0'],
+  ['ax1 ay1 | ax2 ay2 | ax3 ay3 | rx1,2 | ry2', READ_UNCOMMITTED, 'G0'],
   ['!ax1 | rx1', COMMITTED, 'G1a'],
   ['ay3 | rx1 ax2 | rx1,2 ry3 | !ax1', COMMITTED, 'G1a'],
   ['ax1 ax2 > rx1', COMMITTED, 'G1b'],
@@ -56,16 +56,16 @@ const LISTS: readonly Row[] = [
   ['!ax1 | ax2 | rx1,2', COMMITTED, 'dirty-update'],
   ['!ax1 | ?ax2 | ax3 | rx1,2,3', COMMITTED, 'dirty-update'],
   ['ax1 ry1 | ax2 | ax3 ay1 | rx1,3 | rx1,2,3', COMMITTED, 'incompatible-order'],
-  ['ax1 ry1 | ax2 ay1 | rx1,2,1', UNCOMMITTED, 'duplicate-elements'],
-  ['ax1 ay1 | ax2 ry | rx1,2', SNAPSHOT, 'G-single'],
-  ['ax1 > rx1 ry > ay1 > ry1 rx', SNAPSHOT, 'G-nonadjacent'],
-  ['ax0 > rx0 ax1 > rx0 ax2', SNAPSHOT, 'lost-update'],
+  ['ax1 ry1 | ax2 ay1 | rx1,2,1', READ_UNCOMMITTED, 'duplicate-elements'],
+  ['ax1 ay1 | ax2 ry | rx1,2', SNAPSHOT_ISOLATION, 'G-single'],
+  ['ax1 > rx1 ry > ay1 > ry1 rx', SNAPSHOT_ISOLATION, 'G-nonadjacent'],
+  ['ax0 > rx0 ax1 > rx0 ax2', SNAPSHOT_ISOLATION, 'lost-update'],
   ['ax1 ry | ay1 rx', SERIAL, 'G2-item'],
   ['rx ay1 | ry ax1', 'repeatable-read', 'G2-item'],
   ['rx ay1 | ry ax1 | rx1 ry1', SERIAL, 'G2-item'],
-  ['ax1 > ax2 > rx1 > rx1,2', STRICT, 'G-single-realtime'],
-  ['ax1 > 1:ax2 > 1:rx1 > rx1,2', SESSION, 'G-single-process'],
-  ['rx rz1 > 1:ax1 > 1:rz > az1', SESSION, 'G-nonadjacent-process'],
+  ['ax1 > ax2 > rx1 > rx1,2', STRICT_SERIALIZABLE, 'G-single-realtime'],
+  ['ax1 > 1:ax2 > 1:rx1 > rx1,2', STRONG_SESSION_SI_LEVEL, 'G-single-process'],
+  ['rx rz1 > 1:ax1 > 1:rz > az1', STRONG_SESSION_SI_LEVEL, 'G-nonadjacent-process'],
   ['ax1 ax2 | rx1,2 ax3 rx1,2', SERIAL, 'internal'],
   ['ax1 ax2 | ax4 | rx1,2 ax3 rx1,2,3,4', SERIAL, 'internal'],
   ['ax1 ax2 | rx1,2 ax3 rx1', SERIAL, 'internal'],
@@ -74,16 +74,16 @@ const LISTS: readonly Row[] = [
   // Gong reports the same contradiction under another name.
   ['ax0 | ax1 | ax2 | rx1,2 ax3 rx0,2,3', SERIAL, 'internal', 'incompatible-order'],
   // The two cases of elle#21: a cycle through a session, and reads of a transaction's later writes.
-  ['rx1 ay1 > 2:ry1 > 2:ax1', SESSION, 'G1c-process'],
+  ['rx1 ay1 > 2:ry1 > 2:ax1', STRONG_SESSION_SI_LEVEL, 'G1c-process'],
   ['ax0 | ax2 | rx0,1,2 ax1', SERIAL, 'future-read', 'internal'],
   ['ax1 rx0,1 ax0 ax3', SERIAL, 'future-read', 'internal'],
 ];
 
-const REGISTERS: readonly Row[] = [
+const REGISTER_CASE_ROWS: readonly ElleCaseRow[] = [
   ['wx1 | rx1', SERIAL, 'none'],
   ['wy2 | ry2 wx2 rx2 wx1 rx1', SERIAL, 'none'],
   ['wx1 wx2 | rx rx2', COMMITTED, 'none'],
-  ['wx1 wy2 | wx2 wy1', UNCOMMITTED, 'none'],
+  ['wx1 wy2 | wx2 wy1', READ_UNCOMMITTED, 'none'],
   ['wx0 wy0 | rx0 ry0 wx1 | rx0 ry0 wy1', COMMITTED, 'none'],
   ['rx2 | !wx2', COMMITTED, 'G1a'],
   ['rx2 | wx2 wx1', COMMITTED, 'G1b'],
@@ -96,23 +96,23 @@ const REGISTERS: readonly Row[] = [
   ['rx ry1 | wy1 wx2', SERIAL, 'G-single'],
   ['wy1 | ry1 wx1 wy2 | rx1 ry1', SERIAL, 'G-single'],
   ['wx1 wy1 | rx1 ry1 | rx1 wy2 | ry1 wx2', SERIAL, 'G2-item'],
-  ['wx0 > rx0 wx1 > rx0 wx2', SNAPSHOT, 'lost-update'],
+  ['wx0 > rx0 wx1 > rx0 wx2', SNAPSHOT_ISOLATION, 'lost-update'],
   // The value 2 is never written. Elle's test notes that accepting the first history is a bug.
-  ['wx1 > rx2', STRICT, 'none', 'unwritten-element'],
-  ['wx1 > rx2 > rx1', STRICT, 'cyclic-versions', 'unwritten-element'],
+  ['wx1 > rx2', STRICT_SERIALIZABLE, 'none', 'unwritten-element'],
+  ['wx1 > rx2 > rx1', STRICT_SERIALIZABLE, 'cyclic-versions', 'unwritten-element'],
   // Elle's tests assume that each key is sequentially consistent. Gong does not, so only the
   // session levels are violated.
-  ['0:wx1 > 0:wx2 > 0:rx1', SESSION, 'cyclic-versions', 'G-single-process'],
-  ['0:wx1 wy2 > 1:wx2 wy1 > 0:rx2 > 1:ry2', SESSION, 'G0', 'G-single-process'],
+  ['0:wx1 > 0:wx2 > 0:rx1', STRONG_SESSION_SI_LEVEL, 'cyclic-versions', 'G-single-process'],
+  ['0:wx1 wy2 > 1:wx2 wy1 > 0:rx2 > 1:ry2', STRONG_SESSION_SI_LEVEL, 'G0', 'G-single-process'],
 ];
 
-function toCases(objects: KeyType, rows: readonly Row[]): readonly ElleCase[] {
+function rowsToElleCases(objects: KeyType, rows: readonly ElleCaseRow[]): readonly ElleCase[] {
   return rows.map(([history, level, elle, gong]) => ({ objects, history, level, elle, gong }));
 }
 
 export const ELLE_CASES: readonly ElleCase[] = [
-  ...toCases('lists', LISTS),
-  ...toCases('registers', REGISTERS),
+  ...rowsToElleCases('lists', LIST_CASE_ROWS),
+  ...rowsToElleCases('registers', REGISTER_CASE_ROWS),
 ];
 
 /** Checks a case, and all its levels against brute force. Describes the error if there is one. */

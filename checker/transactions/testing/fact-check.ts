@@ -1,36 +1,36 @@
 import type { ReportedAnomaly } from '../result.ts';
 import type { KeyType, HistoryAssumptions, SmallTransaction } from './small-history.ts';
 import {
-  ANOMALY_FORMS,
+  TEMPLATES_BY_ANOMALY,
   UNKNOWN_OUTCOME_FORMS,
-  EDGE_FORMS,
-  type Fields,
-  type StatementForm,
+  EDGE_TEMPLATES,
+  type PlaceholderValues,
+  type StatementTemplate,
   KeyFacts,
   formatList,
-  ORDER_FORMS,
+  WRITE_ORDER_TEMPLATES,
   type AnomalyContext,
   visibleValues,
 } from './statements.ts';
 
-const MORE_ORDERS =
+const OMITTED_ORDERS_PATTERN =
   /^the order of (?:1 more pair|(?!1 )\d+ more pairs) of writes follows in the same way$/;
-const MORE_EDGES = /^… \d+ more$/;
+const OMITTED_EDGES_PATTERN = /^… \d+ more$/;
 
-/** All forms of statements, as `checkFacts` returns them. */
-export const STATEMENT_FORMS: readonly string[] = [
+/** All forms of statements, as `verifyAnomalyStatements` returns them. */
+export const STATEMENT_TEMPLATES: readonly string[] = [
   ...[
-    ...EDGE_FORMS,
-    ...ORDER_FORMS,
+    ...EDGE_TEMPLATES,
+    ...WRITE_ORDER_TEMPLATES,
     ...UNKNOWN_OUTCOME_FORMS,
-    ...Object.values(ANOMALY_FORMS).flat(),
+    ...Object.values(TEMPLATES_BY_ANOMALY).flat(),
   ].map(({ text }) => text),
-  MORE_ORDERS.source,
-  MORE_EDGES.source,
+  OMITTED_ORDERS_PATTERN.source,
+  OMITTED_EDGES_PATTERN.source,
 ];
 
 /** The pattern of each placeholder. A numeric key must have the prefix "key". */
-const PLACEHOLDERS = {
+const PLACEHOLDER_PATTERNS = {
   k: '[a-z]\\w*|key \\d+',
   tu: 'T\\d+',
   abn: '\\d+|nil',
@@ -38,13 +38,13 @@ const PLACEHOLDERS = {
 };
 const patterns = new Map<string, RegExp>();
 
-function compileForm({ text }: StatementForm): RegExp {
+function templateToRegExp({ text }: StatementTemplate): RegExp {
   const known = patterns.get(text);
   if (known !== undefined) return known;
   const source = text.replaceAll(/\{(\w)\}|[.()]/g, (all, name: string | undefined, at: number) => {
     if (name === undefined) return `\\${all}`;
     if (text.indexOf(all) < at) return `\\k<${name}>`;
-    return `(?<${name}>${Object.entries(PLACEHOLDERS).find(([names]) => names.includes(name))?.[1]})`;
+    return `(?<${name}>${Object.entries(PLACEHOLDER_PATTERNS).find(([names]) => names.includes(name))?.[1]})`;
   });
   const pattern = new RegExp(`^${source}$`);
   patterns.set(text, pattern);
@@ -61,7 +61,7 @@ function assertFact(holds: boolean, what: string): asserts holds {
  *
  * @throws Error if a statement is false or has an unknown form
  */
-export function checkFacts(
+export function verifyAnomalyStatements(
   anomaly: ReportedAnomaly,
   all: readonly SmallTransaction[],
   objects: KeyType,
@@ -75,15 +75,20 @@ export function checkFacts(
     return transaction;
   });
   assertFact(new Set(named).size === named.length, 'a transaction has two names');
-  const expected = named.map((entry, i) => `line ${anomaly.lines[i]}, ${describe(entry, objects)}`);
+  const expected = named.map(
+    (entry, i) => `line ${anomaly.lines[i]}, ${describeTransaction(entry, objects)}`,
+  );
   assertFact(
     expected.join('\n') === anomaly.transactions.join('\n'),
     `expected ${expected.join('; ')}`,
   );
-  return new FactCheck(anomaly, { all, named, objects, setting }).run();
+  return new AnomalyFactChecker(anomaly, { all, named, objects, setting }).run();
 }
 
-function describe({ process, steps, outcome }: SmallTransaction, objects: KeyType): string {
+function describeTransaction(
+  { process, steps, outcome }: SmallTransaction,
+  objects: KeyType,
+): string {
   const operations = steps.map(([f, key, value]) => {
     if (f === 'append') return `${objects === 'lists' ? 'append' : 'w'} ${key} ${value}`;
     if (outcome !== 'ok') return `r ${key} ?`;
@@ -93,13 +98,13 @@ function describe({ process, steps, outcome }: SmallTransaction, objects: KeyTyp
   return `process ${process}: ${operations.join(', ')}${fate}`;
 }
 
-interface Statement<F extends StatementForm> {
+interface ParsedStatement<F extends StatementTemplate> {
   readonly form: F;
-  readonly fields: Fields;
+  readonly fields: PlaceholderValues;
   readonly key: string | null;
 }
 
-class FactCheck {
+class AnomalyFactChecker {
   readonly #anomaly: ReportedAnomaly;
   readonly #context: AnomalyContext;
   readonly #forms: string[] = [];
@@ -121,16 +126,18 @@ class FactCheck {
       'an anomaly must have a count iff it is not a cycle',
     );
     if (edges.length > 0) this.#checkMainCycle();
-    else for (const statement of sentences) this.#check(statement, ANOMALY_FORMS[name] ?? []);
-    for (const reason of reasons) this.#checkReason(reason);
-    if (this.#forms.includes(MORE_ORDERS.source)) return this.#forms;
+    else
+      for (const statement of sentences)
+        this.#verifyStatement(statement, TEMPLATES_BY_ANOMALY[name] ?? []);
+    for (const reason of reasons) this.#checkWriteOrderReason(reason);
+    if (this.#forms.includes(OMITTED_ORDERS_PATTERN.source)) return this.#forms;
     for (const order of this.#needed) {
       assertFact(
         this.#proved.has(order) || this.#assumed.has(order),
         `no reason justifies the write order ${order}`,
       );
     }
-    if (this.#forms.includes(MORE_EDGES.source)) return this.#forms;
+    if (this.#forms.includes(OMITTED_EDGES_PATTERN.source)) return this.#forms;
     for (const order of this.#assumed)
       assertFact(this.#used.has(order), `no edge uses the write order ${order}`);
     return this.#forms;
@@ -160,13 +167,15 @@ class FactCheck {
     );
   }
 
-  #checkCycle(statements: readonly string[]): readonly Statement<(typeof EDGE_FORMS)[number]>[] {
+  #checkCycle(
+    statements: readonly string[],
+  ): readonly ParsedStatement<(typeof EDGE_TEMPLATES)[number]>[] {
     const parts = statements.map((entry) =>
-      MORE_EDGES.test(entry) ? undefined : this.#check(entry, EDGE_FORMS),
+      OMITTED_EDGES_PATTERN.test(entry) ? undefined : this.#verifyStatement(entry, EDGE_TEMPLATES),
     );
     for (const [i, edge] of parts.entries()) {
       if (edge === undefined) {
-        this.#forms.push(MORE_EDGES.source);
+        this.#forms.push(OMITTED_EDGES_PATTERN.source);
         continue;
       }
       const { form, fields, key } = edge;
@@ -184,23 +193,26 @@ class FactCheck {
     return parts.filter((edge) => edge !== undefined);
   }
 
-  #checkReason(reason: string): void {
+  #checkWriteOrderReason(reason: string): void {
     const [head = '', cycle] = reason.split(': ');
-    if (MORE_ORDERS.test(reason)) this.#forms.push(MORE_ORDERS.source);
-    else if (cycle === undefined) this.#check(reason, UNKNOWN_OUTCOME_FORMS);
+    if (OMITTED_ORDERS_PATTERN.test(reason)) this.#forms.push(OMITTED_ORDERS_PATTERN.source);
+    else if (cycle === undefined) this.#verifyStatement(reason, UNKNOWN_OUTCOME_FORMS);
     else {
-      const { key, fields } = this.#check(head, ORDER_FORMS);
+      const { key, fields } = this.#verifyStatement(head, WRITE_ORDER_TEMPLATES);
       this.#proved.add(`${key}: ${fields.a} < ${fields.b}`);
       this.#assumed.add(`${key}: ${fields.b} < ${fields.a}`);
       this.#checkCycle(cycle.split('; '));
     }
   }
 
-  #check<F extends StatementForm>(text: string, forms: readonly F[]): Statement<F> {
+  #verifyStatement<F extends StatementTemplate>(
+    text: string,
+    forms: readonly F[],
+  ): ParsedStatement<F> {
     for (const form of forms) {
-      const match = compileForm(form).exec(text);
+      const match = templateToRegExp(form).exec(text);
       if (match === null) continue;
-      const fields = match.groups as Fields;
+      const fields = match.groups as PlaceholderValues;
       const key = match.groups?.['k']?.replace('key ', '') ?? null;
       assertFact(
         form.holds(new KeyFacts(this.#context, key ?? ''), fields, this.#context),

@@ -53,7 +53,7 @@ export interface CheckedHistory {
 }
 
 /** Parses a transaction history, and throws if it is malformed. */
-export function readText(text: string | Uint8Array): TransactionHistory {
+export function parseHistoryText(text: string | Uint8Array): TransactionHistory {
   const reader = new TransactionReader();
   const error = reader.push(typeof text === 'string' ? new TextEncoder().encode(text) : text);
   if (error !== undefined) throw new Error(`${error.line}: ${error.message}`);
@@ -74,7 +74,7 @@ export function buildHistory(
   objects: KeyType,
   { initial = {}, lacksRealTime = false }: HistoryAssumptions = {},
 ): TransactionHistory {
-  const history = readText(toJsonLines(transactions, objects));
+  const history = parseHistoryText(toJsonLines(transactions, objects));
   const states = new Map<number, readonly number[] | 'unknown'>();
   for (let key = 0; key < history.keys; key++) {
     const state = initial[history.nameOfKey(key)];
@@ -87,7 +87,7 @@ export function buildHistory(
 
 /** Parses and checks a history, and throws if it is malformed. */
 export function checkText(text: string | Uint8Array): CheckedHistory {
-  const history = readText(text);
+  const history = parseHistoryText(text);
   const verdict = checkTransactions(history);
   if ('message' in verdict) throw new Error(`${verdict.line}: ${verdict.message}`);
   return { history, verdict };

@@ -3,7 +3,7 @@
 import type { KeyType, HistoryAssumptions, SmallTransaction } from './small-history.ts';
 
 /** A write, or a read with a known result. A register read has at most one value. */
-interface Access {
+interface KeyAccess {
   readonly isWrite: boolean;
   readonly values: readonly number[];
 }
@@ -32,9 +32,9 @@ export class KeyFacts {
   }
 
   /** Returns true if a transaction has accesses that match the patterns, in order. */
-  performed(name: string, ...patterns: readonly AccessPattern[]): boolean {
+  performed(name: string, ...patterns: readonly KeyAccessPredicate[]): boolean {
     let matched = 0;
-    for (const access of this.#accesses(this.transaction(name))) {
+    for (const access of this.#listKeyAccesses(this.transaction(name))) {
       if (patterns[matched]?.(access) === true) matched++;
     }
     return matched === patterns.length;
@@ -43,13 +43,13 @@ export class KeyFacts {
   /** Returns the read results of one transaction, or of all transactions. */
   reads(name?: string): readonly (readonly number[])[] {
     return (name === undefined ? this.#all : [this.transaction(name)])
-      .flatMap((transaction) => this.#accesses(transaction))
+      .flatMap((transaction) => this.#listKeyAccesses(transaction))
       .flatMap(({ isWrite, values }) => (isWrite ? [] : [values]));
   }
 
   writes(name?: string): readonly number[] {
     return (name === undefined ? this.#all : [this.transaction(name)])
-      .flatMap((transaction) => this.#accesses(transaction))
+      .flatMap((transaction) => this.#listKeyAccesses(transaction))
       .flatMap(({ isWrite, values }) => (isWrite ? values : []));
   }
 
@@ -59,8 +59,8 @@ export class KeyFacts {
     return value === String(this.initial[0] ?? 'nil');
   }
 
-  #accesses({ steps, outcome }: SmallTransaction): readonly Access[] {
-    return steps.flatMap(([f, key, value]): Access[] => {
+  #listKeyAccesses({ steps, outcome }: SmallTransaction): readonly KeyAccess[] {
+    return steps.flatMap(([f, key, value]): KeyAccess[] => {
       if (key !== this.#key) return [];
       if (f === 'append') return [{ isWrite: true, values: [value] }];
       return outcome === 'ok'
@@ -86,44 +86,47 @@ export function formatList(values: readonly number[]): string {
   return `[${(values.length > 12 ? [...values.slice(0, 6), '…', ...values.slice(-6)] : values).join(' ')}]`;
 }
 
-type AccessPattern = (access: Access) => boolean;
+type KeyAccessPredicate = (access: KeyAccess) => boolean;
 
-const anyWrite: AccessPattern = ({ isWrite }) => isWrite;
+const anyWrite: KeyAccessPredicate = ({ isWrite }) => isWrite;
 const wrote =
-  (value: string): AccessPattern =>
+  (value: string): KeyAccessPredicate =>
   (entry) =>
     entry.isWrite && entry.values[0] === Number(value);
 const read =
-  (holds: (values: readonly number[]) => boolean): AccessPattern =>
+  (holds: (values: readonly number[]) => boolean): KeyAccessPredicate =>
   (entry) =>
     !entry.isWrite && holds(entry.values);
 const isShownAs = (values: readonly number[], text: string): boolean =>
   text === formatList(values) || (values.length < 2 && text === String(values[0] ?? 'nil'));
-const readAs = (text: string): AccessPattern => read((values) => isShownAs(values, text));
-const readWith = (value: string): AccessPattern => read((values) => values.includes(Number(value)));
+const readAs = (text: string): KeyAccessPredicate => read((values) => isShownAs(values, text));
+const readWith = (value: string): KeyAccessPredicate =>
+  read((values) => values.includes(Number(value)));
 
 /** The values of a form's placeholders, as strings. */
-export type Fields = Readonly<Record<'t' | 'u' | 'a' | 'b' | 'n' | 'l' | 'm' | 'i' | 'j', string>>;
+export type PlaceholderValues = Readonly<
+  Record<'t' | 'u' | 'a' | 'b' | 'n' | 'l' | 'm' | 'i' | 'j', string>
+>;
 
-export interface StatementForm {
+export interface StatementTemplate {
   /** `{t}` and `{u}` are transactions, `{k}` is the key, `{a}` and `{b}` are values, `{n}` is a number, and the others are lists. */
   readonly text: string;
-  readonly holds: (key: KeyFacts, fields: Fields, context: AnomalyContext) => boolean;
+  readonly holds: (key: KeyFacts, fields: PlaceholderValues, context: AnomalyContext) => boolean;
 }
 
 /** The form of the statement for an edge from `{t}` to `{u}`. */
-export interface EdgeForm extends StatementForm {
+export interface EdgeStatementTemplate extends StatementTemplate {
   readonly type: string;
   /** For an edge that needs `{a}` written before `{b}`: whether the history proves that order. */
-  readonly isOrderShown?: (key: KeyFacts, fields: Fields) => boolean;
+  readonly isOrderShown?: (key: KeyFacts, fields: PlaceholderValues) => boolean;
 }
 
-function endedBefore(key: KeyFacts, { t, u }: Fields): boolean {
+function endedBefore(key: KeyFacts, { t, u }: PlaceholderValues): boolean {
   const first = key.transaction(t);
   return first.outcome === 'ok' && first.complete < key.transaction(u).invoke;
 }
 
-export const EDGE_FORMS: readonly EdgeForm[] = [
+export const EDGE_TEMPLATES: readonly EdgeStatementTemplate[] = [
   {
     type: 'session',
     text: '{t} ended before {u} began, in the same process',
@@ -135,7 +138,7 @@ export const EDGE_FORMS: readonly EdgeForm[] = [
     text: '{t} ended before {u} began',
     holds: (key, f, { setting }) => endedBefore(key, f) && setting.lacksRealTime !== true,
   },
-  ...['appended', 'wrote'].map((verb): EdgeForm => ({
+  ...['appended', 'wrote'].map((verb): EdgeStatementTemplate => ({
     type: 'write-read',
     text: `{t} ${verb} {a} to {k}, and {u} read that value`,
     holds: (key, { t, u, a }) => key.performed(t, wrote(a)) && key.performed(u, readWith(a)),
@@ -170,26 +173,27 @@ export const EDGE_FORMS: readonly EdgeForm[] = [
 ];
 
 /** The forms that introduce the cycle that would arise if `{b}` were written before `{a}`. */
-export const ORDER_FORMS: readonly StatementForm[] = ['', 'in those alternative orders, '].flatMap(
-  (scope): StatementForm[] => [
-    {
-      text: `${scope}{a} was written to {k} before {b}, because the opposite order creates this cycle`,
-      holds: (key, { a, b }) => a !== b && [+a, +b].every((value) => key.writes().includes(value)),
-    },
-    {
-      text: `${scope}no transaction read {a} or {b} in {k}. If {b} was appended first, this cycle arises instead`,
-      holds: (key, { a, b }) =>
-        [+a, +b].every(
-          (value) => key.writes().includes(value) && !key.reads().flat().includes(value),
-        ),
-    },
-  ],
-);
+export const WRITE_ORDER_TEMPLATES: readonly StatementTemplate[] = [
+  '',
+  'in those alternative orders, ',
+].flatMap((scope): StatementTemplate[] => [
+  {
+    text: `${scope}{a} was written to {k} before {b}, because the opposite order creates this cycle`,
+    holds: (key, { a, b }) => a !== b && [+a, +b].every((value) => key.writes().includes(value)),
+  },
+  {
+    text: `${scope}no transaction read {a} or {b} in {k}. If {b} was appended first, this cycle arises instead`,
+    holds: (key, { a, b }) =>
+      [+a, +b].every(
+        (value) => key.writes().includes(value) && !key.reads().flat().includes(value),
+      ),
+  },
+]);
 
 const UNKNOWN_OUTCOME_TEXT =
   'is unknown. If it aborted, a transaction read aborted data (G1a), which also violates read-committed';
 
-function isSeenCrashed(
+function isCrashedButObserved(
   name: string,
   facts: KeyFacts,
   context: AnomalyContext,
@@ -205,14 +209,14 @@ function isSeenCrashed(
   return outcome === 'info' && isSeen;
 }
 
-export const UNKNOWN_OUTCOME_FORMS: readonly StatementForm[] = [
+export const UNKNOWN_OUTCOME_FORMS: readonly StatementTemplate[] = [
   {
     text: `the outcome of {t} ${UNKNOWN_OUTCOME_TEXT}`,
-    holds: (key, { t }, context) => isSeenCrashed(t, key, context),
+    holds: (key, { t }, context) => isCrashedButObserved(t, key, context),
   },
   {
     text: `the outcome of {t}, which appended {a}, ${UNKNOWN_OUTCOME_TEXT}`,
-    holds: (key, { t, a }, context) => isSeenCrashed(t, key, context, a),
+    holds: (key, { t, a }, context) => isCrashedButObserved(t, key, context, a),
   },
 ];
 
@@ -220,13 +224,20 @@ export const UNKNOWN_OUTCOME_FORMS: readonly StatementForm[] = [
 function twoReadForms(
   value: readonly [string, string],
   why: string,
-  differ: (a: readonly number[], b: readonly number[], key: KeyFacts, fields: Fields) => boolean,
-): readonly StatementForm[] {
+  differ: (
+    a: readonly number[],
+    b: readonly number[],
+    key: KeyFacts,
+    fields: PlaceholderValues,
+  ) => boolean,
+): readonly StatementTemplate[] {
   return ['T2', 'also'].map((second) => ({
     text: `T1 read {k} as {${value[0]}} and ${second} as {${value[1]}}: ${why}`,
     holds(key, fields) {
       const shownAs = (name: string, field: string): readonly (readonly number[])[] =>
-        key.reads(name).filter((values) => isShownAs(values, fields[field as keyof Fields]));
+        key
+          .reads(name)
+          .filter((values) => isShownAs(values, fields[field as keyof PlaceholderValues]));
       const others = shownAs(second === 'T2' ? 'T2' : 'T1', value[1]);
       return shownAs('T1', value[0]).some((a) => others.some((b) => differ(a, b, key, fields)));
     },
@@ -242,7 +253,7 @@ const isAborted = (key: KeyFacts, name: string): boolean =>
   key.transaction(name).outcome === 'fail';
 
 /** The statement forms of the anomalies that are not cycles, by anomaly name. */
-export const ANOMALY_FORMS: Readonly<Record<string, readonly StatementForm[]>> = {
+export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTemplate[]>> = {
   G1a: [
     {
       text: 'T1 read {a} in {k}, which T2 had appended, and T2 was aborted',

@@ -6,21 +6,21 @@ import { checkCounter } from './counters.ts';
 import { checkLock } from './locks.ts';
 import {
   checkChunks,
-  checkProvenance,
-  COLLECTION_VALUES,
-  REGISTER_VALUES,
-  TRANSACTION_VALUES,
+  makeUnwrittenValueRule,
+  COLLECTION_EXTRACTOR,
+  REGISTER_EXTRACTOR,
+  TRANSACTION_EXTRACTOR,
 } from './provenance.ts';
 import { checkQueue } from './queues.ts';
-import { checkRegister, dropConditions, isRegisterHistory } from './registers.ts';
+import { checkRegister, toUnconditionalWrites, isRegisterHistory } from './registers.ts';
 import { allowStaleReads, isLinearizable, isRead, type SearchLimits } from './relaxation.ts';
-import type { KeyEvidence, Rule } from './violation.ts';
+import type { KeyEvidence, ClassificationRule } from './violation.ts';
 
-const UNCONFIRMED_LOSS =
+const UNCONFIRMED_LOSS_MESSAGE =
   'is a final read and misses a write that may be lost: the run ended before it could repeat the read often enough';
 
-const REGISTER: readonly Rule[] = [
-  checkProvenance(REGISTER_VALUES),
+const REGISTER_ANOMALY_RULES: readonly ClassificationRule[] = [
+  makeUnwrittenValueRule(REGISTER_EXTRACTOR),
   (operations, evidence) =>
     isRegisterHistory(operations, evidence.model)
       ? checkRegister(operations, evidence)
@@ -28,27 +28,27 @@ const REGISTER: readonly Rule[] = [
 ];
 
 /** The classification rules per model. Violations of any other model are of the kind `other`. */
-const RULES: ReadonlyMap<string, readonly Rule[]> = new Map([
-  ['register', REGISTER],
-  ['cas-register', REGISTER],
-  ['kv', [...REGISTER, checkChunks]],
-  ['txn-kv', [checkProvenance(TRANSACTION_VALUES)]],
-  ['set', [checkProvenance(COLLECTION_VALUES), checkCollection]],
-  ['append-list', [checkProvenance(COLLECTION_VALUES), checkCollection]],
-  ['queue', [checkProvenance(COLLECTION_VALUES), checkQueue]],
+const ANOMALY_RULES_BY_MODEL: ReadonlyMap<string, readonly ClassificationRule[]> = new Map([
+  ['register', REGISTER_ANOMALY_RULES],
+  ['cas-register', REGISTER_ANOMALY_RULES],
+  ['kv', [...REGISTER_ANOMALY_RULES, checkChunks]],
+  ['txn-kv', [makeUnwrittenValueRule(TRANSACTION_EXTRACTOR)]],
+  ['set', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), checkCollection]],
+  ['append-list', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), checkCollection]],
+  ['queue', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), checkQueue]],
   ['counter', [checkCounter]],
   ['lease-lock', [checkLock]],
 ]);
 
-export function hasRules({ name }: Model): boolean {
-  return RULES.has(name);
+export function hasClassificationRules({ name }: Model): boolean {
+  return ANOMALY_RULES_BY_MODEL.has(name);
 }
 
 /**
  * Returns the model whose rules classify this model's histories: `lagging-register` is a relaxed
  * `cas-register`.
  */
-export function strictModel(model: Model): Model {
+export function toStrictModel(model: Model): Model {
   if (model.name !== 'lagging-register') return model;
   return defined(MODELS.get('cas-register'), 'cas-register is a built-in model');
 }
@@ -60,13 +60,13 @@ export function strictModel(model: Model): Model {
  * checker then decides the remaining history with stale reads allowed. Unless it finds a legal order,
  * the key also has a violation of the kind `other`, so no violation stays hidden behind a milder one.
  */
-export async function classifyKey(
+export async function classifyKeyViolations(
   operations: readonly Operation[],
   evidence: KeyEvidence,
   limits: SearchLimits,
 ): Promise<void> {
   const { model } = evidence;
-  const rules = RULES.get(model.name);
+  const rules = ANOMALY_RULES_BY_MODEL.get(model.name);
   if (rules === undefined) return evidence.addForKey('other', null, 'is not linearizable');
   const known = operations.filter((each) => each.outcome === 'ok' || !isRead(each));
   const applyRules = async (to: KeyEvidence): Promise<readonly Operation[]> => {
@@ -79,7 +79,7 @@ export async function classifyKey(
   if (finalRead !== undefined && selectConclusiveReads(known, evidence).length === 0) {
     const strong = evidence.withStrongReads();
     await applyRules(strong);
-    if (strong.has('lost-write')) evidence.add('other', finalRead, () => UNCONFIRMED_LOSS);
+    if (strong.has('lost-write')) evidence.add('other', finalRead, () => UNCONFIRMED_LOSS_MESSAGE);
   }
   const decide = (history: readonly Operation[]): Promise<boolean | undefined> =>
     isLinearizable(history, model, limits);
@@ -102,7 +102,7 @@ export async function classifyKey(
     if (!isExplained && read !== undefined && (await decide(rest)) !== true) {
       evidence.addForKey('stale-or-lost', read.f, 'is linearizable only if some reads are stale');
     }
-  } else if (isRegister && (await decide(allowStaleReads(dropConditions(rest, model))))) {
+  } else if (isRegister && (await decide(allowStaleReads(toUnconditionalWrites(rest, model))))) {
     // An operation that missed a lost write is not counted again as a lost update.
     if (!evidence.has('lost-update') && !evidence.has('lost-write')) {
       evidence.addForKey('lost-update', 'cas', 'has a conditional update that missed a write');

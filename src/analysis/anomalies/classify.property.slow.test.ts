@@ -4,7 +4,7 @@ import { workloads } from '../../../workloads/index.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { summarizeViolations } from './excuses.ts';
-import { classifyEvents, type StoreFlaws, simulateRun } from './testing/simulated-run.ts';
+import { classifyEvents, type SimulatedStoreBugs, simulateRun } from './testing/simulated-run.ts';
 
 const WORKLOADS = ['rw-register', 'register', 'kv', 'set', 'append', 'watch', 'counter', 'txn'];
 const RUNS = { seed: 46, numRuns: 4 };
@@ -21,8 +21,8 @@ describe.each(WORKLOADS)('workload %s', (workload) => {
    * Returns the anomaly kinds of a simulated run, split by whether a stale-read excuse covers them.
    */
   async function classify(
-    { seed, hasWeakReads, ...rates }: StoreFlaws & { seed: string; hasWeakReads: boolean },
-    planted: StoreFlaws = {},
+    { seed, hasWeakReads, ...rates }: SimulatedStoreBugs & { seed: string; hasWeakReads: boolean },
+    planted: SimulatedStoreBugs = {},
   ): Promise<Record<'excused' | 'unexcused', readonly AnomalyKind[]>> {
     const run = await simulateRun({ seed, workload, flaws: { ...rates, ...planted } });
     const model = workloads.get(workload)?.model ?? '';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { EventType, HistoryEvent, Json } from '../../../checker/index.ts';
-import { classifyEvents, NO_LIMITS } from './testing/simulated-run.ts';
-import { type Step, toEvents } from './testing/steps.ts';
+import { classifyEvents, UNLIMITED_SEARCH } from './testing/simulated-run.ts';
+import { type Step, buildSequentialHistory } from './testing/steps.ts';
 
 const FINAL = 'final';
 const write = (value: number, type: EventType = 'ok'): Step => ({ f: 'write', input: value, type });
@@ -21,7 +21,7 @@ async function countAnomalyKinds(
   steps: readonly (Step | typeof FINAL)[],
   hasWeakReads = false,
 ): Promise<Record<string, number>> {
-  const { events, finalReadsNs } = toEvents(steps);
+  const { events, finalReadsNs } = buildSequentialHistory(steps);
   const counts: Record<string, number> = {};
   for (const { kind, count } of await classifyEvents(model, events, {
     finalReadsNs,
@@ -226,7 +226,7 @@ function makeManyKeyHistory(): readonly HistoryEvent[] {
   const steps = Array.from({ length: 300 }, (_, i) =>
     [write(1), read(null), read(i === 299 ? 7 : 1)].map((step) => ({ ...step, key: `k${i}` })),
   );
-  return toEvents(steps.flat()).events;
+  return buildSequentialHistory(steps.flat()).events;
 }
 
 test('the classifier also covers invalid keys that the verdict does not list', async () => {
@@ -242,7 +242,7 @@ test('keys left unclassified when the budget expires get the anomaly kind `other
     'register',
     makeManyKeyHistory(),
     {},
-    { ...NO_LIMITS, leftNs: 0 },
+    { ...UNLIMITED_SEARCH, leftNs: 0 },
   );
   expect(violations).toMatchObject([{ kind: 'other', count: 300 }]);
 });

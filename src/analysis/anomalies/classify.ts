@@ -11,19 +11,19 @@ import { failedRowsOfKey } from '../../../checker/internal.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import { readHistory } from '../histories/read.ts';
 import { readText } from '../histories/source.ts';
-import { AnalysisBudget, type Limits, ReadingStopped } from '../judge/analysis-budget.ts';
+import { AnalysisBudget, type AnalysisLimits, ReadAbortedError } from '../judge/analysis-budget.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { type ClusterEvent, parseClusterLog } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { findCulprits, type JudgeVerdict } from '../../results/verdict.ts';
-import { classifyKey, strictModel } from './classify-key.ts';
+import { classifyKeyViolations, toStrictModel } from './classify-key.ts';
 import type { InjectedFault } from './excuses.ts';
 import { makeLeaderKillTest } from './leader-kills.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { classifyIsolation, classifyTransactions } from './transactions.ts';
 import { KeyEvidence, type Violation } from './violation.ts';
 
-export interface ClassifyOptions extends Limits {
+export interface ClassifyOptions extends AnalysisLimits {
   /** Whether the target admits that its reads may be stale. */
   readonly hasWeakReads: boolean;
 }
@@ -38,13 +38,13 @@ export interface Classification {
  * Classifies every violation of a run. A valid verdict costs nothing. Violations that cannot be
  * classified, because the history is missing or the budget has ended, are of the kind `other`.
  */
-export async function classifyRun(
+export async function classifyRunViolations(
   paths: Pick<RunPaths, 'history' | 'cluster'>,
   verdict: JudgeVerdict | undefined,
   options: ClassifyOptions,
 ): Promise<Classification> {
   if (verdict?.valid !== false) return { violations: [], faults: [] };
-  const events = await readEvents(paths.cluster);
+  const events = await readClusterEvents(paths.cluster);
   const finalReads = events.find(
     (event) => event.type === 'stage' && event.stage === 'final-reads',
   );
@@ -71,10 +71,10 @@ async function classifyHistory(
     const { columns } = await readHistory(path, { onRead: () => allowance.throwIfExhausted() });
     allowance.endReading();
     return transactions === undefined
-      ? await classifyKeys(columns, verdict, run, allowance)
+      ? await classifyInvalidKeys(columns, verdict, run, allowance)
       : classifyTransactions(transactions, columns, run, allowance);
   } catch (error) {
-    if (!(error instanceof ReadingStopped || error instanceof UserError)) throw error;
+    if (!(error instanceof ReadAbortedError || error instanceof UserError)) throw error;
     if (transactions === undefined) return makeUnclassifiedViolations(verdict, new Set());
     // Without the history, a stale read cannot be distinguished from a lost write.
     return classifyIsolation(transactions).map((each) =>
@@ -84,7 +84,7 @@ async function classifyHistory(
 }
 
 /** Classifies all invalid keys. The verdict counts them all but lists only the first few. */
-export async function classifyKeys(
+export async function classifyInvalidKeys(
   columns: Columns,
   verdict: JudgeVerdict,
   run: { readonly hasWeakReads: boolean; readonly finalReadsNs: number },
@@ -102,8 +102,8 @@ export async function classifyKeys(
   };
   const classify = async (key: string | null, rows: Int32Array, options = run): Promise<void> => {
     const failed = failedOperations(columns, rows);
-    const evidence = new KeyEvidence({ ...options, model: strictModel(model), key, failed });
-    await classifyKey(operationsAt(columns, rows), evidence, limits);
+    const evidence = new KeyEvidence({ ...options, model: toStrictModel(model), key, failed });
+    await classifyKeyViolations(operationsAt(columns, rows), evidence, limits);
     const violations = evidence.violations.filter(
       ({ kind }) =>
         model.allows === undefined || (kind !== 'stale-read' && kind !== 'stale-or-lost'),
@@ -111,7 +111,7 @@ export async function classifyKeys(
     if (violations.length > 0) found.set(key, { rows, violations });
   };
   for (const rows of rowsByKey(columns)) {
-    const key = columns.keys[keyNumber(columns, rows)] ?? null;
+    const key = columns.keys[keyNumberOfRows(columns, rows)] ?? null;
     if (!named.has(key) && (unnamed === 0 || undecided.has(key))) continue;
     if (!(await hasTime())) break;
     if (!named.has(key)) {
@@ -132,7 +132,7 @@ export async function classifyKeys(
   return [...violations, ...makeUnclassifiedViolations(verdict, new Set(found.keys()))];
 }
 
-function keyNumber({ key }: Columns, rows: Int32Array): number {
+function keyNumberOfRows({ key }: Columns, rows: Int32Array): number {
   return key[rows[0] ?? 0] ?? -1;
 }
 
@@ -144,7 +144,7 @@ function operationsAt(columns: Columns, rows: Int32Array): readonly Operation[] 
 function failedOperations(columns: Columns, rows: Int32Array): readonly Operation[] {
   const { refused } = columns;
   if (refused === undefined) return [];
-  return operationsAt(refused, failedRowsOfKey(refused, keyNumber(columns, rows)));
+  return operationsAt(refused, failedRowsOfKey(refused, keyNumberOfRows(columns, rows)));
 }
 
 /** Returns one violation of the kind `other` for each invalid key that is not in `classified`. */
@@ -163,7 +163,7 @@ function makeUnclassifiedViolations(
 }
 
 /** Returns no events for a missing or damaged cluster log; the run's reports show that error. */
-async function readEvents(clusterLog: string): Promise<readonly ClusterEvent[]> {
+async function readClusterEvents(clusterLog: string): Promise<readonly ClusterEvent[]> {
   try {
     return parseClusterLog(clusterLog, await readText(clusterLog));
   } catch {

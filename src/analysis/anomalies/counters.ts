@@ -21,7 +21,7 @@ export function checkCounter(
   }
   const countOf = ({ output }: Operation): number => Number(output) / step;
   const completed = operations.filter(({ outcome }) => outcome === 'ok');
-  const [started, attempted] = [countStarted(increments), countStarted(attempts)];
+  const [started, attempted] = [makeInvocationCounter(increments), makeInvocationCounter(attempts)];
   const isTooHigh = (each: Operation): boolean => countOf(each) > attempted(each.return);
   // An increment that was applied twice raises every later sum; a corrupt value affects only one.
   const isRaised =
@@ -78,7 +78,7 @@ export function checkCounter(
 }
 
 /** Returns a function that counts the operations invoked before a given history position. */
-function countStarted(operations: readonly Operation[]): (position: number) => number {
+function makeInvocationCounter(operations: readonly Operation[]): (position: number) => number {
   const numbered = operations.map(({ invoke }, i) => ({ invoke, count: i + 1 }));
   const latest = new RunningMaximum(
     numbered,

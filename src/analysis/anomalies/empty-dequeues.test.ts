@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MODELS, type Operation } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { classifyKey } from './classify-key.ts';
+import { classifyKeyViolations } from './classify-key.ts';
 import { KeyEvidence } from './violation.ts';
 
 /** Sequential operations: `+1` enqueues 1, `-1` dequeues it, and `-` finds the queue empty. */
@@ -26,6 +26,6 @@ test.each([
   const options = { key: 'k', failed: [], hasWeakReads: false, finalReadsNs: Infinity };
   const evidence = new KeyEvidence({ model, ...options });
   const limits = { now: () => 0, leftNs: Infinity, memoryBytesMax: 2 ** 30 };
-  await classifyKey(makeHistory(steps), evidence, limits);
+  await classifyKeyViolations(makeHistory(steps), evidence, limits);
   expect(evidence.violations.map(({ kind }) => kind)).toEqual(kinds);
 });

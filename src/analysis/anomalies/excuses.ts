@@ -1,14 +1,14 @@
 import { ANOMALY_KINDS, type AnomalyKind, type Weakness } from '../../contracts/anomaly.ts';
-import type { FaultName } from '../../contracts/fault-record.ts';
+import type { FaultIdentity } from '../../contracts/fault-record.ts';
 import type { FoundAnomaly } from '../../results/anomalies.ts';
 import type { AppliedExpectations, Expectation } from '../../results/expectations.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { Violation } from './violation.ts';
 
-export type InjectedFault = Pick<FaultName, 'kind' | 'shape'>;
+export type InjectedFault = Pick<FaultIdentity, 'kind' | 'shape'>;
 
 /** The facts of a run that determine whether an excuse applies to a violation. */
-export interface ExcuseContext {
+export interface ExpectedViolationContext {
   readonly verdict: Pick<JudgeVerdict, 'failures' | 'transactions'> | undefined;
   readonly faults: readonly InjectedFault[];
 }
@@ -18,17 +18,19 @@ export interface ExcuseContext {
  * read observes it is indistinguishable from a lost write, and the update after a lost write acts
  * on the old version.
  */
-const IMPLIED_KINDS: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
+const IMPLIED_ANOMALY_KINDS: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
   'stale-read': ['stale-or-lost'],
   'lost-write': ['stale-or-lost', 'lost-update'],
 };
 
-function allowsKind(allowed: readonly AnomalyKind[], kind: AnomalyKind): boolean {
-  return allowed.some((each) => each === kind || IMPLIED_KINDS[each]?.includes(kind) === true);
+function allowsAnomalyKind(allowed: readonly AnomalyKind[], kind: AnomalyKind): boolean {
+  return allowed.some(
+    (each) => each === kind || IMPLIED_ANOMALY_KINDS[each]?.includes(kind) === true,
+  );
 }
 
 /** Whether one of the `wanted` faults (`kill`, or with a shape, `kill:all`) was injected. */
-export function hasFault(
+export function wasFaultInjected(
   wanted: readonly string[] | undefined,
   faults: readonly InjectedFault[],
 ): boolean {
@@ -42,12 +44,13 @@ export function hasFault(
 export function matchesExpectation(
   entry: Expectation,
   violation: Violation,
-  { verdict, faults }: ExcuseContext,
+  { verdict, faults }: ExpectedViolationContext,
 ): boolean {
   const { key, f, kinds } = entry;
-  if (!hasFault(entry.faults, faults) || (key !== undefined && key !== violation.key)) return false;
+  if (!wasFaultInjected(entry.faults, faults) || (key !== undefined && key !== violation.key))
+    return false;
   if (kinds !== undefined) {
-    return allowsKind(kinds, violation.kind) && (f === undefined || f === violation.f);
+    return allowsAnomalyKind(kinds, violation.kind) && (f === undefined || f === violation.f);
   }
   if (violation.kind === 'value-never-written') return false;
   if (f === undefined) return true;
@@ -59,7 +62,7 @@ export function matchesExpectation(
 /** Sums the violations by kind and excuse, the most serious kind first. */
 export function summarizeViolations(
   violations: readonly Violation[],
-  context: ExcuseContext & {
+  context: ExpectedViolationContext & {
     readonly expectations: AppliedExpectations | null | undefined;
     readonly weaknesses: readonly Weakness[];
   },
@@ -67,14 +70,16 @@ export function summarizeViolations(
   const entries = (context.expectations?.entries ?? [])
     .filter(({ isExpired }) => !isExpired)
     .map(({ expectation }) => expectation);
-  const weaknesses = context.weaknesses.filter(({ faults }) => hasFault(faults, context.faults));
+  const weaknesses = context.weaknesses.filter(({ faults }) =>
+    wasFaultInjected(faults, context.faults),
+  );
   const sums = new Map<string, FoundAnomaly>();
   for (const violation of violations) {
     const { kind, count, explanation } = violation;
     const entry = entries.find((each) => matchesExpectation(each, violation, context));
     const weakness = weaknesses.find(
       ({ allows, needsOldLeader }) =>
-        allowsKind(allows, kind) &&
+        allowsAnomalyKind(allows, kind) &&
         !(needsOldLeader === true && violation.followsLeaderKill === true),
     );
     const excusedBy = entry ? 'expectation' : weakness ? 'promise' : null;

@@ -2,10 +2,10 @@ import type { Operation } from '../../../checker/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 
-const KILLING_FAULTS: ReadonlySet<string> = new Set(['kill', 'power']);
+const NODE_KILLING_FAULTS: ReadonlySet<string> = new Set(['kill', 'power']);
 
 /** After a fault heals, a deposed leader may need this long to learn of its successor. */
-const STEP_DOWN_NS = 2 * SECOND;
+const STEP_DOWN_GRACE_NS = 2 * SECOND;
 
 /** Whether a fault had killed the leader before the operation, and no other fault explains a second leader. */
 export type LeaderKillTest = (operation: Pick<Operation, 'invokeTime' | 'returnTime'>) => boolean;
@@ -28,8 +28,9 @@ export function makeLeaderKillTest(events: readonly ClusterEvent[]): LeaderKillT
     if (event.type !== 'inject') continue;
     faults.push({
       injectedNs: event.time,
-      endNs: (healedNs.get(event.fault) ?? Infinity) + STEP_DOWN_NS,
-      killsLeader: KILLING_FAULTS.has(event.kind) && event.victims.some((node) => node === leader),
+      endNs: (healedNs.get(event.fault) ?? Infinity) + STEP_DOWN_GRACE_NS,
+      killsLeader:
+        NODE_KILLING_FAULTS.has(event.kind) && event.victims.some((node) => node === leader),
     });
   }
   return ({ invokeTime, returnTime }) => {

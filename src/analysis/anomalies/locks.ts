@@ -4,7 +4,7 @@ import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
 
 /** An arbitrary lease duration: `lease-lock` only distinguishes expiring from permanent locks. */
-const LEASE = 1;
+const DUMMY_LEASE_DURATION = 1;
 
 /** Finds the grants of a `lease-lock` that overlap another grant or repeat its fencing token. */
 export function checkLock(
@@ -14,7 +14,7 @@ export function checkLock(
   const grants = operations.filter(
     ({ f, outcome, applied }) => f === 'acquire' && outcome === 'ok' && applied,
   );
-  const endings = Map.groupBy(operations.filter(mayEndGrant), tokenOf);
+  const endings = Map.groupBy(operations.filter(mayEndGrant), fencingTokenOf);
   /** Returns the history position until which the granted lock was certainly held. */
   const heldUntil = (grant: Operation): number => {
     if (grant.input !== null) return -1;
@@ -28,7 +28,11 @@ export function checkLock(
     const same = byToken.get(grant.output);
     byToken.set(grant.output, grant);
     // Two grants overlap only if neither can be ordered before the other.
-    if (holder && heldUntil(holder) > grant.return && isHeldBeyond(grant, holder, heldUntil)) {
+    if (
+      holder &&
+      heldUntil(holder) > grant.return &&
+      isLockHeldPastGrant(grant, holder, heldUntil)
+    ) {
       evidence.add('two-holders', grant, () => `overlaps ${evidence.describe(holder)}`);
     } else if (same !== undefined) {
       evidence.add('duplicate', grant, () => `repeats the token of ${evidence.describe(same)}`);
@@ -38,7 +42,7 @@ export function checkLock(
   return evidence.has('two-holders') ? operations.map(makeLockExpiring) : operations;
 }
 
-function isHeldBeyond(
+function isLockHeldPastGrant(
   grant: Operation,
   holder: Operation,
   heldUntil: (grant: Operation) => number,
@@ -50,11 +54,13 @@ function mayEndGrant({ f, input, applied }: Operation): boolean {
   return applied && (f === 'release' || (f === 'renew' && listOf(input)[1] !== null));
 }
 
-function tokenOf({ f, input }: Operation): Json {
+function fencingTokenOf({ f, input }: Operation): Json {
   return f === 'renew' ? (listOf(input)[0] ?? null) : input;
 }
 
 function makeLockExpiring(operation: Operation): Operation {
-  if (operation.f === 'acquire') return { ...operation, input: LEASE };
-  return operation.f === 'renew' ? { ...operation, input: [tokenOf(operation), LEASE] } : operation;
+  if (operation.f === 'acquire') return { ...operation, input: DUMMY_LEASE_DURATION };
+  return operation.f === 'renew'
+    ? { ...operation, input: [fencingTokenOf(operation), DUMMY_LEASE_DURATION] }
+    : operation;
 }

@@ -1,21 +1,21 @@
 import type { Json, Operation } from '../../../checker/index.ts';
 import { canonicalJson, listOf } from '../../../checker/internal.ts';
 import { isRead, makeIndeterminate } from './relaxation.ts';
-import type { KeyEvidence, Rule } from './violation.ts';
+import type { KeyEvidence, ClassificationRule } from './violation.ts';
 
 /** Extracts the values that a model's operations write and observe, in a comparable form. */
-export interface ValueFlow {
+export interface ValueExtractor {
   /** Returns the values that the operation writes if it takes effect. */
   readonly writes: (operation: Operation) => readonly Json[];
   /** Returns the values that a completed operation observed; none for an absent key. */
-  readonly observes: (operation: Operation, writers: Writers) => readonly Json[];
+  readonly observes: (operation: Operation, writers: FirstWriteByValue) => readonly Json[];
 }
 
 /** Maps each value, as canonical JSON, to the position of the first invocation that writes it. */
-export type Writers = ReadonlyMap<string, number>;
+export type FirstWriteByValue = ReadonlyMap<string, number>;
 
 /** The elements of sets, lists and queues. */
-export const COLLECTION_VALUES: ValueFlow = {
+export const COLLECTION_EXTRACTOR: ValueExtractor = {
   writes: ({ f, input }) => (f === 'add' || f === 'append' || f === 'enqueue' ? [input] : []),
   observes(operation) {
     if (isRead(operation)) return listOf(operation.output);
@@ -24,7 +24,7 @@ export const COLLECTION_VALUES: ValueFlow = {
 };
 
 /** The values of registers and of the model `kv`, where a string may consist of appended chunks. */
-export const REGISTER_VALUES: ValueFlow = {
+export const REGISTER_EXTRACTOR: ValueExtractor = {
   writes({ f, input }) {
     if (f === 'cas') return listOf(input).slice(1);
     return f === 'write' || f === 'put' || f === 'append' ? [input] : [];
@@ -32,17 +32,19 @@ export const REGISTER_VALUES: ValueFlow = {
   observes({ f, input, output, applied }, writers) {
     const found = f === 'cas' && applied ? listOf(input)[0] : isRead({ f, input }) ? output : null;
     if (found === undefined || found === null || (f === 'get' && found === '')) return [];
-    return typeof found === 'string' && f !== 'read' ? splitChunks(found, writers) : [found];
+    return typeof found === 'string' && f !== 'read'
+      ? splitIntoWrittenChunks(found, writers)
+      : [found];
   },
 };
 
 /** The pairs of key and value in the transactions of the model `txn-kv`. */
-export const TRANSACTION_VALUES: ValueFlow = {
-  writes: ({ input }) => extractPairs(input, ['write']),
-  observes: ({ output, applied }) => (applied ? extractPairs(output, ['if', 'read']) : []),
+export const TRANSACTION_EXTRACTOR: ValueExtractor = {
+  writes: ({ input }) => extractKeyValuePairs(input, ['write']),
+  observes: ({ output, applied }) => (applied ? extractKeyValuePairs(output, ['if', 'read']) : []),
 };
 
-function extractPairs(steps: Json, stepTypes: readonly Json[]): readonly Json[] {
+function extractKeyValuePairs(steps: Json, stepTypes: readonly Json[]): readonly Json[] {
   return listOf(steps)
     .map((step) => listOf(step))
     .filter(([stepType = null, , value]) => stepTypes.includes(stepType) && value !== null)
@@ -50,14 +52,18 @@ function extractPairs(steps: Json, stepTypes: readonly Json[]): readonly Json[] 
 }
 
 /** The maximum length of an appended chunk. The workloads write far shorter chunks. */
-const CHUNK_LENGTH_MAX = 64;
+const APPEND_CHUNK_LENGTH_MAX = 64;
 
 /** Splits a string into written chunks; returns it unsplit if there is no such split. */
-function splitChunks(text: string, writers: Writers): readonly string[] {
+function splitIntoWrittenChunks(text: string, writers: FirstWriteByValue): readonly string[] {
   if (writers.has(canonicalJson(text))) return [text];
   const splits = new Map<number, readonly string[]>([[0, []]]);
   for (const [start, chunks] of splits) {
-    for (let end = start + 1; end <= Math.min(text.length, start + CHUNK_LENGTH_MAX); end++) {
+    for (
+      let end = start + 1;
+      end <= Math.min(text.length, start + APPEND_CHUNK_LENGTH_MAX);
+      end++
+    ) {
       const chunk = text.slice(start, end);
       if (!splits.has(end) && writers.has(canonicalJson(chunk)))
         splits.set(end, [...chunks, chunk]);
@@ -67,14 +73,14 @@ function splitChunks(text: string, writers: Writers): readonly string[] {
 }
 
 /** Finds observed values that were never written, or written only by a failed operation. */
-export function checkProvenance(flow: ValueFlow): Rule {
+export function makeUnwrittenValueRule(flow: ValueExtractor): ClassificationRule {
   return (operations, evidence) => {
     const applied = operations.filter((each) => each.applied);
     const written = indexWriters(applied, flow);
     const attempted = indexWriters([...operations, ...evidence.failed], flow);
     return operations.flatMap((operation) => {
       if (operation.outcome !== 'ok') return [operation];
-      const isMissing = (value: Json, writers: Writers): boolean =>
+      const isMissing = (value: Json, writers: FirstWriteByValue): boolean =>
         (writers.get(canonicalJson(value)) ?? Infinity) > operation.return;
       const foreign = flow.observes(operation, attempted).filter((v) => isMissing(v, written));
       if (foreign.length === 0) return [operation];
@@ -87,12 +93,13 @@ export function checkProvenance(flow: ValueFlow): Rule {
 }
 
 /** Finds the strings of the model `kv` that contain the chunk of one append twice. */
-export const checkChunks: Rule = (operations, evidence) => {
+export const checkChunks: ClassificationRule = (operations, evidence) => {
   const appends = operations.filter(({ f }) => f === 'append').map(({ input }) => input);
   if (appends.length === 0 || new Set(appends).size < appends.length) return operations;
-  const writers = indexWriters(operations, REGISTER_VALUES);
+  const writers = indexWriters(operations, REGISTER_EXTRACTOR);
   return operations.flatMap((operation) => {
-    const chunks = operation.outcome === 'ok' ? REGISTER_VALUES.observes(operation, writers) : [];
+    const chunks =
+      operation.outcome === 'ok' ? REGISTER_EXTRACTOR.observes(operation, writers) : [];
     if (new Set(chunks).size === chunks.length) return [operation];
     evidence.add('duplicate', operation, () => 'observed a write that was applied twice');
     return isRead(operation) ? [] : [makeIndeterminate(operation)];
@@ -107,7 +114,7 @@ export function reportFailedWrite(observer: Operation, evidence: KeyEvidence): v
   evidence.add('failed-write-visible', observer, () => 'observed the effect of a failed write');
 }
 
-function indexWriters(operations: readonly Operation[], flow: ValueFlow): Writers {
+function indexWriters(operations: readonly Operation[], flow: ValueExtractor): FirstWriteByValue {
   const writers = new Map<string, number>();
   for (const operation of operations) {
     for (const value of flow.writes(operation).map(canonicalJson)) {

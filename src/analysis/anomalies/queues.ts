@@ -27,7 +27,7 @@ export function checkQueue(
   const missing = enqueues.filter(
     (each) => each.outcome === 'ok' && !deliveries.has(elementOf(each)),
   );
-  const lost = countLost(missing, enqueues, dequeues);
+  const lost = countLostElements(missing, enqueues, dequeues);
   if (drained !== undefined && lost > 0) {
     const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
     evidence.add('lost-write', drained, () => predicate, lost);
@@ -66,7 +66,7 @@ function elementOf({ f, input, output }: Operation): string {
  * Counts the missing elements that no dequeue without a response can have taken. Such a dequeue must
  * have begun before another one found the queue empty or delivered a later element.
  */
-function countLost(
+function countLostElements(
   missing: readonly Operation[],
   enqueues: readonly Operation[],
   dequeues: readonly Operation[],

@@ -5,7 +5,7 @@ import { isRead } from './relaxation.ts';
 import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
 
-interface Write {
+interface WriteWithObservers {
   readonly operation: Operation;
   readonly value: string;
   /** The operations that observed this write. Empty if another write has the same value. */
@@ -17,7 +17,7 @@ interface Write {
 }
 
 /** An operation that observed a value. Any write invoked after `appliedBy` replaced the value. */
-interface Observation {
+interface DiskObservationOfType {
   readonly operation: Operation;
   readonly appliedBy: number;
   /** Like `appliedBy`, but for an acknowledged write, its completion, regardless of other reads. */
@@ -30,7 +30,7 @@ export function isRegisterHistory(operations: readonly Operation[], model: Model
 }
 
 /** Replaces each mutation by an unconditional write of the same value, or drops it if it wrote none. */
-export function dropConditions(
+export function toUnconditionalWrites(
   operations: readonly Operation[],
   model: Model,
 ): readonly Operation[] {
@@ -48,7 +48,7 @@ export function checkRegister(
   evidence: KeyEvidence,
 ): readonly Operation[] {
   const { writes, observations } = matchWritesToReads(operations, evidence.model);
-  const byInvocation = ({ operation }: Write): number => operation.invoke;
+  const byInvocation = ({ operation }: WriteWithObservers): number => operation.invoke;
   const acknowledged = new RunningMaximum(writes, (w) => w.operation.return, byInvocation);
   const visible = new RunningMaximum(writes, (w) => w.appliedBy, byInvocation);
   const lost = findLostWrites(writes, observations, evidence);
@@ -59,7 +59,7 @@ export function checkRegister(
       .find((write) => write !== undefined && write.operation.invoke > appliedBy);
     if (missed === undefined || lost.has(missed)) continue;
     const predicate = (): string => `missed ${evidence.describe(missed.operation)}`;
-    if (isRolledBack(missed, operation, evidence)) {
+    if (isWriteRolledBack(missed, operation, evidence)) {
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
         dirtyReads.add(read);
         const by = evidence.describe(operation);
@@ -79,7 +79,11 @@ export function checkRegister(
 }
 
 /** Whether a write without an acknowledgment was read and then undone before `observer`. */
-function isRolledBack(write: Write, observer: Operation, evidence: KeyEvidence): boolean {
+function isWriteRolledBack(
+  write: WriteWithObservers,
+  observer: Operation,
+  evidence: KeyEvidence,
+): boolean {
   if (write.operation.outcome === 'ok' || write.lastSeen > observer.return) return false;
   if (!isRead(observer)) return true;
   // The write may have been committed, and only the node that missed it may lag.
@@ -92,10 +96,10 @@ function isRolledBack(write: Write, observer: Operation, evidence: KeyEvidence):
  * the writes when it decides to repeat a final read, so the order that other reads imply is no proof.
  */
 function findLostWrites(
-  writes: readonly Write[],
-  observations: readonly Observation[],
+  writes: readonly WriteWithObservers[],
+  observations: readonly DiskObservationOfType[],
   evidence: KeyEvidence,
-): ReadonlySet<Write> {
+): ReadonlySet<WriteWithObservers> {
   const observers = observations.map(({ operation }) => operation);
   const reads = new Set(selectConclusiveReads(observers, evidence));
   const newest = observations
@@ -121,7 +125,10 @@ function findLostWrites(
 function matchWritesToReads(
   operations: readonly Operation[],
   model: Model,
-): { readonly writes: readonly Write[]; readonly observations: readonly Observation[] } {
+): {
+  readonly writes: readonly WriteWithObservers[];
+  readonly observations: readonly DiskObservationOfType[];
+} {
   const group = (valueOf: (operation: Operation) => Json | undefined): Map<string, Operation[]> =>
     Map.groupBy(
       operations.filter((each) => valueOf(each) !== undefined),
@@ -137,7 +144,7 @@ function matchWritesToReads(
     const observers = isUnique ? (observersOf.get(value) ?? []) : [];
     const firstSeen = observers.reduce((min, each) => Math.min(min, each.return), Infinity);
     const lastSeen = observers.reduce((max, each) => Math.max(max, each.return), -1);
-    return writers.map((operation): Write => {
+    return writers.map((operation): WriteWithObservers => {
       const appliedBy = Math.min(operation.return, firstSeen);
       return { operation, value, observers, appliedBy, lastSeen };
     });
@@ -150,7 +157,7 @@ function matchWritesToReads(
       (write) => write.operation.invoke,
       (write) => write.appliedBy,
     );
-    return observers.map((operation): Observation => {
+    return observers.map((operation): DiskObservationOfType => {
       const source = sources.before(operation.return);
       const appliedBy = source?.appliedBy ?? -1;
       const completedBy = source?.operation.outcome === 'ok' ? source.operation.return : appliedBy;

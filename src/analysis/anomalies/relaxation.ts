@@ -12,15 +12,17 @@ export interface SearchLimits {
 }
 
 /** Each search has a time limit so that one hard key leaves time for the others. */
-const SEARCH_NS_MIN = 5 * SECOND;
+const SEARCH_TIMEOUT_NS_MIN = 5 * SECOND;
 const SEARCH_NS_PER_OPERATION = MILLISECOND / 10;
-const SLICE_NS = 20 * MILLISECOND;
+const SEARCH_SLICE_NS = 20 * MILLISECOND;
 
-const READS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
+const READ_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
 /** Whether the operation is read-only. A failed compare-and-set does not count as a read. */
 export function isRead({ f, input }: Pick<Operation, 'f' | 'input'>): boolean {
-  return f === 'txn' ? listOf(input).every((step) => listOf(step)[0] === 'read') : READS.has(f);
+  return f === 'txn'
+    ? listOf(input).every((step) => listOf(step)[0] === 'read')
+    : READ_ONLY_FUNCTIONS.has(f);
 }
 
 /** Makes an operation's outcome unknown: it may take effect at any later time, or never. */
@@ -49,10 +51,10 @@ export async function isLinearizable(
   if (operations.length === 0) return true;
   const { now, leftNs, memoryBytesMax, signal } = limits;
   if (leftNs <= 0) return undefined;
-  const searchNs = SEARCH_NS_MIN + SEARCH_NS_PER_OPERATION * operations.length;
+  const searchNs = SEARCH_TIMEOUT_NS_MIN + SEARCH_NS_PER_OPERATION * operations.length;
   const budget = { now, memoryBytesMax, deadlineNs: now() + Math.min(leftNs, searchNs) };
-  const search = decideKey(renumber(operations), model, budget);
-  let yieldAtNs = now() + SLICE_NS;
+  const search = decideKey(renumberEventPositions(operations), model, budget);
+  let yieldAtNs = now() + SEARCH_SLICE_NS;
   for (;;) {
     const step = search.next();
     if (step.done === true) return step.value.valid === 'unknown' ? undefined : step.value.valid;
@@ -60,12 +62,12 @@ export async function isLinearizable(
     if (step.value === 'refuted') return false;
     if (now() < yieldAtNs) continue;
     await yieldToEventLoop();
-    yieldAtNs = now() + SLICE_NS;
+    yieldAtNs = now() + SEARCH_SLICE_NS;
     if (signal?.aborted === true) return undefined;
   }
 }
 
-function renumber(operations: readonly Operation[]): readonly Operation[] {
+function renumberEventPositions(operations: readonly Operation[]): readonly Operation[] {
   const sorted = operations.toSorted((a, b) => a.invoke - b.invoke).map((each) => ({ ...each }));
   const completed = sorted
     .filter(({ outcome }) => outcome === 'ok')

@@ -8,8 +8,8 @@ import {
   transactionsOf,
 } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
-import { NO_LIMITS } from './testing/simulated-run.ts';
-import { type Step, toEvents } from './testing/steps.ts';
+import { UNLIMITED_SEARCH } from './testing/simulated-run.ts';
+import { type Step, buildSequentialHistory } from './testing/steps.ts';
 import { classifyTransactions } from './transactions.ts';
 
 type Access = readonly [word: string, key: string, value: Json];
@@ -31,7 +31,7 @@ function classifySteps(
   steps: readonly (Step | 'final')[],
   hasWeakReads = false,
 ): readonly string[] {
-  const { events, finalReadsNs } = toEvents(steps);
+  const { events, finalReadsNs } = buildSequentialHistory(steps);
   const paired = pair(events);
   assert(paired.ok, 'the events are a history');
   const columns = columnsOf(paired.history.operations, paired.history.refused);
@@ -39,9 +39,12 @@ function classifySteps(
   assert(!('message' in history), 'the operations are transactions');
   const result = judgeIsolation(history, level);
   assert(!('message' in result), 'no value is written twice');
-  return classifyTransactions(result, columns, { finalReadsNs, hasWeakReads }, NO_LIMITS).map(
-    ({ kind, count }) => `${count} ${kind}`,
-  );
+  return classifyTransactions(
+    result,
+    columns,
+    { finalReadsNs, hasWeakReads },
+    UNLIMITED_SEARCH,
+  ).map(({ kind, count }) => `${count} ${kind}`);
 }
 
 /** A failover undoes the appends 2 and 3 after a transaction has read them. */

@@ -37,7 +37,7 @@ const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
 ]);
 
 /** The anomaly kinds that a lost transaction cannot cause. */
-const INDEPENDENT_OF_LOSS: ReadonlySet<AnomalyKind> = new Set([
+const NON_DATA_LOSS_ANOMALIES: ReadonlySet<AnomalyKind> = new Set([
   'value-never-written',
   'duplicate',
   'failed-write-visible',
@@ -89,21 +89,21 @@ export function classifyTransactions(
   };
   const rest = recheckWithoutValues(gone, columns, result, limits);
   if (rest === undefined) return [loss, ...reported];
-  const isIndependent = ({ kind }: Violation): boolean => INDEPENDENT_OF_LOSS.has(kind);
+  const isIndependent = ({ kind }: Violation): boolean => NON_DATA_LOSS_ANOMALIES.has(kind);
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
 }
 
 /** One step of a transaction that writes or observes a value. Key and value are in canonical form. */
-interface Access extends Pick<Operation, 'id' | 'invoke' | 'return' | 'node'> {
+interface TransactionKeyAccess extends Pick<Operation, 'id' | 'invoke' | 'return' | 'node'> {
   readonly key: string;
   readonly value: string;
 }
 
-function stepsOf({ outcome, input, output }: Operation): readonly (readonly Json[])[] {
+function transactionStepsOf({ outcome, input, output }: Operation): readonly (readonly Json[])[] {
   return listOf(outcome === 'ok' ? output : input).map((step) => listOf(step));
 }
 
-function valuesOf(value: Json | undefined = null): readonly string[] {
+function toCanonicalValues(value: Json | undefined = null): readonly string[] {
   if (value === null) return [];
   return Array.isArray(value) ? listOf(value).map(canonicalJson) : [canonicalJson(value)];
 }
@@ -112,14 +112,14 @@ function valuesOf(value: Json | undefined = null): readonly string[] {
 function findLostWrites(
   columns: Columns,
   { finalReadsNs, hasWeakReads }: FinalReadOptions,
-): { readonly lost: readonly Access[]; readonly gone: ReadonlySet<string> } {
-  const writes: Access[] = [];
+): { readonly lost: readonly TransactionKeyAccess[]; readonly gone: ReadonlySet<string> } {
+  const writes: TransactionKeyAccess[] = [];
   const finals = new Map<string, { nodes: Set<string | undefined>; values: Set<string> }>();
   let hasLists = false;
   const cursor = new Cursor(columns);
   for (let row = 0; row < columns.size; row++) {
     const { id, invoke, return: end, node, outcome, invokeTime } = cursor.at(row);
-    for (const [stepType, name = null, value = null] of stepsOf(cursor)) {
+    for (const [stepType, name = null, value = null] of transactionStepsOf(cursor)) {
       const key = canonicalJson(name);
       hasLists ||= stepType === 'append';
       if (stepType !== 'r')
@@ -127,7 +127,7 @@ function findLostWrites(
       else if (outcome === 'ok' && invokeTime >= finalReadsNs) {
         const final = finals.get(key) ?? { nodes: new Set(), values: new Set() };
         final.nodes.add(node);
-        for (const each of valuesOf(value)) final.values.add(each);
+        for (const each of toCanonicalValues(value)) final.values.add(each);
         finals.set(key, final);
       }
     }
@@ -167,8 +167,8 @@ function recheckWithoutValues(
   const deadlineNs = now() + leftNs;
   const cursor = new Cursor(columns);
   const isAffected = (row: number): boolean =>
-    stepsOf(cursor.at(row)).some(([, key = null, value]) =>
-      valuesOf(value).some((each) => gone.has(`${canonicalJson(key)} ${each}`)),
+    transactionStepsOf(cursor.at(row)).some(([, key = null, value]) =>
+      toCanonicalValues(value).some((each) => gone.has(`${canonicalJson(key)} ${each}`)),
     );
   const rows = Array.from({ length: columns.size }, (_, row) => row);
   const weakened = new Table(columns).select(rows, isAffected).columns;

@@ -74,16 +74,16 @@ export class KeyEvidence {
   /** Records violations shown by the operation `observer`; `predicate` describes what it did. */
   add(kind: AnomalyKind, observer: Operation, predicate: () => string, count: number = 1): void {
     const explain = (): string => `${this.describe(observer)} ${predicate()}`;
-    this.#count(kind, observer.f, explain, count, this.#followsLeaderKill?.(observer));
+    this.#countViolation(kind, observer.f, explain, count, this.#followsLeaderKill?.(observer));
   }
 
   /** Counts one violation that the search proved without naming an operation. */
   addForKey(kind: AnomalyKind, f: string | null, predicate: string): void {
     const subject = this.key === null ? 'the history' : `the history of ${this.key}`;
-    this.#count(kind, f, () => `${subject} ${predicate}`, 1);
+    this.#countViolation(kind, f, () => `${subject} ${predicate}`, 1);
   }
 
-  #count(
+  #countViolation(
     kind: AnomalyKind,
     f: string | null,
     explain: () => string,
@@ -107,7 +107,7 @@ export class KeyEvidence {
  * A classification rule. It records the violations that single operations prove and returns the
  * history without them, for the search for further violations.
  */
-export type Rule = (
+export type ClassificationRule = (
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ) => readonly Operation[];

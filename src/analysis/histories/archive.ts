@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import { formatSize } from '../../lib/size.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { readHead, openFile, openUnbufferedFile, type ByteSource } from './byte-source.ts';
+import { readLeadingBytes, openFile, openUnbufferedFile, type ByteSource } from './byte-source.ts';
 import type { ArchivePath } from './find-history.ts';
 import { detectArchiveKind, archiveError } from './compression.ts';
 import { findEtcdReportDirectory } from './run-names.ts';
@@ -27,10 +27,10 @@ const UNPACKED_BYTES_MAX = 8 * 2 ** 30;
  * A higher compression ratio indicates a zip bomb: text compresses at most 100:1. Files of zeros
  * compress better, so the first GiB is allowed at any ratio.
  */
-const RATIO_MAX = 500;
+const COMPRESSION_RATIO_MAX = 500;
 const ANY_RATIO_BYTES_MAX = 2 ** 30;
-const FILES_MAX = 200_000;
-const FIX_EXTRACT = 'extract the archive and pass the history file';
+const ARCHIVE_FILES_MAX = 200_000;
+const EXTRACT_ARCHIVE_HINT = 'extract the archive and pass the history file';
 
 /**
  * Streams the files of an archive without writing to disk.
@@ -39,12 +39,12 @@ const FIX_EXTRACT = 'extract the archive and pass the history file';
  */
 export async function* iterateArchive(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   let count = 0;
-  const files = (await isZip(archive)) ? zipFiles(archive) : tarFiles(archive);
+  const files = (await isZip(archive)) ? iterateZipFiles(archive) : iterateTarFiles(archive);
   for await (const file of withUserErrors(archive, files)) {
-    if (++count > FILES_MAX) {
-      throw archiveError(`${archive} contains more than ${FILES_MAX} files`, {
+    if (++count > ARCHIVE_FILES_MAX) {
+      throw archiveError(`${archive} contains more than ${ARCHIVE_FILES_MAX} files`, {
         why: 'Gong does not search archives with that many files',
-        fix: FIX_EXTRACT,
+        fix: EXTRACT_ARCHIVE_HINT,
       });
     }
     yield { ...file, read: () => withUserErrors(archive, file.read()) };
@@ -69,7 +69,7 @@ async function* withUserErrors<T>(
 }
 
 /** Streams one archived file or, for an etcd robustness report, the files of all its clients. */
-export async function* readArchived({
+export async function* readArchivedFile({
   archive,
   inner,
 }: ArchivePath): AsyncGenerator<Uint8Array, void, void> {
@@ -89,7 +89,7 @@ export async function* readArchived({
 
 async function isZip(archive: string): Promise<boolean> {
   await using source = await openFile(archive);
-  return detectArchiveKind(await readHead(source)) === 'zip';
+  return detectArchiveKind(await readLeadingBytes(source)) === 'zip';
 }
 
 /** Normalizes the path of an entry. Throws GONG-E274 if the path leaves the archive. */
@@ -104,15 +104,18 @@ function normalizeEntryPath(archive: string, name: string): string {
 }
 
 /** Throws GONG-E274 if the unpacked size or the compression ratio exceeds its limit. */
-function requireSize(archive: string, unpacked: number, packed: number): void {
-  if (unpacked <= Math.min(UNPACKED_BYTES_MAX, ANY_RATIO_BYTES_MAX + RATIO_MAX * packed)) return;
+function enforceUnpackLimits(archive: string, unpacked: number, packed: number): void {
+  if (
+    unpacked <= Math.min(UNPACKED_BYTES_MAX, ANY_RATIO_BYTES_MAX + COMPRESSION_RATIO_MAX * packed)
+  )
+    return;
   throw archiveError(`${archive} unpacks to more than ${formatSize(unpacked - 1)}`, {
     why: `this exceeds the size limit for ${formatSize(packed)} of compressed data`,
-    fix: FIX_EXTRACT,
+    fix: EXTRACT_ARCHIVE_HINT,
   });
 }
 
-async function* zipFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
+async function* iterateZipFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   const { getFileNameLowLevel, openPromise } = await import('yauzl');
   // With its defaults, yauzl stops at the first invalid name and closes the file while entries are
   // still read.
@@ -130,16 +133,16 @@ async function* zipFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
           if (entry.isEncrypted()) {
             throw archiveError(`${archive} is encrypted`, {
               why: 'Gong cannot read password-protected archives',
-              fix: FIX_EXTRACT,
+              fix: EXTRACT_ARCHIVE_HINT,
             });
           }
           if (!entry.canDecodeFileData()) {
             throw archiveError(`${name} in ${archive} uses an unsupported compression method`, {
               why: `its compression method is ${entry.compressionMethod}, expected 8 (deflate)`,
-              fix: FIX_EXTRACT,
+              fix: EXTRACT_ARCHIVE_HINT,
             });
           }
-          requireSize(archive, entry.uncompressedSize, entry.compressedSize);
+          enforceUnpackLimits(archive, entry.uncompressedSize, entry.compressedSize);
           let crc = 0;
           for await (const chunk of await zip.openReadStreamPromise(entry)) {
             crc = crc32(chunk as Buffer, crc);
@@ -154,7 +157,7 @@ async function* zipFiles(archive: string): AsyncGenerator<ArchivedFile, void, vo
   }
 }
 
-async function* tarFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
+async function* iterateTarFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   const { extract } = await import('tar-stream');
   await using source = await openUnbufferedFile(archive);
   const tar = extract();
@@ -198,7 +201,7 @@ async function* readLimitedChunks(
   let unpacked = 0;
   for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) {
     unpacked += chunk.length;
-    requireSize(archive, unpacked, source.position);
+    enforceUnpackLimits(archive, unpacked, source.position);
     yield chunk;
   }
 }

@@ -3,16 +3,16 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { pipeline, type Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { UserError } from '../../lib/user-error.ts';
-import { MAGIC_BYTES, createDecompressor } from './compression.ts';
+import { ARCHIVE_SNIFF_BYTES, createDecompressor } from './compression.ts';
 
 /** The number of leading bytes used to detect the format. Logs may start with unrelated lines. */
-export const HEAD_BYTES: number = 1 << 16;
+export const FORMAT_SNIFF_BYTES: number = 1 << 16;
 
 /**
  * A read of this size takes a few ms. Smaller chunks add overhead; larger ones block the event
  * loop.
  */
-const CHUNK_BYTES = 2 << 20;
+const READ_CHUNK_BYTES = 2 << 20;
 
 /** A stream of decompressed bytes from a file, a pipe or an archive. */
 export interface ByteSource extends AsyncDisposable {
@@ -44,7 +44,10 @@ export async function openFile(path: string): Promise<ByteSource> {
     throw error;
   }
   // Continue with the same handle: a device cannot be opened a second time.
-  return streamSource(file.createReadStream({ start: size === undefined ? undefined : 0 }), size);
+  return byteSourceFromStream(
+    file.createReadStream({ start: size === undefined ? undefined : 0 }),
+    size,
+  );
 }
 
 /**
@@ -53,12 +56,12 @@ export async function openFile(path: string): Promise<ByteSource> {
 async function openFifo(path: string): Promise<ByteSource> {
   const { Socket } = await import('node:net');
   const fd = await promisify(openDescriptor)(path, 'r');
-  return streamSource(new Socket({ fd, readable: true, writable: false }), undefined);
+  return byteSourceFromStream(new Socket({ fd, readable: true, writable: false }), undefined);
 }
 
 /** Like `openFile`, but every chunk has its own buffer. */
 export function openUnbufferedFile(path: string): Promise<ByteSource> {
-  return streamSource(createReadStream(path), undefined);
+  return byteSourceFromStream(createReadStream(path), undefined);
 }
 
 /** An uncompressed file that prefetches the next chunk while the caller uses the current one. */
@@ -67,8 +70,8 @@ class FileSource implements ByteSource {
   readonly isCompressed = false;
   position = 0;
   readonly #file: FileHandle;
-  #given = new Uint8Array(CHUNK_BYTES);
-  #ahead = new Uint8Array(CHUNK_BYTES);
+  #given = new Uint8Array(READ_CHUNK_BYTES);
+  #ahead = new Uint8Array(READ_CHUNK_BYTES);
   #reading: Promise<Uint8Array> | undefined;
 
   constructor(file: FileHandle, size: number) {
@@ -77,10 +80,10 @@ class FileSource implements ByteSource {
   }
 
   async next(): Promise<Uint8Array> {
-    const chunk = await (this.#reading ?? this.#read());
+    const chunk = await (this.#reading ?? this.#readNextChunk());
     [this.#given, this.#ahead] = [this.#ahead, this.#given];
     this.position += chunk.length;
-    this.#reading = chunk.length === 0 ? undefined : this.#read();
+    this.#reading = chunk.length === 0 ? undefined : this.#readNextChunk();
     // A caller that stops early never awaits this read, so its error must not count as unhandled.
     this.#reading?.catch(() => undefined);
     return chunk;
@@ -91,7 +94,7 @@ class FileSource implements ByteSource {
     await this.#file.close();
   }
 
-  async #read(): Promise<Uint8Array> {
+  async #readNextChunk(): Promise<Uint8Array> {
     const into = this.#ahead;
     const { bytesRead } = await this.#file.read(into, 0, into.length);
     return into.subarray(0, bytesRead);
@@ -99,7 +102,7 @@ class FileSource implements ByteSource {
 }
 
 /** @param size - the length of the stream in bytes, if known */
-export async function streamSource(
+export async function byteSourceFromStream(
   stream: Readable,
   size: number | undefined,
 ): Promise<ByteSource> {
@@ -150,9 +153,9 @@ export async function streamSource(
 }
 
 /** Reads at least `bytes` leading bytes of a source, or the entire source if it is shorter. */
-export async function readHead(
+export async function readLeadingBytes(
   source: Pick<ByteSource, 'next'>,
-  bytes: number = MAGIC_BYTES,
+  bytes: number = ARCHIVE_SNIFF_BYTES,
 ): Promise<Uint8Array> {
   let head = await source.next();
   if (head.length >= bytes) return head;

@@ -2,9 +2,9 @@ import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { UserError } from '../../lib/user-error.ts';
 
 /** The number of leading bytes needed to detect an archive format: one tar header. */
-export const MAGIC_BYTES = 512;
+export const ARCHIVE_SNIFF_BYTES = 512;
 
-const ZSTANDARD = 0xfd2fb528;
+const ZSTD_MAGIC_NUMBER = 0xfd2fb528;
 /** The magic number of a Zstandard skippable frame, as `pzstd` writes. The low 4 bits may vary. */
 const ZSTD_SKIPPABLE_MAGIC = 0x184d2a50;
 
@@ -18,22 +18,22 @@ export function createDecompressor(head: Uint8Array): ReturnType<typeof createGu
   if (head[0] === 0x1f && head[1] === 0x8b) return createGunzip(options);
   if (head.length < 4) return undefined;
   const magic = new DataView(head.buffer, head.byteOffset).getUint32(0, true);
-  const isZstandard = magic === ZSTANDARD || (magic & ~0xf) >>> 0 === ZSTD_SKIPPABLE_MAGIC;
+  const isZstandard = magic === ZSTD_MAGIC_NUMBER || (magic & ~0xf) >>> 0 === ZSTD_SKIPPABLE_MAGIC;
   return isZstandard
     ? createZstdDecompress({ ...options, rejectGarbageAfterEnd: true })
     : undefined;
 }
 
 /** The magic string `ustar` in hexadecimal, found in every tar header (POSIX, pax). */
-const USTAR = '7573746172';
+const TAR_MAGIC_HEX = '7573746172';
 
 /** Detects a supported archive format from the first decompressed bytes. */
 export function detectArchiveKind(head: Uint8Array): 'zip' | 'tar' | undefined {
   // The zip signatures of a file entry, an empty archive and a split archive (APPNOTE 4.3).
-  if (/^504b(?:0304|0506|0708)/.test(hex(head, 0, 4))) return 'zip';
+  if (/^504b(?:0304|0506|0708)/.test(bytesToHex(head, 0, 4))) return 'zip';
   // A tar archive without files consists of zeros.
-  const isEmpty = head.length >= MAGIC_BYTES && head.every((byte) => byte === 0);
-  return isEmpty || hex(head, 257, 262) === USTAR ? 'tar' : undefined;
+  const isEmpty = head.length >= ARCHIVE_SNIFF_BYTES && head.every((byte) => byte === 0);
+  return isEmpty || bytesToHex(head, 257, 262) === TAR_MAGIC_HEX ? 'tar' : undefined;
 }
 
 /** Unsupported compression formats, each with the command that decompresses it. */
@@ -48,7 +48,7 @@ const UNSUPPORTED_FORMATS: readonly (readonly [magic: RegExp, name: string, comm
 
 /** Throws GONG-E274 for an unsupported compression format, a nested archive or a piped archive. */
 export function rejectUnsupportedFormat(path: string, head: Uint8Array, isArchived: boolean): void {
-  const start = hex(head, 0, 10);
+  const start = bytesToHex(head, 0, 10);
   const other = UNSUPPORTED_FORMATS.find(([magic]) => magic.test(start));
   if (other !== undefined) {
     const [, name, command] = other;
@@ -57,7 +57,7 @@ export function rejectUnsupportedFormat(path: string, head: Uint8Array, isArchiv
       fix: `decompress the file first: ${command} FILE | gong check -`,
     });
   }
-  if (detectArchiveKind(head.subarray(0, MAGIC_BYTES)) === undefined) return;
+  if (detectArchiveKind(head.subarray(0, ARCHIVE_SNIFF_BYTES)) === undefined) return;
   if (isArchived) {
     throw archiveError(`${path} is a nested archive`, {
       why: 'Gong does not read archives inside other archives',
@@ -81,6 +81,6 @@ export function archiveError(
   return new UserError({ kind: 'usage', code: 'GONG-E274', what, ...more });
 }
 
-function hex(bytes: Uint8Array, start: number, end: number): string {
+function bytesToHex(bytes: Uint8Array, start: number, end: number): string {
   return Buffer.from(bytes.subarray(start, end)).toString('hex');
 }

@@ -10,9 +10,9 @@ import {
   type HistoryEvent,
   type ReadError,
 } from '../../../checker/index.ts';
-import { isStrict } from '../../../checker/internal.ts';
-import { hasElleWrites } from '../../../checker/startup.ts';
-import { HEAD_BYTES, readHead } from './byte-source.ts';
+import { canUseStrictReader } from '../../../checker/internal.ts';
+import { usesElleWriteNotation } from '../../../checker/startup.ts';
+import { FORMAT_SNIFF_BYTES, readLeadingBytes } from './byte-source.ts';
 import {
   resolveNilMeaning,
   malformedHistoryError,
@@ -20,7 +20,7 @@ import {
   decodeHead,
   type HistoryReadSettings,
 } from './read.ts';
-import { openSource, toReadError } from './source.ts';
+import { openHistorySource, toReadError } from './source.ts';
 
 /** The information that is available only after the complete history has been read. */
 export interface EventStreamSummary {
@@ -29,7 +29,7 @@ export interface EventStreamSummary {
 }
 
 /** Decodes the bytes of a history into events. A decoder may buffer events between calls. */
-interface Decoder {
+interface HistoryEventDecoder {
   push(chunk: Uint8Array): readonly HistoryEvent[];
   end(): readonly HistoryEvent[];
   readonly remarks: readonly string[];
@@ -47,14 +47,15 @@ export async function* streamHistoryEvents(
   reading: HistoryReadSettings = {},
 ): AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void> {
   try {
-    await using source = await openSource(path);
-    const head = await readHead(source, HEAD_BYTES);
+    await using source = await openHistorySource(path);
+    const head = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
     const text = decodeHead(head);
     // In Elle histories, a read of nil means that the key was absent.
-    const isElle = hasElleWrites(text) && resolveNilMeaning(path, text, reading) === 'unknown';
+    const isElle =
+      usesElleWriteNotation(text) && resolveNilMeaning(path, text, reading) === 'unknown';
     const chosen: HistoryReadSettings = isElle ? { nil: 'absent', ...reading } : reading;
     const { format, options, afterwards } = resolveReadOptions(path, text, chosen);
-    const isNative = format === 'jsonl' && isStrict(options);
+    const isNative = format === 'jsonl' && canUseStrictReader(options);
     const decoder = isNative
       ? new NativeEventDecoder(path)
       : new ForeignEventDecoder(path, { format, ...options });
@@ -81,7 +82,7 @@ function makePairingValidator(): Matching<undefined> {
   });
 }
 
-class NativeEventDecoder implements Decoder {
+class NativeEventDecoder implements HistoryEventDecoder {
   readonly remarks = [];
   readonly #path: string;
   readonly #reader = new JsonlReader();
@@ -93,18 +94,18 @@ class NativeEventDecoder implements Decoder {
 
   push(chunk: Uint8Array): readonly HistoryEvent[] {
     const { events, error } = this.#reader.push(chunk);
-    this.#check(events);
+    this.#validateEventPairing(events);
     if (error !== undefined) throw malformedHistoryError(this.#path, { type: 'line', ...error });
     return events;
   }
 
   end(): readonly HistoryEvent[] {
     const { events } = this.#reader.end();
-    this.#check(events);
+    this.#validateEventPairing(events);
     return events;
   }
 
-  #check(events: readonly HistoryEvent[]): void {
+  #validateEventPairing(events: readonly HistoryEvent[]): void {
     for (const event of events) {
       const error = this.#matching.add(event);
       if (error !== undefined)
@@ -117,7 +118,7 @@ const SPLIT_CLIENTS_NOTE =
   'a client gets a new process number after an info event and wherever its operations overlap ' +
   'or touch in time; check session guarantees on the original file';
 
-class ForeignEventDecoder implements Decoder {
+class ForeignEventDecoder implements HistoryEventDecoder {
   readonly #path: string;
   readonly #reader: ReturnType<typeof openHistory>;
   readonly #completions: Completions | undefined;
@@ -149,14 +150,14 @@ class ForeignEventDecoder implements Decoder {
   }
 
   push(chunk: Uint8Array): readonly HistoryEvent[] {
-    return this.#taken(this.#reader.push(chunk), false);
+    return this.#takeDecodedEvents(this.#reader.push(chunk), false);
   }
 
   end(): readonly HistoryEvent[] {
-    return this.#taken(this.#reader.end(), true);
+    return this.#takeDecodedEvents(this.#reader.end(), true);
   }
 
-  #taken(error: ReadError | undefined, isAll: boolean): readonly HistoryEvent[] {
+  #takeDecodedEvents(error: ReadError | undefined, isAll: boolean): readonly HistoryEvent[] {
     if (error !== undefined) {
       throw malformedHistoryError(this.#path, {
         ...error,

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import { detectFormat, openHistory, PlainText, type FormatName } from '../../../checker/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { iterateArchive, type ArchivedFile } from './archive.ts';
-import { streamSource } from './byte-source.ts';
+import { byteSourceFromStream } from './byte-source.ts';
 import {
   singleClientError,
   severalHistoriesError,
@@ -21,7 +21,7 @@ import {
 } from './run-names.ts';
 
 /** The number of leading bytes that are inspected to decide whether a file is a history. */
-const HEAD_BYTES = 1 << 16;
+const HISTORY_SNIFF_BYTES = 1 << 16;
 
 interface ArchiveListing {
   readonly names: ReadonlySet<string>;
@@ -38,7 +38,10 @@ interface ArchiveListing {
  * @throws UserError GONG-E272 (several histories), GONG-E273 (none), GONG-E274 (unreadable archive)
  *   or GONG-E110 (the file of one client of an etcd report)
  */
-export async function findArchived({ archive, inner }: ArchivePath): Promise<HistoryLocation> {
+export async function findHistoryInArchive({
+  archive,
+  inner,
+}: ArchivePath): Promise<HistoryLocation> {
   const listing = await listArchive(archive);
   const named = (name: string): string => `${archive}:${name}`;
   const found = (name: string): HistoryLocation => {
@@ -66,7 +69,7 @@ export async function findArchived({ archive, inner }: ArchivePath): Promise<His
   }
   const { runs, standalone } = findHistoriesByName(names);
   const read = standalone.filter((name) => listing.readable.has(name));
-  const histories = dropCopies([...runs, ...read], listing.checksums);
+  const histories = dropDuplicateFiles([...runs, ...read], listing.checksums);
   // A lone file is returned even if it does not look like a history, so that its reader reports
   // why.
   const [first, ...others] =
@@ -94,7 +97,7 @@ async function listArchive(archive: string): Promise<ArchiveListing> {
     }
     names.add(file.name);
     if (!mayBeHistory(file.name)) continue;
-    const { head, isComplete, sum } = await probeFile(file);
+    const { head, isComplete, sum } = await readHeadAndChecksum(file);
     checksums.set(file.name, sum);
     if (await beginsWithOperations(head, isComplete)) readable.add(file.name);
   }
@@ -102,7 +105,7 @@ async function listArchive(archive: string): Promise<ArchiveListing> {
 }
 
 /** Reads the first bytes of an archived file and determines the checksum of the entire file. */
-async function probeFile(
+async function readHeadAndChecksum(
   file: ArchivedFile,
 ): Promise<{ readonly head: Uint8Array; readonly isComplete: boolean; readonly sum: number }> {
   const chunks: Uint8Array[] = [];
@@ -110,7 +113,7 @@ async function probeFile(
   let sum = 0;
   let isComplete = true;
   for await (const chunk of file.read()) {
-    if (length < HEAD_BYTES) chunks.push(chunk);
+    if (length < HISTORY_SNIFF_BYTES) chunks.push(chunk);
     else isComplete = false;
     if (!isComplete && file.crc !== undefined) break;
     length += chunk.length;
@@ -140,7 +143,7 @@ function hasOperations(format: FormatName, bytes: Uint8Array, isComplete: boolea
 async function decompressHead(head: Uint8Array): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   try {
-    await using source = await streamSource(Readable.from([head]), undefined);
+    await using source = await byteSourceFromStream(Readable.from([head]), undefined);
     for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) {
       chunks.push(chunk);
     }
@@ -163,7 +166,10 @@ function resolveLinks(name: string, links: ReadonlyMap<string, string>): string 
 }
 
 /** Drops duplicate files, keeping the original. Many archivers store links as copies. */
-function dropCopies(names: readonly string[], checksums: ReadonlyMap<string, number>): string[] {
+function dropDuplicateFiles(
+  names: readonly string[],
+  checksums: ReadonlyMap<string, number>,
+): string[] {
   const isLinked = (name: string): boolean => /(?:^|\/)(?:latest|current)\//.test(name);
   const seen = new Set<number>();
   return names
@@ -179,12 +185,12 @@ function dropCopies(names: readonly string[], checksums: ReadonlyMap<string, num
 
 /** The maximum number of files listed in an error message. */
 const LISTED_FILES_MAX = 5;
-const ARCHIVES = /\.(?:zip|7z|rar|tar|tgz|tar\.\w+)$/i;
-const SPREADSHEETS = /^(?:xl\/workbook\.\w+|content\.xml)$/;
+const ARCHIVE_NAME_PATTERN = /\.(?:zip|7z|rar|tar|tgz|tar\.\w+)$/i;
+const SPREADSHEET_PART_PATTERN = /^(?:xl\/workbook\.\w+|content\.xml)$/;
 
 function noHistoryError(archive: string, inner: string, names: readonly string[]): UserError {
   const exists = inner === '.' || names.some((name) => name.startsWith(`${inner}/`));
-  const nested = names.find((name) => ARCHIVES.test(name));
+  const nested = names.find((name) => ARCHIVE_NAME_PATTERN.test(name));
   const error = (what: string, why: string, fix: string): UserError =>
     new UserError({ kind: 'usage', code: 'GONG-E273', what, why, fix });
   if (names.length === 0) {
@@ -195,14 +201,14 @@ function noHistoryError(archive: string, inner: string, names: readonly string[]
     );
   }
   if (!exists) {
-    const why = `the archive contains ${formatNames(names)}`;
+    const why = `the archive contains ${formatFileNames(names)}`;
     return error(
       `${archive} does not contain ${inner}`,
       why,
       `pass ${archive} alone to list the histories in it`,
     );
   }
-  if (names.some((name) => SPREADSHEETS.test(name))) {
+  if (names.some((name) => SPREADSHEET_PART_PATTERN.test(name))) {
     const why = 'the file is a spreadsheet, which Gong cannot read';
     return error(
       `${archive} is not a history`,
@@ -221,13 +227,13 @@ function noHistoryError(archive: string, inner: string, names: readonly string[]
   return error(
     `no history in ${archive}`,
     'expected history.edn, history.jsonl or another file that starts with operations; found ' +
-      `${formatNames(names)}`,
+      `${formatFileNames(names)}`,
     `name the history file, as in '${archive}:${names[0] ?? ''}'; gong explain-format lists ` +
       'the supported formats',
   );
 }
 
-function formatNames(names: readonly string[]): string {
+function formatFileNames(names: readonly string[]): string {
   const more = names.length - LISTED_FILES_MAX;
   return names.slice(0, LISTED_FILES_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }

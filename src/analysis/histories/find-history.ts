@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, statSync, type Dirent } from 'node:fs';
 import path from 'node:path';
 import { UserError } from '../../lib/user-error.ts';
-import { readHead, openFile, toReadError } from './byte-source.ts';
-import { detectArchiveKind, MAGIC_BYTES } from './compression.ts';
+import { readLeadingBytes, openFile, toReadError } from './byte-source.ts';
+import { detectArchiveKind, ARCHIVE_SNIFF_BYTES } from './compression.ts';
 import { selectHistoryFile } from './run-names.ts';
 
 export const STANDARD_INPUT = '-';
@@ -27,11 +27,11 @@ export interface ArchivePath {
 /** The maximum number of histories listed in an error message. */
 const LISTED_HISTORIES_MAX = 10;
 /** Limits on the search of a large directory. Test names may contain slashes, hence the depth. */
-const DEPTH_MAX = 5;
-const DIRECTORIES_MAX = 10_000;
+const SEARCH_DEPTH_MAX = 5;
+const SEARCHED_DIRECTORIES_MAX = 10_000;
 /** The name of the link to the most recent run, in both Jepsen and Gong. */
-const LATEST = 'latest';
-const MANIFEST = 'manifest.json';
+const LATEST_RUN_LINK_NAME = 'latest';
+const MANIFEST_FILE_NAME = 'manifest.json';
 const GONG_HISTORY_FILE = 'history.jsonl';
 
 /**
@@ -60,7 +60,7 @@ async function resolveHistoryPath(name: string): Promise<HistoryLocation> {
   const archived =
     stats === undefined ? await parseArchivePath(name) : { archive: name, inner: '.' };
   if (archived === undefined) return { path: name };
-  const { findArchived } = await import('./find-archived.ts');
+  const { findHistoryInArchive: findArchived } = await import('./find-archived.ts');
   return findArchived(archived);
 }
 
@@ -80,7 +80,10 @@ export async function parseArchivePath(name: string): Promise<ArchivePath | unde
 async function isArchive(file: string): Promise<boolean> {
   try {
     await using source = await openFile(file);
-    return detectArchiveKind((await readHead(source)).subarray(0, MAGIC_BYTES)) !== undefined;
+    return (
+      detectArchiveKind((await readLeadingBytes(source)).subarray(0, ARCHIVE_SNIFF_BYTES)) !==
+      undefined
+    );
   } catch {
     return false;
   }
@@ -103,7 +106,7 @@ function findInDirectory(directory: string): HistoryLocation {
   const its = first === undefined ? undefined : findRunHistory(first);
   if (its === undefined) throw noHistoryError(directory);
   if (others.length === 0) return its;
-  const latest = path.join(directory, LATEST);
+  const latest = path.join(directory, LATEST_RUN_LINK_NAME);
   throw severalHistoriesError(directory, runs, existsSync(latest) ? latest : runs.at(-1));
 }
 
@@ -115,12 +118,12 @@ function findRunHistory(directory: string): HistoryLocation | undefined {
   const known =
     selectHistoryFile(names) ??
     names.find((name) => /^(?:operations\.json|test\.jepsen)$/.test(name));
-  const isGongRun = names.includes(MANIFEST);
+  const isGongRun = names.includes(MANIFEST_FILE_NAME);
   const history = known ?? (isGongRun ? GONG_HISTORY_FILE : undefined);
   if (history === undefined) return undefined;
   const manifest =
     isGongRun && history.toLowerCase().startsWith(GONG_HISTORY_FILE)
-      ? path.join(directory, MANIFEST)
+      ? path.join(directory, MANIFEST_FILE_NAME)
       : undefined;
   return { path: path.join(directory, history), manifest };
 }
@@ -129,16 +132,16 @@ function findRunHistory(directory: string): HistoryLocation | undefined {
 function listRunDirectories(directory: string): readonly string[] {
   const runs: string[] = [];
   let level = [directory];
-  let left = DIRECTORIES_MAX;
-  for (let depth = 0; depth < DEPTH_MAX && level.length > 0 && left > 0; depth++) {
+  let left = SEARCHED_DIRECTORIES_MAX;
+  for (let depth = 0; depth < SEARCH_DEPTH_MAX && level.length > 0 && left > 0; depth++) {
     const below = level.flatMap((each) =>
-      listEntries(each)
+      listDirectoryEntries(each)
         .filter((entry) => entry.isDirectory() && !/^(?:\.|node_modules$)/.test(entry.name))
         .map(({ name }) => path.join(each, name)),
     );
     level = [];
     for (const each of below.slice(0, left)) {
-      if (isRun(each)) runs.push(each);
+      if (isRunDirectory(each)) runs.push(each);
       else level.push(each);
     }
     left -= below.length;
@@ -146,15 +149,15 @@ function listRunDirectories(directory: string): readonly string[] {
   return runs.toSorted();
 }
 
-function isRun(directory: string): boolean {
+function isRunDirectory(directory: string): boolean {
   return (
-    selectHistoryFile(listEntries(directory).map(({ name }) => name)) !== undefined ||
+    selectHistoryFile(listDirectoryEntries(directory).map(({ name }) => name)) !== undefined ||
     listEtcdClientFiles(directory).length > 0
   );
 }
 
 /** Lists a directory. Returns no entries if it cannot be read. */
-function listEntries(directory: string): readonly Dirent[] {
+function listDirectoryEntries(directory: string): readonly Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true });
   } catch {

@@ -2,8 +2,8 @@ import { statSync } from 'node:fs';
 import { mayHaveTransactions } from '../../../checker/startup.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { HEAD_BYTES, readHead, type ByteSource } from './byte-source.ts';
-import { openSource, STANDARD_INPUT, toReadError } from './source.ts';
+import { FORMAT_SNIFF_BYTES, readLeadingBytes, type ByteSource } from './byte-source.ts';
+import { openHistorySource, STANDARD_INPUT, toReadError } from './source.ts';
 
 /** The limit for buffering a pipe whose first bytes show no transactions. */
 const PIPE_BUFFER_BYTES_MAX = 16 << 20;
@@ -32,7 +32,7 @@ export class HistoryInput implements AsyncDisposable {
     onWait: ((waitedNs: number) => void) | undefined,
   ) {
     this.path = path;
-    this.head = new TextDecoder().decode(head.subarray(0, HEAD_BYTES));
+    this.head = new TextDecoder().decode(head.subarray(0, FORMAT_SNIFF_BYTES));
     this.mayHaveTransactions = mayHaveTransactions(this.head);
     this.#source = source;
     this.#isPipe = isPipe(path);
@@ -42,15 +42,20 @@ export class HistoryInput implements AsyncDisposable {
 
   /**
    * @param onWait - receives the time spent waiting for the writer of a pipe
-   * @throws UserError like `openSource`; GONG-E101 if the file cannot be read
+   * @throws UserError like `openHistorySource`; GONG-E101 if the file cannot be read
    */
   static async open(path: string, onWait?: (waitedNs: number) => void): Promise<HistoryInput> {
     const begin = performance.now();
     let source: ByteSource | undefined;
     try {
-      source = await openSource(path);
-      const input = new HistoryInput(path, source, await readHead(source, HEAD_BYTES), onWait);
-      input.#waited(begin);
+      source = await openHistorySource(path);
+      const input = new HistoryInput(
+        path,
+        source,
+        await readLeadingBytes(source, FORMAT_SNIFF_BYTES),
+        onWait,
+      );
+      input.#reportPipeWaitTime(begin);
       return input;
     } catch (cause) {
       await source?.[Symbol.asyncDispose]();
@@ -67,7 +72,7 @@ export class HistoryInput implements AsyncDisposable {
     const copied = this.#chunks;
     if (copied === undefined) {
       if (this.#isPipe) throw cannotRewindError(this.path);
-      return openSource(this.path);
+      return openHistorySource(this.path);
     }
     const source = this.#source;
     let next = 0;
@@ -77,7 +82,7 @@ export class HistoryInput implements AsyncDisposable {
       get position() {
         return source.position;
       },
-      next: async () => copied[next++] ?? this.#next(),
+      next: async () => copied[next++] ?? this.#readNextChunk(),
       [Symbol.asyncDispose]: () => Promise.resolve(),
     };
   }
@@ -90,10 +95,10 @@ export class HistoryInput implements AsyncDisposable {
     else await closed;
   }
 
-  async #next(): Promise<Uint8Array> {
+  async #readNextChunk(): Promise<Uint8Array> {
     const begin = performance.now();
     const chunk = await this.#source.next();
-    this.#waited(begin);
+    this.#reportPipeWaitTime(begin);
     if (chunk.length === 0) return chunk;
     this.#bytes += chunk.length;
     const isCopied =
@@ -103,7 +108,7 @@ export class HistoryInput implements AsyncDisposable {
     return chunk;
   }
 
-  #waited(sinceMs: number): void {
+  #reportPipeWaitTime(sinceMs: number): void {
     if (this.#isPipe) this.#onWait?.((performance.now() - sinceMs) * MILLISECOND);
   }
 }

@@ -12,12 +12,12 @@ import {
   type ReadHistory,
   type ReadHistoryOptions,
   type HistoryReadSettings,
-  readInput,
-  type RepeatableHistory,
+  readHistoryWithFallback,
+  type HistoryWithReadSettings,
 } from './read.ts';
 
 /** One history, which may consist of the logs of several clients. */
-export interface MergedHistory extends Pick<RepeatableHistory, 'shape' | 'reading'> {
+export interface MergedHistory extends Pick<HistoryWithReadSettings, 'shape' | 'reading'> {
   /** Whether any event has a key. */
   readonly hasKeys: boolean;
   /**
@@ -28,17 +28,17 @@ export interface MergedHistory extends Pick<RepeatableHistory, 'shape' | 'readin
   ordered(slackNs: number): ReadHistory;
 }
 
-interface Log {
+interface ClientLog {
   readonly input: HistoryInput;
   readonly name: string;
-  readonly history: RepeatableHistory;
+  readonly history: HistoryWithReadSettings;
 }
 
-interface TimedLog extends Log {
+interface ClientLogWithClock extends ClientLog {
   readonly clock: NonNullable<ReadHistory['clock']>;
 }
 
-type Options = Omit<ReadHistoryOptions, 'source'>;
+type LogReadOptions = Omit<ReadHistoryOptions, 'source'>;
 
 /**
  * Reads one file, or the logs of several clients whose clocks are assumed to be synchronized.
@@ -49,7 +49,7 @@ type Options = Omit<ReadHistoryOptions, 'source'>;
 export async function readLogs(
   inputs: readonly HistoryInput[],
   isByTime: boolean,
-  options: Options,
+  options: LogReadOptions,
 ): Promise<MergedHistory> {
   const logs = await readWithCommonShape(inputs, options);
   const first = defined(logs[0], 'a history has a file').history;
@@ -58,7 +58,8 @@ export async function readLogs(
   const active = logs.filter(({ history }) => history.events > 0);
   if (!isByTime || active.length === 0)
     return { shape: first.shape, reading, hasKeys, ordered: () => first };
-  const some = (flag: keyof Shape): boolean => logs.some(({ history }) => history.shape?.[flag]);
+  const some = (flag: keyof HistoryShape): boolean =>
+    logs.some(({ history }) => history.shape?.[flag]);
   // Most isolation levels ignore real time, so transaction logs can be merged without timestamps.
   const isUntimed =
     some('hasCompletionsOnly') ||
@@ -72,11 +73,11 @@ export async function readLogs(
   return { shape, reading, hasKeys, ordered: mergeLogs(timed ?? active, shape) };
 }
 
-type Shape = NonNullable<ReadHistory['shape']>;
+type HistoryShape = NonNullable<ReadHistory['shape']>;
 
 function mergeLogs(
-  logs: readonly (Log & Partial<TimedLog>)[],
-  shape: Shape,
+  logs: readonly (ClientLog & Partial<ClientLogWithClock>)[],
+  shape: HistoryShape,
 ): MergedHistory['ordered'] {
   const zeros = logs.map(({ clock }) => clock?.zeroNs ?? 0n);
   const first = zeros.reduce((a, b) => (b < a ? b : a));
@@ -116,7 +117,7 @@ function mergeLogs(
 
 /** Returns the file and line of the event at `position` in the concatenation of all logs. */
 function locateEvent(
-  logs: readonly Log[],
+  logs: readonly ClientLog[],
   position: number,
 ): { readonly path: string; readonly line: number } {
   let before = 0;
@@ -130,10 +131,10 @@ function locateEvent(
 
 function readLog(
   input: HistoryInput,
-  options: Options,
+  options: LogReadOptions,
   more: HistoryReadSettings,
-): Promise<RepeatableHistory> {
-  return readInput(input, { ...options, reading: { ...options.reading, ...more } });
+): Promise<HistoryWithReadSettings> {
+  return readHistoryWithFallback(input, { ...options, reading: { ...options.reading, ...more } });
 }
 
 /**
@@ -142,10 +143,10 @@ function readLog(
  */
 async function readWithCommonShape(
   inputs: readonly HistoryInput[],
-  options: Options,
-): Promise<readonly Log[]> {
+  options: LogReadOptions,
+): Promise<readonly ClientLog[]> {
   const names = shortenPaths(inputs.map(({ path }) => path));
-  const logs: Log[] = [];
+  const logs: ClientLog[] = [];
   for (const [i, input] of inputs.entries()) {
     logs.push({ input, name: names[i] ?? input.path, history: await readLog(input, options, {}) });
   }
@@ -157,8 +158,11 @@ async function readWithCommonShape(
   return logs;
 }
 
-async function alignClocks(read: readonly Log[], options: Options): Promise<readonly TimedLog[]> {
-  const timed = (log: Log): TimedLog => {
+async function alignClocks(
+  read: readonly ClientLog[],
+  options: LogReadOptions,
+): Promise<readonly ClientLogWithClock[]> {
+  const timed = (log: ClientLog): ClientLogWithClock => {
     const { clock } = log.history;
     if (clock === undefined) throw noTimestampsError(log.input.path);
     return { ...log, clock };
@@ -182,7 +186,10 @@ async function alignClocks(read: readonly Log[], options: Options): Promise<read
  * names, and may be too small without such hints. A log adopts the unit of another log if that
  * brings their time ranges closer together.
  */
-function correctTimeUnit(log: TimedLog, logs: readonly TimedLog[]): TimeUnit | undefined {
+function correctTimeUnit(
+  log: ClientLogWithClock,
+  logs: readonly ClientLogWithClock[],
+): TimeUnit | undefined {
   const { nsPerUnit, isTold } = log.clock;
   const others = logs.filter(({ clock }) => clock.nsPerUnit > nsPerUnit);
   const [other] = others;
@@ -196,7 +203,7 @@ function correctTimeUnit(log: TimedLog, logs: readonly TimedLog[]): TimeUnit | u
 }
 
 /** Returns the times of the log's first and last invocation, in nanoseconds on its own clock. */
-function findTimeRange({ clock, history }: TimedLog): readonly [number, number] {
+function findTimeRange({ clock, history }: ClientLogWithClock): readonly [number, number] {
   const { size, invokeTime } = history.columns;
   let [least, greatest] = [Infinity, -Infinity];
   for (let row = 0; row < size; row++) {
@@ -207,7 +214,7 @@ function findTimeRange({ clock, history }: TimedLog): readonly [number, number] 
 }
 
 /** Whether the log's clock counts from program start rather than from the Unix epoch. */
-function hasRelativeClock({ clock }: TimedLog): boolean {
+function hasRelativeClock({ clock }: ClientLogWithClock): boolean {
   return clock.zeroNs < YEAR_NS;
 }
 
@@ -229,7 +236,7 @@ function noTimestampsError(path: string): UserError {
   });
 }
 
-function incomparableClocksError(logs: readonly TimedLog[]): UserError {
+function incomparableClocksError(logs: readonly ClientLogWithClock[]): UserError {
   const late = logs.find((log) => !hasRelativeClock(log));
   const early = logs.find(hasRelativeClock);
   return new UserError({

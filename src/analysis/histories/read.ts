@@ -13,12 +13,12 @@ import {
   type ReadColumns,
   type ReadOptions,
 } from '../../../checker/linearizability.ts';
-import { isStrict, isStrictJsonl } from '../../../checker/internal.ts';
+import { canUseStrictReader, isStrictJsonl } from '../../../checker/internal.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { HEAD_BYTES, readHead } from './byte-source.ts';
+import { FORMAT_SNIFF_BYTES, readLeadingBytes } from './byte-source.ts';
 import { listEtcdClientFiles, singleClientError } from './find-history.ts';
 import type { HistoryInput } from './input.ts';
-import { openSource, toReadError, type ByteSource } from './source.ts';
+import { openHistorySource, toReadError, type ByteSource } from './source.ts';
 
 /** A history read from a file, stored in columns that worker threads can share. */
 export interface ReadHistory extends Omit<ReadColumns, 'torn'> {
@@ -62,7 +62,7 @@ export interface ReadHistoryOptions {
 }
 
 /** The magic string at the start of Jepsen's binary `test.jepsen` files. */
-const JEPSEN = 'JEPSEN';
+const JEPSEN_FILE_MAGIC = 'JEPSEN';
 
 /**
  * Reads a history in any supported format. The file may be compressed, growing or truncated.
@@ -79,9 +79,9 @@ export async function readHistory(
   let isWhole: boolean;
   let result: ColumnResult;
   try {
-    await using source = options.source ?? (await openSource(path));
+    await using source = options.source ?? (await openHistorySource(path));
     const { reader, head } = await openReader(path, source, options.reading);
-    isWhole = await readAll(path, { source, reader, head }, options);
+    isWhole = await feedSourceToReader(path, { source, reader, head }, options);
     result = guard(() => reader.finish(isWhole));
   } catch (cause) {
     throw toReadError(path, cause) ?? cause;
@@ -94,7 +94,7 @@ export async function readHistory(
 }
 
 /** A history with the read options that reproduce the same operations. */
-export interface RepeatableHistory extends ReadHistory {
+export interface HistoryWithReadSettings extends ReadHistory {
   readonly reading: HistoryReadSettings;
 }
 
@@ -103,12 +103,12 @@ export interface RepeatableHistory extends ReadHistory {
  * rejects a line, because other tools use Gong's fields less strictly. Missing lines remain an
  * error.
  */
-export async function readInput(
+export async function readHistoryWithFallback(
   input: Pick<HistoryInput, 'path' | 'head' | 'source'>,
   options: Omit<ReadHistoryOptions, 'source'>,
-): Promise<RepeatableHistory> {
+): Promise<HistoryWithReadSettings> {
   const { path, head } = input;
-  const read = async (reading: HistoryReadSettings): Promise<RepeatableHistory> => ({
+  const read = async (reading: HistoryReadSettings): Promise<HistoryWithReadSettings> => ({
     ...(await readHistory(path, { ...options, reading, source: await input.source() })),
     reading,
   });
@@ -119,7 +119,8 @@ export async function readInput(
     if (!(error instanceof MalformedHistoryError) || error.problem === 'index-mismatch')
       throw error;
     const { format, options: chosen } = resolveReadOptions(path, head, reading);
-    if (format !== 'jsonl' || reading.format !== undefined || !isStrict(chosen)) throw error;
+    if (format !== 'jsonl' || reading.format !== undefined || !canUseStrictReader(chosen))
+      throw error;
     return read({ ...reading, nil: 'absent' }).catch((second: unknown) => {
       throw second instanceof UserError ? error : second;
     });
@@ -132,7 +133,7 @@ async function openReader(
   source: ByteSource,
   reading: HistoryReadSettings = {},
 ): Promise<{ readonly reader: ColumnReader; readonly head: Uint8Array }> {
-  const head = await readHead(source, HEAD_BYTES);
+  const head = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
   const { format, options } = resolveReadOptions(path, decodeHead(head), reading);
   const bytesExpected = source.isCompressed ? 0 : (source.size ?? 0);
   return { reader: openColumns(format, options, { isShared: true, bytesExpected }), head };
@@ -172,7 +173,7 @@ export function resolveReadOptions(
   if (format !== 'jsonl') return { format, options, afterwards };
   const { isIndependent, isTransactional, ...others } = options;
   const isStated = isIndependent === true || isTransactional === true;
-  const isNative = !isStated && isStrict(others) && isStrictJsonl(head, options);
+  const isNative = !isStated && canUseStrictReader(others) && isStrictJsonl(head, options);
   return { format, options: isNative ? others : { nil: 'absent', ...options }, afterwards };
 }
 
@@ -195,7 +196,7 @@ function requireAllClients(path: string): void {
 }
 
 export function decodeHead(head: Uint8Array): string {
-  return new TextDecoder().decode(head.subarray(0, HEAD_BYTES));
+  return new TextDecoder().decode(head.subarray(0, FORMAT_SNIFF_BYTES));
 }
 
 function resolveFormat(path: string, text: string, { mapping }: HistoryReadSettings): FormatName {
@@ -203,9 +204,9 @@ function resolveFormat(path: string, text: string, { mapping }: HistoryReadSetti
   const format = detectFormat(text) ?? (/\.jsonl(?:\.\w+)?$/i.test(path) ? 'jsonl' : undefined);
   // Other Porcupine-based tests use etcd's field names; a field mapping marks such a file.
   if (format === 'etcd' && mapping !== undefined) return 'json';
-  if (format !== undefined && !text.startsWith(JEPSEN)) return format;
+  if (format !== undefined && !text.startsWith(JEPSEN_FILE_MAGIC)) return format;
   if (text.trim() === '') return 'jsonl';
-  const isJepsen = text.startsWith(JEPSEN);
+  const isJepsen = text.startsWith(JEPSEN_FILE_MAGIC);
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E108',
@@ -223,7 +224,7 @@ function resolveFormat(path: string, text: string, { mapping }: HistoryReadSetti
 }
 
 /** Feeds the source to the reader. Returns false if aborted before the end of the file. */
-async function readAll(
+async function feedSourceToReader(
   path: string,
   parts: { readonly source: ByteSource; readonly reader: ColumnReader; readonly head: Uint8Array },
   { signal, onRead }: ReadHistoryOptions,

@@ -1,7 +1,7 @@
 /** The names of a run's history file in order of preference: Gong's, then Jepsen's. */
-const RUN_FILES = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log'];
+const RUN_HISTORY_FILE_NAMES = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log'];
 const COMPRESSION_SUFFIXES = ['', '.gz', '.zst'];
-const OPERATIONS = 'operations.json';
+const OPERATIONS_FILE_NAME = 'operations.json';
 /** Directories that hold partial histories: one per key in Jepsen, one per failure in Gong. */
 const PARTIAL_HISTORY_DIRECTORIES = /(?:^|\/)(?:independent|failure)\//;
 const DERIVED_FILES = ['ops.csv', 'summary.csv', 'stale.csv', 'cluster.jsonl'];
@@ -10,7 +10,7 @@ const HISTORY_EXTENSIONS = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?:\.gz|\
 const MACOS_METADATA = /(?:^|\/)(?:__MACOSX\/|\._)/;
 
 /** The histories among the files of a directory or archive, as `/`-separated paths. */
-export interface Histories {
+export interface HistoryPaths {
   /**
    * The history file of each run; for an etcd robustness report, its directory (`.` for the root).
    */
@@ -20,7 +20,9 @@ export interface Histories {
 }
 
 export function selectHistoryFile(names: readonly string[]): string | undefined {
-  return RUN_FILES.flatMap((name) => COMPRESSION_SUFFIXES.map((ending) => name + ending))
+  return RUN_HISTORY_FILE_NAMES.flatMap((name) =>
+    COMPRESSION_SUFFIXES.map((ending) => name + ending),
+  )
     .map((known) =>
       names.includes(known) ? known : names.find((name) => name.toLowerCase() === known),
     )
@@ -38,7 +40,7 @@ export function findEtcdReportDirectory(path: string): string | undefined {
 }
 
 /** Finds histories by file name alone. */
-export function findHistoriesByName(files: readonly string[]): Histories {
+export function findHistoriesByName(files: readonly string[]): HistoryPaths {
   const directories = new Map<string, string[]>();
   for (const file of files.filter(
     (path) => mayBeHistory(path) && !PARTIAL_HISTORY_DIRECTORIES.test(path),
@@ -54,12 +56,12 @@ export function findHistoriesByName(files: readonly string[]): Histories {
     const prefix = directory === '.' ? '' : `${directory}/`;
     const history = selectHistoryFile(names);
     if (history !== undefined) runs.add(prefix + history);
-    const report = findEtcdReportDirectory(`${prefix}${OPERATIONS}`);
+    const report = findEtcdReportDirectory(`${prefix}${OPERATIONS_FILE_NAME}`);
     if (report !== undefined) {
-      if (names.includes(OPERATIONS)) runs.add(report);
+      if (names.includes(OPERATIONS_FILE_NAME)) runs.add(report);
       continue;
     }
-    const known = history === undefined ? [] : [...DERIVED_FILES, ...RUN_FILES];
+    const known = history === undefined ? [] : [...DERIVED_FILES, ...RUN_HISTORY_FILE_NAMES];
     standalone.push(
       ...names
         .filter(

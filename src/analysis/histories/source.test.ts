@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
-import { openSource, toReadError } from './source.ts';
+import { openHistorySource, toReadError } from './source.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-source-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -11,7 +11,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 async function read(bytes: Uint8Array): Promise<{ readonly text: string; readonly at: number }> {
   const file = join(directory, 'file');
   writeFileSync(file, bytes);
-  await using source = await openSource(file);
+  await using source = await openHistorySource(file);
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   let text = '';
   for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) {
@@ -108,7 +108,7 @@ test('closing a damaged file early causes no unhandled error', async () => {
   const file = join(directory, 'file');
   writeFileSync(file, Buffer.concat([gzipSync(TEXT), Buffer.from('something')]));
   {
-    await using source = await openSource(file);
+    await using source = await openHistorySource(file);
     expect((await source.next()).length).toBeGreaterThan(0);
   }
   await new Promise((resolve) => setImmediate(resolve));

@@ -3,7 +3,13 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { PlainText } from '../../../checker/startup.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { readHead, openFile, streamSource, toReadError, type ByteSource } from './byte-source.ts';
+import {
+  readLeadingBytes,
+  openFile,
+  byteSourceFromStream,
+  toReadError,
+  type ByteSource,
+} from './byte-source.ts';
 import {
   parseArchivePath,
   listEtcdClientFiles,
@@ -22,13 +28,13 @@ export type { ByteSource };
  * @throws a system error; UserError like `findHistory`; GONG-E271 (also from `next`) for invalid
  *   UTF-8; GONG-E274 for an unsupported compression format
  */
-export async function openSource(path: string): Promise<ByteSource> {
+export async function openHistorySource(path: string): Promise<ByteSource> {
   const isArchived = (await parseArchivePath(path)) !== undefined;
   // A path inside an archive is already resolved.
   const name = isArchived ? path : (await findHistory(path)).path;
-  const bytes = await openBytes(name);
+  const bytes = await openByteSource(name);
   try {
-    const head = await readHead(bytes);
+    const head = await readLeadingBytes(bytes);
     rejectUnsupportedFormat(name, head, (await parseArchivePath(name)) !== undefined);
     return new TextSource(name, bytes, head);
   } catch (error) {
@@ -37,22 +43,22 @@ export async function openSource(path: string): Promise<ByteSource> {
   }
 }
 
-async function openBytes(name: string): Promise<ByteSource> {
-  if (name === STANDARD_INPUT) return streamSource(process.stdin, undefined);
+async function openByteSource(name: string): Promise<ByteSource> {
+  if (name === STANDARD_INPUT) return byteSourceFromStream(process.stdin, undefined);
   const clientPaths = listEtcdClientFiles(name);
   if (clientPaths.length > 0)
-    return streamSource(Readable.from(concatenateFiles(clientPaths)), undefined);
+    return byteSourceFromStream(Readable.from(concatenateFiles(clientPaths)), undefined);
   const archived = await parseArchivePath(name);
   if (archived === undefined) return openFile(name);
-  const { readArchived } = await import('./archive.ts');
-  return streamSource(Readable.from(readArchived(archived)), undefined);
+  const { readArchivedFile: readArchived } = await import('./archive.ts');
+  return byteSourceFromStream(Readable.from(readArchived(archived)), undefined);
 }
 
 async function* concatenateFiles(files: readonly string[]): AsyncGenerator<Buffer, void, void> {
   for (const file of files) yield* createReadStream(file) as AsyncIterable<Buffer>;
 }
 
-const NEWLINE = 10;
+const NEWLINE_BYTE = 10;
 
 /** A source that validates its text as UTF-8. */
 class TextSource implements ByteSource {
@@ -93,7 +99,7 @@ class TextSource implements ByteSource {
       const bytes = this.#head ?? (await this.#bytes.next());
       this.#head = undefined;
       const text = bytes.length === 0 ? this.#text.end() : this.#text.push(bytes);
-      if (this.#isText) await this.#check(text);
+      if (this.#isText) await this.#validateUtf8(text);
       if (text.length > 0 || bytes.length === 0) return text;
     }
   }
@@ -103,7 +109,7 @@ class TextSource implements ByteSource {
   }
 
   /** Throws GONG-E271 if the text is not valid UTF-8. */
-  async #check(text: Uint8Array): Promise<void> {
+  async #validateUtf8(text: Uint8Array): Promise<void> {
     // A character truncated by the end of the file is accepted, because the last line may be torn.
     const begin = this.#cut.length === 0 ? 0 : findFirstCharacter(text);
     const seam = begin === 0 ? this.#cut : Buffer.concat([this.#cut, text.subarray(0, begin)]);
@@ -112,7 +118,7 @@ class TextSource implements ByteSource {
     } else {
       const end = Math.max(begin, findIncompleteCharacter(text));
       if (!isUtf8(seam) || !isUtf8(text.subarray(begin, end))) {
-        throw await this.#notText(Buffer.concat([this.#cut, text]));
+        throw await this.#invalidUtf8Error(Buffer.concat([this.#cut, text]));
       }
       this.#cut = new Uint8Array(text.subarray(end));
     }
@@ -121,12 +127,12 @@ class TextSource implements ByteSource {
   }
 
   /** @param text - the first chunk that is not valid UTF-8 */
-  async #notText(text: Buffer): Promise<UserError> {
+  async #invalidUtf8Error(text: Buffer): Promise<UserError> {
     const at = findInvalidByte(text);
     const before =
       this.#name === STANDARD_INPUT ? this.#lines : await countLinesBefore(this.#name, this.#given);
     const line = before + countLines(text.subarray(0, at)) + 1;
-    const begin = text.lastIndexOf(NEWLINE, at - 1) + 1;
+    const begin = text.lastIndexOf(NEWLINE_BYTE, at - 1) + 1;
     const left = at === 0 ? '' : text.toString('utf8', Math.max(begin, at - 20), at);
     const found = `0x${(text[at] ?? 0).toString(16).toUpperCase().padStart(2, '0')}`;
     return invalidUtf8Error(`${this.#name}:${line}`, found, left);
@@ -148,7 +154,7 @@ function invalidUtf8Error(location: string, byte: string, left: string): UserErr
 
 /** Counts the lines in the first `end` bytes of a file's text. */
 async function countLinesBefore(name: string, end: number): Promise<number> {
-  await using bytes = await openBytes(name);
+  await using bytes = await openByteSource(name);
   const text = new PlainText();
   let lines = 0;
   for (let left = end; left > 0;) {
@@ -165,7 +171,8 @@ function countLines(text: Uint8Array): number {
   // `indexOf` of a Buffer is twice as fast as that of a Uint8Array.
   const buffer = Buffer.from(text.buffer, text.byteOffset, text.length);
   let lines = 0;
-  for (let at = buffer.indexOf(NEWLINE); at >= 0; at = buffer.indexOf(NEWLINE, at + 1)) lines++;
+  for (let at = buffer.indexOf(NEWLINE_BYTE); at >= 0; at = buffer.indexOf(NEWLINE_BYTE, at + 1))
+    lines++;
   return lines;
 }
 
@@ -207,12 +214,12 @@ function findInvalidByte(text: Uint8Array): number {
 }
 
 /**
- * Reads an entire small text file, such as a run's manifest. Throws like `openSource`, or
+ * Reads an entire small text file, such as a run's manifest. Throws like `openHistorySource`, or
  * GONG-E101.
  */
 export async function readText(path: string): Promise<string> {
   try {
-    await using source = await openSource(path);
+    await using source = await openHistorySource(path);
     const decoder = new TextDecoder();
     let text = '';
     for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) {

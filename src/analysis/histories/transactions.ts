@@ -8,7 +8,7 @@ import type { HistoryInput } from './input.ts';
 import type { ReadHistory, ReadHistoryOptions } from './read.ts';
 import { toReadError } from './source.ts';
 
-export interface ReadTransactions {
+export interface TransactionReadResult {
   readonly history: RecordedTransactions;
   /** Whether the last event was truncated because its writer was interrupted. */
   readonly isTorn: boolean;
@@ -18,7 +18,7 @@ export interface ReadTransactions {
   readonly remarks: readonly string[];
 }
 
-type Options = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
+type TransactionReadOptions = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
 
 /**
  * Reads a file that is known to contain transactions, such as the history of a run.
@@ -27,8 +27,8 @@ type Options = Pick<ReadHistoryOptions, 'signal' | 'onRead'>;
  */
 export async function readTransactions(
   input: HistoryInput,
-  options: Options,
-): Promise<ReadTransactions> {
+  options: TransactionReadOptions,
+): Promise<TransactionReadResult> {
   const fast = await readTransactionsFast(input, options);
   if (fast !== undefined) return fast;
   const { readHistory } = await import('./read.ts');
@@ -42,8 +42,8 @@ export async function readTransactions(
 /** Reads transactions with the fast reader. Returns undefined if that reader declines the file. */
 export async function readTransactionsFast(
   input: HistoryInput,
-  { signal, onRead }: Options,
-): Promise<ReadTransactions | undefined> {
+  { signal, onRead }: TransactionReadOptions,
+): Promise<TransactionReadResult | undefined> {
   const reader = new FastTransactionReader();
   let isWhole = false;
   try {
@@ -66,7 +66,7 @@ export async function readTransactionsFast(
 export async function convertToTransactions(
   read: ReadHistory,
   guard: ReadHistoryOptions['guard'] = (work) => work(),
-): Promise<ReadTransactions | (TransactionError & { readonly hasLists: boolean })> {
+): Promise<TransactionReadResult | (TransactionError & { readonly hasLists: boolean })> {
   const { transactionsOf } = await import('../../../checker/index.ts');
   const history = guard(() => transactionsOf(read));
   const { isTorn, isWhole, remarks } = read;

@@ -1,17 +1,17 @@
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 
-export const BUDGET_NS: number = 60 * SECOND;
+export const DEFAULT_TIME_BUDGET_NS: number = 60 * SECOND;
 export const MEMORY_BYTES_MAX: number = 2 * 1024 ** 3;
 
 /** Reading time that is not charged to the budget, so that a tiny budget can read a small file. */
-const FREE_READ_NS = SECOND;
+const UNBUDGETED_READ_NS = SECOND;
 /** Memory allowed beyond the budget for modules, buffers and garbage. */
-const FREE_BYTES = 128 * 1024 ** 2;
+const MEMORY_OVERHEAD_BYTES = 128 * 1024 ** 2;
 const MEMORY_PROBE_INTERVAL_NS = 10 * MILLISECOND;
 
 export type StopReason = 'time' | 'memory' | 'interrupted';
 
-export interface Limits {
+export interface AnalysisLimits {
   /** The time budget for reading and checking one history. Default 60 s. */
   readonly budgetNs?: number | undefined;
   /** The memory budget for one history. Default 2 GiB. */
@@ -28,7 +28,7 @@ export interface Limits {
 }
 
 /** Thrown if the budget is exhausted or a signal arrives before the history has been read. */
-export class ReadingStopped extends Error {
+export class ReadAbortedError extends Error {
   override readonly name = 'ReadingStopped';
   readonly reason: StopReason;
 
@@ -55,13 +55,13 @@ export class AnalysisBudget {
   #nextProbe: number;
   #isFull = false;
 
-  constructor(limits: Limits) {
-    this.budgetNs = limits.budgetNs ?? BUDGET_NS;
+  constructor(limits: AnalysisLimits) {
+    this.budgetNs = limits.budgetNs ?? DEFAULT_TIME_BUDGET_NS;
     this.memoryBytesMax = limits.memoryBytesMax ?? MEMORY_BYTES_MAX;
     this.signal = limits.signal;
     this.now = limits.now ?? monotonicNs;
     this.#begin = this.now();
-    this.#freeReadNs = limits.freeReadNs ?? FREE_READ_NS;
+    this.#freeReadNs = limits.freeReadNs ?? UNBUDGETED_READ_NS;
     this.#grantedNs = this.#freeReadNs;
     this.#nextProbe = limits.isMemoryShared === true ? Infinity : 0;
   }
@@ -87,7 +87,7 @@ export class AnalysisBudget {
     if (!this.#isFull && this.now() >= this.#nextProbe) {
       this.#nextProbe = this.now() + MEMORY_PROBE_INTERVAL_NS;
       const grownBytes = process.memoryUsage.rss() - this.#residentBytes;
-      this.#isFull = grownBytes > this.memoryBytesMax + FREE_BYTES;
+      this.#isFull = grownBytes > this.memoryBytesMax + MEMORY_OVERHEAD_BYTES;
     }
     if (this.#isFull) return 'memory';
     return this.leftNs === 0 ? 'time' : undefined;
@@ -96,7 +96,7 @@ export class AnalysisBudget {
   /** Throws `ReadingStopped` if the budget is exhausted or the signal has aborted. */
   throwIfExhausted(): void {
     const reason = this.exhaustion();
-    if (reason !== undefined) throw new ReadingStopped(reason);
+    if (reason !== undefined) throw new ReadAbortedError(reason);
   }
 }
 

@@ -5,14 +5,17 @@ import type {
   SetElements,
 } from '../../../checker/index.ts';
 import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
-import type { Interpretation, IsolationInterpretation } from '../../results/interpretation.ts';
+import type {
+  HistoryInterpretation,
+  IsolationInterpretation,
+} from '../../results/interpretation.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import type { StopReason, Limits } from './analysis-budget.ts';
+import type { StopReason, AnalysisLimits } from './analysis-budget.ts';
 import type { JudgeProgress } from './decide-all.ts';
-import type { RunFacts } from './interpretation.ts';
+import type { RunCheckSettings } from './interpretation.ts';
 
 /** The files of a history, with the user's options and the facts of the run that recorded it. */
-export interface HistoryRequest extends Limits {
+export interface HistoryRequest extends AnalysisLimits {
   /** The name of the history in messages. */
   readonly name: string;
   /** One file, or the logs of several clients. */
@@ -24,7 +27,7 @@ export interface HistoryRequest extends Limits {
   /** The name of an isolation level, in any accepted spelling. */
   readonly isolation?: string | undefined;
   /** Set if the history belongs to a Gong run. `model` overrides the run's model. */
-  readonly run?: RunFacts | undefined;
+  readonly run?: RunCheckSettings | undefined;
   readonly reading?: HistoryReadSettings | undefined;
   readonly onRead?: ReadHistoryOptions['onRead'];
 }
@@ -57,7 +60,7 @@ interface AnalysisBase {
 export interface ModelAnalysis extends AnalysisBase {
   readonly type: 'model';
   /** Absent if reading stopped before the history could be interpreted. */
-  readonly interpretation?: Interpretation;
+  readonly interpretation?: HistoryInterpretation;
   readonly verdict: JudgeVerdict;
   /** The read options that reproduce the same operations. */
   readonly reading?: HistoryReadSettings | undefined;

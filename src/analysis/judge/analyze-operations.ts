@@ -2,9 +2,9 @@ import { formatDuration } from '../../lib/duration.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { AnalysisBudget } from './analysis-budget.ts';
 import type { AnalysisRequest, ModelAnalysis } from './analysis.ts';
-import type { ModelledHistory } from './choose-model.ts';
+import type { HistoryWithModel } from './choose-model.ts';
 import { runInterruptibly } from './interruptible.ts';
-import { judgeModelled } from './judge.ts';
+import { judgeHistoryWithModel } from './judge.ts';
 import type { LoadedOperations } from './load-operations.ts';
 
 /**
@@ -20,10 +20,10 @@ export async function analyzeOperations(
   const { engine, isVerified, explainNs, onProgress, clockErrorNs = 0 } = request;
   const { memoryBytesMax, signal, now, readNs } = allowance;
   const guard = <T>(work: () => T): T => runInterruptibly(work, allowance);
-  const judge = async (modelled: ModelledHistory, isHinting: boolean): Promise<ModelAnalysis> => {
+  const judge = async (modelled: HistoryWithModel, isHinting: boolean): Promise<ModelAnalysis> => {
     const limits = { budgetNs: allowance.leftNs, memoryBytesMax, signal, now, readNs, guard };
     const options = { ...limits, engine, isVerified, explainNs, onProgress, reading, isHinting };
-    const { verdict, remarks, elements } = await judgeModelled(modelled, options);
+    const { verdict, remarks, elements } = await judgeHistoryWithModel(modelled, options);
     return { type: 'model', interpretation, reading, verdict, remarks, elements };
   };
   // Hints about the model or initial state are useless for a Gong run, where both are known.

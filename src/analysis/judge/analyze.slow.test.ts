@@ -6,7 +6,7 @@ import type { Json } from '../../../checker/index.ts';
 import type { InitialStates } from '../histories/read.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { AnalysisRequest } from './analysis.ts';
-import { analyze } from './analyze.ts';
+import { analyzeHistory } from './analyze.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-analyze-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -22,7 +22,7 @@ async function analyzeTexts(
     writeFileSync(file, text);
     return file;
   });
-  const analysis = await analyze({
+  const analysis = await analyzeHistory({
     name: 'history',
     paths,
     isMerged: paths.length > 1,

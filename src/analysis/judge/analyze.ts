@@ -2,14 +2,18 @@
 // histories are small and startup time dominates.
 import { isModulePath } from '../../lib/module-path.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
-import type { Interpretation } from '../../results/interpretation.ts';
-import { AnalysisBudget, ReadingStopped } from './analysis-budget.ts';
+import type { HistoryInterpretation } from '../../results/interpretation.ts';
+import { AnalysisBudget, ReadAbortedError } from './analysis-budget.ts';
 import type { Analysis, AnalysisRequest, HistoryRequest } from './analysis.ts';
-import { type CheckSelection, parseCheckSelection, interpretRun } from './interpretation.ts';
+import {
+  type CheckSelection,
+  parseCheckSelection,
+  chooseRunInterpretation,
+} from './interpretation.ts';
 import {
   type LoadedOperations,
   type LoadRequest,
-  loadForModel,
+  loadOperationsForModel,
   makeReadOptions,
 } from './load-operations.ts';
 import { HistoryFiles } from './history-files.ts';
@@ -21,7 +25,7 @@ import type { LoadedTransactions } from './isolation/load.ts';
  *
  * @throws UserError (`usage`) if the files are not a history or the flags do not apply to it
  */
-export async function analyze(request: AnalysisRequest): Promise<Analysis> {
+export async function analyzeHistory(request: AnalysisRequest): Promise<Analysis> {
   const { choice, known } = planAnalysis(request);
   if (known?.type === 'isolation') {
     const { analyzeRun } = await import('./isolation/analyze-run.ts');
@@ -31,11 +35,11 @@ export async function analyze(request: AnalysisRequest): Promise<Analysis> {
     const { judgeWithCustomModel } = await import('./custom-model-judge.ts');
     return judgeWithCustomModel(choice.model, request);
   }
-  return analyzeAs(choice, request);
+  return analyzeWithSelection(choice, request);
 }
 
 /** Like `analyze`, for a model or isolation level that has already been chosen. */
-export async function analyzeAs(
+export async function analyzeWithSelection(
   choice: LoadRequest['choice'],
   request: AnalysisRequest,
 ): Promise<Analysis> {
@@ -48,7 +52,7 @@ export async function analyzeAs(
       loadHistory(logs, makeLoadRequest(request, choice)),
       request.signal,
     );
-    if (loaded === undefined) throw new ReadingStopped('interrupted');
+    if (loaded === undefined) throw new ReadAbortedError('interrupted');
     allowance.endReading();
     const analysis =
       loaded.type === 'operations'
@@ -62,7 +66,7 @@ export async function analyzeAs(
     if (loaded.type === 'transactions' && !loaded.interpretation.hasRealTime) return analysis;
     return { ...analysis, remarks: [...analysis.remarks, SYNCHRONIZED_CLOCKS_NOTE] };
   } catch (error) {
-    if (!(error instanceof ReadingStopped)) throw error;
+    if (!(error instanceof ReadAbortedError)) throw error;
     allowance.endReading();
     const { makeUnreadAnalysis } = await import('./unread.ts');
     return makeUnreadAnalysis(choice, error.reason, allowance.readNs);
@@ -92,11 +96,11 @@ const SYNCHRONIZED_CLOCKS_NOTE =
  */
 function planAnalysis(request: HistoryRequest): {
   readonly choice: CheckSelection;
-  readonly known?: Interpretation;
+  readonly known?: HistoryInterpretation;
 } {
   const choice = parseCheckSelection(request);
   if (request.run === undefined || choice.model !== undefined) return { choice };
-  const known = interpretRun(request.run, choice);
+  const known = chooseRunInterpretation(request.run, choice);
   return { choice: known.type === 'isolation' ? choice : { model: known.model }, known };
 }
 
@@ -123,12 +127,12 @@ async function loadHistory(
       : (await import('./choose-model.ts')).resolveModel(choice.model);
   await logs.open();
   if (model !== undefined)
-    return loadForModel(logs, request, makeReadOptions(request, model), { model });
+    return loadOperationsForModel(logs, request, makeReadOptions(request, model), { model });
   const isRequired = choice.isolation !== undefined || choice.objects !== undefined;
   if (!isRequired && !logs.mayHaveTransactions) {
     const reading = makeReadOptions(request);
     const { shape } = await logs.read(reading);
-    if (shape?.isTransactional !== true) return loadForModel(logs, request, reading);
+    if (shape?.isTransactional !== true) return loadOperationsForModel(logs, request, reading);
   }
   const { loadTransactions } = await import('./isolation/load.ts');
   return loadTransactions(logs, request, isRequired);

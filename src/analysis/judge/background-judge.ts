@@ -1,8 +1,8 @@
 import { assertNever, assert } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { BUDGET_NS, MEMORY_BYTES_MAX } from './analysis-budget.ts';
+import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX } from './analysis-budget.ts';
 import { judgeFile } from './judge.ts';
-import type { LiveCounts, Violation } from './live-judge.ts';
+import type { LiveProgressCounts, Violation } from './live-judge.ts';
 import type { JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
 import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
 import { FailureSelection } from './failure-selection.ts';
@@ -19,7 +19,7 @@ export interface LiveThread extends ThreadProtocol {
   readonly question: void;
   readonly answer: JudgeVerdict;
   readonly progress:
-    | { readonly type: 'counts'; readonly counts: LiveCounts }
+    | { readonly type: 'counts'; readonly counts: LiveProgressCounts }
     | {
         readonly type: 'violation';
         readonly violation: Violation;
@@ -34,11 +34,11 @@ export interface LiveThread extends ThreadProtocol {
     | { readonly type: 'interrupt' };
 }
 
-const PROGRAM = new URL('./live-worker.ts', import.meta.url);
+const LIVE_WORKER_URL = new URL('./live-worker.ts', import.meta.url);
 /** The thread's heap limit. The thread holds at most a few hundred thousand operations. */
 const HEAP_MEBIBYTES_MAX = 512;
 /** The thread is considered stuck after being silent for its budget plus this grace period. */
-const STUCK_GRACE_NS = 60 * SECOND;
+const STUCK_THREAD_GRACE_NS = 60 * SECOND;
 
 export interface BackgroundJudgeOptions {
   /** The path of the run's `history.jsonl`, which may not exist yet. */
@@ -82,13 +82,19 @@ export class BackgroundJudge implements AsyncDisposable {
   #violation: Violation | undefined;
   /** The first violation, recorded even if `isWatching` is false. */
   #failure: ReportedFailure | undefined;
-  #counts: LiveCounts = { lines: 0, timeNs: 0, keysDecided: 0, keysInvalid: 0, keysOpen: 0 };
+  #counts: LiveProgressCounts = {
+    lines: 0,
+    timeNs: 0,
+    keysDecided: 0,
+    keysInvalid: 0,
+    keysOpen: 0,
+  };
   /** How long the thread may be silent. There is no limit before `verdict` is called. */
   #silenceNsMax = Infinity;
 
   constructor(options: BackgroundJudgeOptions) {
     this.#options = options;
-    const { path, model, isWatching = false, program = PROGRAM } = options;
+    const { path, model, isWatching = false, program = LIVE_WORKER_URL } = options;
     const { heapMebibytesMax = HEAP_MEBIBYTES_MAX } = options;
     this.#thread = new Thread(program, {
       name: 'judge',
@@ -96,7 +102,7 @@ export class BackgroundJudge implements AsyncDisposable {
       data: { path, model, isWatching },
       onProgress: (progress) => this.#handleProgress(progress),
     });
-    this.#judged = this.#judge();
+    this.#judged = this.#requestVerdict();
   }
 
   /** The first violation that was found. Always undefined unless `isWatching` is set. */
@@ -110,7 +116,7 @@ export class BackgroundJudge implements AsyncDisposable {
   }
 
   /** The checker's progress, up to half a second old. */
-  get counts(): LiveCounts {
+  get counts(): LiveProgressCounts {
     return this.#counts;
   }
 
@@ -124,8 +130,12 @@ export class BackgroundJudge implements AsyncDisposable {
    * `judgeFile`.
    */
   async verdict(options: VerdictOptions = {}): Promise<JudgeVerdict> {
-    const { budgetNs = BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX, signal } = options;
-    const { patienceNs = STUCK_GRACE_NS } = this.#options;
+    const {
+      budgetNs = DEFAULT_TIME_BUDGET_NS,
+      memoryBytesMax = MEMORY_BYTES_MAX,
+      signal,
+    } = options;
+    const { patienceNs = STUCK_THREAD_GRACE_NS } = this.#options;
     const interrupt = (): void => {
       this.#thread.notify({ type: 'interrupt' });
       this.#setSilenceTimeout(patienceNs);
@@ -149,7 +159,7 @@ export class BackgroundJudge implements AsyncDisposable {
     await this.#thread[Symbol.asyncDispose]();
   }
 
-  async #judge(): Promise<JudgeVerdict | undefined> {
+  async #requestVerdict(): Promise<JudgeVerdict | undefined> {
     // Stop the thread after its response to free its memory.
     await using thread = this.#thread;
     try {

@@ -13,7 +13,7 @@ import {
 import { runToCompletion } from '../../../checker/engines/run.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { decideAll } from './decide-all.ts';
+import { decideAllKeys } from './decide-all.ts';
 import { partitionByKey } from './key-partition.ts';
 import { prove } from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
@@ -92,7 +92,7 @@ test('keys not checked before the deadline are unknown, even small ones', async 
     groupByKey(columnsOf(writes.map((one) => ({ ...one, key: `k${one.id}` })))),
   );
   const { model, now } = withStepClock(modelNamed('register'));
-  const proved = await decideAll(parts, model, { ...UNLIMITED, now, deadlineNs: GRACE_NS });
+  const proved = await decideAllKeys(parts, model, { ...UNLIMITED, now, deadlineNs: GRACE_NS });
   const valid = proved.filter(({ verdict }) => verdict.valid === true);
   expect(valid).toHaveLength((2 * GRACE_NS) / MILLISECOND);
   expect(proved.at(-1)?.verdict).toMatchObject({ valid: 'unknown', reason: 'time' });

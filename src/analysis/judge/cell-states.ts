@@ -2,7 +2,7 @@ import type { Json } from '../../../checker/index.ts';
 import type { InitialState, InitialStates } from '../histories/read.ts';
 
 /** The initial states of the keys that transactions access (cells). */
-export class CellStates {
+export class InitialCellStates {
   readonly #byKey: ReadonlyMap<string, InitialState>;
   /** The names in `byKey` that matched a cell. */
   readonly used: Set<string> = new Set();
@@ -18,12 +18,12 @@ export class CellStates {
    *   for registers, a list of `[cell, value]` pairs
    */
   of(cell: Json, all: InitialState | undefined, isList = false): InitialState | undefined {
-    const names = namesOf(cell);
+    const names = listCellNames(cell);
     const name = names.find((its) => this.#byKey.has(its));
     if (name !== undefined) this.used.add(name);
     const own = name === undefined ? undefined : this.#byKey.get(name);
     if (own !== undefined || all?.type !== 'known') return own ?? all;
-    const entries = entriesOf(all.state, isList);
+    const entries = splitStateByCell(all.state, isList);
     if (entries === undefined) return all;
     const state = names.map((its) => entries.get(its)).find((its) => its !== undefined);
     return state === undefined ? undefined : { type: 'known', state };
@@ -31,22 +31,25 @@ export class CellStates {
 }
 
 /** Returns the names of a cell in `--initial`: its JSON and, for a string, its unquoted text. */
-function namesOf(cell: Json): readonly string[] {
+function listCellNames(cell: Json): readonly string[] {
   return typeof cell === 'string' ? [JSON.stringify(cell), cell] : [JSON.stringify(cell)];
 }
 
 const entriesCache = new WeakMap<object, ReadonlyMap<string, Json> | undefined>();
 
 /** Returns the state per cell, or undefined if the state is a single value for all cells. */
-function entriesOf(state: Json, isList: boolean): ReadonlyMap<string, Json> | undefined {
+function splitStateByCell(state: Json, isList: boolean): ReadonlyMap<string, Json> | undefined {
   if (state === null || typeof state !== 'object') return undefined;
   if (isList && Array.isArray(state)) return undefined;
   if (!entriesCache.has(state))
-    entriesCache.set(state, Array.isArray(state) ? pairsOf(state) : new Map(Object.entries(state)));
+    entriesCache.set(
+      state,
+      Array.isArray(state) ? parseCellStatePairs(state) : new Map(Object.entries(state)),
+    );
   return entriesCache.get(state);
 }
 
-function pairsOf(list: readonly Json[]): ReadonlyMap<string, Json> | undefined {
+function parseCellStatePairs(list: readonly Json[]): ReadonlyMap<string, Json> | undefined {
   const pairs = list.filter((its): its is [Json, Json] => Array.isArray(its) && its.length === 2);
   if (pairs.length < list.length) return undefined;
   return new Map(pairs.map(([cell, value]) => [JSON.stringify(cell), value]));
@@ -64,8 +67,8 @@ export function noteUnusedKeys(
 }
 
 /** The maximum number of keys listed in a note. */
-const KEYS_MAX = 5;
+const LISTED_KEYS_MAX = 5;
 
 export function formatKeys(keys: readonly string[]): string {
-  return `${keys.slice(0, KEYS_MAX).join(', ')}${keys.length > KEYS_MAX ? ', …' : ''}`;
+  return `${keys.slice(0, LISTED_KEYS_MAX).join(', ')}${keys.length > LISTED_KEYS_MAX ? ', …' : ''}`;
 }

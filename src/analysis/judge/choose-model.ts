@@ -21,7 +21,7 @@ import { acceptsInitialStates } from './initial-states.ts';
 import { oneEventPerLine, type LineMapper } from './verdict.ts';
 
 /** A history with the model that checks it. All operations are well formed for that model. */
-export interface ModelledHistory {
+export interface HistoryWithModel {
   /** The name of the history in messages. */
   readonly name: string;
   /** The history, keyed as the model requires, with each drain expanded into dequeues. */
@@ -49,7 +49,7 @@ export function bindModel(
   name: string,
   recorded: ReadHistory,
   choice: ModelChoice,
-): ModelledHistory {
+): HistoryWithModel {
   const drained = expandDrains(recorded, choice.model);
   if (drained?.type === 'malformed') {
     const where = formatLocation(name, recorded, drained.position);
@@ -104,7 +104,7 @@ function catchModelFaults<T>(name: string, history: ReadHistory, model: Model, w
  */
 export function wrapModelFault(
   cause: unknown,
-  { name, history, model }: Pick<ModelledHistory, 'name' | 'history' | 'model'>,
+  { name, history, model }: Pick<HistoryWithModel, 'name' | 'history' | 'model'>,
 ): unknown {
   if (!(cause instanceof ModelFault)) return cause;
   const where =
@@ -112,12 +112,12 @@ export function wrapModelFault(
   return modelFaultError({ where, model: model.name, why: cause.message, cause });
 }
 
-export function lineOf({ lines }: ReadHistory): LineMapper {
+export function createLineMapper({ lines }: ReadHistory): LineMapper {
   return lines === undefined ? oneEventPerLine : (index) => lines[index] ?? oneEventPerLine(index);
 }
 
 function formatLocation(name: string, history: ReadHistory, index: number): string {
-  return `${history.fileOf?.(index) ?? name}:${lineOf(history)(index)}`;
+  return `${history.fileOf?.(index) ?? name}:${createLineMapper(history)(index)}`;
 }
 
 function malformedOperationError(where: string, message: string, model: string): UserError {
@@ -135,7 +135,7 @@ export function resolveModel(model: string | Model): Model {
 }
 
 /** Maps Maelstrom and Knossos workload names to Gong's models. */
-const ALIASES: ReadonlyMap<string, string> = new Map([
+const MODEL_NAME_ALIASES: ReadonlyMap<string, string> = new Map([
   ['linkv', 'cas-register'],
   ['linearizableregister', 'cas-register'],
   ['fifoqueue', 'queue'],
@@ -144,7 +144,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 
 /** Looks up a model, ignoring case and separators. Throws GONG-E105 if the name is unknown. */
 export function findModel(name: string): Model {
-  const plain = normalizeName(ALIASES.get(normalizeName(name)) ?? name);
+  const plain = normalizeName(MODEL_NAME_ALIASES.get(normalizeName(name)) ?? name);
   const model = MODELS.values().find((its) => normalizeName(its.name) === plain);
   if (model !== undefined) return model;
   const level = parseLevel(name);

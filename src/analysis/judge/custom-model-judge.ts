@@ -11,7 +11,7 @@ export interface CustomModelThread extends ThreadProtocol {
     /** The path of the model file. */
     readonly model: string;
     readonly request: Omit<AnalysisRequest, 'signal' | 'now' | 'onRead' | 'onProgress'>;
-    /** Shared counters that detect a hanging model; see `WATCH_SLOTS`. */
+    /** Shared counters that detect a hanging model; see `WATCHDOG_SLOT_INDEXES`. */
     readonly watch: Int32Array;
   };
   readonly answer: ModelAnalysis;
@@ -29,9 +29,9 @@ export interface CustomModelThread extends ThreadProtocol {
  * Indexes into `watch`: the id + 1 of the operation in progress (0 between calls), and a call
  * count.
  */
-export const WATCH_SLOTS = { operation: 0, calls: 1 } as const;
+export const WATCHDOG_SLOT_INDEXES = { operation: 0, calls: 1 } as const;
 
-const PROGRAM = new URL('./custom-model-thread.ts', import.meta.url);
+const MODEL_THREAD_URL = new URL('./custom-model-thread.ts', import.meta.url);
 /** Models return within microseconds, so a call that takes this long is an infinite loop. */
 const MODEL_CALL_TIMEOUT_NS = 5 * SECOND;
 const WATCHDOG_INTERVAL_MS = 250;
@@ -61,7 +61,7 @@ export async function judgeWithCustomModel(
 ): Promise<ModelAnalysis> {
   const { name } = request;
   const watch = new Int32Array(new SharedArrayBuffer(8));
-  await using thread = new Thread<CustomModelThread>(PROGRAM, {
+  await using thread = new Thread<CustomModelThread>(MODEL_THREAD_URL, {
     name: 'custom model checker',
     hasStdin: request.paths.includes(STANDARD_INPUT),
     heapMebibytesMax: HEAP_MEBIBYTES_MAX,
@@ -77,7 +77,7 @@ export async function judgeWithCustomModel(
     return await thread.request({ model, request, watch });
   } catch (error) {
     if (!(error instanceof ThreadLostError)) throw error;
-    const operation = Atomics.load(watch, WATCH_SLOTS.operation);
+    const operation = Atomics.load(watch, WATCHDOG_SLOT_INDEXES.operation);
     // Only the thread knows line numbers, so the error names the event's position instead.
     const where = operation === 0 ? name : `${name}, event ${operation}`;
     const late = `the model did not return within ${answerLimitNs / SECOND} s`;
@@ -94,8 +94,8 @@ function startWatchdog(watch: Int32Array, limitNs: number, late: () => void): No
   let since = 0;
   return setInterval(() => {
     const now = performance.now();
-    const isInCall = Atomics.load(watch, WATCH_SLOTS.operation) !== 0;
-    const seen = Atomics.load(watch, WATCH_SLOTS.calls);
+    const isInCall = Atomics.load(watch, WATCHDOG_SLOT_INDEXES.operation) !== 0;
+    const seen = Atomics.load(watch, WATCHDOG_SLOT_INDEXES.calls);
     if (!isInCall || seen !== calls) {
       calls = seen;
       since = now;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { GenerateOptions } from '../../../checker/testing/generate.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { decideAll, type DecideOptions } from './decide-all.ts';
+import { decideAllKeys, type DecideOptions } from './decide-all.ts';
 import { monotonicNs } from './analysis-budget.ts';
 import type { KeyResult } from './prove.ts';
 import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
@@ -38,7 +38,7 @@ async function decide(
   sharing: Partial<DecideOptions['sharing']> & { readonly threads: number },
   options: Partial<DecideOptions> = {},
 ): Promise<readonly KeyResult[]> {
-  return decideAll(parts, model, {
+  return decideAllKeys(parts, model, {
     now: monotonicNs,
     deadlineNs: monotonicNs() + 1_000 * SECOND,
     memoryBytesMax: 1024 ** 3,

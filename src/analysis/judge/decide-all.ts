@@ -3,17 +3,17 @@ import { GRACE_NS, type GroupedColumns, type Model } from '../../../checker/line
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { makeUnsearchedVerdict, type KeyPartition } from './key-partition.ts';
-import type { Pool, PoolOptions } from './pool.ts';
+import type { CheckerThreadPool, PoolOptions } from './pool.ts';
 import {
   needsMoreTime,
   prove,
-  mergeAttempts,
+  mergeKeyResults,
   makeResultWithoutSearch,
   type KeyResult,
-  type ProveOptions,
+  type KeyCheckOptions,
 } from './prove.ts';
 import {
-  interrupt,
+  interruptQueue,
   operationsLeft,
   timeShareNs,
   claimNextKey,
@@ -37,7 +37,7 @@ export interface WorkerOptions extends Pick<
   readonly afterNs?: number | undefined;
 }
 
-export interface DecideOptions extends ProveOptions {
+export interface DecideOptions extends KeyCheckOptions {
   /** A monotonic clock in nanoseconds. */
   readonly now: () => number;
   /** The deadline for all keys together, on the clock `now`. */
@@ -54,7 +54,7 @@ export interface DecideOptions extends ProveOptions {
 /** The approximate interval at which the search yields to the event loop. */
 const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 /** The minimum work that justifies worker threads: about twice a thread's startup time. */
-const WORKERS_AFTER_NS = 60 * MILLISECOND;
+const WORKER_START_DELAY_NS = 60 * MILLISECOND;
 /** The fraction of the time budget for the first round. A lone key gets the entire budget. */
 const FIRST_ROUND_SHARE = 0.25;
 /** A key is retried only if its new time share exceeds the previous one by this factor. */
@@ -71,7 +71,7 @@ const RETRY_TIME_FACTOR = 1.5;
  * Keys still queued shortly after the deadline become `unknown`. The number of threads affects the
  * verdict only for keys that run out of time or memory.
  */
-export async function decideAll(
+export async function decideAllKeys(
   parts: readonly KeyPartition[],
   model: Model,
   options: DecideOptions,
@@ -91,14 +91,14 @@ class RoundScheduler implements Disposable {
   /** The keys of the current round that have no result yet. */
   #open = new Set<number>();
   #queue: WorkQueue | undefined;
-  #pool: Pool | undefined;
+  #pool: CheckerThreadPool | undefined;
   #isPoolPossible: boolean;
   #yieldAtNs: number;
   #operationsDone = 0;
   #keysDecided = 0;
   #keysInvalid = 0;
   readonly #onAbort = (): void => {
-    if (this.#queue !== undefined) interrupt(this.#queue);
+    if (this.#queue !== undefined) interruptQueue(this.#queue);
     this.#pool?.stopSoon();
   };
 
@@ -126,70 +126,82 @@ class RoundScheduler implements Disposable {
     const first = isOnly
       ? deadlineNs
       : this.#begin + FIRST_ROUND_SHARE * (deadlineNs - this.#begin);
-    const size = (key: number): number => this.#part(key).operations;
+    const size = (key: number): number => this.#getKeyPartition(key).operations;
     const { memoryBytesMax } = this.#options;
     const mostLanes = this.#isPoolPossible ? 1 + (this.#options.sharing?.threads ?? 0) : 1;
     const isCrowded = mostLanes > 1;
     const memory = memoryBytesMax / mostLanes;
     const bySize = keys.toSorted((a, b) => size(b) - size(a));
-    await this.#round(bySize, { deadlineNs: first, memory, isBySize: true });
+    await this.#runRound(bySize, { deadlineNs: first, memory, isBySize: true });
     const crowdedOut = (key: number): boolean =>
       isCrowded && isShortOfMemory(defined(this.#proved[key], 'the key has a result'));
     for (;;) {
       const left = deadlineNs - now();
       if (this.#isInterrupted() || left <= 0) break;
-      const unsettled = bySize.filter((key) => needsMoreTime(this.#result(key))).toReversed();
+      const unsettled = bySize.filter((key) => needsMoreTime(this.#getKeyResult(key))).toReversed();
       // Keys that need more time and keys that need more memory get about the same share.
       const crowded = bySize.filter(crowdedOut).length;
       const forThese = left * (unsettled.length / Math.max(1, unsettled.length + crowded));
-      const share = Math.min(forThese, (forThese * this.#lanes()) / unsettled.length);
+      const share = Math.min(
+        forThese,
+        (forThese * this.#countCheckingThreads()) / unsettled.length,
+      );
       const worthwhile = unsettled.filter(
         (key) => share > RETRY_TIME_FACTOR * (this.#shares[key] as number),
       );
       if (worthwhile.length === 0) break;
-      await this.#round(worthwhile, { deadlineNs: now() + forThese, memory, isBySize: false });
+      await this.#runRound(worthwhile, { deadlineNs: now() + forThese, memory, isBySize: false });
     }
     const alone = bySize.filter(crowdedOut).toReversed();
     if (!this.#isInterrupted() && alone.length > 0) {
       this.#pool?.[Symbol.dispose]();
       this.#isPoolPossible = false;
-      await this.#round(alone, { deadlineNs, memory: memoryBytesMax, isBySize: false });
+      await this.#runRound(alone, { deadlineNs, memory: memoryBytesMax, isBySize: false });
     }
     return this.#proved.map((proved) => defined(proved, 'every key was decided'));
   }
 
-  async #round(keys: readonly number[], limits: RoundLimits): Promise<void> {
+  async #runRound(keys: readonly number[], limits: RoundLimits): Promise<void> {
     this.#open = new Set(keys);
-    this.#queue = createWorkQueue(keys, (key) => this.#part(key).operations, limits.isBySize);
+    this.#queue = createWorkQueue(
+      keys,
+      (key) => this.#getKeyPartition(key).operations,
+      limits.isBySize,
+    );
     const left = limits.deadlineNs - this.#options.now();
     // These shares are estimates for the workers' keys; this thread overwrites those of its own.
     for (const [at, key] of keys.entries()) {
-      this.#shares[key] = timeShareNs(this.#queue, at, left, this.#lanes());
+      this.#shares[key] = timeShareNs(this.#queue, at, left, this.#countCheckingThreads());
     }
     this.#dispatchToPool(limits);
-    await this.#work(this.#queue, limits);
+    await this.#checkQueuedKeys(this.#queue, limits);
     await this.#pool?.waitUntilIdle();
     for (const [key, reason] of this.#pool?.fatalKeys ?? []) {
-      this.#record(key, makeResultWithoutSearch(makeUnsearchedVerdict(this.#part(key), reason)));
+      this.#recordKeyResult(
+        key,
+        makeResultWithoutSearch(makeUnsearchedVerdict(this.#getKeyPartition(key), reason)),
+      );
     }
     // The calling thread checks the keys that a crashed or failed worker left behind.
     if (this.#open.size > 0 && !this.#isInterrupted() && !this.#isOverdue()) {
       this.#queue = createWorkQueue(
         [...this.#open],
-        (key) => this.#part(key).operations,
+        (key) => this.#getKeyPartition(key).operations,
         limits.isBySize,
       );
-      await this.#work(this.#queue, limits);
+      await this.#checkQueuedKeys(this.#queue, limits);
     }
     const reason = this.#isInterrupted() ? 'interrupted' : 'time';
     for (const key of this.#open)
-      this.#proved[key] ??= makeResultWithoutSearch(makeUnsearchedVerdict(this.#part(key), reason));
+      this.#proved[key] ??= makeResultWithoutSearch(
+        makeUnsearchedVerdict(this.#getKeyPartition(key), reason),
+      );
   }
 
   /** Checks keys in the calling thread until the queue is empty. */
-  async #work(queue: WorkQueue, limits: RoundLimits): Promise<void> {
+  async #checkQueuedKeys(queue: WorkQueue, limits: RoundLimits): Promise<void> {
     const { now } = this.#options;
-    if (this.#isInterrupted()) interrupt(queue);
+    if (this.#isInterrupted()) interruptQueue(queue);
     for (let at = claimNextKey(queue); at !== undefined; at = claimNextKey(queue)) {
       const key = queue.order[at] as number;
       // A small key never checks the clock, but there may be millions of them.
@@ -198,17 +210,17 @@ class RoundScheduler implements Disposable {
         return;
       }
       const begin = now();
-      const share = timeShareNs(queue, at, limits.deadlineNs - begin, this.#lanes());
+      const share = timeShareNs(queue, at, limits.deadlineNs - begin, this.#countCheckingThreads());
       this.#shares[key] = share;
       const budget = { now, memoryBytesMax: limits.memory, deadlineNs: begin + share };
-      const proving = prove(this.#part(key).table(), this.#model, budget, this.#options);
+      const proving = prove(this.#getKeyPartition(key).table(), this.#model, budget, this.#options);
       let step = proving.next();
       while (step.done !== true) {
         if (now() >= this.#yieldAtNs) await this.#yieldToEventLoop(limits);
         if (this.#isInterrupted()) return;
         step = proving.next();
       }
-      this.#record(key, step.value);
+      this.#recordKeyResult(key, step.value);
       if (now() >= this.#yieldAtNs) await this.#yieldToEventLoop(limits);
     }
   }
@@ -225,7 +237,7 @@ class RoundScheduler implements Disposable {
   /** Whether worker threads would save more time than they take to start. */
   #areWorkersWorthwhile(): boolean {
     const { now, sharing } = this.#options;
-    const afterNs = sharing?.afterNs ?? WORKERS_AFTER_NS;
+    const afterNs = sharing?.afterNs ?? WORKER_START_DELAY_NS;
     const elapsed = now() - this.#begin;
     const left = this.#queue === undefined ? 0 : operationsLeft(this.#queue);
     if (left === 0 || elapsed < afterNs) return false;
@@ -235,7 +247,7 @@ class RoundScheduler implements Disposable {
   async #startPool(): Promise<void> {
     const { sharing, engine, isVerified, explainNs } = this.#options;
     const { history, ...rest } = defined(sharing, 'sharing is enabled');
-    const [{ Pool: Threads }, { shareHistory }] = await Promise.all([
+    const [{ CheckerThreadPool: Threads }, { shareHistory }] = await Promise.all([
       import('./pool.ts'),
       import('./shared-history.ts'),
     ]);
@@ -246,22 +258,22 @@ class RoundScheduler implements Disposable {
       explainNs,
       history: shareHistory(history),
       model: this.#model.name,
-      onProved: (key, proved) => this.#record(key, proved),
+      onProved: (key, proved) => this.#recordKeyResult(key, proved),
     });
   }
 
   #dispatchToPool({ deadlineNs, memory }: RoundLimits): void {
     if (this.#pool === undefined || this.#queue === undefined) return;
     const leftNs = deadlineNs - this.#options.now();
-    const lanes = this.#lanes();
+    const lanes = this.#countCheckingThreads();
     this.#pool.begin({ queue: this.#queue, leftNs, lanes, memoryBytesMax: memory });
   }
 
-  #record(key: number, proved: KeyResult): void {
+  #recordKeyResult(key: number, proved: KeyResult): void {
     if (!this.#open.delete(key)) return;
     const before = this.#proved[key];
-    this.#proved[key] = mergeAttempts(before, proved);
-    this.#operationsDone += this.#part(key).operations;
+    this.#proved[key] = mergeKeyResults(before, proved);
+    this.#operationsDone += this.#getKeyPartition(key).operations;
     if (before === undefined) {
       this.#keysDecided++;
       if (proved.verdict.valid === false) this.#keysInvalid++;
@@ -280,15 +292,15 @@ class RoundScheduler implements Disposable {
   }
 
   /** Returns the number of keys that are checked concurrently. */
-  #lanes(): number {
+  #countCheckingThreads(): number {
     return 1 + (this.#pool?.threads ?? 0);
   }
 
-  #part(key: number): KeyPartition {
+  #getKeyPartition(key: number): KeyPartition {
     return this.#parts[key] as KeyPartition;
   }
 
-  #result(key: number): KeyResult {
+  #getKeyResult(key: number): KeyResult {
     return defined(this.#proved[key], 'every key was decided');
   }
 }

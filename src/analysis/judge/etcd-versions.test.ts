@@ -9,11 +9,11 @@ import {
   rangeResponse,
   rangeOp,
   kv,
-  NEVER,
-  oldestOperation,
+  INT64_MAX_TEXT,
+  formatEtcd35Operation,
   operation,
   putOp,
-  range,
+  rangeRequest,
   txn,
   writeReport,
   type Members,
@@ -101,7 +101,7 @@ test.each<[verdict: 'legal' | 'illegal', what: string, asked: Members, answer: M
   ],
 ])('it is %s for an etcd 3.7 range request to return %s', async (verdict, _, request, answer) => {
   const valid = verdict === 'legal';
-  const read = operation(2, LATER, range({ ...ALL, ...request }), answer);
+  const read = operation(2, LATER, rangeRequest({ ...ALL, ...request }), answer);
   expect(await checkReport(AB, [read])).toEqual({ valid, completed: 3, crashed: 0, remarks: [] });
   // Check the same range request inside a transaction.
   const inside = txnResponse(Number(answer['Revision']), answer['Range'] as Members);
@@ -112,7 +112,7 @@ test.each<[verdict: 'legal' | 'illegal', what: string, asked: Members, answer: M
 test('a count after a delete no longer includes the deleted key', async () => {
   const gone = operation(2, LATER, txn([deleteOp('a')]), txnResponse(4, { Deleted: 1 }));
   const counted = (count: number): Operation =>
-    operation(3, [70, 80], range({ ...ALL, CountOnly: true }), rangeResponse(4, [], count));
+    operation(3, [70, 80], rangeRequest({ ...ALL, CountOnly: true }), rangeResponse(4, [], count));
   expect(await checkReport(AB, [gone], [counted(1)])).toMatchObject({ valid: true });
   expect(await checkReport(AB, [gone], [counted(2)])).toMatchObject({ valid: false });
   const nothing = operation(2, LATER, txn([deleteOp('a')]), txnResponse(3, { Deleted: 0 }));
@@ -135,11 +135,11 @@ const PUT_C = txn([putOp('c', '3')]);
 const WITH_C = rangeResponse(4, [kv('a', '1', 2), kv('b', '2', 3), kv('c', '3', 4)]);
 const WITHOUT_C = rangeResponse(3, [kv('a', '1', 2), kv('b', '2', 3)]);
 const reads = (...answers: readonly Members[]): readonly Operation[] =>
-  answers.map((answer, i) => operation(3, [70 + 10 * i, 75 + 10 * i], range(ALL), answer));
+  answers.map((answer, i) => operation(3, [70 + 10 * i, 75 + 10 * i], rangeRequest(ALL), answer));
 
 test.each<[what: string, write: Operation]>([
   ['that timed out', operation(2, LATER, PUT_C, { Error: 'etcdserver: request timed out' })],
-  ['without a return time', operation(2, [50, NEVER], PUT_C, {})],
+  ['without a return time', operation(2, [50, INT64_MAX_TEXT], PUT_C, {})],
   ['with return time 0, as in older reports,', operation(2, [50, 0], PUT_C, { Error: 'EOF' })],
   ['with an empty response', operation(2, LATER, PUT_C, {})],
 ])(
@@ -166,8 +166,8 @@ test.each<[what: string, write: Operation]>([
 );
 
 test('an etcd read without a response does not affect the verdict', async () => {
-  const failed = operation(2, LATER, range(ALL), { Error: 'context deadline exceeded' });
-  const endless = operation(2, [70, NEVER], range(ALL), {});
+  const failed = operation(2, LATER, rangeRequest(ALL), { Error: 'context deadline exceeded' });
+  const endless = operation(2, [70, INT64_MAX_TEXT], rangeRequest(ALL), {});
   expect(await checkReport(AB, [failed, endless], reads(WITHOUT_C))).toMatchObject({ valid: true });
 });
 
@@ -180,7 +180,7 @@ test('an etcd write marked as persisted must take effect at the reported revisio
     });
     const lost = await checkReport(AB, [persisted(revision, 60)], reads(WITHOUT_C));
     expect(lost).toMatchObject({ valid: false });
-    const late = await checkReport(AB, [persisted(revision, NEVER)], reads(WITHOUT_C));
+    const late = await checkReport(AB, [persisted(revision, INT64_MAX_TEXT)], reads(WITHOUT_C));
     expect(late).toMatchObject({ valid: true });
   }
   expect(await checkReport(AB, [persisted(5, 60)], reads(WITH_C))).toMatchObject({ valid: false });
@@ -193,11 +193,11 @@ test('an etcd write marked as persisted must take effect at the reported revisio
 
 test('a read of an old revision must still report the newest revision', async () => {
   const old = (newest: number): Operation =>
-    operation(2, LATER, range(ALL, 2), rangeResponse(newest, [kv('a', '1', 2)]));
+    operation(2, LATER, rangeRequest(ALL, 2), rangeResponse(newest, [kv('a', '1', 2)]));
   const remarks = [expect.stringMatching(/revisions .*\(1\)/)];
   expect(await checkReport(AB, [old(3)])).toMatchObject({ valid: true, completed: 3, remarks });
   expect(await checkReport(AB, [old(2)])).toMatchObject({ valid: false });
-  const newest = operation(2, LATER, range(ALL, 3), rangeResponse(3, [kv('a', '1', 2)]));
+  const newest = operation(2, LATER, rangeRequest(ALL, 3), rangeResponse(3, [kv('a', '1', 2)]));
   expect(await checkReport(AB, [newest])).toMatchObject({ valid: false, remarks: [] });
 });
 
@@ -309,12 +309,12 @@ test('the checker reads the oldest etcd 3.5 report format with nanosecond precis
   const history = async (seen: string, revision: number) => {
     const file = path.join(directory, 'history.json');
     const operations = [
-      oldestOperation(1, [at(0), at(10)], { Ops: [op('get')] }, answer(1)),
-      oldestOperation(1, [at(20), at(30)], { Ops: [op('put', 'a')] }, answer(2)),
-      oldestOperation(2, [at(40), at(50)], swap, answer(3)),
-      oldestOperation(3, [at(60), at(70)], swap, answer(3, '', true)),
-      oldestOperation(4, [at(65), at(90)], { Ops: [op('put', 'c')] }, { Err: {} }),
-      oldestOperation(5, [at(80), at(90)], { Ops: [op('get')] }, answer(revision, seen)),
+      formatEtcd35Operation(1, [at(0), at(10)], { Ops: [op('get')] }, answer(1)),
+      formatEtcd35Operation(1, [at(20), at(30)], { Ops: [op('put', 'a')] }, answer(2)),
+      formatEtcd35Operation(2, [at(40), at(50)], swap, answer(3)),
+      formatEtcd35Operation(3, [at(60), at(70)], swap, answer(3, '', true)),
+      formatEtcd35Operation(4, [at(65), at(90)], { Ops: [op('put', 'c')] }, { Err: {} }),
+      formatEtcd35Operation(5, [at(80), at(90)], { Ops: [op('get')] }, answer(revision, seen)),
     ];
     writeFileSync(file, operations.map((each) => `${each.replaceAll(/\n */g, '')}\n`).join(''));
     const { verdict } = await judgeFile(file);

@@ -8,8 +8,8 @@ import type {
 } from '../../results/verdict.ts';
 
 /** These limits keep `verdict.json` from growing with the number of failures. */
-export const FAILURES_MAX = 100;
-export const STALE_READS_MAX = 5;
+export const REPORTED_FAILURES_MAX = 100;
+export const LISTED_STALE_READS_MAX = 5;
 
 /** An invalid key with one of its stale reads. */
 interface StaleReadCandidate {
@@ -23,7 +23,7 @@ export interface SelectedFailures extends Pick<JudgeVerdict, 'failures' | 'stale
 }
 
 /**
- * Selects the invalid keys that the verdict lists: the `FAILURES_MAX` keys that failed earliest,
+ * Selects the invalid keys that the verdict lists: the `REPORTED_FAILURES_MAX` keys that failed earliest,
  * and the key with the worst stale read. Keys may be added in any order.
  *
  * The worst stale read is one across a partition: an isolated node served a value that the other
@@ -45,7 +45,7 @@ export class FailureSelection {
 
   /** Only counts an invalid key that the verdict would omit. Returns false if it needs `add`. */
   countIfOmitted({ stuck, staleReads }: Extract<KeyVerdict, { readonly valid: false }>): boolean {
-    const last = this.#first[FAILURES_MAX - 1]?.couldNotPlace.id ?? Infinity;
+    const last = this.#first[REPORTED_FAILURES_MAX - 1]?.couldNotPlace.id ?? Infinity;
     if (stuck.operation.id < last || staleReads.length > 0) return false;
     this.#keys++;
     return true;
@@ -55,17 +55,17 @@ export class FailureSelection {
   add(failure: ReportedFailure): void {
     this.#keys++;
     this.#staleReads += failure.staleReadsTotal;
-    const bounded = { ...failure, staleReads: failure.staleReads.slice(0, STALE_READS_MAX) };
+    const bounded = { ...failure, staleReads: failure.staleReads.slice(0, LISTED_STALE_READS_MAX) };
     for (const stale of failure.staleReads) {
       const headline = { failure: bounded, stale };
-      this.#mostStale = pickStaler(this.#mostStale, headline);
-      if (isAcrossPartition(stale, stale.duringFaults))
-        this.#acrossPartition = pickStaler(this.#acrossPartition, headline);
+      this.#mostStale = pickStalerRead(this.#mostStale, headline);
+      if (isStaleAcrossPartition(stale, stale.duringFaults))
+        this.#acrossPartition = pickStalerRead(this.#acrossPartition, headline);
     }
     const { id } = failure.couldNotPlace;
     const after = this.#first.findIndex((each) => each.couldNotPlace.id > id);
     this.#first.splice(after < 0 ? this.#first.length : after, 0, bounded);
-    if (this.#first.length > FAILURES_MAX) this.#first.pop();
+    if (this.#first.length > REPORTED_FAILURES_MAX) this.#first.pop();
   }
 
   /** @param windows - all faults of the history, with their final end times */
@@ -87,7 +87,7 @@ export class FailureSelection {
 }
 
 /**
- * Selects the stale reads of a key that a verdict may list, stalest first: the `STALE_READS_MAX`
+ * Selects the stale reads of a key that a verdict may list, stalest first: the `LISTED_STALE_READS_MAX`
  * stalest, and the stalest across a partition. A key may have millions.
  */
 export function selectStaleReads(
@@ -96,16 +96,19 @@ export function selectStaleReads(
 ): readonly StaleRead[] {
   const sorted = staleReads.toSorted((a, b) => b.staleByNs - a.staleByNs || a.read.id - b.read.id);
   const across = sorted.findIndex((stale) =>
-    isAcrossPartition(
+    isStaleAcrossPartition(
       stale,
       findOverlappingFaults(windows, { from: stale.read.invoke, to: stale.read.return }),
     ),
   );
-  return sorted.filter((_, rank) => rank < STALE_READS_MAX || rank === across);
+  return sorted.filter((_, rank) => rank < LISTED_STALE_READS_MAX || rank === across);
 }
 
 /** Equally stale reads are ranked by their position, so that the order of `add` does not matter. */
-function pickStaler(a: StaleReadCandidate | undefined, b: StaleReadCandidate): StaleReadCandidate {
+function pickStalerRead(
+  a: StaleReadCandidate | undefined,
+  b: StaleReadCandidate,
+): StaleReadCandidate {
   if (a === undefined) return b;
   const difference = (b.stale.staleByNs ?? 0) - (a.stale.staleByNs ?? 0);
   return difference > 0 || (difference === 0 && b.stale.read.id < a.stale.read.id) ? b : a;
@@ -115,7 +118,7 @@ function pickStaler(a: StaleReadCandidate | undefined, b: StaleReadCandidate): S
  * Whether a read missed a write across a partition. Only fault start times are used, because a
  * fault may still be active during live checking.
  */
-function isAcrossPartition(
+function isStaleAcrossPartition(
   { read, overwrittenBy }: StaleRead | ReportedStaleRead,
   duringFaults: readonly FaultWindow[],
 ): boolean {

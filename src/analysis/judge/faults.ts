@@ -6,11 +6,11 @@ export function findFaultWindows(nemesis: readonly HistoryEvent[]): readonly Fau
   const windows: FaultWindow[] = [];
   const open = new Map<string, number>();
   for (const event of nemesis) {
-    const phase = field(event.value, 'phase');
-    const id = `${event.f} ${JSON.stringify(field(event.value, 'fault') ?? null)}`;
+    const phase = getJsonField(event.value, 'phase');
+    const id = `${event.f} ${JSON.stringify(getJsonField(event.value, 'fault') ?? null)}`;
     if (phase === 'start') {
-      const shape = field(event.value, 'shape');
-      const victims = field(event.value, 'victims');
+      const shape = getJsonField(event.value, 'shape');
+      const victims = getJsonField(event.value, 'victims');
       open.set(id, windows.length);
       windows.push({
         kind: event.f,
@@ -42,7 +42,7 @@ export function findOverlappingFaults(
   );
 }
 
-function field(value: Json, name: string): Json | undefined {
+function getJsonField(value: Json, name: string): Json | undefined {
   if (value === null || typeof value !== 'object' || Array.isArray(value)) return undefined;
   return (value as Readonly<Record<string, Json>>)[name];
 }

@@ -26,7 +26,7 @@ import type { InitialState, InitialStates, HistoryReadSettings } from '../histor
 const FULL_RECHECK_OPERATIONS_MAX = 20_000;
 /** Limits on the number of invalid keys that are rechecked (smallest first) and on their size. */
 const RECHECKED_KEYS_MAX = 8;
-const OPERATIONS_MAX = 5_000;
+const RECHECKED_OPS_MAX = 5_000;
 /** Valid histories with more operations are not rechecked with other models. */
 const VALID_RECHECK_OPERATIONS_MAX = 2_000;
 /** The maximum number of initial states tried per key. */
@@ -34,8 +34,8 @@ const INITIAL_STATES_MAX = 16;
 /** The maximum number of keys for which a hint suggests individual initial states. */
 const SUGGESTED_KEYS_MAX = 3;
 /** The hint search may use this fraction of the time budget, up to an absolute limit. */
-const BUDGET_SHARE = 0.05;
-const LIMIT_NS = 3 * SECOND;
+const HINT_BUDGET_FRACTION = 0.05;
+const HINT_SEARCH_NS_MAX = 3 * SECOND;
 const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 
 /** The history that was checked, with its model, verdict and limits. */
@@ -56,7 +56,7 @@ export interface HintContext {
 }
 
 /** An alternative interpretation of the history, and the flags that select it. */
-interface AlternativeReading {
+interface AlternativeCheckOptions {
   readonly flags: string;
   /** Completes the hint "linearizable …", for example `if every object starts as 0`. */
   readonly condition: string;
@@ -86,7 +86,7 @@ class HintSearch {
 
   constructor(judged: HintContext) {
     const { columns, now, budgetNs, memoryBytesMax } = judged;
-    const deadlineNs = now() + Math.min(LIMIT_NS, BUDGET_SHARE * budgetNs);
+    const deadlineNs = now() + Math.min(HINT_SEARCH_NS_MAX, HINT_BUDGET_FRACTION * budgetNs);
     this.#judged = judged;
     this.#budget = { now, deadlineNs, memoryBytesMax: memoryBytesMax / 8 };
     this.#turnEnds = now() + YIELD_INTERVAL_NS;
@@ -97,8 +97,12 @@ class HintSearch {
   async findStricterModel(): Promise<readonly string[]> {
     const { guess, model, columns } = this.#judged;
     if (guess === undefined || columns.size > VALID_RECHECK_OPERATIONS_MAX) return [];
-    for (const other of this.#otherModels()) {
-      const { illegal } = await this.#outcome({ flags: '', condition: '', model: other });
+    for (const other of this.#findCompatibleModels()) {
+      const { illegal } = await this.#countKeysMadeValid({
+        flags: '',
+        condition: '',
+        model: other,
+      });
       if (illegal > 0) {
         return [
           `the inferred model ${model.name} accepts this history, but ${other.name} ` +
@@ -118,7 +122,7 @@ class HintSearch {
       hints.push(hint);
       break;
     }
-    const others = this.#otherModels().map((model): AlternativeReading => {
+    const others = this.#findCompatibleModels().map((model): AlternativeCheckOptions => {
       const condition = `as ${model.name} (${model.about ?? ''})`;
       return { flags: `--model ${model.name}`, condition, model };
     });
@@ -130,9 +134,9 @@ class HintSearch {
   }
 
   /** Describes how many invalid keys a change makes linearizable. Undefined if too few. */
-  async #describeChange(change: AlternativeReading): Promise<string | undefined> {
+  async #describeChange(change: AlternativeCheckOptions): Promise<string | undefined> {
     const { failed } = this.#judged;
-    const { legal, illegal, isAll } = await this.#outcome(change);
+    const { legal, illegal, isAll } = await this.#countKeysMadeValid(change);
     const { condition, flags } = change;
     if (isAll && this.#isWhole) return `linearizable ${condition}: ${flags}`;
     if (legal === 0 || legal < illegal) return undefined;
@@ -143,7 +147,7 @@ class HintSearch {
   /**
    * Counts the invalid keys that a change makes valid. `isAll` means that every key is then valid.
    */
-  async #outcome({ model, states, values }: AlternativeReading): Promise<{
+  async #countKeysMadeValid({ model, states, values }: AlternativeCheckOptions): Promise<{
     readonly legal: number;
     readonly illegal: number;
     readonly isAll: boolean;
@@ -163,7 +167,7 @@ class HintSearch {
         others.push(object);
         continue;
       }
-      const isLegal = await this.#isLegal(
+      const isLegal = await this.#isAnyLinearizable(
         initialized.versions(object).map((part) => part.table()),
         its,
       );
@@ -174,16 +178,16 @@ class HintSearch {
     for (const object of others) {
       if (!isAll) break;
       const tables = initialized.versions(object).map((part) => part.table());
-      isAll = (await this.#isLegal(tables, its)) === true;
+      isAll = (await this.#isAnyLinearizable(tables, its)) === true;
     }
     return { legal, illegal, isAll };
   }
 
   /** Whether any version of an object is linearizable. Undefined if that could not be decided. */
-  async #isLegal(tables: readonly Table[], model: Model): Promise<boolean | undefined> {
+  async #isAnyLinearizable(tables: readonly Table[], model: Model): Promise<boolean | undefined> {
     let isOpen = false;
     for (const table of tables) {
-      const order = await this.#order(table, model);
+      const order = await this.#findLinearization(table, model);
       if (typeof order === 'object') return true;
       isOpen ||= order === undefined;
     }
@@ -191,7 +195,7 @@ class HintSearch {
   }
 
   /** Returns a linearization as operation ids, false if none exists, or undefined on timeout. */
-  async #order(table: Table, model: Model): Promise<Int32Array | false | undefined> {
+  async #findLinearization(table: Table, model: Model): Promise<Int32Array | false | undefined> {
     const { now, deadlineNs } = this.#budget;
     const deciding = decideKey(table, model, this.#budget);
     for (let step = deciding.next(); ; step = deciding.next()) {
@@ -206,7 +210,7 @@ class HintSearch {
   }
 
   /** Returns the other models that have the same functions and support all the operations. */
-  #otherModels(): readonly Model[] {
+  #findCompatibleModels(): readonly Model[] {
     const { model, reading } = this.#judged;
     const functions = new Set(model.functions);
     return [...MODELS.values()].filter(
@@ -223,7 +227,7 @@ class HintSearch {
    * Suggests `--values text` if the history has both numbers and numeric strings, as some stores
    * return.
    */
-  #suggestStringValues(): readonly AlternativeReading[] {
+  #suggestStringValues(): readonly AlternativeCheckOptions[] {
     if (this.#judged.reading?.values === 'text') return [];
     const { input, output, values, size } = this.#columns;
     let hasNumbers = false;
@@ -244,13 +248,13 @@ class HintSearch {
    * Suggests initial states that make invalid keys valid: one for all keys, or one for each of a
    * few.
    */
-  async #suggestInitialStates(): Promise<readonly AlternativeReading[]> {
+  async #suggestInitialStates(): Promise<readonly AlternativeCheckOptions[]> {
     const { model, reading, failed } = this.#judged;
     if (reading?.firstStates !== undefined || model.begins === undefined) return [];
     const states = new Map<string | undefined, Json>();
     for (const rows of rowsByKey(this.#columns)) {
       const table = new Table(pickColumns(this.#columns, rows));
-      if (!failed.has(table.key) || table.size > OPERATIONS_MAX) continue;
+      if (!failed.has(table.key) || table.size > RECHECKED_OPS_MAX) continue;
       const state = await this.#findInitialState(table, model);
       if (state !== undefined) states.set(table.key, state);
       if (states.size === RECHECKED_KEYS_MAX) break;
@@ -265,7 +269,7 @@ class HintSearch {
     const known = (state: Json): InitialState => ({ type: 'known', state });
     const [text] = common;
     const object = failed.has(undefined) && failed.size === 1 ? 'the object' : 'every object';
-    const forAll: AlternativeReading = {
+    const forAll: AlternativeCheckOptions = {
       flags: formatInitialFlag(text),
       condition: `if ${object} starts as ${text}`,
       states: { all: known(JSON.parse(text) as Json) },
@@ -275,7 +279,7 @@ class HintSearch {
     );
     if (named.length !== failed.size || named.length > SUGGESTED_KEYS_MAX) return [forAll];
     const texts = named.map(([key, state]) => `${key} starts as ${JSON.stringify(state)}`);
-    const forEach: AlternativeReading = {
+    const forEach: AlternativeCheckOptions = {
       flags: named
         .map(([key, state]) => formatInitialFlag(`${key}=${JSON.stringify(state)}`))
         .join(' '),
@@ -298,8 +302,8 @@ class HintSearch {
       if (first.length === 0 || first.some(({ input }) => refused.has(JSON.stringify(input)))) {
         continue;
       }
-      const order = await this.#order(Table.of([...first, ...operations]), model);
-      if (typeof order === 'object') return stateAfter(first, order, model);
+      const order = await this.#findLinearization(Table.of([...first, ...operations]), model);
+      if (typeof order === 'object') return computeFinalState(first, order, model);
     }
     return undefined;
   }
@@ -318,7 +322,7 @@ function collectFailedValues({ columns }: Table): ReadonlySet<string> {
   const found = new Set<string>();
   if (refused === undefined) return found;
   for (let row = 0; row < refused.size; row++) {
-    if (refused.key[row] !== key[0] || found.size > OPERATIONS_MAX) continue;
+    if (refused.key[row] !== key[0] || found.size > RECHECKED_OPS_MAX) continue;
     const value = values.value(refused.input[row] as number);
     found.add(JSON.stringify(value));
     // A compare-and-set writes the second value of its pair.
@@ -328,7 +332,7 @@ function collectFailedValues({ columns }: Table): ReadonlySet<string> {
 }
 
 /** Returns the state after applying the operations `first` in the linearization `order`. */
-function stateAfter(first: readonly Operation[], order: Int32Array, model: Model): Json {
+function computeFinalState(first: readonly Operation[], order: Int32Array, model: Model): Json {
   const byId = new Map(first.map((operation) => [operation.id, operation]));
   let state = model.initial;
   for (const id of order) {
@@ -343,7 +347,7 @@ function stateAfter(first: readonly Operation[], order: Int32Array, model: Model
 /** Returns the operations of the smallest invalid keys. */
 function selectInvalidKeys({ columns, failed }: HintContext): Columns {
   const keys = rowsByKey(columns)
-    .filter((rows) => rows.length <= OPERATIONS_MAX)
+    .filter((rows) => rows.length <= RECHECKED_OPS_MAX)
     .filter((rows) => failed.has(columns.keys[columns.key[rows[0] as number] as number]))
     .toSorted((a, b) => a.length - b.length)
     .slice(0, RECHECKED_KEYS_MAX);

@@ -1,7 +1,7 @@
 import { HistoryInput } from '../histories/input.ts';
 import type { MergedHistory } from '../histories/merged.ts';
 import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
-import type { ReadTransactions } from '../histories/transactions.ts';
+import type { TransactionReadResult } from '../histories/transactions.ts';
 import type { AnalysisBudget } from './analysis-budget.ts';
 import type { AnalysisRequest } from './analysis.ts';
 import { runInterruptibly } from './interruptible.ts';
@@ -62,7 +62,7 @@ export class HistoryFiles implements AsyncDisposable {
    * Reads transactions with the fast reader. Returns undefined if it cannot handle the input or
    * options.
    */
-  async readFast(reading: HistoryReadSettings): Promise<ReadTransactions | undefined> {
+  async readFast(reading: HistoryReadSettings): Promise<TransactionReadResult | undefined> {
     const [input] = this.#inputs;
     const { firstStates: _, ...options } = reading;
     const isPlain = Object.values(options).every((value) => value === undefined);

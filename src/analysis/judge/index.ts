@@ -8,4 +8,4 @@ export { findFaultWindows, findOverlappingFaults } from './faults.ts';
 export { findModel } from './choose-model.ts';
 export { type RunJudge, startRunJudge } from './run-judge.ts';
 export { judgeFile, type Judgement, type JudgeOptions } from './judge.ts';
-export type { LiveCounts, Violation } from './live-judge.ts';
+export type { LiveProgressCounts, Violation } from './live-judge.ts';

@@ -9,9 +9,9 @@ import {
   type Operation,
 } from '../../../checker/index.ts';
 import { applyInitialStates } from './initial-states.ts';
-import { decideAll } from './decide-all.ts';
+import { decideAllKeys } from './decide-all.ts';
 import { streamHistoryEvents, type EventStreamSummary } from '../histories/events.ts';
-import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
+import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
 import { guessModel } from './choose-model.ts';
 import { readHistory, type ReadHistory, type HistoryReadSettings } from '../histories/read.ts';
 import { STANDARD_INPUT } from '../histories/source.ts';
@@ -86,8 +86,12 @@ async function makeInitialEvents(
   let chosen = parts;
   if (parts.length > objects) {
     const now = monotonicNs;
-    const limits = { now, deadlineNs: now() + BUDGET_NS, memoryBytesMax: MEMORY_BYTES_MAX };
-    const decided = initialized.choose(await decideAll(parts, model, limits));
+    const limits = {
+      now,
+      deadlineNs: now() + DEFAULT_TIME_BUDGET_NS,
+      memoryBytesMax: MEMORY_BYTES_MAX,
+    };
+    const decided = initialized.choose(await decideAllKeys(parts, model, limits));
     chosen = decided.map(({ part }) => part);
     const open = decided.filter(({ proved }) => proved.verdict.valid === 'unknown');
     if (open.length > 0) {

@@ -11,7 +11,7 @@ import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { InitialState, InitialStates } from '../histories/read.ts';
 import { MEMORY_BYTES_MAX } from './analysis-budget.ts';
-import { CellStates, formatKeys, noteUnusedKeys } from './cell-states.ts';
+import { InitialCellStates, formatKeys, noteUnusedKeys } from './cell-states.ts';
 import {
   partitionByKey,
   getKeyTable,
@@ -21,7 +21,7 @@ import {
 import { makeResultWithoutSearch, type KeyResult } from './prove.ts';
 
 /** The memory that one operation occupies in columnar storage. */
-const ROW_BYTES = 56;
+const BYTES_PER_OPERATION = 56;
 
 /**
  * A history prefixed with synthetic operations that establish the initial states. An object whose
@@ -36,10 +36,10 @@ export interface InitializedHistory {
   versions(object: number): readonly KeyPartition[];
   readonly remarks: readonly string[];
   /** Selects the version whose verdict counts for each object, given one result per partition. */
-  choose(proved: readonly KeyResult[]): readonly ChosenVersion[];
+  choose(proved: readonly KeyResult[]): readonly KeyVariantResult[];
 }
 
-export interface ChosenVersion {
+export interface KeyVariantResult {
   readonly part: KeyPartition;
   readonly proved: KeyResult;
 }
@@ -60,7 +60,7 @@ export function applyInitialStates(
 ): InitializedHistory {
   const objects = partitionByKey(grouped);
   if (states.all === undefined && (states.byKey?.size ?? 0) === 0) {
-    const choose = (proved: readonly KeyResult[]): readonly ChosenVersion[] =>
+    const choose = (proved: readonly KeyResult[]): readonly KeyVariantResult[] =>
       objects.map((part, i) => ({ part, proved: defined(proved[i], 'every key has a verdict') }));
     const versions = (object: number): readonly KeyPartition[] => objects.slice(object, object + 1);
     return { grouped, parts: objects, objects: objects.length, versions, remarks: [], choose };
@@ -69,8 +69,8 @@ export function applyInitialStates(
   /** The end index of each object's versions in `versions`. */
   const ends: number[] = [];
   const tooMany = new Set<number>();
-  const cells = new CellStates(states);
-  let rowsLeft = memoryBytesMax / 2 / ROW_BYTES;
+  const cells = new InitialCellStates(states);
+  let rowsLeft = memoryBytesMax / 2 / BYTES_PER_OPERATION;
   for (const [part, { key, firstTime, operations: rows }] of objects.entries()) {
     const state = (key === undefined ? undefined : states.byKey?.get(key)) ?? states.all;
     const operations = (): readonly Operation[] => getKeyTable(grouped, part).operations();
@@ -160,7 +160,10 @@ function listInitialStates(
  * Whether the first version's verdict takes precedence: valid over unknown over invalid. Among
  * invalid versions, the one that failed latest in the history is reported.
  */
-function takesPrecedence({ proved: a }: ChosenVersion, { proved: b }: ChosenVersion): boolean {
+function takesPrecedence(
+  { proved: a }: KeyVariantResult,
+  { proved: b }: KeyVariantResult,
+): boolean {
   const rank = ({ verdict }: KeyResult): number =>
     verdict.valid === true ? 2 : verdict.valid === 'unknown' ? 1 : 0;
   if (rank(a) !== rank(b)) return rank(a) > rank(b);

@@ -2,13 +2,13 @@ import type { IsolationLevel } from '../../../checker/index.ts';
 import { ISOLATION_LEVELS, parseLevel, normalizeName } from '../../../checker/startup.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { Interpretation } from '../../results/interpretation.ts';
+import type { HistoryInterpretation } from '../../results/interpretation.ts';
 import type { RunIsolation } from '../../results/run-isolation.ts';
 
 export const STRICT_SERIALIZABLE: IsolationLevel = 'strict-serializable';
 
 /** The facts about a run's history, from its configuration or its manifest. */
-export interface RunFacts {
+export interface RunCheckSettings {
   readonly model: string;
   /** The isolation level that the run was checked against. */
   readonly isolation?: string | undefined;
@@ -57,7 +57,10 @@ export function parseCheckSelection(flags: {
  * @throws UserError GONG-E392 if an isolation level is requested for a workload without
  *   transactions
  */
-export function interpretRun(run: RunFacts, choice: CheckSelection = {}): Interpretation {
+export function chooseRunInterpretation(
+  run: RunCheckSettings,
+  choice: CheckSelection = {},
+): HistoryInterpretation {
   const { model, isolationBy } = run;
   const recorded = run.isolation === undefined ? undefined : parseIsolationLevel(run.isolation);
   const isolation = choice.isolation ?? recorded ?? (choice.objects && STRICT_SERIALIZABLE);

@@ -1,7 +1,7 @@
 import { createContext, Script } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { type AnalysisBudget, ReadingStopped } from './analysis-budget.ts';
+import { type AnalysisBudget, ReadAbortedError } from './analysis-budget.ts';
 
 /** The longest timeout that `node:vm` accepts. */
 const TIMEOUT_MS_MAX = 2 ** 32 - 1;
@@ -10,7 +10,7 @@ let runner: { readonly script: Script; readonly context: { work?: () => unknown 
 
 /**
  * Runs synchronous work that cannot poll for cancellation, such as sorting millions of events. V8
- * aborts it when the time budget expires or SIGINT arrives, and `ReadingStopped` is thrown.
+ * aborts it when the time budget expires or SIGINT arrives, and `ReadAbortedError` is thrown.
  *
  * @param work - must leave no shared state inconsistent if it is aborted
  */
@@ -27,11 +27,11 @@ export function runInterruptibly<T>(work: () => T, allowance: AnalysisBudget): T
     }) as T;
   } catch (error) {
     const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : '';
-    if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw new ReadingStopped('time');
+    if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw new ReadAbortedError('time');
     if (code !== 'ERR_SCRIPT_EXECUTION_INTERRUPTED') throw error;
     // `breakOnSigint` suspended the process's listeners, so the signal is emitted again for them.
     process.emit('SIGINT', 'SIGINT');
-    throw new ReadingStopped('interrupted');
+    throw new ReadAbortedError('interrupted');
   } finally {
     delete context.work;
   }

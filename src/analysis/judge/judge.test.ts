@@ -8,7 +8,7 @@ import { generateHistory, type GenerateOptions } from '../../../checker/testing/
 import { UserError } from '../../lib/user-error.ts';
 import { explain } from '../../report/text/verdict.ts';
 import { judgeFile, type JudgeOptions } from './judge.ts';
-import { FAILURES_MAX } from './failure-selection.ts';
+import { REPORTED_FAILURES_MAX } from './failure-selection.ts';
 import { type JudgeVerdict, failuresInOrder } from '../../results/verdict.ts';
 
 const TESTDATA = fileURLToPath(new URL('../../../checker/testdata/', import.meta.url));
@@ -119,11 +119,11 @@ test('the key with the worst stale read is listed and explained first, however m
   const verdict = await judge(text(events.flat()));
   expect(verdict).toMatchObject({ keys: { invalid: 120 }, stale: { total: 120 } });
   expect(verdict.stale.worst?.read.key).toBe('k119');
-  expect(verdict.failures).toHaveLength(FAILURES_MAX);
+  expect(verdict.failures).toHaveLength(REPORTED_FAILURES_MAX);
   expect(verdict.failures.slice(-2).map(({ key }) => key)).toEqual(['k98', 'k119']);
   const inOrder = failuresInOrder(verdict).map(({ key }) => key);
   expect(inOrder.slice(0, 3)).toEqual(['k119', 'k0', 'k1']);
-  expect(new Set(inOrder).size).toBe(FAILURES_MAX);
+  expect(new Set(inOrder).size).toBe(REPORTED_FAILURES_MAX);
   const explained = explain(verdict).split('\n');
   expect(explained.filter((line) => line.startsWith('read of key'))).toEqual([
     expect.stringContaining('of key k119 '),

@@ -20,17 +20,17 @@ import {
   type HistoryReadSettings,
 } from '../histories/read.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
+import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
 import { applyInitialStates, type InitializedHistory } from './initial-states.ts';
 import {
   wrapModelFault,
   guessModel,
-  lineOf,
-  type ModelledHistory,
+  createLineMapper,
+  type HistoryWithModel,
   resolveModel,
   bindModel,
 } from './choose-model.ts';
-import { decideAll, type JudgeProgress, type WorkerOptions } from './decide-all.ts';
+import { decideAllKeys, type JudgeProgress, type WorkerOptions } from './decide-all.ts';
 import { findFaultWindows } from './faults.ts';
 import { countCompletions } from './key-partition.ts';
 import { findHints } from './hints.ts';
@@ -96,19 +96,19 @@ export async function judgeFile(path: string, options: JudgeOptions = {}): Promi
   const model = options.model === undefined ? undefined : resolveModel(options.model);
   const history = await readHistory(path, options);
   const modelled = bindModel(path, history, { model, firstStates: options.reading?.firstStates });
-  return judgeModelled(modelled, { ...options, now, readNs: now() - begin });
+  return judgeHistoryWithModel(modelled, { ...options, now, readNs: now() - begin });
 }
 
-type ModelledOptions = Omit<JudgeOptions, 'model' | 'onRead'> &
+type InMemoryJudgeOptions = Omit<JudgeOptions, 'model' | 'onRead'> &
   Pick<ReadHistoryOptions, 'guard'> & { readonly readNs: number };
 
 /** Below this size, preparing initial states takes under a second and need not be interruptible. */
-const GUARDED_OPERATIONS_MIN = 20_000;
+const INTERRUPTIBLE_OPS_MIN = 20_000;
 
 /** Like `judgeFile`, for a history in memory. May also throw GONG-E109 and GONG-E276. */
-export async function judgeModelled(
-  modelled: ModelledHistory,
-  options: ModelledOptions,
+export async function judgeHistoryWithModel(
+  modelled: HistoryWithModel,
+  options: InMemoryJudgeOptions,
 ): Promise<Judgement> {
   const judgement = await judgeHistory(modelled, options).catch((cause: unknown) => {
     throw wrapModelFault(cause, modelled);
@@ -121,8 +121,8 @@ export async function judgeModelled(
 }
 
 async function judgeHistory(
-  { name, history, model, isGuessed, recorded }: ModelledHistory,
-  options: ModelledOptions,
+  { name, history, model, isGuessed, recorded }: HistoryWithModel,
+  options: InMemoryJudgeOptions,
 ): Promise<Judgement> {
   const { now = monotonicNs, readNs } = options;
   const { columns } = history;
@@ -139,11 +139,11 @@ async function judgeHistory(
   const { memoryBytesMax = MEMORY_BYTES_MAX, reading: { firstStates } = {} } = options;
   const prepare = (): InitializedHistory =>
     applyInitialStates(grouped, model, firstStates, memoryBytesMax);
-  const isSlow = firstStates !== undefined && columns.size > GUARDED_OPERATIONS_MIN;
+  const isSlow = firstStates !== undefined && columns.size > INTERRUPTIBLE_OPS_MIN;
   const initialized = isSlow && options.guard !== undefined ? options.guard(prepare) : prepare();
-  const proved = await decideAll(initialized.parts, model, {
+  const proved = await decideAllKeys(initialized.parts, model, {
     now,
-    deadlineNs: begin + (options.budgetNs ?? BUDGET_NS),
+    deadlineNs: begin + (options.budgetNs ?? DEFAULT_TIME_BUDGET_NS),
     memoryBytesMax,
     signal: options.signal,
     onProgress: options.onProgress,
@@ -154,7 +154,7 @@ async function judgeHistory(
   });
   const witnesses = new Map<string | undefined, Int32Array>();
   const windows = findFaultWindows(history.nemesis);
-  const tally = new VerdictBuilder(model, lineOf(history));
+  const tally = new VerdictBuilder(model, createLineMapper(history));
   const failed = new Set<string | undefined>();
   for (const { part, proved: its } of initialized.choose(proved)) {
     if (its.verdict.valid === false) failed.add(part.key);
@@ -186,7 +186,7 @@ async function judgeHistory(
           reading: options.reading,
           valid: verdict.valid === true,
           failed,
-          budgetNs: options.budgetNs ?? BUDGET_NS,
+          budgetNs: options.budgetNs ?? DEFAULT_TIME_BUDGET_NS,
           memoryBytesMax,
           now,
           signal: options.signal,
@@ -196,11 +196,11 @@ async function judgeHistory(
   const remarks = [...history.remarks, ...initialized.remarks, ...totalNotes, ...hints];
   // With several candidate initial states, an object's initial elements are unknown.
   const isKnown = initialized.parts.length === initialized.objects;
-  const elements = isKnown ? accountElements(initialized.grouped, model) : {};
+  const elements = isKnown ? tallyCollectionElements(initialized.grouped, model) : {};
   return { witnesses, verdict, isWhole, remarks, ...elements };
 }
 
-function accountElements(
+function tallyCollectionElements(
   grouped: GroupedColumns,
   { structure }: Model,
 ): Pick<Judgement, 'elements'> {

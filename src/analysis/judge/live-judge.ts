@@ -8,11 +8,17 @@ import {
 } from '../../../checker/index.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { decideAll } from './decide-all.ts';
+import { decideAllKeys } from './decide-all.ts';
 import { findFaultWindows } from './faults.ts';
 import { KeyHistory } from './key-history.ts';
 import { makePartition, type KeyPartition } from './key-partition.ts';
-import { EXPLAIN_NS, needsMoreTime, prove, mergeAttempts, type KeyResult } from './prove.ts';
+import {
+  EXPLANATION_BUDGET_NS,
+  needsMoreTime,
+  prove,
+  mergeKeyResults,
+  type KeyResult,
+} from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
 import { oneEventPerLine, reportFailure } from './verdict.ts';
 import type { FaultWindow, JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
@@ -49,14 +55,14 @@ export interface LiveLimits {
   readonly operationsHeld: number;
 }
 
-export const LIVE_LIMITS: LiveLimits = {
+export const LIVE_CHECK_LIMITS: LiveLimits = {
   keyMemoryBytes: 64 * 1024 ** 2,
   prefixNs: 200 * MILLISECOND,
   prefixRest: 10,
   operationsHeld: 500_000,
 };
 
-export interface LiveCounts {
+export interface LiveProgressCounts {
   /** The number of history lines read so far. */
   readonly lines: number;
   /** The timestamp of the last line, in nanoseconds since the run began. */
@@ -111,12 +117,12 @@ export class LiveJudge {
 
   constructor(options: LiveJudgeOptions) {
     this.#options = options;
-    this.#limits = { ...LIVE_LIMITS, ...options.limits };
+    this.#limits = { ...LIVE_CHECK_LIMITS, ...options.limits };
     this.#tally = new VerdictBuilder(options.model);
     this.#matching = new Matching({
-      began: (invoke) => this.#begin(invoke),
+      began: (invoke) => this.#recordInvocation(invoke),
       ended: ({ history, slot }, operation, refused) => {
-        this.#end(history, slot, operation, refused);
+        this.#recordCompletion(history, slot, operation, refused);
       },
       nemesis: (event) => {
         this.#nemesis.push(event);
@@ -125,7 +131,7 @@ export class LiveJudge {
     });
   }
 
-  get counts(): LiveCounts {
+  get counts(): LiveProgressCounts {
     return {
       lines: this.#matching.events,
       timeNs: this.#timeNs,
@@ -138,7 +144,7 @@ export class LiveJudge {
   /** Consumes the next bytes of the file, which may end in the middle of a line. */
   push(chunk: Uint8Array): void {
     const { events, error } = this.#reader.push(chunk);
-    this.#add(events);
+    this.#addEvents(events);
     if (error !== undefined) throw new Error(`line ${error.line}: ${error.message}`);
   }
 
@@ -156,12 +162,12 @@ export class LiveJudge {
       this.#finishing.delete(key);
       if (history === undefined) continue;
       const part = makePartition(history.operations(), history.refused);
-      const proved = yield* this.#decide(part, keyNs);
+      const proved = yield* this.#decideKey(part, keyNs);
       if (proved.verdict.valid === false) this.#recordViolation(proved, history, part);
       // Undecided keys are retried at the end if there is enough memory to keep them.
       const isForTheEnd = proved.verdict.valid === 'unknown' || needsMoreTime(proved);
       if (isForTheEnd && this.#held <= this.#limits.operationsHeld / 2) continue;
-      this.#settleBest(history, proved, part);
+      this.#finalizeKeyVerdict(history, proved, part);
     }
   }
 
@@ -178,7 +184,7 @@ export class LiveJudge {
       const part = makePartition(this.#snapshotOperations(history), history.refused);
       const begin = now();
       history.hasNewCompletions = false;
-      const proved = yield* this.#decide(part, this.#limits.prefixNs);
+      const proved = yield* this.#decideKey(part, this.#limits.prefixNs);
       history.nextCheckNs = now() + this.#limits.prefixRest * (now() - begin);
       if (proved.verdict.valid === false) this.#recordViolation(proved, history, part);
     }
@@ -193,9 +199,9 @@ export class LiveJudge {
     const { now } = options;
     const begin = now();
     const last = this.#reader.end();
-    this.#add(last.events);
+    this.#addEvents(last.events);
     for (const { handle, operation } of this.#matching.pending()) {
-      this.#end(handle.history, handle.slot, operation);
+      this.#recordCompletion(handle.history, handle.slot, operation);
     }
     const open = [...this.#open.values()]
       .map((history) => ({
@@ -205,12 +211,12 @@ export class LiveJudge {
       .filter(({ part }) => part.operations > 0);
     await setImmediate();
     const parts = open.map(({ part }) => part);
-    const decided = await decideAll(parts, this.#options.model, {
+    const decided = await decideAllKeys(parts, this.#options.model, {
       ...options,
       deadlineNs: begin + options.budgetNs,
     });
     for (const [i, { history, part }] of open.entries()) {
-      this.#settleBest(history, defined(decided[i], 'every open key was decided'), part);
+      this.#finalizeKeyVerdict(history, defined(decided[i], 'every open key was decided'), part);
     }
     const counts = {
       operations: this.#completed + this.#crashed,
@@ -221,10 +227,10 @@ export class LiveJudge {
       elapsedNs: this.#workedNs + now() - begin,
       readNs: 0,
     };
-    return this.#tally.verdict(counts, this.#faults());
+    return this.#tally.verdict(counts, this.#getFaultWindows());
   }
 
-  #add(events: readonly HistoryEvent[]): void {
+  #addEvents(events: readonly HistoryEvent[]): void {
     for (const event of events) {
       const error = this.#matching.add(event);
       if (error !== undefined) throw new Error(`line ${error.line}: ${error.message}`);
@@ -232,7 +238,7 @@ export class LiveJudge {
     this.#timeNs = events.at(-1)?.time ?? this.#timeNs;
   }
 
-  #begin(invoke: HistoryEvent): { readonly history: KeyHistory; readonly slot: number } {
+  #recordInvocation(invoke: HistoryEvent): { readonly history: KeyHistory; readonly slot: number } {
     const { key } = invoke;
     let history = this.#open.get(key);
     if (history === undefined) {
@@ -247,7 +253,7 @@ export class LiveJudge {
     return { history, slot: history.begin() };
   }
 
-  #end(
+  #recordCompletion(
     history: KeyHistory,
     slot: number,
     operation: Operation | undefined,
@@ -264,12 +270,12 @@ export class LiveJudge {
     else this.#crashed++;
   }
 
-  *#decide(part: KeyPartition, limitNs: number): Generator<void, KeyResult> {
+  *#decideKey(part: KeyPartition, limitNs: number): Generator<void, KeyResult> {
     const { now, model } = this.#options;
     const begin = now();
     const memoryBytesMax = this.#limits.keyMemoryBytes;
     const budget = { now, memoryBytesMax, deadlineNs: begin + limitNs };
-    const proving = prove(part.table(), model, budget, { explainNs: EXPLAIN_NS });
+    const proving = prove(part.table(), model, budget, { explainNs: EXPLANATION_BUDGET_NS });
     let step = proving.next();
     while (step.done !== true) {
       yield;
@@ -301,22 +307,26 @@ export class LiveJudge {
       verdict,
       part.table(),
       { model, lineOf: oneEventPerLine },
-      this.#faults(),
+      this.#getFaultWindows(),
     );
     onViolation?.({ key, sentence, time: stuck.operation.returnTime }, failure);
   }
 
   /** Records the final verdict of a key. An earlier violation overrides the latest result. */
-  #settleBest(history: KeyHistory, after: KeyResult, part: KeyPartition): void {
+  #finalizeKeyVerdict(history: KeyHistory, after: KeyResult, part: KeyPartition): void {
     const { known } = history;
-    const best = mergeAttempts(known?.proved, after);
+    const best = mergeKeyResults(known?.proved, after);
     assert(known === undefined || best.verdict.valid === false, 'a violation is never retracted');
-    this.#settle(history, best, best.verdict === known?.proved.verdict ? known.part : part);
+    this.#recordKeyResult(
+      history,
+      best,
+      best.verdict === known?.proved.verdict ? known.part : part,
+    );
   }
 
-  #settle(history: KeyHistory, proved: KeyResult, part: KeyPartition): void {
+  #recordKeyResult(history: KeyHistory, proved: KeyResult, part: KeyPartition): void {
     const { key } = history;
-    if (part.operations > 0) this.#tally.add(proved, part, this.#faults());
+    if (part.operations > 0) this.#tally.add(proved, part, this.#getFaultWindows());
     this.#held -= history.invocations;
     this.#open.delete(key);
     if (key === undefined) return;
@@ -328,7 +338,7 @@ export class LiveJudge {
     }
   }
 
-  #faults(): readonly FaultWindow[] {
+  #getFaultWindows(): readonly FaultWindow[] {
     return (this.#windows ??= findFaultWindows(this.#nemesis));
   }
 }

@@ -11,13 +11,13 @@ import { findModel } from './choose-model.ts';
 import { LiveJudge } from './live-judge.ts';
 import type { LiveThread } from './background-judge.ts';
 
-const CHUNK_BYTES = 256 * 1024;
+const READ_CHUNK_BYTES = 256 * 1024;
 /** The interval for polling the file for new data. */
-const POLL_MS = 100;
+const FILE_POLL_INTERVAL_MS = 100;
 const UNFINISHED_CHECK_INTERVAL_NS = SECOND;
 /** The time budget per finished key. It is shorter while unread data is waiting, to keep up. */
-const KEY_NS = SECOND;
-const KEY_NS_BEHIND = 50 * MILLISECOND;
+const KEY_BUDGET_NS = SECOND;
+const BACKLOG_KEY_BUDGET_NS = 50 * MILLISECOND;
 const PROGRESS_INTERVAL_NS = 500 * MILLISECOND;
 /** The interval for yielding to the event loop, which bounds the delay of messages. */
 const YIELD_INTERVAL_NS = 20 * MILLISECOND;
@@ -26,8 +26,8 @@ const YIELD_INTERVAL_NS = 20 * MILLISECOND;
  * needs a seventh of a core to keep up with 30,000 requests per second, and at this nice value it
  * still gets a quarter of a busy core.
  */
-const NICE = 5;
-const NICE_MAX = 19;
+const CHECKER_NICENESS = 5;
+const OS_NICENESS_MAX = 19;
 
 const host = new Host<LiveThread>();
 const { path, model, isWatching } = host.data;
@@ -63,21 +63,21 @@ function handleNotice(notice: LiveThread['notice']): void {
 function lowerThreadPriority(): void {
   try {
     const thread = Number(readlinkSync('/proc/thread-self').split('/').at(-1));
-    setPriority(thread, Math.min(NICE_MAX, getPriority() + NICE));
+    setPriority(thread, Math.min(OS_NICENESS_MAX, getPriority() + CHECKER_NICENESS));
   } catch {
     // Without the lower priority, checking merely takes more CPU time from the run.
   }
 }
 
-async function pause(): Promise<void> {
+async function waitForNextPoll(): Promise<void> {
   wake = new AbortController();
   if (woken.end === undefined) {
-    await setTimeout(POLL_MS, undefined, { signal: wake.signal }).catch(() => {});
+    await setTimeout(FILE_POLL_INTERVAL_MS, undefined, { signal: wake.signal }).catch(() => {});
   }
 }
 
 /** Runs the work in slices, handling messages and reporting progress in between. */
-async function drain(work: Generator<void, void>): Promise<void> {
+async function runInTimeSlices(work: Generator<void, void>): Promise<void> {
   let turnEnds = now() + YIELD_INTERVAL_NS;
   for (const _ of work) {
     if (interruption.signal.aborted) return;
@@ -88,13 +88,13 @@ async function drain(work: Generator<void, void>): Promise<void> {
   }
 }
 
-const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+const buffer = Buffer.allocUnsafe(READ_CHUNK_BYTES);
 
 /** Reads the next chunk of the file. Returns true if more data may be available. */
 function readNextChunk(file: number): boolean {
-  const length = readSync(file, buffer, 0, CHUNK_BYTES, null);
+  const length = readSync(file, buffer, 0, READ_CHUNK_BYTES, null);
   judge.push(buffer.subarray(0, length));
-  return length === CHUNK_BYTES;
+  return length === READ_CHUNK_BYTES;
 }
 
 async function waitForFile(): Promise<number> {
@@ -103,7 +103,7 @@ async function waitForFile(): Promise<number> {
       return openSync(path, 'r');
     } catch (error) {
       if (woken.end !== undefined) throw error;
-      await pause();
+      await waitForNextPoll();
     }
   }
 }
@@ -116,22 +116,22 @@ function reportCounts(): void {
   countsAt = now() + PROGRESS_INTERVAL_NS;
 }
 
-async function watch(file: number): Promise<void> {
+async function checkGrowingHistory(file: number): Promise<void> {
   let nextCheckNs = 0;
   while (woken.end === undefined) {
     const isBehind = readNextChunk(file);
-    await drain(judge.decideFinished(isBehind ? KEY_NS_BEHIND : KEY_NS));
+    await runInTimeSlices(judge.decideFinished(isBehind ? BACKLOG_KEY_BUDGET_NS : KEY_BUDGET_NS));
     if (isWatching && now() >= nextCheckNs) {
-      await drain(judge.decideUnfinished());
+      await runInTimeSlices(judge.decideUnfinished());
       nextCheckNs = now() + UNFINISHED_CHECK_INTERVAL_NS;
     }
     reportCounts();
     if (isBehind) await setImmediate();
-    else await pause();
+    else await waitForNextPoll();
   }
 }
 
-async function end(file: number): Promise<JudgeVerdict> {
+async function computeFinalVerdict(file: number): Promise<JudgeVerdict> {
   const { budgetNs, memoryBytesMax } = defined(woken.end, 'the end notice was received');
   const { signal } = interruption;
   let leftNs = budgetNs;
@@ -140,7 +140,7 @@ async function end(file: number): Promise<JudgeVerdict> {
     isWhole = !readNextChunk(file);
     if (isWhole) break;
     const begin = now();
-    await drain(judge.decideFinished(KEY_NS_BEHIND));
+    await runInTimeSlices(judge.decideFinished(BACKLOG_KEY_BUDGET_NS));
     leftNs -= now() - begin;
     reportCounts();
     await setImmediate();
@@ -152,8 +152,8 @@ async function end(file: number): Promise<JudgeVerdict> {
 host.serve(async () => {
   lowerThreadPriority();
   const file = await waitForFile();
-  await watch(file);
-  const verdict = await end(file);
+  await checkGrowingHistory(file);
+  const verdict = await computeFinalVerdict(file);
   closeSync(file);
   return verdict;
 }, handleNotice);

@@ -2,7 +2,7 @@ import type { EngineName, Model } from '../../../checker/index.ts';
 import type { HistoryReadSettings } from '../histories/read.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { ModelInterpretation } from '../../results/interpretation.ts';
-import type { ModelChoice, ModelledHistory } from './choose-model.ts';
+import type { ModelChoice, HistoryWithModel } from './choose-model.ts';
 import type { CheckSelection } from './interpretation.ts';
 import type { HistoryFiles } from './history-files.ts';
 
@@ -24,9 +24,9 @@ export interface LoadedOperations {
   readonly interpretation: ModelInterpretation;
   /** The read options that reproduce these operations. */
   readonly reading: HistoryReadSettings;
-  readonly modelled: ModelledHistory;
+  readonly modelled: HistoryWithModel;
   /** Returns the history with each operation widened by a clock error of `slackNs`. */
-  withSlack(slackNs: number): ModelledHistory;
+  withSlack(slackNs: number): HistoryWithModel;
 }
 
 /** Returns the reader options. The shape is not inferred for a custom model or a Gong run. */
@@ -42,7 +42,7 @@ export function makeReadOptions(
 }
 
 /** Reads a history for a linearizability check. Throws like `loadHistory`. */
-export async function loadForModel(
+export async function loadOperationsForModel(
   logs: HistoryFiles,
   { name, isFromRun }: LoadRequest,
   reading: HistoryReadSettings,
@@ -51,7 +51,7 @@ export async function loadForModel(
   const { bindModel } = await import('./choose-model.ts');
   const merged = await logs.read(reading);
   if (merged.shape?.hasCompletionsOnly === true) throw noRealTimeError(name, 'linearizability');
-  const withSlack = (slackNs: number): ModelledHistory =>
+  const withSlack = (slackNs: number): HistoryWithModel =>
     logs.guard(() =>
       bindModel(name, merged.ordered(slackNs), { ...choice, firstStates: reading.firstStates }),
     );

@@ -7,7 +7,7 @@ import { generateHistory } from '../../../checker/testing/generate.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { AnalysisRequest } from './analysis.ts';
-import { analyze } from './analyze.ts';
+import { analyzeHistory } from './analyze.ts';
 import { judgeFile } from './judge.ts';
 
 const directory = mkdtempSync(path.join(tmpdir(), 'gong-merged-'));
@@ -22,7 +22,7 @@ function file(name: string, lines: readonly object[] | string): string {
 }
 
 async function judgeLogs(paths: readonly string[], options: Partial<AnalysisRequest> = {}) {
-  const analysis = await analyze({ name: 'all', paths, isMerged: true, ...options });
+  const analysis = await analyzeHistory({ name: 'all', paths, isMerged: true, ...options });
   if (analysis.type !== 'model') throw new Error('expected the verdict of a model');
   return analysis;
 }

@@ -6,7 +6,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 
 /** Resolves `gong/checker` to this installation, wherever the model file is located. */
-const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([
+const MODULE_IMPORT_ALIASES: ReadonlyMap<string, string> = new Map([
   ['gong/checker', new URL('../../../checker/index.ts', import.meta.url).href],
 ]);
 
@@ -23,7 +23,7 @@ export async function loadModelFile(modelPath: string, watch?: ModelWatch): Prom
   }
   let loaded: LoadedModule;
   try {
-    loaded = await loadModule(file, PROVIDED_MODULES);
+    loaded = await loadModule(file, MODULE_IMPORT_ALIASES);
   } catch (cause) {
     throw modelLoadError(modelPath, errorMessage(cause), cause);
   }
@@ -38,7 +38,7 @@ export async function loadModelFile(modelPath: string, watch?: ModelWatch): Prom
   }
 }
 
-const OPTIONAL_MEMBERS = {
+const OPTIONAL_MODEL_MEMBERS = {
   about: 'string',
   isNondeterministic: 'boolean',
   seesProcess: 'boolean',
@@ -49,7 +49,7 @@ const OPTIONAL_MEMBERS = {
   isReadOnly: 'function',
   commutes: 'function',
 } as const;
-const REQUIRED_MEMBERS = ['name', 'functions', 'initial', 'step'];
+const REQUIRED_MODEL_MEMBERS = ['name', 'functions', 'initial', 'step'];
 
 /** Returns why the export is not a valid model, or undefined if it is valid. */
 function validateModelExport(exported: unknown): string | undefined {
@@ -59,18 +59,18 @@ function validateModelExport(exported: unknown): string | undefined {
       : `the export is a ${typeof exported}, expected an object`;
   }
   const members = exported as Readonly<Record<string, unknown>>;
-  const missing = REQUIRED_MEMBERS.filter((name) => members[name] === undefined);
+  const missing = REQUIRED_MODEL_MEMBERS.filter((name) => members[name] === undefined);
   if (missing.length > 0) return `the model lacks ${missing.join(', ')}`;
   const { name, functions, step } = members;
   if (typeof name !== 'string') return 'name must be a string';
   if (typeof step !== 'function') return 'step must be a function';
   const areNames = Array.isArray(functions) && functions.every((f) => typeof f === 'string');
   if (!areNames || functions.length === 0) return 'functions must be a non-empty array of strings';
-  for (const [member, type] of Object.entries(OPTIONAL_MEMBERS)) {
+  for (const [member, type] of Object.entries(OPTIONAL_MODEL_MEMBERS)) {
     const value = members[member];
     if (value !== undefined && typeof value !== type) return `${member} must be a ${type}`;
   }
-  const known = [...REQUIRED_MEMBERS, ...Object.keys(OPTIONAL_MEMBERS)];
+  const known = [...REQUIRED_MODEL_MEMBERS, ...Object.keys(OPTIONAL_MODEL_MEMBERS)];
   const unknown = Object.keys(members).find((member) => !known.includes(member));
   // Reject unknown members, because a misspelled optional member would be silently ignored.
   return unknown === undefined

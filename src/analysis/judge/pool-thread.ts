@@ -3,12 +3,17 @@ import { MODELS } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { Host } from '../../lib/threads/host.ts';
 import { getKeyTable } from './key-partition.ts';
-import { IDLE, sharedClockNs as now, type PoolThread, type PoolTask } from './pool.ts';
+import {
+  IDLE_WORKER_MARKER,
+  sharedClockNs as now,
+  type PoolThreadProtocol,
+  type PoolTask,
+} from './pool.ts';
 import { prove, makeResultWithoutSearch, type KeyResult } from './prove.ts';
 import { restoreSharedHistory } from './shared-history.ts';
 import { isInterrupted, timeShareNs, claimNextKey } from './work-queue.ts';
 
-const host = new Host<PoolThread>();
+const host = new Host<PoolThreadProtocol>();
 const { history, busy, lane, engine, isVerified, explainNs, model: modelName } = host.data;
 const grouped = restoreSharedHistory(history);
 const model = defined(MODELS.get(modelName), 'the model was looked up by this name');
@@ -19,16 +24,20 @@ host.serve((task) => {
     const key = queue.order[at] as number;
     busy[lane] = key;
     try {
-      const proved = decide(key, timeShareNs(queue, at, deadlineNs - now(), lanes), task);
+      const proved = checkQueuedKey(key, timeShareNs(queue, at, deadlineNs - now(), lanes), task);
       host.report({ key, proved });
     } catch {
       // The main thread rechecks the key and reports the error.
     }
-    busy[lane] = IDLE;
+    busy[lane] = IDLE_WORKER_MARKER;
   }
 });
 
-function decide(key: number, limitNs: number, { memoryBytesMax, queue }: PoolTask): KeyResult {
+function checkQueuedKey(
+  key: number,
+  limitNs: number,
+  { memoryBytesMax, queue }: PoolTask,
+): KeyResult {
   const table = getKeyTable(grouped, key);
   const budget = { now, memoryBytesMax, deadlineNs: now() + limitNs };
   const proving = prove(table, model, budget, { engine, isVerified, explainNs });

@@ -2,11 +2,11 @@ import { setTimeout } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { monotonicNs as now } from './analysis-budget.ts';
-import { Pool, type PoolOptions } from './pool.ts';
+import { CheckerThreadPool, type PoolOptions } from './pool.ts';
 import { prove, type KeyResult } from './prove.ts';
 import { shareHistory } from './shared-history.ts';
 import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
-import { interrupt, operationsLeft, createWorkQueue, type WorkQueue } from './work-queue.ts';
+import { interruptQueue, operationsLeft, createWorkQueue, type WorkQueue } from './work-queue.ts';
 
 const GIBIBYTE = 1024 ** 3;
 const KEYED = { seed: 9, model: 'cas-register', operations: 600, processes: 6, keys: 12 } as const;
@@ -20,7 +20,7 @@ const LONG = keyedHistory({ ...KEYED, keys: 2, operations: 40_000 });
 
 function setUpPool({ model, parts, grouped }: KeyedHistory, change: Partial<PoolOptions> = {}) {
   const answers = new Map<number, KeyResult>();
-  const pool = new Pool({
+  const pool = new CheckerThreadPool({
     history: shareHistory(grouped),
     model: model.name,
     threads: 2,
@@ -77,7 +77,7 @@ test('a pool worker reports an unknown verdict when its time runs out', async ()
 test('pool workers take no more keys after an interruption', async () => {
   const { pool, answers, begin, queue } = setUpPool(LONG);
   using _pool = pool;
-  interrupt(queue);
+  interruptQueue(queue);
   begin(1_000 * SECOND);
   pool.stopSoon();
   await pool.waitUntilIdle();
@@ -125,7 +125,7 @@ describe('pool worker failures', () => {
     using _pool = pool;
     begin(1_000 * SECOND);
     while (operationsLeft(queue) !== queue.operationsFrom[2]) await setTimeout(5);
-    interrupt(queue);
+    interruptQueue(queue);
     pool.stopSoon();
     await pool.waitUntilIdle();
     expect([...pool.fatalKeys]).toEqual(

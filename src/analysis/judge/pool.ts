@@ -6,14 +6,14 @@ import type { SharedHistory } from './shared-history.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** The protocol of a pool worker, which takes keys from a queue and responds when it is empty. */
-export interface PoolThread extends ThreadProtocol {
+export interface PoolThreadProtocol extends ThreadProtocol {
   readonly data: {
     readonly history: SharedHistory;
     readonly model: string;
     readonly engine: EngineName | undefined;
     readonly isVerified: boolean;
     readonly explainNs: number | undefined;
-    /** The key that each worker is checking, or `IDLE`. */
+    /** The key that each worker is checking, or `IDLE_WORKER_MARKER`. */
     readonly busy: Int32Array;
     readonly lane: number;
   };
@@ -32,7 +32,7 @@ export interface PoolTask {
   readonly memoryBytesMax: number;
 }
 
-export const IDLE = -1;
+export const IDLE_WORKER_MARKER = -1;
 
 /** A monotonic clock in nanoseconds that, unlike `performance.now`, is the same in all threads. */
 export function sharedClockNs(): number {
@@ -43,7 +43,7 @@ const WORKER_MODULE = new URL('./pool-thread.ts', import.meta.url);
 /** A worker's heap limit. The search keeps most of its memory outside the heap. */
 const HEAP_MEBIBYTES_MAX = 512;
 /** A worker is considered stuck this long after its deadline or after an interruption. */
-const STUCK_GRACE_NS = 30 * SECOND;
+const STUCK_WORKER_GRACE_NS = 30 * SECOND;
 const INTERRUPTED_GRACE_NS = SECOND;
 
 export interface PoolOptions {
@@ -75,10 +75,10 @@ export interface PoolWork extends Omit<PoolTask, 'deadlineNs'> {
  * Worker threads that check the keys of one history. If a worker fails, the caller checks its key
  * instead, except for `fatalKeys`, which would bring down the calling thread too.
  */
-export class Pool implements Disposable {
+export class CheckerThreadPool implements Disposable {
   readonly #options: PoolOptions;
   readonly #busy: Int32Array;
-  readonly #threads: readonly Thread<PoolThread>[];
+  readonly #threads: readonly Thread<PoolThreadProtocol>[];
   #idle: Promise<unknown> = Promise.resolve();
   /** The keys that exhausted a worker's heap or whose search ignored the deadline. */
   readonly fatalKeys: Map<number, 'memory' | 'time'> = new Map();
@@ -86,7 +86,7 @@ export class Pool implements Disposable {
   constructor(options: PoolOptions) {
     this.#options = options;
     const { history, model, engine, isVerified = true, explainNs, onProved, threads } = options;
-    const busy = new Int32Array(new SharedArrayBuffer(4 * threads)).fill(IDLE);
+    const busy = new Int32Array(new SharedArrayBuffer(4 * threads)).fill(IDLE_WORKER_MARKER);
     this.#busy = busy;
     this.#threads = Array.from(
       { length: threads },
@@ -108,14 +108,14 @@ export class Pool implements Disposable {
   /** Starts all workers on a queue. */
   begin({ leftNs, ...work }: PoolWork): void {
     const task = { ...work, deadlineNs: sharedClockNs() + leftNs };
-    const withinNs = leftNs + (this.#options.patienceNs ?? STUCK_GRACE_NS);
+    const withinNs = leftNs + (this.#options.patienceNs ?? STUCK_WORKER_GRACE_NS);
     const working = this.#threads.map(async (thread, lane) => {
       try {
         await thread.request(task, withinNs);
       } catch (error) {
         const key = this.#busy[lane] as number;
         const reason = error instanceof ThreadLostError ? error.reason : undefined;
-        if (key !== IDLE && (reason === 'memory' || reason === 'time')) {
+        if (key !== IDLE_WORKER_MARKER && (reason === 'memory' || reason === 'time')) {
           this.fatalKeys.set(key, reason);
         }
       }

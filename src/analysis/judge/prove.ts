@@ -12,7 +12,7 @@ import {
 } from '../../../checker/linearizability.ts';
 import { SECOND } from '../../lib/duration.ts';
 
-export interface ProveOptions {
+export interface KeyCheckOptions {
   /** Forces a checking engine. By default the best engine is chosen. */
   readonly engine?: EngineName | undefined;
   /** Whether an independent verifier replays the witness of a valid key. Default true. */
@@ -22,7 +22,7 @@ export interface ProveOptions {
 }
 
 /** The time for minimizing a counterexample during a run. It suffices for most violations. */
-export const EXPLAIN_NS: number = 5 * SECOND;
+export const EXPLANATION_BUDGET_NS: number = 5 * SECOND;
 
 /** The verdict on one key with the verifier's result. Can be posted to another thread. */
 export interface KeyResult {
@@ -44,7 +44,7 @@ export function* prove(
   table: Table,
   model: Model,
   budget: Budget,
-  { engine, isVerified = true, explainNs = Infinity }: ProveOptions,
+  { engine, isVerified = true, explainNs = Infinity }: KeyCheckOptions,
 ): Generator<Step, KeyResult> {
   const begin = budget.now();
   let { deadlineNs } = budget;
@@ -114,7 +114,7 @@ export function needsMoreTime({ verdict, isCutShort }: KeyResult): boolean {
  * Combines two attempts at one key. A later attempt that ran out of time or memory never replaces
  * an earlier verdict, so no violation is lost.
  */
-export function mergeAttempts(before: KeyResult | undefined, after: KeyResult): KeyResult {
+export function mergeKeyResults(before: KeyResult | undefined, after: KeyResult): KeyResult {
   if (before === undefined) return after;
   const took = {
     decideNs: before.decideNs + after.decideNs,

@@ -1,5 +1,5 @@
 import { BackgroundJudge } from './background-judge.ts';
-import { interpretRun, type RunFacts } from './interpretation.ts';
+import { chooseRunInterpretation, type RunCheckSettings } from './interpretation.ts';
 import { IsolationJudge, type IsolationJudgeOptions } from './isolation/running-judge.ts';
 import { makeIsolationTask } from './isolation/verdict.ts';
 
@@ -11,10 +11,10 @@ export type RunJudge = BackgroundJudge | IsolationJudge;
  */
 export function startRunJudge(
   path: string,
-  run: RunFacts,
+  run: RunCheckSettings,
   options: IsolationJudgeOptions,
 ): RunJudge {
-  const interpretation = interpretRun(run);
+  const interpretation = chooseRunInterpretation(run);
   if (interpretation.type === 'isolation') {
     return new IsolationJudge(makeIsolationTask(path, run.model, interpretation), options);
   }

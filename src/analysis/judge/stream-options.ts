@@ -1,5 +1,9 @@
 import { HistoryInput, isPipe } from '../histories/input.ts';
-import { resolveNilMeaning, type HistoryReadSettings, readInput } from '../histories/read.ts';
+import {
+  resolveNilMeaning,
+  type HistoryReadSettings,
+  readHistoryWithFallback,
+} from '../histories/read.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { loadOperations } from './analyze.ts';
 
@@ -22,7 +26,10 @@ export async function resolveStreamOptions(
   const inferring: HistoryReadSettings = { isIndependent: 'auto', ...given };
   if (isPipe(path)) return { reading: inferring, order: given.order };
   await using input = await HistoryInput.open(path);
-  const { reading, isRearranged, columns } = await readInput(input, { reading: inferring, signal });
+  const { reading, isRearranged, columns } = await readHistoryWithFallback(input, {
+    reading: inferring,
+    signal,
+  });
   const order = reading.order ?? (isRearranged === true ? 'time' : 'lines');
   if (given.nil !== undefined || resolveNilMeaning(path, input.head, given) !== 'unknown')
     return { reading, order };

@@ -73,14 +73,18 @@ export class VerdictBuilder {
       if (this.#failures.countIfOmitted(verdict)) return false;
       this.#failures.add(reportFailure(verdict, part.table(), this.#reportContext, windows));
     } else if (verdict.valid === 'unknown') {
-      this.#undecided(part, verdict, verdict.reason);
+      this.#describeUndecidedKey(part, verdict, verdict.reason);
     } else if (wrong === undefined) {
       this.#valid++;
       if (proved.isVerified) this.#verified++;
       return true;
     } else {
       const completions = part.completions();
-      this.#undecided(part, { engine, progress: { completionsProven: 0, completions } }, 'witness');
+      this.#describeUndecidedKey(
+        part,
+        { engine, progress: { completionsProven: 0, completions } },
+        'witness',
+      );
       if (this.#unproved.length < FAILED_WITNESSES_MAX) {
         const { key = '(none)' } = verdict;
         this.#unproved.push(`the witness of key ${key} does not replay: ${wrong}`);
@@ -89,7 +93,7 @@ export class VerdictBuilder {
     return false;
   }
 
-  #undecided(
+  #describeUndecidedKey(
     part: KeyPartition,
     { engine, progress }: { readonly engine: EngineName | undefined; readonly progress: Progress },
     reason: UndecidedReason,

@@ -79,7 +79,7 @@ export function reportFailure(
     counterexample:
       counterexample === undefined ? null : reportCounterexample(counterexample, context, columns),
     staleReads: selectStaleReads(staleReads, windows).map((stale) =>
-      reportStale(stale, { report, faultsDuring, columns }),
+      reportStaleRead(stale, { report, faultsDuring, columns }),
     ),
     staleReadsTotal: staleReads.length,
     stuck: {
@@ -127,7 +127,7 @@ function reportCounterexample(
   };
 }
 
-function reportStale(
+function reportStaleRead(
   stale: StaleRead,
   parts: {
     readonly report: (operation: Operation) => ReportedOperation;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  interrupt,
+  interruptQueue,
   isInterrupted,
   operationsLeft,
   timeShareNs,
@@ -45,7 +45,7 @@ test('a work queue posted to another thread shares its state with the original',
 test('an interrupted work queue returns no more keys', () => {
   const its = queue();
   expect(isInterrupted(its)).toBe(false);
-  interrupt(its);
+  interruptQueue(its);
   expect(isInterrupted(its)).toBe(true);
   expect(claimNextKey(its)).toBeUndefined();
 });

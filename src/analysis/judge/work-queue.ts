@@ -10,8 +10,8 @@ export interface WorkQueue {
   readonly isBySize: boolean;
 }
 
-const NEXT = 0;
-const INTERRUPTED = 1;
+const NEXT_POSITION_SLOT = 0;
+const INTERRUPT_FLAG_SLOT = 1;
 
 /** @param sizes - returns the number of operations of a key */
 export function createWorkQueue(
@@ -33,21 +33,23 @@ export function createWorkQueue(
 /** Claims the next key and returns its position in `order`; undefined if empty or interrupted. */
 export function claimNextKey(queue: WorkQueue): number | undefined {
   if (isInterrupted(queue)) return undefined;
-  const at = Atomics.add(queue.control, NEXT, 1);
+  const at = Atomics.add(queue.control, NEXT_POSITION_SLOT, 1);
   return at < queue.order.length ? at : undefined;
 }
 
 /** Returns the total number of operations of the unclaimed keys. */
 export function operationsLeft({ control, order, operationsFrom }: WorkQueue): number {
-  return operationsFrom[Math.min(Atomics.load(control, NEXT), order.length)] as number;
+  return operationsFrom[
+    Math.min(Atomics.load(control, NEXT_POSITION_SLOT), order.length)
+  ] as number;
 }
 
-export function interrupt(queue: WorkQueue): void {
-  Atomics.store(queue.control, INTERRUPTED, 1);
+export function interruptQueue(queue: WorkQueue): void {
+  Atomics.store(queue.control, INTERRUPT_FLAG_SLOT, 1);
 }
 
 export function isInterrupted(queue: WorkQueue): boolean {
-  return Atomics.load(queue.control, INTERRUPTED) === 1;
+  return Atomics.load(queue.control, INTERRUPT_FLAG_SLOT) === 1;
 }
 
 /**

@@ -6,7 +6,7 @@ import { INITIAL, type Versions } from './versions.ts';
  * The versions that took effect, grouped into chains: a write, then the compare-and-set that
  * expected its value, and so on. No other version can come between the versions of a chain.
  */
-export interface Chains {
+export interface VersionChains {
   /** The versions of all chains, concatenated. */
   readonly order: Int32Array;
   /**
@@ -25,7 +25,7 @@ export interface VersionSpans {
   readonly lastReads: Int32Array;
 }
 
-export function computeSpans({
+export function computeVersionSpans({
   table,
   count,
   writer,
@@ -50,7 +50,7 @@ export function computeSpans({
 }
 
 /** Builds the chains. Undefined if two mutations replaced the same version or form a cycle. */
-export function buildChains(versions: Versions): Chains | undefined {
+export function buildVersionChains(versions: Versions): VersionChains | undefined {
   const { count, from, confirmedAt } = versions;
   const next = new Int32Array(count).fill(NONE);
   const roots: number[] = [];

@@ -2,17 +2,17 @@ import { RegisterDecider, type LinearizabilityCheck } from './decider.ts';
 import { findSmallestDelta, type LowerBound } from './delta.ts';
 import { shiftInvocations } from './earlier-reads.ts';
 import {
-  GUARANTEES,
-  perGuarantee,
+  SESSION_GUARANTEES,
+  buildGuaranteeRecord,
   READ_GUARANTEES,
   type Guarantee,
   type GuaranteeResult,
-  type Undecided,
+  type UndecidedGuaranteeReason,
 } from './guarantees.ts';
-import { hasTies, type Register } from './register.ts';
+import { hasSessionOnlyOrdering, type Register } from './register.ts';
 
 /** The consistency measures of a history. Each is determined by the worst register. */
-export interface Consistency {
+export interface ConsistencyMeasures {
   /**
    * The smallest Δ (ns) for which the history is Δ-atomic; undefined if untimed and not
    * linearizable.
@@ -24,7 +24,7 @@ export interface Consistency {
 }
 
 /** Up to this many operations, a search costs less than keeping the register for the second pass. */
-const SMALL_REGISTER = 32;
+const SMALL_REGISTER_OPS_MAX = 32;
 
 /**
  * Decides Δ, k and the session guarantees in two passes. The first pass collects the violations
@@ -33,14 +33,14 @@ const SMALL_REGISTER = 32;
 export function decideConsistency(
   registers: Iterable<Register>,
   isLinearizable: LinearizabilityCheck,
-): Consistency {
+): ConsistencyMeasures {
   const decider = new RegisterDecider(isLinearizable);
   const totals = new ConsistencyTotals(decider);
   const open: Register[] = [];
   for (const register of registers) {
     decider.addStepBudget(register);
     totals.addProofs(register);
-    const isSmall = register.effects.table.size <= SMALL_REGISTER;
+    const isSmall = register.effects.table.size <= SMALL_REGISTER_OPS_MAX;
     if (isSmall || register.isExact || !register.mayHaveOrder) totals.resolve(register);
     else open.push(register);
   }
@@ -48,14 +48,14 @@ export function decideConsistency(
   return totals.result();
 }
 
-const NO_BOUND: LowerBound = { value: null, isExact: true };
+const NO_FINITE_BOUND: LowerBound = { value: null, isExact: true };
 
 class ConsistencyTotals {
   readonly #decider: RegisterDecider;
-  readonly #guarantees = perGuarantee(() => ({
+  readonly #guarantees = buildGuaranteeRecord(() => ({
     tested: 0,
     broken: 0,
-    undecided: null as Undecided | null,
+    undecided: null as UndecidedGuaranteeReason | null,
   }));
   /** False once a register has no valid write order, in which case no finite Δ or k exists. */
   #hasOrder = true;
@@ -70,14 +70,14 @@ class ConsistencyTotals {
 
   addProofs(register: Register): void {
     const { effects, times, tested, broken, late, mayBeAtomic, mayHaveOrder } = register;
-    for (const guarantee of GUARANTEES) {
+    for (const guarantee of SESSION_GUARANTEES) {
       this.#guarantees[guarantee].tested += tested[guarantee];
       this.#guarantees[guarantee].broken += broken[guarantee];
     }
     for (const { lateNs, versionsBehind } of late) {
       this.#delta.value = Math.max(this.#delta.value, Math.ceil(lateNs ?? 0));
       // A read that is n versions behind returns none of the n newest versions.
-      this.#raiseK(versionsBehind + 1);
+      this.#raiseKLowerBound(versionsBehind + 1);
     }
     if (mayBeAtomic || !mayHaveOrder || times === undefined) return;
     this.#delta.value = findSmallestDelta(times, Math.max(this.#delta.value, 1), (deltaNs) =>
@@ -87,11 +87,11 @@ class ConsistencyTotals {
 
   resolve(register: Register): void {
     const isAtomic = this.#decider.isAtomic(register, this.#k.value > 1);
-    if (isAtomic === true && !hasTies(register)) return;
+    if (isAtomic === true && !hasSessionOnlyOrdering(register)) return;
     if (isAtomic === false) {
       this.#delta.value = Math.max(this.#delta.value, 1);
       this.#hasDelta &&= register.times !== undefined;
-      this.#raiseK(2);
+      this.#raiseKLowerBound(2);
     }
     const results = READ_GUARANTEES.filter(
       (guarantee) => this.#guarantees[guarantee].broken === 0 && register.tested[guarantee] > 0,
@@ -102,11 +102,12 @@ class ConsistencyTotals {
       this.#decider.hasOrder(register);
     if (hasOrder === false) {
       this.#hasOrder = false;
-      for (const guarantee of GUARANTEES) this.#leaveUndecided(guarantee, 'no-version-order');
+      for (const guarantee of SESSION_GUARANTEES)
+        this.#leaveUndecided(guarantee, 'no-version-order');
       return;
     }
     if (hasOrder === undefined) {
-      for (const guarantee of GUARANTEES) this.#leaveUndecided(guarantee, 'search-limit');
+      for (const guarantee of SESSION_GUARANTEES) this.#leaveUndecided(guarantee, 'search-limit');
     }
     for (const { guarantee, holds } of results) {
       if (holds === undefined) this.#leaveUndecided(guarantee, 'search-limit');
@@ -116,20 +117,20 @@ class ConsistencyTotals {
       this.#leaveUndecided('monotonicReads', 'unknown-initial-value');
     }
     if (!this.#hasOrder || isAtomic === true) return;
-    if (!register.isExact) this.#resolveDelta(register, hasOrder);
-    this.#resolveK(register);
+    if (!register.isExact) this.#resolveDeltaAtomicity(register, hasOrder);
+    this.#resolveKAtomicity(register);
   }
 
-  result(): Consistency {
-    const guarantees = perGuarantee((guarantee): GuaranteeResult => {
+  result(): ConsistencyMeasures {
+    const guarantees = buildGuaranteeRecord((guarantee): GuaranteeResult => {
       const { tested, broken, undecided } = this.#guarantees[guarantee];
       return { tested, broken, undecided: tested === 0 || broken > 0 ? null : undecided };
     });
-    if (!this.#hasOrder) return { delta: NO_BOUND, k: NO_BOUND, guarantees };
+    if (!this.#hasOrder) return { delta: NO_FINITE_BOUND, k: NO_FINITE_BOUND, guarantees };
     return { delta: this.#hasDelta ? this.#delta : undefined, k: this.#k, guarantees };
   }
 
-  #resolveDelta(register: Register, hasOrder: true | undefined): void {
+  #resolveDeltaAtomicity(register: Register, hasOrder: true | undefined): void {
     const { value, isExact } = this.#delta;
     if (!isExact || !this.#hasDelta) return;
     const { times } = register;
@@ -140,18 +141,18 @@ class ConsistencyTotals {
     else this.#delta = findSmallestDelta(times, value, isDeltaAtomic);
   }
 
-  #resolveK(register: Register): void {
+  #resolveKAtomicity(register: Register): void {
     if (!this.#k.isExact) return;
     const isTwoAtomic = this.#k.value === 2 ? this.#decider.isTwoAtomic(register) : undefined;
-    if (isTwoAtomic === false) this.#raiseK(3);
+    if (isTwoAtomic === false) this.#raiseKLowerBound(3);
     if (isTwoAtomic === undefined) this.#k.isExact = false;
   }
 
-  #raiseK(least: number): void {
+  #raiseKLowerBound(least: number): void {
     if (least > this.#k.value) this.#k = { value: least, isExact: this.#k.isExact && least <= 2 };
   }
 
-  #leaveUndecided(guarantee: Guarantee, why: Undecided): void {
+  #leaveUndecided(guarantee: Guarantee, why: UndecidedGuaranteeReason): void {
     this.#guarantees[guarantee].undecided ??= why;
   }
 }

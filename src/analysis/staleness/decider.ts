@@ -3,7 +3,7 @@ import { shiftInvocations, withEarlierReads } from './earlier-reads.ts';
 import type { ReadGuarantee } from './guarantees.ts';
 import { isTwoAtomic } from './k-atomic.ts';
 import type { Register } from './register.ts';
-import { hasLegalOrder, type ReadRules } from './search.ts';
+import { hasLegalOrder, type ReadPlacementRules } from './search.ts';
 
 /**
  * Checks one register for linearizability. Returns undefined if that takes too long.
@@ -16,7 +16,7 @@ export type LinearizabilityCheck = (buildTable: () => Table) => boolean | undefi
  * Limits on the search, in steps, so that a history has the same result on every machine. All
  * searches share one budget that grows with the history, and no single search may use all of it.
  */
-const STEPS_SHARED = 20_000_000;
+const TOTAL_SEARCH_STEPS_MAX = 20_000_000;
 const STEPS_SHARED_PER_OPERATION = 40;
 const STEPS_PER_SEARCH = 1_000_000;
 const STEPS_PER_SEARCH_PER_OPERATION = 25;
@@ -27,7 +27,7 @@ const STEPS_PER_SEARCH_PER_OPERATION = 25;
  */
 export class RegisterDecider {
   readonly #isLinearizable: LinearizabilityCheck;
-  #steps = STEPS_SHARED;
+  #steps = TOTAL_SEARCH_STEPS_MAX;
 
   constructor(isLinearizable: LinearizabilityCheck) {
     this.#isLinearizable = isLinearizable;
@@ -46,8 +46,8 @@ export class RegisterDecider {
     if (register.isExact || !register.mayBeAtomic) return register.mayBeAtomic;
     const { table } = register.effects;
     const rules = { begins: table.invoke };
-    if (isShortcut) return this.#search(register, rules, 0);
-    return this.#search(register, rules) ?? this.#isLinearizable(() => table);
+    if (isShortcut) return this.#searchLegalOrder(register, rules, 0);
+    return this.#searchLegalOrder(register, rules) ?? this.#isLinearizable(() => table);
   }
 
   /** @param deltaNs - must be positive */
@@ -56,7 +56,7 @@ export class RegisterDecider {
     if (times === undefined) return undefined;
     const begins = shiftInvocations(effects.table, times, deltaNs);
     return (
-      this.#search(register, { begins }) ??
+      this.#searchLegalOrder(register, { begins }) ??
       this.#isLinearizable(() => withEarlierReads(effects, begins))
     );
   }
@@ -67,23 +67,29 @@ export class RegisterDecider {
       if (!isTwoAtomic(versions, chains)) return false;
       if (isExact) return true;
     }
-    return this.#search(register, { begins: effects.table.invoke, k: 2 });
+    return this.#searchLegalOrder(register, { begins: effects.table.invoke, k: 2 });
   }
 
   /** Whether some order of the writes explains the history, if reads may be arbitrarily stale. */
   hasOrder(register: Register): boolean | undefined {
     if (register.isExact || !register.mayHaveOrder) return register.mayHaveOrder;
-    return this.#search(register, {});
+    return this.#searchLegalOrder(register, {});
   }
 
   /** Whether some write order satisfies a guarantee that the linear-time checks did not refute. */
   satisfies(register: Register, guarantee: ReadGuarantee): boolean | undefined {
     const after = register.predecessors[guarantee];
-    const result = register.isExact ? register.mayHaveOrder : this.#search(register, { after });
+    const result = register.isExact
+      ? register.mayHaveOrder
+      : this.#searchLegalOrder(register, { after });
     return result === true && !after.isComplete ? undefined : result;
   }
 
-  #search({ effects }: Register, rules: ReadRules, steps = STEPS_PER_SEARCH): boolean | undefined {
+  #searchLegalOrder(
+    { effects }: Register,
+    rules: ReadPlacementRules,
+    steps = STEPS_PER_SEARCH,
+  ): boolean | undefined {
     const limit = steps + STEPS_PER_SEARCH_PER_OPERATION * effects.table.size;
     const granted = Math.min(this.#steps, limit);
     const budget = { steps: granted };

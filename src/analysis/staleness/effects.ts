@@ -4,18 +4,18 @@ import { Cursor, REJECTED, type Json, type Model, type Table } from '../../../ch
 export const NONE = -1;
 
 /** The kind of a read whose outcome is unknown. Such a read constrains nothing. */
-export const IGNORED = 0;
+export const IGNORED_READ_KIND = 0;
 /** A completed read. A delete that found the key absent counts as a read of `null`. */
 export const READ = 1;
 /** The kind of a mutation, whether completed or indeterminate. */
-export const WRITE = 2;
+export const WRITE_EFFECT_KIND = 2;
 /** A compare-and-set that was not applied: it found a value other than the expected one. */
-export const MISMATCH = 3;
+export const CAS_MISMATCH_KIND = 3;
 
 /** The operations on one register, with values numbered from 0. */
 export interface Effects {
   readonly table: Table;
-  /** Per row: `IGNORED`, `READ`, `WRITE` or `MISMATCH`. */
+  /** Per row: `IGNORED_READ_KIND`, `READ`, `WRITE_EFFECT_KIND` or `CAS_MISMATCH_KIND`. */
   readonly kind: Uint8Array;
   /** Per row: the value that a read returned or a compare-and-set expected; otherwise NONE. */
   readonly expected: Int32Array;
@@ -39,7 +39,11 @@ export interface Effects {
 }
 
 /** @param initial - undefined if the initial value is unknown */
-export function findEffects(table: Table, model: Model, initial: Json | undefined): Effects {
+export function findRegisterEffects(
+  table: Table,
+  model: Model,
+  initial: Json | undefined,
+): Effects {
   const { size, columns } = table;
   const cursor = new Cursor(columns);
   const numbers = new Map<number, number>();
@@ -62,14 +66,14 @@ export function findEffects(table: Table, model: Model, initial: Json | undefine
     const isReadOnly =
       effect === undefined ? model.isReadOnly(cursor) : effect.produces === undefined;
     if (isReadOnly && !table.isCompleted(row)) continue;
-    kind[row] = isReadOnly ? READ : WRITE;
+    kind[row] = isReadOnly ? READ : WRITE_EFFECT_KIND;
     if (effect === undefined) {
       open.push(row);
     } else if (effect.forbids === undefined) {
       expected[row] = numberOf(effect.requires);
       written[row] = numberOf(effect.produces);
     } else {
-      kind[row] = MISMATCH;
+      kind[row] = CAS_MISMATCH_KIND;
       expected[row] = numberOf(effect.forbids);
     }
   }

@@ -2,20 +2,20 @@
  * The session guarantees of Terry et al. (Session guarantees for weakly consistent replicated data,
  * PDIS 1994). Each is checked per key. `docs/reference/session-guarantees.md` has the definitions.
  */
-export const GUARANTEES = [
+export const SESSION_GUARANTEES = [
   'readYourWrites',
   'monotonicReads',
   'monotonicWrites',
   'writesFollowReads',
 ] as const;
-export type Guarantee = (typeof GUARANTEES)[number];
+export type Guarantee = (typeof SESSION_GUARANTEES)[number];
 
 /** The guarantees that constrain which version a read may return. */
 export const READ_GUARANTEES = ['readYourWrites', 'monotonicReads'] as const;
 export type ReadGuarantee = (typeof READ_GUARANTEES)[number];
 
 /** Why a guarantee is neither proved nor refuted. */
-export type Undecided =
+export type UndecidedGuaranteeReason =
   /** No order of the writes explains the history, however stale the reads may be. */
   | 'no-version-order'
   /** The guarantee holds only if the unknown initial value was written again later. */
@@ -32,10 +32,10 @@ export interface GuaranteeResult {
   /** A lower bound on the number of operations that violated the guarantee. */
   readonly broken: number;
   /** Null if the guarantee is satisfied, violated or untested. */
-  readonly undecided: Undecided | null;
+  readonly undecided: UndecidedGuaranteeReason | null;
 }
 
-export function perGuarantee<T>(entry: (guarantee: Guarantee) => T): Record<Guarantee, T> {
+export function buildGuaranteeRecord<T>(entry: (guarantee: Guarantee) => T): Record<Guarantee, T> {
   return {
     readYourWrites: entry('readYourWrites'),
     monotonicReads: entry('monotonicReads'),

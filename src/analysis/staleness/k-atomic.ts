@@ -1,9 +1,9 @@
-import { computeSpans, type Chains } from './chains.ts';
+import { computeVersionSpans, type VersionChains } from './chains.ts';
 import { NONE, READ } from './effects.ts';
 import { INITIAL, type Versions } from './versions.ts';
 
 /** The end rank of the initial version: before every event, but after the sentinel -1. */
-const BEFORE_ALL = -0.5;
+const INITIAL_VERSION_RANK = -0.5;
 
 /**
  * Decides whether a register is 2-atomic: whether some order of its operations respects real time
@@ -17,13 +17,13 @@ const BEFORE_ALL = -0.5;
  *
  * A write counts as ended as soon as a read of its value has ended.
  */
-export function isTwoAtomic(versions: Versions, chains: Chains): boolean {
-  return new Epochs(versions, chains.order).canPlaceAll();
+export function isTwoAtomic(versions: Versions, chains: VersionChains): boolean {
+  return new TwoAtomicitySearch(versions, chains.order).canPlaceAll();
 }
 
-type EpochEnd = 'complete' | 'impossible' | 'too-long';
+type EpochOutcome = 'complete' | 'impossible' | 'too-long';
 
-class Epochs {
+class TwoAtomicitySearch {
   readonly #versions: Versions;
   readonly #ends: Float64Array;
   readonly #begins: Float64Array;
@@ -45,12 +45,12 @@ class Epochs {
 
   constructor(versions: Versions, shown: Int32Array) {
     const { table, count, from, of, kind } = versions;
-    const { writeBegins, firstEnds } = computeSpans(versions);
+    const { writeBegins, firstEnds } = computeVersionSpans(versions);
     this.#versions = versions;
     this.#begins = writeBegins;
     this.#begins[INITIAL] = NONE;
     this.#ends = firstEnds;
-    this.#ends[INITIAL] = BEFORE_ALL;
+    this.#ends[INITIAL] = INITIAL_VERSION_RANK;
     this.#byBegin = shown.slice().sort((a, b) => at(writeBegins, a) - at(writeBegins, b));
     this.#beginsLeft = shown.length;
     const byEnd = shown.slice().sort((a, b) => at(firstEnds, a) - at(firstEnds, b));
@@ -88,7 +88,7 @@ class Epochs {
    * late cannot take much longer than the candidate that succeeds.
    */
   #completeEpoch(): boolean {
-    const candidates = this.#candidates();
+    const candidates = this.#findLastWriteCandidates();
     for (let steps = 8; ; steps *= 4) {
       let isOpen = false;
       for (const candidate of candidates) {
@@ -101,9 +101,9 @@ class Epochs {
   }
 
   /** Returns the versions that no unplaced write must follow. */
-  #candidates(): readonly number[] {
+  #findLastWriteCandidates(): readonly number[] {
     const found: number[] = [];
-    const lastBegin = this.#lastBegin();
+    const lastBegin = this.#latestWriteInvocation();
     for (let version = this.#lastEnd; version !== NONE; version = at(this.#endsBefore, version)) {
       if (at(this.#ends, version) <= lastBegin) break;
       found.push(version);
@@ -112,7 +112,7 @@ class Epochs {
   }
 
   /** Returns the latest invocation among the unplaced writes. */
-  #lastBegin(): number {
+  #latestWriteInvocation(): number {
     for (; this.#beginsLeft > 0; this.#beginsLeft--) {
       const version = at(this.#byBegin, this.#beginsLeft - 1);
       if (this.#isPlaced[version] === 0) return at(this.#begins, version);
@@ -120,14 +120,14 @@ class Epochs {
     return -Infinity;
   }
 
-  #tryEpoch(last: number, steps: number): EpochEnd {
+  #tryEpoch(last: number, steps: number): EpochOutcome {
     const readsLeft = this.#readsLeft;
     const beginsLeft = this.#beginsLeft;
     const placed: number[] = [];
     let next = last;
-    let end: EpochEnd = 'too-long';
+    let end: EpochOutcome = 'too-long';
     while (placed.length < steps) {
-      const before = this.#place(next);
+      const before = this.#prependVersion(next);
       if (before !== 'impossible') placed.push(next);
       if (before === 'complete' || before === 'impossible') {
         end = before;
@@ -136,7 +136,7 @@ class Epochs {
       next = before;
     }
     if (end === 'complete') {
-      for (const version of placed) this.#forget(version);
+      for (const version of placed) this.#removeCandidate(version);
       return end;
     }
     for (const version of placed) this.#setPlaced(version, false);
@@ -146,8 +146,8 @@ class Epochs {
   }
 
   /** Prepends a version to the order and returns its forced predecessor, if there is one. */
-  #place(version: number): number | 'complete' | 'impossible' {
-    if (this.#waiting[version] === 1 || at(this.#ends, version) <= this.#lastBegin()) {
+  #prependVersion(version: number): number | 'complete' | 'impossible' {
+    if (this.#waiting[version] === 1 || at(this.#ends, version) <= this.#latestWriteInvocation()) {
       return 'impossible';
     }
     const { table, of, from } = this.#versions;
@@ -167,7 +167,7 @@ class Epochs {
   }
 
   /** Removes a version of a completed epoch from the list of candidates. */
-  #forget(version: number): void {
+  #removeCandidate(version: number): void {
     const before = at(this.#endsBefore, version);
     const after = at(this.#endsAfter, version);
     if (before !== NONE) this.#endsAfter[before] = after;

@@ -3,7 +3,7 @@ import { NONE, READ } from './effects.ts';
 import { INITIAL, type Versions } from './versions.ts';
 
 /** A read of a version that was certainly overwritten before the read began, as table rows. */
-export interface LateRead {
+export interface StaleReadRows {
   readonly row: number;
   /** A mutation that overwrote the version, directly or later. */
   readonly newer: number;
@@ -38,18 +38,18 @@ const EARLY_SUCCESSORS_MAX = 64;
  * A read is behind by the mutations that were invoked after `v` was confirmed and were confirmed
  * before the read began, plus the confirmed compare-and-sets from `v` that were invoked earlier.
  *
- * @param overwriters - from `findOverwriters`
+ * @param overwriters - from `findOverwritingVersions`
  * @param times - from `eventTimes`
  */
 export function findLateReads(
   versions: Versions,
   overwriters: Int32Array,
   times: Float64Array | undefined,
-): readonly LateRead[] {
+): readonly StaleReadRows[] {
   const { table, count, of, kind, confirmedAt, confirmedBy, writer, invokedBefore } = versions;
-  const late: LateRead[] = [];
+  const late: StaleReadRows[] = [];
   // Counts the versions confirmed so far, by the rows of their writes.
-  const shown = new SuffixCounts(table.size);
+  const shown = new SuffixFenwickTree(table.size);
   let byConfirmation: Int32Array | undefined;
   let successors: Int32Array | undefined;
   let next = 0;
@@ -68,7 +68,7 @@ export function findLateReads(
       const write = writer[byConfirmation[next] as number] as number;
       if (write !== NONE) shown.add(write);
     }
-    successors ??= findSuccessors(versions);
+    successors ??= findCasSuccessors(versions);
     const firstNewer = invokedBefore[version] as number;
     let early = 0;
     for (let at = successors[version] as number; early < EARLY_SUCCESSORS_MAX; early++) {
@@ -88,7 +88,7 @@ export function findLateReads(
 }
 
 /** Returns for each version a confirmed compare-and-set that replaced it, or NONE. */
-function findSuccessors({ count, from, confirmedAt }: Versions): Int32Array {
+function findCasSuccessors({ count, from, confirmedAt }: Versions): Int32Array {
   const successors = new Int32Array(count).fill(NONE);
   for (let version = INITIAL + 1; version < count; version++) {
     const expected = from[version] as number;
@@ -105,7 +105,7 @@ function sortByConfirmation({ count, confirmedAt }: Versions): Int32Array {
 }
 
 /** Returns for each version the first confirmed version that is certainly newer, or NONE. */
-export function findOverwriters({
+export function findOverwritingVersions({
   table,
   count,
   from,
@@ -140,7 +140,7 @@ export function findOverwriters({
 }
 
 /** A Fenwick tree that counts the added rows at or after a given row. */
-class SuffixCounts {
+class SuffixFenwickTree {
   readonly #sums: Int32Array;
 
   constructor(size: number) {

@@ -7,7 +7,7 @@ import {
   type Operation,
 } from '../../../checker/index.ts';
 import { generateHistory } from '../../../checker/testing/generate.ts';
-import { generateLagging } from '../../../checker/testing/lagging.ts';
+import { generateStaleReadHistory } from '../../../checker/testing/lagging.ts';
 import { defined } from '../../lib/assert.ts';
 import { measureStaleness, type Staleness } from './measure.ts';
 import { runLaggingStore } from './testing/lagging-store.ts';
@@ -98,7 +98,7 @@ test('every reported stale read missed a newer value that was confirmed before t
   let claims = 0;
   for (let seed = 0; seed < 400; seed++) {
     const load = { operations: 30, processes: 4, crashRate: 0.1, values: Infinity };
-    const { events, indexOf, seenBy } = generateLagging({ seed, staleRate: 0.4, ...load });
+    const { events, indexOf, seenBy } = generateStaleReadHistory({ seed, staleRate: 0.4, ...load });
     const operations = operationsOf(events);
     for (const { read, newer, proof } of measure(operations).stale) {
       claims++;

@@ -8,11 +8,11 @@ import {
   type Model,
   type Operation,
 } from '../../../checker/index.ts';
-import { decideConsistency, type Consistency } from './consistency.ts';
+import { decideConsistency, type ConsistencyMeasures } from './consistency.ts';
 import type { LinearizabilityCheck } from './decider.ts';
-import { findEffects, NONE, READ } from './effects.ts';
+import { findRegisterEffects, NONE, READ } from './effects.ts';
 import { analyzeRegister, type Register } from './register.ts';
-import type { Corruption } from './versions.ts';
+import type { CorruptReadReason } from './versions.ts';
 
 /** A provably stale read. */
 export interface StaleRead {
@@ -37,7 +37,7 @@ export interface StaleRead {
 /** A read of a value that the register cannot have held. */
 export interface CorruptRead {
   readonly read: Operation;
-  readonly why: Corruption;
+  readonly why: CorruptReadReason;
 }
 
 /** The number of completed reads whose staleness cannot be measured, for one reason. */
@@ -46,7 +46,7 @@ export interface UnmeasuredReads {
   readonly reads: number;
 }
 
-export interface Staleness extends Consistency {
+export interface Staleness extends ConsistencyMeasures {
   /** False if the history records only the order of its events. */
   readonly hasTimes: boolean;
   /** The number of measured reads per serving node, or under null if the node is unknown. */
@@ -75,13 +75,13 @@ export function measureStaleness(
 ): Staleness {
   const { columns, starts } = groupByKey(history);
   const refused = collectFailedValues(history, model);
-  const reads = new ReadTotals();
+  const reads = new ReadStalenessTotals();
   // One register at a time, so that only those that need a search stay in memory.
   function* registers(): Generator<Register> {
     for (let part = 0; part + 1 < starts.length; part++) {
       const [begin, end] = [starts[part] as number, starts[part + 1] as number];
       const table = new Table(sliceColumns(columns, begin, end));
-      const effects = findEffects(table, model, initialOf(table.key));
+      const effects = findRegisterEffects(table, model, initialOf(table.key));
       const register = analyzeRegister(effects, refused.get(table.columns.key[0] ?? NONE));
       reads.add(register);
       yield register;
@@ -110,7 +110,7 @@ function collectFailedValues(
 }
 
 /** Accumulates the read statistics of all registers. */
-class ReadTotals {
+class ReadStalenessTotals {
   readonly #readsByNode = new Map<string | null, number>();
   readonly #unmeasured = new Map<UnmeasuredReads['why'], number>();
   readonly #stale: StaleRead[] = [];
@@ -118,11 +118,11 @@ class ReadTotals {
 
   add({ effects: { table, kind }, versions, late, violations }: Register): void {
     if (versions === undefined) {
-      this.#countUnmeasured('depends-on-state', kind.filter((each) => each === READ).length);
+      this.#countUnmeasuredReads('depends-on-state', kind.filter((each) => each === READ).length);
       return;
     }
     const { of, corrupt, unmeasured } = versions;
-    for (const [why, reads] of unmeasured) this.#countUnmeasured(why, reads);
+    for (const [why, reads] of unmeasured) this.#countUnmeasuredReads(why, reads);
     for (const { row, why } of corrupt) this.#corrupt.push({ read: table.operation(row), why });
     const { nodes, node, servedBy, values } = table.columns;
     const nameOf = (number: number): string | undefined => (number < 0 ? undefined : nodes[number]);
@@ -156,7 +156,7 @@ class ReadTotals {
     };
   }
 
-  #countUnmeasured(why: UnmeasuredReads['why'], reads: number): void {
+  #countUnmeasuredReads(why: UnmeasuredReads['why'], reads: number): void {
     if (reads > 0) this.#unmeasured.set(why, (this.#unmeasured.get(why) ?? 0) + reads);
   }
 }

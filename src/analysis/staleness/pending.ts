@@ -1,13 +1,20 @@
-import { IGNORED, MISMATCH, NONE, READ, WRITE, type Effects } from './effects.ts';
+import {
+  IGNORED_READ_KIND,
+  CAS_MISMATCH_KIND,
+  NONE,
+  READ,
+  WRITE_EFFECT_KIND,
+  type Effects,
+} from './effects.ts';
 
 /** The list id for unconditional mutations. */
-export const BLIND_WRITES = 0;
+export const BLIND_WRITES_LIST_ID = 0;
 /** The list id for read-only operations that accept more than one value. */
-export const OBSERVERS = 1;
+export const READ_ONLY_LIST_ID = 1;
 /**
  * The list id for indeterminate writes whose values no operation expects. They are interchangeable.
  */
-export const SPARE_WRITES = 2;
+export const UNREAD_WRITES_LIST_ID = 2;
 
 /**
  * The operations that a search has not placed yet. Each is in one doubly linked list, ordered by
@@ -36,13 +43,13 @@ export class PendingOperations {
     const isExpected = new Uint8Array(valueCount);
     for (const value of expected) if (value !== NONE) isExpected[value] = 1;
     for (let row = 0; row < table.size; row++) {
-      if (kind[row] === IGNORED) continue;
+      if (kind[row] === IGNORED_READ_KIND) continue;
       const value = expected[row] as number;
-      let list = kind[row] === WRITE ? BLIND_WRITES : OBSERVERS;
-      if (value !== NONE && kind[row] !== MISMATCH) {
+      let list = kind[row] === WRITE_EFFECT_KIND ? BLIND_WRITES_LIST_ID : READ_ONLY_LIST_ID;
+      if (value !== NONE && kind[row] !== CAS_MISMATCH_KIND) {
         list = kind[row] === READ ? readListId(value) : casListId(value);
       } else if (!table.isCompleted(row) && !dependsOnState) {
-        if (isExpected[written[row] as number] === 0) list = SPARE_WRITES;
+        if (isExpected[written[row] as number] === 0) list = UNREAD_WRITES_LIST_ID;
       }
       this.#next[row] = table.size + list;
       this.#previous[row] = this.#previous[table.size + list] as number;
@@ -75,22 +82,22 @@ export class PendingOperations {
     this.#next[this.#previous[row] as number] = this.#next[row] as number;
     this.#previous[this.#next[row] as number] = this.#previous[row] as number;
     this.#isRemoved[row] = 1;
-    this.#count(row, -1);
+    this.#updatePendingCounts(row, -1);
   }
 
   restore(row: number): void {
     this.#next[this.#previous[row] as number] = row;
     this.#previous[this.#next[row] as number] = row;
     this.#isRemoved[row] = 0;
-    this.#count(row, 1);
+    this.#updatePendingCounts(row, 1);
   }
 
-  #count(row: number, change: number): void {
+  #updatePendingCounts(row: number, change: number): void {
     const { table, kind, expected, written } = this.#effects;
     const found = expected[row] as number;
     const left = written[row] as number;
     if (left !== NONE) this.#writers[left] = (this.#writers[left] as number) + change;
-    if (found !== NONE && kind[row] !== MISMATCH && table.isCompleted(row)) {
+    if (found !== NONE && kind[row] !== CAS_MISMATCH_KIND && table.isCompleted(row)) {
       this.#finders[found] = (this.#finders[found] as number) + change;
     }
   }

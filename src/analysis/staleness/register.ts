@@ -1,10 +1,15 @@
 import { NEVER } from '../../../checker/index.ts';
-import { buildChains, computeSpans, type Chains, type VersionSpans } from './chains.ts';
+import {
+  buildVersionChains,
+  computeVersionSpans,
+  type VersionChains,
+  type VersionSpans,
+} from './chains.ts';
 import { eventTimes } from './earlier-reads.ts';
-import { NONE, READ, WRITE, type Effects } from './effects.ts';
+import { NONE, READ, WRITE_EFFECT_KIND, type Effects } from './effects.ts';
 import type { Guarantee, ReadGuarantee } from './guarantees.ts';
-import { findLateReads, findOverwriters, type LateRead } from './late-reads.ts';
-import { findPredecessors, numberSessions, type Predecessors } from './session-order.ts';
+import { findLateReads, findOverwritingVersions, type StaleReadRows } from './late-reads.ts';
+import { findPredecessors, assignSessionIds, type SessionPredecessors } from './session-order.ts';
 import { countWriteViolations, findPossiblyInitialReads, findReadViolations } from './sessions.ts';
 import { findVersions, type Versions, INITIAL } from './versions.ts';
 
@@ -16,7 +21,7 @@ export interface Register {
   /** Undefined if the effect of an operation depends on the state. */
   readonly versions: Versions | undefined;
   /** Undefined if there are no versions, or if they have no valid order. */
-  readonly chains: Chains | undefined;
+  readonly chains: VersionChains | undefined;
   /** True if the versions describe every operation. Then the absence of a violation is certain too. */
   readonly isExact: boolean;
   /** False if the versions are not linearizable when reads are invoked at these ranks. */
@@ -25,8 +30,8 @@ export interface Register {
   readonly mayBeAtomic: boolean;
   /** False if no order of the writes explains the history, however stale the reads may be. */
   readonly mayHaveOrder: boolean;
-  readonly late: readonly LateRead[];
-  readonly predecessors: Readonly<Record<ReadGuarantee, Predecessors>>;
+  readonly late: readonly StaleReadRows[];
+  readonly predecessors: Readonly<Record<ReadGuarantee, SessionPredecessors>>;
   /** The rows of the reads that violated each guarantee. */
   readonly violations: Readonly<Record<ReadGuarantee, ReadonlySet<number>>>;
   readonly tested: Readonly<Record<Guarantee, number>>;
@@ -51,13 +56,13 @@ export function analyzeRegister(
 ): Register {
   const { table } = effects;
   const times = eventTimes(table);
-  const sessions = numberSessions(table);
+  const sessions = assignSessionIds(table);
   const predecessors = {
-    readYourWrites: findPredecessors(effects, sessions, WRITE),
+    readYourWrites: findPredecessors(effects, sessions, WRITE_EFFECT_KIND),
     monotonicReads: findPredecessors(effects, sessions, READ),
   };
   const versions = effects.dependsOnState ? undefined : findVersions(effects, failed);
-  const swaps = countSwaps(effects, versions);
+  const swaps = countConfirmedCasOps(effects, versions);
   const tested = {
     readYourWrites: predecessors.readYourWrites.reads,
     monotonicReads: predecessors.monotonicReads.reads,
@@ -69,17 +74,17 @@ export function analyzeRegister(
     const unknown = { mayBeLinearizable: () => true, mayBeAtomic: true, mayHaveOrder: true };
     return { ...common, ...unknown, chains: undefined, isExact: false };
   }
-  const linked = versions.hasImpossibleValue ? undefined : buildChains(versions);
-  const spans = computeSpans(versions);
+  const linked = versions.hasImpossibleValue ? undefined : buildVersionChains(versions);
+  const spans = computeVersionSpans(versions);
   const mayBeLinearizable = (readBegins: Int32Array): boolean =>
     linked !== undefined && isLinearizableByZones(linked, spans, readBegins);
   const mayBeAtomic = mayBeLinearizable(table.invoke);
   const mayHaveOrder = mayBeAtomic || mayBeLinearizable(new Int32Array(table.size));
   const chains = mayHaveOrder ? linked : undefined;
-  const overwriters = findOverwriters(versions);
+  const overwriters = findOverwritingVersions(versions);
   const isExact = areVersionsExact(versions, overwriters);
   const register = { ...common, chains, isExact, mayBeLinearizable, mayBeAtomic, mayHaveOrder };
-  if (mayBeAtomic && !hasTies(register)) return register;
+  if (mayBeAtomic && !hasSessionOnlyOrdering(register)) return register;
   return {
     ...register,
     late: findLateReads(versions, overwriters, times),
@@ -88,15 +93,18 @@ export function analyzeRegister(
 }
 
 /** Whether a session orders operations that real time does not, so that atomicity proves no guarantee. */
-export function hasTies({ predecessors }: Pick<Register, 'predecessors'>): boolean {
+export function hasSessionOnlyOrdering({ predecessors }: Pick<Register, 'predecessors'>): boolean {
   return predecessors.readYourWrites.hasTies || predecessors.monotonicReads.hasTies;
 }
 
 /** Counts the compare-and-set operations that certainly took effect. */
-function countSwaps({ table, kind, expected }: Effects, versions: Versions | undefined): number {
+function countConfirmedCasOps(
+  { table, kind, expected }: Effects,
+  versions: Versions | undefined,
+): number {
   let swaps = 0;
   for (let row = 0; row < table.size; row++) {
-    if (kind[row] !== WRITE || expected[row] === NONE) continue;
+    if (kind[row] !== WRITE_EFFECT_KIND || expected[row] === NONE) continue;
     const shownAt = versions?.confirmedAt[versions.of[row] as number] ?? table.return[row];
     if (shownAt !== NEVER) swaps++;
   }
@@ -161,7 +169,7 @@ function areVersionsExact(versions: Versions, overwriters: Int32Array): boolean 
  * @param readBegins - per row: the rank at which a read counts as invoked; ascending
  */
 function isLinearizableByZones(
-  chains: Chains,
+  chains: VersionChains,
   spans: VersionSpans,
   readBegins: Int32Array,
 ): boolean {

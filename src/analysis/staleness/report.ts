@@ -2,8 +2,8 @@ import type { Json } from '../../../checker/index.ts';
 import type { LowerBound } from './delta.ts';
 import type { Guarantee, GuaranteeResult } from './guarantees.ts';
 import type { UnmeasuredReads } from './measure.ts';
-import type { StaleRow } from './rows.ts';
-import type { Corruption } from './versions.ts';
+import type { NodeStalenessRow } from './rows.ts';
+import type { CorruptReadReason } from './versions.ts';
 
 /** The schema version of the output of `gong stale --json`. */
 export const STALENESS_SCHEMA = 1;
@@ -42,7 +42,7 @@ export interface ReportedStaleRead extends ReportedRead {
 }
 
 export interface ReportedCorruptRead extends ReportedRead {
-  readonly why: Corruption;
+  readonly why: CorruptReadReason;
 }
 
 /** The staleness of the reads in one history. */
@@ -51,7 +51,7 @@ export interface StalenessReport {
   readonly model: string;
   readonly readMode: string | null;
   /** One row for all nodes together, followed by one row per node. */
-  readonly rows: readonly StaleRow[];
+  readonly rows: readonly NodeStalenessRow[];
   readonly unmeasured: readonly UnmeasuredReads[];
   /** The stale reads in invocation order. */
   readonly stale: readonly ReportedStaleRead[];

@@ -1,7 +1,7 @@
 import type { StaleRead, Staleness } from './measure.ts';
 
 /** The staleness statistics of one node or of all nodes. */
-export interface StaleRow {
+export interface NodeStalenessRow {
   /** Null in the row for all nodes. */
   readonly node: string | null;
   /** The number of measured reads. */
@@ -20,34 +20,38 @@ export interface StaleRow {
 }
 
 /** Returns the total row, then one row per node. Reads without a node count only in the total. */
-export function buildStaleRows({ readsByNode, stale, hasTimes }: Staleness): readonly StaleRow[] {
+export function buildStaleRows({
+  readsByNode,
+  stale,
+  hasTimes,
+}: Staleness): readonly NodeStalenessRow[] {
   const all = readsByNode.values().reduce((sum, reads) => sum + reads, 0);
-  const byNode = Map.groupBy(stale, ({ read }) => nodeOf(read));
-  const nodes = [...readsByNode.keys()].filter((node) => node !== null).toSorted(byName);
+  const byNode = Map.groupBy(stale, ({ read }) => servingNodeOf(read));
+  const nodes = [...readsByNode.keys()].filter((node) => node !== null).toSorted(compareNodeNames);
   return [
-    makeRow(null, all, stale, hasTimes),
+    makeStalenessRow(null, all, stale, hasTimes),
     ...nodes.map((node) =>
-      makeRow(node, readsByNode.get(node) ?? 0, byNode.get(node) ?? [], hasTimes),
+      makeStalenessRow(node, readsByNode.get(node) ?? 0, byNode.get(node) ?? [], hasTimes),
     ),
   ];
 }
 
 /** Returns the node that served a read if known, otherwise the node that received the request. */
-export function nodeOf({ servedBy, node }: StaleRead['read']): string | null {
+export function servingNodeOf({ servedBy, node }: StaleRead['read']): string | null {
   return servedBy ?? node ?? null;
 }
 
 /** Orders node names naturally, so that n2 precedes n10. */
-function byName(a: string, b: string): number {
+function compareNodeNames(a: string, b: string): number {
   return a.length === b.length ? (a < b ? -1 : 1) : a.length - b.length;
 }
 
-function makeRow(
+function makeStalenessRow(
   node: string | null,
   reads: number,
   stale: readonly StaleRead[],
   hasTimes: boolean,
-): StaleRow {
+): NodeStalenessRow {
   const late = new Float64Array(stale.length);
   const behind = new Float64Array(stale.length);
   let isTimed = hasTimes;

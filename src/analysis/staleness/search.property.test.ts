@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { checkKey, MODELS, Table } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { shiftInvocations, withEarlierReads } from './earlier-reads.ts';
-import { findEffects } from './effects.ts';
+import { findRegisterEffects } from './effects.ts';
 import { READ_GUARANTEES } from './guarantees.ts';
 import { isTwoAtomic } from './k-atomic.ts';
 import { analyzeRegister, type Register } from './register.ts';
-import { hasLegalOrder, type ReadRules } from './search.ts';
+import { hasLegalOrder, type ReadPlacementRules } from './search.ts';
 import { runLaggingStore } from './testing/lagging-store.ts';
 
 const model = defined(MODELS.get('cas-register'), 'the model exists');
@@ -15,7 +15,7 @@ const model = defined(MODELS.get('cas-register'), 'the model exists');
 function laggingRegister(seed: number): Register {
   const load = { requestNs: 1_000, writers: 3, readers: 3, durationNs: 5_000 };
   const { operations } = runLaggingStore({ ...load, seed, lagNs: 200 + 100 * (seed % 8) });
-  return analyzeRegister(findEffects(Table.of(operations), model, null), undefined);
+  return analyzeRegister(findRegisterEffects(Table.of(operations), model, null), undefined);
 }
 
 test('the search, the linear-time checks and the checker agree on longer histories', () => {
@@ -24,7 +24,8 @@ test('the search, the linear-time checks and the checker agree on longer histori
   for (let seed = 0; seed < 1_500; seed++) {
     const register = laggingRegister(seed);
     const { effects, predecessors, broken, violations } = register;
-    const search = (rules: ReadRules) => hasLegalOrder(effects, rules, { steps: Infinity });
+    const search = (rules: ReadPlacementRules) =>
+      hasLegalOrder(effects, rules, { steps: Infinity });
     for (const name of READ_GUARANTEES) {
       expect(search({ after: predecessors[name] }), `seed ${seed}`).toBe(broken[name] === 0);
       if (broken[name] > violations[name].size) cycles++;

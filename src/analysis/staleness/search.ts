@@ -1,22 +1,22 @@
-import { MISMATCH, NONE, READ, type Effects } from './effects.ts';
+import { CAS_MISMATCH_KIND, NONE, READ, type Effects } from './effects.ts';
 import {
-  BLIND_WRITES,
-  OBSERVERS,
+  BLIND_WRITES_LIST_ID,
+  READ_ONLY_LIST_ID,
   PendingOperations,
   readListId,
-  SPARE_WRITES,
+  UNREAD_WRITES_LIST_ID,
   casListId,
 } from './pending.ts';
-import type { Predecessors } from './session-order.ts';
+import type { SessionPredecessors } from './session-order.ts';
 
 /**
  * The rules for placing reads in an order. Other operations stay between invocation and completion.
  */
-export interface ReadRules {
+export interface ReadPlacementRules {
   /** Per row: the rank at which a read counts as invoked; ascending. Default: before all events. */
   readonly begins?: Int32Array | undefined;
   /** The operations that must be placed before each read. */
-  readonly after?: Predecessors;
+  readonly after?: SessionPredecessors;
   /** A read may return one of this many newest versions. Default: 1. */
   readonly k?: 1 | 2;
 }
@@ -27,8 +27,8 @@ export interface StepBudget {
 }
 
 /** The step costs of a model call and of a configuration, relative to visiting a list entry. */
-const MODEL_STEPS = 16;
-const CONFIGURATION_STEPS = 4;
+const MODEL_CALL_STEP_COST = 16;
+const SEARCH_STATE_STEP_COST = 4;
 
 /**
  * Searches for an order of the operations on one register in which every result is legal. Unlike
@@ -42,7 +42,7 @@ const CONFIGURATION_STEPS = 4;
  */
 export function hasLegalOrder(
   effects: Effects,
-  rules: ReadRules,
+  rules: ReadPlacementRules,
   budget: StepBudget,
 ): boolean | undefined {
   const { table, initial, valueCount, dependsOnState } = effects;
@@ -53,7 +53,7 @@ export function hasLegalOrder(
   const unwritten = values.filter((value) => pending.isIrreplaceable(value));
   // As an initial value, NONE stands for any value that no operation names.
   const initialValues = initial === NONE ? [NONE, ...values] : [initial];
-  const search = new Search(effects, pending, rules, budget);
+  const search = new LegalOrderSearch(effects, pending, rules, budget);
   for (const value of initialValues) {
     if (unwritten.some((required) => required !== value)) continue;
     const result = search.run(value);
@@ -63,16 +63,16 @@ export function hasLegalOrder(
 }
 
 /** The placed operations as a linked list, newest first. Configurations share a common tail. */
-interface Trail {
+interface PlacedOperationList {
   readonly row: number;
-  readonly rest: Trail | undefined;
+  readonly rest: PlacedOperationList | undefined;
   readonly length: number;
   /** Hash of the set of rows, independent of their order. */
   readonly hash: number;
 }
 
-interface Configuration {
-  readonly trail: Trail | undefined;
+interface SearchState {
+  readonly trail: PlacedOperationList | undefined;
   readonly current: number;
   readonly previous: number;
   readonly frontier: number;
@@ -80,21 +80,26 @@ interface Configuration {
   readonly untried: number[];
 }
 
-class Search {
+class LegalOrderSearch {
   readonly #effects: Effects;
   readonly #pending: PendingOperations;
-  readonly #rules: ReadRules;
+  readonly #rules: ReadPlacementRules;
   readonly #budget: StepBudget;
   /** Configurations that lead to no legal order, by hash. */
-  readonly #failed = new Map<number, Configuration[]>();
-  #trail: Trail | undefined;
+  readonly #failed = new Map<number, SearchState[]>();
+  #trail: PlacedOperationList | undefined;
   #current = NONE;
   /** The value before the current one if reads may return it; otherwise NONE. */
   #previous = NONE;
   /** Rank of the first completion of a pending operation. Only earlier invocations can be placed. */
   #frontier = 0;
 
-  constructor(effects: Effects, pending: PendingOperations, rules: ReadRules, budget: StepBudget) {
+  constructor(
+    effects: Effects,
+    pending: PendingOperations,
+    rules: ReadPlacementRules,
+    budget: StepBudget,
+  ) {
     this.#effects = effects;
     this.#pending = pending;
     this.#rules = rules;
@@ -103,29 +108,29 @@ class Search {
 
   run(initial: number): boolean | undefined {
     const start = { trail: undefined, current: initial, previous: NONE, frontier: 0, untried: [] };
-    const stack: Configuration[] = [];
-    this.#restore(start);
+    const stack: SearchState[] = [];
+    this.#restoreSearchState(start);
     do {
       this.#placeReadOnly();
       if (this.#frontier === this.#effects.table.events.length) return true;
-      this.#budget.steps -= CONFIGURATION_STEPS;
+      this.#budget.steps -= SEARCH_STATE_STEP_COST;
       if (this.#budget.steps < 0) return undefined;
-      if (!this.#hasFailedBefore()) stack.push(this.#configuration());
+      if (!this.#isKnownDeadEnd()) stack.push(this.#captureSearchState());
     } while (this.#placeNextMutation(stack));
     return false;
   }
 
   /** Backtracks to the last configuration with an untried mutation. False if there is none. */
-  #placeNextMutation(stack: Configuration[]): boolean {
+  #placeNextMutation(stack: SearchState[]): boolean {
     for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
-      this.#restore(top);
+      this.#restoreSearchState(top);
       const row = top.untried.pop();
       if (row !== undefined) {
-        if (this.#mutate(row)) return true;
+        if (this.#tryApplyMutation(row)) return true;
         continue;
       }
-      const failed = this.#failed.get(this.#hash());
-      if (failed === undefined) this.#failed.set(this.#hash(), [top]);
+      const failed = this.#failed.get(this.#hashSearchState());
+      if (failed === undefined) this.#failed.set(this.#hashSearchState(), [top]);
       else failed.push(top);
       stack.pop();
     }
@@ -133,14 +138,14 @@ class Search {
   }
 
   /** False if the mutation is illegal, or destroys a value that a pending operation needs. */
-  #mutate(row: number): boolean {
+  #tryApplyMutation(row: number): boolean {
     const written = this.#effects.written[row] as number;
-    const next = written === NONE ? this.#step(this.#current, row) : written;
+    const next = written === NONE ? this.#applyModelStep(this.#current, row) : written;
     if (next === NONE) return false;
     const lost = this.#rules.k === 2 ? this.#previous : this.#current;
     if (this.#rules.k === 2) this.#previous = this.#current;
     this.#current = next;
-    this.#place(row);
+    this.#placeOperation(row);
     return lost === next || lost === this.#previous || !this.#pending.isIrreplaceable(lost);
   }
 
@@ -154,21 +159,21 @@ class Search {
         if ((event & 1) === 1 && this.#pending.has(event >>> 1)) break;
         this.#budget.steps--;
       }
-      if (this.#current !== NONE) this.#placeLegal(readListId(this.#current));
-      if (this.#previous !== NONE) this.#placeLegal(readListId(this.#previous));
-      this.#placeLegal(OBSERVERS);
+      if (this.#current !== NONE) this.#placeLegalOperations(readListId(this.#current));
+      if (this.#previous !== NONE) this.#placeLegalOperations(readListId(this.#previous));
+      this.#placeLegalOperations(READ_ONLY_LIST_ID);
       if (this.#trail === trail) return;
     }
   }
 
-  #placeLegal(list: number): void {
+  #placeLegalOperations(list: number): void {
     const { table, kind } = this.#effects;
     const pending = this.#pending;
     for (let row = pending.first(list); row !== NONE; row = pending.after(row)) {
       this.#budget.steps--;
       const begin = kind[row] === READ ? this.#rules.begins?.[row] : table.invoke[row];
       if ((begin ?? 0) <= this.#frontier) {
-        if (this.#isLegal(row)) this.#place(row);
+        if (this.#isOperationLegal(row)) this.#placeOperation(row);
       } else if (kind[row] === READ || !this.#effects.dependsOnState) {
         // All later rows are invoked later, unless reads follow a compare-and-set in the same list.
         return;
@@ -176,27 +181,28 @@ class Search {
     }
   }
 
-  #isLegal(row: number): boolean {
+  #isOperationLegal(row: number): boolean {
     const { kind, expected } = this.#effects;
     const current = this.#current;
-    if (kind[row] === MISMATCH) return expected[row] !== current;
+    if (kind[row] === CAS_MISMATCH_KIND) return expected[row] !== current;
     const { after } = this.#rules;
     if (after !== undefined) {
       for (let at = after.starts[row] as number; at < (after.starts[row + 1] as number); at++) {
         if (this.#pending.has(after.rows[at] as number)) return false;
       }
     }
-    if (expected[row] !== NONE || this.#step(current, row) !== NONE) return true;
-    return this.#previous !== NONE && this.#step(this.#previous, row) !== NONE;
+    if (expected[row] !== NONE || this.#applyModelStep(current, row) !== NONE) return true;
+    return this.#previous !== NONE && this.#applyModelStep(this.#previous, row) !== NONE;
   }
 
-  #configuration(): Configuration {
+  #captureSearchState(): SearchState {
     const { table, written } = this.#effects;
     const untried: number[] = [];
-    this.#addCandidates(BLIND_WRITES, untried);
+    this.#addCandidates(BLIND_WRITES_LIST_ID, untried);
     if (this.#current !== NONE) this.#addCandidates(casListId(this.#current), untried);
-    const spare = this.#pending.first(SPARE_WRITES);
-    if (this.#isInvoked(spare) && this.#isUseful(written[spare] as number)) untried.push(spare);
+    const spare = this.#pending.first(UNREAD_WRITES_LIST_ID);
+    if (this.#isInvoked(spare) && this.#isValueNeeded(written[spare] as number))
+      untried.push(spare);
     const deadline = (row: number): number => {
       const value = written[row] as number;
       const read = value === NONE ? NONE : this.#pending.first(readListId(value));
@@ -222,7 +228,7 @@ class Search {
       if (!table.isCompleted(row) && !dependsOnState) {
         // Crashed mutations with the same effect are interchangeable once they are invoked.
         const value = written[row] as number;
-        if (!this.#isUseful(value) || crashedValues?.has(value) === true) continue;
+        if (!this.#isValueNeeded(value) || crashedValues?.has(value) === true) continue;
         (crashedValues ??= new Set()).add(value);
       }
       candidates.push(row);
@@ -230,12 +236,12 @@ class Search {
   }
 
   /** Whether writing a value now can make a pending operation legal. */
-  #isUseful(value: number): boolean {
+  #isValueNeeded(value: number): boolean {
     const pending = this.#pending;
     return (
       pending.first(readListId(value)) !== NONE ||
       pending.first(casListId(value)) !== NONE ||
-      this.#isInvoked(pending.first(OBSERVERS))
+      this.#isInvoked(pending.first(READ_ONLY_LIST_ID))
     );
   }
 
@@ -243,19 +249,19 @@ class Search {
     return row !== NONE && (this.#effects.table.invoke[row] as number) < this.#frontier;
   }
 
-  #step(value: number, row: number): number {
-    this.#budget.steps -= MODEL_STEPS;
+  #applyModelStep(value: number, row: number): number {
+    this.#budget.steps -= MODEL_CALL_STEP_COST;
     return this.#effects.step(value, row);
   }
 
-  #place(row: number): void {
+  #placeOperation(row: number): void {
     this.#pending.remove(row);
     const rest = this.#trail;
     const length = (rest?.length ?? 0) + 1;
-    this.#trail = { row, rest, length, hash: (rest?.hash ?? 0) ^ scramble(row) };
+    this.#trail = { row, rest, length, hash: (rest?.hash ?? 0) ^ hashInteger(row) };
   }
 
-  #restore({ trail, current, previous, frontier }: Configuration): void {
+  #restoreSearchState({ trail, current, previous, frontier }: SearchState): void {
     for (; this.#trail !== trail && this.#trail !== undefined; this.#trail = this.#trail.rest) {
       this.#pending.restore(this.#trail.row);
     }
@@ -264,18 +270,21 @@ class Search {
     this.#frontier = frontier;
   }
 
-  #hash(): number {
-    return (this.#trail?.hash ?? 0) ^ scramble(~this.#current);
+  #hashSearchState(): number {
+    return (this.#trail?.hash ?? 0) ^ hashInteger(~this.#current);
   }
 
-  #hasFailedBefore(): boolean {
-    return this.#failed.get(this.#hash())?.some((failed) => this.#isAt(failed)) ?? false;
+  #isKnownDeadEnd(): boolean {
+    return (
+      this.#failed.get(this.#hashSearchState())?.some((failed) => this.#isAtSearchState(failed)) ??
+      false
+    );
   }
 
   /**
    * Whether the search is at this configuration. Compares only the parts of the trails that differ.
    */
-  #isAt({ trail, current, previous }: Configuration): boolean {
+  #isAtSearchState({ trail, current, previous }: SearchState): boolean {
     if (current !== this.#current || previous !== this.#previous) return false;
     if (trail?.length !== this.#trail?.length) return false;
     let ours = this.#trail;
@@ -289,7 +298,7 @@ class Search {
 }
 
 /** A 30-bit hash of an integer. */
-function scramble(number: number): number {
+function hashInteger(number: number): number {
   const mixed = Math.imul(number + 1, 0x9e37_79b1);
   return Math.imul(mixed ^ (mixed >>> 15), 0x85eb_ca6b) >>> 2;
 }

@@ -3,7 +3,7 @@ import { followsInSession } from '../../../checker/internal.ts';
 import { READ, type Effects } from './effects.ts';
 
 /** For each completed read, the operations of its session that it must not be older than. */
-export interface Predecessors {
+export interface SessionPredecessors {
   /** The predecessors of a row are `rows[starts[row]]` up to, but excluding, `rows[starts[row + 1]]`. */
   readonly starts: Int32Array;
   readonly rows: readonly number[];
@@ -16,14 +16,14 @@ export interface Predecessors {
 }
 
 /** Limit on the predecessors of one read. It keeps their total linear in the size of the history. */
-const OVERLAP_MAX = 32;
+const READ_PREDECESSORS_MAX = 32;
 
 /**
  * Numbers the session of each row from 0. A session is a client as the history names it. The
  * readers split a client into several processes if its operations overlap or it continues after a
  * crash; this joins them again.
  */
-export function numberSessions({ size, columns }: Table): Int32Array {
+export function assignSessionIds({ size, columns }: Table): Int32Array {
   const byProcess = new Map<number, number>();
   const byName = new Map<string, number>();
   const sessions = new Int32Array(size);
@@ -45,14 +45,14 @@ export function numberSessions({ size, columns }: Table): Int32Array {
  * Finds, for each read, the latest operations of one kind that its session completed before the
  * read was invoked. A sequential session has at most one; earlier ones follow by transitivity.
  *
- * @param sessions - from `numberSessions`
+ * @param sessions - from `assignSessionIds`
  * @param source - `READ` or `WRITE`
  */
 export function findPredecessors(
   { table, kind }: Effects,
   sessions: Int32Array,
   source: number,
-): Predecessors {
+): SessionPredecessors {
   const { events, invoke, return: returns } = table;
   const starts = new Int32Array(table.size + 1);
   const rows: number[] = [];
@@ -70,8 +70,8 @@ export function findPredecessors(
       return;
     }
     const overlapping = completed.filter((earlier) => (returns[earlier] as number) > begin);
-    isComplete &&= overlapping.length < OVERLAP_MAX;
-    latest[session] = [...overlapping.slice(1 - OVERLAP_MAX), row];
+    isComplete &&= overlapping.length < READ_PREDECESSORS_MAX;
+    latest[session] = [...overlapping.slice(1 - READ_PREDECESSORS_MAX), row];
   };
   const tiedWith = makeTieFinder(table, sessions);
   let hasTies = false;
@@ -96,7 +96,7 @@ export function findPredecessors(
   return { starts, rows, reads, isComplete, hasTies };
 }
 
-const NO_TIES: readonly number[] = [];
+const NO_TIED_OPERATIONS: readonly number[] = [];
 
 /**
  * In a table of operations, a client may start an operation at the time at which its previous one ends.
@@ -106,14 +106,16 @@ const NO_TIES: readonly number[] = [];
  */
 function makeTieFinder(table: Table, sessions: Int32Array): (row: number) => readonly number[] {
   const { invokeTime, returnTime, furtherProcesses } = table.columns;
-  if (furtherProcesses === undefined) return () => NO_TIES;
+  if (furtherProcesses === undefined) return () => NO_TIED_OPERATIONS;
   const pending: (readonly number[])[] = [];
   return (row) => {
     const session = sessions[row] as number;
-    const open = (pending[session] ?? NO_TIES).filter(
+    const open = (pending[session] ?? NO_TIED_OPERATIONS).filter(
       (earlier) => (table.return[earlier] as number) > (table.invoke[row] as number),
     );
-    pending[session] = table.isCompleted(row) ? [...open.slice(1 - OVERLAP_MAX), row] : open;
+    pending[session] = table.isCompleted(row)
+      ? [...open.slice(1 - READ_PREDECESSORS_MAX), row]
+      : open;
     return open.filter((earlier) => {
       const interval = { start: invokeTime[earlier] as number, end: returnTime[earlier] as number };
       return followsInSession(interval, invokeTime[row] as number, returnTime[row] as number);

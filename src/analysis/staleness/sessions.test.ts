@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { columnsOf, MODELS, pair, type Json } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { GUARANTEES } from './guarantees.ts';
+import { SESSION_GUARANTEES } from './guarantees.ts';
 import { measureStaleness } from './measure.ts';
 
 type Step = readonly [process: number, f: 'read' | 'write' | 'cas', value: Json];
@@ -16,7 +16,7 @@ function findViolatedGuarantees(...steps: readonly Step[]): readonly string[] {
   if (!paired.ok) throw new Error(paired.error.message);
   const model = defined(MODELS.get('cas-register'), 'the model exists');
   const { guarantees } = measureStaleness(columnsOf(paired.history.operations), model);
-  return GUARANTEES.filter((name) => guarantees[name].broken > 0);
+  return SESSION_GUARANTEES.filter((name) => guarantees[name].broken > 0);
 }
 
 test('a process that misses its own write violates read-your-writes', () => {

@@ -1,7 +1,7 @@
 import { NEVER } from '../../../checker/index.ts';
-import type { Chains } from './chains.ts';
-import { NONE, READ, WRITE, type Effects } from './effects.ts';
-import type { Predecessors } from './session-order.ts';
+import type { VersionChains } from './chains.ts';
+import { NONE, READ, WRITE_EFFECT_KIND, type Effects } from './effects.ts';
+import type { SessionPredecessors } from './session-order.ts';
 import { VersionOrder } from './version-order.ts';
 import type { Versions } from './versions.ts';
 
@@ -15,7 +15,7 @@ export interface ReadViolations {
 
 export interface ReadViolationOptions {
   /** Undefined if the writes have no valid order. Then only single reads can prove a violation. */
-  readonly chains: Chains | undefined;
+  readonly chains: VersionChains | undefined;
   /** Per row: 1 for a read that constrains no later read. */
   readonly ignored?: Uint8Array;
 }
@@ -27,7 +27,7 @@ export interface ReadViolationOptions {
  */
 export function findReadViolations(
   versions: Versions,
-  { starts, rows: predecessors }: Predecessors,
+  { starts, rows: predecessors }: SessionPredecessors,
   { chains, ignored }: ReadViolationOptions,
 ): ReadViolations {
   const { table, kind, of, from, writer, invokedBefore } = versions;
@@ -44,7 +44,7 @@ export function findReadViolations(
     let write = NONE;
     for (let at = starts[row] as number; at < (starts[row + 1] as number); at++) {
       const earlier = predecessors[at] as number;
-      const isWrite = kind[earlier] === WRITE;
+      const isWrite = kind[earlier] === WRITE_EFFECT_KIND;
       const required = (isWrite ? of[earlier] : lastSeen[earlier]) as number;
       if (required === NONE) continue;
       seen = required;
@@ -71,7 +71,7 @@ export function findReadViolations(
  */
 export function findPossiblyInitialReads(
   { table, kind, expected }: Effects,
-  { starts, rows }: Predecessors,
+  { starts, rows }: SessionPredecessors,
 ): Uint8Array {
   const marks = new Uint8Array(table.size);
   for (let row = 0; row < table.size; row++) {
@@ -109,7 +109,7 @@ export function countWriteViolations(
       if ((event & 1) === 1) {
         const version = versionOf(row);
         if (version !== NONE) replacedAt[version] = Math.min(replacedAt[version] as number, next);
-      } else if (kind[row] === WRITE && table.isCompleted(row)) {
+      } else if (kind[row] === WRITE_EFFECT_KIND && table.isCompleted(row)) {
         nextWrite[session] = Math.min(next, confirmedAt[of[row] as number] as number);
       }
     }
@@ -120,10 +120,12 @@ export function countWriteViolations(
     return from.filter(isViolation).length;
   };
   return {
-    monotonicWrites: countAfter((row) => (kind[row] === WRITE ? (of[row] as number) : NONE)),
+    monotonicWrites: countAfter((row) =>
+      kind[row] === WRITE_EFFECT_KIND ? (of[row] as number) : NONE,
+    ),
     // A successful compare-and-set has read the version that it expects.
     writesFollowReads: countAfter(
-      (row) => (kind[row] === WRITE ? from[of[row] as number] : of[row]) as number,
+      (row) => (kind[row] === WRITE_EFFECT_KIND ? from[of[row] as number] : of[row]) as number,
     ),
   };
 }

@@ -1,4 +1,4 @@
-import { GUARANTEES, type Guarantee } from './guarantees.ts';
+import { SESSION_GUARANTEES, type Guarantee } from './guarantees.ts';
 import type { StalenessReport } from './report.ts';
 
 /** The strongest consistency model that a history does not refute. */
@@ -19,6 +19,6 @@ export function findUnrefutedConsistency({
   if (delta?.value === 0 && delta.isExact) return { type: 'linearizable' };
   return {
     type: 'sessions',
-    guarantees: GUARANTEES.filter((each) => guarantees[each].broken === 0),
+    guarantees: SESSION_GUARANTEES.filter((each) => guarantees[each].broken === 0),
   };
 }

@@ -1,10 +1,10 @@
-import type { Chains } from './chains.ts';
+import type { VersionChains } from './chains.ts';
 import { NONE } from './effects.ts';
 import type { Versions } from './versions.ts';
 
-const OPEN = 0;
-const VISITING = 1;
-const ORDERED = 2;
+const DFS_UNVISITED = 0;
+const DFS_VISITING = 1;
+const DFS_FINISHED = 2;
 
 /**
  * Constraints on the version order of a register, in addition to those of the history: a version
@@ -12,7 +12,7 @@ const ORDERED = 2;
  */
 export class VersionOrder {
   readonly #versions: Versions;
-  readonly #chains: Chains;
+  readonly #chains: VersionChains;
   /** Per version: its chain, and its index in `Chains.order`. */
   readonly #chain: Int32Array;
   readonly #index: Int32Array;
@@ -22,7 +22,7 @@ export class VersionOrder {
   readonly #source: number[] = [];
 
   /** @param chains - must have a valid order under the history's own constraints */
-  constructor(versions: Versions, chains: Chains) {
+  constructor(versions: Versions, chains: VersionChains) {
     const { order, starts } = chains;
     this.#versions = versions;
     this.#chains = chains;
@@ -73,9 +73,9 @@ export class VersionOrder {
         const edge = edges[chain] as number;
         edges[chain] = this.#nextEdge[edge] as number;
         const source = this.#source[edge] as number;
-        if (state[source] !== ORDERED) return source;
+        if (state[source] !== DFS_FINISHED) return source;
       }
-      while (second <= first || state[second] === ORDERED) second++;
+      while (second <= first || state[second] === DFS_FINISHED) second++;
       const other = chain === first ? second : first;
       if (other >= count) return NONE;
       const root = order[starts[other] as number] as number;
@@ -84,12 +84,12 @@ export class VersionOrder {
     const stack: number[] = [];
     while (first < count) {
       const chain = stack.pop() ?? first;
-      state[chain] = VISITING;
+      state[chain] = DFS_VISITING;
       const predecessor = nextPredecessor(chain);
       if (predecessor === NONE) {
-        state[chain] = ORDERED;
-        while (state[first] === ORDERED) first++;
-      } else if (state[predecessor] === OPEN) {
+        state[chain] = DFS_FINISHED;
+        while (state[first] === DFS_FINISHED) first++;
+      } else if (state[predecessor] === DFS_UNVISITED) {
         stack.push(chain, predecessor);
       } else {
         return false;

@@ -1,14 +1,14 @@
 import { NEVER, type Table } from '../../../checker/index.ts';
-import { MISMATCH, NONE, READ, WRITE, type Effects } from './effects.ts';
+import { CAS_MISMATCH_KIND, NONE, READ, WRITE_EFFECT_KIND, type Effects } from './effects.ts';
 
 /** The version of the register before the first write. */
 export const INITIAL = 0;
 
 /** Why the staleness of a read cannot be measured. */
-export type Unmeasured = 'repeated' | 'unknown-beginning';
+export type UnmeasuredReadReason = 'repeated' | 'unknown-beginning';
 
 /** Why a value that was read cannot be a version of the register. */
-export type Corruption =
+export type CorruptReadReason =
   /** No operation wrote the value. */
   | 'never-written'
   /** The read returned before the write was invoked. */
@@ -44,11 +44,11 @@ export interface Versions {
   /** Per row: the kind of operation, as in `Effects`. */
   readonly kind: Uint8Array;
   /** The reads of values that match no version, in completion order. */
-  readonly corrupt: readonly { readonly row: number; readonly why: Corruption }[];
+  readonly corrupt: readonly { readonly row: number; readonly why: CorruptReadReason }[];
   /** The compare-and-set operations that failed, each with the version that it expected. */
   readonly notFound: readonly { readonly row: number; readonly version: number }[];
   /** The number of completed reads that cannot be measured, by reason. */
-  readonly unmeasured: ReadonlyMap<Unmeasured, number>;
+  readonly unmeasured: ReadonlyMap<UnmeasuredReadReason, number>;
   /**
    * True if the versions account for every operation. Otherwise the history may be worse than they
    * indicate; for example, a read of a value that was written twice is ignored.
@@ -62,7 +62,7 @@ export interface Versions {
 }
 
 /** The sentinel version of a value that was written more than once. */
-const REPEATED = -2;
+const AMBIGUOUS_VERSION = -2;
 
 /**
  * Finds the versions of one register.
@@ -73,16 +73,19 @@ const REPEATED = -2;
 export function findVersions(effects: Effects, failed: ReadonlySet<number> | undefined): Versions {
   const { table, kind, expected, initial, valueIds } = effects;
   const { size, invoke, return: returns } = table;
-  const { count, writer, value, of, byValue } = numberWrites(effects);
+  const { count, writer, value, of, byValue } = assignWriteVersions(effects);
   const from = new Int32Array(count).fill(NONE);
-  const corrupt: { row: number; why: Corruption }[] = [];
+  const corrupt: { row: number; why: CorruptReadReason }[] = [];
   const notFound: { row: number; version: number }[] = [];
-  const unmeasured = new Map<Unmeasured, number>();
+  const unmeasured = new Map<UnmeasuredReadReason, number>();
   /** Versions of compare-and-set operations that cannot have found the value they expect. */
   const impossible: number[] = [];
   let isWhole = true;
-  const problemOf = (row: number, version: number): Unmeasured | Corruption | undefined => {
-    if (version === REPEATED) return 'repeated';
+  const problemOf = (
+    row: number,
+    version: number,
+  ): UnmeasuredReadReason | CorruptReadReason | undefined => {
+    if (version === AMBIGUOUS_VERSION) return 'repeated';
     if (version === INITIAL) return undefined;
     if (version === NONE) {
       if (initial === NONE) return 'unknown-beginning';
@@ -100,8 +103,8 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
   for (let row = 0; row < size; row++) {
     if (expected[row] === NONE) continue;
     const version = byValue[expected[row] as number] as number;
-    if (kind[row] === MISMATCH) {
-      if (version === REPEATED) isWhole = false;
+    if (kind[row] === CAS_MISMATCH_KIND) {
+      if (version === AMBIGUOUS_VERSION) isWhole = false;
       else if (version !== NONE) notFound.push({ row, version });
       continue;
     }
@@ -120,7 +123,7 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
     }
   }
   corrupt.sort((a, b) => (returns[a.row] as number) - (returns[b.row] as number));
-  const shown = findConfirmations(table, { count, from, of });
+  const shown = findVersionConfirmations(table, { count, from, of });
   const hasImpossibleValue =
     corrupt.length > 0 || impossible.some((version) => shown.confirmedAt[version] !== NEVER);
   const common = { table, count, writer, value, from, of, kind };
@@ -128,10 +131,14 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
 }
 
 /** Gives each mutation a version. `byValue` holds the version of each value, NONE or REPEATED. */
-function numberWrites({ table, kind, written, initial, valueCount, valueIds }: Effects): Pick<
-  Versions,
-  'count' | 'writer' | 'value' | 'of'
-> & {
+function assignWriteVersions({
+  table,
+  kind,
+  written,
+  initial,
+  valueCount,
+  valueIds,
+}: Effects): Pick<Versions, 'count' | 'writer' | 'value' | 'of'> & {
   readonly byValue: Int32Array;
 } {
   const writer = new Int32Array(table.size + 1).fill(NONE);
@@ -141,9 +148,9 @@ function numberWrites({ table, kind, written, initial, valueCount, valueIds }: E
   if (initial !== NONE) byValue[initial] = INITIAL;
   let count = 1;
   for (let row = 0; row < table.size; row++) {
-    if (kind[row] !== WRITE) continue;
+    if (kind[row] !== WRITE_EFFECT_KIND) continue;
     const number = written[row] as number;
-    byValue[number] = byValue[number] === NONE ? count : REPEATED;
+    byValue[number] = byValue[number] === NONE ? count : AMBIGUOUS_VERSION;
     writer[count] = row;
     value[count] = valueIds[number] as number;
     of[row] = count++;
@@ -152,7 +159,7 @@ function numberWrites({ table, kind, written, initial, valueCount, valueIds }: E
 }
 
 /** Finds the first completion that confirms each version. */
-function findConfirmations(
+function findVersionConfirmations(
   { events }: Table,
   { count, from, of }: Pick<Versions, 'count' | 'from' | 'of'>,
 ): Pick<Versions, 'confirmedAt' | 'confirmedBy' | 'invokedBefore'> {

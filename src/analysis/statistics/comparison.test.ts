@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { makeRandom, type Random } from '../../lib/prng.ts';
-import { comparePairs, type Comparison, type Pair, pValueOfPairs } from './comparison.ts';
+import {
+  comparePairs,
+  type PairedComparisonResult,
+  type MeasurementPair,
+  pValueOfPairs,
+} from './comparison.ts';
 
 /** Returns an approximately standard normal variate. */
 function drawNormal(random: Random): number {
@@ -8,7 +13,12 @@ function drawNormal(random: Random): number {
 }
 
 /** Draws pairs of log-normal measurements on a machine that gradually slows down. */
-function drawPairs(random: Random, count: number, ratio: number, spread: number): Pair[] {
+function drawPairs(
+  random: Random,
+  count: number,
+  ratio: number,
+  spread: number,
+): MeasurementPair[] {
   return Array.from({ length: count }, (_, i) => {
     const run = (): number => (10 + i / 10) * Math.exp((spread / Math.SQRT2) * drawNormal(random));
     return { base: run(), other: ratio * run() };
@@ -16,7 +26,7 @@ function drawPairs(random: Random, count: number, ratio: number, spread: number)
 }
 
 /** Tests after every pair and stops when done, as `gong compare` does. */
-function measure(pairs: readonly Pair[], precision: number): Comparison {
+function measure(pairs: readonly MeasurementPair[], precision: number): PairedComparisonResult {
   for (let count = 1; count < pairs.length; count++) {
     const found = comparePairs(pairs.slice(0, count), { precision });
     if (found.isDone) return found;

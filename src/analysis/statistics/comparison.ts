@@ -1,13 +1,13 @@
 import {
   sequentialPValue,
-  levelAt,
+  significanceLevelAt,
   INTERIM_ANALYSES_MAX,
-  firstLevelFor,
+  firstSignificanceLevel,
 } from './sequential-testing.ts';
 import { type CenterEstimate, estimateCenter, signedRankPValue } from './signed-ranks.ts';
 
 /** The value of a metric in two consecutive runs, one of each variant. */
-export interface Pair {
+export interface MeasurementPair {
   readonly base: number;
   readonly other: number;
 }
@@ -21,7 +21,7 @@ export interface ComparisonOptions {
   readonly floor?: number;
 }
 
-export interface Comparison {
+export interface PairedComparisonResult {
   readonly pairs: number;
   /** The estimate of other / base and its repeated confidence interval; null with too few pairs. */
   readonly ratio: number | null;
@@ -45,7 +45,7 @@ export interface Comparison {
 
 /**
  * Tests whether `other` differs from `base`, and by how much. The caller may test after every pair
- * and stop early; the overall error rate stays `alpha` (see `levelAt`).
+ * and stop early; the overall error rate stays `alpha` (see `significanceLevelAt`).
  *
  * The sampling unit is the run, because requests within a run are correlated. The Wilcoxon
  * signed-rank test on log(other / base) needs no normal distribution and is robust to a disturbed
@@ -54,17 +54,20 @@ export interface Comparison {
  * @param pairs - in measurement order
  * @throws RangeError if a value is not positive
  */
-export function comparePairs(pairs: readonly Pair[], options: ComparisonOptions): Comparison {
+export function comparePairs(
+  pairs: readonly MeasurementPair[],
+  options: ComparisonOptions,
+): PairedComparisonResult {
   const { precision, alpha = 0.05, floor = 0 } = options;
   const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
-  const level = levelAt(ratios.length, firstLevelFor(alpha));
+  const level = significanceLevelAt(ratios.length, firstSignificanceLevel(alpha));
   const found = estimateCenter(ratios, level);
   if (found === undefined) {
     const nothing = { ratio: null, low: null, high: null, pairsLeft: null };
     return { pairs: pairs.length, ...nothing, answer: 'unknown', isDone: false };
   }
   const tolerance = Math.log1p(precision);
-  const answer = classifyInterval(found, tolerance);
+  const answer = classifyRatioInterval(found, tolerance);
   const width = (found.high - found.low) / 2;
   const wanted = targetHalfWidth(found, answer, tolerance);
   const isDone = (answer !== 'unknown' && width <= wanted) || pairs.length >= INTERIM_ANALYSES_MAX;
@@ -84,7 +87,7 @@ export function comparePairs(pairs: readonly Pair[], options: ComparisonOptions)
  * for multiple metrics. Throws RangeError if a value is not positive.
  */
 export function pValueOfPairs(
-  pairs: readonly Pair[],
+  pairs: readonly MeasurementPair[],
   { floor = 0 }: Pick<ComparisonOptions, 'floor'> = {},
 ): number {
   const ratios = pairs.slice(0, INTERIM_ANALYSES_MAX).map((pair) => logRatio(pair, floor));
@@ -96,7 +99,7 @@ export function smallestPValue(pairs: number): number {
   return pValueOfPairs(Array.from({ length: pairs }, () => ({ base: 1, other: 2 })));
 }
 
-function logRatio({ base, other }: Pair, floor: number): number {
+function logRatio({ base, other }: MeasurementPair, floor: number): number {
   const ratio = Math.log(Math.max(other, floor) / Math.max(base, floor));
   if (!Number.isFinite(ratio)) {
     throw new RangeError(
@@ -106,7 +109,10 @@ function logRatio({ base, other }: Pair, floor: number): number {
   return ratio;
 }
 
-function classifyInterval({ low, high }: CenterEstimate, tolerance: number): Comparison['answer'] {
+function classifyRatioInterval(
+  { low, high }: CenterEstimate,
+  tolerance: number,
+): PairedComparisonResult['answer'] {
   if (low >= -tolerance && high <= tolerance) return 'same';
   if (low > 0) return 'greater';
   return high < 0 ? 'less' : 'unknown';
@@ -118,7 +124,7 @@ function classifyInterval({ low, high }: CenterEstimate, tolerance: number): Com
  */
 function targetHalfWidth(
   { estimate }: CenterEstimate,
-  answer: Comparison['answer'],
+  answer: PairedComparisonResult['answer'],
   tolerance: number,
 ): number {
   const difference = Math.abs(estimate);

@@ -1,29 +1,29 @@
 /** The histogram's resolution in nanoseconds. */
-const UNIT_NS = 1_000;
+const HISTOGRAM_RESOLUTION_NS = 1_000;
 /** Each power of two has 128 buckets, so a bucket is at most 0.8 % wide. */
-const SUB_BITS = 7;
-const LINEAR_BUCKETS = 2 << SUB_BITS;
-const UNITS_MAX = 2 ** 32 - 1;
-const BUCKETS = ((32 - SUB_BITS) << SUB_BITS) + (1 << SUB_BITS);
+const SUB_BUCKET_BITS = 7;
+const LINEAR_BUCKET_COUNT = 2 << SUB_BUCKET_BITS;
+const LATENCY_UNITS_MAX = 2 ** 32 - 1;
+const BUCKET_COUNT = ((32 - SUB_BUCKET_BITS) << SUB_BUCKET_BITS) + (1 << SUB_BUCKET_BITS);
 
 /** Alternating bucket numbers and counts, sorted by bucket: `[bucket, count, bucket, …]`. */
-export type SparseCounts = Uint32Array;
+export type SparseBucketCounts = Uint32Array;
 
-export const NO_COUNTS: SparseCounts = new Uint32Array(0);
+export const EMPTY_BUCKET_COUNTS: SparseBucketCounts = new Uint32Array(0);
 
 /** Returns the bucket of a latency. Latencies above 71 minutes are clamped. */
 function bucketOf(latencyNs: number): number {
-  const units = Math.min(Math.round(latencyNs / UNIT_NS), UNITS_MAX);
-  if (units < LINEAR_BUCKETS) return units;
-  const shift = 31 - Math.clz32(units) - SUB_BITS;
-  return (shift << SUB_BITS) + (units >>> shift);
+  const units = Math.min(Math.round(latencyNs / HISTOGRAM_RESOLUTION_NS), LATENCY_UNITS_MAX);
+  if (units < LINEAR_BUCKET_COUNT) return units;
+  const shift = 31 - Math.clz32(units) - SUB_BUCKET_BITS;
+  return (shift << SUB_BUCKET_BITS) + (units >>> shift);
 }
 
 /** Returns the largest latency in a bucket, which is the value that HDR histograms report. */
-function highestNs(bucket: number): number {
-  if (bucket < LINEAR_BUCKETS) return bucket * UNIT_NS;
-  const shift = (bucket >>> SUB_BITS) - 1;
-  return ((bucket - (shift << SUB_BITS) + 1) * 2 ** shift - 1) * UNIT_NS;
+function bucketUpperBoundNs(bucket: number): number {
+  if (bucket < LINEAR_BUCKET_COUNT) return bucket * HISTOGRAM_RESOLUTION_NS;
+  const shift = (bucket >>> SUB_BUCKET_BITS) - 1;
+  return ((bucket - (shift << SUB_BUCKET_BITS) + 1) * 2 ** shift - 1) * HISTOGRAM_RESOLUTION_NS;
 }
 
 /**
@@ -31,8 +31,8 @@ function highestNs(bucket: number): number {
  * `LatencyHistogram` is more precise but too large to keep one per second.
  */
 export class IntervalHistogram {
-  readonly #counts = new Uint32Array(BUCKETS);
-  #lowest = BUCKETS;
+  readonly #counts = new Uint32Array(BUCKET_COUNT);
+  #lowest = BUCKET_COUNT;
   #highest = -1;
 
   record(latencyNs: number): void {
@@ -42,7 +42,7 @@ export class IntervalHistogram {
     if (bucket > this.#highest) this.#highest = bucket;
   }
 
-  sparse(): SparseCounts {
+  sparse(): SparseBucketCounts {
     const found: number[] = [];
     for (let bucket = this.#lowest; bucket <= this.#highest; bucket++) {
       const count = this.#counts[bucket] ?? 0;
@@ -53,12 +53,12 @@ export class IntervalHistogram {
 
   reset(): void {
     if (this.#highest >= 0) this.#counts.fill(0, this.#lowest, this.#highest + 1);
-    this.#lowest = BUCKETS;
+    this.#lowest = BUCKET_COUNT;
     this.#highest = -1;
   }
 }
 
-export function mergeCounts(a: SparseCounts, b: SparseCounts): SparseCounts {
+export function mergeCounts(a: SparseBucketCounts, b: SparseBucketCounts): SparseBucketCounts {
   if (a.length === 0) return b;
   if (b.length === 0) return a;
   const merged: number[] = [];
@@ -85,14 +85,14 @@ export function mergeCounts(a: SparseCounts, b: SparseCounts): SparseCounts {
  *
  * @param maxNs - the largest recorded latency, which caps the result
  */
-export function quantileNs(counts: SparseCounts, fraction: number, maxNs: number): number {
+export function quantileNs(counts: SparseBucketCounts, fraction: number, maxNs: number): number {
   let total = 0;
   for (let i = 1; i < counts.length; i += 2) total += counts[i] ?? 0;
   const rank = Math.max(1, Math.ceil(fraction * total));
   let seen = 0;
   for (let i = 0; i < counts.length; i += 2) {
     seen += counts[i + 1] ?? 0;
-    if (seen >= rank) return Math.min(highestNs(counts[i] ?? 0), maxNs);
+    if (seen >= rank) return Math.min(bucketUpperBoundNs(counts[i] ?? 0), maxNs);
   }
   return 0;
 }
@@ -102,7 +102,7 @@ export function quantileNs(counts: SparseCounts, fraction: number, maxNs: number
  * one, then `:count` unless the count is 1. Bucket b < 256 is b µs; above, 128 buckets span a power
  * of two.
  */
-export function encodeCounts(counts: SparseCounts): string {
+export function encodeCounts(counts: SparseBucketCounts): string {
   const parts: string[] = [];
   let before = 0;
   for (let i = 0; i < counts.length; i += 2) {
@@ -115,8 +115,8 @@ export function encodeCounts(counts: SparseCounts): string {
   return parts.join(',');
 }
 
-export function decodeCounts(text: string): SparseCounts {
-  if (text === '') return NO_COUNTS;
+export function decodeCounts(text: string): SparseBucketCounts {
+  if (text === '') return EMPTY_BUCKET_COUNTS;
   let bucket = 0;
   return Uint32Array.from(
     text.split(',').flatMap((part) => {

@@ -6,7 +6,7 @@ import {
 } from 'hdr-histogram-js';
 
 /** The histogram's resolution is one microsecond; a loopback round trip takes tens of them. */
-const UNIT_NS = 1_000;
+const HISTOGRAM_RESOLUTION_NS = 1_000;
 const SIGNIFICANT_DIGITS = 3;
 
 /** Latency statistics to three significant digits. All are zero if `count` is 0. */
@@ -45,7 +45,7 @@ export class LatencyHistogram {
 
   /** @param latencyNs - must not be negative; may be 0 in an open loop */
   record(latencyNs: number): void {
-    this.#histogram.recordValue(Math.round(latencyNs / UNIT_NS));
+    this.#histogram.recordValue(Math.round(latencyNs / HISTOGRAM_RESOLUTION_NS));
   }
 
   merge(other: LatencyHistogram): void {
@@ -60,7 +60,7 @@ export class LatencyHistogram {
     if (this.count === 0) return 0;
     // The library returns a bucket's upper bound, which may exceed every recorded value.
     const value = this.#histogram.getValueAtPercentile(fraction * 100);
-    return Math.min(value, this.#histogram.maxValue) * UNIT_NS;
+    return Math.min(value, this.#histogram.maxValue) * HISTOGRAM_RESOLUTION_NS;
   }
 
   summary(): LatencySummary {
@@ -69,14 +69,14 @@ export class LatencyHistogram {
     const min = totalCount === 0 || hasZero ? 0 : minNonZeroValue;
     return {
       count: totalCount,
-      minNs: min * UNIT_NS,
-      meanNs: totalCount === 0 ? 0 : Math.round(mean * UNIT_NS),
+      minNs: min * HISTOGRAM_RESOLUTION_NS,
+      meanNs: totalCount === 0 ? 0 : Math.round(mean * HISTOGRAM_RESOLUTION_NS),
       p50Ns: this.quantileNs(0.5),
       p90Ns: this.quantileNs(0.9),
       p95Ns: this.quantileNs(0.95),
       p99Ns: this.quantileNs(0.99),
       p999Ns: this.quantileNs(0.999),
-      maxNs: totalCount === 0 ? 0 : maxValue * UNIT_NS,
+      maxNs: totalCount === 0 ? 0 : maxValue * HISTOGRAM_RESOLUTION_NS,
     };
   }
 

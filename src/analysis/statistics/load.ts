@@ -31,6 +31,6 @@ export type StatsFile = RunStatisticsSnapshot & { readonly load: LoadReport };
 const LAST_MOMENT_SECONDS = 0.02;
 
 /** Counts the scheduled operations that were never sent because all clients were busy. */
-export function countUnsent({ askedPerSecond, neverStarted }: LoadReport): number {
+export function countUnsentOperations({ askedPerSecond, neverStarted }: LoadReport): number {
   return neverStarted > Math.max(1, (askedPerSecond ?? 0) * LAST_MOMENT_SECONDS) ? neverStarted : 0;
 }

@@ -35,26 +35,26 @@ export function describeCounts(counts: OperationCounts): string {
   return `${started} started, ${succeeded} succeeded, ${failed} failed, ${unanswered} unanswered (error rate ${rate})`;
 }
 
-const KINDS_LISTED = 3;
+const LISTED_ERROR_KINDS_MAX = 3;
 
 /** The counts and the most frequent kinds of error in one line; undefined without errors. */
 export function summarizeErrors(counts: OperationCounts | null | undefined): string | undefined {
   if (!counts || counts.errorKinds.length === 0) return undefined;
   const kinds = counts.errorKinds.map(({ count, kind }) => `${count} × ${kind}`);
-  const more = kinds.length > KINDS_LISTED ? ['…'] : [];
-  return `${describeCounts(counts)}: ${[...kinds.slice(0, KINDS_LISTED), ...more].join('; ')}`;
+  const more = kinds.length > LISTED_ERROR_KINDS_MAX ? ['…'] : [];
+  return `${describeCounts(counts)}: ${[...kinds.slice(0, LISTED_ERROR_KINDS_MAX), ...more].join('; ')}`;
 }
 
 /** The error kind of open-loop operations that were scheduled while every client was busy. */
-export const NEVER_SENT = 'never sent: all connections were busy';
+export const NEVER_SENT_ERROR_KIND = 'never sent: all connections were busy';
 
 /** A client's timer starts earlier and may fire early, so a timeout can appear slightly shorter. */
-const TIMEOUT_SHARE = 0.95;
+const TIMEOUT_FRACTION_MIN = 0.95;
 /** Further kinds are counted as `other`, because a store may make every error message unique. */
-const KINDS_MAX = 20;
-const KIND_LENGTH_MAX = 120;
+const ERROR_KINDS_MAX = 20;
+const ERROR_KIND_LENGTH_MAX = 120;
 /** Matches every number, and captures a number that looks like an HTTP status. */
-const NUMBER = /(?<![\w.:-])([1-5]\d\d)(?![\w.])|\d+/g;
+const NUMBER_OR_STATUS_REGEX = /(?<![\w.:-])([1-5]\d\d)(?![\w.])|\d+/g;
 
 export function sumCounts(all: readonly OperationCounts[]): OperationCounts {
   const sum = new OperationCounter(Infinity);
@@ -83,8 +83,8 @@ export class OperationCounter {
    * @param waitedNs - since the operation was sent
    */
   recordError(message: string, waitedNs: number): void {
-    const isTimeout = waitedNs >= TIMEOUT_SHARE * this.#timeoutNs;
-    const kind = isTimeout ? 'timeout' : escapeToOneLine(message.slice(0, KIND_LENGTH_MAX));
+    const isTimeout = waitedNs >= TIMEOUT_FRACTION_MIN * this.#timeoutNs;
+    const kind = isTimeout ? 'timeout' : escapeToOneLine(message.slice(0, ERROR_KIND_LENGTH_MAX));
     this.recordErrors({
       outcome: isTimeout ? 'unanswered' : 'failed',
       kind,
@@ -95,11 +95,14 @@ export class OperationCounter {
 
   recordErrors(errors: ErrorKind): void {
     const { outcome, count, maxNs } = errors;
-    const pattern = errors.kind.replace(NUMBER, (_, status?: string) => status ?? '#');
+    const pattern = errors.kind.replace(
+      NUMBER_OR_STATUS_REGEX,
+      (_, status?: string) => status ?? '#',
+    );
     // Unanswered operations are exempt from the limit: Gong itself names their few kinds.
     const fits =
       outcome === 'unanswered' ||
-      this.#kinds.size < KINDS_MAX ||
+      this.#kinds.size < ERROR_KINDS_MAX ||
       this.#kinds.has(`${outcome} ${pattern}`);
     const group = fits ? pattern : 'other';
     const known = this.#kinds.get(`${outcome} ${group}`);

@@ -5,7 +5,7 @@ export const OUTCOMES: readonly Outcome[] = ['ok', 'fail', 'info'];
 
 export type OutcomeCounts = Readonly<Record<Outcome, number>>;
 
-export function totalOf(counts: OutcomeCounts): number {
+export function sumOutcomeCounts(counts: OutcomeCounts): number {
   return counts.ok + counts.fail + counts.info;
 }
 

@@ -11,10 +11,10 @@ import { mergeIntervals, makeInterval } from './time-interval.ts';
  */
 export type Phase = 'steady' | 'fault' | 'recovery';
 
-export const PHASES: readonly Phase[] = ['steady', 'fault', 'recovery'];
+export const RUN_PHASES: readonly Phase[] = ['steady', 'fault', 'recovery'];
 
 /** The length of the recovery phase after a heal. */
-export const RECOVERY_NS = 2_000_000_000;
+export const RECOVERY_PHASE_NS = 2_000_000_000;
 
 /** The interval during which a fault was active. */
 export interface FaultInterval {
@@ -38,7 +38,7 @@ export class PhaseTracker {
   /** The time of the latest heal. */
   #healedNs = -Infinity;
 
-  constructor(recoveryNs: number = RECOVERY_NS) {
+  constructor(recoveryNs: number = RECOVERY_PHASE_NS) {
     this.recoveryNs = recoveryNs;
   }
 

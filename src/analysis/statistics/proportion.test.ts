@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { shareAtLeast, shareAtMost, shareInterval } from './proportion.ts';
+import { shareAtLeast, shareAtMost, clopperPearsonInterval } from './proportion.ts';
 
 test.each([
   { count: 0, of: 20, low: 0, high: 0.168433471, most: 0.1391083407, least: 0 },
@@ -29,7 +29,7 @@ test.each([
     least: 0.08918179787,
   },
 ])("Clopper-Pearson bounds match R's binom.test for $count of $of", ({ count, of, ...known }) => {
-  const { low, high } = shareInterval({ count, of });
+  const { low, high } = clopperPearsonInterval({ count, of });
   expect(low).toBeCloseTo(known.low, 9);
   expect(high).toBeCloseTo(known.high, 9);
   expect(shareAtMost({ count, of })).toBeCloseTo(known.most, 9);
@@ -37,7 +37,7 @@ test.each([
 });
 
 test('an empty sample gives the interval [0, 1], and an invalid count is rejected', () => {
-  expect(shareInterval({ count: 0, of: 0 })).toEqual({ low: 0, high: 1 });
+  expect(clopperPearsonInterval({ count: 0, of: 0 })).toEqual({ low: 0, high: 1 });
   expect(() => shareAtMost({ count: 3, of: 2 })).toThrow('3 of 2');
   expect(() => shareAtLeast({ count: -1, of: 2 })).toThrow(RangeError);
 });

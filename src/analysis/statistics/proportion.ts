@@ -13,7 +13,7 @@ export function shareAtMost({ count, of }: BinomialSample, confidence = 0.95): n
   validateSample({ count, of });
   if (count === of) return 1;
   // The probability of so few occurrences decreases as the proportion grows.
-  return bisect((share) => binomialCdf({ count, of }, share) > 1 - confidence);
+  return bisectUnitInterval((share) => binomialCdf({ count, of }, share) > 1 - confidence);
 }
 
 /** Returns the one-sided lower confidence bound of a proportion. */
@@ -22,7 +22,7 @@ export function shareAtLeast({ count, of }: BinomialSample, confidence = 0.95): 
 }
 
 /** Returns the two-sided Clopper-Pearson confidence interval of a proportion. */
-export function shareInterval(
+export function clopperPearsonInterval(
   observed: BinomialSample,
   confidence = 0.95,
 ): { readonly low: number; readonly high: number } {
@@ -37,7 +37,7 @@ function validateSample({ count, of }: BinomialSample): void {
 }
 
 /** Bisects [0, 1] to machine precision for the point at which `is` changes from true to false. */
-function bisect(is: (share: number) => boolean): number {
+function bisectUnitInterval(is: (share: number) => boolean): number {
   let [low, high] = [0, 1];
   for (let i = 0; i < 60; i++) {
     const middle = (low + high) / 2;

@@ -1,6 +1,6 @@
 import { LatencyHistogram } from './latency.ts';
-import { OUTCOMES, type Outcome, type OutcomeCounts, totalOf } from './outcome.ts';
-import { type Phase, type PhaseLengths, PHASES } from './phase.ts';
+import { OUTCOMES, type Outcome, type OutcomeCounts, sumOutcomeCounts } from './outcome.ts';
+import { type Phase, type PhaseLengths, RUN_PHASES } from './phase.ts';
 import type { FunctionSummary, LatencyRow, PhaseRow } from './snapshot.ts';
 import type { UnavailabilitySnapshot } from './unavailability.ts';
 
@@ -8,18 +8,18 @@ import type { UnavailabilitySnapshot } from './unavailability.ts';
 export type FunctionHistograms = (outcome: Outcome, phase: Phase) => LatencyHistogram | undefined;
 
 /** The durations that rates are computed from. */
-export interface Span {
+export interface RunDurations {
   readonly startNs: number;
   readonly endNs: number;
   readonly phaseNs: PhaseLengths;
 }
 
-export function perSecond(count: number, ns: number): number {
+export function ratePerSecond(count: number, ns: number): number {
   return ns > 0 ? count / (ns / 1e9) : 0;
 }
 
 export function okRatio(counts: OutcomeCounts): number | null {
-  const total = totalOf(counts);
+  const total = sumOutcomeCounts(counts);
   return total === 0 ? null : counts.ok / total;
 }
 
@@ -27,13 +27,13 @@ export function okRatio(counts: OutcomeCounts): number | null {
 export function buildLatencyRows(
   f: string,
   histograms: FunctionHistograms,
-  { startNs, endNs, phaseNs }: Span,
+  { startNs, endNs, phaseNs }: RunDurations,
 ): { readonly rows: LatencyRow[]; readonly phases: PhaseRow[] } {
   const rows: LatencyRow[] = [];
   const phases: PhaseRow[] = [];
   for (const outcome of OUTCOMES) {
     const all = new LatencyHistogram();
-    for (const phase of PHASES) {
+    for (const phase of RUN_PHASES) {
       const histogram = histograms(outcome, phase);
       if (histogram === undefined || histogram.count === 0) continue;
       all.merge(histogram);
@@ -53,7 +53,7 @@ function makeLatencyRow(
   return {
     f,
     outcome,
-    perSecond: perSecond(histogram.count, ns),
+    perSecond: ratePerSecond(histogram.count, ns),
     latency: histogram.summary(),
     histogram: histogram.encode(),
   };
@@ -63,8 +63,8 @@ export function functionSummary(
   f: string,
   operations: OutcomeCounts,
   unavailability: UnavailabilitySnapshot,
-  { startNs, endNs }: Span,
+  { startNs, endNs }: RunDurations,
 ): FunctionSummary {
-  const okPerSecond = perSecond(operations.ok, endNs - startNs);
+  const okPerSecond = ratePerSecond(operations.ok, endNs - startNs);
   return { f, operations, okPerSecond, okRatio: okRatio(operations), unavailability };
 }

@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { OUTCOMES } from './outcome.ts';
-import { type Phase, phaseLengths, PHASES, PhaseTracker } from './phase.ts';
+import { type Phase, phaseLengths, RUN_PHASES, PhaseTracker } from './phase.ts';
 import { RunStatistics } from './run-statistics.ts';
 import {
   arbitraryRuns,
   faultsOf,
   operationsOf,
   recordRun,
-  START_NS,
+  RUN_START_NS,
 } from './testing/generated-run.ts';
 
 const RECOVERY_NS = 900_000_000;
@@ -21,7 +21,7 @@ test('recorded counts, rates and ratios match a direct computation over all oper
       const all = operationsOf(run);
       const ok = all.filter((one) => one.outcome === 'ok');
       expect(snapshot.operations.ok).toBe(ok.length);
-      expect(snapshot.okPerSecond).toBeCloseTo(ok.length / ((run.endNs - START_NS) / 1e9), 6);
+      expect(snapshot.okPerSecond).toBeCloseTo(ok.length / ((run.endNs - RUN_START_NS) / 1e9), 6);
       expect(snapshot.okRatio).toBe(all.length === 0 ? null : ok.length / all.length);
       expect(snapshot.rows.map(({ latency }) => latency.count)).toEqual(
         ['cas', 'read', 'write'].flatMap((f) =>
@@ -61,7 +61,7 @@ test('an operation is attributed to the most severe phase that it overlaps', () 
       for (const f of ['cas', 'read', 'write']) {
         for (const outcome of OUTCOMES) {
           const same = operationsOf(run).filter((one) => one.f === f && one.outcome === outcome);
-          for (const phase of PHASES) {
+          for (const phase of RUN_PHASES) {
             const expected = same.filter(
               (one) => phaseOf(one.intendedNs, one.completedNs) === phase,
             ).length;
@@ -121,7 +121,7 @@ test("the phase lengths partition the run's duration", () => {
       const edges = faults.flatMap(({ beganNs, healedNs }) =>
         healedNs === null ? [beganNs] : [beganNs, healedNs, healedNs + recoveryNs],
       );
-      const points = [START_NS, ...edges.filter((edge) => edge < endNs), endNs].toSorted(
+      const points = [RUN_START_NS, ...edges.filter((edge) => edge < endNs), endNs].toSorted(
         (a, b) => a - b,
       );
       const expected: Record<Phase, number> = { steady: 0, fault: 0, recovery: 0 };
@@ -136,7 +136,7 @@ test("the phase lengths partition the run's duration", () => {
         );
         expected[isFault ? 'fault' : isRecovery ? 'recovery' : 'steady'] += toNs - fromNs;
       }
-      expect(phaseLengths(faults, { startNs: START_NS, endNs, recoveryNs })).toEqual(expected);
+      expect(phaseLengths(faults, { startNs: RUN_START_NS, endNs, recoveryNs })).toEqual(expected);
     }),
     { numRuns: 25 },
   );

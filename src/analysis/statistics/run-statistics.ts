@@ -1,12 +1,12 @@
 import { LatencyHistogram } from './latency.ts';
 import { addCounts, type Outcome, type OutcomeCounts } from './outcome.ts';
 import { type Phase, phaseLengths, type PhaseLengths, PhaseTracker } from './phase.ts';
-import { functionSummary, okRatio, perSecond, buildLatencyRows } from './rows.ts';
+import { functionSummary, okRatio, ratePerSecond, buildLatencyRows } from './rows.ts';
 import {
   FunctionSeries,
   chooseIntervalNs,
   type SeriesBounds,
-  SERIES_BOUNDS,
+  DEFAULT_SERIES_BOUNDS,
   buildSeries,
 } from './series.ts';
 import { type RunStatisticsSnapshot, STATISTICS_SCHEMA } from './snapshot.ts';
@@ -17,7 +17,7 @@ export type { Phase, PhaseLengths } from './phase.ts';
 export type { RunStatisticsSnapshot, ThresholdResult } from './snapshot.ts';
 
 /** The measurement of one operation. Times are nanoseconds since the run began. */
-export interface Measurement {
+export interface OperationMeasurement {
   readonly f: string;
   readonly outcome: Outcome;
   /** Whether the operation may change the object. Mutation availability is tracked separately. */
@@ -47,7 +47,7 @@ export class RunStatistics {
   readonly #all: UnavailabilityTracker;
   readonly #mutations: UnavailabilityTracker;
 
-  constructor({ startNs, phases, seriesBounds = SERIES_BOUNDS }: StatisticsOptions) {
+  constructor({ startNs, phases, seriesBounds = DEFAULT_SERIES_BOUNDS }: StatisticsOptions) {
     this.#startNs = startNs;
     this.#phases = phases ?? new PhaseTracker();
     this.#seriesBounds = seriesBounds;
@@ -55,10 +55,10 @@ export class RunStatistics {
     this.#mutations = new UnavailabilityTracker(startNs);
   }
 
-  record(measurement: Measurement): void {
+  record(measurement: OperationMeasurement): void {
     const { outcome, isMutation, intendedNs, completedNs } = measurement;
     const isOk = outcome === 'ok';
-    const one = this.#functions.get(measurement.f) ?? this.#add(measurement.f);
+    const one = this.#functions.get(measurement.f) ?? this.#addFunctionStatistics(measurement.f);
     one.record(outcome, this.#phases.phaseOf(intendedNs), intendedNs, completedNs);
     this.#all.record(isOk, intendedNs, completedNs);
     if (isMutation) this.#mutations.record(isOk, intendedNs, completedNs);
@@ -103,7 +103,7 @@ export class RunStatistics {
       startNs,
       endNs,
       operations,
-      okPerSecond: perSecond(operations.ok, endNs - startNs),
+      okPerSecond: ratePerSecond(operations.ok, endNs - startNs),
       okRatio: okRatio(operations),
       functions: functions.map(([f, one]) =>
         functionSummary(f, one.counts, one.watch.snapshot(endNs, intervals), span),
@@ -121,7 +121,7 @@ export class RunStatistics {
     };
   }
 
-  #add(f: string): FunctionStatistics {
+  #addFunctionStatistics(f: string): FunctionStatistics {
     const one = new FunctionStatistics(this.#startNs, this.#seriesBounds);
     this.#functions.set(f, one);
     return one;

@@ -4,7 +4,7 @@ import { LEVELS } from './repeated-levels.ts';
 export const INTERIM_ANALYSES_MAX = 1000;
 
 /** Fewer pairs cannot reach significance at the default error rate. */
-export const PAIRS_MIN = 8;
+export const SAMPLE_PAIRS_MIN = 8;
 /** Analyses after this many pairs get stricter levels, since few comparisons get that far. */
 const FAVORED_PAIRS_MAX = 50;
 
@@ -24,14 +24,18 @@ const FAVORED_PAIRS_MAX = 50;
  * Of several shapes tried, this one detects a large difference after eight pairs and has the most
  * power at 20 to 60 pairs.
  *
- * @param strictness - the nominal level at `PAIRS_MIN` pairs
+ * @param strictness - the nominal level at `SAMPLE_PAIRS_MIN` pairs
  */
-export function levelAt(pairCount: number, strictness: number): number {
-  return strictness * Math.sqrt(PAIRS_MIN / pairCount) * Math.min(1, FAVORED_PAIRS_MAX / pairCount);
+export function significanceLevelAt(pairCount: number, strictness: number): number {
+  return (
+    strictness *
+    Math.sqrt(SAMPLE_PAIRS_MIN / pairCount) *
+    Math.min(1, FAVORED_PAIRS_MAX / pairCount)
+  );
 }
 
 /** Returns the nominal level of the first analysis that yields the given overall error rate. */
-export function firstLevelFor(chance: number): number {
+export function firstSignificanceLevel(chance: number): number {
   const [first, last] = [LEVELS[0], LEVELS.at(-1)];
   if (first === undefined || last === undefined) return 0;
   if (!(chance <= first.chance && chance >= last.chance)) {
@@ -39,7 +43,7 @@ export function firstLevelFor(chance: number): number {
       `the error rate must be between ${last.chance} and ${first.chance}, got ${chance}`,
     );
   }
-  return interpolate(chance, 'chance', 'level');
+  return interpolateLevelTable(chance, 'chance', 'level');
 }
 
 /**
@@ -47,14 +51,20 @@ export function firstLevelFor(chance: number): number {
  * The result is never below the smallest error rate in the table.
  */
 export function sequentialPValue(pairCount: number, pValue: number): number {
-  const strictness = pValue / levelAt(pairCount, 1);
+  const strictness = pValue / significanceLevelAt(pairCount, 1);
   const [first, last] = [LEVELS[0], LEVELS.at(-1)];
   if (first === undefined || last === undefined || strictness > first.level) return 1;
-  return strictness <= last.level ? last.chance : interpolate(strictness, 'level', 'chance');
+  return strictness <= last.level
+    ? last.chance
+    : interpolateLevelTable(strictness, 'level', 'chance');
 }
 
 /** Interpolates log-linearly between the rows of the table. */
-function interpolate(value: number, from: 'chance' | 'level', to: 'chance' | 'level'): number {
+function interpolateLevelTable(
+  value: number,
+  from: 'chance' | 'level',
+  to: 'chance' | 'level',
+): number {
   const next = Math.max(
     1,
     LEVELS.findIndex((row) => row[from] <= value),

@@ -7,8 +7,8 @@ import {
   mergeCounts,
   quantileNs,
 } from './interval-histogram.ts';
-import { FunctionSeries, chooseIntervalNs, SERIES_BOUNDS } from './series.ts';
-import { arbitraryRuns, operationsOf, recordRun, START_NS } from './testing/generated-run.ts';
+import { FunctionSeries, chooseIntervalNs, DEFAULT_SERIES_BOUNDS } from './series.ts';
+import { arbitraryRuns, operationsOf, recordRun, RUN_START_NS } from './testing/generated-run.ts';
 
 const latencies = fc.array(
   fc.oneof(fc.integer({ min: 0, max: 2_000_000 }), fc.integer({ min: 0, max: 4e12 })),
@@ -67,7 +67,7 @@ test.each([3, 4, 9, 3_600])(
         const doublings = Math.log2(intervalNs / 1e9);
         expect(Number.isInteger(doublings)).toBe(true);
         const spanned = (ns: number): number =>
-          Math.floor(run.endNs / ns) - Math.floor(START_NS / ns) + 1;
+          Math.floor(run.endNs / ns) - Math.floor(RUN_START_NS / ns) + 1;
         expect(intervalNs === 1e9 || spanned(intervalNs / 2) > intervalsMax).toBe(true);
         const all = operationsOf(run);
         const functions = new Set(all.map(({ f }) => f));
@@ -98,6 +98,6 @@ test('the series of a month-long run fits in 3,600 intervals without losing oper
   for (let i = 1; i <= operations; i++) series.record('ok', (endNs / operations) * i, i * 1_000);
   const intervalNs = chooseIntervalNs({ startNs: 0, endNs });
   const cells = series.cells(intervalNs);
-  expect(cells.length).toBeLessThanOrEqual(SERIES_BOUNDS.intervalsMax);
+  expect(cells.length).toBeLessThanOrEqual(DEFAULT_SERIES_BOUNDS.intervalsMax);
   expect(cells.reduce((sum, cell) => sum + cell.ok, 0)).toBe(operations);
 });

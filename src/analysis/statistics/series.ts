@@ -2,9 +2,9 @@ import {
   encodeCounts,
   IntervalHistogram,
   mergeCounts,
-  NO_COUNTS,
+  EMPTY_BUCKET_COUNTS,
   quantileNs,
-  type SparseCounts,
+  type SparseBucketCounts,
 } from './interval-histogram.ts';
 import type { Outcome } from './outcome.ts';
 
@@ -42,7 +42,10 @@ export interface SeriesBounds {
   readonly intervalsMax: number;
 }
 
-export const SERIES_BOUNDS: SeriesBounds = { intervalNs: 1_000_000_000, intervalsMax: 3_600 };
+export const DEFAULT_SERIES_BOUNDS: SeriesBounds = {
+  intervalNs: 1_000_000_000,
+  intervalsMax: 3_600,
+};
 
 /** The counts and latencies of one function in one non-empty interval. */
 export interface SeriesBucket {
@@ -52,7 +55,7 @@ export interface SeriesBucket {
   fail: number;
   info: number;
   maxNs: number;
-  latency: SparseCounts;
+  latency: SparseBucketCounts;
 }
 
 /**
@@ -68,7 +71,7 @@ export class FunctionSeries {
   #open: SeriesBucket = emptyBucket(0);
   #openEndNs: number;
 
-  constructor({ intervalNs, intervalsMax }: SeriesBounds = SERIES_BOUNDS) {
+  constructor({ intervalNs, intervalsMax }: SeriesBounds = DEFAULT_SERIES_BOUNDS) {
     this.#intervalNs = intervalNs;
     this.#intervalsMax = intervalsMax;
     this.#openEndNs = intervalNs;
@@ -76,7 +79,7 @@ export class FunctionSeries {
 
   /** Counts an operation in the interval in which it completed. */
   record(outcome: Outcome, completedNs: number, latencyNs: number): void {
-    if (completedNs >= this.#openEndNs) this.#openAt(completedNs);
+    if (completedNs >= this.#openEndNs) this.#openBucketAt(completedNs);
     const open = this.#open;
     open[outcome]++;
     if (outcome !== 'ok') return;
@@ -87,15 +90,15 @@ export class FunctionSeries {
   /** Returns all intervals, merged to the length that `chooseIntervalNs` chose for the run. */
   cells(intervalNs: number): SeriesBucket[] {
     const open = { ...this.#open, latency: this.#latencies.sparse() };
-    return coarsen([...this.#buckets, open], intervalNs / this.#intervalNs);
+    return coarsenBuckets([...this.#buckets, open], intervalNs / this.#intervalNs);
   }
 
-  #openAt(timeNs: number): void {
+  #openBucketAt(timeNs: number): void {
     this.#open.latency = this.#latencies.sparse();
     this.#latencies.reset();
-    append(this.#buckets, this.#open);
+    appendBucket(this.#buckets, this.#open);
     if (this.#buckets.length > this.#intervalsMax) {
-      this.#buckets = coarsen(this.#buckets, 2);
+      this.#buckets = coarsenBuckets(this.#buckets, 2);
       this.#intervalNs *= 2;
     }
     const index = Math.floor(timeNs / this.#intervalNs);
@@ -105,11 +108,11 @@ export class FunctionSeries {
 }
 
 function emptyBucket(index: number): SeriesBucket {
-  return { index, ok: 0, fail: 0, info: 0, maxNs: 0, latency: NO_COUNTS };
+  return { index, ok: 0, fail: 0, info: 0, maxNs: 0, latency: EMPTY_BUCKET_COUNTS };
 }
 
 /** Appends a bucket, or adds it to the last one if they share an interval. Skips empty buckets. */
-function append(cells: SeriesBucket[], bucket: SeriesBucket): void {
+function appendBucket(cells: SeriesBucket[], bucket: SeriesBucket): void {
   if (bucket.ok + bucket.fail + bucket.info === 0) return;
   const last = cells.at(-1);
   if (last?.index === bucket.index) cells[cells.length - 1] = addBuckets(last, bucket);
@@ -128,16 +131,17 @@ function addBuckets(a: SeriesBucket, b: SeriesBucket): SeriesBucket {
 }
 
 /** Merges buckets into intervals that are `factor` times as long. */
-function coarsen(cells: readonly SeriesBucket[], factor: number): SeriesBucket[] {
+function coarsenBuckets(cells: readonly SeriesBucket[], factor: number): SeriesBucket[] {
   const all: SeriesBucket[] = [];
-  for (const bucket of cells) append(all, { ...bucket, index: Math.floor(bucket.index / factor) });
+  for (const bucket of cells)
+    appendBucket(all, { ...bucket, index: Math.floor(bucket.index / factor) });
   return all;
 }
 
 /** Returns the shortest interval length at which the run spans at most `intervalsMax` intervals. */
 export function chooseIntervalNs(
   run: { readonly startNs: number; readonly endNs: number },
-  { intervalNs, intervalsMax }: SeriesBounds = SERIES_BOUNDS,
+  { intervalNs, intervalsMax }: SeriesBounds = DEFAULT_SERIES_BOUNDS,
 ): number {
   let chosenNs = intervalNs;
   for (;;) {

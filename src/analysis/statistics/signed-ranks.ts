@@ -1,7 +1,7 @@
 import { upperTail } from './normal-tail.ts';
 
 /** The largest sample for the exact distribution. Larger samples use the normal approximation. */
-const EXACT_MAX = 60;
+const EXACT_TEST_SAMPLES_MAX = 60;
 
 /** A point estimate of a distribution's center, with its confidence interval. */
 export interface CenterEstimate {
@@ -37,7 +37,9 @@ export function estimateCenter(
 /** Returns the largest rank sum that a two-sided test rejects at this level; undefined if none. */
 export function criticalRankSum(count: number, level: number): number | undefined {
   const found =
-    count <= EXACT_MAX ? exactCriticalSum(count, level) : approximateCriticalSum(count, level);
+    count <= EXACT_TEST_SAMPLES_MAX
+      ? exactCriticalSum(count, level)
+      : approximateCriticalSum(count, level);
   return found < 0 ? undefined : found;
 }
 
@@ -49,7 +51,7 @@ export function signedRankPValue(values: readonly number[]): number {
   const above = means.reduce((sum, mean) => sum + (mean >= 0 ? 1 : 0), 0);
   const below = means.reduce((sum, mean) => sum + (mean <= 0 ? 1 : 0), 0);
   const smaller = Math.min(above, below);
-  if (count > EXACT_MAX) return Math.min(1, 2 * upperTail(-zScore(count, smaller)));
+  if (count > EXACT_TEST_SAMPLES_MAX) return Math.min(1, 2 * upperTail(-zScore(count, smaller)));
   let sum = 0;
   for (const share of rankSumDistribution(count).subarray(0, smaller + 1)) sum += share;
   return Math.min(1, 2 * sum);

@@ -2,7 +2,7 @@ import { encodeIntoCompressedBase64 } from 'hdr-histogram-js';
 import { emptyHistogram, LatencyHistogram, type LatencySummary } from './latency.ts';
 
 /** Quantiles of the number of versions that stale reads were behind. */
-export interface VersionSummary {
+export interface VersionLagQuantiles {
   readonly p50: number;
   readonly p90: number;
   readonly p99: number;
@@ -22,7 +22,7 @@ export interface StalenessRow {
    */
   readonly age: LatencySummary;
   /** For stale reads, the distance to the newest version acknowledged before the read began. */
-  readonly versions: VersionSummary;
+  readonly versions: VersionLagQuantiles;
   /** The full histograms of `age` and `versions`, in compressed HDR format (base64). */
   readonly histograms: { readonly age: string; readonly versions: string };
 }
@@ -68,9 +68,9 @@ export class StalenessTracker {
     this.#nodes.set(node, ages);
     const { versions = [], timesNs = [] } = this.#keys.get(key) ?? {};
     ages.reads++;
-    const newest = versions[countBelow(timesNs, invokedNs) - 1] ?? 0;
+    const newest = versions[countValuesBelow(timesNs, invokedNs) - 1] ?? 0;
     if (newest <= version) return;
-    const replacedNs = timesNs[countBelow(versions, version + 1)] ?? invokedNs;
+    const replacedNs = timesNs[countValuesBelow(versions, version + 1)] ?? invokedNs;
     ages.recordStale(invokedNs - replacedNs, newest - version);
   }
 
@@ -125,7 +125,7 @@ class StalenessHistograms {
 }
 
 /** Counts the elements of an ascending array that are less than `bound`. */
-function countBelow(growing: readonly number[], bound: number): number {
+function countValuesBelow(growing: readonly number[], bound: number): number {
   let [low, high] = [0, growing.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -10,7 +10,7 @@ export function makeInterval(startNs: number, endNs: number): TimeInterval {
 }
 
 /** Returns the intersection of two intervals, or undefined if it has no length. */
-export function intersect(a: TimeInterval, b: TimeInterval): TimeInterval | undefined {
+export function intersectIntervals(a: TimeInterval, b: TimeInterval): TimeInterval | undefined {
   const startNs = Math.max(a.startNs, b.startNs);
   const endNs = Math.min(a.endNs, b.endNs);
   return startNs < endNs ? makeInterval(startNs, endNs) : undefined;

@@ -1,20 +1,20 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { FaultInterval } from './phase.ts';
-import { type Measurement, RunStatistics } from './run-statistics.ts';
+import { type OperationMeasurement, RunStatistics } from './run-statistics.ts';
 import { mergeIntervals, makeInterval, type TimeInterval } from './time-interval.ts';
-import { arbitraryRuns, operationsOf, START_NS } from './testing/generated-run.ts';
+import { arbitraryRuns, operationsOf, RUN_START_NS } from './testing/generated-run.ts';
 import { UnavailabilityTracker } from './unavailability.ts';
 
 const MS = 1_000_000;
 const SECOND = 1_000 * MS;
 
 /** A direct implementation of the definition of unavailability, used as the oracle. */
-function computeByDefinition(all: readonly Measurement[], endNs: number): TimeInterval[] {
+function computeByDefinition(all: readonly OperationMeasurement[], endNs: number): TimeInterval[] {
   const okTimes = all.filter(({ outcome }) => outcome === 'ok').map((one) => one.completedNs);
-  const edges = [START_NS, ...okTimes, endNs];
+  const edges = [RUN_START_NS, ...okTimes, endNs];
   return edges.slice(1).flatMap((gapEndNs, i) => {
-    const gapStartNs = edges[i] ?? START_NS;
+    const gapStartNs = edges[i] ?? RUN_START_NS;
     const inside = all
       .filter((one) => one.intendedNs < gapEndNs && one.completedNs > gapStartNs)
       .map((one) => ({
@@ -52,7 +52,7 @@ test('unavailability windows match the definition for any list of operations', (
       const { endNs } = run;
       const operations = operationsOf(run);
       for (const some of [operations, operations.filter(({ isMutation }) => isMutation)]) {
-        const watching = new UnavailabilityTracker(START_NS);
+        const watching = new UnavailabilityTracker(RUN_START_NS);
         for (const { outcome, intendedNs, completedNs } of some) {
           watching.record(outcome === 'ok', intendedNs, completedNs);
         }

@@ -1,17 +1,17 @@
 import type { FaultInterval } from './phase.ts';
-import { intersect, makeInterval, type TimeInterval } from './time-interval.ts';
+import { intersectIntervals, makeInterval, type TimeInterval } from './time-interval.ts';
 
 /** The minimum length of an unavailability window. */
-export const WINDOW_NS_MIN = 500_000_000;
+export const OUTAGE_WINDOW_NS_MIN = 500_000_000;
 /** The maximum number of windows that are listed. The longest are kept. */
-export const WINDOWS_MAX = 100;
+export const LISTED_WINDOWS_MAX = 100;
 /** The number of recent gaps that stay open for operations that were in flight during them. */
 const RECENT_GAPS_MAX = 64;
 /** A window is attributed to a fault that healed at most this long before the window began. */
 const ATTRIBUTION_AFTER_HEAL_NS = 10_000_000_000;
 
 /** The fault that an unavailability window is attributed to. */
-export interface WindowFault {
+export interface AttributedFault {
   /** The fault's 0-based index in the plan. */
   readonly fault: number;
   readonly name: string;
@@ -20,7 +20,7 @@ export interface WindowFault {
 }
 
 export interface UnavailabilityWindow extends TimeInterval {
-  readonly fault: WindowFault | null;
+  readonly fault: AttributedFault | null;
 }
 
 /**
@@ -40,7 +40,7 @@ export interface UnavailabilitySnapshot {
 }
 
 /** The time between two consecutive ok completions. */
-interface Gap {
+interface GapBetweenSuccesses {
   readonly startNs: number;
   /** Infinity while the gap is open. */
   endNs: number;
@@ -62,9 +62,9 @@ interface Gap {
  * through a gap may complete long after it, so recent gaps stay open for corrections.
  */
 export class UnavailabilityTracker {
-  #gap: Gap;
+  #gap: GapBetweenSuccesses;
   /** The closed gaps that may still be corrected, in time order. */
-  readonly #recent: Gap[] = [];
+  readonly #recent: GapBetweenSuccesses[] = [];
   /**
    * The longest unavailable interval so far. A gap that is no longer cannot contain a longer one.
    */
@@ -80,18 +80,19 @@ export class UnavailabilityTracker {
 
   record(isOk: boolean, intendedNs: number, completedNs: number): void {
     this.#hasOperations = true;
-    this.#correct(isOk, intendedNs);
+    this.#updateClosedGaps(isOk, intendedNs);
     const gap = this.#gap;
     const fromNs = Math.max(intendedNs, gap.startNs);
     if (!isOk) {
-      addFailed(gap, fromNs, completedNs);
+      extendGapFailureSpan(gap, fromNs, completedNs);
       return;
     }
     gap.waitedFromNs = fromNs;
     gap.endNs = completedNs;
     this.#gap = openGap(completedNs);
     const lengthNs = completedNs - gap.startNs;
-    if (lengthNs > this.#longestKnownNs || lengthNs >= WINDOW_NS_MIN) this.#keep(gap);
+    if (lengthNs > this.#longestKnownNs || lengthNs >= OUTAGE_WINDOW_NS_MIN)
+      this.#retainRecentGap(gap);
   }
 
   /** Whether any operation was recorded. Without one, availability is unknown. */
@@ -108,32 +109,34 @@ export class UnavailabilityTracker {
   }
 
   /** Adds an operation's waiting time to the closed gaps that it overlapped. */
-  #correct(isOk: boolean, intendedNs: number): void {
+  #updateClosedGaps(isOk: boolean, intendedNs: number): void {
     for (let i = this.#recent.length - 1; i >= 0; i--) {
       const gap = this.#recent[i];
       if (gap === undefined || gap.endNs <= intendedNs) return;
       const fromNs = Math.max(intendedNs, gap.startNs);
-      const isChanged = isOk ? addWaited(gap, fromNs) : addFailed(gap, fromNs, gap.endNs);
-      if (isChanged) this.#noteLongest(gap);
+      const isChanged = isOk
+        ? extendGapWaitTime(gap, fromNs)
+        : extendGapFailureSpan(gap, fromNs, gap.endNs);
+      if (isChanged) this.#updateLongestOutage(gap);
     }
   }
 
-  #keep(gap: Gap): void {
+  #retainRecentGap(gap: GapBetweenSuccesses): void {
     this.#recent.push(gap);
-    this.#noteLongest(gap);
+    this.#updateLongestOutage(gap);
     if (this.#recent.length <= RECENT_GAPS_MAX) return;
     const oldest = this.#recent.shift();
     if (oldest !== undefined) this.#accumulator.addAll(findUnavailableIntervals(oldest));
   }
 
-  #noteLongest(gap: Gap): void {
+  #updateLongestOutage(gap: GapBetweenSuccesses): void {
     for (const { durationNs } of findUnavailableIntervals(gap)) {
       if (durationNs > this.#longestKnownNs) this.#longestKnownNs = durationNs;
     }
   }
 }
 
-function openGap(startNs: number): Gap {
+function openGap(startNs: number): GapBetweenSuccesses {
   return {
     startNs,
     endNs: Infinity,
@@ -144,7 +147,7 @@ function openGap(startNs: number): Gap {
 }
 
 /** Extends the gap's span of failures. Returns whether the gap changed. */
-function addFailed(gap: Gap, fromNs: number, toNs: number): boolean {
+function extendGapFailureSpan(gap: GapBetweenSuccesses, fromNs: number, toNs: number): boolean {
   if (fromNs >= gap.failedFromNs && toNs <= gap.failedToNs) return false;
   gap.failedFromNs = Math.min(gap.failedFromNs, fromNs);
   gap.failedToNs = Math.max(gap.failedToNs, toNs);
@@ -152,7 +155,7 @@ function addFailed(gap: Gap, fromNs: number, toNs: number): boolean {
 }
 
 /** Extends the gap's waiting time. Returns whether the gap changed. */
-function addWaited(gap: Gap, fromNs: number): boolean {
+function extendGapWaitTime(gap: GapBetweenSuccesses, fromNs: number): boolean {
   if (fromNs >= gap.waitedFromNs) return false;
   gap.waitedFromNs = fromNs;
   return true;
@@ -163,7 +166,7 @@ function findUnavailableIntervals({
   failedFromNs,
   failedToNs,
   waitedFromNs,
-}: Gap): TimeInterval[] {
+}: GapBetweenSuccesses): TimeInterval[] {
   const failed = failedFromNs < failedToNs ? makeInterval(failedFromNs, failedToNs) : undefined;
   const waited = waitedFromNs < endNs ? makeInterval(waitedFromNs, endNs) : undefined;
   if (failed === undefined || waited === undefined) {
@@ -197,21 +200,22 @@ class WindowAccumulator {
   addAll(found: readonly TimeInterval[]): void {
     for (const one of found) {
       if (one.durationNs > this.#longest.durationNs) this.#longest = one;
-      if (one.durationNs < WINDOW_NS_MIN) continue;
+      if (one.durationNs < OUTAGE_WINDOW_NS_MIN) continue;
       this.#count++;
       this.#totalNs += one.durationNs;
       this.#windows.push(one);
     }
-    if (this.#windows.length >= 2 * WINDOWS_MAX) this.#windows = selectLongest(this.#windows);
+    if (this.#windows.length >= 2 * LISTED_WINDOWS_MAX)
+      this.#windows = selectLongestWindows(this.#windows);
   }
 
   snapshot(faults: readonly FaultInterval[]): UnavailabilitySnapshot {
     return {
       longest: this.#longest,
-      thresholdNs: WINDOW_NS_MIN,
+      thresholdNs: OUTAGE_WINDOW_NS_MIN,
       count: this.#count,
       totalNs: this.#totalNs,
-      windows: selectLongest(this.#windows).map((one) => ({
+      windows: selectLongestWindows(this.#windows).map((one) => ({
         ...one,
         fault: attributeFault(one, faults),
       })),
@@ -219,22 +223,23 @@ class WindowAccumulator {
   }
 }
 
-function selectLongest(windows: readonly TimeInterval[]): TimeInterval[] {
+function selectLongestWindows(windows: readonly TimeInterval[]): TimeInterval[] {
   return windows
     .toSorted((a, b) => b.durationNs - a.durationNs || a.startNs - b.startNs)
-    .slice(0, WINDOWS_MAX);
+    .slice(0, LISTED_WINDOWS_MAX);
 }
 
 /** Returns the fault that overlaps the window most, or else the last one that healed before it. */
 function attributeFault(
   window: TimeInterval,
   faults: readonly FaultInterval[],
-): WindowFault | null {
+): AttributedFault | null {
   let during: { readonly of: FaultInterval; readonly sharedNs: number } | undefined;
   let after: { readonly of: FaultInterval; readonly healedNs: number } | undefined;
   for (const of of faults) {
     const healedNs = of.healedNs ?? Infinity;
-    const sharedNs = intersect(window, makeInterval(of.beganNs, healedNs))?.durationNs ?? 0;
+    const sharedNs =
+      intersectIntervals(window, makeInterval(of.beganNs, healedNs))?.durationNs ?? 0;
     if (sharedNs > (during?.sharedNs ?? 0)) during = { of, sharedNs };
     const isBefore =
       healedNs <= window.startNs && window.startNs - healedNs <= ATTRIBUTION_AFTER_HEAL_NS;

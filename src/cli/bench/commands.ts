@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { BenchFlags } from '../../experiments/bench/config.ts';
 
-export function addBench(
+export function addBenchCommand(
   program: Command,
   argv: readonly string[],
   setExit: (code: ExitCode) => void,

@@ -4,8 +4,8 @@ import { errorMessage } from '../../lib/text.ts';
 import type { EngineName } from '../../../checker/index.ts';
 import { findHistory } from '../../analysis/histories/find-history.ts';
 import type { AnalysisRequest } from '../../analysis/judge/analysis.ts';
-import { analyze } from '../../analysis/judge/analyze.ts';
-import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
+import { analyzeHistory } from '../../analysis/judge/analyze.ts';
+import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { ExpectationFile } from '../../experiments/run/expectations.ts';
@@ -16,9 +16,9 @@ import { locateHistory } from './locate.ts';
 import { expectWithoutRunError, totalWithIsolationError } from './notes.ts';
 import { printAnalysis, type PrintFlags } from './print.ts';
 import { CheckProgress } from './progress.ts';
-import { type ReadFlags, parseReadFlags } from './read-flags.ts';
+import { type HistoryReadFlags, parseReadFlags } from './read-flags.ts';
 
-export interface CheckFlags extends ReadFlags, PrintFlags {
+export interface CheckFlags extends HistoryReadFlags, PrintFlags {
   readonly model?: string;
   readonly expect?: string;
   readonly budget: string;
@@ -32,10 +32,13 @@ export interface CheckFlags extends ReadFlags, PrintFlags {
   readonly isolation?: string;
 }
 
-type SharedOptions = Omit<AnalysisRequest, 'name' | 'paths'>;
+type CommonAnalysisOptions = Omit<AnalysisRequest, 'name' | 'paths'>;
 
 /** Checks every file, even after an error, and returns the most severe exit code. */
-export async function checkVerb(files: readonly string[], flags: CheckFlags): Promise<ExitCode> {
+export async function runCheckCommand(
+  files: readonly string[],
+  flags: CheckFlags,
+): Promise<ExitCode> {
   const budget = parseBudgetFlag('--budget', flags.budget);
   const { model, isolation, clockError } = flags;
   if (isolation !== undefined && flags.total !== undefined) throw totalWithIsolationError();
@@ -44,7 +47,7 @@ export async function checkVerb(files: readonly string[], flags: CheckFlags): Pr
     isolation,
     budgetNs: budget.timeNs,
     memoryBytesMax: budget.memoryBytes,
-    engine: await engineFlag(flags.engine),
+    engine: await parseEngineFlag(flags.engine),
     reading: await parseReadFlags(flags),
     isMerged: flags.merge,
     isVerified: flags.verify,
@@ -65,17 +68,17 @@ export async function checkVerb(files: readonly string[], flags: CheckFlags): Pr
   for (const [i, logs] of histories.entries()) {
     if (signals.exit !== undefined) break;
     const stem = histories.length === 1 ? 'explain' : `explain-${i + 1}`;
-    codes.push(await checkOne(logs, flags, { common, expected, stem }));
+    codes.push(await checkOneHistory(logs, flags, { common, expected, stem }));
   }
   if (signals.exit !== undefined) codes.push(signals.exit);
   return worstExit(codes);
 }
 
-async function checkOne(
+async function checkOneHistory(
   logs: readonly string[],
   flags: CheckFlags,
   context: {
-    readonly common: SharedOptions;
+    readonly common: CommonAnalysisOptions;
     readonly expected: ExpectationFile | undefined;
     /** The file name prefix of the explanation. */
     readonly stem: string;
@@ -92,7 +95,7 @@ async function checkOne(
     if (expected !== undefined && manifest === undefined) throw expectWithoutRunError(file);
     const found = logs.length === 1 ? [{ path }] : await Promise.all(logs.map(findHistory));
     using progress = new CheckProgress(file, flags);
-    const analysis = await analyze({
+    const analysis = await analyzeHistory({
       ...common,
       name: path,
       paths: found.map((its) => its.path),
@@ -108,7 +111,7 @@ async function checkOne(
     if (flags.verbose === true) process.stderr.write(formatStack(error));
     if (flags.json === true) {
       const message = errorMessage(error);
-      const failed: CheckJson = { schema: CHECK_SCHEMA, file, valid: null, error: message };
+      const failed: CheckJson = { schema: CHECK_SCHEMA_VERSION, file, valid: null, error: message };
       process.stdout.write(`${JSON.stringify(failed)}\n`);
     }
     return exitCodeOf(error);
@@ -116,7 +119,7 @@ async function checkOne(
 }
 
 /** Parses `--engine`; `auto` gives undefined. @throws UserError (`usage`, GONG-E116) */
-async function engineFlag(name: string): Promise<EngineName | undefined> {
+async function parseEngineFlag(name: string): Promise<EngineName | undefined> {
   if (name === 'auto') return undefined;
   const { ENGINES } = await import('../../../checker/index.ts');
   for (const engine of ENGINES.keys()) if (engine === name) return engine;

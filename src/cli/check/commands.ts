@@ -5,18 +5,20 @@ import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { ExplainFormatFlags } from './explain-format.ts';
 
 /** The lists of valid names that the help of the history commands shows. */
-export interface HistoryNames {
+export interface HelpChoiceLists {
   readonly models: string;
   readonly engines: string;
   readonly formats: string;
   readonly writable: string;
 }
 
-const VERBS = ['check', 'convert', 'stale'];
+const HISTORY_COMMAND_NAMES = ['check', 'convert', 'stale'];
 
 /** Loads the names from the checker, but only if a history command's help is requested. */
-export async function historyNames(argv: readonly string[]): Promise<HistoryNames | undefined> {
-  if (!VERBS.some((verb) => argv.includes(verb))) return undefined;
+export async function loadHelpChoiceLists(
+  argv: readonly string[],
+): Promise<HelpChoiceLists | undefined> {
+  if (!HISTORY_COMMAND_NAMES.some((verb) => argv.includes(verb))) return undefined;
   if (!argv.some((word) => /^(?:-h|--help$|help$)/.test(word))) return undefined;
   const { ENGINES, FORMATS, MODELS, WRITERS } = await import('../../../checker/index.ts');
   const listed = (names: Iterable<string>): string => [...names].join(', ');
@@ -30,11 +32,11 @@ export async function historyNames(argv: readonly string[]): Promise<HistoryName
 
 export function addHistoryCommands(
   program: Command,
-  names: HistoryNames | undefined,
+  names: HelpChoiceLists | undefined,
   setExit: (code: ExitCode) => void,
 ): void {
-  addCheck(program, names, setExit);
-  addConvert(program, names, setExit);
+  addCheckCommand(program, names, setExit);
+  addConvertCommand(program, names, setExit);
   program
     .command('explain-format')
     .description('describe the supported history formats and the operations of each model')
@@ -46,9 +48,9 @@ export function addHistoryCommands(
     });
 }
 
-function addCheck(
+function addCheckCommand(
   program: Command,
-  names: HistoryNames | undefined,
+  names: HelpChoiceLists | undefined,
   setExit: (code: ExitCode) => void,
 ): void {
   const check = program
@@ -107,14 +109,14 @@ function addCheck(
     .option('--json', 'print one line of JSON per file')
     .option('--verbose', 'print details to standard error')
     .action(async (files: string[], flags: CheckFlags) => {
-      const { checkVerb } = await import('./check.ts');
+      const { runCheckCommand: checkVerb } = await import('./check.ts');
       setExit(await checkVerb(files, flags));
     });
 }
 
-function addConvert(
+function addConvertCommand(
   program: Command,
-  names: HistoryNames | undefined,
+  names: HelpChoiceLists | undefined,
   setExit: (code: ExitCode) => void,
 ): void {
   const convert = program
@@ -141,7 +143,7 @@ function addConvert(
     });
 }
 
-export function addReadFlags(command: Command, names: HistoryNames | undefined): Command {
+export function addReadFlags(command: Command, names: HelpChoiceLists | undefined): Command {
   return command
     .option(
       '--format <name>',

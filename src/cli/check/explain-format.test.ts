@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../checker/index.ts';
 import { streamHistoryEvents } from '../../analysis/histories/events.ts';
-import { MAPPINGS } from './explain-format.ts';
+import { EXAMPLE_MAPPINGS } from './explain-format.ts';
 import { parseReadFlags } from './read-flags.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-mapping-'));
@@ -23,7 +23,7 @@ async function readEvents(file: string, mapping: string): Promise<readonly Histo
   return all;
 }
 
-test.each(MAPPINGS)(
+test.each(EXAMPLE_MAPPINGS)(
   'the example mapping of gong explain-format reads its example entry: $what',
   async (shown) => {
     const mapping = writeInput('mapping.json', JSON.stringify(shown.mapping));

@@ -15,7 +15,7 @@ export interface ExplainFormatFlags {
 }
 
 /** One example per kind of source: an input entry and the mapping that reads it. */
-export const MAPPINGS: readonly {
+export const EXAMPLE_MAPPINGS: readonly {
   readonly what: string;
   readonly entry: string;
   readonly format: FormatName;
@@ -73,7 +73,7 @@ export function explainFormatVerb(model: string | undefined, flags: ExplainForma
     ...(model === undefined ? describeFormats() : []),
     ...models.flatMap(({ name, about = '' }) => [
       `${name}: ${about}`,
-      ...formatFunctions(VOCABULARY.get(name) ?? []),
+      ...formatFunctionTable(VOCABULARY.get(name) ?? []),
       '',
     ]),
   ];
@@ -101,7 +101,7 @@ function describeFormats(): readonly string[] {
     '',
     'If a file uses other names, map them with --mapping FILE. For example:',
     '',
-    ...MAPPINGS.flatMap(({ what, entry, mapping }) => [
+    ...EXAMPLE_MAPPINGS.flatMap(({ what, entry, mapping }) => [
       `${what}:`,
       ...entry.split('\n').map((line) => `    ${line}`),
       ...Object.entries(mapping).map(
@@ -115,7 +115,7 @@ function describeFormats(): readonly string[] {
   ];
 }
 
-function formatFunctions(words: readonly Word[]): readonly string[] {
+function formatFunctionTable(words: readonly Word[]): readonly string[] {
   const rows = words.map(({ f, input, output, says, isObservation }) => [
     f,
     JSON.stringify(input),

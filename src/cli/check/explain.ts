@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { IsolationResult } from '../../../checker/index.ts';
 import { runPaths } from '../../results/paths.ts';
 import {
-  explainFile,
+  explainHistoryFile,
   type ExplainOptions,
   makeDirectory,
   writeFailure,
@@ -19,7 +19,7 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
  * @returns the path of the explanation
  * @throws UserError (`infrastructure`, GONG-E041)
  */
-export async function explainCheck(
+export async function writeCheckExplanation(
   file: string,
   verdict: JudgeVerdict,
   options: Omit<ExplainOptions, 'directory'> & {
@@ -36,7 +36,7 @@ export async function explainCheck(
     return path.join(paths.failureDir, 'explain.md');
   }
   const source = isRun ? paths.history : history;
-  return explainFile(source, verdict, { ...options, directory: directory ?? '.' });
+  return explainHistoryFile(source, verdict, { ...options, directory: directory ?? '.' });
 }
 
 /** Writes the explanation of the anomalies in a transaction history and returns its path. */

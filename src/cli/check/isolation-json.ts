@@ -1,5 +1,5 @@
 import type { IsolationAnalysis } from '../../analysis/judge/analysis.ts';
-import { CHECK_SCHEMA } from '../../results/check-line.ts';
+import { CHECK_SCHEMA_VERSION } from '../../results/check-line.ts';
 import { formatAnomaly, forbiddenAnomalies } from '../../results/run-isolation.ts';
 import type { TransactionJson } from '../../results/transaction-line.ts';
 
@@ -11,7 +11,7 @@ export function isolationJson(
   const { result, interpretation, undecided, torn, readNs, elapsedNs, verifyNs } = analysis;
   const { valid, completed, crashed } = result;
   return {
-    schema: CHECK_SCHEMA,
+    schema: CHECK_SCHEMA_VERSION,
     file,
     torn,
     remarks: notes,

@@ -1,6 +1,6 @@
 import { findHistory } from '../../analysis/histories/find-history.ts';
 import { readText } from '../../analysis/histories/source.ts';
-import type { RunFacts } from '../../analysis/judge/interpretation.ts';
+import type { RunCheckSettings } from '../../analysis/judge/interpretation.ts';
 import type { Manifest } from '../../results/manifest.ts';
 
 /** The history that an argument refers to. The optional fields are set for run directories. */
@@ -8,7 +8,7 @@ export interface HistoryLocation {
   readonly path: string;
   readonly manifestPath?: string;
   readonly manifest?: Manifest;
-  readonly run?: RunFacts;
+  readonly run?: RunCheckSettings;
 }
 
 /** Finds the history for an argument, and reads the manifest if it belongs to a run. */

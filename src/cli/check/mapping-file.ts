@@ -3,9 +3,9 @@ import { TIME_UNITS, type Mapping } from '../../../checker/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { DocumentError, parseDocument } from '../../results/json-document.ts';
 
-const TABLES = ['fields', 'types', 'functions'] as const;
+const MAPPING_SECTION_NAMES = ['fields', 'types', 'functions'] as const;
 /** The history fields that a mapping can rename. */
-const FIELDS = [
+const MAPPABLE_FIELD_NAMES = [
   'process',
   'type',
   'f',
@@ -21,20 +21,22 @@ const FIELDS = [
   'node',
   'servedBy',
 ];
-const EXAMPLE = '{"fields": {"process": "client", "f": "op"}, "functions": {"SET": "put"}}';
+const EXAMPLE_MAPPING_JSON =
+  '{"fields": {"process": "client", "f": "op"}, "functions": {"SET": "put"}}';
 
 /** Parses a `--mapping` file. @throws UserError (`usage`, GONG-E264) with line and column */
 export function parseMapping(file: string, text: string): Mapping {
   try {
     const { body } = parseDocument(text, 'jsonc');
     const mapping: Record<string, string | Record<string, string>> = {};
-    for (const member of membersOf(body, 'the mapping')) {
-      const name = nameOf(member);
+    for (const member of requireObjectMembers(body, 'the mapping')) {
+      const name = jsonMemberName(member);
       const { value } = member;
-      if (name === 'timeUnit') mapping[name] = timeUnit(value);
-      else if (TABLES.some((table) => table === name)) mapping[name] = parseNameTable(name, value);
+      if (name === 'timeUnit') mapping[name] = parseTimeUnit(value);
+      else if (MAPPING_SECTION_NAMES.some((table) => table === name))
+        mapping[name] = parseNameTable(name, value);
       else {
-        const known = [...TABLES, 'timeUnit'].join(', ');
+        const known = [...MAPPING_SECTION_NAMES, 'timeUnit'].join(', ');
         throw new DocumentError(
           member.loc.start,
           `unknown property "${name}"; a mapping may contain ${known}`,
@@ -49,19 +51,19 @@ export function parseMapping(file: string, text: string): Mapping {
       code: 'GONG-E264',
       what: `${file}:${line}:${column}: invalid mapping`,
       why: error.message,
-      fix: `for example ${EXAMPLE}; see gong explain-format for more examples`,
+      fix: `for example ${EXAMPLE_MAPPING_JSON}; see gong explain-format for more examples`,
     });
   }
 }
 
 function parseNameTable(table: string, value: ValueNode): Record<string, string> {
   const names: Record<string, string> = {};
-  for (const member of membersOf(value, `"${table}"`)) {
-    const name = nameOf(member);
-    if (table === 'fields' && !FIELDS.includes(name)) {
+  for (const member of requireObjectMembers(value, `"${table}"`)) {
+    const name = jsonMemberName(member);
+    if (table === 'fields' && !MAPPABLE_FIELD_NAMES.includes(name)) {
       throw new DocumentError(
         member.loc.start,
-        `"${name}" is not a history field (keys must be Gong's field names: ${FIELDS.join(', ')})`,
+        `"${name}" is not a history field (keys must be Gong's field names: ${MAPPABLE_FIELD_NAMES.join(', ')})`,
       );
     }
     if (member.value.type !== 'String') {
@@ -72,17 +74,17 @@ function parseNameTable(table: string, value: ValueNode): Record<string, string>
   return names;
 }
 
-function timeUnit(value: ValueNode): string {
+function parseTimeUnit(value: ValueNode): string {
   const unit = value.type === 'String' ? value.value : undefined;
   if (unit !== undefined && TIME_UNITS.some((known) => known === unit)) return unit;
   throw new DocumentError(value.loc.start, `"timeUnit" must be one of ${TIME_UNITS.join(', ')}`);
 }
 
-function membersOf(node: ValueNode, what: string): readonly MemberNode[] {
+function requireObjectMembers(node: ValueNode, what: string): readonly MemberNode[] {
   if (node.type === 'Object') return node.members;
   throw new DocumentError(node.loc.start, `${what} must be an object`);
 }
 
-function nameOf({ name }: MemberNode): string {
+function jsonMemberName({ name }: MemberNode): string {
   return name.type === 'String' ? name.value : name.name;
 }

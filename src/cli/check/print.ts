@@ -1,16 +1,16 @@
 import { dirname } from 'node:path';
-import type { Limits } from '../../analysis/judge/analysis-budget.ts';
+import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
 import type { Analysis, IsolationAnalysis, ModelAnalysis } from '../../analysis/judge/analysis.ts';
-import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
+import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
 import type { Manifest } from '../../results/manifest.ts';
-import { provesNothing, toPublishedVerdict } from '../../results/nothing-proved.ts';
+import { isVacuouslyValid, toPublishedVerdict } from '../../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import type { Assessment } from '../../experiments/run/assess-violations.ts';
+import type { ViolationAssessment } from '../../experiments/run/assess-violations.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { ExpectationFile } from '../../experiments/run/expectations.ts';
 import { exitCodeOf, failureMessage, formatStack } from '../../lib/failure-message.ts';
-import { exitOfVerdict } from '../../results/verdict-exit.ts';
+import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import type * as Explain from './explain.ts';
 import { formatNilWarning, formatEmptyHistory, formatPartialRead } from './notes.ts';
 
@@ -30,7 +30,7 @@ interface CheckedFile {
   readonly manifest: Manifest | undefined;
   readonly expected: ExpectationFile | undefined;
   /** The limits for classifying violations, which `--expect` requires. */
-  readonly limits: Limits;
+  readonly limits: AnalysisLimits;
   /** The file name prefix of the explanation. */
   readonly stem: string;
   readonly signal: AbortSignal | undefined;
@@ -60,14 +60,14 @@ async function printVerdict(
 ): Promise<ExitCode> {
   const { verdict, interpretation, remarks, elements, reading } = analysis;
   const { file, path, stem, signal } = subject;
-  const assessment = await assess(verdict, subject);
-  const code = exitOfVerdict(verdict, assessment?.expectations);
-  if (provesNothing(verdict)) process.stderr.write(formatEmptyHistory(file, verdict));
+  const assessment = await assessAgainstExpectation(verdict, subject);
+  const code = exitCodeOfVerdict(verdict, assessment?.expectations);
+  if (isVacuouslyValid(verdict)) process.stderr.write(formatEmptyHistory(file, verdict));
   if (flags.json === true) {
     const line: CheckJson = {
       file,
       ...toPublishedVerdict(verdict),
-      schema: CHECK_SCHEMA,
+      schema: CHECK_SCHEMA_VERSION,
       remarks,
       ...(interpretation && { interpretation }),
       ...(elements && { elements }),
@@ -80,7 +80,7 @@ async function printVerdict(
   return worstExit([
     code,
     await writeExplanation(flags, signal, (its, limit) =>
-      its.explainCheck(file, verdict, { ...options, signal: limit }),
+      its.writeCheckExplanation(file, verdict, { ...options, signal: limit }),
     ),
   ]);
 }
@@ -94,7 +94,7 @@ async function printIsolation(
   const { isolationJson } = await import('./isolation-json.ts');
   const line = isolationJson(file, analysis, remarks);
   if (analysis.isBrokenByNil === true) process.stderr.write(formatNilWarning(file));
-  if (provesNothing(line)) process.stderr.write(formatEmptyHistory(file, line));
+  if (isVacuouslyValid(line)) process.stderr.write(formatEmptyHistory(file, line));
   if (flags.json === true) {
     const both = {
       ...toPublishedVerdict(line),
@@ -111,7 +111,7 @@ async function printIsolation(
       formatForTerminal(`${file}\n${isolationText(result, { elapsedNs, notes })}`, process.stdout),
     );
   }
-  const code = exitOfVerdict(line);
+  const code = exitCodeOfVerdict(line);
   if (result.anomalies.length === 0) return code;
   const options = { directory: flags.explainDir, stem };
   const write = async (
@@ -120,7 +120,7 @@ async function printIsolation(
   ): Promise<string> => {
     // The model check writes the minimal history and timeline; only its Markdown is replaced.
     if (byModel !== undefined) {
-      await explain.explainCheck(file, byModel.verdict, {
+      await explain.writeCheckExplanation(file, byModel.verdict, {
         ...options,
         history: path,
         reading: byModel.reading,
@@ -154,10 +154,10 @@ async function writeExplanation(
   }
 }
 
-async function assess(
+async function assessAgainstExpectation(
   verdict: JudgeVerdict,
   subject: CheckedFile,
-): Promise<Assessment | undefined> {
+): Promise<ViolationAssessment | undefined> {
   const { expected, manifest, path, limits } = subject;
   if (expected === undefined || manifest === undefined) return undefined;
   const { assessViolations } = await import('../../experiments/run/assess-violations.ts');
@@ -176,7 +176,7 @@ async function assess(
 async function formatVerdict(
   file: string,
   { verdict, remarks: notes, elements }: ModelAnalysis,
-  assessment: Assessment | undefined,
+  assessment: ViolationAssessment | undefined,
 ): Promise<string> {
   const { explain } = await import('../../report/text/verdict.ts');
   const known =

@@ -2,12 +2,12 @@ import type { JudgeProgress } from '../../analysis/judge/decide-all.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { OutputStream } from '../../report/text/terminal.ts';
-import { progressBar, isLive, LiveBlock } from '../../report/text/live-block.ts';
+import { progressBar, canRedrawInPlace, LiveBlock } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
 /** A check that finishes within this time prints no progress. */
-const SILENT_NS = 2 * SECOND;
-const EVERY_NS = { terminal: SECOND / 2, log: 10 * SECOND };
+const FIRST_REPORT_DELAY_NS = 2 * SECOND;
+const REPORT_INTERVAL_NS = { terminal: SECOND / 2, log: 10 * SECOND };
 
 /** Reports a check's progress on stderr, as a live line on a terminal or as log lines. */
 export class CheckProgress implements Disposable {
@@ -36,7 +36,7 @@ export class CheckProgress implements Disposable {
   ) {
     this.#file = file;
     this.#stream = stream;
-    this.#block = isLive(stream, { json }) ? new LiveBlock(stream) : undefined;
+    this.#block = canRedrawInPlace(stream, { json }) ? new LiveBlock(stream) : undefined;
     this.#now = now;
     this.#begin = now();
     this.#phaseStart = this.#begin;
@@ -46,7 +46,7 @@ export class CheckProgress implements Disposable {
   /** Reports the number of bytes read. `size` is undefined if the input size is unknown. */
   read({ position, size }: { readonly position: number; readonly size: number | undefined }): void {
     const of = size === undefined ? '' : ` of ${formatSize(size)}`;
-    this.#report(
+    this.#printProgress(
       `${formatSize(position)}${of} read`,
       size === undefined ? undefined : position / size,
     );
@@ -57,7 +57,7 @@ export class CheckProgress implements Disposable {
     this.#isReading = false;
     const failed = keysInvalid === 0 ? '' : `, ${keysInvalid} not linearizable`;
     const keys = `${keysDecided} of ${keysTotal} keys decided${failed}`;
-    this.#report(keys, keysDecided / keysTotal);
+    this.#printProgress(keys, keysDecided / keysTotal);
   }
 
   [Symbol.dispose](): void {
@@ -70,10 +70,10 @@ export class CheckProgress implements Disposable {
   }
 
   /** @param share - the completed fraction of the current phase, if known */
-  #report(what: string, share: number | undefined): void {
+  #printProgress(what: string, share: number | undefined): void {
     const now = this.#now();
-    const every = this.#block === undefined ? EVERY_NS.log : EVERY_NS.terminal;
-    if (now - this.#begin < SILENT_NS || now - this.#reportedAt < every) return;
+    const every = this.#block === undefined ? REPORT_INTERVAL_NS.log : REPORT_INTERVAL_NS.terminal;
+    if (now - this.#begin < FIRST_REPORT_DELAY_NS || now - this.#reportedAt < every) return;
     this.#reportedAt = now;
     const leftNs = share === undefined ? undefined : this.#remainingNs(share);
     // An estimate under one second would be outdated before anyone reads it.

@@ -8,7 +8,7 @@ import type {
 import { usageError } from '../../lib/failure-message.ts';
 import { parseIntegerFlag } from '../../experiments/run/flag-values.ts';
 
-export interface ReadFlags {
+export interface HistoryReadFlags {
   readonly format?: string;
   readonly nil?: 'absent' | 'unknown';
   /** Each entry is a value for all keys, or KEY=VALUE. */
@@ -25,15 +25,15 @@ export interface ReadFlags {
 }
 
 /** @throws UserError (`usage`) GONG-E261, GONG-E262, GONG-E263 */
-export async function parseReadFlags(flags: ReadFlags): Promise<HistoryReadSettings> {
+export async function parseReadFlags(flags: HistoryReadFlags): Promise<HistoryReadSettings> {
   const { format, nil, initial = [], total, values, independent, mapping } = flags;
   const { timeUnit, dates, decimal, order } = flags;
-  const initialStates = [initial, total === undefined ? [] : totalFlag(total)].flat();
+  const initialStates = [initial, total === undefined ? [] : parseTotalFlag(total)].flat();
   // The initial state must be comparable with the values of the history.
   const normalize =
     values === 'text' ? (await import('../../../checker/index.ts')).plainTexts : undefined;
   return {
-    ...(format === undefined ? {} : { format: await formatFlag(format) }),
+    ...(format === undefined ? {} : { format: await parseFormatFlag(format) }),
     ...(nil === undefined ? {} : { nil, isMissingValueNil: nil === 'absent' }),
     ...(initialStates.length === 0
       ? {}
@@ -55,7 +55,7 @@ export async function parseReadFlags(flags: ReadFlags): Promise<HistoryReadSetti
   };
 }
 
-async function formatFlag(name: string): Promise<FormatName> {
+async function parseFormatFlag(name: string): Promise<FormatName> {
   const { FORMATS } = await import('../../../checker/index.ts');
   for (const format of FORMATS.keys()) if (format === name) return format;
   throw usageError({
@@ -66,7 +66,7 @@ async function formatFlag(name: string): Promise<FormatName> {
   });
 }
 
-function totalFlag(text: string): string {
+function parseTotalFlag(text: string): string {
   return String(parseIntegerFlag('--total', text, { min: 0, max: Number.MAX_SAFE_INTEGER }));
 }
 
@@ -80,7 +80,7 @@ function parseInitialFlags(
   let all: InitialState | undefined;
   const byKey = new Map<string, InitialState>();
   for (const text of texts) {
-    const state = parseState(text);
+    const state = parseInitialState(text);
     if (state !== undefined) all = normalizeState(state);
     else {
       const [key, its] = parseKeyAndState(text);
@@ -90,7 +90,7 @@ function parseInitialFlags(
   return { all, byKey };
 }
 
-function parseState(text: string): InitialState | undefined {
+function parseInitialState(text: string): InitialState | undefined {
   if (text === 'unknown') return { type: 'unknown' };
   try {
     return { type: 'known', state: JSON.parse(text) as Json };
@@ -102,7 +102,7 @@ function parseState(text: string): InitialState | undefined {
 /** Splits KEY=VALUE. Both the key and the value may contain an equals sign. */
 function parseKeyAndState(text: string): readonly [string, InitialState] {
   for (let at = text.indexOf('='); at > 0; at = text.indexOf('=', at + 1)) {
-    const state = parseState(text.slice(at + 1));
+    const state = parseInitialState(text.slice(at + 1));
     if (state !== undefined) return [text.slice(0, at), state];
   }
   throw usageError({

@@ -8,7 +8,7 @@ import {
   VERBOSE_HELP,
 } from '../run-args.ts';
 
-export function addCompare(context: CommandContext): void {
+export function addCompareCommand(context: CommandContext): void {
   const { program, run, argv, perform, setExit } = context;
   const compare = program
     .command('compare')

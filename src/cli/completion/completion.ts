@@ -6,13 +6,15 @@ import type { Shell } from './shells.ts';
 import { listCompletions } from './values.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 
-const SCRIPTS: Readonly<Record<Shell, (commands: readonly CompletionCommand[]) => string>> = {
+const SCRIPT_GENERATORS: Readonly<
+  Record<Shell, (commands: readonly CompletionCommand[]) => string>
+> = {
   bash: bashScript,
   zsh: zshScript,
   fish: fishScript,
 };
 
-export function completionVerb(shell: Shell, program: Command): ExitCode {
-  process.stdout.write(SCRIPTS[shell](listCommands(program, listCompletions())));
+export function runCompletionCommand(shell: Shell, program: Command): ExitCode {
+  process.stdout.write(SCRIPT_GENERATORS[shell](listCommands(program, listCompletions())));
   return EXIT.pass;
 }

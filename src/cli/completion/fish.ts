@@ -30,9 +30,9 @@ function formatCommand({
   options,
   takes,
 }: CompletionCommand): readonly string[] {
-  const begin = `complete -c gong -n ${quote(`__gong_at '${commandPath === '' ? '' : ` ${commandPath}`}'`)}`;
+  const begin = `complete -c gong -n ${quoteForFish(`__gong_at '${commandPath === '' ? '' : ` ${commandPath}`}'`)}`;
   return [
-    ...[...verbs].map(([verb, about]) => `${begin} -a ${verb} -d ${quote(about)}`),
+    ...[...verbs].map(([verb, about]) => `${begin} -a ${verb} -d ${quoteForFish(about)}`),
     ...(takes === undefined ? [] : [`${begin}${formatValues(takes)}`]),
     ...options.map((option) => `${begin}${formatOption(option)}`),
   ];
@@ -43,24 +43,24 @@ function formatOption({ names, about, takes }: CompletionOption): string {
     name.startsWith('--') ? ` -l ${name.slice(2)}` : ` -s ${name.slice(1)}`,
   );
   const value =
-    takes === undefined ? '' : ` ${hasPaths(takes) ? '-r' : '-x'}${formatValues(takes)}`;
-  return `${flags.join('')}${value} -d ${quote(about)}`;
+    takes === undefined ? '' : ` ${acceptsFilePaths(takes) ? '-r' : '-x'}${formatValues(takes)}`;
+  return `${flags.join('')}${value} -d ${quoteForFish(about)}`;
 }
 
 /** A completion that ends with a colon is followed by a path. */
-function hasPaths({ words, paths }: AcceptedValues): boolean {
+function acceptsFilePaths({ words, paths }: AcceptedValues): boolean {
   return paths === 'files' || words.some((word) => word.endsWith(':'));
 }
 
 /** Formats the value completions for fish. `-F` adds file names to the listed words. */
 function formatValues({ words, paths, isList }: AcceptedValues): string {
   if (isList)
-    return ` -a ${quote(`(__fish_complete_list , "string split ' ' '${words.join(' ')}'")`)}`;
+    return ` -a ${quoteForFish(`(__fish_complete_list , "string split ' ' '${words.join(' ')}'")`)}`;
   const directories = paths === 'directories' ? ['(__fish_complete_directories)'] : [];
   const all = [...words, ...directories].join(' ');
-  return `${paths === 'files' ? ' -F' : ''}${all === '' ? '' : ` -a ${quote(all)}`}`;
+  return `${paths === 'files' ? ' -F' : ''}${all === '' ? '' : ` -a ${quoteForFish(all)}`}`;
 }
 
-function quote(text: string): string {
+function quoteForFish(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", String.raw`\'`)}'`;
 }

@@ -5,7 +5,7 @@ import type { AcceptedValues, CompletionCommand } from './commands.ts';
  * `at`. `_gong_known` sets the completions: `given` holds values, `flags` options, `paths` is
  * `files` or `directories`, and `list` is set for comma-separated values.
  */
-export function posixTable(commands: readonly CompletionCommand[]): string {
+export function generateShellFunctions(commands: readonly CompletionCommand[]): string {
   const commandPaths = commands
     .filter(({ commandPath }) => commandPath !== '')
     .map(({ commandPath }) => `' ${commandPath}'`);
@@ -23,17 +23,17 @@ export function posixTable(commands: readonly CompletionCommand[]): string {
 _gong_known() {
   given='' flags='' paths='' list=''
   case "$at $1" in
-${commands.flatMap(optionCases).join('\n')}
+${commands.flatMap(formatOptionCases).join('\n')}
   esac
   case "$at" in
-${commands.map(commandCase).join('\n')}
+${commands.map(formatCommandCase).join('\n')}
   esac
 }
 `;
 }
 
 /** Generates the cases for options that take a value. Only that value can follow such an option. */
-function optionCases({ commandPath, options }: CompletionCommand): readonly string[] {
+function formatOptionCases({ commandPath, options }: CompletionCommand): readonly string[] {
   return options.flatMap(({ names, takes }) => {
     if (takes === undefined) return [];
     const words = names
@@ -43,7 +43,7 @@ function optionCases({ commandPath, options }: CompletionCommand): readonly stri
   });
 }
 
-function commandCase({ commandPath, verbs, options, takes }: CompletionCommand): string {
+function formatCommandCase({ commandPath, verbs, options, takes }: CompletionCommand): string {
   const words = [...verbs.keys(), ...(takes?.words ?? [])];
   const flags = options.flatMap(({ names }) => names).join(' ');
   const what = shellAssignments({ words, paths: takes?.paths, isList: false });
@@ -65,7 +65,7 @@ export function bashScript(commands: readonly CompletionCommand[]): string {
 #   npx gong completion bash > ~/.local/share/bash-completion/completions/gong
 # or load it in ~/.bashrc: source FILE. If you run gong with npx: alias gong='npx gong'
 
-${posixTable(commands)}
+${generateShellFunctions(commands)}
 _gong() {
   local at given flags paths list value previous lead='' behind='' word
   local -a typed
@@ -114,7 +114,7 @@ export function zshScript(commands: readonly CompletionCommand[]): string {
 # and in ~/.zshrc: fpath=(~/.zfunc $fpath); autoload -Uz compinit && compinit
 # If you run gong with npx: alias gong='npx gong'
 
-${posixTable(commands)}
+${generateShellFunctions(commands)}
 _gong() {
   local at given flags paths list previous=\${words[CURRENT-1]} word
   case "$PREFIX" in --*=*) previous=\${PREFIX%%=*}; compset -P 1 '*=' ;; esac

@@ -1,11 +1,11 @@
 import { ENGINES, FORMATS, ISOLATION_LEVELS, MODELS, WRITERS } from '../../../checker/index.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { workloads } from '../../../workloads/index.ts';
-import { DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
+import { KEY_DISTRIBUTIONS } from '../../experiments/bench/load/keys.ts';
 import { RECIPES } from '../../clusters/docker/images/recipes.ts';
-import { READ_FROM } from '../../harness/interpreter/placement.ts';
+import { READ_ROUTING_MODES } from '../../harness/interpreter/placement.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
-import { PROGRAMS } from '../../targets/install/catalog.ts';
+import { DEFAULT_PROGRAMS } from '../../targets/install/catalog.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
@@ -37,7 +37,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     '--workload': [...workloads.keys()],
     '--nemesis': ['none', ...nemesisWords],
     '--read-mode': readModes,
-    '--read-from': READ_FROM,
+    '--read-from': READ_ROUTING_MODES,
     '--set': settings.map((name) => `${name}=`),
   };
   const completions: Readonly<Record<string, Iterable<string>>> = {
@@ -61,7 +61,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
       'txn',
       ...readModes.map((mode) => `read:${mode}`),
     ],
-    'bench --distribution': DISTRIBUTIONS,
+    'bench --distribution': KEY_DISTRIBUTIONS,
     'bench --set': settings
       .filter((name) => !name.startsWith('workload.'))
       .map((name) => `${name}=`),
@@ -78,7 +78,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     'stale --cluster': STARTABLE_CLUSTERS.keys(),
     'stale --workload': workloads.keys(),
     'stale --nemesis': ['none', ...nemesisWords],
-    'stale --read-from': READ_FROM,
+    'stale --read-from': READ_ROUTING_MODES,
     'stale --set': settings.map((name) => `${name}=`),
     'convert --format': FORMATS.keys(),
     'convert --to': WRITERS.keys(),
@@ -86,7 +86,7 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     'nemeses kind': nemeses.keys(),
     'workloads name': workloads.keys(),
     'image build names': Object.keys(RECIPES),
-    'target fetch names': PROGRAMS.keys(),
+    'target fetch names': DEFAULT_PROGRAMS.keys(),
   };
   return new Map(
     Object.entries(completions).map(([commandPath, words]) => [commandPath, [...new Set(words)]]),

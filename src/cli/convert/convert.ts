@@ -6,24 +6,24 @@ import { defined } from '../../lib/assert.ts';
 import { type ConversionOptions, convertFile, OUTPUT_PATH_FIX } from './file.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, failureMessage, formatStack, usageError } from '../../lib/failure-message.ts';
-import { type ReadFlags, parseReadFlags } from '../check/read-flags.ts';
+import { type HistoryReadFlags, parseReadFlags } from '../check/read-flags.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 
-export interface ConvertFlags extends ReadFlags {
+export interface ConvertFlags extends HistoryReadFlags {
   /** The output file, or a directory that exists or ends with a slash. */
   readonly output?: string;
   readonly to?: string;
   readonly verbose?: boolean;
 }
 
-export const TO_FLAGS: readonly string[] = [...WRITERS.keys()];
+export const OUTPUT_FORMAT_NAMES: readonly string[] = [...WRITERS.keys()];
 
 /**
  * `gong convert`: converts histories, and warns about data that the output format cannot represent.
  *
  * @returns the most severe exit code, when converting into a directory
- * @throws UserError GONG-E260, GONG-E267, the errors of `parseReadFlags` and `convertedNames`, and
+ * @throws UserError GONG-E260, GONG-E267, the errors of `parseReadFlags` and `computeOutputPaths`, and
  *   for a single file those of `convertFile`
  */
 export async function convertVerb(
@@ -38,13 +38,13 @@ export async function convertVerb(
   if (directory === undefined && files.length > 1) throw multipleInputsError(files.length, output);
   const histories = await Promise.all(files.map(resolveHistoryPath));
   const [history = STANDARD_INPUT] = histories;
-  const names = directory === undefined ? [] : convertedNames(histories, directory, format);
+  const names = directory === undefined ? [] : computeOutputPaths(histories, directory, format);
   // Standard output may be cut off anywhere, but no output file is left half written.
   using signals = output === undefined ? undefined : onSignals('no more files will be written');
   const conversion = { reading, makeWriter, signal: signals?.signal };
   try {
     if (directory !== undefined) {
-      return await convertAll(histories, names, {
+      return await convertAllFiles(histories, names, {
         ...conversion,
         isVerbose: flags.verbose === true,
       });
@@ -67,7 +67,7 @@ function resolveHistoryPath(file: string): Promise<string> {
 }
 
 /** Converts files in sequence. An error in one file does not stop the others. */
-async function convertAll(
+async function convertAllFiles(
   files: readonly string[],
   names: readonly string[],
   { isVerbose, ...conversion }: ConversionOptions & { readonly isVerbose: boolean },
@@ -112,7 +112,7 @@ function chooseOutputFormat(
   throw usageError({
     code: 'GONG-E260',
     what: `unknown output format "${to}"`,
-    why: `output formats: ${TO_FLAGS.join(', ')}`,
+    why: `output formats: ${OUTPUT_FORMAT_NAMES.join(', ')}`,
     fix: 'pass one of them with --to',
   });
 }
@@ -133,7 +133,7 @@ function multipleInputsError(count: number, output: string | undefined): Error {
  * @throws UserError (`usage`) GONG-E267 for standard input, GONG-E268 if two outputs collide,
  *   GONG-E269 if an output would overwrite an input
  */
-function convertedNames(
+function computeOutputPaths(
   files: readonly string[],
   directory: string,
   format: WritableFormat,

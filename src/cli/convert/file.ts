@@ -45,7 +45,7 @@ export async function convertFile(
     }
   };
   try {
-    if (output === undefined) await print(lines());
+    if (output === undefined) await writeChunksToStdout(lines());
     else await streamAtomically(output, lines(), OUTPUT_PATH_FIX);
   } catch (error) {
     throw failure ?? error;
@@ -106,7 +106,7 @@ async function* convertChunks(
 }
 
 /** Writes chunks to stdout one at a time, and stops if the reader closes the pipe (`| head`). */
-async function print(lines: AsyncIterable<string>): Promise<void> {
+async function writeChunksToStdout(lines: AsyncIterable<string>): Promise<void> {
   for await (const text of lines) {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     process.stdout.write(text, (error) => resolve(error === undefined || error === null));

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { ensureImage } from '../../clusters/docker/images/index.ts';
 import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
-import { probeEngine } from '../../experiments/doctor/containers.ts';
+import { probeDockerEngine } from '../../experiments/doctor/containers.ts';
 import type { DoctorJson } from './doctor.ts';
 
 const ENTRY_POINT = path.join(import.meta.dirname, '../gong.mjs');
@@ -33,7 +33,7 @@ describe.runIf(hasEngine)('with Docker', () => {
   test('the capability probe runs in a container and removes it afterwards', async () => {
     const engine = localEngine();
     await ensureImage(engine, 'tools');
-    const facts = await probeEngine();
+    const facts = await probeDockerEngine();
     // The probe may time out on a busy machine.
     if (!('powers' in facts) || facts.powers === 'too slow') return;
     expect(facts).toMatchObject({ version: engine.version });

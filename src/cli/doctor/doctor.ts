@@ -1,5 +1,5 @@
 import { diagnose, type Diagnosis } from '../../experiments/doctor/diagnosis.ts';
-import { probeEngine } from '../../experiments/doctor/containers.ts';
+import { probeDockerEngine } from '../../experiments/doctor/containers.ts';
 import { probeEtcd, probeMachine } from '../../experiments/doctor/machine.ts';
 import { describeDiagnosis } from '../../experiments/doctor/text.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
@@ -14,8 +14,8 @@ export interface DoctorJson extends Diagnosis {
 }
 
 /** `gong doctor`: checks this machine for missing tools and resources, and suggests fixes. */
-export async function doctorVerb({ resultsDir, json }: DoctorFlags): Promise<ExitCode> {
-  const [machine, engine] = await Promise.all([probeMachine(resultsDir), probeEngine()]);
+export async function runDoctorCommand({ resultsDir, json }: DoctorFlags): Promise<ExitCode> {
+  const [machine, engine] = await Promise.all([probeMachine(resultsDir), probeDockerEngine()]);
   const diagnosis = diagnose({ machine, engine, etcd: probeEtcd() });
   const asJson: DoctorJson = { schema: 1, ...diagnosis };
   process.stdout.write(

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { InitFlags } from './init.ts';
 
-export function addInit(program: Command, setExit: (code: ExitCode) => void): void {
+export function addInitCommand(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('init')
     .description('set up nightly tests of an HTTP store in your repository')
@@ -17,7 +17,7 @@ export function addInit(program: Command, setExit: (code: ExitCode) => void): vo
     .option('--yes', 'accept the defaults without prompting')
     .option('--no-check', 'skip the first test run')
     .action(async (flags: InitFlags) => {
-      const { initVerb } = await import('./init.ts');
+      const { runInitCommand: initVerb } = await import('./init.ts');
       setExit(await initVerb(flags));
     });
 }

@@ -10,10 +10,10 @@ import { writeError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from '../../experiments/run/flag-values.ts';
-import { configFile, type InitialSuite } from '../../experiments/init/config-file.ts';
+import { generateConfigFile, type InitialSuite } from '../../experiments/init/config-file.ts';
 import { parseRequestTemplate } from '../../experiments/init/request-form.ts';
 import { generateTargetFile } from '../../experiments/init/target-file.ts';
-import { type CiService, WORKFLOWS } from '../../experiments/init/workflow.ts';
+import { type CiService, CI_WORKFLOW_TEMPLATES } from '../../experiments/init/workflow.ts';
 
 export interface InitFlags {
   readonly address?: string;
@@ -26,40 +26,40 @@ export interface InitFlags {
 }
 
 /** The range of `--base-port`. */
-const PORTS = { min: 1024, max: 32_767 };
+const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
 
 const TARGET_FILE = 'gong-target.ts';
 const CONFIG_FILE = 'gong.config.ts';
 
-const CUSTOM_STORE = {
+const CUSTOM_STORE_PRESET = {
   target: `./${TARGET_FILE}`,
   name: 'store',
   workloads: ['rw-register'],
   hint: "Add 'kill' if the store must survive crashes, and 'partition' if it has several nodes.",
 } as const;
 
-const ETCD = {
+const ETCD_SUITE_PRESET = {
   target: 'etcd',
   name: 'etcd',
   workloads: ['register', 'append', 'lock'],
   hint: "Without endpoints, Gong starts its own nodes, which also support 'kill' and 'partition'.",
 } as const;
 
-const DEFAULTS = {
+const DEFAULT_PROMPT_ANSWERS = {
   address: 'http://127.0.0.1:8080',
   read: 'GET /kv/{key}',
   write: 'PUT /kv/{key} {value}',
 } as const;
 
-const QUESTIONS = {
+const SETUP_PROMPTS = {
   address: 'URL of the store?',
   read: 'Request that reads a key?',
   write: 'Request that writes a key?',
 } as const;
 
 /** `gong init`: writes the files for nightly tests and returns the exit code of a first run. */
-export async function initVerb(flags: InitFlags): Promise<ExitCode> {
-  if (flags.ci !== 'none') requireOneOf('--ci', flags.ci, Object.keys(WORKFLOWS));
+export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
+  if (flags.ci !== 'none') requireOneOf('--ci', flags.ci, Object.keys(CI_WORKFLOW_TEMPLATES));
   const answered = await collectAnswers(flags).catch((error: unknown) => {
     // The user pressed Ctrl-C, or the input ended.
     if (error instanceof Error && error.name === 'AbortError') return undefined;
@@ -70,9 +70,12 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
     return EXIT.interrupted;
   }
   const { address, read, write, isEtcdStore } = answered;
-  const options = optionsFor(address, flags.start);
-  const suite: InitialSuite = isEtcdStore ? { ...ETCD, options } : { ...CUSTOM_STORE, options };
-  const workflow = WORKFLOWS[flags.ci as CiService] as (typeof WORKFLOWS)[CiService] | undefined;
+  const options = buildRunOptions(address, flags.start);
+  const suite: InitialSuite = isEtcdStore
+    ? { ...ETCD_SUITE_PRESET, options }
+    : { ...CUSTOM_STORE_PRESET, options };
+  const workflow = CI_WORKFLOW_TEMPLATES[flags.ci as CiService] as
+    (typeof CI_WORKFLOW_TEMPLATES)[CiService] | undefined;
   const store = {
     read: parseRequestTemplate('--read', read),
     write: parseRequestTemplate('--write', write),
@@ -82,7 +85,7 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
   const [existing] = findConfigs();
   const files = [
     ...(isEtcdStore ? [] : [{ path: TARGET_FILE, text: generateTargetFile(store) }]),
-    ...(existing === undefined ? [{ path: CONFIG_FILE, text: configFile(suite) }] : []),
+    ...(existing === undefined ? [{ path: CONFIG_FILE, text: generateConfigFile(suite) }] : []),
     ...(workflow === undefined ? [] : [workflow]),
   ];
   if (isEtcdStore) process.stdout.write(`found etcd at ${address}\n`);
@@ -91,7 +94,7 @@ export async function initVerb(flags: InitFlags): Promise<ExitCode> {
   if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
   if (!flags.check) return EXIT.pass;
   process.stdout.write('\nstarting a first run of 10 s:\n');
-  return firstRun(suite);
+  return runFirstTest(suite);
 }
 
 function formatKeptConfig(
@@ -105,19 +108,21 @@ function formatKeptConfig(
   );
 }
 
-interface Answers extends Record<keyof typeof DEFAULTS, string> {
+interface SetupAnswers extends Record<keyof typeof DEFAULT_PROMPT_ANSWERS, string> {
   readonly isEtcdStore: boolean;
 }
 
 /** Takes each setting from its flag, otherwise from a prompt, otherwise from the default. */
-async function collectAnswers(flags: InitFlags): Promise<Answers> {
+async function collectAnswers(flags: InitFlags): Promise<SetupAnswers> {
   const isInteractive = flags.yes !== true && process.stdin.isTTY;
   using terminal = isInteractive
     ? createInterface({ input: process.stdin, output: process.stderr })
     : undefined;
-  const prompt = async (name: keyof typeof DEFAULTS): Promise<string | undefined> => {
+  const prompt = async (name: keyof typeof DEFAULT_PROMPT_ANSWERS): Promise<string | undefined> => {
     if (flags[name] !== undefined || terminal === undefined) return flags[name];
-    const answer = await terminal.question(`${QUESTIONS[name]} [${DEFAULTS[name]}] `);
+    const answer = await terminal.question(
+      `${SETUP_PROMPTS[name]} [${DEFAULT_PROMPT_ANSWERS[name]}] `,
+    );
     return answer.trim() === '' ? undefined : answer.trim();
   };
   const address = await prompt('address');
@@ -125,34 +130,37 @@ async function collectAnswers(flags: InitFlags): Promise<Answers> {
   const isKnown = [flags.start, flags.read, flags.write].some((flag) => flag !== undefined);
   // Only an address that the user gave is probed, never the default.
   if (address !== undefined && !isKnown && (await isEtcd(address))) {
-    return { ...DEFAULTS, address, isEtcdStore: true };
+    return { ...DEFAULT_PROMPT_ANSWERS, address, isEtcdStore: true };
   }
   return {
-    address: address ?? DEFAULTS.address,
-    read: (await prompt('read')) ?? DEFAULTS.read,
-    write: (await prompt('write')) ?? DEFAULTS.write,
+    address: address ?? DEFAULT_PROMPT_ANSWERS.address,
+    read: (await prompt('read')) ?? DEFAULT_PROMPT_ANSWERS.read,
+    write: (await prompt('write')) ?? DEFAULT_PROMPT_ANSWERS.write,
     isEtcdStore: false,
   };
 }
 
 /** Returns the run options. A store that Gong starts itself has a single node. */
-function optionsFor(address: string, start: string | undefined): Record<string, string | number> {
+function buildRunOptions(
+  address: string,
+  start: string | undefined,
+): Record<string, string | number> {
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     throw usageError({
       code: 'GONG-E387',
       what: `--address ${address} is not an HTTP URL`,
       why: 'gong init generates targets only for HTTP stores',
-      fix: `for example --address ${DEFAULTS.address}; for other protocols see docs/guides/own-store.md`,
+      fix: `for example --address ${DEFAULT_PROMPT_ANSWERS.address}; for other protocols see docs/guides/own-store.md`,
     });
   }
   if (start === undefined) return { endpoints: address.replace(/\/+$/, '') };
   if (start.includes('{port}')) return { nodes: 1 };
   const port = Number(new URL(address).port || 80);
-  if (port <= PORTS.min || port > PORTS.max) {
+  if (port <= BASE_PORT_RANGE.min || port > BASE_PORT_RANGE.max) {
     throw usageError({
       code: 'GONG-E387',
       what: `Gong cannot start a store on port ${port}`,
-      why: `the port must be between ${PORTS.min + 1} and ${PORTS.max}`,
+      why: `the port must be between ${BASE_PORT_RANGE.min + 1} and ${BASE_PORT_RANGE.max}`,
       fix: "let Gong choose the port: --start './my-store --port {port}'",
     });
   }
@@ -172,7 +180,7 @@ function writeIfAbsent(file: string, text: string): string {
   }
 }
 
-async function firstRun({ target, workloads, options }: InitialSuite): Promise<ExitCode> {
+async function runFirstTest({ target, workloads, options }: InitialSuite): Promise<ExitCode> {
   const texts = Object.entries(options).map(([name, value]) => [name, String(value)] as const);
   const args = optionsToArgs(Object.fromEntries(texts));
   const [, entryPoint = ''] = process.argv;
@@ -188,12 +196,12 @@ async function firstRun({ target, workloads, options }: InitialSuite): Promise<E
   return exitOfProcess(code);
 }
 
-const TIMEOUT_MS = 2000;
+const ETCD_PROBE_TIMEOUT_MS = 2000;
 
 /** Returns true if etcd responds at the address. etcd serves `/version` without authentication. */
 async function isEtcd(address: string): Promise<boolean> {
   try {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const signal = AbortSignal.timeout(ETCD_PROBE_TIMEOUT_MS);
     // Redirects are not followed, so that only the given server is contacted.
     const response = await fetch(new URL('/version', address), { signal, redirect: 'manual' });
     const answer: unknown = await response.json();

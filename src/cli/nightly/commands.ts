@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { NightlyFlags } from './nightly.ts';
 
-export function addNightly(program: Command, setExit: (code: ExitCode) => void): void {
+export function addNightlyCommand(program: Command, setExit: (code: ExitCode) => void): void {
   program
     .command('nightly')
     .description('run a test suite within a time budget')
@@ -18,7 +18,7 @@ export function addNightly(program: Command, setExit: (code: ExitCode) => void):
     .option('--json', 'print the result as JSON')
     .option('--verbose', 'print details to standard error')
     .action(async (suite: string | undefined, flags: NightlyFlags) => {
-      const { nightlyVerb } = await import('./nightly.ts');
+      const { runNightlyCommand: nightlyVerb } = await import('./nightly.ts');
       setExit(await nightlyVerb(suite, flags));
     });
 }

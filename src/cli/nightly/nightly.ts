@@ -26,11 +26,11 @@ export interface NightlyFlags {
  * @returns the most severe exit code of its runs, or 5 if the runs could not have detected a bug
  * @throws UserError (`usage`, `infrastructure`)
  */
-export async function nightlyVerb(
+export async function runNightlyCommand(
   named: string | undefined,
   flags: NightlyFlags,
 ): Promise<ExitCode> {
-  const shard = shardFlag(flags.shard);
+  const shard = parseShardFlag(flags.shard);
   const retentionMs = flags.keep === undefined ? Infinity : parseRetention(flags.keep);
   const suite = await readSuite(named, flags);
   const cells = selectShard(suite.combinations, shard);
@@ -45,7 +45,7 @@ export async function nightlyVerb(
 }
 
 /** @throws UserError (`usage`, GONG-E062) */
-function shardFlag(text = '1/1'): Shard {
+function parseShardFlag(text = '1/1'): Shard {
   const shard = parseShard(text);
   if (shard !== undefined && shard.count <= 1000) return shard;
   throw usageError({

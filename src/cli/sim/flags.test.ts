@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
-import { reproduceCommand, seedsOf } from '../../experiments/sim/plan.ts';
+import { reproduceCommand, iterateSeeds } from '../../experiments/sim/plan.ts';
 import { readSimFlags, simTimeWarning, type SimFlags } from './flags.ts';
 
 const FLAGS: SimFlags = { traceLevel: 'story', shrink: true, resultsDir: 'results' };
@@ -31,7 +31,7 @@ test('--duration without --seeds keeps running seeds until the time is up', () =
 test('a --seeds range includes both ends', () => {
   const { task } = readSimFlags({ ...FLAGS, seeds: '7..9', simTime: '120s', nodes: '5' });
   if (task.type !== 'many') throw new Error(`unexpected task type ${task.type}`);
-  expect([...seedsOf(task.seeds)]).toEqual(['7', '8', '9']);
+  expect([...iterateSeeds(task.seeds)]).toEqual(['7', '8', '9']);
 });
 
 test.each<[string, Partial<SimFlags>]>([

@@ -36,13 +36,13 @@ export interface SimFlags {
   readonly verbose?: boolean;
 }
 
-const SEEDS_DEFAULT: SeedRange = { from: 1, to: 100 };
+const DEFAULT_SEED_RANGE: SeedRange = { from: 1, to: 100 };
 /** The range used with `--duration`, where the time limit ends the search. */
-const SEEDS_ENDLESS: SeedRange = { from: 1, to: 1_000_000 };
-const NODES = { min: 1, max: 7 };
+const TIMED_SEARCH_SEED_RANGE: SeedRange = { from: 1, to: 1_000_000 };
+const NODE_COUNT_RANGE = { min: 1, max: 7 };
 /** A run keeps its history in memory, about 1 GiB per simulated hour. */
 const SIM_TIME_NS_LONG = 3600 * SECOND;
-const THREADS = { min: 1, max: 256 };
+const THREAD_COUNT_RANGE = { min: 1, max: 256 };
 
 /**
  * Validates the flags and loads the schedule file, if any.
@@ -62,7 +62,7 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   if (workload !== undefined) requireOneOf('--workload', workload, SIMULATED_WORKLOADS.keys());
   if (defect !== undefined) requireOneOf('--defect', defect, DEFECTS.keys());
   requireOneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
-  const task = readTask(flags);
+  const task = parseSimTask(flags);
   if (flags.trace !== undefined && task.type !== 'one') {
     throw usageError({
       code: 'GONG-E194',
@@ -77,7 +77,9 @@ export function readSimFlags(flags: SimFlags): SimPlan {
       simTimeNs:
         flags.simTime === undefined ? undefined : parseDurationFlag('--sim-time', flags.simTime),
       nodes:
-        flags.nodes === undefined ? undefined : parseIntegerFlag('--nodes', flags.nodes, NODES),
+        flags.nodes === undefined
+          ? undefined
+          : parseIntegerFlag('--nodes', flags.nodes, NODE_COUNT_RANGE),
       workload,
       driftsBeyondBound: flags.driftBeyondBound === true ? true : undefined,
     }),
@@ -87,7 +89,7 @@ export function readSimFlags(flags: SimFlags): SimPlan {
     threads:
       flags.threads === undefined
         ? availableParallelism()
-        : parseIntegerFlag('--threads', flags.threads, THREADS),
+        : parseIntegerFlag('--threads', flags.threads, THREAD_COUNT_RANGE),
     trace:
       flags.trace === undefined
         ? undefined
@@ -107,7 +109,7 @@ export function simTimeWarning({ constraints }: Pick<SimPlan, 'constraints'>): s
         'than a longer --sim-time';
 }
 
-function readTask(flags: SimFlags): SimTask {
+function parseSimTask(flags: SimFlags): SimTask {
   const { seed, seeds, schedule, defects } = flags;
   const named = [
     ['--seed', seed],
@@ -148,12 +150,12 @@ function readTask(flags: SimFlags): SimTask {
     return { type: 'one', source: { type: 'schedule', file: schedule, scenario } };
   }
   if (seed !== undefined) return { type: 'one', source: { type: 'seed', seed } };
-  const fallback = flags.duration === undefined ? SEEDS_DEFAULT : SEEDS_ENDLESS;
-  return { type: 'many', seeds: seedRange(seeds) ?? fallback };
+  const fallback = flags.duration === undefined ? DEFAULT_SEED_RANGE : TIMED_SEARCH_SEED_RANGE;
+  return { type: 'many', seeds: parseSeedRange(seeds) ?? fallback };
 }
 
 /** Parses a range such as `1..500`. @throws UserError (`usage`, GONG-E191) */
-function seedRange(text: string | undefined): SeedRange | undefined {
+function parseSeedRange(text: string | undefined): SeedRange | undefined {
   if (text === undefined) return undefined;
   const match = /^(\d{1,15})\.\.(\d{1,15})$/.exec(text);
   const [from, to] = [Number(match?.[1]), Number(match?.[2])];

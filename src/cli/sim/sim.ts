@@ -5,18 +5,23 @@ import { onSignals } from '../../lib/processes/signals.ts';
 import { readSimFlags, type SimFlags, simTimeWarning } from './flags.ts';
 import type { SearchProgress } from '../../sim/search/index.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { SearchExtent, SimOutput } from '../../experiments/sim/plan.ts';
+import type { SeedSearchExtent, SimOutput } from '../../experiments/sim/plan.ts';
 import { failureMessage } from '../../lib/failure-message.ts';
-import { sendFailure } from '../../report/text/print-failure.ts';
-import { progressBar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
+import { sendErrorToParent } from '../../report/text/print-failure.ts';
+import {
+  progressBar,
+  canRedrawInPlace,
+  LiveBlock,
+  type TerminalOutput,
+} from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
-/** The interval between progress updates on a terminal (`DRAW_NS`) and elsewhere (`LINE_NS`). */
-const DRAW_NS = 200 * MILLISECOND;
-const LINE_NS = 10 * SECOND;
+/** The interval between progress updates on a terminal (`REDRAW_INTERVAL_NS`) and elsewhere (`LOG_LINE_INTERVAL_NS`). */
+const REDRAW_INTERVAL_NS = 200 * MILLISECOND;
+const LOG_LINE_INTERVAL_NS = 10 * SECOND;
 
 /** Runs `gong sim`. See `simulate` for the exit codes. @throws UserError (`usage`) */
-export async function simVerb(flags: SimFlags): Promise<ExitCode> {
+export async function runSimCommand(flags: SimFlags): Promise<ExitCode> {
   const plan = readSimFlags(flags);
   const output = makeSimView(process.stderr, flags);
   using signals = onSignals('reporting the runs that have finished', output.printNotice);
@@ -32,14 +37,15 @@ export async function simVerb(flags: SimFlags): Promise<ExitCode> {
 
 /** Creates a view that redraws progress on a terminal, and otherwise prints periodic lines. */
 export function makeSimView(
-  stream: Screen & Pick<WriteStream, 'isTTY'>,
+  stream: TerminalOutput & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},
 ): SimOutput & { close(): void } {
-  const block = isLive(stream, flags) ? new LiveBlock(stream) : undefined;
+  const block = canRedrawInPlace(stream, flags) ? new LiveBlock(stream) : undefined;
   let shownNs = -Infinity;
   const isDue = (): boolean => {
     const nowNs = performance.now() * MILLISECOND;
-    if (nowNs - shownNs < (block === undefined ? LINE_NS : DRAW_NS)) return false;
+    if (nowNs - shownNs < (block === undefined ? LOG_LINE_INTERVAL_NS : REDRAW_INTERVAL_NS))
+      return false;
     const isFirst = shownNs === -Infinity;
     shownNs = nowNs;
     // Skip the first plain line, so that a short run prints no progress.
@@ -64,7 +70,7 @@ export function makeSimView(
     printNotice,
     printError(error) {
       printNotice(failureMessage(error));
-      sendFailure(error);
+      sendErrorToParent(error);
     },
     showProgress: (progress, extent) => show(progressLine(progress, extent), extent.share),
     showStatus: show,
@@ -74,7 +80,7 @@ export function makeSimView(
 
 function progressLine(
   { done, simulatedNs, wallNs }: SearchProgress,
-  { seeds: all, defect }: SearchExtent,
+  { seeds: all, defect }: SeedSearchExtent,
 ): string {
   const seeds = all === undefined ? `${done} seeds` : `${done} of ${all} seeds`;
   const simulated = `${Math.round(simulatedNs / SECOND)} s simulated`;

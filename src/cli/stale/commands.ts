@@ -1,4 +1,4 @@
-import { addReadFlags, type HistoryNames } from '../check/commands.ts';
+import { addReadFlags, type HelpChoiceLists } from '../check/commands.ts';
 import type { StaleFlags } from './stale.ts';
 import {
   type CommandContext,
@@ -18,7 +18,7 @@ const OMITTED_RUN_OPTIONS = [
   '--no-stop-on-violation',
 ];
 
-export function addStale(context: CommandContext, names: HistoryNames | undefined): void {
+export function addStaleCommand(context: CommandContext, names: HelpChoiceLists | undefined): void {
   const { program, run, argv, perform, setExit } = context;
   const stale = program
     .command('stale')

@@ -9,7 +9,7 @@ import { describePlantedBug } from '../../results/planted-bug.ts';
 import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { ThresholdResult } from '../../analysis/statistics/snapshot.ts';
-import { type ReadFlags, parseReadFlags } from '../check/read-flags.ts';
+import { type HistoryReadFlags, parseReadFlags } from '../check/read-flags.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
@@ -20,7 +20,7 @@ import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { loadOperations } from '../../analysis/judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { Manifest } from '../../results/manifest.ts';
-import { NodeStates } from '../../analysis/staleness/files/node-states.ts';
+import { NodeStateTimeline } from '../../analysis/staleness/files/node-states.ts';
 import {
   findRegisterModel,
   reportStaleness,
@@ -38,7 +38,7 @@ interface MeasuredHistory {
 }
 
 /** The parsed options of `gong stale`, including those inherited from `gong run`. */
-export interface StaleFlags extends ReadFlags, Omit<RunFlags, 'values' | 'readMode'> {
+export interface StaleFlags extends HistoryReadFlags, Omit<RunFlags, 'values' | 'readMode'> {
   readonly model?: string;
   readonly csv?: string;
   /** Comma-separated read modes, or `all`. */
@@ -46,7 +46,7 @@ export interface StaleFlags extends ReadFlags, Omit<RunFlags, 'values' | 'readMo
 }
 
 /** The JSON output lists at most this many reads. `stale.csv` lists all of them. */
-const READS_MAX = 100;
+const JSON_LISTED_READS_MAX = 100;
 
 /**
  * Implements `gong stale`: measures read staleness in a history, or compares read modes.
@@ -76,10 +76,10 @@ export async function runStaleCommand(
     const { compareReadModes } = await import('../../experiments/stale/read-modes.ts');
     return compareReadModes({ ...flags, readModes }, argv, perform);
   }
-  return file === undefined ? EXIT.usage : measure(file, flags);
+  return file === undefined ? EXIT.usage : measureFileStaleness(file, flags);
 }
 
-async function measure(file: string, flags: StaleFlags): Promise<ExitCode> {
+async function measureFileStaleness(file: string, flags: StaleFlags): Promise<ExitCode> {
   const judge = parseStalenessThresholds(flags.threshold);
   const reading = await parseReadFlags(flags);
   const { staleness, manifest, directory, notes } = await measureHistoryFile(file, {
@@ -159,8 +159,8 @@ function buildStalenessJson(report: StalenessReport) {
   return {
     ...rest,
     stillPossible: findUnrefutedConsistency(report),
-    stale: { total: stale.length, worst: worst.slice(0, READS_MAX) },
-    corrupt: { total: corrupt.length, first: corrupt.slice(0, READS_MAX) },
+    stale: { total: stale.length, worst: worst.slice(0, JSON_LISTED_READS_MAX) },
+    corrupt: { total: corrupt.length, first: corrupt.slice(0, JSON_LISTED_READS_MAX) },
   };
 }
 
@@ -195,7 +195,9 @@ async function measureHistoryFile(
   const staleness = reportStaleness(history, model, {
     readMode: typeof readMode === 'string' ? readMode : null,
     nodes:
-      directory === undefined ? undefined : await NodeStates.read(join(directory, 'cluster.jsonl')),
+      directory === undefined
+        ? undefined
+        : await NodeStateTimeline.read(join(directory, 'cluster.jsonl')),
     firstStates: options.reading.firstStates,
   });
   return { staleness, manifest, directory, notes: history.remarks };

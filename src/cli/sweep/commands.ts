@@ -10,7 +10,7 @@ import {
   VERBOSE_HELP,
 } from '../run-args.ts';
 
-export function addSweep(context: CommandContext): void {
+export function addSweepCommand(context: CommandContext): void {
   const { program, run, argv, perform, setExit } = context;
   const sweep = program
     .command('sweep')

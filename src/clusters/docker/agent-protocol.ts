@@ -1,4 +1,4 @@
-import type { LinkRequest, SupervisorResult, ResultOf } from '../local/protocol.ts';
+import type { LinkRequest, SupervisorResult, ResultOfRequest } from '../local/protocol.ts';
 
 /** Messages between the harness and a pod's agent, as JSON lines on its stdin and stdout. */
 
@@ -8,18 +8,18 @@ export const PROBE_PORT = 7_299;
 export const AGENT_UID = 7_299;
 
 /** Finds the reachable hosts. The agent responds once all are reachable, or after `limitMs`. */
-export interface ReachRequest {
+export interface ReachabilityRequest {
   readonly type: 'reach';
   readonly hosts: readonly string[];
   readonly limitMs: number;
 }
 
-export type AgentRequest = LinkRequest | ReachRequest;
+export type AgentRequest = LinkRequest | ReachabilityRequest;
 
-export type AgentResultOf<R extends AgentRequest> = R extends ReachRequest
+export type AgentResultOf<R extends AgentRequest> = R extends ReachabilityRequest
   ? readonly string[]
   : R extends LinkRequest
-    ? ResultOf<R>
+    ? ResultOfRequest<R>
     : never;
 
 export type AgentResult = SupervisorResult | readonly string[];

@@ -6,7 +6,7 @@ import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { PodFeature } from './pod-feature.ts';
 import { CLIENT_PORT } from './pod.ts';
 import type { Pods } from './pods.ts';
-import { ObservedFaults } from './observed-faults.ts';
+import { ProbedFaultRunner } from './observed-faults.ts';
 
 /** The pod's shell writes the node's clock offset to a file here, in the form `+3600`. */
 const CLOCK_DIRECTORY = '/clock';
@@ -18,7 +18,7 @@ const OFFSET_FILE = `${CLOCK_DIRECTORY}/ahead`;
  * Clock drift is left to the simulator. libfaketime applies a rate from process start, so changing
  * the rate would make the monotonic clock jump, even backwards.
  */
-const ENVIRONMENT = [
+const FAKETIME_ENV_VARS = [
   'LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1',
   `FAKETIME_TIMESTAMP_FILE=${OFFSET_FILE}`,
   'FAKETIME_NO_CACHE=1',
@@ -27,9 +27,9 @@ const ENVIRONMENT = [
   'FAKETIME_DISABLE_SHM=1',
 ];
 /** A node refreshes the time for its `Date` response header only once per second. */
-const CONFIRM_MS_MAX = 10_000;
+const CLOCK_CONFIRM_TIMEOUT_MS = 10_000;
 const PROBE_INTERVAL_MS = 50;
-const TOLERANCE_NS = 2 * SECOND;
+const OFFSET_TOLERANCE_NS = 2 * SECOND;
 
 /** Wall-clock faults. They affect only nodes that read the time through the C library. */
 export const CLOCK_FEATURE: PodFeature = {
@@ -39,7 +39,7 @@ export const CLOCK_FEATURE: PodFeature = {
       shared: [CLOCK_DIRECTORY],
       adapt: async (_node, options) => ({
         ...options,
-        Env: [...(options.Env ?? []), ...ENVIRONMENT],
+        Env: [...(options.Env ?? []), ...FAKETIME_ENV_VARS],
       }),
       controls: async (pods) => ({ clocks: new PodClocks(pods) }),
       // The shared directory is removed with the pods.
@@ -50,23 +50,23 @@ export const CLOCK_FEATURE: PodFeature = {
 
 class PodClocks implements ClockControl {
   readonly #pods: Pods;
-  readonly #faults: ObservedFaults;
+  readonly #faults: ProbedFaultRunner;
   readonly #jumps = new Set<{ readonly nodes: readonly NodeId[]; readonly aheadNs: number }>();
 
   constructor(pods: Pods) {
     this.#pods = pods;
-    this.#faults = new ObservedFaults(pods);
+    this.#faults = new ProbedFaultRunner(pods);
   }
 
   jump(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault> {
     const jump = { nodes, aheadNs };
     const setAll = async (): Promise<void> => {
-      await awaitAllSettled(nodes.map((node) => this.#set(node)));
+      await awaitAllSettled(nodes.map((node) => this.#applyClockOffset(node)));
     };
     return this.#faults.inject({
       nodes,
       probe: async (node, moment: ObservationMoment) => {
-        return { type: 'clock', node, moment, aheadNs: await this.#aheadNs(node) };
+        return { type: 'clock', node, moment, aheadNs: await this.#measureClockOffsetNs(node) };
       },
       act: () => {
         this.#jumps.add(jump);
@@ -84,7 +84,7 @@ class PodClocks implements ClockControl {
   }
 
   /** Sets the clock offset and waits until the node reports it, unless the node is unresponsive. */
-  async #set(node: NodeId): Promise<void> {
+  async #applyClockOffset(node: NodeId): Promise<void> {
     const aheadNs = [...this.#jumps]
       .filter(({ nodes }) => nodes.includes(node))
       .reduce((sum, jump) => sum + jump.aheadNs, 0);
@@ -92,10 +92,10 @@ class PodClocks implements ClockControl {
     // SAFETY: replace the file atomically. A node exits if it reads a partial or empty file.
     const write = `echo ${offset} >${OFFSET_FILE}.new && mv ${OFFSET_FILE}.new ${OFFSET_FILE}`;
     await this.#pods.pod(node).shell.run(write);
-    const deadline = performance.now() + CONFIRM_MS_MAX;
+    const deadline = performance.now() + CLOCK_CONFIRM_TIMEOUT_MS;
     for (;;) {
-      const shownNs = await this.#aheadNs(node);
-      if (shownNs === null || Math.abs(shownNs - aheadNs) <= TOLERANCE_NS) return;
+      const shownNs = await this.#measureClockOffsetNs(node);
+      if (shownNs === null || Math.abs(shownNs - aheadNs) <= OFFSET_TOLERANCE_NS) return;
       if (performance.now() > deadline) {
         const off = formatDuration(Math.abs(shownNs - aheadNs));
         throw new Error(
@@ -107,7 +107,7 @@ class PodClocks implements ClockControl {
   }
 
   /** Measures the clock offset from the node's `Date` header. Returns null without a response. */
-  async #aheadNs(node: NodeId): Promise<number | null> {
+  async #measureClockOffsetNs(node: NodeId): Promise<number | null> {
     const { address, shell } = this.#pods.pod(node);
     const command = `printf 'HEAD / HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 1 ${address} ${CLIENT_PORT}`;
     const response = await shell.run(`${command} || true`);

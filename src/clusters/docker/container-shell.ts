@@ -6,7 +6,7 @@ import { withTimeLimit } from '../local/time-limit.ts';
 const RESPONSE_LIMIT_MS = 60_000;
 
 /** Stdin closes when the harness detaches, which ends a process that reads it. */
-export const OPEN_STDIN = {
+export const OPEN_STDIN_OPTIONS = {
   OpenStdin: true,
   StdinOnce: true,
   AttachStdin: true,
@@ -15,7 +15,7 @@ export const OPEN_STDIN = {
   Tty: false,
 } as const;
 
-export const ATTACH_STDIO = {
+export const ATTACH_STDIO_OPTIONS = {
   stream: true,
   stdin: true,
   stdout: true,
@@ -56,7 +56,7 @@ export class ContainerShell {
 
   /** @param container - a container with an open stdin that has not been started yet */
   static async attach(docker: Dockerode, container: Dockerode.Container): Promise<ContainerShell> {
-    const stream = await container.attach({ ...ATTACH_STDIO });
+    const stream = await container.attach({ ...ATTACH_STDIO_OPTIONS });
     return new ContainerShell(docker, stream);
   }
 
@@ -67,12 +67,12 @@ export class ContainerShell {
    * @throws when the exit code is not 0
    */
   run(script: string, limitMs: number = RESPONSE_LIMIT_MS): Promise<string> {
-    const turn = this.#queueTail.then(() => this.#run(script, limitMs));
+    const turn = this.#queueTail.then(() => this.#runScript(script, limitMs));
     this.#queueTail = turn.catch(() => {});
     return turn;
   }
 
-  async #run(script: string, limitMs: number): Promise<string> {
+  async #runScript(script: string, limitMs: number): Promise<string> {
     // A random marker ends each response, so script output cannot be mistaken for the end.
     const mark = `gong-${++this.#count}-${Math.random().toString(36).slice(2)}`;
     const done = new RegExp(`^([^]*)${mark} (\\d+)\\n`);

@@ -16,14 +16,14 @@ import type { PodFeature } from './pod-feature.ts';
 import type { Pods } from './pods.ts';
 
 type WriteObservation = Extract<DiskObservation, { type: 'write' }>;
-type ExitAllowances = ReadonlyMap<NodeId, Disposable>;
+type ExpectedExitsByNode = ReadonlyMap<NodeId, Disposable>;
 
 /** The number of synced writes in one disk probe. */
 const WRITES_PER_PROBE = 5;
 /** A probe that takes longer than this proves that the disk is slow. */
-const SLOW_PROBE_MS = 6_000;
+const SLOW_DISK_THRESHOLD_MS = 6_000;
 /** Time limit for all other probes, generous enough for a busy machine. */
-const PROBE_MS_MAX = 60_000;
+const DISK_PROBE_TIMEOUT_MS = 60_000;
 const PROBE_INTERVAL_MS = 20;
 /** The directory for probe files. It belongs to the file system, so nodes do not read it. */
 const PROBE_DIR = 'lost+found';
@@ -52,7 +52,7 @@ export const DISKS_FEATURE: PodFeature = {
     return {
       controls: async (pods) => ({
         disks: new DiskFaults(manager, pods),
-        files: fileControl(manager),
+        files: createFileControl(manager),
       }),
       // The devices disappear with the manager's container, which is removed by its run labels.
       [Symbol.asyncDispose]: async () => {},
@@ -75,17 +75,19 @@ export class DiskFaults implements DiskControl {
     const observations: DiskObservation[] = [];
     await using healing = new AsyncDisposableStack();
     // A node may exit when it cannot write, but not when its disk is only slow.
-    const allowances: ExitAllowances =
-      trouble.type === 'slow' ? new Map() : this.#allowExits(nodes, healing);
+    const allowances: ExpectedExitsByNode =
+      trouble.type === 'slow' ? new Map() : this.#allowNodeExits(nodes, healing);
     healing.defer(async () => {
-      await this.#heal(nodes, trouble);
-      await this.#restart(nodes, allowances);
-      observations.push(...(await this.#probe(nodes, { isHealed: true, limitMs: PROBE_MS_MAX })));
+      await this.#healDiskFailure(nodes, trouble);
+      await this.#restartStoppedNodes(nodes, allowances);
+      observations.push(
+        ...(await this.#probeDisks(nodes, { isHealed: true, limitMs: DISK_PROBE_TIMEOUT_MS })),
+      );
     });
     await this.#manager.run(nodes.map((node) => `mounted ${node}`).join('\n'));
-    for (const node of nodes) await this.#inject(node, trouble);
-    const limitMs = trouble.type === 'slow' ? SLOW_PROBE_MS : PROBE_MS_MAX;
-    const seen = await this.#probe(nodes, { isHealed: false, limitMs });
+    for (const node of nodes) await this.#injectDiskFailure(node, trouble);
+    const limitMs = trouble.type === 'slow' ? SLOW_DISK_THRESHOLD_MS : DISK_PROBE_TIMEOUT_MS;
+    const seen = await this.#probeDisks(nodes, { isHealed: false, limitMs });
     observations.push(...seen);
     const unaffected = seen.find(({ error }) => (error === null) !== (trouble.type === 'slow'));
     if (unaffected !== undefined) {
@@ -95,16 +97,16 @@ export class DiskFaults implements DiskControl {
         `the ${trouble.type} disk fault on ${unaffected.node} did not take effect: ${what}`,
       );
     }
-    return this.#fault(observations, healing.move());
+    return this.#createFaultHandle(observations, healing.move());
   }
 
   async failPower(nodes: readonly NodeId[]): Promise<DiskFault> {
     const { processes } = this.#pods;
     await using healing = new AsyncDisposableStack();
-    const allowances = this.#allowExits(nodes, healing);
+    const allowances = this.#allowNodeExits(nodes, healing);
     const observations: DiskObservation[] = [];
     healing.defer(async () => {
-      await this.#restart(nodes, allowances);
+      await this.#restartStoppedNodes(nodes, allowances);
       for (const node of nodes) observations.push(await this.#checkMarkerFiles(node));
     });
     // Two marker files distinguish a power failure from a crash. The synced file must survive.
@@ -122,7 +124,7 @@ export class DiskFaults implements DiskControl {
     await this.#manager.run([...nodes.map(unsynced), ...nodes.map(fail)].join('\n'));
     await awaitAllSettled(nodes.map((node) => processes.kill(node)));
     await this.#manager.run(nodes.map((node) => `repaired ${node}`).join('\n'));
-    return this.#fault(observations, healing.move());
+    return this.#createFaultHandle(observations, healing.move());
   }
 
   async healAll(): Promise<void> {
@@ -131,7 +133,10 @@ export class DiskFaults implements DiskControl {
     );
   }
 
-  #fault(observations: readonly DiskObservation[], healing: AsyncDisposableStack): DiskFault {
+  #createFaultHandle(
+    observations: readonly DiskObservation[],
+    healing: AsyncDisposableStack,
+  ): DiskFault {
     let healed: Promise<void> | undefined;
     const fault: DiskFault = {
       looks: observations,
@@ -146,7 +151,7 @@ export class DiskFaults implements DiskControl {
     return fault;
   }
 
-  async #inject(node: NodeId, trouble: DiskFailure): Promise<void> {
+  async #injectDiskFailure(node: NodeId, trouble: DiskFailure): Promise<void> {
     const mount = `/mnt/${node}`;
     switch (trouble.type) {
       case 'full':
@@ -163,14 +168,14 @@ sync -f ${mount}`);
         await this.#manager.run(`mount -o remount,abort ${mount}`);
         return;
       case 'slow':
-        await this.#throttle(node, trouble.writesPerSecond);
+        await this.#throttleDiskWrites(node, trouble.writesPerSecond);
         return;
       default:
         assertNever(trouble);
     }
   }
 
-  async #heal(nodes: readonly NodeId[], trouble: DiskFailure): Promise<void> {
+  async #healDiskFailure(nodes: readonly NodeId[], trouble: DiskFailure): Promise<void> {
     switch (trouble.type) {
       case 'full':
         for (const node of nodes) {
@@ -186,7 +191,7 @@ sync -f ${mount}`);
         return;
       case 'slow':
         for (const node of nodes) {
-          await this.#throttle(node, undefined);
+          await this.#throttleDiskWrites(node, undefined);
           await this.#manager.run(`unmounted ${node}`);
         }
         return;
@@ -196,7 +201,7 @@ sync -f ${mount}`);
   }
 
   /** @param writesPerSecond - undefined removes the limit */
-  async #throttle(node: NodeId, writesPerSecond: number | undefined): Promise<void> {
+  async #throttleDiskWrites(node: NodeId, writesPerSecond: number | undefined): Promise<void> {
     const device = this.#manager.deviceNumber(node);
     const { id } = this.#pods.pod(node).container;
     // A stopped node has no cgroup, and its next cgroup starts without limits.
@@ -207,12 +212,15 @@ if [ -e "$group/io.max" ]; then echo "${device} wiops=${writesPerSecond ?? 'max'
 else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops_device"; fi`);
   }
 
-  #allowExits(nodes: readonly NodeId[], healing: AsyncDisposableStack): ExitAllowances {
+  #allowNodeExits(nodes: readonly NodeId[], healing: AsyncDisposableStack): ExpectedExitsByNode {
     return new Map(nodes.map((node) => [node, healing.use(this.#pods.allowExits(node))]));
   }
 
   /** Restarts stopped nodes. Their disks are healed, so another exit counts as a crash. */
-  async #restart(nodes: readonly NodeId[], allowances: ExitAllowances): Promise<void> {
+  async #restartStoppedNodes(
+    nodes: readonly NodeId[],
+    allowances: ExpectedExitsByNode,
+  ): Promise<void> {
     const { processes } = this.#pods;
     const down = nodes.filter((node) => processes.pid(node) === undefined);
     await awaitAllSettled(
@@ -224,7 +232,7 @@ else echo "${device} ${writesPerSecond ?? 0}" >"$group/blkio.throttle.write_iops
   }
 
   /** Probes each disk with synced writes from inside the node's cgroup, so throttling applies. */
-  async #probe(
+  async #probeDisks(
     nodes: readonly NodeId[],
     { isHealed, limitMs }: { readonly isHealed: boolean; readonly limitMs: number },
   ): Promise<readonly WriteObservation[]> {
@@ -284,7 +292,7 @@ unmounted ${node}`);
   }
 }
 
-const ERRORS: readonly (readonly [text: string, code: string])[] = [
+const ERRNO_BY_MESSAGE: readonly (readonly [text: string, code: string])[] = [
   ['No space left', 'ENOSPC'],
   ['Read-only file system', 'EROFS'],
   ['Input/output error', 'EIO'],
@@ -295,11 +303,11 @@ const ERRORS: readonly (readonly [text: string, code: string])[] = [
 /** Converts an error message to its errno name. Returns null for an empty message. */
 function parseErrno(text: string): string | null {
   if (text === '') return null;
-  return ERRORS.find(([args]) => text.includes(args))?.[1] ?? text;
+  return ERRNO_BY_MESSAGE.find(([args]) => text.includes(args))?.[1] ?? text;
 }
 
 /** Gives access to the files of stopped nodes, on disks that a `DiskManager` created. */
-function fileControl(manager: DiskManager): FileControl {
+function createFileControl(manager: DiskManager): FileControl {
   return {
     async open(node) {
       // The mount of a node that has just exited may still exist.

@@ -3,7 +3,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { ContainerShell, OPEN_STDIN } from './container-shell.ts';
+import { ContainerShell, OPEN_STDIN_OPTIONS } from './container-shell.ts';
 import type { PodContext } from './pod-feature.ts';
 
 /** One script may mount and unmount the disks of several nodes on a busy machine. */
@@ -23,7 +23,7 @@ const DISK_BYTES = 256 * 2 ** 20;
  * - `repaired NODE` also runs fsck, as a machine does after an unclean shutdown. Otherwise wrong
  *   counters could fail a later write, through no fault of the store.
  */
-const PRELUDE = `
+const SHELL_SCRIPT_PRELUDE = `
 mkdir -p /mnt /away
 mknod /dev/loop-control c 10 237
 make() {
@@ -88,14 +88,14 @@ export class DiskManager {
     const { engine, nodes, labels } = context;
     const { docker } = engine;
     const container = await docker.createContainer(
-      managerOptions(context, await context.image('tools')),
+      managerContainerOptions(context, await context.image('tools')),
     );
     const shell = await ContainerShell.attach(docker, container);
     try {
       await container.start();
       // Loop devices are visible on the whole host, so the backing file's path names the cluster.
       await shell.run(
-        `mkdir -p /memory/${context.name}\nln -s /memory/${context.name} /disks${PRELUDE}`,
+        `mkdir -p /memory/${context.name}\nln -s /memory/${context.name} /disks${SHELL_SCRIPT_PRELUDE}`,
       );
       for (const node of nodes) await shell.run(withErrexit(`make ${node}`), SCRIPT_LIMIT_MS);
       const found = await shell.run('cd /disks && grep -H . *.device');
@@ -137,7 +137,7 @@ export class DiskManager {
     return `7:${device.replace('/dev/loop', '')}`;
   }
 
-  /** Runs a script with `set -e`. The script may call the functions in `PRELUDE`. */
+  /** Runs a script with `set -e`. The script may call the functions in `SHELL_SCRIPT_PRELUDE`. */
   run(script: string): Promise<string> {
     return this.#shell.run(withErrexit(script), SCRIPT_LIMIT_MS);
   }
@@ -151,14 +151,17 @@ function withErrexit(script: string): string {
 /** The host's cgroup namespace exposes the nodes' cgroups. Dockerode's types lack this option. */
 const HOST_CGROUP_NAMESPACE = { CgroupnsMode: 'host' };
 
-function managerOptions(context: PodContext, image: string): Dockerode.ContainerCreateOptions {
+function managerContainerOptions(
+  context: PodContext,
+  image: string,
+): Dockerode.ContainerCreateOptions {
   return {
     name: `${context.name}-disks`,
     Image: image,
     Entrypoint: [],
     Cmd: ['/bin/sh'],
     Labels: context.labels,
-    ...OPEN_STDIN,
+    ...OPEN_STDIN_OPTIONS,
     HostConfig: {
       NetworkMode: 'none',
       Tmpfs: { '/memory': `size=${context.nodes.length * DISK_BYTES}` },

@@ -7,7 +7,12 @@ import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { type DockerClusterOptions, launchDockerCluster } from './launch.ts';
 import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
-import { requestNode, createOptionsFactory, status, until } from './testing/fake-cluster.ts';
+import {
+  requestNode,
+  createOptionsFactory,
+  waitForNodeStatus,
+  until,
+} from './testing/fake-cluster.ts';
 import { fakeContainer } from './testing/fake-container.ts';
 import { listRunResources } from './testing/run-resources.ts';
 
@@ -37,7 +42,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     cluster = await launchDockerCluster(options);
     processes = defined(cluster.processes, 'the cluster has process control');
     cluster.onUnexpectedExit((exit) => exits.push(exit));
-    await Promise.all(cluster.nodes.map((node) => status(cluster, node)));
+    await Promise.all(cluster.nodes.map((node) => waitForNodeStatus(cluster, node)));
   });
 
   afterAll(async () => {
@@ -56,7 +61,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
       expect(peers.map(({ host }) => host)).toEqual(others.map((other) => address.get(other)));
     }
     await fetch(`${cluster.url(n1)}/send?to=n3&text=hello`);
-    await until(async () => expect((await status(cluster, n3)).received).toBe('hello'));
+    await until(async () => expect((await waitForNodeStatus(cluster, n3)).received).toBe('hello'));
   });
 
   test('client ports are published only on 127.0.0.1 and reach the node', async () => {
@@ -73,7 +78,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
 
   test('a killed node refuses connections and restarts as a new process with its data', async () => {
     const before = processes.pid(n2);
-    const { starts } = await status(cluster, n2);
+    const { starts } = await waitForNodeStatus(cluster, n2);
     expect(before).toBeGreaterThan(0);
     await processes.kill(n2);
     expect(processes.pid(n2)).toBeUndefined();
@@ -82,21 +87,21 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
     await processes.kill(n2);
     await expect(processes.pause(n2)).rejects.toThrow('n2 is down');
     await processes.start(n2);
-    expect(await status(cluster, n2)).toMatchObject({ node: 'n2', starts: starts + 1 });
+    expect(await waitForNodeStatus(cluster, n2)).toMatchObject({ node: 'n2', starts: starts + 1 });
     expect(processes.pid(n2)).not.toBe(before);
     const log = 'n2 runs\n'.repeat(starts + 1);
     await until(() => expect(readFileSync(join(options.logDir, 'n2.log'), 'utf8')).toBe(log));
   });
 
   test('a paused node responds only after it is resumed, and can be killed while paused', async () => {
-    const { starts } = await status(cluster, n1);
+    const { starts } = await waitForNodeStatus(cluster, n1);
     await processes.pause(n1);
     await processes.pause(n1);
     let hasResponded = false;
     const response = requestNode(cluster, n1, { limitMs: 60_000 }).finally(
       () => (hasResponded = true),
     );
-    for (let i = 0; i < 20; i++) await status(cluster, n2);
+    for (let i = 0; i < 20; i++) await waitForNodeStatus(cluster, n2);
     expect(hasResponded).toBe(false);
     await processes.resume(n1);
     expect(await response).toMatchObject({ node: 'n1', starts });
@@ -108,7 +113,7 @@ describe.skipIf(!hasEngine)('a cluster in containers', () => {
       processes.resume(n1),
       processes.start(n1),
     ]);
-    expect(await status(cluster, n1)).toMatchObject({ starts: starts + 1 });
+    expect(await waitForNodeStatus(cluster, n1)).toMatchObject({ starts: starts + 1 });
   });
 });
 
@@ -132,7 +137,7 @@ describe.skipIf(!hasEngine)('shutdown of a cluster in containers', () => {
     const processes = defined(cluster.processes, 'the cluster has process control');
     const exits: UnexpectedExit[] = [];
     cluster.onUnexpectedExit((exit) => exits.push(exit));
-    await status(cluster, n2);
+    await waitForNodeStatus(cluster, n2);
     expect(await listRunResources(localEngine(), options.clusterId)).toHaveLength(
       2 * 2 + 1 + 1 + 2,
     );

@@ -10,7 +10,12 @@ import { ensureImage } from './images/index.ts';
 import { launchDockerCluster } from './launch.ts';
 import { CLIENT_PORT } from './pod.ts';
 import { localEngine, hasEngine } from '../../dev/testing/local-engine.ts';
-import { requestNode, createOptionsFactory, status, until } from './testing/fake-cluster.ts';
+import {
+  requestNode,
+  createOptionsFactory,
+  waitForNodeStatus,
+  until,
+} from './testing/fake-cluster.ts';
 import { runInContainer } from './testing/run-in-container.ts';
 
 // The timeouts allow for a busy machine.
@@ -35,7 +40,7 @@ describe.skipIf(!hasEngine)('links between pods', () => {
     cluster = await launchDockerCluster(options);
     links = defined(cluster.links, 'the cluster was launched with link faults');
     tools = (await ensureImage(localEngine(), 'tools')).id;
-    await Promise.all(cluster.nodes.map((node) => status(cluster, node)));
+    await Promise.all(cluster.nodes.map((node) => waitForNodeStatus(cluster, node)));
   });
   afterAll(() => cluster[Symbol.asyncDispose]());
 

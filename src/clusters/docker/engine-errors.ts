@@ -6,14 +6,14 @@ import type { PingResult } from './ping.ts';
 import { formatAddress, describeLocation } from './engine-locations.ts';
 
 /** The API version of Docker 20.10. Older versions are untested. */
-const API_MIN = '1.41';
+const DOCKER_API_VERSION_MIN = '1.41';
 
-export function isTooOld(apiVersion: string | undefined): boolean {
-  return apiVersion !== undefined && isOlder(apiVersion, API_MIN);
+export function isApiVersionTooOld(apiVersion: string | undefined): boolean {
+  return apiVersion !== undefined && isOlderVersion(apiVersion, DOCKER_API_VERSION_MIN);
 }
 
 /** Compares versions numerically, so `1.9` is older than `1.41`. */
-export function isOlder(version: string, than: string): boolean {
+export function isOlderVersion(version: string, than: string): boolean {
   return version.localeCompare(than, 'en', { numeric: true }) < 0;
 }
 
@@ -25,7 +25,7 @@ export function engineTooOldError(pings: readonly PingResult[]): UserError {
     kind: 'infrastructure',
     code: 'GONG-E270',
     what: 'the Docker engine is too old',
-    why: `Gong requires API version ${API_MIN} (Docker 20.10) and found ${found.join(', ')}`,
+    why: `Gong requires API version ${DOCKER_API_VERSION_MIN} (Docker 20.10) and found ${found.join(', ')}`,
     fix: 'install a newer Docker (docs.docker.com/engine/install); or use --cluster local',
   });
 }
@@ -87,7 +87,7 @@ export function noEngineError(pings: readonly PingResult[], env: NodeJS.ProcessE
   }
   const tried = pings.map(({ location }) => describeLocation(location)).join(', ');
   const isLinux = process.platform === 'linux';
-  if (isInstalled(env)) {
+  if (isDockerInstalled(env)) {
     return new UserError({
       kind: 'infrastructure',
       code: 'GONG-E201',
@@ -110,7 +110,7 @@ export function noEngineError(pings: readonly PingResult[], env: NodeJS.ProcessE
 }
 
 /** Outside Linux the engine runs in a virtual machine, so only the client can be found. */
-function isInstalled(env: NodeJS.ProcessEnv): boolean {
+function isDockerInstalled(env: NodeJS.ProcessEnv): boolean {
   const program = process.platform === 'linux' ? 'dockerd' : 'docker';
   return [...(env['PATH'] ?? '').split(path.delimiter), '/usr/sbin', '/usr/local/bin'].some(
     (directory) => existsSync(path.join(directory, program)),

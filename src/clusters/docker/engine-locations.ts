@@ -128,12 +128,12 @@ function readContextLocations(env: NodeJS.ProcessEnv): readonly EngineLocation[]
   const directory = configDirectory(env);
   const config = tryParseJson(tryReadFile(path.join(directory, 'config.json')));
   const requested = env['DOCKER_CONTEXT'] ?? '';
-  const name = requested === '' ? text(config, 'currentContext') : requested;
+  const name = requested === '' ? getNestedString(config, 'currentContext') : requested;
   if (name === undefined || name === '' || name === 'default') return [];
   const id = createHash('sha256').update(name).digest('hex');
   const contexts = path.join(directory, 'contexts');
   const meta = tryParseJson(tryReadFile(path.join(contexts, 'meta', id, 'meta.json')));
-  const host = text(meta, 'Endpoints', 'docker', 'Host');
+  const host = getNestedString(meta, 'Endpoints', 'docker', 'Host');
   const certificates = path.join(contexts, 'tls', id, 'docker');
   const usesTls = existsSync(certificates);
   const location = host === undefined ? undefined : parseLocation(host, { certificates, usesTls });
@@ -184,7 +184,7 @@ function tryParseJson(json: string | undefined): unknown {
 }
 
 /** Returns the string at a path of nested keys, if there is one. */
-function text(value: unknown, ...keys: readonly string[]): string | undefined {
+function getNestedString(value: unknown, ...keys: readonly string[]): string | undefined {
   let at = value;
   for (const key of keys) {
     if (typeof at !== 'object' || at === null) return undefined;

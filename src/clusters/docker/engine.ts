@@ -3,15 +3,15 @@ import { errorMessage } from '../../lib/text.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
 import { isThisMachine, LOOPBACK } from './loopback.ts';
 import {
-  isOlder,
-  isTooOld,
+  isOlderVersion,
+  isApiVersionTooOld,
   noResponseError,
   missingClientError,
   noEngineError,
   engineTooOldError,
 } from './engine-errors.ts';
 import { findEnclosingContainer, type EnclosingContainer } from './enclosing-container.ts';
-import { connectionOptions, ping, type PingResult } from './ping.ts';
+import { connectionOptions, pingDockerEngine, type PingResult } from './ping.ts';
 import { formatAddress, type EngineLocation, listEngineLocations } from './engine-locations.ts';
 
 /** A connection to a running Docker engine. */
@@ -33,7 +33,7 @@ export interface Engine {
 }
 
 /** Timeout for an engine that responded to a ping. It allows for twenty processes per core. */
-const RESPONSE_MS_MAX = 30_000;
+const ENGINE_TIMEOUT_MS = 30_000;
 /** The newest API version that Gong supports (Docker 29). Pinning it avoids later changes. */
 const API_VERSION_MAX = '1.52';
 /** The socket's path on the Docker host. All vendors use it inside their virtual machines too. */
@@ -61,7 +61,7 @@ export async function connectEngine(): Promise<Engine> {
     throw cause.code === 'ERR_MODULE_NOT_FOUND' ? missingClientError(cause) : cause;
   });
   try {
-    return await withTimeLimit(openEngine(testcontainers, found), RESPONSE_MS_MAX, 'no response');
+    return await withTimeLimit(openEngine(testcontainers, found), ENGINE_TIMEOUT_MS, 'no response');
   } catch (cause) {
     throw noResponseError([found], errorMessage(cause), cause);
   }
@@ -77,8 +77,8 @@ async function findEngine(): Promise<SuccessfulPing> {
   const pings: PingResult[] = [];
   // Ping sequentially, so that no other engine is contacted once the preferred one responds.
   for (const location of await listEngineLocations(process.env)) {
-    const one = await ping(location);
-    if (isSuccessfulPing(one) && !isTooOld(one.apiVersion)) return one;
+    const one = await pingDockerEngine(location);
+    if (isSuccessfulPing(one) && !isApiVersionTooOld(one.apiVersion)) return one;
     pings.push(one);
   }
   const responded = pings.filter(isSuccessfulPing);
@@ -123,8 +123,8 @@ async function openEngine(
  * @param oldest - the engine's minimum API version, which older engines do not report
  */
 export function chooseApiVersion({ newest, oldest }: { newest: string; oldest?: string }): string {
-  const known = isOlder(newest, API_VERSION_MAX) ? newest : API_VERSION_MAX;
-  return oldest !== undefined && isOlder(known, oldest) ? oldest : known;
+  const known = isOlderVersion(newest, API_VERSION_MAX) ? newest : API_VERSION_MAX;
+  return oldest !== undefined && isOlderVersion(known, oldest) ? oldest : known;
 }
 
 /** Returns the socket path that containers can mount to reach the engine. */

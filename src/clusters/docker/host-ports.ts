@@ -1,6 +1,6 @@
 import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
-import { claimPorts, portsFrom, requireFree } from '../local/ports.ts';
+import { claimPorts, listConsecutivePorts, requireFreePorts } from '../local/ports.ts';
 
 /** One port on 127.0.0.1 per node, forwarded to the node's client port. */
 export interface HostPorts extends AsyncDisposable {
@@ -18,14 +18,15 @@ export async function claimHostPorts(
   basePort: number | undefined,
 ): Promise<HostPorts> {
   const claimed = basePort === undefined ? await claimPorts(nodes.length) : undefined;
-  const ports = claimed?.ports ?? portsFrom(basePort ?? 0, nodes.length).slice(0, nodes.length);
+  const ports =
+    claimed?.ports ?? listConsecutivePorts(basePort ?? 0, nodes.length).slice(0, nodes.length);
   const layout = nodes.map((node, i) => {
     const port = defined(ports[i], 'each node has a port');
     return { node, clientPort: port, peerPort: port };
   });
   // Only the client ports of the local cluster layout are used.
   const dialerPort = defined(ports[0], 'a cluster has at least one node');
-  if (claimed === undefined) await requireFree({ nodes: layout, links: [], dialerPort });
+  if (claimed === undefined) await requireFreePorts({ nodes: layout, links: [], dialerPort });
   const byNode = new Map(layout.map(({ node, clientPort }) => [node, clientPort]));
   return {
     of: (node) => defined(byNode.get(node), `unknown node ${node}`),

@@ -20,7 +20,7 @@ export function proxyPort(pod: number): number {
 }
 
 /** The destination ports of all connections that a pod opens to another pod. */
-const PORTS = `${PEER_PORT},${CLIENT_PORT},${PROBE_PORT}`;
+const INTER_POD_PORTS = `${PEER_PORT},${CLIENT_PORT},${PROBE_PORT}`;
 
 /**
  * Returns a pod's initial `iptables-restore --noflush` input. The rules redirect connections to
@@ -36,8 +36,11 @@ export function initialRules(node: NodeId, pods: readonly PodAddress[]): string 
             `-m owner ! --uid-owner ${AGENT_UID} -j REDIRECT --to-ports ${proxyPort(i)}`,
         ],
   );
-  const counters = others.flatMap((pod) => [requestChain(pod.node), replyChain(pod.node)]);
-  return lines(
+  const counters = others.flatMap((pod) => [
+    inboundChainName(pod.node),
+    outboundChainName(pod.node),
+  ]);
+  return joinLines(
     '*nat',
     ':OUTPUT ACCEPT [0:0]',
     ...redirects,
@@ -72,20 +75,24 @@ export function packetFilterRules(
       const lose = (loss: number): string => `-m statistic --mode random --probability ${loss}`;
       return [
         ...(inward?.isCut === true
-          ? [`${from} -p tcp -m multiport --dports ${PORTS} -j DROP`]
+          ? [`${from} -p tcp -m multiport --dports ${INTER_POD_PORTS} -j DROP`]
           : []),
         ...(outward?.isCut === true
-          ? [`${from} -p tcp -m multiport --sports ${PORTS} -j DROP`]
+          ? [`${from} -p tcp -m multiport --sports ${INTER_POD_PORTS} -j DROP`]
           : []),
         ...(inward !== undefined && inward.loss > 0
-          ? [`${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${requestChain(other)}`]
+          ? [
+              `${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${inboundChainName(other)}`,
+            ]
           : []),
         ...(outward !== undefined && outward.loss > 0
-          ? [`${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${replyChain(other)}`]
+          ? [
+              `${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${outboundChainName(other)}`,
+            ]
           : []),
       ];
     });
-  return lines('*filter', ':GONG - [0:0]', ...rules, 'COMMIT');
+  return joinLines('*filter', ':GONG - [0:0]', ...rules, 'COMMIT');
 }
 
 /**
@@ -93,22 +100,26 @@ export function packetFilterRules(
  *
  * @param end - the end of the link whose pod produced the output
  */
-export function lostPackets(saved: string, { from, to }: Link, end: 'to' | 'from'): number {
-  const chain = end === 'to' ? requestChain(from) : replyChain(to);
+export function parseDroppedPacketCount(
+  saved: string,
+  { from, to }: Link,
+  end: 'to' | 'from',
+): number {
+  const chain = end === 'to' ? inboundChainName(from) : outboundChainName(to);
   const match = new RegExp(`^\\[(\\d+):\\d+\\] -A ${chain} -j DROP$`, 'm').exec(saved);
   return Number(match?.[1] ?? 0);
 }
 
 /** The chain that counts drops on connections that `other` opened to this node. */
-function requestChain(other: NodeId): string {
+function inboundChainName(other: NodeId): string {
   return `GONG-${other}-DIALS`;
 }
 
 /** The chain that counts drops on connections that this node opened to `other`. */
-function replyChain(other: NodeId): string {
+function outboundChainName(other: NodeId): string {
   return `GONG-${other}-ANSWERS`;
 }
 
-function lines(...all: readonly string[]): string {
+function joinLines(...all: readonly string[]): string {
   return all.map((line) => `${line}\n`).join('');
 }

@@ -16,10 +16,10 @@ import { connectEngine, type Engine } from './engine.ts';
 import { claimHostPorts, type HostPorts } from './host-ports.ts';
 import { ensureImage, type Image } from './images/index.ts';
 import { createRunLabels } from './labels.ts';
-import { LINKS_FEATURE } from './links-feature.ts';
+import { NETWORK_FAULTS_FEATURE } from './links-feature.ts';
 import { LOOPBACK } from './loopback.ts';
 import { createNetwork, type PodNetwork } from './network.ts';
-import type { OpenFeature, PodFeature, PodContext } from './pod-feature.ts';
+import type { ActivePodFeature, PodFeature, PodContext } from './pod-feature.ts';
 import { CLIENT_PORT, createPod, DATA_DIR, PEER_PORT } from './pod.ts';
 import { Pods } from './pods.ts';
 import { resolveNodeUrls } from './node-urls.ts';
@@ -53,15 +53,15 @@ export interface DockerClusterOptions {
 }
 
 /** All pod features, in the order in which they are opened. */
-const FEATURES: readonly PodFeature[] = [
-  LINKS_FEATURE,
+const ALL_POD_FEATURES: readonly PodFeature[] = [
+  NETWORK_FAULTS_FEATURE,
   DISKS_FEATURE,
   CLOCK_FEATURE,
   RESOURCE_FEATURE,
 ];
 
 /** Another process may take a free port before the engine binds it, so the launch is retried. */
-const ATTEMPTS_MAX = 3;
+const LAUNCH_ATTEMPTS_MAX = 3;
 
 /**
  * Starts a cluster with one pod per node. Resolves when all node processes run, which may be before
@@ -85,15 +85,18 @@ export async function launchDockerCluster(options: DockerClusterOptions): Promis
   await options.onImages?.(images);
   for (let attempt = 1; ; attempt++) {
     try {
-      return await launch(engine, options);
+      return await attemptClusterLaunch(engine, options);
     } catch (error) {
       const isLostRace = options.basePort === undefined && isPortTaken(error);
-      if (!isLostRace || attempt === ATTEMPTS_MAX) throw wrapEngineError(error);
+      if (!isLostRace || attempt === LAUNCH_ATTEMPTS_MAX) throw wrapEngineError(error);
     }
   }
 }
 
-async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cluster> {
+async function attemptClusterLaunch(
+  engine: Engine,
+  options: DockerClusterOptions,
+): Promise<Cluster> {
   const { clusterId, signal, uses, archiveDir, reportProgress: onProgress } = options;
   const nodes = Array.from({ length: options.nodes + (options.spares ?? 0) }, (_, i) =>
     nodeId(`n${i + 1}`),
@@ -115,8 +118,8 @@ async function launch(engine: Engine, options: DockerClusterOptions): Promise<Cl
     volumeOf: (node) => `${clusterId}-${node}`,
     image: async (name) => (await ensureImage(engine, name, { onProgress })).id,
   };
-  const features: OpenFeature[] = [];
-  for (const feature of FEATURES) {
+  const features: ActivePodFeature[] = [];
+  for (const feature of ALL_POD_FEATURES) {
     if (!feature.capabilities.some((one) => uses.has(one))) continue;
     features.push(opening.use(await feature.open(context)));
   }
@@ -154,7 +157,7 @@ interface LaunchContext {
   readonly network: PodNetwork;
   readonly ports: HostPorts;
   readonly pods: Pods;
-  readonly features: readonly OpenFeature[];
+  readonly features: readonly ActivePodFeature[];
 }
 
 async function createPods(start: LaunchContext): Promise<void> {

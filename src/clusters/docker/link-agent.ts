@@ -12,16 +12,16 @@ import {
   type AgentResult,
   type AgentResponseMessage,
   PROBE_PORT,
-  type ReachRequest,
+  type ReachabilityRequest,
   type AgentRequestMessage,
 } from './agent-protocol.ts';
 
 /** Timeout for one connection attempt. The kernel would retransmit only after a second. */
-const ATTEMPT_MS = 250;
+const CONNECT_TIMEOUT_MS = 250;
 
 const links = new LinkTable();
 
-function send(message: AgentResponseMessage): void {
+function sendToHarness(message: AgentResponseMessage): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);
 }
 
@@ -31,18 +31,21 @@ async function handleRequest({ id, request }: AgentRequestMessage): Promise<void
       request.type === 'reach'
         ? await findReachableHosts(request)
         : await links.handleRequest(request);
-    send({ id, result });
+    sendToHarness({ id, result });
   } catch (error) {
-    send({ id, failure: errorMessage(error) });
+    sendToHarness({ id, failure: errorMessage(error) });
   }
 }
 
-async function findReachableHosts({ hosts, limitMs }: ReachRequest): Promise<readonly string[]> {
+async function findReachableHosts({
+  hosts,
+  limitMs,
+}: ReachabilityRequest): Promise<readonly string[]> {
   const deadline = performance.now() + limitMs;
   const reached = await Promise.all(
     hosts.map(async (host) => {
       for (let leftMs = limitMs; leftMs > 0; leftMs = deadline - performance.now()) {
-        if (await canConnect(host, Math.min(leftMs, ATTEMPT_MS))) return true;
+        if (await canConnect(host, Math.min(leftMs, CONNECT_TIMEOUT_MS))) return true;
       }
       return false;
     }),
@@ -79,4 +82,4 @@ input.on('line', (line) => {
   void handleRequest(JSON.parse(line) as AgentRequestMessage);
 });
 input.on('close', () => process.exit(0));
-send({ id: 0, result: null });
+sendToHarness({ id: 0, result: null });

@@ -8,7 +8,7 @@ import { PodLinks } from './pod-links.ts';
 import type { Pods } from './pods.ts';
 
 /** Network faults between pods. Without this feature, nodes connect to each other directly. */
-export const LINKS_FEATURE: PodFeature = {
+export const NETWORK_FAULTS_FEATURE: PodFeature = {
   capabilities: ['links', 'loss', 'bandwidth'],
   async open(context) {
     const program = await bundleAgent();
@@ -36,7 +36,7 @@ async function startAgents(
 }
 
 /** Trial rules that use every iptables feature that pods need from the kernel. */
-const TRIAL_RULES = [
+const IPTABLES_TEST_RULES = [
   '*nat',
   '-A OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
   '-D OUTPUT -p tcp --dport 1 -m owner ! --uid-owner 1 -j REDIRECT --to-ports 1',
@@ -60,7 +60,9 @@ async function findIptables(pods: Pods): Promise<string> {
   const failures: string[] = [];
   for (const program of ['xtables-nft-multi', 'xtables-legacy-multi']) {
     try {
-      await shell.run(`${program} iptables-restore --noflush <<'RULES'\n${TRIAL_RULES}RULES`);
+      await shell.run(
+        `${program} iptables-restore --noflush <<'RULES'\n${IPTABLES_TEST_RULES}RULES`,
+      );
       return program;
     } catch (error) {
       failures.push(`${program}: ${errorMessage(error)}`);

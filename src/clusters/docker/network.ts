@@ -3,7 +3,13 @@ import type Dockerode from 'dockerode';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { Engine } from './engine.ts';
-import { addressIn, formatSubnet, freeSubnets, parseSubnet, readHostRoutes } from './subnets.ts';
+import {
+  subnetAddressAt,
+  formatSubnet,
+  freeSubnets,
+  parseSubnet,
+  readHostRoutes,
+} from './subnets.ts';
 
 export interface PodNetwork {
   readonly name: string;
@@ -17,7 +23,7 @@ const GUEST_HOST_NUMBER = 2;
 /** Lower addresses are for the gateway and a guest container. Pod nN gets host number 10 + N. */
 const FIRST_POD_HOST_NUMBER = 11;
 /** The engine may reject subnets that look free from here, but not this many by chance. */
-const ATTEMPTS_MAX = 16;
+const SUBNET_ATTEMPTS_MAX = 16;
 
 /**
  * Creates a network whose subnet overlaps no other Docker network and no host route.
@@ -30,20 +36,20 @@ export async function createNetwork(
 ): Promise<PodNetwork> {
   const taken = [...(await readHostRoutes()), ...(await listDockerSubnets(docker))];
   let lastError: unknown = new Error('all subnets of 198.18.0.0/15 are in use');
-  for (const subnet of freeSubnets(taken, randomInt(2 ** 16)).slice(0, ATTEMPTS_MAX)) {
+  for (const subnet of freeSubnets(taken, randomInt(2 ** 16)).slice(0, SUBNET_ATTEMPTS_MAX)) {
     try {
       const network = await docker.createNetwork({
         Name: name,
         CheckDuplicate: true,
         Driver: 'bridge',
-        IPAM: { Config: [{ Subnet: formatSubnet(subnet), Gateway: addressIn(subnet, 1) }] },
+        IPAM: { Config: [{ Subnet: formatSubnet(subnet), Gateway: subnetAddressAt(subnet, 1) }] },
         Labels: labels,
       });
       return {
         name,
-        addressOf: (pod) => addressIn(subnet, FIRST_POD_HOST_NUMBER + pod),
+        addressOf: (pod) => subnetAddressAt(subnet, FIRST_POD_HOST_NUMBER + pod),
         join: async (Container) => {
-          const IPAMConfig = { IPv4Address: addressIn(subnet, GUEST_HOST_NUMBER) };
+          const IPAMConfig = { IPv4Address: subnetAddressAt(subnet, GUEST_HOST_NUMBER) };
           await network.connect({ Container, EndpointConfig: { IPAMConfig } });
           return { [Symbol.asyncDispose]: () => network.disconnect({ Container, Force: true }) };
         },

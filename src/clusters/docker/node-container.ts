@@ -5,12 +5,12 @@ import type { NodeId } from '../../contracts/names.ts';
 import { assert } from '../../lib/assert.ts';
 import { lastLines, logSize } from '../../lib/log-tail.ts';
 import { withTimeLimit } from '../local/time-limit.ts';
-import { ATTACH_STDIO } from './container-shell.ts';
+import { ATTACH_STDIO_OPTIONS } from './container-shell.ts';
 
 /** Time limit for a container to exit after SIGKILL, generous enough for a busy machine. */
-const KILL_LIMIT_MS = 60_000;
+const KILL_TIMEOUT_MS = 60_000;
 /** Time limit for the engine to deliver the remaining output of an exited node. */
-const LOG_LIMIT_MS = 2_000;
+const LOG_DRAIN_TIMEOUT_MS = 2_000;
 
 export interface NodeExit {
   readonly node: NodeId;
@@ -23,7 +23,7 @@ export interface NodeExit {
 }
 
 /** One incarnation of the node's process, from start to exit. */
-interface Incarnation {
+interface ProcessIncarnation {
   readonly pid: number;
   /** Resolves on exit, to true if the process is known to have exited without SIGKILL. */
   readonly exit: Promise<boolean>;
@@ -48,7 +48,7 @@ export interface NodeContainerOptions {
  */
 export class NodeContainer {
   readonly #options: NodeContainerOptions;
-  #incarnation: Incarnation | undefined;
+  #incarnation: ProcessIncarnation | undefined;
 
   constructor(options: NodeContainerOptions) {
     this.#options = options;
@@ -68,7 +68,7 @@ export class NodeContainer {
     await container.start();
     const { State } = await container.inspect();
     const exited = Promise.withResolvers<boolean>();
-    const incarnation: Incarnation = {
+    const incarnation: ProcessIncarnation = {
       pid: State.Pid,
       exit: exited.promise,
       requested: 'nothing',
@@ -91,7 +91,7 @@ export class NodeContainer {
     const ended: Promise<{ readonly StatusCode: number }> = container.wait();
     void ended.then(
       async ({ StatusCode }) => {
-        await withTimeLimit(log.ended, LOG_LIMIT_MS, 'the log stream did not close').catch(
+        await withTimeLimit(log.ended, LOG_DRAIN_TIMEOUT_MS, 'the log stream did not close').catch(
           () => {},
         );
         end(StatusCode);
@@ -103,7 +103,7 @@ export class NodeContainer {
 
   /** Sends SIGKILL, even to a paused node, and resolves when the process has exited. */
   async kill(): Promise<void> {
-    await this.#terminate('kill', 'SIGKILL', KILL_LIMIT_MS);
+    await this.#terminate('kill', 'SIGKILL', KILL_TIMEOUT_MS);
   }
 
   /**
@@ -122,7 +122,7 @@ export class NodeContainer {
         // The node ignored SIGTERM, or the engine has not reported its exit yet.
       }
     }
-    await this.#terminate('stop', 'SIGKILL', KILL_LIMIT_MS);
+    await this.#terminate('stop', 'SIGKILL', KILL_TIMEOUT_MS);
     return incarnation.exit;
   }
 
@@ -157,7 +157,7 @@ export class NodeContainer {
       await container.kill({ signal });
     } catch (error) {
       // The process exited before the signal arrived, so the exit is unexpected.
-      if (!isNotRunning(error)) throw error;
+      if (!isNotRunningError(error)) throw error;
       incarnation.requested = requestedBefore;
     }
     await withTimeLimit(incarnation.exit, limitMs, `${node} did not exit after ${signal}`);
@@ -166,7 +166,7 @@ export class NodeContainer {
   /** Call this before the start, so that no output is lost. `ended` resolves at end of output. */
   async #openLog(): Promise<{ readonly ended: Promise<void> }> {
     const { docker, container, logFile } = this.#options;
-    const stream = await container.attach({ ...ATTACH_STDIO });
+    const stream = await container.attach({ ...ATTACH_STDIO_OPTIONS });
     const file = createWriteStream(logFile, { flags: 'a' });
     // A log write error must not stop the node. The run's other files will report a full disk.
     file.on('error', () => {});
@@ -179,10 +179,10 @@ export class NodeContainer {
 
 /** The engine reports death by a signal as exit code 128 plus the signal number. */
 function signalFromExitCode(code: number): string | null {
-  return SIGNALS.get(code - 128) ?? null;
+  return SIGNAL_NAMES_BY_NUMBER.get(code - 128) ?? null;
 }
 
-const SIGNALS: ReadonlyMap<number, string> = new Map([
+const SIGNAL_NAMES_BY_NUMBER: ReadonlyMap<number, string> = new Map([
   [2, 'SIGINT'],
   [4, 'SIGILL'],
   [6, 'SIGABRT'],
@@ -193,7 +193,7 @@ const SIGNALS: ReadonlyMap<number, string> = new Map([
   [15, 'SIGTERM'],
 ]);
 
-function isNotRunning(error: unknown): boolean {
+function isNotRunningError(error: unknown): boolean {
   return error instanceof Error && 'statusCode' in error && error.statusCode === 409;
 }
 

@@ -9,9 +9,9 @@ import type { Pods } from './pods.ts';
 import { subnetsOverlap, parseSubnet } from './subnets.ts';
 
 /** A local network responds in under a millisecond or not at all. */
-const RESPONSE_MS_MAX = 500;
+const REACHABILITY_TIMEOUT_MS = 500;
 /** The timeout when there is no fallback route. It allows for a busy machine. */
-const NO_FALLBACK_MS_MAX = 30_000;
+const ONLY_ROUTE_TIMEOUT_MS = 30_000;
 
 /**
  * Returns each node's client URL, preferring the pod's own address. There, a stopped node refuses
@@ -27,7 +27,7 @@ export async function resolveNodeUrls(
   inside?: EnclosingContainer,
 ): Promise<ReadonlyMap<NodeId, string>> {
   const addresses = pods.nodes.map((node) => pods.pod(node).address);
-  const limitMs = inside === undefined ? RESPONSE_MS_MAX : NO_FALLBACK_MS_MAX;
+  const limitMs = inside === undefined ? REACHABILITY_TIMEOUT_MS : ONLY_ROUTE_TIMEOUT_MS;
   const isDirectlyReachable =
     addresses.every(isOnLocalSubnet) &&
     (await Promise.all(addresses.map((address) => isReachable(address, limitMs)))).every(Boolean);

@@ -12,7 +12,7 @@ export interface ObservedFaultOptions {
 }
 
 /** Runs faults whose affected nodes are probed before, during and after the fault. */
-export class ObservedFaults {
+export class ProbedFaultRunner {
   readonly #pods: Pods;
   readonly #activeFaults = new Set<AsyncDisposable>();
 

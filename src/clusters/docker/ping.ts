@@ -19,7 +19,7 @@ export interface PingResult {
  * A ping takes under 300 ms even with ten processes per core, but a whole machine can stall for
  * seconds, and a running engine must not be reported as missing.
  */
-const PING_MS_MAX = 10_000;
+const PING_TIMEOUT_MS = 10_000;
 
 /** Connection options that both `node:http` and Dockerode accept. */
 export interface EngineConnectionOptions {
@@ -44,7 +44,7 @@ export function connectionOptions(location: EngineLocation): EngineConnectionOpt
 }
 
 /** Requests `/_ping`, the only Docker endpoint that needs no API version. */
-export async function ping(location: EngineLocation): Promise<PingResult> {
+export async function pingDockerEngine(location: EngineLocation): Promise<PingResult> {
   const { promise, resolve } = Promise.withResolvers<PingResult>();
   const { protocol, ...connection } = connectionOptions(location);
   let isListening = false;
@@ -59,7 +59,10 @@ export async function ping(location: EngineLocation): Promise<PingResult> {
   });
   pingRequest.on('socket', (socket) => socket.on('connect', () => (isListening = true)));
   pingRequest.on('error', (error: NodeJS.ErrnoException) => fail(error.code ?? error.message));
-  const timer = setTimeout(() => fail(`no response within ${PING_MS_MAX / 1_000} s`), PING_MS_MAX);
+  const timer = setTimeout(
+    () => fail(`no response within ${PING_TIMEOUT_MS / 1_000} s`),
+    PING_TIMEOUT_MS,
+  );
   pingRequest.end();
   try {
     return await promise;

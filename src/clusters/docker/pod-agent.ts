@@ -10,13 +10,13 @@ import {
   type AgentResponseMessage,
   type AgentRequestMessage,
 } from './agent-protocol.ts';
-import { ATTACH_STDIO, OPEN_STDIN } from './container-shell.ts';
-import { bundle } from './images/bundle.ts';
+import { ATTACH_STDIO_OPTIONS, OPEN_STDIN_OPTIONS } from './container-shell.ts';
+import { bundleProgram } from './images/bundle.ts';
 import type { PodContext } from './pod-feature.ts';
 import type { Pod } from './pods.ts';
 
 /** The timeouts allow for a busy machine. */
-const READY_LIMIT_MS = 60_000;
+const AGENT_START_TIMEOUT_MS = 60_000;
 const RESPONSE_LIMIT_MS = 60_000;
 
 /** The harness's client for the agent in a pod. */
@@ -35,7 +35,7 @@ export class PodAgent {
     stream.on('error', end);
     stream.on('end', end);
     stream.on('close', end);
-    createInterface({ input: output }).on('line', (line) => this.#receive(line));
+    createInterface({ input: output }).on('line', (line) => this.#handleAgentMessage(line));
   }
 
   /** Starts the agent in the pod's network namespace and resolves when it is ready. */
@@ -48,7 +48,7 @@ export class PodAgent {
       Cmd: ['node', '--input-type=module', '--eval', program, '--', pod.address],
       User: String(AGENT_UID),
       Labels: context.labels,
-      ...OPEN_STDIN,
+      ...OPEN_STDIN_OPTIONS,
       HostConfig: {
         NetworkMode: `container:${pod.pauseContainerId}`,
         CapDrop: ['ALL'],
@@ -56,7 +56,7 @@ export class PodAgent {
         LogConfig: { Type: 'none', Config: {} },
       },
     });
-    const stream = await container.attach({ ...ATTACH_STDIO });
+    const stream = await container.attach({ ...ATTACH_STDIO_OPTIONS });
     const [output, errors] = [new PassThrough(), new PassThrough()];
     docker.modem.demuxStream(stream, output, errors);
     let stderr = '';
@@ -67,7 +67,7 @@ export class PodAgent {
     await container.start();
     try {
       const what = `the network agent of ${pod.node} did not become ready`;
-      await withTimeLimit(ready.promise, READY_LIMIT_MS, what);
+      await withTimeLimit(ready.promise, AGENT_START_TIMEOUT_MS, what);
     } catch (cause) {
       const why = errorMessage(cause);
       throw new Error(stderr === '' ? why : `${why}: ${stderr.trim()}`, { cause });
@@ -92,7 +92,7 @@ export class PodAgent {
     }
   }
 
-  #receive(line: string): void {
+  #handleAgentMessage(line: string): void {
     // The agent is the same version of Gong, so its messages need no validation.
     const message = JSON.parse(line) as AgentResponseMessage;
     const waiting = this.#waiting.get(message.id);
@@ -103,5 +103,5 @@ export class PodAgent {
 
 /** Bundles the agent into one script, so that its image needs only Node. */
 export function bundleAgent(): Promise<string> {
-  return bundle(new URL('./link-agent.ts', import.meta.url));
+  return bundleProgram(new URL('./link-agent.ts', import.meta.url));
 }

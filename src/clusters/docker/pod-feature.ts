@@ -17,7 +17,7 @@ import type { Pods } from './pods.ts';
 
 export interface PodFeature {
   readonly capabilities: readonly Capability[];
-  open(context: PodContext): Promise<OpenFeature>;
+  open(context: PodContext): Promise<ActivePodFeature>;
 }
 
 /** The cluster information that is available before the pods are created. */
@@ -34,7 +34,7 @@ export interface PodContext {
   image(name: string): Promise<string>;
 }
 
-export interface OpenFeature extends AsyncDisposable {
+export interface ActivePodFeature extends AsyncDisposable {
   /** Directories that are shared between a pod's shell and its node. */
   readonly shared?: readonly string[];
   /** Modifies the creation options of a node's container. It may first create volumes to mount. */

@@ -6,7 +6,7 @@ import type { AgentRequest } from './agent-protocol.ts';
 import type { PodAgent } from './pod-agent.ts';
 import {
   initialRules,
-  lostPackets,
+  parseDroppedPacketCount,
   type PodAddress,
   proxyPort,
   packetFilterRules,
@@ -15,7 +15,7 @@ import { PEER_PORT } from './pod.ts';
 import type { Pods } from './pods.ts';
 
 /** A local pod responds in under a millisecond, so no response in this time means it is cut off. */
-const SILENCE_MS = 25;
+const CUT_PROBE_TIMEOUT_MS = 25;
 /** Time limit for a healed link to accept connections on a busy machine. */
 const HEAL_LIMIT_MS = 10_000;
 
@@ -63,7 +63,7 @@ export class PodLinks {
   static async open(options: PodLinksOptions): Promise<PodLinks> {
     const links = new PodLinks(options);
     await links.#forEachNode(async (node) => {
-      await links.#agent(node).request({
+      await links.#getAgent(node).request({
         type: 'open',
         links: links.#addresses.flatMap(({ node: to, address }, i) =>
           to === node
@@ -79,38 +79,42 @@ export class PodLinks {
               ],
         ),
       });
-      await links.#restore(node, initialRules(node, links.#addresses));
+      await links.#applyIptablesRules(node, initialRules(node, links.#addresses));
     });
-    await links.#verifyOpen(links.#all());
+    await links.#verifyLinksReachable(links.#listAllLinks());
     return links;
   }
 
   readonly control: LinkControl = {
-    cut: (links) => this.#cut(this.#validate(links)),
-    slow: (links, delay) => this.#injectProxyFault(this.#validate(links), { type: 'slow', delay }),
+    cut: (links) => this.#cutLinks(this.#validateLinks(links)),
+    slow: (links, delay) =>
+      this.#injectProxyFault(this.#validateLinks(links), { type: 'slow', delay }),
     reset: async (links) => {
-      const counts = await this.#eachAgent(this.#validate(links), (own) => {
+      const counts = await this.#requestFromAgents(this.#validateLinks(links), (own) => {
         return { type: 'reset', links: own };
       });
       return counts.reduce((sum, count) => sum + count, 0);
     },
     resetEvery: (links, everyNs) => {
-      return this.#injectProxyFault(this.#validate(links), { type: 'reset-every', everyNs });
+      return this.#injectProxyFault(this.#validateLinks(links), { type: 'reset-every', everyNs });
     },
-    lose: (links, probability) => this.#lose(this.#validate(links), probability),
+    lose: (links, probability) => this.#injectPacketLoss(this.#validateLinks(links), probability),
     throttle: (links, bytesPerSecond) => {
-      return this.#injectProxyFault(this.#validate(links), { type: 'throttle', bytesPerSecond });
+      return this.#injectProxyFault(this.#validateLinks(links), {
+        type: 'throttle',
+        bytesPerSecond,
+      });
     },
     healAll: () => this.#healAll(),
-    traffic: (link) => this.#traffic(link),
+    traffic: (link) => this.#readLinkTraffic(link),
   };
 
-  async #cut(links: readonly Link[]): Promise<AsyncDisposable> {
+  async #cutLinks(links: readonly Link[]): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    const heal = this.#heal(() => this.#healPacketFault(fault));
+    const heal = this.#makeIdempotentHeal(() => this.#healPacketFault(fault));
     return injectOrHeal(heal, async () => {
       // Stop the agents first, so that packets already in the kernel still arrive.
-      await this.#eachAgent(links, (own) => ({ type: 'cut', fault, links: own }));
+      await this.#requestFromAgents(links, (own) => ({ type: 'cut', fault, links: own }));
       this.#packetFaults.set(fault, { type: 'cut', links });
       await this.#updatePacketFilters(links);
       await this.#verifyCut(links);
@@ -118,7 +122,7 @@ export class PodLinks {
   }
 
   /** Makes a heal idempotent. A cluster that is shutting down has no links left to heal. */
-  #heal(act: () => Promise<void>): () => Promise<void> {
+  #makeIdempotentHeal(act: () => Promise<void>): () => Promise<void> {
     let done: Promise<void> | undefined;
     return () => (done ??= this.#options.pods.isShuttingDown ? Promise.resolve() : act());
   }
@@ -128,14 +132,14 @@ export class PodLinks {
     const links = this.#packetFaults.get(fault)?.links ?? [];
     this.#packetFaults.delete(fault);
     await this.#updatePacketFilters(links);
-    await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal', fault }));
-    await this.#verifyOpen(links.filter((link) => !this.#isCut(link)));
+    await this.#forEachNode((node) => this.#getAgent(node).request({ type: 'heal', fault }));
+    await this.#verifyLinksReachable(links.filter((link) => !this.#isCut(link)));
   }
 
-  async #lose(links: readonly Link[], probability: number): Promise<AsyncDisposable> {
+  async #injectPacketLoss(links: readonly Link[], probability: number): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
     for (const link of links) this.#lossy.add(formatLink(link));
-    const heal = this.#heal(async () => {
+    const heal = this.#makeIdempotentHeal(async () => {
       this.#packetFaults.delete(fault);
       await this.#updatePacketFilters(links);
     });
@@ -145,26 +149,26 @@ export class PodLinks {
 
   async #injectProxyFault(links: readonly Link[], what: ProxyFault): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
-    const heal = this.#heal(async () => {
-      await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal', fault }));
+    const heal = this.#makeIdempotentHeal(async () => {
+      await this.#forEachNode((node) => this.#getAgent(node).request({ type: 'heal', fault }));
     });
     return injectOrHeal(heal, () =>
-      this.#eachAgent(links, (own) => ({ ...what, fault, links: own })),
+      this.#requestFromAgents(links, (own) => ({ ...what, fault, links: own })),
     );
   }
 
   async #healAll(): Promise<void> {
     const hadPacketFaults = this.#packetFaults.size > 0;
     this.#packetFaults.clear();
-    if (hadPacketFaults) await this.#updatePacketFilters(this.#all());
-    await this.#forEachNode((node) => this.#agent(node).request({ type: 'heal-all' }));
-    await this.#verifyOpen(this.#all());
+    if (hadPacketFaults) await this.#updatePacketFilters(this.#listAllLinks());
+    await this.#forEachNode((node) => this.#getAgent(node).request({ type: 'heal-all' }));
+    await this.#verifyLinksReachable(this.#listAllLinks());
   }
 
-  async #traffic(link: Link): Promise<LinkTraffic> {
-    const [{ from, to } = link] = this.#validate([link]);
+  async #readLinkTraffic(link: Link): Promise<LinkTraffic> {
+    const [{ from, to } = link] = this.#validateLinks([link]);
     const [traffic, lost] = await Promise.all([
-      this.#agent(from).request({ type: 'traffic', link: { from, to } }),
+      this.#getAgent(from).request({ type: 'traffic', link: { from, to } }),
       this.#lossy.has(formatLink(link)) ? this.#lostPackets(link) : 0,
     ]);
     return { ...traffic, lostPackets: lost };
@@ -174,7 +178,7 @@ export class PodLinks {
   async #lostPackets(link: Link): Promise<number> {
     const counted = await Promise.all(
       (['from', 'to'] as const).map(async (end) => {
-        return lostPackets(await this.#readRules(link[end]), link, end);
+        return parseDroppedPacketCount(await this.#readRules(link[end]), link, end);
       }),
     );
     return counted.reduce((sum, count) => sum + count, 0);
@@ -195,17 +199,17 @@ export class PodLinks {
   async #updatePacketFilters(links: readonly Link[]): Promise<void> {
     const touched = new Set(links.flatMap(({ from, to }) => [from, to]));
     // Read the state synchronously, so that a later update always has newer state.
-    const wires = this.#all().map((link) => {
-      return { ...link, isCut: this.#isCut(link), loss: this.#lossOf(link) };
+    const wires = this.#listAllLinks().map((link) => {
+      return { ...link, isCut: this.#isCut(link), loss: this.#packetLossProbability(link) };
     });
     await Promise.all(
       [...touched].map((node) =>
-        this.#restore(node, packetFilterRules(node, this.#addresses, wires)),
+        this.#applyIptablesRules(node, packetFilterRules(node, this.#addresses, wires)),
       ),
     );
   }
 
-  async #restore(node: NodeId, rules: string): Promise<void> {
+  async #applyIptablesRules(node: NodeId, rules: string): Promise<void> {
     const { pods, iptables } = this.#options;
     await pods
       .pod(node)
@@ -213,25 +217,25 @@ export class PodLinks {
   }
 
   async #verifyCut(links: readonly Link[]): Promise<void> {
-    const open = (await this.#reach(links, SILENCE_MS)).map(formatLink);
+    const open = (await this.#findReachableLinks(links, CUT_PROBE_TIMEOUT_MS)).map(formatLink);
     if (open.length > 0)
       throw new Error(`these links are still open after the cut: ${open.join(', ')}`);
   }
 
-  async #verifyOpen(links: readonly Link[]): Promise<void> {
-    const open = new Set((await this.#reach(links, HEAL_LIMIT_MS)).map(formatLink));
+  async #verifyLinksReachable(links: readonly Link[]): Promise<void> {
+    const open = new Set((await this.#findReachableLinks(links, HEAL_LIMIT_MS)).map(formatLink));
     const shut = links.map(formatLink).filter((name) => !open.has(name));
     if (shut.length > 0)
       throw new Error(`these links do not accept connections: ${shut.join(', ')}`);
   }
 
   /** Returns the links over which a test connection succeeds. */
-  async #reach(links: readonly Link[], limitMs: number): Promise<readonly Link[]> {
+  async #findReachableLinks(links: readonly Link[], limitMs: number): Promise<readonly Link[]> {
     const addressOf = (node: NodeId): string => this.#options.pods.pod(node).address;
     const reached = await Promise.all(
       [...Map.groupBy(links, ({ from }) => from)].map(async ([from, own]) => {
         const hosts = own.map(({ to }) => addressOf(to));
-        const responding = await this.#agent(from).request({ type: 'reach', hosts, limitMs });
+        const responding = await this.#getAgent(from).request({ type: 'reach', hosts, limitMs });
         return own.filter(({ to }) => responding.includes(addressOf(to)));
       }),
     );
@@ -239,27 +243,30 @@ export class PodLinks {
   }
 
   #isCut(link: Link): boolean {
-    return this.#faultsOn(link).some(({ type }) => type === 'cut');
+    return this.#packetFaultsOnLink(link).some(({ type }) => type === 'cut');
   }
 
-  #lossOf(link: Link): number {
-    const passed = this.#faultsOn(link).reduce(
+  #packetLossProbability(link: Link): number {
+    const passed = this.#packetFaultsOnLink(link).reduce(
       (share, fault) => (fault.type === 'lose' ? share * (1 - fault.probability) : share),
       1,
     );
     return 1 - passed;
   }
 
-  #faultsOn({ from, to }: Link): readonly PacketFault[] {
+  #packetFaultsOnLink({ from, to }: Link): readonly PacketFault[] {
     return [...this.#packetFaults.values()].filter(({ links }) =>
       links.some((link) => link.from === from && link.to === to),
     );
   }
 
-  #eachAgent<R extends AgentRequest>(links: readonly Link[], build: (own: readonly Link[]) => R) {
+  #requestFromAgents<R extends AgentRequest>(
+    links: readonly Link[],
+    build: (own: readonly Link[]) => R,
+  ) {
     return Promise.all(
       [...Map.groupBy(links, ({ from }) => from)].map(([from, own]) =>
-        this.#agent(from).request(build(own)),
+        this.#getAgent(from).request(build(own)),
       ),
     );
   }
@@ -268,18 +275,18 @@ export class PodLinks {
     await Promise.all(this.#addresses.map(({ node }) => act(node)));
   }
 
-  #agent(node: NodeId): PodAgent {
+  #getAgent(node: NodeId): PodAgent {
     return defined(this.#options.agents.get(node), `unknown node ${node}`);
   }
 
-  #all(): readonly Link[] {
+  #listAllLinks(): readonly Link[] {
     const { nodes } = this.#options.pods;
     return nodes.flatMap((from) =>
       nodes.filter((to) => to !== from).map((to): Link => ({ from, to })),
     );
   }
 
-  #validate(links: readonly Link[]): readonly Link[] {
+  #validateLinks(links: readonly Link[]): readonly Link[] {
     return links.map(({ from, to }) => {
       assert(from !== to, `a node has no link to itself: ${from}`);
       return { from: this.#options.pods.pod(from).node, to: this.#options.pods.pod(to).node };

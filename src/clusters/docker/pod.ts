@@ -2,7 +2,7 @@ import type Dockerode from 'dockerode';
 import type { NodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
 import type { Engine } from './engine.ts';
-import { ContainerShell, OPEN_STDIN } from './container-shell.ts';
+import { ContainerShell, OPEN_STDIN_OPTIONS } from './container-shell.ts';
 import { loopbackBinding, publishedPort } from './loopback.ts';
 import { NodeContainer, type NodeExit } from './node-container.ts';
 import type { Pod } from './pods.ts';
@@ -48,7 +48,7 @@ export async function createPod(setup: PodOptions): Promise<Pod> {
   await pauseContainer.start();
   if (setup.hostPort !== undefined) await publishedPort(pauseContainer, `${CLIENT_PORT}/tcp`);
   const container = await docker.createContainer(
-    await setup.adapt(nodeOptions(setup, pauseContainer.id)),
+    await setup.adapt(nodeContainerOptions(setup, pauseContainer.id)),
   );
   const { node, address, logFile, onExit } = setup;
   const process = new NodeContainer({ node, docker, container, logFile, onExit });
@@ -64,7 +64,7 @@ function pauseContainerOptions(setup: PodOptions): Dockerode.ContainerCreateOpti
     Entrypoint: [],
     Cmd: ['/bin/sh'],
     Labels: setup.labels,
-    ...OPEN_STDIN,
+    ...OPEN_STDIN_OPTIONS,
     ExposedPorts: { [port]: {} },
     HostConfig: {
       NetworkMode: setup.network,
@@ -81,7 +81,7 @@ function pauseContainerOptions(setup: PodOptions): Dockerode.ContainerCreateOpti
   };
 }
 
-function nodeOptions(
+function nodeContainerOptions(
   setup: PodOptions,
   pauseContainerId: string,
 ): Dockerode.ContainerCreateOptions {
@@ -93,7 +93,7 @@ function nodeOptions(
     Cmd: [command, ...args],
     Env: Object.entries(env).map(([name, value]) => `${name}=${value}`),
     Labels: setup.labels,
-    ...OPEN_STDIN,
+    ...OPEN_STDIN_OPTIONS,
     HostConfig: {
       NetworkMode: `container:${pauseContainerId}`,
       Mounts: [volumeMount(setup, setup.volume, DATA_DIR), ...sharedMounts(setup)],

@@ -40,11 +40,12 @@ export class Pods {
     this.nodes = nodes;
     this.processes = {
       pid: (node) => this.pod(node).process.pid,
-      kill: (node) => this.#enqueue(node, (one) => one.kill()),
-      stop: (node, graceNs) => this.#enqueue(node, (one) => one.stop(graceNs / MILLISECOND)),
-      start: (node) => this.#enqueue(node, (one) => one.start()),
-      pause: (node) => this.#enqueue(node, (one) => one.pause()),
-      resume: (node) => this.#enqueue(node, (one) => one.resume()),
+      kill: (node) => this.#enqueueNodeAction(node, (one) => one.kill()),
+      stop: (node, graceNs) =>
+        this.#enqueueNodeAction(node, (one) => one.stop(graceNs / MILLISECOND)),
+      start: (node) => this.#enqueueNodeAction(node, (one) => one.start()),
+      pause: (node) => this.#enqueueNodeAction(node, (one) => one.pause()),
+      resume: (node) => this.#enqueueNodeAction(node, (one) => one.resume()),
     };
   }
 
@@ -99,7 +100,7 @@ export class Pods {
     await Promise.all(this.created.map(({ process }) => process.stop(STOP_GRACE_MS)));
   }
 
-  #enqueue<T>(node: NodeId, action: (process: NodeContainer) => Promise<T>): Promise<T> {
+  #enqueueNodeAction<T>(node: NodeId, action: (process: NodeContainer) => Promise<T>): Promise<T> {
     return this.#queue.run(node, async () => {
       if (this.#isShuttingDown) throw new Error(`${node} is shutting down with its cluster`);
       return action(this.pod(node).process);

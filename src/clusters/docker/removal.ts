@@ -4,14 +4,14 @@ import type { Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
 /** Two runs may remove the same leftovers concurrently, and a loaded engine is slow. */
-const IN_USE_MS_MAX = 60_000;
+const IN_USE_RETRY_TIMEOUT_MS = 60_000;
 const RETRY_DELAY_MS = 200;
 
 /** Removes all containers, networks and volumes of a run. Tolerates concurrent removal. */
 export async function removeRun(engine: Engine, runId: string): Promise<void> {
-  const deadline = performance.now() + IN_USE_MS_MAX;
+  const deadline = performance.now() + IN_USE_RETRY_TIMEOUT_MS;
   for (;;) {
-    const inUse = await removeRound(engine, runId);
+    const inUse = await removeResourcesOnce(engine, runId);
     if (inUse === undefined) return;
     if (performance.now() > deadline) throw inUse;
     await sleep(RETRY_DELAY_MS);
@@ -19,15 +19,15 @@ export async function removeRun(engine: Engine, runId: string): Promise<void> {
 }
 
 /** Removes containers first, as they hold networks and volumes. Returns any in-use error. */
-async function removeRound({ docker }: Engine, runId: string): Promise<Error | undefined> {
+async function removeResourcesOnce({ docker }: Engine, runId: string): Promise<Error | undefined> {
   const filters = { label: [`${LABEL.run}=${runId}`] };
   const containers = await docker.listContainers({ all: true, filters });
-  const held = await removeEach(containers, ({ Id }) =>
+  const held = await removeEachResource(containers, ({ Id }) =>
     docker.getContainer(Id).remove({ force: true, v: true }),
   );
   if (held !== undefined) return held;
   const networks = await docker.listNetworks({ filters });
-  const joined = await removeEach(networks, async ({ Id }) => {
+  const joined = await removeEachResource(networks, async ({ Id }) => {
     const network = docker.getNetwork(Id);
     // If Gong ran in a container and was killed, that container is still connected.
     const { Containers: guests = {} } = await network.inspect();
@@ -38,12 +38,13 @@ async function removeRound({ docker }: Engine, runId: string): Promise<Error | u
   });
   const { Volumes: volumes } = await docker.listVolumes({ filters });
   return (
-    (await removeEach(volumes, ({ Name }) => docker.getVolume(Name).remove({ force: true }))) ??
-    joined
+    (await removeEachResource(volumes, ({ Name }) =>
+      docker.getVolume(Name).remove({ force: true }),
+    )) ?? joined
   );
 }
 
-async function removeEach<T>(
+async function removeEachResource<T>(
   all: readonly T[] | null,
   remove: (one: T) => Promise<unknown>,
 ): Promise<Error | undefined> {

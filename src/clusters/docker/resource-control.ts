@@ -9,13 +9,13 @@ import type { NodeId } from '../../contracts/names.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import type { PodFeature } from './pod-feature.ts';
 import type { Pods } from './pods.ts';
-import { ObservedFaults } from './observed-faults.ts';
+import { ProbedFaultRunner } from './observed-faults.ts';
 
 const CPU_PERIOD_US = 100_000;
 /** The smallest memory limit that Docker accepts. */
 const MEMORY_BYTES_MIN = 6 * 2 ** 20;
 /** A node may grow between the measurement and the new limit, so retry with a higher limit. */
-const MEMORY_TRIES_MAX = 10;
+const MEMORY_LIMIT_TRIES_MAX = 10;
 const MEMORY_STEP_BYTES = 2 ** 20;
 /** The limit is not lowered for a gain smaller than this. */
 const MEMORY_SLACK_BYTES = 2 ** 17;
@@ -34,7 +34,7 @@ export const RESOURCE_FEATURE: PodFeature = {
 };
 
 /** The resources that an active fault leaves to a node. */
-interface Limits {
+interface CpuAndMemoryLimits {
   readonly cores?: number;
   readonly memoryBytes?: number;
 }
@@ -42,24 +42,24 @@ interface Limits {
 class PodResources implements ResourceControl {
   readonly #pods: Pods;
   readonly #memoryTotalBytes: number;
-  readonly #faults: ObservedFaults;
+  readonly #faults: ProbedFaultRunner;
   /** The per-node limits of each active fault. */
-  readonly #limits = new Set<Map<NodeId, Limits>>();
+  readonly #limits = new Set<Map<NodeId, CpuAndMemoryLimits>>();
 
   constructor(pods: Pods, memoryTotalBytes: number) {
     this.#pods = pods;
     this.#memoryTotalBytes = memoryTotalBytes;
-    this.#faults = new ObservedFaults(pods);
+    this.#faults = new ProbedFaultRunner(pods);
   }
 
   limitCpu(nodes: readonly NodeId[], cores: number): Promise<ObservedFault> {
     const limits = new Map(nodes.map((node) => [node, { cores }]));
     const setAll = async (): Promise<void> => {
-      await awaitAllSettled(nodes.map((node) => this.#setCpu(node)));
+      await awaitAllSettled(nodes.map((node) => this.#applyCpuLimit(node)));
     };
     return this.#faults.inject({
       nodes,
-      probe: (node, moment) => this.#probe(node, moment, false),
+      probe: (node, moment) => this.#observeResources(node, moment, false),
       act: () => {
         this.#limits.add(limits);
         return setAll();
@@ -72,14 +72,14 @@ class PodResources implements ResourceControl {
   }
 
   limitMemory(nodes: readonly NodeId[], spareBytes: number): Promise<ObservedFault> {
-    const limits = new Map<NodeId, Limits>();
+    const limits = new Map<NodeId, CpuAndMemoryLimits>();
     const killed = new Set<NodeId>();
     const allowances = new DisposableStack();
     return this.#faults.inject({
       nodes,
       probe: async (node, moment) => {
-        if (moment === 'in-force') await this.#tighten(node, spareBytes, limits);
-        return this.#probe(node, moment, killed.has(node));
+        if (moment === 'in-force') await this.#tightenMemoryLimit(node, spareBytes, limits);
+        return this.#observeResources(node, moment, killed.has(node));
       },
       act: async () => {
         for (const node of nodes) {
@@ -91,13 +91,15 @@ class PodResources implements ResourceControl {
           allowances.use(this.#pods.allowExits(node, isCausedByFault));
         }
         this.#limits.add(limits);
-        await awaitAllSettled(nodes.map((node) => this.#constrain(node, spareBytes, limits)));
+        await awaitAllSettled(
+          nodes.map((node) => this.#limitMemoryNearUsage(node, spareBytes, limits)),
+        );
       },
       heal: async () => {
         this.#limits.delete(limits);
         await awaitAllSettled(
           nodes.map(async (node) => {
-            await this.#setMemory(node, this.#strictestLimit(node, 'memoryBytes'));
+            await this.#applyMemoryLimit(node, this.#strictestLimit(node, 'memoryBytes'));
             await this.#restartIfKilled(node, killed);
           }),
         );
@@ -110,41 +112,49 @@ class PodResources implements ResourceControl {
     return this.#faults.healAll();
   }
 
-  async #setCpu(node: NodeId): Promise<void> {
+  async #applyCpuLimit(node: NodeId): Promise<void> {
     const cores = this.#strictestLimit(node, 'cores');
     const CpuQuota = cores === undefined ? -1 : Math.round(cores * CPU_PERIOD_US);
     await this.#pods.pod(node).container.update({ CpuPeriod: CPU_PERIOD_US, CpuQuota });
   }
 
-  async #setMemory(node: NodeId, bytes: number = this.#memoryTotalBytes): Promise<void> {
+  async #applyMemoryLimit(node: NodeId, bytes: number = this.#memoryTotalBytes): Promise<void> {
     // `MemorySwap` is memory plus swap, so an equal value disables swap.
     await this.#pods.pod(node).container.update({ Memory: bytes, MemorySwap: bytes });
   }
 
   /** Returns the strictest active limit on a node. */
-  #strictestLimit(node: NodeId, what: keyof Limits): number | undefined {
+  #strictestLimit(node: NodeId, what: keyof CpuAndMemoryLimits): number | undefined {
     const all = [...this.#limits].flatMap((limits) => limits.get(node)?.[what] ?? []);
     return all.length === 0 ? undefined : Math.min(...all);
   }
 
   /** Lowers the limit again after the node has freed memory, for example by garbage collection. */
-  async #tighten(node: NodeId, spareBytes: number, limits: Map<NodeId, Limits>): Promise<void> {
-    const { leftBytes } = await this.#usage(node);
+  async #tightenMemoryLimit(
+    node: NodeId,
+    spareBytes: number,
+    limits: Map<NodeId, CpuAndMemoryLimits>,
+  ): Promise<void> {
+    const { leftBytes } = await this.#readResourceUsage(node);
     if (leftBytes === null || leftBytes <= spareBytes + MEMORY_SLACK_BYTES) return;
-    await this.#constrain(node, spareBytes, limits);
+    await this.#limitMemoryNearUsage(node, spareBytes, limits);
   }
 
-  async #constrain(node: NodeId, spareBytes: number, limits: Map<NodeId, Limits>): Promise<void> {
+  async #limitMemoryNearUsage(
+    node: NodeId,
+    spareBytes: number,
+    limits: Map<NodeId, CpuAndMemoryLimits>,
+  ): Promise<void> {
     for (let tries = 1; ; tries++) {
-      const { neededBytes } = await this.#usage(node);
+      const { neededBytes } = await this.#readResourceUsage(node);
       const wantedBytes = neededBytes + spareBytes + (tries - 1) * MEMORY_STEP_BYTES;
       limits.set(node, { memoryBytes: Math.max(MEMORY_BYTES_MIN, wantedBytes) });
       try {
-        await this.#setMemory(node, this.#strictestLimit(node, 'memoryBytes'));
+        await this.#applyMemoryLimit(node, this.#strictestLimit(node, 'memoryBytes'));
         return;
       } catch (error) {
         // The kernel could not reclaim enough memory for this limit.
-        if (tries === MEMORY_TRIES_MAX) throw error;
+        if (tries === MEMORY_LIMIT_TRIES_MAX) throw error;
       }
     }
   }
@@ -160,16 +170,16 @@ class PodResources implements ResourceControl {
     await processes.start(node);
   }
 
-  async #probe(
+  async #observeResources(
     node: NodeId,
     moment: ObservationMoment,
     isKilled: boolean,
   ): Promise<ResourceObservation> {
-    const { throttledNs, leftBytes } = await this.#usage(node);
+    const { throttledNs, leftBytes } = await this.#readResourceUsage(node);
     return { type: 'shortage', node, moment, throttledNs, memoryLeftBytes: leftBytes, isKilled };
   }
 
-  async #usage(node: NodeId) {
+  async #readResourceUsage(node: NodeId) {
     const stats = await this.#pods.pod(node).container.stats({ stream: false, 'one-shot': true });
     // A stopped container has no statistics. Field names differ between cgroup v1 and v2.
     const memory: Partial<Dockerode.MemoryStats> = stats.memory_stats;

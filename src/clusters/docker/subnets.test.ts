@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import {
-  addressIn,
+  subnetAddressAt,
   formatSubnet,
   freeSubnets,
   subnetsOverlap,
@@ -15,7 +15,7 @@ function subnet(text: string) {
 
 test('IPv4 subnets are parsed and formatted, and invalid ones are rejected', () => {
   expect(formatSubnet(subnet('172.17.3.4/16'))).toBe('172.17.0.0/16');
-  expect(addressIn(subnet('198.18.255.0/24'), 11)).toBe('198.18.255.11');
+  expect(subnetAddressAt(subnet('198.18.255.0/24'), 11)).toBe('198.18.255.11');
   for (const text of ['', 'fd00::/8', '10.0.0.0', '10.0.0.256/8', '10.0.0.0/33']) {
     expect(parseSubnet(text), text).toBeUndefined();
   }

@@ -9,10 +9,10 @@ export interface Subnet {
 }
 
 /** RFC 2544 reserves this range for benchmarks, so it conflicts with no real network. */
-const TEST_RANGE: Subnet = { first: 0xc6_12_00_00, prefix: 15 };
+const BENCHMARK_IP_RANGE: Subnet = { first: 0xc6_12_00_00, prefix: 15 };
 /** A /24 subnet has room for about 250 pods. */
-const PREFIX = 24;
-const SUBNET_COUNT = 2 ** (PREFIX - TEST_RANGE.prefix);
+const SUBNET_PREFIX_LENGTH = 24;
+const SUBNET_COUNT = 2 ** (SUBNET_PREFIX_LENGTH - BENCHMARK_IP_RANGE.prefix);
 
 /** Returns undefined unless the text is an IPv4 subnet in CIDR notation. */
 export function parseSubnet(text: string): Subnet | undefined {
@@ -24,11 +24,11 @@ export function parseSubnet(text: string): Subnet | undefined {
 }
 
 export function formatSubnet(subnet: Subnet): string {
-  return `${addressIn(subnet, 0)}/${subnet.prefix}`;
+  return `${subnetAddressAt(subnet, 0)}/${subnet.prefix}`;
 }
 
 /** Returns the subnet's address at `index`: 0 is the network address and 1 is the gateway. */
-export function addressIn({ first }: Subnet, index: number): string {
+export function subnetAddressAt({ first }: Subnet, index: number): string {
   const address = first + index;
   return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join('.');
 }
@@ -44,8 +44,9 @@ export function subnetsOverlap(one: Subnet, other: Subnet): boolean {
  */
 export function freeSubnets(taken: readonly Subnet[], start: number): readonly Subnet[] {
   return Array.from({ length: SUBNET_COUNT }, (_, i) => ({
-    first: TEST_RANGE.first + ((start + i) % SUBNET_COUNT) * 2 ** (32 - PREFIX),
-    prefix: PREFIX,
+    first:
+      BENCHMARK_IP_RANGE.first + ((start + i) % SUBNET_COUNT) * 2 ** (32 - SUBNET_PREFIX_LENGTH),
+    prefix: SUBNET_PREFIX_LENGTH,
   })).filter((subnet) => !taken.some((other) => subnetsOverlap(subnet, other)));
 }
 

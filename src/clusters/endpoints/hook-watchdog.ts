@@ -14,7 +14,7 @@ let isEnding = false;
 const backgroundGroups = new Set<number>();
 
 /** Resolves once the message is in the IPC channel. Never resolves if Gong has exited. */
-function send(message: WatchdogResponse): Promise<void> {
+function sendToHarness(message: WatchdogResponse): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   if (process.connected) {
     process.send?.(message, undefined, undefined, (error) => {
@@ -24,7 +24,9 @@ function send(message: WatchdogResponse): Promise<void> {
   return promise;
 }
 
-async function call(message: Extract<WatchdogRequest, { type: 'call' }>): Promise<void> {
+async function runRequestedScript(
+  message: Extract<WatchdogRequest, { type: 'call' }>,
+): Promise<void> {
   const { id, script, args, env } = message;
   const { limitMs, logFile } = options;
   const running = callScript({
@@ -33,13 +35,13 @@ async function call(message: Extract<WatchdogRequest, { type: 'call' }>): Promis
     env: { ...options.env, ...env },
     limitMs,
     logFile,
-    announce: (pid) => send({ type: 'called', id, pid }),
+    announce: (pid) => sendToHarness({ type: 'called', id, pid }),
   });
   current = running;
   const end = await running.ended;
   if (current === running) current = undefined;
   trackBackgroundGroup(running);
-  void send({ type: 'ended', id, end });
+  void sendToHarness({ type: 'ended', id, end });
 }
 
 function trackBackgroundGroup({ pid }: ScriptCall): void {
@@ -51,7 +53,7 @@ function killBackgroundGroups(): void {
 }
 
 /** Heals all scripts and exits. Called when Gong dies or this process gets a termination signal. */
-async function heal(): Promise<void> {
+async function healFaultsAndExit(): Promise<void> {
   if (isEnding) return;
   isEnding = true;
   try {
@@ -70,35 +72,35 @@ async function heal(): Promise<void> {
 }
 
 /** Exits without healing, because Gong has already healed all faults. */
-function release(): void {
+function exitWithoutHealing(): void {
   isEnding = true;
   killBackgroundGroups();
   process.exit(0);
 }
 
-process.on('disconnect', () => void heal());
+process.on('disconnect', () => void healFaultsAndExit());
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.on(signal, () => void heal());
+  process.on(signal, () => void healFaultsAndExit());
 }
 process.on('uncaughtException', (error) => {
   process.stderr.write(`${error.stack ?? error.message}\n`);
-  void heal();
+  void healFaultsAndExit();
 });
 process.on('message', (received) => {
   const message = received as WatchdogRequest;
   switch (message.type) {
     case 'call':
-      if (!isEnding) void call(message);
+      if (!isEnding) void runRequestedScript(message);
       break;
     case 'kill':
       current?.kill();
       break;
     case 'release':
-      release();
+      exitWithoutHealing();
       break;
     default:
       assertNever(message);
   }
 });
-if (process.connected) void send({ type: 'ready' });
-else void heal();
+if (process.connected) void sendToHarness({ type: 'ready' });
+else void healFaultsAndExit();

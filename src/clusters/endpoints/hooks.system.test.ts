@@ -9,7 +9,7 @@ import type { UnexpectedExit } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { endpointsCluster } from './endpoints-cluster.ts';
-import { Hooks, withHooks } from './hooks.ts';
+import { FaultScriptRunner, withHooks } from './hooks.ts';
 import { OUTPUT_BYTES_MAX } from './script-call.ts';
 
 // The timeout allows for a busy machine.
@@ -40,9 +40,9 @@ function createScript(body: string) {
 async function openHooks(
   { script, logFile }: ReturnType<typeof createScript>,
   { limitMs = 30_000, signal = new AbortController().signal } = {},
-): Promise<Hooks> {
+): Promise<FaultScriptRunner> {
   let nowNs = 0;
-  return Hooks.open({
+  return FaultScriptRunner.open({
     scripts: [script],
     cluster: CLUSTER,
     seed: '7',

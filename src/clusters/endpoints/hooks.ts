@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Clock } from '../../contracts/clock.ts';
-import type { Cluster, HookCall, HookControl, HookedFault } from '../../contracts/cluster.ts';
+import type { Cluster, HookCall, HookControl, ActiveScriptFault } from '../../contracts/cluster.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { extendCluster } from '../extend-cluster.ts';
@@ -36,7 +36,7 @@ export interface HooksOptions {
  * Scripts get `GONG_NODES` (n1,n2,…), `GONG_ENDPOINTS` (the nodes' URLs, in the same order) and
  * `GONG_SEED` (the run's seed) in their environment.
  */
-export class Hooks implements HookControl, AsyncDisposable {
+export class FaultScriptRunner implements HookControl, AsyncDisposable {
   readonly #options: HooksOptions;
   readonly #env: Readonly<Record<string, string>>;
   readonly #watchdog: WatchdogClient;
@@ -60,7 +60,7 @@ export class Hooks implements HookControl, AsyncDisposable {
   }
 
   /** Starts the watchdog. @throws UserError (`infrastructure`, GONG-E153) */
-  static async open(options: HooksOptions): Promise<Hooks> {
+  static async open(options: HooksOptions): Promise<FaultScriptRunner> {
     const { cluster, scripts, seed, limitNs, logFile } = options;
     const env = {
       GONG_NODES: cluster.nodes.join(','),
@@ -70,7 +70,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     const absolute = scripts.map((script) => path.resolve(script));
     const setup = { scripts: absolute, env, limitMs: limitNs / 1e6, logFile };
     try {
-      return new Hooks(options, env, await WatchdogClient.start(setup));
+      return new FaultScriptRunner(options, env, await WatchdogClient.start(setup));
     } catch (error) {
       throw watchdogLostError(error, logFile);
     }
@@ -86,14 +86,16 @@ export class Hooks implements HookControl, AsyncDisposable {
     return scripts.length === 0 ? undefined : `exec:${scripts.join(', ')}`;
   }
 
-  async start(script: string, seed: string): Promise<HookedFault> {
+  async start(script: string, seed: string): Promise<ActiveScriptFault> {
     const { signal } = this.#options;
     this.#isHealed = false;
     this.#activeScripts.add(script);
     let failure: UserError | undefined;
     const calls: HookCall[] = [];
     try {
-      const { call, end } = await this.#enqueue(() => this.#callAbortable(script, ['start', seed]));
+      const { call, end } = await this.#enqueue(() =>
+        this.#runAbortableScript(script, ['start', seed]),
+      );
       calls.push(call);
       // After an abort, a partly started fault is treated as active, so that it gets healed.
       if (end.code !== 0 && !signal.aborted) failure = this.#scriptError(script, call, end);
@@ -105,7 +107,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     return {
       calls,
       [Symbol.asyncDispose]: async () => {
-        healing ??= this.#heal(script, calls);
+        healing ??= this.#runHealScript(script, calls);
         await healing;
       },
     };
@@ -115,7 +117,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     const failures: unknown[] = [];
     for (const script of this.#options.scripts) {
       // A failing script must not prevent the other scripts from healing.
-      await this.#heal(script).catch((error: unknown) => failures.push(error));
+      await this.#runHealScript(script).catch((error: unknown) => failures.push(error));
     }
     if (failures.length > 0) throw failures[0];
     this.#isHealed = true;
@@ -140,7 +142,7 @@ export class Hooks implements HookControl, AsyncDisposable {
     }
   }
 
-  async #heal(script: string, calls: HookCall[] = []): Promise<void> {
+  async #runHealScript(script: string, calls: HookCall[] = []): Promise<void> {
     const { call, end } = await this.#enqueue(() => this.#callWithFallback(script, ['heal']));
     calls.push(call);
     if (end.code !== 0) throw this.#scriptError(script, call, end);
@@ -150,7 +152,7 @@ export class Hooks implements HookControl, AsyncDisposable {
   /** Heals after a failed `start`, and returns the error to report. */
   async #healAfterFailure(script: string, failure: UserError): Promise<UserError> {
     try {
-      await this.#heal(script);
+      await this.#runHealScript(script);
       return failure;
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
@@ -168,13 +170,13 @@ export class Hooks implements HookControl, AsyncDisposable {
 
   /** Runs a script through the watchdog. @throws WatchdogLostError */
   #callViaWatchdog(script: string, args: readonly string[]): Promise<CompletedCall> {
-    return this.#timed(args, () =>
+    return this.#timeScriptCall(args, () =>
       this.#watchdog.call({ script: path.resolve(script), args, env: this.#env }),
     );
   }
 
   /** Runs a script and kills it on abort. Outside the queue, this could kill another script. */
-  async #callAbortable(script: string, args: readonly string[]): Promise<CompletedCall> {
+  async #runAbortableScript(script: string, args: readonly string[]): Promise<CompletedCall> {
     const { signal } = this.#options;
     const kill = (): void => this.#watchdog.killCurrent();
     signal.addEventListener('abort', kill, { once: true });
@@ -197,7 +199,7 @@ export class Hooks implements HookControl, AsyncDisposable {
       }
     }
     const { limitNs, logFile } = this.#options;
-    return this.#timed(args, async () => {
+    return this.#timeScriptCall(args, async () => {
       const running = callScript({
         script: path.resolve(script),
         args,
@@ -212,7 +214,10 @@ export class Hooks implements HookControl, AsyncDisposable {
     });
   }
 
-  async #timed(args: readonly string[], act: () => Promise<ScriptResult>): Promise<CompletedCall> {
+  async #timeScriptCall(
+    args: readonly string[],
+    act: () => Promise<ScriptResult>,
+  ): Promise<CompletedCall> {
     const { clock } = this.#options;
     const startedNs = clock.now();
     const end = await act();
@@ -272,7 +277,7 @@ function watchdogLostError(cause: unknown, logFile: string): UserError {
 }
 
 /** The maximum number of characters of a script's last line to show in an error. */
-const LINE_MAX = 300;
+const ERROR_LINE_LENGTH_MAX = 300;
 
 /** Returns the last output line, without terminal escape sequences. */
 function lastLine(output: string): string | undefined {
@@ -282,14 +287,14 @@ function lastLine(output: string): string | undefined {
     .slice(-1);
   const shown = line.replace(/[\p{Cc}\s]+/gu, ' ').trim();
   if (shown === '') return undefined;
-  return shown.length > LINE_MAX ? `${shown.slice(0, LINE_MAX)}…` : shown;
+  return shown.length > ERROR_LINE_LENGTH_MAX ? `${shown.slice(0, ERROR_LINE_LENGTH_MAX)}…` : shown;
 }
 
 /**
  * Adds fault scripts to any cluster. Disposal heals before it stops the nodes. Gong cannot know
  * what a script does, so a node exit during a script's fault is attributed to that script.
  */
-export function withHooks(cluster: Cluster, hooks: Hooks): Cluster {
+export function withHooks(cluster: Cluster, hooks: FaultScriptRunner): Cluster {
   return extendCluster(cluster, {
     hooks,
     onUnexpectedExit: (listener) =>

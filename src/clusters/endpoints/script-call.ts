@@ -7,7 +7,7 @@ import { errorMessage } from '../../lib/text.ts';
 /** The maximum amount of a script's output that is recorded. */
 export const OUTPUT_BYTES_MAX: number = 64 * 1024;
 /** Output may still be in the pipe after the script has exited. */
-const DRAIN_MS = 200;
+const OUTPUT_DRAIN_TIMEOUT_MS = 200;
 /** Waits for a line on descriptor 3 and then execs the script. Exits if the descriptor closes. */
 const START_GATE_SCRIPT = 'read -r _ <&3 && exec "$0" "$@" 3<&-';
 
@@ -75,7 +75,7 @@ function spawnScript(request: ScriptRequest): ScriptCall {
   for (const stream of [stdout, stderr]) {
     stream?.on('data', (chunk: Buffer) => output.append(chunk));
   }
-  if (pid !== undefined) void announce(pid).then(() => openGate(child));
+  if (pid !== undefined) void announce(pid).then(() => signalScriptToStart(child));
   let isTimedOut = false;
   const timer = setTimeout(() => {
     isTimedOut = true;
@@ -94,7 +94,7 @@ function spawnScript(request: ScriptRequest): ScriptCall {
   return { pid, ended, kill: () => killGroup(pid) };
 }
 
-function openGate({ stdio }: ChildProcess): void {
+function signalScriptToStart({ stdio }: ChildProcess): void {
   const gate = stdio[3];
   assert(gate instanceof Writable, 'descriptor 3 is a pipe');
   gate.on('error', () => {}); // The shell was killed before the script started.
@@ -113,7 +113,7 @@ async function waitForExit(
   if (child.pid === undefined) return { code: null, signal: null, spawnError: await failed };
   const end = await promise;
   // `close` alone is not enough: it does not fire while a background process holds the pipes.
-  const drained = new Promise<void>((done) => setTimeout(done, DRAIN_MS));
+  const drained = new Promise<void>((done) => setTimeout(done, OUTPUT_DRAIN_TIMEOUT_MS));
   await Promise.race([closed, drained]);
   return end;
 }

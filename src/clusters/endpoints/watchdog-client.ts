@@ -5,9 +5,9 @@ import { assertNever } from '../../lib/assert.ts';
 import type { WatchdogResponse, WatchdogOptions, WatchdogRequest } from './hook-protocol.ts';
 import { killGroup, type ScriptResult } from './script-call.ts';
 
-const READY_LIMIT_MS = 20_000;
+const STARTUP_TIMEOUT_MS = 20_000;
 /** Killing the watchdog leaks the scripts' background processes, so it is a last resort. */
-const RELEASE_LIMIT_MS = 20_000;
+const WATCHDOG_EXIT_TIMEOUT_MS = 20_000;
 /** The watchdog enforces the script timeout. If it overruns by this much, it counts as hung. */
 const RESPONSE_GRACE_MS = 20_000;
 
@@ -46,9 +46,9 @@ export class WatchdogClient {
     }
     this.#child.on('message', (message) => {
       // The watchdog is the same version of Gong, so its messages need no validation.
-      this.#receive(message as WatchdogResponse);
+      this.#handleWatchdogMessage(message as WatchdogResponse);
     });
-    this.#child.on('error', (error) => this.#markLost(error.message));
+    this.#child.on('error', (error) => this.#markWatchdogLost(error.message));
     this.#child.on('exit', (code, signal) => {
       this.#exited.resolve();
       const why =
@@ -56,8 +56,8 @@ export class WatchdogClient {
           ? `the watchdog exited with code ${code}`
           : `the watchdog was killed by ${signal}`;
       // Messages, especially a script's pid, may arrive after the exit event.
-      if (this.#child.connected) this.#child.once('disconnect', () => this.#markLost(why));
-      else this.#markLost(why);
+      if (this.#child.connected) this.#child.once('disconnect', () => this.#markWatchdogLost(why));
+      else this.#markWatchdogLost(why);
     });
     this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
@@ -65,7 +65,7 @@ export class WatchdogClient {
   /** Resolves when the watchdog is ready. @throws WatchdogLostError */
   static async start(options: WatchdogOptions): Promise<WatchdogClient> {
     const client = new WatchdogClient(options);
-    await client.#withTimeout(client.#ready.promise, READY_LIMIT_MS);
+    await client.#withTimeout(client.#ready.promise, STARTUP_TIMEOUT_MS);
     return client;
   }
 
@@ -104,7 +104,7 @@ export class WatchdogClient {
   async release(): Promise<void> {
     if (this.#isLost) return;
     this.#send({ type: 'release' });
-    using _timer = setTimeout(() => this.#child.kill('SIGKILL'), RELEASE_LIMIT_MS);
+    using _timer = setTimeout(() => this.#child.kill('SIGKILL'), WATCHDOG_EXIT_TIMEOUT_MS);
     await this.#exited.promise;
   }
 
@@ -113,7 +113,7 @@ export class WatchdogClient {
     this.#child.send(message, () => {});
   }
 
-  #receive(message: WatchdogResponse): void {
+  #handleWatchdogMessage(message: WatchdogResponse): void {
     switch (message.type) {
       case 'ready':
         this.#ready.resolve();
@@ -134,12 +134,12 @@ export class WatchdogClient {
   async #withTimeout<T>(promise: Promise<T>, limitMs: number): Promise<T> {
     using _timer = setTimeout(() => {
       this.#child.kill('SIGKILL');
-      this.#markLost(`the watchdog did not respond within ${limitMs / 1000} s`);
+      this.#markWatchdogLost(`the watchdog did not respond within ${limitMs / 1000} s`);
     }, limitMs);
     return await promise;
   }
 
-  #markLost(why: string): void {
+  #markWatchdogLost(why: string): void {
     if (this.#isLost) return;
     this.#isLost = true;
     const error = new WatchdogLostError(why);

@@ -12,12 +12,12 @@ import { nodeCommands } from './node-commands.ts';
 import {
   type ClaimedPorts,
   claimPorts,
-  commonHost,
+  advertisedPeerHost,
   assignPorts,
   portCount,
   type PortLayout,
-  portsFrom,
-  requireFree,
+  listConsecutivePorts,
+  requireFreePorts,
 } from './ports.ts';
 import { HOST } from './protocol.ts';
 
@@ -37,7 +37,7 @@ export interface LocalClusterOptions {
   /** The two versions of an upgrade or downgrade. By default the target's own version runs. */
   readonly versions?: VersionChange | undefined;
   readonly clusterId: string;
-  /** Determines all ports (see `portsFrom`). By default, free ports are chosen. */
+  /** Determines all ports (see `listConsecutivePorts`). By default, free ports are chosen. */
   readonly basePort?: number | undefined;
   /** Directories that the supervisor deletes if the harness dies. Otherwise the caller does. */
   readonly removeOnExit?: readonly string[] | undefined;
@@ -46,7 +46,7 @@ export interface LocalClusterOptions {
 }
 
 /** Another process may take a free port before it is bound, so the launch is retried. */
-const ATTEMPTS_MAX = 3;
+const LAUNCH_ATTEMPTS_MAX = 3;
 
 /**
  * Starts a cluster on this machine. Resolves when all node processes run, which may be before they
@@ -62,11 +62,11 @@ export async function launchLocalCluster(options: LocalClusterOptions): Promise<
   options.signal?.throwIfAborted();
   for (let attempt = 1; ; attempt++) {
     try {
-      return await launch(options, await choosePorts(nodes, options.basePort));
+      return await attemptClusterLaunch(options, await choosePorts(nodes, options.basePort));
     } catch (error) {
       const isLostRace =
         error instanceof UserError && error.code === 'GONG-E031' && options.basePort === undefined;
-      if (!isLostRace || attempt === ATTEMPTS_MAX) throw error;
+      if (!isLostRace || attempt === LAUNCH_ATTEMPTS_MAX) throw error;
     }
   }
 }
@@ -85,12 +85,12 @@ async function choosePorts(
     const claimed = await claimPorts(portCount(nodes.length));
     return { layout: assignPorts(nodes, claimed.ports), claimed };
   }
-  const layout = assignPorts(nodes, portsFrom(basePort, nodes.length));
-  await requireFree(layout);
+  const layout = assignPorts(nodes, listConsecutivePorts(basePort, nodes.length));
+  await requireFreePorts(layout);
   return { layout };
 }
 
-async function launch(
+async function attemptClusterLaunch(
   options: LocalClusterOptions,
   { layout, claimed }: ChosenPorts,
 ): Promise<LocalCluster> {
@@ -152,7 +152,7 @@ function launchSpecs(
         ...(!isDirect && {
           common: {
             proxy: `socks5://${node}:gong@${HOST}:${layout.dialerPort}`,
-            hosts: Object.fromEntries(names.map((name) => [name, commonHost(names, name)])),
+            hosts: Object.fromEntries(names.map((name) => [name, advertisedPeerHost(names, name)])),
           },
         }),
         initial,

@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import type { LinkGate } from './link-gate.ts';
+import type { LinkFaultState } from './link-gate.ts';
 import { Pipe } from './link-pipe.ts';
 
 /** The peer address of the link's destination node. */
@@ -14,7 +14,7 @@ export interface LinkTarget {
  * dropped and the other side is reset. On a slow link, that reset is delayed like data.
  */
 export class LinkConnection {
-  readonly #gate: LinkGate;
+  readonly #gate: LinkFaultState;
   readonly #target: LinkTarget;
   readonly #onGone: () => void;
   readonly #client: Socket;
@@ -31,15 +31,18 @@ export class LinkConnection {
    * @param down - the socket accepted from `from`, with `allowHalfOpen`
    * @param onGone - called once, after both sockets have closed
    */
-  constructor(down: Socket, options: { gate: LinkGate; target: LinkTarget; onGone: () => void }) {
+  constructor(
+    down: Socket,
+    options: { gate: LinkFaultState; target: LinkTarget; onGone: () => void },
+  ) {
     this.#client = down;
     this.#gate = options.gate;
     this.#target = options.target;
     this.#onGone = options.onGone;
     down.setNoDelay(true);
     this.#requestPipe = new Pipe(down, this.#gate, this.#gate.forth);
-    this.#watch(down);
-    if (this.#gate.isOpen) this.#dial();
+    this.#watchSocketClose(down);
+    if (this.#gate.isOpen) this.#connectToTarget();
   }
 
   /** Called when the link is cut. */
@@ -51,7 +54,7 @@ export class LinkConnection {
   /** Called when the link is healed. Delivers everything that happened during the cut. */
   release(): void {
     if (this.#isBroken) {
-      this.#end();
+      this.#closeBothSides();
     } else if (this.#server !== undefined) {
       this.#requestPipe.pump();
       this.#responsePipe?.pump();
@@ -59,7 +62,7 @@ export class LinkConnection {
       // The client connected and closed during the cut without sending data.
       this.#client.end();
     } else {
-      this.#dial();
+      this.#connectToTarget();
     }
   }
 
@@ -79,7 +82,7 @@ export class LinkConnection {
     const wasBroken = this.#isBroken;
     this.#isBroken = true;
     this.#isResetRequested ||= !wasBroken;
-    if (this.#gate.isOpen) this.#end();
+    if (this.#gate.isOpen) this.#closeBothSides();
     return this.#gate.isOpen && !wasBroken;
   }
 
@@ -91,30 +94,30 @@ export class LinkConnection {
   }
 
   /** Propagates a broken connection to both sides. */
-  #end(): void {
+  #closeBothSides(): void {
     if (this.#isResetRequested) this.#gate.count('resets', 1);
     this.#isResetRequested = false;
     this.destroy();
   }
 
-  #dial(): void {
+  #connectToTarget(): void {
     const up = connect({ ...this.#target, allowHalfOpen: true, noDelay: true });
     this.#server = up;
     this.#responsePipe = new Pipe(up, this.#gate, this.#gate.back);
     this.#responsePipe.attach(this.#client);
-    this.#watch(up);
+    this.#watchSocketClose(up);
     // Attach only now: a connecting socket would buffer bytes that a cut could not hold back.
     up.once('connect', () => {
       this.#requestPipe.attach(up);
     });
   }
 
-  #watch(socket: Socket): void {
+  #watchSocketClose(socket: Socket): void {
     // A `close` event follows every error and propagates a reset to the other side.
     socket.on('error', () => {});
     socket.on('close', (hadError) => {
       // The pipes have already forwarded a clean close, after the last byte.
-      if (hadError || !this.#hasEndedBothWays(socket)) this.#handleBreak();
+      if (hadError || !this.#hasEndedBothWays(socket)) this.#handleAbruptClose();
       if (this.#client.destroyed && (this.#server === undefined || this.#server.destroyed)) {
         this.#stopTimers();
         this.#onGone();
@@ -129,7 +132,7 @@ export class LinkConnection {
   }
 
   /** Handles an abrupt close. The other side is reset as soon as the link allows. */
-  #handleBreak(): void {
+  #handleAbruptClose(): void {
     const isFirstBreak = !this.#isBroken;
     this.#isBroken = true;
     if (isFirstBreak && this.#gate.isOpen) this.#resetAfterDelay();
@@ -140,12 +143,12 @@ export class LinkConnection {
     clearTimeout(this.#timer);
     const dueMs = this.#gate.dueMsMax();
     if (dueMs === 0) {
-      this.#end();
+      this.#closeBothSides();
       return;
     }
     this.#timer = setTimeout(
       () => {
-        if (this.#gate.isOpen) this.#end();
+        if (this.#gate.isOpen) this.#closeBothSides();
       },
       Math.ceil(dueMs - performance.now()),
     );

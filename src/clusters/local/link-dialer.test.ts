@@ -4,7 +4,13 @@ import { nodeId } from '../../contracts/names.ts';
 import { LinkTable } from './link-table.ts';
 import { claimPorts } from './ports.ts';
 import { readSocksGreeting, readSocksLogin, readSocksRequest } from './socks.ts';
-import { dial, type ConnectionEnd, drainProxies, openServer, until } from './testing/link-ends.ts';
+import {
+  connectToLinkPort,
+  type ConnectionEnd,
+  drainProxies,
+  openServer,
+  until,
+} from './testing/link-ends.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
@@ -54,7 +60,7 @@ async function sendInOrder(end: ConnectionEnd, messages: readonly Buffer[]): Pro
 
 test("a SOCKS connection to a node's advertised address uses the link from the caller to that node", async () => {
   const { table, server, port } = await openTable();
-  const from = await dial(port);
+  const from = await connectToLinkPort(port);
   await sendInOrder(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
   expect(from.text).toBe(CONNECTED);
   from.socket.write('hello');
@@ -68,7 +74,7 @@ test("a SOCKS connection to a node's advertised address uses the link from the c
 test('a cut link accepts a SOCKS connection and holds its data until the heal', async () => {
   const { table, server, port } = await openTable();
   table.cut(1, [{ from: n1, to: n2 }]);
-  const from = await dial(port);
+  const from = await connectToLinkPort(port);
   await sendInOrder(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
   from.socket.write('hello');
   await drainProxies();
@@ -89,7 +95,7 @@ test.each<[string, readonly Buffer[], string]>([
   ['another protocol', [Buffer.from('GET / HTTP/1.1\r\n\r\n')], ''],
 ])('the SOCKS proxy rejects %s and closes the connection', async (_, messages, response) => {
   const { port } = await openTable();
-  const from = await dial(port);
+  const from = await connectToLinkPort(port);
   const seen: Buffer[] = [];
   from.socket.on('data', (chunk: Buffer) => seen.push(chunk));
   const closed = once(from.socket, 'close');

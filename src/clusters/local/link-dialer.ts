@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Link, NodeId } from '../../contracts/names.ts';
-import { HOST, type DialerSpec } from './protocol.ts';
+import { HOST, type SocksProxySpec } from './protocol.ts';
 import { readSocksGreeting, readSocksLogin, readSocksRequest, SOCKS_RESPONSES } from './socks.ts';
 
 /** An upper bound on the size of a SOCKS greeting, login and request together. */
@@ -13,11 +13,11 @@ const HANDSHAKE_BYTES_MAX = 1024;
  * together select the link. The handshake succeeds even if the link is cut; the link then holds the
  * connection.
  */
-export class LinkDialer implements Disposable {
+export class LinkSocksProxy implements Disposable {
   readonly #server: Server;
   readonly #handshaking = new Set<Socket>();
 
-  private constructor(spec: DialerSpec, take: (link: Link, socket: Socket) => void) {
+  private constructor(spec: SocksProxySpec, take: (link: Link, socket: Socket) => void) {
     const nodes = new Map(spec.hosts.map(({ host, node }) => [host, node]));
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
       this.#handshaking.add(socket);
@@ -37,10 +37,10 @@ export class LinkDialer implements Disposable {
    * @throws the system error, with `code` and `port`, when listening fails
    */
   static async listen(
-    spec: DialerSpec,
+    spec: SocksProxySpec,
     take: (link: Link, socket: Socket) => void,
-  ): Promise<LinkDialer> {
-    const dialer = new LinkDialer(spec, take);
+  ): Promise<LinkSocksProxy> {
+    const dialer = new LinkSocksProxy(spec, take);
     dialer.#server.listen({ host: HOST, port: spec.port });
     await once(dialer.#server, 'listening');
     return dialer;

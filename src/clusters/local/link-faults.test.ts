@@ -3,7 +3,13 @@ import { expect, test, vi } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Throttle } from './link-gate.ts';
 import { PACKET_BYTES } from './link-pipe.ts';
-import { connectThrough, dial, drainProxies, openLink, until } from './testing/link-ends.ts';
+import {
+  connectThrough,
+  connectToLinkPort,
+  drainProxies,
+  openLink,
+  until,
+} from './testing/link-ends.ts';
 
 // The timeout allows for a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
@@ -157,7 +163,7 @@ test('a reset of a cut link happens once at the heal, also for connections opene
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.hold();
-  const held = await dial(link.port);
+  const held = await connectToLinkPort(link.port);
   held.socket.write('knock');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   expect(link.proxy.reset()).toBe(0);

@@ -6,7 +6,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 type TrafficCounter = Exclude<keyof LinkTraffic, 'lostPackets'>;
 
 /** One direction of a link, shared by all of its connections. */
-export interface Lane {
+export interface LinkDirectionState {
   /** On a throttled link, the `performance.now()` time at which the lane becomes idle. */
   freeMs: number;
 }
@@ -17,7 +17,7 @@ export interface Throttle {
 }
 
 /** The fault state of a link (cuts, delays and throttles) and its traffic counters. */
-export class LinkGate {
+export class LinkFaultState {
   /** The number of active cuts. */
   #cutCount = 0;
   readonly #delays = new Set<LinkDelay>();
@@ -25,8 +25,8 @@ export class LinkGate {
   #delay: LinkDelay | undefined;
   readonly #throttles = new Set<Throttle>();
   /** The directions to the destination node and back. */
-  readonly forth: Lane = { freeMs: 0 };
-  readonly back: Lane = { freeMs: 0 };
+  readonly forth: LinkDirectionState = { freeMs: 0 };
+  readonly back: LinkDirectionState = { freeMs: 0 };
   readonly #counters = {
     forwardedBytes: 0,
     heldBytes: 0,
@@ -60,12 +60,12 @@ export class LinkGate {
   /** Adds a delay. Delays are compared by object identity. */
   addDelay(delay: LinkDelay): void {
     this.#delays.add(delay);
-    this.#delay = longest(this.#delays);
+    this.#delay = findLongestDelay(this.#delays);
   }
 
   removeDelay(delay: LinkDelay): void {
     this.#delays.delete(delay);
-    this.#delay = longest(this.#delays);
+    this.#delay = findLongestDelay(this.#delays);
   }
 
   /** Returns the `performance.now()` time at which to forward new data, or 0 for immediately. */
@@ -108,6 +108,6 @@ export class LinkGate {
   }
 }
 
-function longest(delays: Iterable<LinkDelay>): LinkDelay | undefined {
+function findLongestDelay(delays: Iterable<LinkDelay>): LinkDelay | undefined {
   return [...delays].toSorted((a, b) => b.delayNs - a.delayNs || b.jitterNs - a.jitterNs)[0];
 }

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Lane, LinkGate } from './link-gate.ts';
+import type { LinkDirectionState, LinkFaultState } from './link-gate.ts';
 
 /** The amount that one direction of a connection buffers before it stops reading. */
 const PENDING_BYTES_MAX = 64 * 1024;
@@ -15,8 +15,8 @@ const SLOW_PENDING_BYTES_MAX = 4 * 1024 * 1024;
  */
 export class Pipe {
   readonly #source: Socket;
-  readonly #gate: LinkGate;
-  readonly #lane: Lane;
+  readonly #gate: LinkFaultState;
+  readonly #lane: LinkDirectionState;
   readonly #pending: Buffer[] = [];
   /** The time at which each pending chunk may be forwarded (see `LinkGate.dueMs`). */
   readonly #dueMs: number[] = [];
@@ -31,7 +31,7 @@ export class Pipe {
   /** Pending while the next chunk is not yet due. */
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(source: Socket, gate: LinkGate, lane: Lane) {
+  constructor(source: Socket, gate: LinkFaultState, lane: LinkDirectionState) {
     this.#source = source;
     this.#gate = gate;
     this.#lane = lane;
@@ -96,13 +96,13 @@ export class Pipe {
     const isEnd = next === undefined && this.#sourceHasEnded && !this.#sinkWasEnded;
     if (next === undefined && !isEnd) return;
     const dueMs = isEnd ? this.#endDueMs : (this.#dueMs[0] ?? 0);
-    if (dueMs > 0 && !this.#isDue(dueMs)) return;
+    if (dueMs > 0 && !this.#isDueElseSchedule(dueMs)) return;
     if (next === undefined) {
       this.#sinkWasEnded = true;
       sink.end();
       return;
     }
-    const packet = this.#take(next);
+    const packet = this.#dequeueWithinBandwidth(next);
     if (packet === undefined) return;
     this.#isWriting = true;
     this.#pendingBytes -= packet.length;
@@ -117,12 +117,12 @@ export class Pipe {
   }
 
   /** Dequeues as much of the next chunk as the bandwidth allows, or nothing on a busy link. */
-  #take(next: Buffer): Buffer | undefined {
+  #dequeueWithinBandwidth(next: Buffer): Buffer | undefined {
     const { bytesPerSecond } = this.#gate;
     const isEntireChunk = bytesPerSecond === undefined || next.length <= PACKET_BYTES;
     const packet = isEntireChunk ? next : next.subarray(0, PACKET_BYTES);
     if (bytesPerSecond !== undefined) {
-      if (!this.#isDue(this.#lane.freeMs)) {
+      if (!this.#isDueElseSchedule(this.#lane.freeMs)) {
         this.#hasQueued = true;
         return undefined;
       }
@@ -145,7 +145,7 @@ export class Pipe {
   }
 
   /** Returns whether the time has passed, and otherwise schedules `pump` for that time. */
-  #isDue(dueMs: number): boolean {
+  #isDueElseSchedule(dueMs: number): boolean {
     const leftMs = dueMs - performance.now();
     if (leftMs <= 0) return true;
     this.#timer ??= setTimeout(() => {

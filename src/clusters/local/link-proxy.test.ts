@@ -5,7 +5,7 @@ import { LinkProxy } from './link-proxy.ts';
 import { HOST } from './protocol.ts';
 import {
   connectThrough,
-  dial,
+  connectToLinkPort,
   ConnectionEnd,
   drainProxies,
   openLink,
@@ -186,9 +186,9 @@ test('a link works after the heal even if both sides of a connection closed duri
 test('connections opened during a cut are held and reach the destination after the heal', async () => {
   const link = await openLink();
   link.proxy.hold();
-  const from = await dial(link.port);
+  const from = await connectToLinkPort(link.port);
   from.socket.write('knock');
-  const silent = await dial(link.port);
+  const silent = await connectToLinkPort(link.port);
   silent.socket.end();
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   await drainProxies();
@@ -219,7 +219,7 @@ test('connections to a stopped node are reset, even if the node stopped during a
   const link = await openLink();
   const { from } = await connectThrough(link);
   link.proxy.hold();
-  const held = await dial(link.port);
+  const held = await connectToLinkPort(link.port);
   held.socket.write('anyone?');
   link.server.close();
   await drainProxies();

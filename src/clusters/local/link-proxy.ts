@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
 import { LinkConnection, type LinkTarget } from './link-connection.ts';
-import { LinkGate, type Throttle } from './link-gate.ts';
+import { LinkFaultState, type Throttle } from './link-gate.ts';
 import { HOST, type LinkSpec } from './protocol.ts';
 
 /**
@@ -19,7 +19,7 @@ import { HOST, type LinkSpec } from './protocol.ts';
 export class LinkProxy implements AsyncDisposable {
   readonly #server: Server;
   readonly #connections = new Set<LinkConnection>();
-  readonly #gate = new LinkGate();
+  readonly #gate = new LinkFaultState();
   readonly #target: LinkTarget;
 
   private constructor(target: LinkTarget) {

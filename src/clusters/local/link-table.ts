@@ -2,16 +2,16 @@ import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link } from '../../contracts/names.ts';
 import { assert, assertNever, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { LinkDialer } from './link-dialer.ts';
+import { LinkSocksProxy } from './link-dialer.ts';
 import { LinkProxy } from './link-proxy.ts';
-import type { DialerSpec, LinkRequest, LinkSpec, SupervisorResult } from './protocol.ts';
+import type { SocksProxySpec, LinkRequest, LinkSpec, SupervisorResult } from './protocol.ts';
 
 /** The link proxies of a cluster and their active faults. */
 export class LinkTable implements AsyncDisposable {
   readonly #proxies = new Map<string, LinkProxy>();
   /** The function that heals each fault, by the fault id that the harness chose. */
   readonly #heals = new Map<number, () => void>();
-  #dialer: LinkDialer | undefined;
+  #dialer: LinkSocksProxy | undefined;
 
   async handleRequest(request: LinkRequest): Promise<SupervisorResult> {
     switch (request.type) {
@@ -46,21 +46,21 @@ export class LinkTable implements AsyncDisposable {
   }
 
   /** @throws the system error when a proxy cannot listen; proxies already opened stay open */
-  async open(links: readonly LinkSpec[], dialer?: DialerSpec): Promise<void> {
+  async open(links: readonly LinkSpec[], dialer?: SocksProxySpec): Promise<void> {
     for (const link of links) {
       assert(!this.#proxies.has(linkKey(link)), `link ${linkKey(link)} is already open`);
       this.#proxies.set(linkKey(link), await LinkProxy.listen(link));
     }
     if (dialer === undefined) return;
-    this.#dialer = await LinkDialer.listen(dialer, (link, socket) => {
-      this.#proxy(link).take(socket);
+    this.#dialer = await LinkSocksProxy.listen(dialer, (link, socket) => {
+      this.#getLinkProxy(link).take(socket);
     });
   }
 
   /** Cuts, delays and throttles are all active by the time their method returns. */
   cut(fault: number, links: readonly Link[]): void {
     const proxies = this.#proxiesOf(links);
-    this.#inject(fault, () => {
+    this.#injectFault(fault, () => {
       for (const proxy of proxies) proxy.hold();
       return () => {
         for (const proxy of proxies) proxy.release();
@@ -70,7 +70,7 @@ export class LinkTable implements AsyncDisposable {
 
   slow(fault: number, links: readonly Link[], delay: LinkDelay): void {
     const proxies = this.#proxiesOf(links);
-    this.#inject(fault, () => {
+    this.#injectFault(fault, () => {
       // Delays are compared by identity, so each fault needs its own object.
       const own = { ...delay };
       for (const proxy of proxies) proxy.addDelay(own);
@@ -82,7 +82,7 @@ export class LinkTable implements AsyncDisposable {
 
   throttle(fault: number, links: readonly Link[], bytesPerSecond: number): void {
     const proxies = this.#proxiesOf(links);
-    this.#inject(fault, () => {
+    this.#injectFault(fault, () => {
       const own = { bytesPerSecond };
       for (const proxy of proxies) proxy.addThrottle(own);
       return () => {
@@ -93,7 +93,7 @@ export class LinkTable implements AsyncDisposable {
 
   /** Resets the links immediately and then periodically. */
   resetEvery(fault: number, links: readonly Link[], everyNs: number): void {
-    this.#inject(fault, () => {
+    this.#injectFault(fault, () => {
       this.reset(links);
       const timer = setInterval(() => this.reset(links), everyNs / MILLISECOND);
       return () => clearInterval(timer);
@@ -117,7 +117,7 @@ export class LinkTable implements AsyncDisposable {
   }
 
   traffic(link: Link): LinkTraffic {
-    return this.#proxy(link).traffic();
+    return this.#getLinkProxy(link).traffic();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -127,16 +127,16 @@ export class LinkTable implements AsyncDisposable {
   }
 
   /** @param begin - injects the fault and returns the function that heals it */
-  #inject(fault: number, begin: () => () => void): void {
+  #injectFault(fault: number, begin: () => () => void): void {
     assert(!this.#heals.has(fault), `fault ${fault} is already active`);
     this.#heals.set(fault, begin());
   }
 
   #proxiesOf(links: readonly Link[]): readonly LinkProxy[] {
-    return links.map((link) => this.#proxy(link));
+    return links.map((link) => this.#getLinkProxy(link));
   }
 
-  #proxy(link: Link): LinkProxy {
+  #getLinkProxy(link: Link): LinkProxy {
     return defined(this.#proxies.get(linkKey(link)), `unknown link ${linkKey(link)}`);
   }
 }

@@ -15,8 +15,8 @@ import { ExitReporter } from '../exit-reporter.ts';
 import { SerialQueue } from '../serial-queue.ts';
 import type { NodeCommands } from './node-commands.ts';
 import { hasListener } from './port-owner.ts';
-import { commonHost, type PortLayout, portInUseError } from './ports.ts';
-import { type DialerSpec, HOST, type LinkFault, type NodeEvent } from './protocol.ts';
+import { advertisedPeerHost, type PortLayout, portInUseError } from './ports.ts';
+import { type SocksProxySpec, HOST, type LinkFault, type NodeEvent } from './protocol.ts';
 import { SupervisorClient, SupervisorFailure } from './supervisor-client.ts';
 
 export interface LocalClusterSetup extends NodeCommands {
@@ -62,24 +62,25 @@ export class LocalCluster implements Cluster {
     if (options.versions !== undefined) this.versions = options.versions;
     this.processes = {
       pid: (node) => supervisor.pidOf(this.#checkNode(node)),
-      kill: (node) => this.#queue.run(node, () => this.#signal('kill', node)),
+      kill: (node) => this.#queue.run(node, () => this.#signalNode('kill', node)),
       stop: (node, graceNs) => {
         const request = { type: 'end', graceMs: graceNs / MILLISECOND } as const;
         return this.#queue.run(node, () =>
           supervisor.request({ ...request, node: this.#checkNode(node) }),
         );
       },
-      start: (node) => this.#queue.run(node, () => this.#start(node)),
-      pause: (node) => this.#queue.run(node, () => this.#signal('pause', node)),
-      resume: (node) => this.#queue.run(node, () => this.#signal('resume', node)),
+      start: (node) => this.#queue.run(node, () => this.#startNode(node)),
+      pause: (node) => this.#queue.run(node, () => this.#signalNode('pause', node)),
+      resume: (node) => this.#queue.run(node, () => this.#signalNode('resume', node)),
     };
     this.links = {
-      cut: (links) => this.#inject(links, { type: 'cut' }),
-      slow: (links, delay) => this.#inject(links, { type: 'slow', delay }),
+      cut: (links) => this.#injectLinkFault(links, { type: 'cut' }),
+      slow: (links, delay) => this.#injectLinkFault(links, { type: 'slow', delay }),
       reset: (links) => supervisor.request({ type: 'reset', links: this.#checkLinks(links) }),
-      resetEvery: (links, everyNs) => this.#inject(links, { type: 'reset-every', everyNs }),
+      resetEvery: (links, everyNs) =>
+        this.#injectLinkFault(links, { type: 'reset-every', everyNs }),
       throttle: (links, bytesPerSecond) =>
-        this.#inject(links, { type: 'throttle', bytesPerSecond }),
+        this.#injectLinkFault(links, { type: 'throttle', bytesPerSecond }),
       healAll: async () => {
         await supervisor.request({ type: 'heal-all' });
       },
@@ -146,7 +147,7 @@ export class LocalCluster implements Cluster {
     }
   }
 
-  async #start(node: NodeId): Promise<void> {
+  async #startNode(node: NodeId): Promise<void> {
     const ports = this.#portsOf(node);
     // Another process may have taken a port while the node was down. Report that clearly.
     for (const port of [ports.clientPort, ports.peerPort]) {
@@ -172,12 +173,12 @@ export class LocalCluster implements Cluster {
     }
   }
 
-  async #signal(type: 'kill' | 'pause' | 'resume', node: NodeId): Promise<void> {
+  async #signalNode(type: 'kill' | 'pause' | 'resume', node: NodeId): Promise<void> {
     await this.#supervisor.request({ type, node: this.#checkNode(node) });
   }
 
   /** Injects a link fault, which stays active until the result is disposed. */
-  async #inject(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
+  async #injectLinkFault(links: readonly Link[], what: LinkFault): Promise<AsyncDisposable> {
     const fault = this.#nextFault++;
     await this.#supervisor.request({ ...what, fault, links: this.#checkLinks(links) });
     let healing: Promise<null> | undefined;
@@ -210,10 +211,10 @@ export class LocalCluster implements Cluster {
   }
 }
 
-function buildDialerSpec({ nodes, dialerPort }: PortLayout): DialerSpec {
+function buildDialerSpec({ nodes, dialerPort }: PortLayout): SocksProxySpec {
   const names = nodes.map(({ node }) => node);
   return {
     port: dialerPort,
-    hosts: names.map((node) => ({ host: commonHost(names, node), node })),
+    hosts: names.map((node) => ({ host: advertisedPeerHost(names, node), node })),
   };
 }

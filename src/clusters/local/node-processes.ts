@@ -7,13 +7,13 @@ import type { LaunchSpec } from '../../contracts/target.ts';
 import { assert } from '../../lib/assert.ts';
 import { lastLines, logSize } from '../../lib/log-tail.ts';
 import {
-  hasEnded,
+  hasProcessExited,
   isAlive,
   isGroupRunning,
   isStopped,
   type ProcessIdentity,
   readStat,
-  signalDetached,
+  signalDetachedChildren,
 } from './proc.ts';
 import type { NodeEvent } from './protocol.ts';
 import { TimeLimitError, withTimeLimit } from './time-limit.ts';
@@ -31,11 +31,11 @@ interface NodeProcess {
 }
 
 /** Time limit for a signal to take effect. A process in fsync dies only after the disk finishes. */
-const KILL_LIMIT_MS = 25_000;
+const SIGNAL_TIMEOUT_MS = 25_000;
 /** Orphans of a node can remain as zombies. After this time, a slower check ignores zombies. */
-const ZOMBIE_CHECK_MS = 500;
+const ZOMBIE_CHECK_DELAY_MS = 500;
 /** The polling interval for process states, for which the kernel offers no event. */
-const POLL_MS = 2;
+const STATE_POLL_INTERVAL_MS = 2;
 
 /** Manages the node processes, which are children of the supervisor. */
 export class NodeProcesses {
@@ -110,7 +110,7 @@ export class NodeProcesses {
     if (running === undefined) return;
     if (running.requested === 'nothing') running.requested = 'kill';
     signalGroup(running, 'SIGKILL');
-    await withTimeLimit(running.exit, KILL_LIMIT_MS, `${node} did not exit after SIGKILL`);
+    await withTimeLimit(running.exit, SIGNAL_TIMEOUT_MS, `${node} did not exit after SIGKILL`);
     await waitForGroupExit(running);
   }
 
@@ -149,7 +149,7 @@ export class NodeProcesses {
     if (running === undefined) throw new Error(`${node} is down`);
     running.isPaused = true;
     signalGroup(running, 'SIGSTOP');
-    await this.#untilStopped(node, running, true);
+    await this.#waitForPauseState(node, running, true);
     if (this.#running.get(node) !== running)
       throw new Error(`${node} exited while it was being paused`);
   }
@@ -159,22 +159,22 @@ export class NodeProcesses {
     const running = this.#running.get(node);
     if (running === undefined) return;
     signalGroup(running, 'SIGCONT');
-    await this.#untilStopped(node, running, false);
+    await this.#waitForPauseState(node, running, false);
     running.isPaused = false;
   }
 
   /** Resolves when the process is in the wanted state or has exited. @throws TimeLimitError */
-  async #untilStopped(node: NodeId, running: NodeProcess, wanted: boolean): Promise<void> {
+  async #waitForPauseState(node: NodeId, running: NodeProcess, wanted: boolean): Promise<void> {
     const { pid } = running.child;
     if (pid === undefined) return;
-    const deadline = performance.now() + KILL_LIMIT_MS;
+    const deadline = performance.now() + SIGNAL_TIMEOUT_MS;
     while (this.#running.get(node) === running) {
       if ((await isStopped(pid)) === wanted) return;
       if (performance.now() > deadline) {
         const what = `${node} did not ${wanted ? 'pause' : 'resume'}`;
-        throw new TimeLimitError(`${what} within ${KILL_LIMIT_MS / 1000} s`);
+        throw new TimeLimitError(`${what} within ${SIGNAL_TIMEOUT_MS / 1000} s`);
       }
-      await sleep(POLL_MS);
+      await sleep(STATE_POLL_INTERVAL_MS);
     }
   }
 
@@ -195,7 +195,7 @@ export class NodeProcesses {
       await this.waitForAllExits(graceMs);
     } catch {
       this.killAllNow();
-      await this.waitForAllExits(KILL_LIMIT_MS);
+      await this.waitForAllExits(SIGNAL_TIMEOUT_MS);
     }
   }
 
@@ -210,7 +210,7 @@ export class NodeProcesses {
 function markStopRequested(running: NodeProcess): void {
   const { pid } = running.child;
   const stat = pid === undefined ? undefined : readStat(pid);
-  if (stat === undefined || !hasEnded(stat)) running.requested = 'stop';
+  if (stat === undefined || !hasProcessExited(stat)) running.requested = 'stop';
 }
 
 function isPaused({ child, isPaused }: NodeProcess): boolean {
@@ -223,7 +223,7 @@ function signalGroup({ child, detached }: NodeProcess, signal: NodeJS.Signals | 
   try {
     // On SIGTERM, a server stops its own children.
     if (detached !== undefined && signal !== 0 && signal !== 'SIGTERM') {
-      const reached = signalDetached(child.pid, signal);
+      const reached = signalDetachedChildren(child.pid, signal);
       if (signal === 'SIGKILL') detached.push(...reached);
     }
     return process.kill(-child.pid, signal);
@@ -239,13 +239,16 @@ async function waitForGroupExit(running: NodeProcess): Promise<void> {
   const startedMs = performance.now();
   while (
     running.detached?.some(isAlive) === true &&
-    performance.now() - startedMs < KILL_LIMIT_MS
+    performance.now() - startedMs < SIGNAL_TIMEOUT_MS
   ) {
-    await sleep(POLL_MS);
+    await sleep(STATE_POLL_INTERVAL_MS);
   }
   while (signalGroup(running, 0)) {
     const waitedMs = performance.now() - startedMs;
-    if (waitedMs > KILL_LIMIT_MS || (waitedMs > ZOMBIE_CHECK_MS && !isGroupRunning(pid))) return;
-    await sleep(waitedMs > ZOMBIE_CHECK_MS ? 10 * POLL_MS : POLL_MS);
+    if (waitedMs > SIGNAL_TIMEOUT_MS || (waitedMs > ZOMBIE_CHECK_DELAY_MS && !isGroupRunning(pid)))
+      return;
+    await sleep(
+      waitedMs > ZOMBIE_CHECK_DELAY_MS ? 10 * STATE_POLL_INTERVAL_MS : STATE_POLL_INTERVAL_MS,
+    );
   }
 }

@@ -1,6 +1,6 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 
-const LISTEN = '0A';
+const TCP_LISTEN_STATE = '0A';
 /** The local addresses that conflict with ours: 127.0.0.1 and the wildcard, in IPv4 and IPv6. */
 const CONFLICTING_ADDRESSES = [
   '0100007F',
@@ -14,9 +14,9 @@ const CONFLICTING_ADDRESSES = [
  * on Linux, and without root only for the same user's processes.
  */
 export async function describePortOwner(port: number): Promise<string | undefined> {
-  const all = await sockets(port);
+  const all = await listSocketsOnPort(port);
   // Without a listening socket, a connection may have this local port.
-  const inode = (all.find((socket) => socket.state === LISTEN) ?? all[0])?.inode;
+  const inode = (all.find((socket) => socket.state === TCP_LISTEN_STATE) ?? all[0])?.inode;
   if (inode === undefined) return undefined;
   const pid = await pidWithSocket(inode);
   if (pid === undefined) return undefined;
@@ -27,11 +27,11 @@ export async function describePortOwner(port: number): Promise<string | undefine
 
 /** Returns whether a socket listens on the port, without connecting. Always false outside Linux. */
 export async function hasListener(port: number): Promise<boolean> {
-  return (await sockets(port)).some((socket) => socket.state === LISTEN);
+  return (await listSocketsOnPort(port)).some((socket) => socket.state === TCP_LISTEN_STATE);
 }
 
 /** Returns the rows of /proc/net/tcp and tcp6 with this local port (see proc_pid_net(5)). */
-async function sockets(port: number): Promise<{ state: string; inode: string }[]> {
+async function listSocketsOnPort(port: number): Promise<{ state: string; inode: string }[]> {
   const suffix = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   const tables = await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(readOrEmpty));
   return tables

@@ -4,13 +4,13 @@ import { expect, onTestFinished, test } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { describePortOwner, hasListener } from './port-owner.ts';
-import { claimPorts, assignPorts, portsFrom } from './ports.ts';
+import { claimPorts, assignPorts, listConsecutivePorts } from './ports.ts';
 import { HOST } from './protocol.ts';
 
 const nodes = ['n1', 'n2', 'n3'].map(nodeId);
 
 test('ports after the base port are assigned to clients, peers, links and the dialer, in that order', () => {
-  const layout = assignPorts(nodes, portsFrom(7100, 3));
+  const layout = assignPorts(nodes, listConsecutivePorts(7100, 3));
   expect(layout.nodes).toEqual([
     { node: 'n1', clientPort: 7101, peerPort: 7104 },
     { node: 'n2', clientPort: 7102, peerPort: 7105 },
@@ -28,9 +28,9 @@ test('ports after the base port are assigned to clients, peers, links and the di
 });
 
 test('a base port whose cluster would not fit below 32768 is a usage error', () => {
-  expect(portsFrom(32_754, 3).at(-1)).toBe(32_767);
+  expect(listConsecutivePorts(32_754, 3).at(-1)).toBe(32_767);
   for (const bad of [32_755, 1_022, 7100.5, Number.NaN, -1]) {
-    expect(() => portsFrom(bad, 3)).toThrow(UserError);
+    expect(() => listConsecutivePorts(bad, 3)).toThrow(UserError);
   }
 });
 

@@ -9,10 +9,10 @@ import { HOST } from './protocol.ts';
 /** Higher ports are ephemeral: the kernel assigns them to outgoing connections. */
 const PORT_MAX = 32_767;
 /** The search for free ports starts here, above the ports of well-known services. */
-const SEARCH_FROM = 10_000;
+const PORT_SEARCH_START = 10_000;
 /** The number of ports reserved together: enough for five nodes, plus one as the lock. */
-const BLOCK_SIZE = 32;
-const BLOCK_COUNT = Math.floor((PORT_MAX + 1 - SEARCH_FROM) / BLOCK_SIZE);
+const PORTS_PER_BLOCK = 32;
+const PORT_BLOCK_COUNT = Math.floor((PORT_MAX + 1 - PORT_SEARCH_START) / PORTS_PER_BLOCK);
 const PORT_MIN = 1_024;
 
 export interface NodePorts {
@@ -56,7 +56,7 @@ export function assignPorts(nodes: readonly NodeId[], ports: readonly number[]):
  * unroutable (RFC 5737), so bypassing the dialer fails. A host name would trigger a DNS lookup, and
  * programs skip their proxy for local addresses.
  */
-export function commonHost(nodes: readonly NodeId[], node: NodeId): string {
+export function advertisedPeerHost(nodes: readonly NodeId[], node: NodeId): string {
   return `192.0.2.${nodes.indexOf(node) + 1}`;
 }
 
@@ -65,7 +65,7 @@ export function commonHost(nodes: readonly NodeId[], node: NodeId): string {
  *
  * @throws UserError (`usage`, GONG-E032) when they do not fit between 1024 and 32767
  */
-export function portsFrom(basePort: number, nodes: number): readonly number[] {
+export function listConsecutivePorts(basePort: number, nodes: number): readonly number[] {
   const count = portCount(nodes);
   if (!Number.isInteger(basePort) || basePort + 1 < PORT_MIN || basePort + count > PORT_MAX) {
     throw new UserError({
@@ -93,19 +93,19 @@ export interface ClaimedPorts extends AsyncDisposable {
  */
 export async function claimPorts(
   count: number,
-  start: number = Math.floor(Math.random() * BLOCK_COUNT),
+  start: number = Math.floor(Math.random() * PORT_BLOCK_COUNT),
 ): Promise<ClaimedPorts> {
   const claims: Server[] = [];
   const free: number[] = [];
   const release = async (): Promise<void> => {
     await Promise.all(claims.splice(0).map((server) => server[Symbol.asyncDispose]()));
   };
-  for (let i = 0; i < BLOCK_COUNT && free.length < count; i++) {
-    const first = SEARCH_FROM + ((start + i) % BLOCK_COUNT) * BLOCK_SIZE;
+  for (let i = 0; i < PORT_BLOCK_COUNT && free.length < count; i++) {
+    const first = PORT_SEARCH_START + ((start + i) % PORT_BLOCK_COUNT) * PORTS_PER_BLOCK;
     const claim = await tryListen(first);
     if (claim instanceof Error) continue;
     claims.push(claim);
-    for (let port = first + 1; port < first + BLOCK_SIZE && free.length < count; port++) {
+    for (let port = first + 1; port < first + PORTS_PER_BLOCK && free.length < count; port++) {
       if (!isBlockedByFetch(port) && (await bindError(port)) === undefined) free.push(port);
     }
   }
@@ -115,14 +115,14 @@ export async function claimPorts(
     kind: 'infrastructure',
     code: 'GONG-E031',
     what: `only ${free.length} of ${count} ports are free`,
-    why: `every port from ${SEARCH_FROM} to ${PORT_MAX} on ${HOST} was tried`,
+    why: `every port from ${PORT_SEARCH_START} to ${PORT_MAX} on ${HOST} was tried`,
     fix: 'stop the processes that listen on these ports (see ss -ltnp), or run fewer nodes',
   });
 }
 
 /** @throws UserError (`infrastructure`, GONG-E031) for the first port that is in use */
-export async function requireFree(layout: PortLayout): Promise<void> {
-  for (const { port } of listRoles(layout)) {
+export async function requireFreePorts(layout: PortLayout): Promise<void> {
+  for (const { port } of listPortRoles(layout)) {
     const error = await bindError(port);
     if (error !== undefined) throw await portInUseError(port, layout, error);
   }
@@ -134,7 +134,7 @@ export async function portInUseError(
   layout: PortLayout,
   cause: Error,
 ): Promise<UserError> {
-  const role = listRoles(layout).find((entry) => entry.port === port)?.role ?? 'the cluster';
+  const role = listPortRoles(layout).find((entry) => entry.port === port)?.role ?? 'the cluster';
   const owner = await describePortOwner(port);
   return new UserError({
     kind: 'infrastructure',
@@ -146,7 +146,7 @@ export async function portInUseError(
   });
 }
 
-function listRoles(
+function listPortRoles(
   layout: PortLayout,
 ): readonly { readonly port: number; readonly role: string }[] {
   return [

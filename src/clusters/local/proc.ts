@@ -36,7 +36,7 @@ export function readStat(pid: number): ProcessStat | undefined {
 }
 
 /** A zombie counts as exited once its threads are gone, because it then holds no resources. */
-export function hasEnded({ state, threads }: ProcessStat): boolean {
+export function hasProcessExited({ state, threads }: ProcessStat): boolean {
   return (state === 'Z' || state === 'X') && threads <= 1;
 }
 
@@ -72,7 +72,7 @@ export function isAlive(identity: ProcessIdentity): boolean {
   if (identity.startTicks === undefined) return true;
   const stat = readStat(identity.pid);
   if (stat === undefined || stat.startTicks !== identity.startTicks) return false;
-  return !hasEnded(stat);
+  return !hasProcessExited(stat);
 }
 
 /** Returns whether the process group has a member that is not a zombie. False outside Linux. */
@@ -80,7 +80,7 @@ export function isGroupRunning(group: number): boolean {
   if (!existsSync('/proc/self/stat')) return false;
   return readdirSync('/proc').some((name) => {
     const stat = /^\d+$/.test(name) ? readStat(Number(name)) : undefined;
-    return stat?.group === group && !hasEnded(stat);
+    return stat?.group === group && !hasProcessExited(stat);
   });
 }
 
@@ -88,7 +88,10 @@ export function isGroupRunning(group: number): boolean {
  * Signals and returns the descendants that have left a process group (Linux only). The group is
  * stopped first, so that it cannot fork more; the caller must signal it next.
  */
-export function signalDetached(leader: number, signal: NodeJS.Signals): readonly ProcessIdentity[] {
+export function signalDetachedChildren(
+  leader: number,
+  signal: NodeJS.Signals,
+): readonly ProcessIdentity[] {
   if (!existsSync('/proc/self/stat')) return [];
   trySignal(-leader, 'SIGSTOP');
   const all = readdirSync('/proc').flatMap((name) => {
@@ -108,7 +111,7 @@ export async function killAndWait(identity: ProcessIdentity, limitMs: number): P
   const deadline = performance.now() + limitMs;
   if (isAlive(identity)) {
     // If the process leads a group, kill its descendants first.
-    signalDetached(identity.pid, 'SIGKILL');
+    signalDetachedChildren(identity.pid, 'SIGKILL');
     trySignal(-identity.pid, 'SIGKILL');
     trySignal(identity.pid, 'SIGKILL');
   }

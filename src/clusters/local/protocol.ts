@@ -16,7 +16,7 @@ export interface LinkSpec extends Link {
 }
 
 /** The configuration of the shared SOCKS proxy (see `LinkDialer`). */
-export interface DialerSpec {
+export interface SocksProxySpec {
   readonly port: number;
   /** The node behind each advertised address. */
   readonly hosts: readonly { readonly host: string; readonly node: NodeId }[];
@@ -34,7 +34,7 @@ export type LinkRequest =
   | {
       readonly type: 'open';
       readonly links: readonly LinkSpec[];
-      readonly dialer?: DialerSpec;
+      readonly dialer?: SocksProxySpec;
     }
   /** `fault` is an id that the harness chooses and later passes to `heal`. */
   | (LinkFault & { readonly fault: number; readonly links: readonly Link[] })
@@ -43,7 +43,7 @@ export type LinkRequest =
   | { readonly type: 'reset'; readonly links: readonly Link[] }
   | { readonly type: 'traffic'; readonly link: Link };
 
-export type Request =
+export type SupervisorRequest =
   | LinkRequest
   | {
       readonly type: 'start';
@@ -58,7 +58,7 @@ export type Request =
   | { readonly type: 'stop'; readonly graceMs: number };
 
 /** The result type of a request. */
-export type ResultOf<R extends Request> = R extends { readonly type: 'traffic' }
+export type ResultOfRequest<R extends SupervisorRequest> = R extends { readonly type: 'traffic' }
   ? LinkTraffic
   : R extends { readonly type: 'reset' }
     ? number
@@ -70,7 +70,7 @@ export type SupervisorResult = LinkTraffic | number | boolean | null;
 
 export interface SupervisorRequestMessage {
   readonly id: number;
-  readonly request: Request;
+  readonly request: SupervisorRequest;
 }
 
 /** A serialized error. `errno` and `port` are set for system errors. */

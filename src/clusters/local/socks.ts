@@ -4,30 +4,30 @@
  */
 type ParseResult<T> = (T & { readonly bytes: number }) | 'malformed' | undefined;
 
-const VERSION = 5;
+const SOCKS_VERSION = 5;
 const LOGIN_VERSION = 1;
 const LOGIN_METHOD = 2;
-const CONNECT = 1;
-const IPV4 = 1;
-const DOMAIN_NAME = 3;
+const CONNECT_COMMAND = 1;
+const IPV4_ADDRESS_TYPE = 1;
+const DOMAIN_ADDRESS_TYPE = 3;
 
 type SocksResponse =
   'useLogin' | 'noMethod' | 'loginAccepted' | 'loginRefused' | 'connected' | 'unreachable';
 
 /** The server's responses. */
 export const SOCKS_RESPONSES: Readonly<Record<SocksResponse, Buffer>> = {
-  useLogin: Buffer.from([VERSION, LOGIN_METHOD]),
-  noMethod: Buffer.from([VERSION, 0xff]),
+  useLogin: Buffer.from([SOCKS_VERSION, LOGIN_METHOD]),
+  noMethod: Buffer.from([SOCKS_VERSION, 0xff]),
   loginAccepted: Buffer.from([LOGIN_VERSION, 0]),
   loginRefused: Buffer.from([LOGIN_VERSION, 1]),
   /** Reports the bound address as 0.0.0.0:0, which clients ignore. */
-  connected: Buffer.from([VERSION, 0, 0, IPV4, 0, 0, 0, 0, 0, 0]),
-  unreachable: Buffer.from([VERSION, 4, 0, IPV4, 0, 0, 0, 0, 0, 0]),
+  connected: Buffer.from([SOCKS_VERSION, 0, 0, IPV4_ADDRESS_TYPE, 0, 0, 0, 0, 0, 0]),
+  unreachable: Buffer.from([SOCKS_VERSION, 4, 0, IPV4_ADDRESS_TYPE, 0, 0, 0, 0, 0, 0]),
 };
 
 export function readSocksGreeting(from: Buffer): ParseResult<{ readonly supportsLogin: boolean }> {
   const [version, methods] = from;
-  if (version !== undefined && version !== VERSION) return 'malformed';
+  if (version !== undefined && version !== SOCKS_VERSION) return 'malformed';
   if (methods === undefined || from.length < 2 + methods) return undefined;
   const bytes = 2 + methods;
   return { supportsLogin: from.subarray(2, bytes).includes(LOGIN_METHOD), bytes };
@@ -46,14 +46,17 @@ export function readSocksLogin(from: Buffer): ParseResult<{ readonly user: strin
 
 export function readSocksRequest(from: Buffer): ParseResult<{ readonly host: string }> {
   const [version, command, , type, first] = from;
-  if (version !== undefined && version !== VERSION) return 'malformed';
-  if (command !== undefined && command !== CONNECT) return 'malformed';
-  if (type !== undefined && type !== IPV4 && type !== DOMAIN_NAME) return 'malformed';
+  if (version !== undefined && version !== SOCKS_VERSION) return 'malformed';
+  if (command !== undefined && command !== CONNECT_COMMAND) return 'malformed';
+  if (type !== undefined && type !== IPV4_ADDRESS_TYPE && type !== DOMAIN_ADDRESS_TYPE)
+    return 'malformed';
   if (type === undefined || first === undefined) return undefined;
-  const [start, end] = type === IPV4 ? [4, 8] : [5, 5 + first];
+  const [start, end] = type === IPV4_ADDRESS_TYPE ? [4, 8] : [5, 5 + first];
   const bytes = end + 2;
   if (from.length < bytes) return undefined;
   const host =
-    type === IPV4 ? from.subarray(start, end).join('.') : from.toString('utf8', start, end);
+    type === IPV4_ADDRESS_TYPE
+      ? from.subarray(start, end).join('.')
+      : from.toString('utf8', start, end);
   return { host, bytes };
 }

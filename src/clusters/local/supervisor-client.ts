@@ -9,14 +9,14 @@ import type {
   SerializedError,
   SupervisorMessage,
   NodeEvent,
-  Request,
+  SupervisorRequest,
   SupervisorResult,
-  ResultOf,
+  ResultOfRequest,
   SupervisorRequestMessage,
 } from './protocol.ts';
 import { withTimeLimit } from './time-limit.ts';
 
-const READY_LIMIT_MS = 20_000;
+const STARTUP_TIMEOUT_MS = 20_000;
 /** This must exceed the time that the supervisor allows a node to exit. */
 const RESPONSE_LIMIT_MS = 60_000;
 const STOP_GRACE_MS = 2_000;
@@ -77,7 +77,7 @@ export class SupervisorClient implements AsyncDisposable {
     }
     this.#child.on('message', (message) => {
       // The supervisor is the same version of Gong, so its messages need no validation.
-      this.#receive(message as SupervisorMessage);
+      this.#handleSupervisorMessage(message as SupervisorMessage);
     });
     this.#child.on('error', (error) => {
       // Without a pid there will be no `exit` event.
@@ -88,7 +88,7 @@ export class SupervisorClient implements AsyncDisposable {
     });
     // Messages may still arrive after the exit event, but not after the channel closes.
     this.#child.on('disconnect', () => {
-      this.#handleLoss();
+      this.#handleSupervisorLoss();
     });
     this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
@@ -99,7 +99,7 @@ export class SupervisorClient implements AsyncDisposable {
     try {
       await withTimeLimit(
         client.#ready.promise,
-        READY_LIMIT_MS,
+        STARTUP_TIMEOUT_MS,
         'the supervisor did not become ready',
       );
       return client;
@@ -127,7 +127,7 @@ export class SupervisorClient implements AsyncDisposable {
    * @throws SupervisorFailure when the supervisor responds with an error
    * @throws UserError (`infrastructure`) when the supervisor has exited or times out
    */
-  async request<R extends Request>(request: R): Promise<ResultOf<R>> {
+  async request<R extends SupervisorRequest>(request: R): Promise<ResultOfRequest<R>> {
     const isTooLate = this.#isShuttingDown && request.type !== 'stop';
     if (isTooLate || this.#exitText !== undefined) throw this.#supervisorError(undefined);
     const id = this.#nextId++;
@@ -140,7 +140,7 @@ export class SupervisorClient implements AsyncDisposable {
     try {
       const what = `the supervisor did not respond to '${request.type}'`;
       // The protocol determines the response type from the request type.
-      return (await withTimeLimit(waiting.promise, RESPONSE_LIMIT_MS, what)) as ResultOf<R>;
+      return (await withTimeLimit(waiting.promise, RESPONSE_LIMIT_MS, what)) as ResultOfRequest<R>;
     } catch (error) {
       if (error instanceof SupervisorFailure || error instanceof UserError) throw error;
       throw this.#supervisorError(error);
@@ -170,11 +170,11 @@ export class SupervisorClient implements AsyncDisposable {
       // The supervisor is dead, hung or failed to stop a node, so kill the processes by pid.
       if (this.#exitText === undefined) this.#child.kill('SIGKILL');
     }
-    await this.#killLeftovers();
+    await this.#killOrphanedNodes();
     if (this.#child.pid !== undefined) await waitForExit();
   }
 
-  #receive(message: SupervisorMessage): void {
+  #handleSupervisorMessage(message: SupervisorMessage): void {
     switch (message.type) {
       case 'ready':
         this.#ready.resolve();
@@ -203,16 +203,16 @@ export class SupervisorClient implements AsyncDisposable {
     this.#ready.reject(error);
     for (const waiting of this.#waiting.values()) waiting.reject(error);
     this.#exited.resolve();
-    this.#handleLoss();
+    this.#handleSupervisorLoss();
   }
 
-  #handleLoss(): void {
+  #handleSupervisorLoss(): void {
     // Disposal retries and reports any node that survives SIGKILL.
-    if (!this.#isShuttingDown) void this.#killLeftovers().catch(() => {});
+    if (!this.#isShuttingDown) void this.#killOrphanedNodes().catch(() => {});
   }
 
   /** Kills a dead supervisor's nodes, because paused ones cannot notice that stdin has closed. */
-  async #killLeftovers(): Promise<void> {
+  async #killOrphanedNodes(): Promise<void> {
     const survivors: number[] = [];
     const kill = async (node: NodeId, identity: ProcessIdentity): Promise<void> => {
       if (!(await killAndWait(identity, LAST_RESORT_LIMIT_MS))) {

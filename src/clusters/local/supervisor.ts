@@ -9,26 +9,26 @@ import { NodeProcesses } from './node-processes.ts';
 import type {
   SerializedError,
   SupervisorMessage,
-  Request,
+  SupervisorRequest,
   SupervisorResult,
   SupervisorRequestMessage,
 } from './protocol.ts';
 
 /** The time to wait for killed nodes before exiting anyway. */
-const EXIT_LIMIT_MS = 25_000;
+const NODE_EXIT_TIMEOUT_MS = 25_000;
 
 const links = new LinkTable();
-const nodes = new NodeProcesses(send);
+const nodes = new NodeProcesses(sendToHarness);
 /** Passed on the command line, so that cleanup works even before the first message. */
 const removeOnExit: readonly string[] = process.argv.slice(2);
 let isEnding = false;
 
-function send(message: SupervisorMessage): void {
+function sendToHarness(message: SupervisorMessage): void {
   // A send error means that the channel closed, which the `disconnect` handler deals with.
   if (process.connected) process.send?.(message, undefined, undefined, () => {});
 }
 
-async function handle(request: Request): Promise<SupervisorResult> {
+async function executeRequest(request: SupervisorRequest): Promise<SupervisorResult> {
   switch (request.type) {
     case 'start':
       await nodes.start(request.node, request.spec, request.logFile);
@@ -59,15 +59,15 @@ async function handle(request: Request): Promise<SupervisorResult> {
   }
 }
 
-async function respond({ id, request }: SupervisorRequestMessage): Promise<void> {
+async function respondToRequest({ id, request }: SupervisorRequestMessage): Promise<void> {
   let message: SupervisorMessage;
   try {
-    message = { type: 'done', id, result: await handle(request) };
+    message = { type: 'done', id, result: await executeRequest(request) };
   } catch (error) {
-    message = { type: 'failed', id, failure: toFailure(error) };
+    message = { type: 'failed', id, failure: serializeError(error) };
   }
   if (request.type !== 'stop' || message.type !== 'done') {
-    send(message);
+    sendToHarness(message);
     return;
   }
   // All nodes have stopped, so exit after this response.
@@ -75,7 +75,7 @@ async function respond({ id, request }: SupervisorRequestMessage): Promise<void>
   process.send?.(message, undefined, undefined, () => process.exit(0));
 }
 
-function toFailure(error: unknown): SerializedError {
+function serializeError(error: unknown): SerializedError {
   if (!(error instanceof Error)) return { message: String(error) };
   const { code, port } = error as NodeJS.ErrnoException & { port?: number };
   return {
@@ -91,7 +91,7 @@ async function shutDown(options: { harnessIsGone: boolean; exitCode: number }): 
   isEnding = true;
   nodes.killAllNow();
   try {
-    await nodes.waitForAllExits(EXIT_LIMIT_MS);
+    await nodes.waitForAllExits(NODE_EXIT_TIMEOUT_MS);
     if (options.harnessIsGone) {
       for (const directory of removeOnExit) await rm(directory, { recursive: true, force: true });
     }
@@ -110,10 +110,10 @@ process.on('uncaughtException', (error) => {
 });
 process.on('message', (message) => {
   // The harness is the same version of Gong, so its messages need no validation.
-  void respond(message as SupervisorRequestMessage);
+  void respondToRequest(message as SupervisorRequestMessage);
 });
 if (process.connected) {
-  send({ type: 'ready' });
+  sendToHarness({ type: 'ready' });
 } else {
   // The harness died while this module was loading, before the `disconnect` handler existed.
   void shutDown({ harnessIsGone: true, exitCode: 0 });

@@ -1,27 +1,27 @@
 /** The type of each field of a JSON document, by its path: `verdict.keys.total`. */
-export type Fields = Readonly<Record<string, string>>;
+export type FieldTypesByPath = Readonly<Record<string, string>>;
 
 /** Values by their JSON path, such as `rows[0].reads`. */
-export type Values = Readonly<Record<string, string | number | boolean>>;
+export type JsonValuesByPath = Readonly<Record<string, string | number | boolean>>;
 
 /** The parts of a command's or a route's output that programs rely on. */
-export interface Output {
-  readonly fields: Fields;
-  readonly values: Values;
+export interface OutputContract {
+  readonly fields: FieldTypesByPath;
+  readonly values: JsonValuesByPath;
 }
 
 /** Matches keys that depend on the result or the measurement, and are not fixed fields. */
-const VARIABLE_KEY = /(^|\.)(engines|config|settings)\.|\.limit\.node$/;
+const DYNAMIC_KEY_PATTERN = /(^|\.)(engines|config|settings)\.|\.limit\.node$/;
 
 /** Matches elements of a model's example values. A new model may add a JSON type there. */
-const EXAMPLE_ELEMENT = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
+const MODEL_EXAMPLE_PATH_REGEX = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
 
 /** Lists the types of every field. The elements of an array are one field: `failures[].key`. */
-export function listFieldTypes(document: unknown): Fields {
+export function listFieldTypes(document: unknown): FieldTypesByPath {
   const types = new Map<string, Set<string>>();
   const visit = (value: unknown, jsonPath: string): void => {
     const type = value === null ? 'null' : Array.isArray(value) ? 'array' : typeof value;
-    if (jsonPath !== '' && !VARIABLE_KEY.test(jsonPath)) {
+    if (jsonPath !== '' && !DYNAMIC_KEY_PATTERN.test(jsonPath)) {
       types.set(jsonPath, (types.get(jsonPath) ?? new Set()).add(type));
     }
     if (Array.isArray(value)) for (const one of value) visit(one, `${jsonPath}[]`);
@@ -37,7 +37,7 @@ export function listFieldTypes(document: unknown): Fields {
 }
 
 /** Collects the strings, numbers and booleans of a document whose paths match `wanted`. */
-export function collectValues(document: unknown, wanted: RegExp, jsonPath = ''): Values {
+export function collectValues(document: unknown, wanted: RegExp, jsonPath = ''): JsonValuesByPath {
   if (
     typeof document === 'string' ||
     typeof document === 'number' ||
@@ -55,13 +55,16 @@ export function collectValues(document: unknown, wanted: RegExp, jsonPath = ''):
 }
 
 /** Lists removed fields, changed types and changed values. Additions are compatible. */
-export function findIncompatibilities(before: Output, now: Output): readonly string[] {
+export function findIncompatibilities(
+  before: OutputContract,
+  now: OutputContract,
+): readonly string[] {
   const fields = Object.entries(before.fields).flatMap(([field, types]) => {
     const known = types.split(' or ');
     const found = now.fields[field];
     if (found === undefined) return [`the field ${field} is missing`];
     const present = found.split(' or ');
-    const isCompatible = EXAMPLE_ELEMENT.test(field)
+    const isCompatible = MODEL_EXAMPLE_PATH_REGEX.test(field)
       ? known.every((type) => present.includes(type))
       : types === 'null' || present.every((type) => known.includes(type));
     return isCompatible ? [] : [`${field} was ${types}, and is ${found}`];

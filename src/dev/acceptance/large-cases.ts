@@ -1,6 +1,6 @@
 import type { RecordedCase } from './recorded-cases.ts';
 
-function event(type: string, process: number, value: readonly unknown[]): string {
+function formatTxnEventLine(type: string, process: number, value: readonly unknown[]): string {
   return `${JSON.stringify({ type, process, f: 'txn', value })}\n`;
 }
 
@@ -11,10 +11,10 @@ function hugeTransactions(appends: number): string {
     ...Array.from({ length: appends }, (_, i) => ['append', own, i]),
   ];
   return [
-    event('invoke', 0, stepsOf('a', 'b', null)),
-    event('invoke', 1, stepsOf('b', 'a', null)),
-    event('ok', 0, stepsOf('a', 'b', [])),
-    event('ok', 1, stepsOf('b', 'a', [])),
+    formatTxnEventLine('invoke', 0, stepsOf('a', 'b', null)),
+    formatTxnEventLine('invoke', 1, stepsOf('b', 'a', null)),
+    formatTxnEventLine('ok', 0, stepsOf('a', 'b', [])),
+    formatTxnEventLine('ok', 1, stepsOf('b', 'a', [])),
   ].join('');
 }
 
@@ -22,13 +22,15 @@ function hugeTransactions(appends: number): string {
  * Builds a chain in which each transaction reads its predecessor's write, and the last one misses
  * the first one's.
  */
-function longChain(length: number): string {
+function buildTransactionChain(length: number): string {
   const steps = Array.from({ length }, (_, i) => [
     ...(i === 0 ? [['w', 'first', 1]] : [['r', 'chain', i]]),
     ['w', 'chain', i + 1],
     ...(i === length - 1 ? [['r', 'first', null]] : []),
   ]);
-  return ['invoke', 'ok'].flatMap((type) => steps.map((its, i) => event(type, i, its))).join('');
+  return ['invoke', 'ok']
+    .flatMap((type) => steps.map((its, i) => formatTxnEventLine(type, i, its)))
+    .join('');
 }
 
 /**
@@ -43,7 +45,7 @@ export function largeCases(): readonly RecordedCase[] {
       exit: 1,
       expected: /G-single/,
       shared: ['isolation/deep-proof.jsonl.gz'],
-      own: { 'history.jsonl': longChain(20_000) },
+      own: { 'history.jsonl': buildTransactionChain(20_000) },
     },
     {
       claim: 'deeply nested tags are refused',

@@ -3,11 +3,11 @@ import { EXIT } from '../../lib/exit-codes.ts';
 import { flushOutput } from '../../cli/flush.ts';
 import { runProgram } from '../../cli/program.ts';
 
-const [stage = '', ...argv] = process.argv.slice(2);
+const [makeTimedStage = '', ...argv] = process.argv.slice(2);
 process.on('uncaughtException', () => process.exit(EXIT.bug));
 const code = await runProgram(argv, {
   onStage(entered) {
-    if (entered === stage) throw new Error(`planted in ${stage}`);
+    if (entered === makeTimedStage) throw new Error(`planted in ${makeTimedStage}`);
   },
 });
 await flushOutput();

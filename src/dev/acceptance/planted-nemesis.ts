@@ -12,11 +12,11 @@ process.on('uncaughtException', () => process.exit(EXIT.bug));
 const nothing = { [Symbol.asyncDispose]: async () => undefined };
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-async function stopAll(cluster: Cluster): Promise<void> {
+async function pauseAllNodes(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes) await cluster.processes?.pause(node);
 }
 
-async function continueAll(cluster: Cluster): Promise<void> {
+async function resumeAllNodes(cluster: Cluster): Promise<void> {
   for (const node of cluster.nodes) await cluster.processes?.resume(node);
 }
 
@@ -33,7 +33,7 @@ function injectThenAct(own: Nemesis, act: (cluster: Cluster) => Promise<void>): 
   };
 }
 
-function withShapes(
+function overrideShapeResolvers(
   own: Nemesis,
   resolve: (shape: NemesisShape) => NemesisShape['resolve'],
 ): Nemesis {
@@ -50,10 +50,10 @@ const mistakeFollowerForLeader =
       : shape.resolve({ ...view, leader: follower }, random);
   };
 
-const DEFECTS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
+const NEMESIS_DEFECTS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
   'does-nothing': (own) => ({ ...own, inject: async () => nothing }),
-  'finds-nobody': (own) => withShapes(own, () => () => undefined),
-  'hits-a-follower': (own) => withShapes(own, mistakeFollowerForLeader),
+  'finds-nobody': (own) => overrideShapeResolvers(own, () => () => undefined),
+  'hits-a-follower': (own) => overrideShapeResolvers(own, mistakeFollowerForLeader),
   'heals-nothing': (own) => ({
     ...own,
     async inject(...what) {
@@ -65,28 +65,28 @@ const DEFECTS: Readonly<Record<string, (own: Nemesis) => Nemesis>> = {
   'stops-everybody': (own) => ({
     ...own,
     async inject(cluster) {
-      await stopAll(cluster);
-      return { [Symbol.asyncDispose]: () => continueAll(cluster) };
+      await pauseAllNodes(cluster);
+      return { [Symbol.asyncDispose]: () => resumeAllNodes(cluster) };
     },
   }),
   'stops-everybody-afterwards': (own) => ({
     ...own,
     inject: injectThenAct(own, async (cluster) => {
-      await stopAll(cluster);
+      await pauseAllNodes(cluster);
       await sleep(2_500);
-      await continueAll(cluster);
+      await resumeAllNodes(cluster);
     }),
   }),
   'stops-everybody-later': (own) => ({
     ...own,
     inject: injectThenAct(own, async (cluster) => {
       await sleep(2_000);
-      await stopAll(cluster);
+      await pauseAllNodes(cluster);
     }),
   }),
 };
 
-const plantDefect = DEFECTS[defect];
+const plantDefect = NEMESIS_DEFECTS[defect];
 if (plantDefect === undefined) throw new Error(`unknown nemesis defect ${defect}`);
 const planted = new Map([...nemeses].map(([kind, own]) => [kind, plantDefect(own)]));
 const code = await runProgram(argv, { nemeses: planted });

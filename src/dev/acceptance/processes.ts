@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /** The environment variable that tags every process of a scenario, including its children. */
-const TAG_VARIABLE = 'GONG_ACCEPTANCE';
+const PROCESS_TAG_ENV_VAR = 'GONG_ACCEPTANCE';
 
 export function createTaggedEnv(id: string): NodeJS.ProcessEnv {
-  return { ...process.env, [TAG_VARIABLE]: id };
+  return { ...process.env, [PROCESS_TAG_ENV_VAR]: id };
 }
 
 export interface ProcessInfo {
@@ -15,7 +15,9 @@ export interface ProcessInfo {
 /** Lists the running processes with this tag, except the current process. */
 export function listTaggedProcesses(id: string): readonly ProcessInfo[] {
   return listProcesses((pid) =>
-    readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0').includes(`${TAG_VARIABLE}=${id}`),
+    readFileSync(`/proc/${pid}/environ`, 'utf8')
+      .split('\0')
+      .includes(`${PROCESS_TAG_ENV_VAR}=${id}`),
   );
 }
 
@@ -68,7 +70,7 @@ export function signalTaggedProcesses(id: string, signal: NodeJS.Signals): void 
 }
 
 /** The time for the cleanup after SIGINT. It takes two seconds on an idle machine. */
-const INTERRUPTED_MS = 30_000;
+const SIGINT_CLEANUP_MS_MAX = 30_000;
 
 /**
  * Stops every process with this tag: first with SIGINT, so that it cleans up, then with SIGKILL.
@@ -77,7 +79,7 @@ export async function stopTaggedProcesses(id: string): Promise<void> {
   signalTaggedProcesses(id, 'SIGINT');
   await waitUntil(
     'processes to end',
-    INTERRUPTED_MS,
+    SIGINT_CLEANUP_MS_MAX,
     () => listTaggedProcesses(id).length === 0,
   ).catch(() => signalTaggedProcesses(id, 'SIGKILL'));
 }

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 export type MockOutcome = 'succeeded' | 'refused' | 'closed' | 'ignored';
 
 /** One request of the load, as the mock saw it. */
-export interface LogEntry {
+export interface MockRequestRecord {
   readonly arrivedMs: number;
   readonly outcome: MockOutcome;
   /** Infinity while the request has no response. */
@@ -16,7 +16,7 @@ export interface LogEntry {
 }
 
 /** Decides how the mock treats a request of the load. */
-export type Behaviour = (request: {
+export type MockResponsePolicy = (request: {
   /** Counts the loads from 0. A load is a sequence of requests with the same HTTP method. */
   readonly load: number;
   /** Counts the requests of the load from 0. */
@@ -27,19 +27,26 @@ export type Behaviour = (request: {
 export interface RaftApiMock extends AsyncDisposable {
   readonly url: string;
   /** The requests of each load, in the order of their arrival. */
-  readonly loads: readonly (readonly LogEntry[])[];
+  readonly loads: readonly (readonly MockRequestRecord[])[];
 }
 
-const STATUS = { id: 'n1', role: 'leader', leader: 'n1', term: 1, commitIndex: 1, lastApplied: 1 };
-const LOAD_KEY = /bench-\d+$/;
+const MOCK_LEADER_STATUS = {
+  id: 'n1',
+  role: 'leader',
+  leader: 'n1',
+  term: 1,
+  commitIndex: 1,
+  lastApplied: 1,
+};
+const BENCH_KEY_PATTERN = /bench-\d+$/;
 
 /**
  * A linearizable store with the HTTP API of the reference node. `behaviour` applies to the keys of the
  * load of `gong bench`, and the mock logs those requests. Other keys are served at once.
  */
-export async function startRaftApiMock(behaviour: Behaviour): Promise<RaftApiMock> {
+export async function startRaftApiMock(behaviour: MockResponsePolicy): Promise<RaftApiMock> {
   const values = new Map<string, unknown>();
-  const loads: LogEntry[][] = [];
+  const loads: MockRequestRecord[][] = [];
   let lastMethod: string | undefined;
 
   function apply(method: string | undefined, key: string, body: string): object {
@@ -56,10 +63,10 @@ export async function startRaftApiMock(behaviour: Behaviour): Promise<RaftApiMoc
     const reply = (status: number, body: object): unknown =>
       response.writeHead(status).end(JSON.stringify(body));
     const body = await text(request);
-    if (url === '/status') return reply(200, STATUS);
+    if (url === '/status') return reply(200, MOCK_LEADER_STATUS);
     const key = /^\/kv\/([^/?]+)/.exec(url)?.[1];
     if (key === undefined) return reply(404, {});
-    if (!LOAD_KEY.test(key)) return reply(200, apply(method, key, body));
+    if (!BENCH_KEY_PATTERN.test(key)) return reply(200, apply(method, key, body));
 
     if (method !== lastMethod) loads.push([]);
     lastMethod = method;
@@ -70,7 +77,7 @@ export async function startRaftApiMock(behaviour: Behaviour): Promise<RaftApiMoc
       index: log.length,
       sinceLoadBeganMs: arrivedMs - (log[0]?.arrivedMs ?? arrivedMs),
     });
-    const entry: LogEntry = { arrivedMs, outcome, endedMs: Infinity };
+    const entry: MockRequestRecord = { arrivedMs, outcome, endedMs: Infinity };
     log.push(entry);
     if (outcome === 'ignored') return undefined;
     await sleep(delayMs);

@@ -32,7 +32,7 @@ export async function readStatus(nodes: Nodes, node: NodeId, index = 0): Promise
 }
 
 /** Reads a histogram as cumulative counts by upper bound in seconds. */
-export async function readBuckets(
+export async function readHistogramBuckets(
   url: string,
   metric: string,
 ): Promise<ReadonlyMap<number, number>> {
@@ -58,17 +58,17 @@ export function sumFileBytes(nodes: Nodes, node: NodeId, prefix: string): number
     .reduce((sum, bytes) => sum + bytes, 0);
 }
 
-export interface Write {
+export interface HttpWriteRequest {
   readonly method: 'PUT' | 'POST';
   readonly path: string;
   readonly body: string;
 }
 
 /** Sends writes in a closed loop on each connection, until `next` returns undefined. */
-export async function write(
+export async function sendWritesInLoop(
   url: string,
   connections: number,
-  next: () => Write | undefined,
+  next: () => HttpWriteRequest | undefined,
 ): Promise<{ readonly count: number; readonly failed: number; readonly slowestMs: number }> {
   let [count, failed, slowestMs] = [0, 0, 0];
   const work = async (): Promise<void> => {

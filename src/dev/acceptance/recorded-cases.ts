@@ -26,7 +26,7 @@ function edn(...events: readonly string[]): { readonly 'history.edn': string } {
 /**
  * Returns the events of transactions that commit one after the other. Reads are invoked with nil.
  */
-function serial(...transactions: readonly string[]): readonly string[] {
+function serialTxnEvents(...transactions: readonly string[]): readonly string[] {
   return transactions.flatMap((steps, i) => [
     `${i} invoke txn ${withNilReads(steps)}`,
     `${i} ok txn ${steps}`,
@@ -34,8 +34,8 @@ function serial(...transactions: readonly string[]): readonly string[] {
 }
 
 /** Returns the events of transactions that all overlap and commit. */
-function concurrent(...transactions: readonly string[]): readonly string[] {
-  const events = serial(...transactions);
+function concurrentTxnEvents(...transactions: readonly string[]): readonly string[] {
+  const events = serialTxnEvents(...transactions);
   return [0, 1].flatMap((half) => events.filter((_, i) => i % 2 === half));
 }
 
@@ -43,36 +43,40 @@ function withNilReads(steps: string): string {
   return steps.replaceAll(/\[:r (\S+) (?:\[[^\]]*\]|[^\]]+)\]/g, '[:r $1 nil]');
 }
 
-function jsonl(...events: readonly object[]): string {
+function formatJsonLines(...events: readonly object[]): string {
   return events.map((event) => `${JSON.stringify(event)}\n`).join('');
 }
 
 /** Returns the invocation and the completion of a transaction as JSON events. */
-function txn(fields: object, value: unknown, done: object = { value }): readonly object[] {
+function txnEventPair(fields: object, value: unknown, done: object = { value }): readonly object[] {
   return [
     { type: 'invoke', f: 'txn', value, ...fields },
     { type: 'ok', f: 'txn', value, ...fields, ...done },
   ];
 }
 
-function csv(...rows: readonly string[]): { readonly 'history.csv': string } {
+function csvHistoryFile(...rows: readonly string[]): { readonly 'history.csv': string } {
   return { 'history.csv': `${rows.join('\n')}\n` };
 }
 
-function withMapping(
+function historyWithMappingFile(
   entries: readonly object[],
   mapping: object,
 ): Readonly<Record<string, string>> {
-  return { 'history.jsonl': jsonl(...entries), 'mapping.json': JSON.stringify(mapping) };
+  return { 'history.jsonl': formatJsonLines(...entries), 'mapping.json': JSON.stringify(mapping) };
 }
 
-const APPEND = [['append', 'q', 5]];
-const READ = [['r', 'q', null]];
-const MISSED = { value: [['r', 'q', []]] };
-const SKEW = edn(...concurrent('[[:r 8 []] [:append 9 1]]', '[[:r 9 []] [:append 8 1]]'));
-const FROM_TEN = edn(...concurrent('[[:r :a 10] [:w :b 1]]', '[[:r :b 10] [:w :a 1]]'));
-const REGISTER_ROWS = 'process,type,f,key,value,start,end';
-const PORCUPINE = { process: 'ClientId', start: 'Call', end: 'Return' };
+const APPEND_TXN_STEPS = [['append', 'q', 5]];
+const READ_TXN_STEPS = [['r', 'q', null]];
+const EMPTY_READ_COMPLETION = { value: [['r', 'q', []]] };
+const WRITE_SKEW_HISTORY = edn(
+  ...concurrentTxnEvents('[[:r 8 []] [:append 9 1]]', '[[:r 9 []] [:append 8 1]]'),
+);
+const SKEW_FROM_INITIAL_TEN = edn(
+  ...concurrentTxnEvents('[[:r :a 10] [:w :b 1]]', '[[:r :b 10] [:w :a 1]]'),
+);
+const REGISTER_CSV_HEADER = 'process,type,f,key,value,start,end';
+const PORCUPINE_FIELD_MAPPING = { process: 'ClientId', start: 'Call', end: 'Return' };
 
 export const RECORDED_CASES: readonly RecordedCase[] = [
   {
@@ -80,7 +84,12 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE',
     exit: 1,
     shared: ['recorded/first-write-at-time-zero.csv'],
-    own: csv('client,op,value,start,end', 'a,write,1,0.0,0.0', 'b,write,2,1.5,2', 'c,read,1,3,4'),
+    own: csvHistoryFile(
+      'client,op,value,start,end',
+      'a,write,1,0.0,0.0',
+      'b,write,2,1.5,2',
+      'c,read,1,3,4',
+    ),
   },
   {
     claim: 'writes of two transactions alternate on one register',
@@ -88,7 +97,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /G0/,
     shared: ['recorded/writes-to-a-register-alternate.edn'],
-    own: edn(...concurrent('[[:w 4 10] [:r 4 20] [:w 4 30]]', '[[:r 4 10] [:w 4 20]]')),
+    own: edn(...concurrentTxnEvents('[[:w 4 10] [:r 4 20] [:w 4 30]]', '[[:r 4 10] [:w 4 20]]')),
   },
   {
     claim: 'reads that are invoked with [key nil] mean independent keys',
@@ -109,7 +118,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --mapping FILE2',
     exit: 0,
     shared: ['recorded/value-inside-input-VALID.json', 'recorded/value-inside-input.mapping.json'],
-    own: withMapping(
+    own: historyWithMappingFile(
       [
         { client: 1, op: 'write', n: 3, input: 'keyboard', output: 'log', start: 1, end: 2 },
         { client: 2, op: 'read', n: 3, input: 'mouse', output: 'log', start: 3, end: 4 },
@@ -124,7 +133,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     omits: /no operation has/,
     shared: ['recorded/keys-with-opening-values-VALID.edn'],
-    own: edn(...serial('[[:r 1 5] [:w 1 7]]', '[[:r 1 7] [:r :b 6]]')),
+    own: edn(...serialTxnEvents('[[:r 1 5] [:w 1 7]]', '[[:r 1 7] [:r :b 6]]')),
   },
   {
     claim: 'keys are empty by default, and a note names --initial',
@@ -132,7 +141,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /--initial 1?0/,
     shared: ['recorded/keys-begin-at-zero-write-skew.edn'],
-    own: FROM_TEN,
+    own: SKEW_FROM_INITIAL_TEN,
   },
   {
     claim: '--initial applies to --isolation',
@@ -141,7 +150,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     expected: /write skew/,
     shared: ['recorded/keys-begin-at-zero-write-skew.edn'],
-    own: FROM_TEN,
+    own: SKEW_FROM_INITIAL_TEN,
   },
   {
     claim: 'steps are transactions under any function name',
@@ -165,7 +174,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     own: edn(
       '5 invoke txn [[:r :a nil]]',
       '5 info txn [[:r :a nil] [:w :a 3]]',
-      ...serial('[[:r :a 3]]'),
+      ...serialTxnEvents('[[:r :a 3]]'),
     ),
   },
   {
@@ -175,7 +184,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     shared: ['recorded/writer-that-may-have-aborted.edn'],
     own: edn(
       '7 invoke txn [[:append 1 1] [:append 2 1]]',
-      ...serial('[[:append 1 2] [:append 2 2]]', '[[:r 1 [2 1]] [:r 2 [1 2]]]'),
+      ...serialTxnEvents('[[:append 1 2] [:append 2 2]]', '[[:r 1 [2 1]] [:r 2 [1 2]]]'),
     ),
   },
   {
@@ -193,8 +202,15 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     expected: /ISOLATION KEPT/,
     shared: ['recorded/appends-of-client-1.jsonl', 'recorded/appends-of-client-2.jsonl'],
     own: {
-      'late.jsonl': jsonl(...txn({ process: 0, time: 8 }, APPEND, { time: 9 })),
-      'early.jsonl': jsonl(...txn({ process: 0, time: 1 }, READ, { ...MISSED, time: 2 })),
+      'late.jsonl': formatJsonLines(
+        ...txnEventPair({ process: 0, time: 8 }, APPEND_TXN_STEPS, { time: 9 }),
+      ),
+      'early.jsonl': formatJsonLines(
+        ...txnEventPair({ process: 0, time: 1 }, READ_TXN_STEPS, {
+          ...EMPTY_READ_COMPLETION,
+          time: 2,
+        }),
+      ),
     },
   },
   {
@@ -205,7 +221,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
       'recorded/functions-as-numbers-VALID.json',
       'recorded/functions-as-numbers.mapping.json',
     ],
-    own: withMapping(
+    own: historyWithMappingFile(
       [
         { client: 1, op: -1, value: 3, start: 1, end: 2 },
         { client: 1, op: 1, value: 3, start: 3, end: 4 },
@@ -221,7 +237,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
       'recorded/absent-value-left-out-VALID.json',
       'recorded/absent-value-left-out.mapping.json',
     ],
-    own: withMapping(
+    own: historyWithMappingFile(
       [
         { client: 1, op: 'read', body: {}, start: 1, end: 2 },
         { client: 1, op: 'write', value: 3, start: 3, end: 4 },
@@ -263,7 +279,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
       exit: 1,
       expected: /key \d/,
       shared: ['recorded/keys-that-are-numbers.edn'],
-      own: SKEW,
+      own: WRITE_SKEW_HISTORY,
     }),
   ),
   {
@@ -271,8 +287,8 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'stale FILE --threshold versions(max)<2',
     exit: 3,
     shared: ['recorded/old-by-two-versions.csv'],
-    own: csv(
-      REGISTER_ROWS,
+    own: csvHistoryFile(
+      REGISTER_CSV_HEADER,
       'a,ok,write,x,1,1,2',
       'a,ok,write,x,2,3,4',
       'a,ok,write,x,3,5,6',
@@ -288,7 +304,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
       'history.jsonl': ['invoke', 'ok']
         .map(
           (type, index) =>
-            `\n${jsonl({ index, time: index, type, process: 0, f: 'write', value: 1 })} \r\n`,
+            `\n${formatJsonLines({ index, time: index, type, process: 0, f: 'write', value: 1 })} \r\n`,
         )
         .join(''),
     },
@@ -298,12 +314,14 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --mapping FILE2',
     exit: 0,
     shared: ['recorded/porcupine-fields-VALID.jsonl', 'recorded/porcupine-fields.mapping.json'],
-    own: withMapping(
+    own: historyWithMappingFile(
       [
         { ClientId: 0, Input: { Do: 'enqueue', N: 4 }, Call: 1, Output: {}, Return: 2 },
         { ClientId: 1, Input: { Do: 'dequeue' }, Call: 3, Output: { N: 4 }, Return: 4 },
       ],
-      { fields: { ...PORCUPINE, f: 'Input.Do', value: 'Input.N', output: 'Output.N' } },
+      {
+        fields: { ...PORCUPINE_FIELD_MAPPING, f: 'Input.Do', value: 'Input.N', output: 'Output.N' },
+      },
     ),
   },
   {
@@ -334,7 +352,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     expected: /no-append-order[^]*\b(?:rope|both)\b[^]*\bT1\b/,
     shared: ['recorded/unread-appends-without-order.edn'],
     own: edn(
-      ...concurrent(
+      ...concurrentTxnEvents(
         '[[:r :a []] [:append :both 1] [:append :b 1]]',
         '[[:r :b []] [:append :both 2] [:append :a 1]]',
       ),
@@ -346,7 +364,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /--values text/,
     shared: ['recorded/elements-come-back-as-text.edn'],
-    own: edn(...serial('[[:w :a "5"]]', '[[:r :a 5]]')),
+    own: edn(...serialTxnEvents('[[:w :a "5"]]', '[[:r :a 5]]')),
   },
   {
     claim: 'events with an increasing index are read as one log',
@@ -355,9 +373,16 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     omits: /concatenates/,
     shared: ['recorded/one-log-taken-for-two.edn'],
     own: {
-      'history.jsonl': jsonl(
-        ...txn({ process: 0, index: 1, time: 50 }, READ, { ...MISSED, index: 2, time: 60 }),
-        ...txn({ process: 1, index: 5, time: 10 }, APPEND, { index: 6, time: 20 }),
+      'history.jsonl': formatJsonLines(
+        ...txnEventPair({ process: 0, index: 1, time: 50 }, READ_TXN_STEPS, {
+          ...EMPTY_READ_COMPLETION,
+          index: 2,
+          time: 60,
+        }),
+        ...txnEventPair({ process: 1, index: 5, time: 10 }, APPEND_TXN_STEPS, {
+          index: 6,
+          time: 20,
+        }),
       ),
     },
   },
@@ -368,9 +393,9 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     expected: /G-single-process/,
     shared: ['isolation/alias-client.jsonl'],
     own: {
-      'history.jsonl': jsonl(
-        ...txn({ thread: 'a' }, APPEND),
-        ...txn({ thread: 'a' }, READ, MISSED),
+      'history.jsonl': formatJsonLines(
+        ...txnEventPair({ thread: 'a' }, APPEND_TXN_STEPS),
+        ...txnEventPair({ thread: 'a' }, READ_TXN_STEPS, EMPTY_READ_COMPLETION),
       ),
     },
   },
@@ -380,9 +405,9 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     shared: ['isolation/alias-output.jsonl'],
     own: {
-      'history.jsonl': jsonl(
-        ...txn({ process: 1 }, APPEND),
-        ...txn({ process: 1 }, READ, { result: [['r', 'q', [5]]] }),
+      'history.jsonl': formatJsonLines(
+        ...txnEventPair({ process: 1 }, APPEND_TXN_STEPS),
+        ...txnEventPair({ process: 1 }, READ_TXN_STEPS, { result: [['r', 'q', [5]]] }),
       ),
     },
   },
@@ -392,9 +417,12 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     shared: ['isolation/fraction-times.jsonl'],
     own: {
-      'history.jsonl': jsonl(
-        ...txn({ process: 1, time: 7.1 }, APPEND, { time: 7.2 }),
-        ...txn({ process: 2, time: 3.125 }, READ, { ...MISSED, time: 3.375 }),
+      'history.jsonl': formatJsonLines(
+        ...txnEventPair({ process: 1, time: 7.1 }, APPEND_TXN_STEPS, { time: 7.2 }),
+        ...txnEventPair({ process: 2, time: 3.125 }, READ_TXN_STEPS, {
+          ...EMPTY_READ_COMPLETION,
+          time: 3.375,
+        }),
       ),
     },
   },
@@ -403,7 +431,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --isolation serializable',
     exit: 0,
     shared: ['isolation/document-value.jsonl'],
-    own: edn(...serial('[[:w :a {:x 1, :y 2}]]', '[[:r :a {:y 2 :x 1.0}]]')),
+    own: edn(...serialTxnEvents('[[:w :a {:x 1, :y 2}]]', '[[:r :a {:y 2 :x 1.0}]]')),
   },
   {
     claim: 'white space in a composite key does not matter',
@@ -425,9 +453,9 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     shared: ['isolation/swallowed-rest.jsonl'],
     own: {
       'history.edn': edn(
-        ...serial('[[:append 1 1]]'),
+        ...serialTxnEvents('[[:append 1 1]]'),
         '5 invoke txn [[:append 1 2] [[',
-        ...serial('[[:r 1 []]]'),
+        ...serialTxnEvents('[[:r 1 []]]'),
       )['history.edn'].trimEnd(),
     },
   },
@@ -436,7 +464,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --isolation strong-session-serializable',
     exit: 1,
     shared: ['isolation/session-tie.csv'],
-    own: csv(
+    own: csvHistoryFile(
       'client,op,value,start,end',
       '4,txn,"[[""r"",1,null]]",9,12',
       '4,txn,"[[""w"",1,1]]",9,9',
@@ -448,8 +476,8 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     shared: ['isolation/zero-read-skew.jsonl'],
     own: {
-      'history.jsonl': jsonl(
-        ...txn(
+      'history.jsonl': formatJsonLines(
+        ...txnEventPair(
           { process: 1 },
           [
             ['read', 'a', null],
@@ -462,7 +490,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
             ],
           },
         ),
-        ...txn({ process: 2 }, [
+        ...txnEventPair({ process: 2 }, [
           ['write', 'a', 0],
           ['write', 'b', 1],
         ]),
@@ -474,7 +502,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     command: 'check FILE --isolation read-committed',
     exit: 1,
     shared: ['isolation/future-read.edn'],
-    own: edn(...serial('[[:r :a 4] [:w :a 4]]')),
+    own: edn(...serialTxnEvents('[[:r :a 4] [:w :a 4]]')),
   },
   {
     claim: 'two transactions overwrite each other on registers',
@@ -482,7 +510,9 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /G0/,
     shared: ['isolation/g0-registers.jsonl'],
-    own: edn(...concurrent('[[:w 1 10] [:r 2 21] [:w 2 11]]', '[[:w 2 21] [:r 1 10] [:w 1 20]]')),
+    own: edn(
+      ...concurrentTxnEvents('[[:w 1 10] [:r 2 21] [:w 2 11]]', '[[:w 2 21] [:r 1 10] [:w 1 20]]'),
+    ),
   },
   {
     claim: 'a client misses its own compare-and-set',
@@ -490,7 +520,12 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     expected: /read your writes: VIOLATED/,
     shared: ['isolation/stale-own-cas.jsonl'],
-    own: csv(REGISTER_ROWS, 'a,ok,write,x,5,1,6', 'b,ok,cas,x,"[5,6]",2,7', 'b,ok,read,x,5,7,9'),
+    own: csvHistoryFile(
+      REGISTER_CSV_HEADER,
+      'a,ok,write,x,5,1,6',
+      'b,ok,cas,x,"[5,6]",2,7',
+      'b,ok,read,x,5,7,9',
+    ),
   },
   {
     claim: 'a client reads a value again after a different one',
@@ -498,8 +533,8 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     expected: /monotonic reads: VIOLATED/,
     shared: ['isolation/stale-back-and-forth.csv'],
-    own: csv(
-      REGISTER_ROWS,
+    own: csvHistoryFile(
+      REGISTER_CSV_HEADER,
       'a,ok,write,x,7,1,9',
       'b,ok,write,x,8,1,9',
       'c,ok,read,x,8,2,3',
@@ -513,8 +548,8 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     omits: /Δ = 0|k = 1/,
     shared: ['isolation/stale-crashed-cas.jsonl'],
-    own: csv(
-      REGISTER_ROWS,
+    own: csvHistoryFile(
+      REGISTER_CSV_HEADER,
       'a,ok,write,x,1,1,2',
       'a,ok,read,x,1,2,3',
       'b,info,cas,x,"[3,4]",3,',
@@ -525,9 +560,9 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     claim: 'Δ may be longer than 2^53 ns',
     command: 'stale FILE',
     exit: 0,
-    expected: /Δ-atomicity: .*\d/,
+    expected: /at most \d+ days stale/,
     shared: ['isolation/stale-half-a-year.csv'],
-    own: csv(
+    own: csvHistoryFile(
       'process,f,value,start_s,end_s',
       'a,write,1,1,2',
       'a,write,2,3,4',
@@ -540,7 +575,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     omits: /its next read/,
     shared: ['isolation/sentence-next-read.jsonl'],
-    own: edn(...serial('[[:append :a 6] [:r :a [6]] [:r :a [6]] [:r :a []]]')),
+    own: edn(...serialTxnEvents('[[:append :a 6] [:r :a [6]] [:r :a [6]] [:r :a []]]')),
   },
   {
     claim: 'the explanation does not say that a read lacks an element that it has',
@@ -548,7 +583,9 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     omits: /but not what/,
     shared: ['isolation/sentence-g1b.jsonl'],
-    own: edn(...serial('[[:append :a 5] [:append :a 6] [:append :a 7]]', '[[:r :a [7 5 6]]]')),
+    own: edn(
+      ...serialTxnEvents('[[:append :a 5] [:append :a 6] [:append :a 7]]', '[[:r :a [7 5 6]]]'),
+    ),
   },
   {
     claim: 'the explanation does not give one transaction two names',
@@ -556,6 +593,8 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     omits: /and T2 as \[/,
     shared: ['isolation/sentence-two-names.jsonl'],
-    own: edn(...serial('[[:append :a 5]]', '[[:append :a 6]]', '[[:r :a [6]] [:r :a [5]]]')),
+    own: edn(
+      ...serialTxnEvents('[[:append :a 5]]', '[[:append :a 6]]', '[[:r :a [6]] [:r :a [5]]]'),
+    ),
   },
 ];

@@ -7,7 +7,7 @@ import { listRuns, readRunRecord } from '../../report/index.ts';
 import { findIncompatibilities, listFieldTypes, collectValues } from './documents.ts';
 import { ROOT } from './gong.ts';
 import { listKitDirectories, readKitJson } from './released/kit.ts';
-import { loadCommands, ENTRY_POINTS, type PublicSurface, readSurface } from './surface.ts';
+import { loadCommands, ENTRY_POINTS, type PublicSurface, readPublicSurface } from './surface.ts';
 
 // The timeout is generous because the machine may be busy.
 vi.setConfig({ testTimeout: 120_000 });
@@ -21,7 +21,7 @@ describe.each(KITS)('compatibility with release %s', (_, directory) => {
   const surface = readKitJson(directory, 'surface.json') as PublicSurface;
 
   test('every export of the release still exists', async () => {
-    const { exports } = await readSurface(ROOT);
+    const { exports } = await readPublicSurface(ROOT);
     for (const [entryPoint, names] of Object.entries(surface.exports)) {
       expect(names.length).toBeGreaterThan(0);
       expect(exports[entryPoint], entryPoint).toEqual(expect.arrayContaining([...names]));
@@ -47,7 +47,7 @@ describe.each(KITS)('compatibility with release %s', (_, directory) => {
       }
     }
     expect(refused).toEqual([]);
-    const { words } = await readSurface(ROOT);
+    const { words } = await readPublicSurface(ROOT);
     for (const [kind, names] of Object.entries(surface.words)) {
       expect(words[kind], kind).toEqual(expect.arrayContaining([...names]));
     }

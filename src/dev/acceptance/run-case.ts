@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { CASES } from '../testing/needs.ts';
+import { USER_HISTORIES_DIR } from '../testing/needs.ts';
 import type { RecordedCase } from './recorded-cases.ts';
 
 export interface CaseRun {
@@ -29,7 +29,7 @@ export function prepareCaseRuns(
       writeFileSync(path.join(folder, name), text);
       return path.join(folder, name);
     });
-    const theirs = shared.map((file) => path.join(CASES, '..', file));
+    const theirs = shared.map((file) => path.join(USER_HISTORIES_DIR, '..', file));
     return [
       { recorded, label: 'own input', files: own, args: buildArgs(command, own) },
       ...(hasShared

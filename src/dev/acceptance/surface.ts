@@ -5,7 +5,7 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Command } from 'commander';
 
-export interface Flag {
+export interface CliFlagSpec {
   readonly flag: string;
   readonly takes: 'nothing' | 'a value' | 'a value or nothing';
   /** The accepted values, if the flag restricts them. */
@@ -16,7 +16,7 @@ export interface PublicSurface {
   /** The exported values and types of each entry point. */
   readonly exports: Readonly<Record<string, readonly string[]>>;
   /** The flags of each command, such as `image build`. */
-  readonly commands: Readonly<Record<string, readonly Flag[]>>;
+  readonly commands: Readonly<Record<string, readonly CliFlagSpec[]>>;
   /** The names that flags accept: models, engines, workloads, and nemeses with their shapes. */
   readonly words: Readonly<Record<string, readonly string[]>>;
 }
@@ -29,14 +29,14 @@ export const ENTRY_POINTS: Readonly<Record<string, string>> = {
 };
 
 /** Lists the exports, commands and flags of a checkout whose packages are installed. */
-export async function readSurface(root: string): Promise<PublicSurface> {
+export async function readPublicSurface(root: string): Promise<PublicSurface> {
   const exports = Object.fromEntries(
     Object.entries(ENTRY_POINTS)
       // An older release has fewer entry points.
       .filter(([, file]) => existsSync(path.join(root, file)))
       .map(([name, file]) => [name, listExports(path.join(root, file))]),
   );
-  const commands: Record<string, readonly Flag[]> = {};
+  const commands: Record<string, readonly CliFlagSpec[]> = {};
   for (const [name, command] of await loadCommands(root)) commands[name] = listFlags(command);
   return { exports, commands, words: await listFlagChoices(root) };
 }
@@ -123,11 +123,11 @@ async function interceptParser(root: string, argv: readonly string[]): Promise<C
   return parser;
 }
 
-function listFlags(command: Command): readonly Flag[] {
+function listFlags(command: Command): readonly CliFlagSpec[] {
   return command.options.flatMap(({ long, short, required, optional, argChoices }) =>
     [short, long]
       .filter((flag) => flag !== undefined && flag !== null)
-      .map((flag): Flag => {
+      .map((flag): CliFlagSpec => {
         const takes = required ? 'a value' : optional ? 'a value or nothing' : 'nothing';
         return { flag, takes, ...(argChoices && { choices: argChoices }) };
       }),

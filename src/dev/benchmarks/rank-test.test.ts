@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
-import { testGreater } from './rank-test.ts';
+import { mannWhitneyGreater } from './rank-test.ts';
 
 /** Computes the exact p-value by enumerating all assignments of the values to the two samples. */
 function exactPValue(a: readonly number[], b: readonly number[]): number {
@@ -35,9 +35,9 @@ test('the approximate p-value of the rank test agrees with the exact one, with a
     const top = round % 2 === 0 ? 1_000_000 : 8;
     const a = Array.from({ length: 6 }, () => random.integer(0, top) + (round % 3) * (top / 6));
     const b = Array.from({ length: 6 }, () => random.integer(0, top));
-    const { pValue, shareGreater } = testGreater(a, b);
+    const { pValue, shareGreater } = mannWhitneyGreater(a, b);
     expect(Math.abs(pValue - exactPValue(a, b)), `round ${round}`).toBeLessThan(0.03);
-    expect(shareGreater + testGreater(b, a).shareGreater).toBeCloseTo(1);
+    expect(shareGreater + mannWhitneyGreater(b, a).shareGreater).toBeCloseTo(1);
   }
 });
 
@@ -46,7 +46,7 @@ test('the rank test rarely rejects samples of one distribution, and nearly alway
   const draw = (shift: number): number[] =>
     Array.from({ length: 30 }, () => random.float() * 1000 + shift);
   const found = (shift: number): number =>
-    Array.from({ length: 400 }, () => testGreater(draw(shift), draw(0)).pValue).filter(
+    Array.from({ length: 400 }, () => mannWhitneyGreater(draw(shift), draw(0)).pValue).filter(
       (p) => p < 0.05,
     ).length / 400;
   expect(found(0)).toBeLessThan(0.08);
@@ -56,9 +56,9 @@ test('the rank test rarely rejects samples of one distribution, and nearly alway
 });
 
 test('the rank test gives the known p-values for ranks 4 to 6 of 6 and for equal values', () => {
-  const { shareGreater, pValue } = testGreater([4, 5, 6], [1, 2, 3]);
+  const { shareGreater, pValue } = mannWhitneyGreater([4, 5, 6], [1, 2, 3]);
   expect(shareGreater).toBe(1);
   // U = 9, mean 4.5, variance 5.25: z = 4 / 2.2913
   expect(pValue).toBeCloseTo(0.04043, 4);
-  expect(testGreater([7, 7], [7, 7, 7])).toEqual({ shareGreater: 0.5, pValue: 1 });
+  expect(mannWhitneyGreater([7, 7], [7, 7, 7])).toEqual({ shareGreater: 0.5, pValue: 1 });
 });

@@ -1,6 +1,6 @@
 import { upperTail } from '../../analysis/statistics/normal-tail.ts';
 
-export interface RankTest {
+export interface MannWhitneyResult {
   /** The share of all pairs (a, b) with a > b, where ties count half. */
   readonly shareGreater: number;
   /** The probability of a share this large if both samples have one distribution. */
@@ -15,7 +15,7 @@ export interface RankTest {
  * @see Mann & Whitney 1947, On a test of whether one of two random variables is stochastically
  *   larger
  */
-export function testGreater(a: readonly number[], b: readonly number[]): RankTest {
+export function mannWhitneyGreater(a: readonly number[], b: readonly number[]): MannWhitneyResult {
   const pairs = a.length * b.length;
   const sorted = [...a, ...b].toSorted((x, y) => x - y);
   const { rankOf, tieSum } = computeRanks(sorted);

@@ -2,26 +2,26 @@
 import { PhaseTracker } from '../../analysis/statistics/phase.ts';
 import { RunStatistics } from '../../analysis/statistics/run-statistics.ts';
 
-const OPERATIONS = 2_000_000;
-const ROUNDS = 5;
+const OPERATION_COUNT = 2_000_000;
+const BENCHMARK_ROUND_COUNT = 5;
 /** Time between two completions, for 20,000 operations per second. */
-const STEP_NS = 50_000;
-const FUNCTIONS = ['read', 'write', 'cas'] as const;
-const OUTCOMES = ['ok', 'ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const;
+const COMPLETION_INTERVAL_NS = 50_000;
+const OPERATION_NAMES = ['read', 'write', 'cas'] as const;
+const WEIGHTED_OUTCOMES = ['ok', 'ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const;
 
-for (let round = 0; round < ROUNDS; round++) {
+for (let round = 0; round < BENCHMARK_ROUND_COUNT; round++) {
   const phases = new PhaseTracker();
   const statistics = new RunStatistics({ startNs: 0, phases });
   let now = 0;
   let drawn = 12_345;
   const began = performance.now();
-  for (let i = 0; i < OPERATIONS; i++) {
+  for (let i = 0; i < OPERATION_COUNT; i++) {
     drawn = (Math.imul(drawn, 1_103_515_245) + 12_345) & 0x7fffffff;
-    now += STEP_NS;
+    now += COMPLETION_INTERVAL_NS;
     if (i % 400_000 === 0) phases.began(i, 'kill:one', now);
     if (i % 400_000 === 60_000) phases.healed(i - 60_000, now);
-    const f = FUNCTIONS[drawn % 3] ?? 'read';
-    const outcome = OUTCOMES[(drawn >> 8) % 8] ?? 'ok';
+    const f = OPERATION_NAMES[drawn % 3] ?? 'read';
+    const outcome = WEIGHTED_OUTCOMES[(drawn >> 8) % 8] ?? 'ok';
     const intendedNs = now - 200_000 - (drawn % 5_000_000);
     statistics.record({ f, outcome, isMutation: f !== 'read', intendedNs, completedNs: now });
   }
@@ -29,7 +29,7 @@ for (let round = 0; round < ROUNDS; round++) {
   const text = JSON.stringify(statistics.snapshot(now));
   const snapshotMs = performance.now() - began - recordedMs;
   process.stdout.write(
-    `${((recordedMs / OPERATIONS) * 1e6).toFixed(0)} ns per operation; snapshot of ` +
+    `${((recordedMs / OPERATION_COUNT) * 1e6).toFixed(0)} ns per operation; snapshot of ` +
       `${Math.round(now / 1e9)} s: ${snapshotMs.toFixed(0)} ms, ${(text.length / 1024).toFixed(0)} KiB\n`,
   );
 }

@@ -12,7 +12,7 @@ export interface BundledDependency {
 }
 
 /** Returns the name of the bundle in `dist/`. */
-export function builtInFile(name: string): string {
+export function dependencyBundleName(name: string): string {
   return `built-in-${name.replaceAll(/[^a-z0-9]+/g, '-')}.js`;
 }
 
@@ -27,12 +27,12 @@ const __dirname = __fileURLToPath(new URL('.', import.meta.url));`;
  * Bundles the used exports of a package into one file, and writes the licences of its contents
  * beside it.
  */
-export async function writeBuiltIn(
+export async function writeDependencyBundle(
   root: string,
   outdir: string,
   builtIn: BundledDependency,
 ): Promise<void> {
-  const outfile = path.join(outdir, builtInFile(builtIn.name));
+  const outfile = path.join(outdir, dependencyBundleName(builtIn.name));
   const { metafile } = await build({
     absWorkingDir: root,
     stdin: {

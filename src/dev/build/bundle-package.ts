@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { build, type OutputFile, type Plugin } from 'esbuild';
 import { pageBundle } from '../../report/html/bundle.ts';
-import { builtInFile } from './built-in.ts';
+import { dependencyBundleName } from './built-in.ts';
 
 /** The public entry points, and their names in `dist/`. */
 const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
@@ -17,10 +17,10 @@ const ENTRY_POINTS: ReadonlyMap<string, string> = new Map([
  * `new URL('./thread.ts', import.meta.url)` names a thread, process or module. With a trailing
  * slash it names a data folder.
  */
-const FILE_URL = /new URL\(\s*'(\.[^']+(?:\.ts|\/))',\s*import\.meta\.url,?\s*\)/g;
+const MODULE_URL_PATTERN = /new URL\(\s*'(\.[^']+(?:\.ts|\/))',\s*import\.meta\.url,?\s*\)/g;
 
 /** This use of `import.meta` is part of a banner for another bundle, and is correct there. */
-const FOREIGN_BANNER = 'createRequire(import.meta.url)';
+const ALLOWED_IMPORT_META_USE = 'createRequire(import.meta.url)';
 
 export interface PackageOptions {
   readonly root: string;
@@ -89,8 +89,8 @@ function fileUrlPlugin({ root, outdir }: PackageOptions, entries: Map<string, st
       esbuild.onLoad({ filter: /\.ts$/ }, async ({ path: file }) => {
         const text = await readFile(file, 'utf8');
         const others = text
-          .replaceAll(FILE_URL, '')
-          .replaceAll(FOREIGN_BANNER, '')
+          .replaceAll(MODULE_URL_PATTERN, '')
+          .replaceAll(ALLOWED_IMPORT_META_USE, '')
           .match(/import\.meta\.\w+/);
         if (others !== null) {
           const where = path.relative(root, file);
@@ -100,7 +100,7 @@ function fileUrlPlugin({ root, outdir }: PackageOptions, entries: Map<string, st
             ],
           };
         }
-        const contents = text.replaceAll(FILE_URL, (_, specifier: string) => {
+        const contents = text.replaceAll(MODULE_URL_PATTERN, (_, specifier: string) => {
           const found = path.resolve(path.dirname(file), specifier);
           const source = path.relative(root, found);
           const name = entries.get(source) ?? source.replace(/\.ts$/, '').replaceAll(path.sep, '-');
@@ -147,7 +147,7 @@ function bundledPackagesPlugin(names: readonly string[]): Plugin {
     setup(esbuild) {
       esbuild.onResolve({ filter: /^[a-z]/ }, ({ path: specifier }) =>
         names.includes(specifier)
-          ? { path: `./${builtInFile(specifier)}`, external: true }
+          ? { path: `./${dependencyBundleName(specifier)}`, external: true }
           : undefined,
       );
     },

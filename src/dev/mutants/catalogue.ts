@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { NumberedMutation } from './instrument.ts';
 import { findMutations, type Mutation } from './mutations.ts';
 
-const ROOT = join(import.meta.dirname, '../../..');
+const REPO_ROOT = join(import.meta.dirname, '../../..');
 /** The folders whose code is mutated. */
-const FOLDERS = ['src/raft/core', 'src/raft/driver'];
+const MUTATED_FOLDERS = ['src/raft/core', 'src/raft/driver'];
 
 /** A mutation with its location, and the id that switches it on. */
 export interface Mutant extends Mutation {
@@ -22,8 +22,8 @@ export interface Mutant extends Mutation {
 /** Lists all mutants of the Raft core and driver. Equal sources give equal ids. */
 export function readMutants(): readonly Mutant[] {
   const mutants: Mutant[] = [];
-  for (const file of FOLDERS.flatMap(listSourceFiles)) {
-    const source = readFileSync(join(ROOT, file), 'utf8');
+  for (const file of MUTATED_FOLDERS.flatMap(listSourceFiles)) {
+    const source = readFileSync(join(REPO_ROOT, file), 'utf8');
     for (const mutation of findMutations(source)) {
       const { start, end } = mutation;
       const before = source.slice(0, start).split('\n');
@@ -45,14 +45,14 @@ export function instrumentSources(
   mutants: readonly Mutant[],
   instrument: (source: string, mutants: readonly NumberedMutation[]) => string,
 ): Readonly<Record<string, string>> {
-  const byPath = Map.groupBy(mutants, ({ file }) => join(ROOT, file));
+  const byPath = Map.groupBy(mutants, ({ file }) => join(REPO_ROOT, file));
   return Object.fromEntries(
     Array.from(byPath, ([path, own]) => [path, instrument(readFileSync(path, 'utf8'), own)]),
   );
 }
 
 function listSourceFiles(folder: string): readonly string[] {
-  return readdirSync(join(ROOT, folder))
+  return readdirSync(join(REPO_ROOT, folder))
     .filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'))
     .toSorted()
     .map((name) => `${folder}/${name}`);

@@ -1,7 +1,7 @@
 // This setup file runs each test once for every mutant, before the test's normal run.
 import fc from 'fast-check';
 import { beforeEach, inject, TestRunner } from 'vitest';
-import { Trials } from './trials.ts';
+import { MutantTrialRunner } from './trials.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -12,12 +12,12 @@ declare module 'vitest' {
 /** A test counts as stuck after this many event-loop turns without progress. */
 const IDLE_TURNS_MAX = 100;
 
-const trials = new Trials(inject('folderOfMutants'));
+const trials = new MutantTrialRunner(inject('folderOfMutants'));
 // Inputs must be the same for every mutant, and shrinking is not needed.
 fc.configureGlobal({ seed: 1, endOnFailure: true });
 
 /** These tests use no timer or file, so a test without progress will never finish. */
-async function untilStuck(): Promise<never> {
+async function rejectWhenTestIsStuck(): Promise<never> {
   let turns = -1;
   for (let idle = 0; idle < IDLE_TURNS_MAX; idle++) {
     await new Promise((resolve) => void setImmediate(resolve));
@@ -30,6 +30,6 @@ async function untilStuck(): Promise<never> {
 beforeEach(async ({ task }) => {
   const run = TestRunner.getTestFn(task);
   await trials.run(`${task.file.name}: ${task.name}`, async () => {
-    await Promise.race([run(), untilStuck()]);
+    await Promise.race([run(), rejectWhenTestIsStuck()]);
   });
 });

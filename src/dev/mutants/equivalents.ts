@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import type { Mutant } from './catalogue.ts';
-import type { Operator } from './mutations.ts';
+import type { MutationOperator } from './mutations.ts';
 
 /** Mutants whose behaviour equals that of the original code, with the reason. */
-export interface Equivalent {
+export interface EquivalentMutantRule {
   readonly file: string;
-  readonly operators: readonly Operator[];
+  readonly operators: readonly MutationOperator[];
   /** The first line of the mutated code, trimmed. */
   readonly line: string;
   /** The mutated expression. If it is absent, every mutant of the line matches. */
@@ -13,17 +13,20 @@ export interface Equivalent {
   readonly why: string;
 }
 
-export function readEquivalents(): readonly Equivalent[] {
+export function readEquivalents(): readonly EquivalentMutantRule[] {
   return JSON.parse(readFileSync(new URL('./equivalents.json', import.meta.url), 'utf8'));
 }
 
-export function matches(
+export function mutantMatchesRule(
   { file, operator, lineText, original }: Mutant,
-  { file: inFile, operators, line, code = original }: Equivalent,
+  { file: inFile, operators, line, code = original }: EquivalentMutantRule,
 ): boolean {
   return file === inFile && operators.includes(operator) && lineText === line && code === original;
 }
 
-export function isEquivalent(mutant: Mutant, equivalents: readonly Equivalent[]): boolean {
-  return equivalents.some((equivalent) => matches(mutant, equivalent));
+export function isEquivalent(
+  mutant: Mutant,
+  equivalents: readonly EquivalentMutantRule[],
+): boolean {
+  return equivalents.some((equivalent) => mutantMatchesRule(mutant, equivalent));
 }

@@ -11,11 +11,13 @@ type RenderMutant = (mutant: NumberedMutation, original: string) => string;
  *
  * @param mutants - in source order, outer ones first
  */
-export function insertSwitches(source: string, mutants: readonly NumberedMutation[]): string {
-  return render({ source, from: 0, to: source.length, mutants }, ({ id, text }, original) =>
-    text === undefined
-      ? `{if(!gongMutant(${id})){${original}}}`
-      : `(gongMutant(${id})?(${text}):(${original}))`,
+export function insertMutantSwitches(source: string, mutants: readonly NumberedMutation[]): string {
+  return renderMutatedRange(
+    { source, from: 0, to: source.length, mutants },
+    ({ id, text }, original) =>
+      text === undefined
+        ? `{if(!gongMutant(${id})){${original}}}`
+        : `(gongMutant(${id})?(${text}):(${original}))`,
   );
 }
 
@@ -23,12 +25,15 @@ export function insertSwitches(source: string, mutants: readonly NumberedMutatio
  * Instruments the source to record which mutants would change a value. A run cannot detect a mutant
  * that always yields the original value.
  */
-export function insertProbes(source: string, mutants: readonly NumberedMutation[]): string {
-  return render({ source, from: 0, to: source.length, mutants }, ({ id, text }, original) => {
-    if (text === undefined) return `{gongPasses(${id});${original}}`;
-    if (!isPure(text)) return `(gongPasses(${id}),(${original}))`;
-    return `gongDiffers(${id},(${original}),()=>(${text}))`;
-  });
+export function insertCoverageProbes(source: string, mutants: readonly NumberedMutation[]): string {
+  return renderMutatedRange(
+    { source, from: 0, to: source.length, mutants },
+    ({ id, text }, original) => {
+      if (text === undefined) return `{gongPasses(${id});${original}}`;
+      if (!isPure(text)) return `(gongPasses(${id}),(${original}))`;
+      return `gongDiffers(${id},(${original}),()=>(${text}))`;
+    },
+  );
 }
 
 /**
@@ -45,7 +50,10 @@ interface SourceRange {
   readonly mutants: readonly NumberedMutation[];
 }
 
-function render({ source, from, to, mutants }: SourceRange, write: RenderMutant): string {
+function renderMutatedRange(
+  { source, from, to, mutants }: SourceRange,
+  write: RenderMutant,
+): string {
   let text = '';
   let at = from;
   for (let i = 0; i < mutants.length;) {
@@ -55,7 +63,7 @@ function render({ source, from, to, mutants }: SourceRange, write: RenderMutant)
     let next = i + 1;
     while ((mutants[next]?.start ?? Infinity) < end) next += 1;
     const inner = { source, from: start, to: end, mutants: mutants.slice(i + 1, next) };
-    text += source.slice(at, start) + write(outer, render(inner, write));
+    text += source.slice(at, start) + write(outer, renderMutatedRange(inner, write));
     at = end;
     i = next;
   }

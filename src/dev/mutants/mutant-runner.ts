@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { MutantCoverage } from './switch.ts';
-import { journalBytes, type MutantJob, readOutcome, readJournal, writeJob } from './trials.ts';
+import { journalBytes, type MutantJob, summarizeJournal, readJournal, writeJob } from './trials.ts';
 
 /** This limit stops a mutant that allocates without bound. */
 const HEAP_MEBIBYTES_MAX = 400;
@@ -14,7 +14,7 @@ const HEAP_MEBIBYTES_MAX = 400;
  * misses.
  */
 const SILENCE_CPU_SECONDS_MAX = 60;
-const POLL_MS = 5000;
+const HANG_POLL_INTERVAL_MS = 5000;
 /** The value of `getconf CLK_TCK` on every Linux architecture that Node supports. */
 const TICKS_PER_SECOND = 100;
 
@@ -38,7 +38,7 @@ export class MutantRunner implements Disposable {
   /** Runs every trial on the unmutated code, and returns the mutants that any trial reaches. */
   async watch(sources: MutantJob['sources']): Promise<ReadonlySet<number>> {
     writeJob(this.#folder, { sources, mutants: [], passed: undefined });
-    const code = await this.#start();
+    const code = await this.#runTestProcess();
     if (code !== 0) throw new Error(`${this.#program} fails without any mutant: exit ${code}`);
     const events = readJournal(this.#folder).filter((event) => event.type === 'passed');
     this.#passed = new Map(events.map(({ trial, passed }) => [trial, passed]));
@@ -59,7 +59,7 @@ export class MutantRunner implements Disposable {
     writeJob(this.#folder, { sources, mutants, passed: Object.fromEntries(trials) });
     for (;;) {
       const before = readJournal(this.#folder).length;
-      const code = await this.#start();
+      const code = await this.#runTestProcess();
       const journal = readJournal(this.#folder);
       // A mutant without an `ended` event crashed the process; the remaining mutants need a
       // restart.
@@ -70,12 +70,12 @@ export class MutantRunner implements Disposable {
       if (journal.length === before && code !== 0) {
         throw new Error(`${this.#program} ends before any mutant: exit ${code}`);
       }
-      const { killed } = readOutcome(journal);
+      const { killed } = summarizeJournal(journal);
       return new Set(mutants.filter((mutant) => killed.has(mutant)));
     }
   }
 
-  async #start(): Promise<number | null> {
+  async #runTestProcess(): Promise<number | null> {
     const args = [`--max-old-space-size=${HEAP_MEBIBYTES_MAX}`, this.#program, this.#folder];
     const child = spawn(process.execPath, args, { stdio: 'ignore' });
     this.#end = () => void child.kill('SIGKILL');
@@ -85,7 +85,7 @@ export class MutantRunner implements Disposable {
       const cpuSeconds = cpuSecondsOf(child.pid);
       if (written !== last.written) last = { written, cpuSeconds };
       else if (cpuSeconds - last.cpuSeconds > SILENCE_CPU_SECONDS_MAX) child.kill('SIGKILL');
-    }, POLL_MS);
+    }, HANG_POLL_INTERVAL_MS);
     const [code] = (await once(child, 'exit')) as [number | null];
     clearInterval(watching);
     return code;

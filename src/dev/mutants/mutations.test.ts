@@ -1,12 +1,12 @@
 import { stripTypeScriptTypes } from 'node:module';
 import { expect, test } from 'vitest';
 import { type Mutant, readMutants } from './catalogue.ts';
-import { matches, readEquivalents } from './equivalents.ts';
-import { insertSwitches, insertProbes } from './instrument.ts';
+import { mutantMatchesRule, readEquivalents } from './equivalents.ts';
+import { insertMutantSwitches, insertCoverageProbes } from './instrument.ts';
 import { findMutations } from './mutations.ts';
 import { formatReport, computeScore } from './report.ts';
 import { MutantSwitch } from './switch.ts';
-import { readOutcome } from './trials.ts';
+import { summarizeJournal } from './trials.ts';
 
 const SOURCE = `
 const LIMIT: number = 9;
@@ -54,7 +54,7 @@ test('mutation changes comparisons, conditions, constants and calls, but not ass
 
 test('instrumented code contains all mutants, and behaves as the original while none is switched on', async () => {
   const mutants = new MutantSwitch();
-  const clamp = compile(insertSwitches(SOURCE, numbered));
+  const clamp = compile(insertMutantSwitches(SOURCE, numbered));
   expect([clamp(3, []), clamp(10, []), clamp(10, [1, 2])]).toEqual([4, 9, 11]);
   const passed = { mutants: [], turns: 10 };
   const results: unknown[] = [];
@@ -82,7 +82,7 @@ test('instrumented code contains all mutants, and behaves as the original while 
 
 test('a trial tests only the mutants that would change a value in that trial', async () => {
   const mutants = new MutantSwitch();
-  const clamp = compile(insertProbes(SOURCE, numbered));
+  const clamp = compile(insertCoverageProbes(SOURCE, numbered));
   // The value is within the limit, so `seen.length` is never evaluated.
   const { mutants: passed, turns } = await mutants.watch(async () => void clamp(3, []));
   const described = numbered.map(({ operator, start, end }) => [
@@ -120,7 +120,7 @@ test('a mutant that throws or loops forever counts as killed', async () => {
 });
 
 test('a mutant that crashes its process counts as killed', () => {
-  const { killed } = readOutcome([
+  const { killed } = summarizeJournal([
     { type: 'begun', trial: 'a', mutant: 1 },
     { type: 'ended', isKilled: false },
     { type: 'begun', trial: 'a', mutant: 2 },
@@ -156,7 +156,9 @@ test('the mutation score excludes equivalent mutants, and the report lists the s
     operators: ['comparison turned'],
     why: 'a is never 2',
   } as const;
-  expect(mutants.filter((one) => matches(one, equivalent)).map(({ id }) => id)).toEqual([2]);
+  expect(mutants.filter((one) => mutantMatchesRule(one, equivalent)).map(({ id }) => id)).toEqual([
+    2,
+  ]);
   const killed = new Set([0, 3]);
   expect(computeScore(mutants, killed, [equivalent])).toMatchObject({
     killed: 2,
@@ -177,7 +179,8 @@ test('every entry of equivalents.json matches an existing mutant and gives a rea
   const mutants = readMutants();
   expect(mutants.length).toBeGreaterThan(2000);
   const unknown = readEquivalents().filter(
-    (equivalent) => !mutants.some((one) => matches(one, equivalent)) || equivalent.why === '',
+    (equivalent) =>
+      !mutants.some((one) => mutantMatchesRule(one, equivalent)) || equivalent.why === '',
   );
   expect(unknown).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { parseAst } from 'vitest/node';
 import { isNode, type SyntaxNode } from '../syntax.ts';
 
-export type Operator =
+export type MutationOperator =
   | 'comparison turned'
   | 'condition never holds'
   | 'condition always holds'
@@ -10,7 +10,7 @@ export type Operator =
 
 /** One small change to a source file. `start` and `end` are offsets in its text. */
 export interface Mutation {
-  readonly operator: Operator;
+  readonly operator: MutationOperator;
   readonly start: number;
   readonly end: number;
   /** The replacement code; undefined if a statement is removed. */
@@ -29,9 +29,13 @@ const SWAPPED_OPERATORS: Readonly<Record<string, string>> = {
 };
 
 /** Only code inside these nodes runs after module loading, so only that code can be switched. */
-const RUNS_LATER = /^(Arrow)?Function(Expression|Declaration)?$|^PropertyDefinition$/;
+const DEFERRED_NODE_PATTERN = /^(Arrow)?Function(Expression|Declaration)?$|^PropertyDefinition$/;
 /** These TypeScript nodes contain runtime code; all others are types. */
-const HOLDS_CODE = new Set(['TSAsExpression', 'TSSatisfiesExpression', 'TSNonNullExpression']);
+const RUNTIME_TS_NODE_TYPES = new Set([
+  'TSAsExpression',
+  'TSSatisfiesExpression',
+  'TSNonNullExpression',
+]);
 
 /**
  * Lists the possible mutations in source order, outer ones first. Assertions and `throw` statements
@@ -39,34 +43,40 @@ const HOLDS_CODE = new Set(['TSAsExpression', 'TSSatisfiesExpression', 'TSNonNul
  */
 export function findMutations(source: string): readonly Mutation[] {
   const found: Mutation[] = [];
-  const add = (operator: Operator, { start, end }: SyntaxNode, text: string | undefined): void =>
-    void found.push({ operator, start, end, text });
+  const add = (
+    operator: MutationOperator,
+    { start, end }: SyntaxNode,
+    text: string | undefined,
+  ): void => void found.push({ operator, start, end, text });
 
   const turn = (node: SyntaxNode): void => {
     const operator = String(node['operator']);
     const turned = SWAPPED_OPERATORS[operator];
     if (turned === undefined) return;
-    const at = source.indexOf(operator, child(node, 'left').end);
+    const at = source.indexOf(operator, requireChildNode(node, 'left').end);
     const rest = source.slice(at + operator.length, node.end);
     add('comparison turned', node, source.slice(node.start, at) + turned + rest);
   };
 
   const visit = (node: SyntaxNode, runsLater: boolean): void => {
-    if (isExempt(node)) return;
+    if (isExemptFromMutation(node)) return;
     if (runsLater) {
       if (node.type === 'IfStatement') {
-        const test = child(node, 'test');
+        const test = requireChildNode(node, 'test');
         add('condition never holds', test, 'false');
         add('condition always holds', test, 'true');
       } else if (node.type === 'BinaryExpression' || node.type === 'LogicalExpression') {
         turn(node);
       } else if (node.type === 'Literal' && typeof node['value'] === 'number') {
         add('constant shifted', node, String(node['value'] + 1));
-      } else if (node.type === 'ExpressionStatement' && isCall(child(node, 'expression'))) {
+      } else if (
+        node.type === 'ExpressionStatement' &&
+        isSideEffectCall(requireChildNode(node, 'expression'))
+      ) {
         add('call dropped', node, undefined);
       }
     }
-    const isLater = runsLater || RUNS_LATER.test(node.type);
+    const isLater = runsLater || DEFERRED_NODE_PATTERN.test(node.type);
     for (const [key, value] of Object.entries(node)) {
       // A numeric property name is not a constant.
       if (key === 'key' && node['computed'] !== true) continue;
@@ -80,30 +90,32 @@ export function findMutations(source: string): readonly Mutation[] {
   return found.toSorted((a, b) => a.start - b.start || b.end - a.end);
 }
 
-function child(node: SyntaxNode, key: string): SyntaxNode {
+function requireChildNode(node: SyntaxNode, key: string): SyntaxNode {
   const found = node[key];
   if (!isNode(found)) throw new Error(`a ${node.type} without ${key}`);
   return found;
 }
 
-function isExempt(node: SyntaxNode): boolean {
-  if (node.type.startsWith('TS')) return !HOLDS_CODE.has(node.type);
+function isExemptFromMutation(node: SyntaxNode): boolean {
+  if (node.type.startsWith('TS')) return !RUNTIME_TS_NODE_TYPES.has(node.type);
   if (node.type === 'ThrowStatement') return true;
   if (node.type !== 'CallExpression') return false;
-  const callee = child(node, 'callee');
+  const callee = requireChildNode(node, 'callee');
   return callee.type === 'Identifier' && String(callee['name']).startsWith('assert');
 }
 
 /** Returns whether the expression is a call that is made only for its effect. */
-function isCall(expression: SyntaxNode): boolean {
+function isSideEffectCall(expression: SyntaxNode): boolean {
   switch (expression.type) {
     case 'CallExpression':
-      return !isExempt(expression) && child(expression, 'callee').type !== 'Super';
+      return (
+        !isExemptFromMutation(expression) && requireChildNode(expression, 'callee').type !== 'Super'
+      );
     case 'ChainExpression':
-      return isCall(child(expression, 'expression'));
+      return isSideEffectCall(requireChildNode(expression, 'expression'));
     case 'AwaitExpression':
     case 'UnaryExpression':
-      return isCall(child(expression, 'argument'));
+      return isSideEffectCall(requireChildNode(expression, 'argument'));
     default:
       return false;
   }

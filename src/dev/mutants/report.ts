@@ -1,10 +1,10 @@
 import type { Mutant } from './catalogue.ts';
-import { type Equivalent, isEquivalent } from './equivalents.ts';
+import { type EquivalentMutantRule, isEquivalent } from './equivalents.ts';
 import { formatPercent } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
 
 /** The required share of killed mutants, excluding equivalent ones. */
-export const SCORE_MIN = 0.9;
+export const MUTATION_SCORE_MIN = 0.9;
 
 export interface Score {
   readonly killed: number;
@@ -17,7 +17,7 @@ export interface Score {
 export function computeScore(
   mutants: readonly Mutant[],
   killed: ReadonlySet<number>,
-  equivalents: readonly Equivalent[],
+  equivalents: readonly EquivalentMutantRule[],
 ): Score {
   const alive = mutants.filter(({ id }) => !killed.has(id));
   const survivors = alive.filter((mutant) => !isEquivalent(mutant, equivalents));
@@ -35,7 +35,7 @@ export function computeScore(
 export function formatReport(
   mutants: readonly Mutant[],
   killed: ReadonlySet<number>,
-  equivalents: readonly Equivalent[],
+  equivalents: readonly EquivalentMutantRule[],
 ): readonly string[] {
   const row = (name: string, some: readonly Mutant[]): readonly string[] => {
     const { killed: count, equivalent, survivors, share } = computeScore(some, killed, equivalents);
@@ -52,11 +52,11 @@ export function formatReport(
   ];
   return [
     ...formatTable(rows, { alignRight: (column) => column > 0 }),
-    ...computeScore(mutants, killed, equivalents).survivors.map(describe),
+    ...computeScore(mutants, killed, equivalents).survivors.map(describeMutant),
   ];
 }
 
-function describe({ file, line, operator, original, text }: Mutant): string {
+function describeMutant({ file, line, operator, original, text }: Mutant): string {
   const short = (code: string): string => code.replaceAll(/\s+/g, ' ').slice(0, 100);
   const change = text === undefined ? short(original) : `${short(original)} -> ${short(text)}`;
   return `${file}:${line} ${operator}: ${change}`;

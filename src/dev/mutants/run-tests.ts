@@ -4,7 +4,7 @@ import { startVitest } from 'vitest/node';
 import { readJob } from './trials.ts';
 
 /** Simulated runs cover random schedules better than these tests do. */
-const LEFT_OUT = '**/{safety,membership,driver}.property*.test.ts';
+const EXCLUDED_TESTS_GLOB = '**/{safety,membership,driver}.property*.test.ts';
 
 const folder = process.argv[2] ?? '';
 const { sources } = readJob(folder);
@@ -23,7 +23,7 @@ const vitest = await startVitest(
     // The cache would serve mutated code to the next normal test run.
     fsModuleCache: false,
     setupFiles: [fileURLToPath(new URL('./each-test.ts', import.meta.url))],
-    exclude: [LEFT_OUT],
+    exclude: [EXCLUDED_TESTS_GLOB],
     provide: { folderOfMutants: folder },
     // A mutant may leave a promise behind that rejects later.
     dangerouslyIgnoreUnhandledErrors: true,

@@ -2,7 +2,7 @@
 import { registerHooks } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { SECOND } from '../../lib/duration.ts';
-import { readJob, Trials } from './trials.ts';
+import { readJob, MutantTrialRunner } from './trials.ts';
 
 /**
  * These seeds reach the most mutants per second, best first. Their three seconds include elections,
@@ -20,7 +20,7 @@ registerHooks({
     return { format: 'module-typescript', source, shortCircuit: true };
   },
 });
-const trials = new Trials(folder);
+const trials = new MutantTrialRunner(folder);
 // The import must follow the registration of the hook.
 const { runSeed } = await import('../../sim/search/run-seed.ts');
 for (const seed of SEEDS.map(String)) {

@@ -8,11 +8,11 @@ declare global {
   var gongDiffers: <T>(id: number, value: T, mutated: () => unknown) => T;
 }
 
-/** A run counts as endless after this multiple of its normal turns, plus `TURNS_MIN`. */
-const TURNS_FACTOR = 3;
-const TURNS_MIN = 20_000;
+/** A run counts as endless after this multiple of its normal turns, plus `LOOP_ITERATION_ALLOWANCE`. */
+const ENDLESS_LOOP_FACTOR = 3;
+const LOOP_ITERATION_ALLOWANCE = 20_000;
 
-class EndlessError extends Error {
+class InfiniteLoopError extends Error {
   override readonly name = 'EndlessError';
 }
 
@@ -33,16 +33,16 @@ export class MutantSwitch {
 
   constructor() {
     globalThis.gongMutant = (id) => {
-      this.#turn();
+      this.#countLoopIteration();
       return id === this.#on;
     };
     globalThis.gongPasses = (id) => {
-      this.#turn();
+      this.#countLoopIteration();
       this.#passed.add(id);
     };
     globalThis.gongDiffers = (id, value, mutated) => {
-      this.#turn();
-      if (!this.#passed.has(id) && differs(value, mutated)) this.#passed.add(id);
+      this.#countLoopIteration();
+      if (!this.#passed.has(id) && mutationChangesValue(value, mutated)) this.#passed.add(id);
       return value;
     };
   }
@@ -64,7 +64,7 @@ export class MutantSwitch {
   async kills(id: number, { turns }: MutantCoverage, run: () => Promise<void>): Promise<boolean> {
     this.#on = id;
     this.#turns = 0;
-    this.#turnsMax = TURNS_FACTOR * turns + TURNS_MIN;
+    this.#turnsMax = ENDLESS_LOOP_FACTOR * turns + LOOP_ITERATION_ALLOWANCE;
     try {
       await run();
       return false;
@@ -76,13 +76,14 @@ export class MutantSwitch {
     }
   }
 
-  #turn(): void {
+  #countLoopIteration(): void {
     this.#turns += 1;
-    if (this.#turns > this.#turnsMax) throw new EndlessError(`mutant ${this.#on} loops forever`);
+    if (this.#turns > this.#turnsMax)
+      throw new InfiniteLoopError(`mutant ${this.#on} loops forever`);
   }
 }
 
-function differs(value: unknown, mutated: () => unknown): boolean {
+function mutationChangesValue(value: unknown, mutated: () => unknown): boolean {
   try {
     return mutated() !== value;
   } catch {

@@ -45,7 +45,7 @@ export function readJournal(folder: string): readonly JournalEvent[] {
 }
 
 /** The results of the trials so far. */
-export interface Outcome {
+export interface MutantTrialResults {
   /** The trial that failed, for each killed mutant. */
   readonly killed: ReadonlyMap<number, string>;
   /** Every combination of mutant and trial that was started. */
@@ -55,24 +55,30 @@ export interface Outcome {
 /**
  * Reads the journal. A mutant without an `ended` event crashed its process and counts as killed.
  */
-export function readOutcome(journal: readonly JournalEvent[]): Outcome {
+export function summarizeJournal(journal: readonly JournalEvent[]): MutantTrialResults {
   const killed = new Map<number, string>();
   const started = new Set<string>();
   for (const [i, event] of journal.entries()) {
     if (event.type !== 'begun') continue;
-    started.add(pair(event));
+    started.add(mutantTrialKey(event));
     const next = journal[i + 1];
     if (next?.type !== 'ended' || next.isKilled) killed.set(event.mutant, event.trial);
   }
   return { killed, started };
 }
 
-function pair({ trial, mutant }: { readonly trial: string; readonly mutant: number }): string {
+function mutantTrialKey({
+  trial,
+  mutant,
+}: {
+  readonly trial: string;
+  readonly mutant: number;
+}): string {
   return `${mutant} ${trial}`;
 }
 
 /** Tests mutants with tests or simulated runs, and resumes where an earlier process stopped. */
-export class Trials {
+export class MutantTrialRunner {
   readonly #folder: string;
   readonly #job: MutantJob;
   readonly #alive: Set<number>;
@@ -82,7 +88,7 @@ export class Trials {
   constructor(folder: string) {
     this.#folder = folder;
     this.#job = readJob(folder);
-    const { killed, started } = readOutcome(readJournal(folder));
+    const { killed, started } = summarizeJournal(readJournal(folder));
     this.#alive = new Set(this.#job.mutants.filter((mutant) => !killed.has(mutant)));
     this.#started = started;
   }
@@ -101,7 +107,7 @@ export class Trials {
     const passed = this.#job.passed[trial];
     for (const mutant of passed?.mutants ?? []) {
       if (passed === undefined || !this.#alive.has(mutant)) continue;
-      if (this.#started.has(pair({ trial, mutant }))) continue;
+      if (this.#started.has(mutantTrialKey({ trial, mutant }))) continue;
       appendEvent(this.#folder, { type: 'begun', trial, mutant });
       const isKilled = await this.#switch.kills(mutant, passed, run);
       appendEvent(this.#folder, { type: 'ended', isKilled });

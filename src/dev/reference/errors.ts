@@ -1,10 +1,10 @@
 import { childrenIn, readString, type SourceFile, type SyntaxNode, walkSource } from '../syntax.ts';
 import { formatMarkdownTable } from '../testing/markdown.ts';
 
-const ERROR_CODE = /GONG-E\d{3}/g;
+const ERROR_CODE_PATTERN = /GONG-E\d{3}/g;
 
 /** Errors whose message is not a literal beside the code, or says too little without its values. */
-const DESCRIPTIONS: Readonly<Record<string, string>> = {
+const ERROR_TEXT_OVERRIDES: Readonly<Record<string, string>> = {
   'GONG-E054': 'the target raft does not support an operation of the workload',
   'GONG-E059': 'the TLS files of a node are missing or invalid',
   'GONG-E061': 'the command line has an unknown command or option, or an invalid argument',
@@ -37,7 +37,8 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   'GONG-E406': 'a setting of the target redis, valkey or redlock is unknown or invalid',
   'GONG-E414': 'a history violates strict serializability only through reads of nil',
   'GONG-E420': 'the digest of a nightly run was not sent to the webhook',
-  'GONG-E430': 'a target whose operations take several requests does not support an operation of the workload',
+  'GONG-E430':
+    'a target whose operations take several requests does not support an operation of the workload',
   'GONG-E431': 'a setting of the target zookeeper is unknown or invalid',
   'GONG-E440': 'the target nats has no settings',
   'GONG-E465': 'a SQL target does not support an operation of the workload',
@@ -46,16 +47,18 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 
 /** Collects the messages of every error code that the product's sources mention. */
 export function collectErrors(sources: readonly SourceFile[]): ReadonlyMap<string, string[]> {
-  const messages = new Map(Object.entries(DESCRIPTIONS).map(([code, text]) => [code, [text]]));
+  const messages = new Map(
+    Object.entries(ERROR_TEXT_OVERRIDES).map(([code, text]) => [code, [text]]),
+  );
   for (const { text } of sources.filter(({ isProduct }) => isProduct)) {
-    const codes = text.match(ERROR_CODE) ?? [];
+    const codes = text.match(ERROR_CODE_PATTERN) ?? [];
     for (const code of codes) messages.set(code, messages.get(code) ?? []);
     if (codes.length === 0) continue;
     walkSource(text, (node) => {
       const [code = '', message] = readError(node) ?? [];
       const list = messages.get(code);
       const isInformative = message !== undefined && /[a-z]{3}/.test(message);
-      if (isInformative && !(code in DESCRIPTIONS) && list?.includes(message) === false) {
+      if (isInformative && !(code in ERROR_TEXT_OVERRIDES) && list?.includes(message) === false) {
         list.push(message);
       }
       return true;

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import type { ReadFlags } from '../../cli/check/read-flags.ts';
+import type { HistoryReadFlags } from '../../cli/check/read-flags.ts';
 
 /** A small history file as a user might supply it, with its expected result. */
 export interface SampleHistory {
@@ -12,7 +12,7 @@ export interface SampleHistory {
   /** A pattern that the error, the warnings or the explanation must match. */
   readonly says?: string;
   /** Files that the flags name are in the same folder. */
-  readonly flags?: ReadFlags & { readonly model?: string };
+  readonly flags?: HistoryReadFlags & { readonly model?: string };
 }
 
 export const SAMPLE_HISTORY_FOLDER: string = fileURLToPath(

@@ -2,14 +2,17 @@ import { vi } from 'vitest';
 import { runProgram } from '../../cli/program.ts';
 import type { PerformRun } from '../../experiments/run/run.ts';
 
-export interface Captured {
+export interface CapturedCommandOutput {
   readonly exit: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** Runs a command in this process, with a substitute for its runs, and captures its output. */
-export async function runCaptured(args: readonly string[], perform: PerformRun): Promise<Captured> {
+export async function runCaptured(
+  args: readonly string[],
+  perform: PerformRun,
+): Promise<CapturedCommandOutput> {
   const output = { stdout: '', stderr: '' };
   using stack = new DisposableStack();
   for (const name of ['stdout', 'stderr'] as const) {

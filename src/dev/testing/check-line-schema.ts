@@ -1,8 +1,8 @@
 import { z } from 'zod';
-import { CHECK_SCHEMA, type CheckJson } from '../../results/check-line.ts';
+import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
 
 const count = z.int().nonnegative();
-const ofAll = { schema: z.literal(CHECK_SCHEMA), file: z.string() };
+const ofAll = { schema: z.literal(CHECK_SCHEMA_VERSION), file: z.string() };
 
 /** The fields that every line must have. Later versions may add fields. */
 const line = z.union([

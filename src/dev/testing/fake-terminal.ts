@@ -32,7 +32,8 @@ export class FakeTerminal {
   write(text: string): boolean {
     this.written += text;
     // oxlint-disable-next-line no-control-regex -- escape sequences begin so
-    for (const [token] of text.matchAll(/\u001B\[(\d*)([A-Za-z])|[\s\S]/g)) this.#take(token);
+    for (const [token] of text.matchAll(/\u001B\[(\d*)([A-Za-z])|[\s\S]/g))
+      this.#processOutputToken(token);
     return true;
   }
 
@@ -46,12 +47,12 @@ export class FakeTerminal {
     return { row: this.#row, column: this.#column };
   }
 
-  #take(token: string): void {
-    if (token === '\n') this.#moveTo(this.#row + 1, 0);
+  #processOutputToken(token: string): void {
+    if (token === '\n') this.#moveCursorTo(this.#row + 1, 0);
     else if (token === '\r') this.#column = 0;
     else if (token.startsWith('\u001B')) this.#applyEscape(token);
     else {
-      if (this.#column === this.columns) this.#moveTo(this.#row + 1, 0);
+      if (this.#column === this.columns) this.#moveCursorTo(this.#row + 1, 0);
       const row = this.#rows[this.#row] ?? '';
       const before = row.slice(0, this.#column).padEnd(this.#column);
       this.#rows[this.#row] = before + token + row.slice(this.#column + 1);
@@ -69,7 +70,7 @@ export class FakeTerminal {
       throw new Error(`unsupported escape sequence: ${JSON.stringify(sequence)}`);
   }
 
-  #moveTo(row: number, column: number): void {
+  #moveCursorTo(row: number, column: number): void {
     while (this.#rows.length <= row) this.#rows.push('');
     this.#row = row;
     this.#column = column;

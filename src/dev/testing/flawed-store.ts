@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** A flaw with a period of N affects every Nth request of its kind. */
-interface Flaws {
+interface StoreFlawSettings {
   /** The latency of every request. */
   readonly delayMs?: string;
   /** A slow request takes `slowMs`. */
@@ -29,12 +29,15 @@ interface Flaws {
   readonly launches?: string;
 }
 
-const INVENTED = '424242';
-const CRASH_AFTER = 3;
+const NEVER_WRITTEN_VALUE = '424242';
+const CRASH_AT_REQUEST_NUMBER = 3;
 
-function readFlaws(): Flaws {
+function readFlaws(): StoreFlawSettings {
   const overrides = existsSync('flaws.json') ? readFileSync('flaws.json', 'utf8') : '{}';
-  const flaws: Flaws = { ...JSON.parse(process.argv[3] ?? '{}'), ...JSON.parse(overrides) };
+  const flaws: StoreFlawSettings = {
+    ...JSON.parse(process.argv[3] ?? '{}'),
+    ...JSON.parse(overrides),
+  };
   if (flaws.launches === undefined) return flaws;
   appendFileSync('launches.count', '1');
   const launch = String(statSync('launches.count').size);
@@ -45,38 +48,41 @@ const flaws = readFlaws();
 const versions = new Map<string, readonly string[]>();
 const counts = { request: 0, read: 0, write: 0 };
 
-function isDue(count: number, period: string | undefined): boolean {
+function isFlawDue(count: number, period: string | undefined): boolean {
   return period !== undefined && count % Number(period) === 0;
 }
 
 /** Applies a request, and returns the response body of a read or an increment. */
-function apply(method: string, key: string, body: string): string {
+function applyRequest(method: string, key: string, body: string): string {
   const [current, previous] = versions.get(key) ?? [];
   if (method === 'GET') {
-    if (isDue(++counts.read, flaws.inventEvery)) return INVENTED;
-    return (isDue(counts.read, flaws.staleEvery) ? previous : current) ?? '';
+    if (isFlawDue(++counts.read, flaws.inventEvery)) return NEVER_WRITTEN_VALUE;
+    return (isFlawDue(counts.read, flaws.staleEvery) ? previous : current) ?? '';
   }
   const next = method === 'PUT' ? body : String(Number(current ?? 0) + Number(body));
-  if (!isDue(++counts.write, flaws.loseEvery)) versions.set(key, [next, current ?? '']);
+  if (!isFlawDue(++counts.write, flaws.loseEvery)) versions.set(key, [next, current ?? '']);
   return next;
 }
 
-async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleHttpRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const { url = '', method = 'GET' } = request;
   const count = ++counts.request;
   if (count % 10 < Number(flaws.refuseTenths ?? 0)) {
     response.writeHead(503).end();
     return;
   }
-  const delayMs = isDue(count, flaws.slowEvery) ? flaws.slowMs : flaws.delayMs;
+  const delayMs = isFlawDue(count, flaws.slowEvery) ? flaws.slowMs : flaws.delayMs;
   const [body] = await Promise.all([text(request), sleep(Number(delayMs ?? 2))]);
-  response.end(apply(method, url, body));
+  response.end(applyRequest(method, url, body));
 }
 
 const server = createServer((request, response) => {
   if (request.url === '/ready') response.end();
-  else if (counts.request === CRASH_AFTER && flaws.crash !== undefined)
+  else if (counts.request === CRASH_AT_REQUEST_NUMBER && flaws.crash !== undefined)
     throw new Error(flaws.crash);
-  else serve(request, response).catch(() => response.destroy());
+  else handleHttpRequest(request, response).catch(() => response.destroy());
 });
 server.listen(Number(process.argv[2]), '127.0.0.1');

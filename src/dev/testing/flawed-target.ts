@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import { HttpClient, type TargetDefinition } from '../../targets/kit.ts';
 
-const STORE = fileURLToPath(new URL('./flawed-store.ts', import.meta.url));
-const METHODS: Readonly<Record<string, 'GET' | 'PUT' | 'POST'>> = {
+const STORE_PROGRAM_PATH = fileURLToPath(new URL('./flawed-store.ts', import.meta.url));
+const HTTP_METHOD_BY_OPERATION: Readonly<Record<string, 'GET' | 'PUT' | 'POST'>> = {
   read: 'GET',
   write: 'PUT',
   incr: 'POST',
@@ -10,7 +10,7 @@ const METHODS: Readonly<Record<string, 'GET' | 'PUT' | 'POST'>> = {
 
 /** Starts `flawed-store.ts` with the values of `--set`. The setting `cache` weakens the promise. */
 export const target: TargetDefinition = {
-  functions: Object.keys(METHODS),
+  functions: Object.keys(HTTP_METHOD_BY_OPERATION),
   resolveSettings: (given) => given,
   promises: ({ settings }) =>
     settings['cache'] === undefined
@@ -18,7 +18,7 @@ export const target: TargetDefinition = {
       : { consistency: 'weaker', note: 'a cache serves reads' },
   launch: ({ clientPort, settings }) => ({
     command: process.execPath,
-    args: [STORE, String(clientPort), JSON.stringify(settings)],
+    args: [STORE_PROGRAM_PATH, String(clientPort), JSON.stringify(settings)],
   }),
   async probe(url, timeoutNs) {
     await using http = new HttpClient(url);
@@ -30,7 +30,10 @@ export const target: TargetDefinition = {
     const absent = model === 'counter' ? 0 : null;
     return {
       async invoke({ f, key = '', value }, deadlineNs) {
-        const request = { method: METHODS[f] ?? 'GET', path: `/${encodeURIComponent(key)}` };
+        const request = {
+          method: HTTP_METHOD_BY_OPERATION[f] ?? 'GET',
+          path: `/${encodeURIComponent(key)}`,
+        };
         const { status, body } = await http.request(
           f === 'read' ? request : { ...request, body: JSON.stringify(value ?? 1) },
           deadlineNs,

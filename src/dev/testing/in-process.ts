@@ -10,12 +10,12 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Random } from '../../lib/prng.ts';
 import {
-  type Attempt,
+  type SingleRequestSender,
   type AttemptOutcome,
   SessionClient,
 } from '../../raft/client/session-client.ts';
 import { Simulation } from '../../sim/simulation.ts';
-import { type Done, Objects } from '../../../workloads/testing/objects.ts';
+import { type OperationResult, InMemoryStore } from '../../../workloads/testing/objects.ts';
 
 export interface InProcessOptions {
   readonly seed: string;
@@ -29,7 +29,7 @@ export interface InProcessOptions {
   readonly lossRate?: number;
 }
 
-const NODES = ['n1', 'n2', 'n3'].map(nodeId);
+const NODE_IDS = ['n1', 'n2', 'n3'].map(nodeId);
 /** The probability that the flaw shows at each opportunity. */
 const FLAW_RATE = 1 / 15;
 const LOSS_RATE = 0.02;
@@ -39,7 +39,7 @@ export async function recordInProcess(options: InProcessOptions): Promise<readon
   const { workload, flaw, settings = {}, durationNs = 10 * SECOND, keyOps = 150 } = options;
   const sim = new Simulation(options.seed);
   const flaws = sim.random('flaws');
-  const objects = new Objects({
+  const objects = new InMemoryStore({
     now: () => sim.now(),
     isDue: (name) => name === flaw && flaws.float() < FLAW_RATE,
   });
@@ -64,14 +64,14 @@ export async function recordInProcess(options: InProcessOptions): Promise<readon
       ...ports,
       generator,
       pace,
-      nodes: NODES,
+      nodes: NODE_IDS,
       concurrency: 8,
       signal: ended.signal,
     });
     const [firstProcess] = await Promise.all([working, ending]);
     await readFromEveryNode({
       ...ports,
-      nodes: NODES,
+      nodes: NODE_IDS,
       invocations: generator.finalReads(),
       firstProcess,
       signal: new AbortController().signal,
@@ -84,14 +84,14 @@ export async function recordInProcess(options: InProcessOptions): Promise<readon
 /** A store behind a network that delays and loses responses. */
 class LossyStore {
   readonly #sim: Simulation;
-  readonly #objects: Objects;
+  readonly #objects: InMemoryStore;
   readonly #options: InProcessOptions;
   readonly #random: Random;
   /** The responses to session requests, by session and sequence number. */
-  readonly #responses = new Map<string, Done>();
+  readonly #responses = new Map<string, OperationResult>();
   #sessions = 0;
 
-  constructor(sim: Simulation, objects: Objects, options: InProcessOptions) {
+  constructor(sim: Simulation, objects: InMemoryStore, options: InProcessOptions) {
     this.#sim = sim;
     this.#objects = objects;
     this.#options = options;
@@ -104,18 +104,20 @@ class LossyStore {
     if (!inSessions) {
       return {
         invoke: async (invocation) =>
-          toCompletion(await this.#send(() => this.#objects.perform(model, invocation))),
+          toCompletion(
+            await this.#sendOverLossyNetwork(() => this.#objects.perform(model, invocation)),
+          ),
         [Symbol.asyncDispose]: close,
       };
     }
     // The session client translates operations for a real store; this store needs the original.
     let current: Invocation = { f: 'read', value: null };
-    const attempt: Attempt = (call, stamp) =>
-      this.#send(() => {
+    const attempt: SingleRequestSender = (call, stamp) =>
+      this.#sendOverLossyNetwork(() => {
         const isOpening = call.type === 'command' && call.command.type === 'open-session';
         if (isOpening) return { value: ++this.#sessions };
         if (stamp === undefined) return this.#objects.perform(model, current);
-        return this.#once(`${stamp.id}/${stamp.sequence}`, current);
+        return this.#applyDeduplicated(`${stamp.id}/${stamp.sequence}`, current);
       });
     const client = new SessionClient({
       model,
@@ -137,7 +139,7 @@ class LossyStore {
    * Applies a request once, even if it is repeated. With the flaw `repeated` it is applied each
    * time.
    */
-  #once(name: string, invocation: Invocation): Done {
+  #applyDeduplicated(name: string, invocation: Invocation): OperationResult {
     const known = this.#responses.get(name);
     if (known !== undefined && this.#options.flaw !== 'repeated') return known;
     const done = this.#objects.perform(this.#options.workload.model, invocation);
@@ -145,11 +147,11 @@ class LossyStore {
     return done;
   }
 
-  async #send(perform: () => Done): Promise<AttemptOutcome> {
+  async #sendOverLossyNetwork(perform: () => OperationResult): Promise<AttemptOutcome> {
     const { inSessions = false } = this.#options.workload;
     // Clients with sessions retry lost requests, so they tolerate more losses.
     const lossRate = this.#options.lossRate ?? (inSessions ? 10 * LOSS_RATE : LOSS_RATE);
-    await this.#travel();
+    await this.#simulateNetworkDelay();
     const isLost = this.#random.float() < lossRate;
     if (isLost && this.#random.float() < 0.5) {
       // The request arrives later, or never.
@@ -157,13 +159,13 @@ class LossyStore {
       return { type: 'unknown', error: 'no answer' };
     }
     const { value, applied = true, error } = perform();
-    await this.#travel();
+    await this.#simulateNetworkDelay();
     if (isLost) return { type: 'unknown', error: 'no answer' };
     if (error !== undefined) return { type: 'refused', error };
     return { type: 'ok', value: value as never, applied, served: {} };
   }
 
-  async #travel(): Promise<void> {
+  async #simulateNetworkDelay(): Promise<void> {
     await this.#sim.sleep(this.#random.integer(1, 40) * MILLISECOND);
   }
 }

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
-const ROOT = path.resolve(import.meta.dirname, '../../..');
+const REPO_ROOT = path.resolve(import.meta.dirname, '../../..');
 
 /** A fenced code block of a manual page. */
 export interface CodeBlock {
@@ -19,12 +19,12 @@ export interface CodeBlock {
 }
 
 /** Lists the README, the manual and the checker's README, by path from the repository root. */
-export function listManualPages(root: string = ROOT): readonly string[] {
+export function listManualPages(root: string = REPO_ROOT): readonly string[] {
   const docs = globSync('docs/**/*.md', { cwd: root });
   return ['README.md', ...docs.toSorted(), 'checker/README.md'];
 }
 
-export function readCodeBlocks(page: string, root: string = ROOT): readonly CodeBlock[] {
+export function readCodeBlocks(page: string, root: string = REPO_ROOT): readonly CodeBlock[] {
   const text = readFileSync(path.join(root, page), 'utf8');
   let end = 0;
   return Array.from(text.matchAll(/^```(\S+)?(?: +(\S+))?\n([\s\S]*?)^```$/gm), (match) => {
@@ -45,7 +45,7 @@ export function readCodeBlocks(page: string, root: string = ROOT): readonly Code
 /**
  * Returns the content of the code block with this file name, which must be unique in the manual.
  */
-export function readManualFile(name: string, root: string = ROOT): string {
+export function readManualFile(name: string, root: string = REPO_ROOT): string {
   const found = listManualPages(root)
     .flatMap((page) => readCodeBlocks(page, root))
     .filter(({ file }) => file === name);

@@ -1,15 +1,15 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { isPresent, isRequired } from './needs.ts';
+import { isPresent, isDependencyRequired } from './needs.ts';
 
 afterEach(() => {
   vi.unstubAllEnvs();
 });
 
 test('GONG_REQUIRE makes the named dependencies required, and rejects an unknown name', () => {
-  expect(isRequired('docker', 'corpus,docker')).toBe(true);
-  expect(isRequired('etcd', 'corpus,docker')).toBe(false);
-  expect(isRequired('etcd', '')).toBe(false);
-  expect(() => isRequired('etcd', 'corpus,dokcer')).toThrow(/dokcer/);
+  expect(isDependencyRequired('docker', 'corpus,docker')).toBe(true);
+  expect(isDependencyRequired('etcd', 'corpus,docker')).toBe(false);
+  expect(isDependencyRequired('etcd', '')).toBe(false);
+  expect(() => isDependencyRequired('etcd', 'corpus,dokcer')).toThrow(/dokcer/);
 });
 
 test('an unreachable Docker engine is a visible skip, or a failure if GONG_REQUIRE names it', async () => {

@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { connectEngine } from '../../clusters/docker/engine.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { PROGRAMS } from '../../targets/install/catalog.ts';
+import { DEFAULT_PROGRAMS } from '../../targets/install/catalog.ts';
 import { findProgram } from '../../targets/install/find.ts';
 
 /** An external dependency of tests. Tests that need a missing one are skipped. */
@@ -29,7 +29,7 @@ export type TestDependency =
 export const CORPUS: string = fileURLToPath(new URL('../../../../shared/corpus/', import.meta.url));
 
 /** Small histories from users, also stored beside the repository. */
-export const CASES: string = fileURLToPath(
+export const USER_HISTORIES_DIR: string = fileURLToPath(
   new URL('../../../../shared/cases/histories/', import.meta.url),
 );
 
@@ -39,11 +39,12 @@ export function chromiumPath(): string | undefined {
   return folders.map((folder) => join(folder, 'chromium')).find((file) => existsSync(file));
 }
 
-const PROBES: Readonly<
+const DEPENDENCY_PROBES: Readonly<
   Record<TestDependency, () => string | undefined | Promise<string | undefined>>
 > = {
   corpus: () => (existsSync(`${CORPUS}index.json`) ? undefined : `${CORPUS} does not exist`),
-  cases: () => (existsSync(CASES) ? undefined : `${CASES} does not exist`),
+  cases: () =>
+    existsSync(USER_HISTORIES_DIR) ? undefined : `${USER_HISTORIES_DIR} does not exist`,
   etcd: () =>
     spawnSync('etcd', ['--version']).status === 0
       ? undefined
@@ -65,8 +66,8 @@ const PROBES: Readonly<
 };
 
 /** Returns the reason why a dependency is unavailable, or undefined if it is available. */
-export async function whyMissing(need: TestDependency): Promise<string | undefined> {
-  return PROBES[need]();
+export async function whyDependencyMissing(need: TestDependency): Promise<string | undefined> {
+  return DEPENDENCY_PROBES[need]();
 }
 
 /**
@@ -75,15 +76,15 @@ export async function whyMissing(need: TestDependency): Promise<string | undefin
  *
  * @throws if the list has an unknown name, which would silently require nothing
  */
-export function isRequired(
+export function isDependencyRequired(
   need: TestDependency,
   list: string = process.env['GONG_REQUIRE'] ?? '',
 ): boolean {
   const names = list.split(',').filter((word) => word !== '');
-  const unknown = names.find((word) => !Object.hasOwn(PROBES, word));
+  const unknown = names.find((word) => !Object.hasOwn(DEPENDENCY_PROBES, word));
   if (unknown !== undefined) {
     throw new Error(
-      `GONG_REQUIRE has the unknown name ${unknown}; valid names are ${Object.keys(PROBES).join(', ')}`,
+      `GONG_REQUIRE has the unknown name ${unknown}; valid names are ${Object.keys(DEPENDENCY_PROBES).join(', ')}`,
     );
   }
   return names.includes(need);
@@ -97,15 +98,15 @@ export async function isPresent(
   need: TestDependency,
   log: (line: string) => void,
 ): Promise<boolean> {
-  const why = await whyMissing(need);
+  const why = await whyDependencyMissing(need);
   if (why === undefined) return true;
-  if (isRequired(need)) throw new Error(`${why}, and GONG_REQUIRE names ${need}`);
+  if (isDependencyRequired(need)) throw new Error(`${why}, and GONG_REQUIRE names ${need}`);
   log(`SKIPPED: ${why}`);
   return false;
 }
 
 function whyNoProgram(target: string): string | undefined {
-  const program = PROGRAMS.get(target);
+  const program = DEFAULT_PROGRAMS.get(target);
   const isThere = program !== undefined && findProgram(program) !== undefined;
   return isThere ? undefined : `${target} is not installed (gong target fetch ${target})`;
 }

@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { isRequired, type TestDependency, whyMissing } from './needs.ts';
+import { isDependencyRequired, type TestDependency, whyDependencyMissing } from './needs.ts';
 
 /**
  * Returns whether a dependency of a test file is available:
@@ -12,11 +12,11 @@ import { isRequired, type TestDependency, whyMissing } from './needs.ts';
  * If it is missing, an extra test reports the reason: skipped, or failed under `GONG_REQUIRE`.
  */
 export async function present(need: TestDependency): Promise<boolean> {
-  const why = await whyMissing(need);
+  const why = await whyDependencyMissing(need);
   if (why === undefined) return true;
   // Only a test that skips itself can give a reason.
   test(`the tests of this file need ${need}`, ({ skip }) => {
-    if (isRequired(need)) throw new Error(`${why}, and GONG_REQUIRE names ${need}`);
+    if (isDependencyRequired(need)) throw new Error(`${why}, and GONG_REQUIRE names ${need}`);
     // The reporter counts skipped tests but does not print their reasons.
     process.stderr.write(`SKIPPED the tests that need ${need}: ${why}\n`);
     skip(why);

@@ -4,14 +4,14 @@ import type { Invocation } from '../../contracts/client.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { toStoreCall, responseToCompletion } from '../../raft/client/calls.ts';
-import { type Session, Store } from '../../targets/planted/store.ts';
+import { type Session, TransactionalStore } from '../../targets/planted/store.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 
-const CLIENTS = 8;
-const TRANSACTIONS_EACH = 60;
+const CLIENT_COUNT = 8;
+const TRANSACTIONS_PER_CLIENT = 60;
 
 /** Runs a workload on a planted store in this process. The seed alone decides how steps interleave. */
-export async function recordPlanted(run: {
+export async function recordPlantedBugHistory(run: {
   readonly store: string;
   readonly workload: string;
   readonly seed?: string;
@@ -19,11 +19,11 @@ export async function recordPlanted(run: {
   const random = makeRandom(run.seed ?? '1');
   const workload = defined(workloads.get(run.workload), 'a workload');
   const { rules } = defined(PLANTED_STORES.get(run.store), 'a planted store');
-  const store = new Store(rules, random, async () => {
+  const store = new TransactionalStore(rules, random, async () => {
     for (let turns = random.integer(1, 20); turns > 0; turns--) await Promise.resolve();
   });
   const generator = workload.generator(
-    { keyOps: 200, concurrency: CLIENTS, values: undefined },
+    { keyOps: 200, concurrency: CLIENT_COUNT, values: undefined },
     random,
   );
   const events: HistoryEvent[] = [];
@@ -44,15 +44,15 @@ export async function recordPlanted(run: {
     events.push({ ...stamped(), ...completion });
     generator.completed?.(process, invocation, completion);
   };
-  const clients = Array.from({ length: CLIENTS }, async (_, client) => {
+  const clients = Array.from({ length: CLIENT_COUNT }, async (_, client) => {
     const session = { revision: 0 };
-    for (let i = 0; i < TRANSACTIONS_EACH; i++) {
+    for (let i = 0; i < TRANSACTIONS_PER_CLIENT; i++) {
       const draw = generator.next({ process: client, client, nowNs: events.length });
       if (draw.type === 'invoke') await perform(client, draw.invocation, session);
     }
   });
   await Promise.all(clients);
-  for (const read of generator.finalReads()) await perform(CLIENTS, read, { revision: 0 });
+  for (const read of generator.finalReads()) await perform(CLIENT_COUNT, read, { revision: 0 });
   return events;
 }
 

@@ -4,15 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const GONG = fileURLToPath(new URL('../../cli/gong.mjs', import.meta.url));
+const GONG_CLI_PATH = fileURLToPath(new URL('../../cli/gong.mjs', import.meta.url));
 
 /** The path of the target file that starts `flawed-store.ts`. */
-export const FLAWED_TARGET: string = fileURLToPath(new URL('./flawed-target.ts', import.meta.url));
+export const FLAWED_TARGET_PATH: string = fileURLToPath(
+  new URL('./flawed-target.ts', import.meta.url),
+);
 
 /** The flags of a short run against that store. */
-export const FLAWED_RUN: readonly string[] = [
+export const FLAWED_RUN_ARGS: readonly string[] = [
   '--target',
-  FLAWED_TARGET,
+  FLAWED_TARGET_PATH,
   '--nodes',
   '1',
   '--workload',
@@ -26,7 +28,10 @@ export class ScratchProject implements Disposable {
   readonly root: string = mkdtempSync(join(tmpdir(), 'gong-project-'));
 
   gong(...args: readonly string[]): SpawnSyncReturns<string> {
-    return spawnSync(process.execPath, [GONG, ...args], { cwd: this.root, encoding: 'utf8' });
+    return spawnSync(process.execPath, [GONG_CLI_PATH, ...args], {
+      cwd: this.root,
+      encoding: 'utf8',
+    });
   }
 
   read(file: string): string {

@@ -5,7 +5,7 @@ import { createRunDir } from '../../results/run-dir.ts';
 import { exitOfProcess } from '../../lib/exit-codes.ts';
 import type { PerformRun } from '../../experiments/run/run.ts';
 
-const BROKEN = {
+const FAILED_THRESHOLD = {
   text: 'p99 < 1ms',
   value: 2e6,
   shown: 'p99 <b>2 ms',
@@ -14,7 +14,7 @@ const BROKEN = {
   kept: false,
 };
 
-interface Script extends SampleOptions {
+interface ScriptedOutcome extends SampleOptions {
   /** The exit code of `gong run`. */
   readonly exit: number;
   /** The target promises no more than stale reads. */
@@ -24,13 +24,13 @@ interface Script extends SampleOptions {
 }
 
 /** The ways in which a run can end. `unstarted` fails before the run has a directory. */
-export const SCRIPTS: Readonly<Record<string, Script>> = {
+export const SCRIPTED_OUTCOMES: Readonly<Record<string, ScriptedOutcome>> = {
   pass: { exit: 0 },
   violation: { exit: 1, isStale: true },
   excused: { exit: 1, isStale: true, isWeaker: true },
-  excusedButSlow: { exit: 1, isStale: true, isWeaker: true, thresholds: [BROKEN] },
+  excusedButSlow: { exit: 1, isStale: true, isWeaker: true, thresholds: [FAILED_THRESHOLD] },
   undecided: { exit: 2 },
-  slow: { exit: 3, thresholds: [BROKEN] },
+  slow: { exit: 3, thresholds: [FAILED_THRESHOLD] },
   provedNothing: {
     exit: 5,
     gateFailures: [{ gate: 'enough-read', sentence: '**no** read\n::error::' }],
@@ -54,7 +54,7 @@ export class ScriptedRuns implements Disposable {
 
   readonly perform: PerformRun = async ({ flags: { resultsDir, seed = '1' } }) => {
     const name = this.next.shift() ?? 'pass';
-    const script = SCRIPTS[name] ?? { exit: 0 };
+    const script = SCRIPTED_OUTCOMES[name] ?? { exit: 0 };
     this.performed.push({ script: name, task: resultsDir });
     if (name === 'unstarted') {
       const texts = { what: 'a port is in use', why: 'scripted', fix: 'retry' };
@@ -62,7 +62,7 @@ export class ScriptedRuns implements Disposable {
     }
     const startedAt = new Date();
     const paths = await createRunDir({ resultsDir, suite: 'run', seed, startedAt });
-    cpSync(await this.#template(name, script), paths.root, { recursive: true });
+    cpSync(await this.#templateRunDirectory(name, script), paths.root, { recursive: true });
     const promises = script.isWeaker === true ? 'weaker' : 'linearizable';
     const manifest = { ...MANIFEST, startedAt, config: { ...MANIFEST.config, promises } };
     writeFileSync(paths.manifest, JSON.stringify(manifest));
@@ -71,7 +71,7 @@ export class ScriptedRuns implements Disposable {
     return { exit: exitOfProcess(script.exit), directory: paths.root };
   };
 
-  async #template(name: string, script: Script): Promise<string> {
+  async #templateRunDirectory(name: string, script: ScriptedOutcome): Promise<string> {
     const known = this.#templates.get(name);
     if (known !== undefined) return known;
     const outcome = { exit: script.exit, interrupted: script.interrupts === true };

@@ -4,11 +4,11 @@ import { makeRandom } from '../../lib/prng.ts';
 import { childrenIn, readSources, readString, type SyntaxNode, walkSource } from '../syntax.ts';
 
 const SAMPLE_SIZE = 60;
-const COMMENT = /^ *\/\*\*[\s\S]*?\*\/|(?:^ *\/\/ (?!oxlint|prettier).*\n)+/gm;
-const DECLARATIONS =
+const COMMENT_PATTERN = /^ *\/\*\*[\s\S]*?\*\/|(?:^ *\/\/ (?!oxlint|prettier).*\n)+/gm;
+const DECLARATION_TYPE_PATTERN =
   /^(Function|Class|TSInterface|TSTypeAlias)Declaration$|^MethodDefinition$|^TSMethodSignature$/;
 /** A message is a product string with at least four words in a row. */
-const PROSE = /(?:[a-z][a-z',:;]* [A-Z_ …]*){3}[a-z]/;
+const PROSE_PATTERN = /(?:[a-z][a-z',:;]* [A-Z_ …]*){3}[a-z]/;
 
 const items = { comments: [], 'test names': [], identifiers: [], messages: [] } as Record<
   'comments' | 'test names' | 'identifiers' | 'messages',
@@ -18,15 +18,15 @@ const items = { comments: [], 'test names': [], identifiers: [], messages: [] } 
 for (const { file, text, isProduct } of readSources()) {
   const add = (list: string[], item: string): void =>
     void list.push(`${file}: ${item.replaceAll(/\s+/g, ' ').trim()}`);
-  for (const [comment] of text.matchAll(COMMENT)) {
+  for (const [comment] of text.matchAll(COMMENT_PATTERN)) {
     add(items.comments, comment.replaceAll(/^ *(\/\*\*|\*(?!\/)|\/\/)|\*\/$/gm, ''));
   }
   const suites: SyntaxNode[] = [];
   walkSource(text, (node) => {
     const source = text.slice(node.start, node.start + 20);
-    if (node.type === 'CallExpression' && readTitle(node) !== undefined) {
+    if (node.type === 'CallExpression' && readTestTitle(node) !== undefined) {
       if (/^describe\b/.test(source)) suites.push(node);
-      const titles = [...suites.filter(({ end }) => end >= node.end), node].map(readTitle);
+      const titles = [...suites.filter(({ end }) => end >= node.end), node].map(readTestTitle);
       if (/^test\b/.test(source)) add(items['test names'], titles.join(' > '));
     }
     if (!file.endsWith('.test.ts')) {
@@ -34,7 +34,8 @@ for (const { file, text, isProduct } of readSources()) {
       if (name !== undefined) add(items.identifiers, name);
     }
     const string = readString(node);
-    if (isProduct && string !== undefined && PROSE.test(string)) add(items.messages, string);
+    if (isProduct && string !== undefined && PROSE_PATTERN.test(string))
+      add(items.messages, string);
     return string === undefined;
   });
 }
@@ -46,7 +47,7 @@ for (const [kind, all] of Object.entries(items)) {
   process.stdout.write(`## ${SAMPLE_SIZE} of ${all.length} ${kind}\n\n${lines.join('\n')}\n\n`);
 }
 
-function readTitle(call: SyntaxNode): string | undefined {
+function readTestTitle(call: SyntaxNode): string | undefined {
   const [title, body] = childrenIn(call, 'arguments');
   return body === undefined ? undefined : readString(title);
 }
@@ -57,5 +58,5 @@ function readDeclaredName(node: SyntaxNode): string | undefined {
   const name = id?.['name'];
   if (typeof name !== 'string' || name === 'constructor') return undefined;
   const isConstant = node.type === 'VariableDeclarator' && /^[A-Z][A-Z_\d]+$/.test(name);
-  return isConstant || DECLARATIONS.test(node.type) ? name : undefined;
+  return isConstant || DECLARATION_TYPE_PATTERN.test(node.type) ? name : undefined;
 }

@@ -1,6 +1,6 @@
 import { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
 import type { Measurement } from './load/measurement.ts';
-import type { Knee } from './load/knee.ts';
+import type { ThroughputKnee } from './load/knee.ts';
 import { TIMEOUT_NS } from './load/ledger.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -11,16 +11,16 @@ import { describeDefect } from '../run/text.ts';
 import type { RunView } from '../run/view.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
-import { measureAll } from './measure-all.ts';
+import { runAllMeasurements } from './measure-all.ts';
 import { reportBench } from './report.ts';
-import { describeBench, describeStep } from './text.ts';
+import { describeBenchPlan, formatProgressLine } from './text.ts';
 
-const SUITE = 'bench';
+const BENCH_SUITE_NAME = 'bench';
 
 const log = (text: string): void => void process.stderr.write(text);
 
 /** The progress of the checked clients is not shown, since they only accompany the load. */
-const VIEW: RunView = {
+const BENCH_RUN_VIEW: RunView = {
   print: log,
   progress: () => {},
   stage(stage) {
@@ -33,7 +33,8 @@ const VIEW: RunView = {
 export async function runBench(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
   const config = await readBenchConfig(flags);
   const { run, runFlags } = config;
-  const plan = describeDefect(run, argv) + formatForTerminal(describeBench(config), process.stderr);
+  const plan =
+    describeDefect(run, argv) + formatForTerminal(describeBenchPlan(config), process.stderr);
   if (flags.dryRun === true) {
     log(plan);
     if (flags.json === true) process.stdout.write(`${JSON.stringify(manifestSettings(config))}\n`);
@@ -47,13 +48,13 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     flags: runFlags,
     argv,
     startedAt: new Date(),
-    suite: SUITE,
+    suite: BENCH_SUITE_NAME,
     settings: manifestSettings(config),
   });
   log(plan);
   const clock = systemClock();
   const figures: Measurement[] = [];
-  const knees: Knee[] = [];
+  const knees: ThroughputKnee[] = [];
   const load = {
     config,
     paths,
@@ -62,19 +63,19 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     unmeasured: new OperationCounter(TIMEOUT_NS),
     onFigures(one: Measurement) {
       figures.push(one);
-      log(describeStep(one));
+      log(formatProgressLine(one));
     },
-    onKnee: (knee: Knee) => void knees.push(knee),
+    onKnee: (knee: ThroughputKnee) => void knees.push(knee),
   };
   const runOptions: RunContext = {
     config: run,
     paths,
     signals,
     clock,
-    view: VIEW,
+    view: BENCH_RUN_VIEW,
     hooks: {
       nemeses: new Map(),
-      beside: (cluster, signal) => measureAll(load, cluster, signal),
+      beside: (cluster, signal) => runAllMeasurements(load, cluster, signal),
     },
   };
   const outcome = await runAndJudge(runOptions);

@@ -5,7 +5,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 /** The number of canary clients, whose operations are checked for linearizability. */
 export const CANARY_CLIENTS = 5;
 /** The interval between canary bursts. At this rate, 1.5 s of warm-up suffice for a verdict. */
-const BURST_NS = 25 * MILLISECOND;
+const BURST_INTERVAL_NS = 25 * MILLISECOND;
 /** While measuring, one burst in this many runs: each canary fsync delays the load. */
 const MEASURING_BURST_STRIDE = 40;
 
@@ -25,11 +25,14 @@ export function createCanaryWorkload(
     // A separate name keeps reports from presenting this as a run of the original workload.
     name: 'bench-canaries',
     generator: (options, random) =>
-      throttleToBursts(withTally(workload.generator(options, random), tally), isCounting),
+      throttleToBursts(
+        withOperationCounter(workload.generator(options, random), tally),
+        isCounting,
+      ),
   };
 }
 
-function withTally(generator: Generator, tally: OperationCounter): Generator {
+function withOperationCounter(generator: Generator, tally: OperationCounter): Generator {
   /** The start time of each process's pending operation. */
   const startedMs = new Map<number, number>();
   return {
@@ -55,11 +58,11 @@ function throttleToBursts(generator: Generator, isCounting: () => boolean): Gene
   return {
     ...generator,
     next(request) {
-      const burst = Math.floor(request.nowNs / BURST_NS);
+      const burst = Math.floor(request.nowNs / BURST_INTERVAL_NS);
       const step = isCounting() ? MEASURING_BURST_STRIDE : 1;
       if (last.get(request.client) === burst || burst % step !== 0) {
         const next = (Math.floor(burst / step) + 1) * step;
-        return { type: 'wait', untilNs: next * BURST_NS, orCompletion: false };
+        return { type: 'wait', untilNs: next * BURST_INTERVAL_NS, orCompletion: false };
       }
       const draw = generator.next(request);
       if (draw.type === 'invoke') last.set(request.client, burst);

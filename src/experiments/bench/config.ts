@@ -2,10 +2,10 @@ import {
   type OperationCounts,
   OperationCounter,
 } from '../../analysis/statistics/operation-counts.ts';
-import { type Distribution, DISTRIBUTIONS } from './load/keys.ts';
-import { type LatencyBound, QUANTILES } from './load/knee.ts';
+import { type KeyDistribution, KEY_DISTRIBUTIONS } from './load/keys.ts';
+import { type LatencyBound, LATENCY_QUANTILES } from './load/knee.ts';
 import type { Dataset, BenchOperation } from './load/operations.ts';
-import { DEFAULT_LIMITS } from '../../harness/run-options.ts';
+import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
 import { parseDuration } from '../../lib/duration.ts';
 import { formatSize, parseSize } from '../../lib/size.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -59,15 +59,15 @@ export interface BenchConfig {
   readonly hasCeiling: boolean;
 }
 
-const NODES_DEFAULT = '3';
-const LINES_WAIT_MS = 5000;
+const DEFAULT_NODE_COUNT = '3';
+const LOG_FLUSH_DELAY_MS = 5000;
 const DEFAULT_CONNECTIONS = '1,16,64';
 /** An open loop varies the rate, so it needs only one sufficiently large connection count. */
 const OPEN_LOOP_CONNECTIONS = '64';
 const MAX_ERROR_RATE = '5%';
 /** The knee is the highest rate that the store serves without errors. */
 const KNEE_MAX_ERROR_RATE = '0%';
-const KEYS_MAX = 50_000;
+const KEY_COUNT_MAX = 50_000;
 const CONNECTIONS_MAX = 2000;
 const VALUE_BYTES_MAX = 2 ** 20;
 const IN_FLIGHT_BYTES_MAX = 128 * 2 ** 20;
@@ -92,15 +92,17 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
   const maxErrorRate = parseMaxErrorRate(
     flags.maxErrorRate ?? (flags.knee === undefined ? MAX_ERROR_RATE : KNEE_MAX_ERROR_RATE),
   );
-  const canaries = new OperationCounter(config.limits.operationNs ?? DEFAULT_LIMITS.operationNs);
+  const canaries = new OperationCounter(
+    config.limits.operationNs ?? DEFAULT_RUN_TIMEOUTS.operationNs,
+  );
   let isCounting = false;
-  requireMemory(valueBytes, Math.max(...connections));
+  checkInFlightBytes(valueBytes, Math.max(...connections));
   return {
     run: {
       ...config,
       workload: createCanaryWorkload(config.workload, () => isCounting, canaries),
       hasDirectLinks: true,
-      linesWaitMs: LINES_WAIT_MS,
+      linesWaitMs: LOG_FLUSH_DELAY_MS,
       isMeasuring: () => isCounting,
     },
     onCounting: (is) => (isCounting = is),
@@ -109,7 +111,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     operations: parseOperations(flags.operations, config),
     connections: [...new Set(connections)],
     data: {
-      keys: parseIntegerFlag('--keys', flags.keys, { min: 1, max: KEYS_MAX }),
+      keys: parseIntegerFlag('--keys', flags.keys, { min: 1, max: KEY_COUNT_MAX }),
       distribution: parseDistribution(flags.distribution),
       valueBytes,
     },
@@ -132,7 +134,7 @@ function toRunFlags(flags: BenchFlags): RunFlags {
   return {
     ...DEFAULT_RUN_FLAGS,
     ...Object.fromEntries(present),
-    ...(isCounted ? (nodes === undefined ? {} : { nodes }) : { nodes: NODES_DEFAULT }),
+    ...(isCounted ? (nodes === undefined ? {} : { nodes }) : { nodes: DEFAULT_NODE_COUNT }),
     target,
     set,
     resultsDir,
@@ -140,9 +142,9 @@ function toRunFlags(flags: BenchFlags): RunFlags {
   };
 }
 
-function parseDistribution(text: string): Distribution {
-  requireOneOf('--distribution', text, DISTRIBUTIONS);
-  return DISTRIBUTIONS.find((one) => one === text) ?? 'uniform';
+function parseDistribution(text: string): KeyDistribution {
+  requireOneOf('--distribution', text, KEY_DISTRIBUTIONS);
+  return KEY_DISTRIBUTIONS.find((one) => one === text) ?? 'uniform';
 }
 
 function parseValueSize(text: string): number {
@@ -157,7 +159,7 @@ function parseValueSize(text: string): number {
 }
 
 /** Limits memory use: each connection has one value in flight, which the load generator copies. */
-function requireMemory(valueBytes: number, connections: number): void {
+function checkInFlightBytes(valueBytes: number, connections: number): void {
   if (valueBytes * connections <= IN_FLIGHT_BYTES_MAX) return;
   throw usageError({
     code: 'GONG-E315',
@@ -169,13 +171,13 @@ function requireMemory(valueBytes: number, connections: number): void {
 
 function parseKneeBound(text: string): Omit<LatencyBound, 'maxErrorRate'> {
   const [, word, limit = ''] = /^\s*(\w+)\s*<\s*(\S+)\s*$/.exec(text) ?? [];
-  const quantile = QUANTILES.find((one) => one === word);
+  const quantile = LATENCY_QUANTILES.find((one) => one === word);
   const limitNs = parseDuration(limit) ?? 0;
   if (quantile !== undefined && limitNs > 0) return { text: text.trim(), quantile, limitNs };
   throw usageError({
     code: 'GONG-E313',
     what: `invalid latency bound in --knee '${text}'`,
-    why: `the flag takes QUANTILE < DURATION, where QUANTILE is one of ${QUANTILES.join(', ')}`,
+    why: `the flag takes QUANTILE < DURATION, where QUANTILE is one of ${LATENCY_QUANTILES.join(', ')}`,
     fix: "for example --knee 'p99 < 20ms'",
   });
 }

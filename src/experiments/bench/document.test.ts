@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeMeasurement, EMPTY_COUNTS, withErrors } from './load/testing/figures.ts';
 import { type BenchJson, formatBenchCsv } from './document.ts';
-import { describeMeasured, describeStep } from './text.ts';
+import { describeBenchResults, formatProgressLine } from './text.ts';
 
 const NOTHING = { figures: [], knees: [], unmeasured: EMPTY_COUNTS, canaries: EMPTY_COUNTS };
 
@@ -34,7 +34,7 @@ test('bench.csv has one row per measurement and escapes spreadsheet formulas', (
 });
 
 test('the bench summary shows the share of the baseline and names the bottleneck', () => {
-  const text = describeMeasured({
+  const text = describeBenchResults({
     ...NOTHING,
     figures: [
       makeMeasurement({ limit: { type: 'server', node: 'n2' }, ...withErrors(3) }),
@@ -50,10 +50,10 @@ test('the bench summary shows the share of the baseline and names the bottleneck
 
 test('the table, the progress line and bench.csv show the error rate beside the latency', () => {
   const one = makeMeasurement(withErrors(20));
-  const text = describeMeasured({ ...NOTHING, figures: [one] });
+  const text = describeBenchResults({ ...NOTHING, figures: [one] });
   expect(text).toMatch(/max ms +started +errors +error rate .*\n.* 1\.00 +1000 +20 +2 % /);
   expect(text).toMatch(/^ +20 failed: HTTP 503$/m);
-  expect(describeStep(one)).toContain('error rate 2 %');
+  expect(formatProgressLine(one)).toContain('error rate 2 %');
   expect(formatBenchCsv({ ...JSON_OF_TWO, figures: [one] })).toMatch(
     /,started,succeeded,failed,unanswered,error_rate,error_kinds\n.*,1000,980,20,0,0\.020000,20 failed: HTTP 503\n/,
   );
@@ -61,7 +61,7 @@ test('the table, the progress line and bench.csv show the error rate beside the 
 
 test('the reported maximum latency includes operations that timed out', () => {
   const timeouts = withErrors(2, { outcome: 'unanswered', kind: 'timeout', maxNs: 10e9 });
-  expect(describeMeasured({ ...NOTHING, figures: [makeMeasurement(timeouts)] })).toMatch(
+  expect(describeBenchResults({ ...NOTHING, figures: [makeMeasurement(timeouts)] })).toMatch(
     / >10000 +1000 /,
   );
 });
@@ -70,16 +70,16 @@ test('a knee search that failed on errors reports errors, not latency', () => {
   const figures = [makeMeasurement({ ...withErrors(20), askedPerSecond: 100 })];
   const found = { keptPerSecond: null, brokenPerSecond: 100, brokenBy: ['errors'] } as const;
   const knees = [{ operation: 'write', connections: 16, bound: 'p99 < 200ms', ...found }];
-  const text = describeMeasured({ ...NOTHING, figures, knees });
+  const text = describeBenchResults({ ...NOTHING, figures, knees });
   expect(text).toContain('100/s has errors (20 of 1000 operations)');
   expect(text).not.toContain('violates');
 });
 
 test('an open loop that fell behind is reported as a backlog', () => {
   const figures = [makeMeasurement({ askedPerSecond: 200, perSecond: 80 })];
-  expect(describeMeasured({ ...NOTHING, figures })).toMatch(/^limit .*backlog/m);
+  expect(describeBenchResults({ ...NOTHING, figures })).toMatch(/^limit .*backlog/m);
 });
 
 test('the bench summary states that nothing was measured if there are no results', () => {
-  expect(describeMeasured(NOTHING)).toBe('nothing was measured\n');
+  expect(describeBenchResults(NOTHING)).toBe('nothing was measured\n');
 });

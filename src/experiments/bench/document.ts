@@ -1,7 +1,7 @@
 import { stringify } from 'csv-stringify/sync';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import type { Measurement } from './load/measurement.ts';
-import type { Knee } from './load/knee.ts';
+import type { ThroughputKnee } from './load/knee.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { textCell } from '../../report/csv-cells.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
@@ -12,11 +12,11 @@ import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { BenchConfig } from './config.ts';
 
-export const BENCH_SCHEMA = 1;
+export const BENCH_SCHEMA_VERSION = 1;
 
 export interface BenchResults {
   readonly figures: readonly Measurement[];
-  readonly knees: readonly Knee[];
+  readonly knees: readonly ThroughputKnee[];
   /** The operations outside any measurement: initial writes, response samples and the warm-up. */
   readonly unmeasured: OperationCounts;
   /** The operations of the canary clients, excluding their final reads. */
@@ -25,7 +25,7 @@ export interface BenchResults {
 
 /** The content of `bench.json` and `--json`. Durations are nanoseconds; missing is null. */
 export interface BenchJson extends BenchResults {
-  readonly schema: typeof BENCH_SCHEMA;
+  readonly schema: typeof BENCH_SCHEMA_VERSION;
   readonly exit: ExitCode;
   readonly meaning: string;
   readonly interrupted: boolean;
@@ -56,7 +56,7 @@ export function benchJson(
 ): BenchJson {
   const { exit, interrupted, directory, verdict, gateFailures } = ended;
   return {
-    schema: BENCH_SCHEMA,
+    schema: BENCH_SCHEMA_VERSION,
     exit,
     meaning: meaningOfExit(exit),
     interrupted,
@@ -74,15 +74,18 @@ export function benchJson(
   };
 }
 
-const QUANTILES = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
+const LATENCY_COLUMNS = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 
 /** Writes `bench.json` and `bench.csv`. @throws UserError (`infrastructure`, GONG-E041) */
-export async function saveBench({ benchJson, benchCsv }: RunPaths, json: BenchJson): Promise<void> {
+export async function saveBenchResults(
+  { benchJson, benchCsv }: RunPaths,
+  json: BenchJson,
+): Promise<void> {
   await writeJson(benchJson, json);
   await writeAtomically(benchCsv, formatBenchCsv(json));
 }
 
-const COUNTS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
+const OPERATION_COUNT_COLUMNS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
 
 /**
  * One row for each measurement; latencies in milliseconds, memory in bytes. New columns go last, because
@@ -97,14 +100,14 @@ export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): str
     'asked_per_second',
     'per_second',
     'ceiling_per_second',
-    ...QUANTILES.map((name) => `${name}_ms`),
+    ...LATENCY_COLUMNS.map((name) => `${name}_ms`),
     'errors',
     'writes_per_sync',
     'limit',
     'linearizable',
     ...[...nodes, 'generator'].flatMap((name) => [`${name}_cores`, `${name}_memory`]),
     ...mark,
-    ...COUNTS,
+    ...OPERATION_COUNT_COLUMNS,
     'error_rate',
     'error_kinds',
   ];
@@ -116,7 +119,7 @@ export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): str
       formatDecimal(one.askedPerSecond),
       formatDecimal(one.perSecond),
       formatDecimal(one.ceilingPerSecond),
-      ...QUANTILES.map((name) =>
+      ...LATENCY_COLUMNS.map((name) =>
         one.latency.count === 0 ? '' : (one.latency[`${name}Ns`] / 1e6).toFixed(3),
       ),
       String(one.errors),
@@ -125,7 +128,7 @@ export function formatBenchCsv({ figures, plantedBug, verdict }: BenchJson): str
       String(verdict?.valid ?? ''),
       ...used.flatMap((use) => [formatDecimal(use?.cores), String(use?.memoryBytes ?? '')]),
       ...(plantedBug === null ? [] : [textCell(plantedBug)]),
-      ...COUNTS.map((name) => String(one[name])),
+      ...OPERATION_COUNT_COLUMNS.map((name) => String(one[name])),
       one.errorRate.toFixed(6),
       textCell(
         one.errorKinds.map(({ count, outcome, kind }) => `${count} ${outcome}: ${kind}`).join('; '),

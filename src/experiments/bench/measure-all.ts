@@ -1,7 +1,7 @@
 import { type CeilingServer, startCeiling } from './load/ceiling.ts';
 import type { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
 import type { Measurement } from './load/measurement.ts';
-import type { Knee } from './load/knee.ts';
+import type { ThroughputKnee } from './load/knee.ts';
 import { measureMatrix } from './load/matrix.ts';
 import { LoadProcess } from './load/load-process.ts';
 import { sampleResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
@@ -17,12 +17,12 @@ import { bindError, type ClaimedPorts, claimPorts, portCount } from '../../clust
 import { UserError } from '../../lib/user-error.ts';
 
 /** The time to open connections and fill buffers before each measurement. */
-export const LEAD_IN_MS = 300;
+export const MEASUREMENT_LEAD_IN_MS = 300;
 
 /** The minimum run time of the canary clients, so that their verdict is meaningful. */
 const CANARY_DURATION_NS_MIN = 6 * SECOND;
 
-export interface BenchLoad {
+export interface BenchLoadOptions {
   readonly config: BenchConfig;
   readonly paths: RunPaths;
   readonly clock: Clock;
@@ -30,12 +30,12 @@ export interface BenchLoad {
   /** Counts the operations that belong to no measurement. */
   readonly unmeasured: OperationCounter;
   readonly onFigures: (figures: Measurement) => void;
-  readonly onKnee: (knee: Knee) => void;
+  readonly onKnee: (knee: ThroughputKnee) => void;
 }
 
 /** Runs all measurements on a running cluster. It ends early if the signal aborts. */
-export async function measureAll(
-  { config, paths, clock, log, unmeasured, onFigures, onKnee }: BenchLoad,
+export async function runAllMeasurements(
+  { config, paths, clock, log, unmeasured, onFigures, onKnee }: BenchLoadOptions,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -59,7 +59,7 @@ export async function measureAll(
     sender,
     seed: run.seed,
     ceilingUrl: ceiling?.url,
-    leadInMs: LEAD_IN_MS,
+    leadInMs: MEASUREMENT_LEAD_IN_MS,
     onFigures,
     onKnee,
   });
@@ -68,7 +68,7 @@ export async function measureAll(
 
 async function startCeilingServer(
   prepared: PrepareOptions,
-  { config: { run }, paths: { logsDir } }: Pick<BenchLoad, 'config' | 'paths'>,
+  { config: { run }, paths: { logsDir } }: Pick<BenchLoadOptions, 'config' | 'paths'>,
   owned: AsyncDisposableStack,
 ): Promise<CeilingServer | undefined> {
   const answers = await sampleResponses(prepared);
@@ -83,7 +83,7 @@ async function startCeilingServer(
  * directly, so the first port for link proxies is free. A single node has no such port, and the bare
  * server takes the port after those of the cluster.
  */
-export function ceilingPort(basePort: number, nodes: number): number {
+export function ceilingServerPort(basePort: number, nodes: number): number {
   return basePort + 1 + (nodes === 1 ? portCount(nodes) : 2 * nodes);
 }
 
@@ -93,7 +93,7 @@ export async function claimCeilingPort(
   nodes: number,
 ): Promise<ClaimedPorts> {
   if (basePort === undefined) return claimPorts(1);
-  const port = ceilingPort(basePort, nodes);
+  const port = ceilingServerPort(basePort, nodes);
   const cause = await bindError(port);
   if (cause === undefined) return { ports: [port], [Symbol.asyncDispose]: async () => {} };
   const owner = await describePortOwner(port);

@@ -4,19 +4,19 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { SystemUnderTest } from '../run/system.ts';
 
 /** The models under which operations can be measured, in order of preference. */
-const REGISTERS = ['cas-register', 'register'];
-const TRANSACTIONS = ['multi-register'];
+const REGISTER_MODELS = ['cas-register', 'register'];
+const TRANSACTION_MODELS = ['multi-register'];
 
 type OperationKind = Pick<BenchOperation, 'type' | 'readShare'> & {
   readonly functions: readonly string[];
   readonly models: readonly string[];
 };
 
-const KINDS: ReadonlyMap<string, OperationKind> = new Map<string, OperationKind>([
-  ['write', { type: 'write', readShare: 0, functions: ['write'], models: REGISTERS }],
-  ['read', { type: 'read', readShare: 1, functions: ['read', 'write'], models: REGISTERS }],
+const OPERATION_KINDS: ReadonlyMap<string, OperationKind> = new Map<string, OperationKind>([
+  ['write', { type: 'write', readShare: 0, functions: ['write'], models: REGISTER_MODELS }],
+  ['read', { type: 'read', readShare: 1, functions: ['read', 'write'], models: REGISTER_MODELS }],
   ['cas', { type: 'cas', readShare: 0, functions: ['cas', 'write'], models: ['cas-register'] }],
-  ['txn', { type: 'txn', readShare: 0, functions: ['txn'], models: TRANSACTIONS }],
+  ['txn', { type: 'txn', readShare: 0, functions: ['txn'], models: TRANSACTION_MODELS }],
 ]);
 
 /**
@@ -36,7 +36,7 @@ export function parseOperations(
       word === 'reads' ? target.readModes.map((mode) => `read:${mode}`) : [word],
     );
   return [...new Set(names)].map((name) => {
-    const { kind, mode = readMode } = parse(name, target);
+    const { kind, mode = readMode } = parseOperationName(name, target);
     const model = kind.models.find((one) => promise.models?.includes(one) ?? true);
     const missing = kind.functions.filter((f) => !target.functions.includes(f));
     if (model === undefined || missing.length > 0) throw unsupportedError(name, target, missing);
@@ -44,12 +44,12 @@ export function parseOperations(
   });
 }
 
-function parse(
+function parseOperationName(
   name: string,
   target: Target,
 ): { readonly kind: OperationKind; readonly mode?: string | undefined } {
   const [word = '', detail] = name.split(/:(.*)/);
-  const kind = KINDS.get(word);
+  const kind = OPERATION_KINDS.get(word);
   if (kind !== undefined && detail === undefined) return { kind };
   if (word === 'read' && target.readModes.includes(detail ?? '') && kind !== undefined) {
     return { kind, mode: detail };
@@ -59,7 +59,7 @@ function parse(
   if (Number(reads) + Number(writes) === 100) {
     const readShare = Number(reads) / 100;
     return {
-      kind: { type: 'mixed', readShare, functions: ['read', 'write'], models: REGISTERS },
+      kind: { type: 'mixed', readShare, functions: ['read', 'write'], models: REGISTER_MODELS },
     };
   }
   const modes = target.readModes.map((mode) => `read:${mode}`).join(', ');

@@ -11,9 +11,9 @@ import { collectRunFacts, saveReports } from '../run/save.ts';
 import { decideRunExit, type RunExecution, type RunContext, printErrors } from '../run/run.ts';
 import { describePromise } from '../run/system.ts';
 import type { BenchConfig, BenchFlags } from './config.ts';
-import { benchJson, type BenchResults, saveBench } from './document.ts';
+import { benchJson, type BenchResults, saveBenchResults } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
-import { describeMeasured } from './text.ts';
+import { describeBenchResults } from './text.ts';
 
 export interface BenchReportOptions extends RunContext {
   readonly flags: BenchFlags;
@@ -45,7 +45,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     const text = [
       defect === undefined ? '' : `${describePlantedBug(defect.name)}\n`,
       verdict?.valid === false ? VIOLATION_HEADLINE : '',
-      describeMeasured(measured),
+      describeBenchResults(measured),
       `tested  ${formatProgram({ target: bench.run.target.name, program })}\n`,
       describeVerdict(verdict),
       promise === undefined ? '' : `  ${promise}\n`,
@@ -75,7 +75,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     gateFailures: facts.gateFailures,
   });
   try {
-    await saveBench(paths, json);
+    await saveBenchResults(paths, json);
   } catch (error) {
     late.push(error);
   }

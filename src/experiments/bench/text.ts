@@ -5,20 +5,20 @@ import {
 } from '../../analysis/statistics/operation-counts.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
-import { fellBehind, type Measurement, type ResourceUse } from './load/measurement.ts';
-import type { Knee, KneeReason } from './load/knee.ts';
+import { fellBehindTargetRate, type Measurement, type ResourceUse } from './load/measurement.ts';
+import type { ThroughputKnee, OverloadReason } from './load/knee.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { BenchConfig } from './config.ts';
 import type { BenchResults } from './document.ts';
-import { SLOW_ERROR_NS } from './load/ledger.ts';
+import { SLOW_ERROR_THRESHOLD_NS } from './load/ledger.ts';
 import { assertNever } from '../../lib/assert.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
 const OTHERS_CORES_MAX = 0.35;
-const LATENCIES = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
+const LATENCY_COLUMNS = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
-export function describeBench(config: BenchConfig): string {
+export function describeBenchPlan(config: BenchConfig): string {
   const { run, operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   const { nodes, target, endpoints, seed } = run;
   const where = endpoints === undefined ? 'on this machine' : `at ${endpoints.join(', ')}`;
@@ -38,7 +38,7 @@ export function describeBench(config: BenchConfig): string {
   ].join('\n');
 }
 
-export function describeStep({ operation, connections, ...figures }: Measurement): string {
+export function formatProgressLine({ operation, connections, ...figures }: Measurement): string {
   const { perSecond, latency, askedPerSecond, errorRate } = figures;
   const requested = askedPerSecond === null ? '' : ` of ${askedPerSecond}/s`;
   const p99 = latency.count === 0 ? '-' : formatDuration(latency.p99Ns);
@@ -46,12 +46,17 @@ export function describeStep({ operation, connections, ...figures }: Measurement
 }
 
 /** Formats the performance table, the resource table and the notes below them. */
-export function describeMeasured({ figures, knees, unmeasured, canaries }: BenchResults): string {
+export function describeBenchResults({
+  figures,
+  knees,
+  unmeasured,
+  canaries,
+}: BenchResults): string {
   if (figures.length === 0) return 'nothing was measured\n';
   const lines = [
-    ...table(figures.map(performanceRow)),
+    ...formatResultTable(figures.map(performanceRow)),
     '',
-    ...table(figures.map(resourceRow)),
+    ...formatResultTable(figures.map(resourceRow)),
     '',
     ...describeLimits(figures),
     ...knees.map((knee) => describeKnee(knee, figures)),
@@ -71,9 +76,9 @@ export function describeMeasured({ figures, knees, unmeasured, canaries }: Bench
   return `${lines.join('\n')}\n`;
 }
 
-type Row = Readonly<Record<string, string>>;
+type TableRow = Readonly<Record<string, string>>;
 
-function performanceRow(figures: Measurement): Row {
+function performanceRow(figures: Measurement): TableRow {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
   const stallNs = findHiddenStallNs(figures);
   return {
@@ -88,7 +93,7 @@ function performanceRow(figures: Measurement): Row {
           'of it': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
         }),
     ...Object.fromEntries(
-      LATENCIES.map((name) => [
+      LATENCY_COLUMNS.map((name) => [
         `${name} ms`,
         latency.count === 0 ? '-' : (latency[`${name}Ns`] / 1e6).toFixed(2),
       ]),
@@ -101,7 +106,7 @@ function performanceRow(figures: Measurement): Row {
   };
 }
 
-function resourceRow(figures: Measurement): Row {
+function resourceRow(figures: Measurement): TableRow {
   const shown = ({ cores, memoryBytes }: ResourceUse): string =>
     `${cores.toFixed(2)} ${formatSize(memoryBytes)}`;
   const used = { ...figures.nodes, 'load generator': figures.generator };
@@ -114,14 +119,14 @@ function resourceRow(figures: Measurement): Row {
 }
 
 /** Formats rows with right-aligned numbers, omitting the columns that are empty in every row. */
-function table(rows: readonly Row[]): readonly string[] {
+function formatResultTable(rows: readonly TableRow[]): readonly string[] {
   const names = [...new Set(rows.flatMap((row) => Object.keys(row)))];
   const filled = names.filter((name) => rows.some((row) => (row[name] ?? '') !== ''));
   const cells = [filled, ...rows.map((row) => filled.map((name) => row[name] ?? ''))];
   return formatTable(cells, { alignRight: (column) => column > 0 });
 }
 
-function describeKnee(knee: Knee, figures: readonly Measurement[]): string {
+function describeKnee(knee: ThroughputKnee, figures: readonly Measurement[]): string {
   const { operation, connections, bound, keptPerSecond, brokenPerSecond, brokenBy } = knee;
   const subject = `knee     ${operation}, connections ${connections}:`;
   const kept = keptPerSecond === null ? 'not found' : `${keptPerSecond}/s meets ${bound}`;
@@ -132,7 +137,7 @@ function describeKnee(knee: Knee, figures: readonly Measurement[]): string {
       one.askedPerSecond === brokenPerSecond,
   );
   if (broken === undefined) return `${subject} ${kept}, and no rate violated the bound`;
-  const reasons: Record<KneeReason, string> = {
+  const reasons: Record<OverloadReason, string> = {
     errors: `has errors (${broken.errors} of ${broken.started} operations)`,
     latency: `violates ${bound}`,
     backlog: `is not reached (${formatInteger(broken.perSecond)}/s completed)`,
@@ -174,7 +179,7 @@ function describeErrors(subject: string, counts: OperationCounts): readonly stri
   return [
     `errors   ${subject}: ${describeCounts(counts)}`,
     ...counts.errorKinds.map(({ outcome, kind, count, maxNs }) => {
-      const wait = maxNs < SLOW_ERROR_NS ? '' : ` after up to ${formatDuration(maxNs)}`;
+      const wait = maxNs < SLOW_ERROR_THRESHOLD_NS ? '' : ` after up to ${formatDuration(maxNs)}`;
       return `         ${count} ${outcome}${wait}: ${kind}`;
     }),
   ];
@@ -183,7 +188,7 @@ function describeErrors(subject: string, counts: OperationCounts): readonly stri
 /** The longest wait for an error, if it shows a stall that no successful operation shows. */
 function findHiddenStallNs({ errorKinds, latency }: Measurement): number | undefined {
   const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
-  return longestNs >= SLOW_ERROR_NS && longestNs > latency.maxNs ? longestNs : undefined;
+  return longestNs >= SLOW_ERROR_THRESHOLD_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }
 
 /** Names the bottleneck of each operation's fastest measurement, grouping equal ones in a line. */
@@ -194,12 +199,12 @@ function describeLimits(figures: readonly Measurement[]): readonly string[] {
     if (known === undefined || one.perSecond > known.perSecond) fastest.set(one.operation, one);
   }
   return Array.from(
-    Map.groupBy(fastest.values(), explainLimit),
+    Map.groupBy(fastest.values(), explainBottleneck),
     ([why, alike]) => `limit    ${alike.map(({ operation }) => operation).join(', ')}: ${why}`,
   );
 }
 
-function explainLimit(figures: Measurement): string {
+function explainBottleneck(figures: Measurement): string {
   const { limit, askedPerSecond } = figures;
   switch (limit.type) {
     case 'generator':
@@ -209,7 +214,7 @@ function explainLimit(figures: Measurement): string {
     case 'machine':
       return 'the machine is saturated: all cores are in use';
     case 'waiting':
-      if (fellBehind(figures)) {
+      if (fellBehindTargetRate(figures)) {
         return (
           'no process is saturated, but a backlog built up: the store stalled, or the rate ' +
           'needs more --connections'

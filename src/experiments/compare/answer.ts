@@ -4,7 +4,7 @@ import type { MetricComparison, SecondaryComparison } from './comparison-report.
 import { formatPercent, plural } from '../../lib/text.ts';
 
 /** Longer estimates of the remaining time are not shown. */
-const MINUTES_MAX = 120;
+const ESTIMATE_MINUTES_MAX = 120;
 
 /** How the second variant compares with the first. These strings appear in the JSON output. */
 export type ComparisonAnswer = 'better' | 'worse' | 'no difference' | 'cannot tell';
@@ -34,7 +34,7 @@ export function describeAnswer(one: MetricComparison, pairNs?: number): string {
   }
   if (pairNs === undefined || pairsLeft === null) return `cannot tell from ${title}`;
   const minutes = Math.ceil((pairsLeft * pairNs) / 60e9);
-  if (minutes > MINUTES_MAX) return `cannot tell from ${title}: the runs vary too much`;
+  if (minutes > ESTIMATE_MINUTES_MAX) return `cannot tell from ${title}: the runs vary too much`;
   return `cannot tell yet from ${title}: about ${plural(minutes, 'more minute')} needed`;
 }
 

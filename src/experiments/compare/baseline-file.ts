@@ -20,10 +20,13 @@ export interface BaselineFile {
   readonly machines: Readonly<Record<string, BaselineRuns>>;
 }
 
-const RUNS = z.object({ manifest: z.object({ startedAt: z.string() }), runs: z.array(z.any()) });
-const BASELINE = z.object({
+const BASELINE_RUNS_SCHEMA = z.object({
+  manifest: z.object({ startedAt: z.string() }),
+  runs: z.array(z.any()),
+});
+const BASELINE_FILE_SCHEMA = z.object({
   schema: z.literal(1),
-  machines: z.record(z.string(), RUNS).or(z.array(RUNS)),
+  machines: z.record(z.string(), BASELINE_RUNS_SCHEMA).or(z.array(BASELINE_RUNS_SCHEMA)),
 });
 
 /**
@@ -36,7 +39,7 @@ export function readBaseline(file: string): BaselineFile | undefined {
   let why = 'expected an object with "schema": 1 and "machines"';
   try {
     const found: unknown = JSON.parse(readAsUtf8(file).toString());
-    if (BASELINE.safeParse(found).success) return found as BaselineFile;
+    if (BASELINE_FILE_SCHEMA.safeParse(found).success) return found as BaselineFile;
   } catch (error) {
     why = errorMessage(error);
   }

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { runCaptured } from '../../dev/testing/captured.ts';
-import { FLAWED_RUN, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { ScriptedRuns } from '../../dev/testing/scripted-runs.ts';
 
 const scripted = new ScriptedRuns();
@@ -9,7 +9,7 @@ afterAll(() => scripted[Symbol.dispose]());
 
 function compare({ root }: ScratchProject, ...more: readonly string[]) {
   const files = ['--baseline', `${root}/baseline.json`, '--results-dir', `${root}/results`];
-  return runCaptured(['compare', ...FLAWED_RUN, ...files, ...more], scripted.perform);
+  return runCaptured(['compare', ...FLAWED_RUN_ARGS, ...files, ...more], scripted.perform);
 }
 
 test('recording a baseline with too few runs warns, and comparing with it exits with 5', async () => {

@@ -1,39 +1,39 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { isMeasured, type MeasuredRun } from './comparison-report.ts';
+import { hasMetricValues, type MeasuredRun } from './comparison-report.ts';
 import { type ComparedMetric, defaultMetrics } from './metrics.ts';
 import {
   buildSharedArgs,
   createRunTemplate,
-  planPair,
+  planRunPair,
   type RunSeries,
   type RunTemplate,
   type SeriesRequest,
 } from './series.ts';
-import { machineKind } from '../../results/machine.ts';
+import { describeHardware } from '../../results/machine.ts';
 import { runPaths } from '../../results/paths.ts';
-import { COMPARE_SUITE, createComparisonDir } from '../../results/run-dir.ts';
+import { COMPARE_SUITE_NAME, createComparisonDir } from '../../results/run-dir.ts';
 import { writeJson } from '../../results/atomic-file.ts';
-import { PAIRS_MIN } from '../../analysis/statistics/sequential-testing.ts';
+import { SAMPLE_PAIRS_MIN } from '../../analysis/statistics/sequential-testing.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { decideOutcome, interruptionReasons, type FailureReason } from '../outcome/outcome.ts';
-import { publish } from '../outcome/publish.ts';
+import { publishReports } from '../outcome/publish.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { buildManifest } from '../run/manifest.ts';
 import { type BaselineFile, type BaselineRuns, readBaseline } from './baseline-file.ts';
 import type { CompareFlags } from './compare.ts';
 import { readMeasuredRun } from './measured-run.ts';
-import { refuseUnequal } from './comparable.ts';
+import { rejectIncomparableRuns } from './comparable.ts';
 import type { ComparisonOptions } from './pairs.ts';
 import { type ComparisonPlan, selectMetrics } from './plan.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
-const BASELINE_RUNS = 50;
+const BASELINE_RUN_COUNT = 50;
 
-const UPDATE_FLAG = '--update-baseline';
+const UPDATE_BASELINE_FLAG = '--update-baseline';
 
 export interface BaselinePlan {
   readonly plan: ComparisonPlan;
@@ -75,7 +75,7 @@ export async function planWithBaseline(
     return { plan: planFor('a new baseline'), baselineRuns: undefined, problems: [] };
   }
   const manifest = await buildBaselineManifest(template, new Date());
-  const stored = baseline.machines[machineKind()];
+  const stored = baseline.machines[describeHardware()];
   const problem = (text: string): FailureReason => ({
     exit: EXIT.provedNothing,
     subject: null,
@@ -83,19 +83,19 @@ export async function planWithBaseline(
   });
   if (stored === undefined) {
     const others = Object.keys(baseline.machines).join('; ') || 'none';
-    const text = `${file} has no runs for this machine type; ${UPDATE_FLAG} adds them. This machine: ${machineKind()}. In the file: ${others}`;
+    const text = `${file} has no runs for this machine type; ${UPDATE_BASELINE_FLAG} adds them. This machine: ${describeHardware()}. In the file: ${others}`;
     const baselineRuns = { manifest, seed: '0', runs: [] };
     return { plan: planFor('the baseline'), baselineRuns, problems: [problem(text)] };
   }
-  refuseUnequal([stored.manifest, manifest], flags.force === true);
+  rejectIncomparableRuns([stored.manifest, manifest], flags.force === true);
   const [{ name, title }] = metrics;
   const runs = await addMissingValues(stored.runs, metrics);
   const usable = runs.filter(({ values }) => typeof values[name] === 'number');
-  const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${PAIRS_MIN}; ${UPDATE_FLAG} records new ones`;
+  const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${SAMPLE_PAIRS_MIN}; ${UPDATE_BASELINE_FLAG} records new ones`;
   return {
     plan: planFor(`the baseline of ${stored.manifest.startedAt.slice(0, 10)}`),
     baselineRuns: { ...stored, runs: usable },
-    problems: usable.length < PAIRS_MIN ? [problem(text)] : [],
+    problems: usable.length < SAMPLE_PAIRS_MIN ? [problem(text)] : [],
   };
 }
 
@@ -133,31 +133,31 @@ export async function recordBaseline(
   const { folders } = await createComparisonDir(location, ['baseline', 'now']);
   const runs: MeasuredRun[] = [];
   const endMs = performance.now() + maxTime.ns / 1e6;
-  while (runs.length < BASELINE_RUNS && (runs.length === 0 || performance.now() < endMs)) {
+  while (runs.length < BASELINE_RUN_COUNT && (runs.length === 0 || performance.now() < endMs)) {
     const pair = runs.length + 1;
     const run = await series.measure(template, {
       variant: 0,
       pair,
-      seed: planPair(seed, pair)[0]?.seed ?? seed,
+      seed: planRunPair(seed, pair)[0]?.seed ?? seed,
       resultsDir: folders[0],
-      title: `run ${pair} of ${BASELINE_RUNS}`,
+      title: `run ${pair} of ${BASELINE_RUN_COUNT}`,
     });
     if (series.counts(run)) runs.push(run);
-    if (signals.exit !== undefined || !isMeasured(run)) break;
+    if (signals.exit !== undefined || !hasMetricValues(run)) break;
   }
   const outcome = decideOutcome(
     runs.map((run) => ({ ...run, subject: 'the new baseline' })),
     interruptionReasons(signals.exit),
   );
-  const isComplete = signals.exit === undefined && runs.every(isMeasured);
+  const isComplete = signals.exit === undefined && runs.every(hasMetricValues);
   const passed = isComplete ? runs.filter(({ exit }) => exit === EXIT.pass) : [];
-  return await publish(outcome, [
+  return await publishReports(outcome, [
     async () => {
       if (passed.length === 0) return;
       const known = readBaseline(file)?.machines;
-      const machines = { ...known, [machineKind()]: { manifest, seed, runs: passed } };
+      const machines = { ...known, [describeHardware()]: { manifest, seed, runs: passed } };
       await writeJson(file, { schema: 1, machines } satisfies BaselineFile);
-      process.stdout.write(describeRecorded(file, passed.length));
+      process.stdout.write(describeSavedBaseline(file, passed.length));
     },
     () => void process.stdout.write(outcomeText(outcome)),
   ]);
@@ -165,13 +165,13 @@ export async function recordBaseline(
 
 function buildBaselineManifest(template: RunTemplate, startedAt: Date): Promise<Manifest> {
   const { config, flags, args } = template;
-  return buildManifest(config, { flags, argv: args, startedAt, suite: COMPARE_SUITE });
+  return buildManifest(config, { flags, argv: args, startedAt, suite: COMPARE_SUITE_NAME });
 }
 
-function describeRecorded(file: string, count: number): string {
+function describeSavedBaseline(file: string, count: number): string {
   const next =
-    count < PAIRS_MIN
-      ? `warning: a comparison needs ${PAIRS_MIN} runs and would end with exit code 5; repeat with ${UPDATE_FLAG} and a longer --max-time`
+    count < SAMPLE_PAIRS_MIN
+      ? `warning: a comparison needs ${SAMPLE_PAIRS_MIN} runs and would end with exit code 5; repeat with ${UPDATE_BASELINE_FLAG} and a longer --max-time`
       : 'run the same command again to compare with this baseline';
   return `recorded ${plural(count, 'run')} as the baseline for this machine type: ${file}\n${next}\n`;
 }

@@ -10,7 +10,7 @@ export interface RunMismatch {
 }
 
 /** The keys of `manifest.json` that define the load of a run. */
-const LOAD_KEYS = [
+const LOAD_SETTING_KEYS = [
   'duration',
   'concurrency',
   'rate',
@@ -24,7 +24,7 @@ const LOAD_KEYS = [
 ] as const;
 
 /** Compared runs may differ in settings, but not in machine, versions or load. */
-const MUST_MATCH: readonly (readonly [string, (run: Manifest) => Json | undefined])[] = [
+const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json | undefined])[] = [
   ['machine', ({ machine }) => machine],
   ['platform', ({ platform }) => platform],
   ['Node', ({ node }) => node],
@@ -32,7 +32,7 @@ const MUST_MATCH: readonly (readonly [string, (run: Manifest) => Json | undefine
   ['revision of Gong', ({ revision }) => revision],
   ['cluster', ({ cluster }) => cluster],
   ['workload', ({ workload }) => workload],
-  ...LOAD_KEYS.map(
+  ...LOAD_SETTING_KEYS.map(
     (name) => [`--${toKebabCase(name)}`, (run: Manifest) => run.config[name]] as const,
   ),
 ];
@@ -42,10 +42,10 @@ function toKebabCase(name: string): string {
 }
 
 export function findMismatches(runs: readonly Manifest[]): readonly RunMismatch[] {
-  return MUST_MATCH.flatMap(([name, of]) => {
+  return MUST_MATCH_PROPERTIES.flatMap(([name, of]) => {
     // Older manifests lack some fields. A missing value is not a difference.
     const values = new Set(
-      runs.map(of).flatMap((value) => (value === undefined ? [] : [text(value)])),
+      runs.map(of).flatMap((value) => (value === undefined ? [] : [formatJsonValue(value)])),
     );
     return values.size > 1 ? [{ name, values: [...values] }] : [];
   });
@@ -61,7 +61,7 @@ export function nameGroupsBySettings(
 ): readonly [string, string] | undefined {
   const all = [...base, ...other];
   const names = new Set(all.flatMap(({ config }) => Object.keys(config)));
-  const load = new Set<string>(LOAD_KEYS);
+  const load = new Set<string>(LOAD_SETTING_KEYS);
   const differing = [...names].filter(
     (name) => !load.has(name) && distinctValues(all, name).length > 1,
   );
@@ -74,15 +74,15 @@ export function nameGroupsBySettings(
 }
 
 function distinctValues(runs: readonly Manifest[], name: string): readonly string[] {
-  return [...new Set(runs.map(({ config }) => text(config[name] ?? null)))];
+  return [...new Set(runs.map(({ config }) => formatJsonValue(config[name] ?? null)))];
 }
 
-function text(value: Json): string {
+function formatJsonValue(value: Json): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
 /** Rejects runs of different machines, versions or loads (GONG-E350). `--force` only warns. */
-export function refuseUnequal(runs: readonly Manifest[], isForced: boolean): void {
+export function rejectIncomparableRuns(runs: readonly Manifest[], isForced: boolean): void {
   const unequal = findMismatches(runs);
   if (unequal.length === 0) return;
   const named = unequal.map(

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { sampleRun } from '../../report/testing/sample-run.ts';
-import { FLAWED_RUN, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { runCaptured } from '../../dev/testing/captured.ts';
 
 function gong(...args: readonly string[]) {
@@ -79,7 +79,7 @@ test('a target that documents stale reads still fails a comparison when it loses
   ];
   const { status, stdout } = project.gong(
     'compare',
-    ...FLAWED_RUN,
+    ...FLAWED_RUN_ARGS,
     ...variants,
     '--max-time',
     '1ms',

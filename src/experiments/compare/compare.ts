@@ -20,12 +20,12 @@ import {
   interruptionReasons,
   type SetOutcome,
 } from '../outcome/outcome.ts';
-import { publish, outcomeJunit } from '../outcome/publish.ts';
+import { publishReports, outcomeJunit } from '../outcome/publish.ts';
 import type { RunFlags } from '../run/options.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import { buildComparisonDocument } from './document.ts';
-import { SeriesView } from './live.ts';
+import { SeriesProgressView } from './live.ts';
 import { formatComparisonMarkdown, formatComparisonText, describeComparisonPlan } from './text.ts';
 import { comparePairsOfRuns, type ComparisonOptions } from './pairs.ts';
 import { planComparison } from './plan.ts';
@@ -72,14 +72,17 @@ export async function runCompareCommand(
       fix: 'for example gong compare --baseline baseline.json --update-baseline',
     });
   }
-  if (markdown !== undefined && flags.dryRun !== true) await prepareOutput('--markdown', markdown);
+  if (markdown !== undefined && flags.dryRun !== true)
+    await createOutputDirectory('--markdown', markdown);
   if (directories.length > 0) {
     const result = await compareDirectories({ directories, flags, precision });
     const outcome = decideComparison(result, []);
-    return publish(outcome, [() => printComparison(result, { flags, directory: null, outcome })]);
+    return publishReports(outcome, [
+      () => printComparison(result, { flags, directory: null, outcome }),
+    ]);
   }
   const maxTime = { text: flags.maxTime, ns: parseDurationFlag('--max-time', flags.maxTime) };
-  const view = new SeriesView(process.stderr, flags);
+  const view = new SeriesProgressView(process.stderr, flags);
   const { plan, baselineRuns, problems } =
     baseline === undefined
       ? { plan: await planComparison(request), baselineRuns: undefined, problems: [] }
@@ -91,7 +94,7 @@ export async function runCompareCommand(
   }
   const isRecording = baseline !== undefined && baselineRuns === undefined;
   if (baseline === undefined) for (const { config } of plan.variants) locateProgram(config);
-  if (isRecording) await prepareOutput('--baseline', baseline);
+  if (isRecording) await createOutputDirectory('--baseline', baseline);
   using series = new RunSeries(request, view, plan.metrics);
   const options = { plan, precision, maxTime, baseline: baselineRuns };
   return isRecording
@@ -120,7 +123,7 @@ async function runComparison(
   const save = (name: string, text: string): Promise<void> =>
     writeAtomically(join(root, name), text);
   const files = 'comparison.html, comparison.md, junit.xml, runs.csv';
-  return await publish(outcome, [
+  return await publishReports(outcome, [
     async () => {
       await writeJson(join(root, 'comparison.json'), document);
       await save('comparison.md', formatComparisonMarkdown(result, outcome, command));
@@ -154,7 +157,7 @@ async function printComparison(
 }
 
 /** Creates the directory of an output file, so that a bad path fails before the runs. */
-async function prepareOutput(flag: string, file: string): Promise<void> {
+async function createOutputDirectory(flag: string, file: string): Promise<void> {
   try {
     await makeDirectories(dirname(file));
     await access(dirname(file), constants.W_OK);
@@ -195,11 +198,11 @@ export function decideComparison(
   const { runs, names } = result;
   return decideOutcome(
     runs.map((run) => ({ ...run, subject: names[run.variant] ?? '' })),
-    [...problems, ...reasonsOfAnswer(result)],
+    [...problems, ...answerFailureReasons(result)],
   );
 }
 
-function reasonsOfAnswer(result: ComparisonResult): readonly FailureReason[] {
+function answerFailureReasons(result: ComparisonResult): readonly FailureReason[] {
   const { report, names } = result;
   const answer = decideAnswer(report.primary);
   const text = describeAnswer(report.primary);

@@ -1,8 +1,8 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
 import {
-  type Comparison,
+  type PairedComparisonResult,
   comparePairs,
-  type Pair,
+  type MeasurementPair,
   pValueOfPairs,
   smallestPValue,
 } from '../../analysis/statistics/comparison.ts';
@@ -40,11 +40,11 @@ export function runsOfVariant(
 }
 
 /** Returns whether the run completed. Only completed runs have metric values. */
-export function isMeasured({ values }: MeasuredRun): boolean {
+export function hasMetricValues({ values }: MeasuredRun): boolean {
   return Object.keys(values).length > 0;
 }
 
-export function listPrograms(runs: readonly MeasuredRun[]): readonly string[] {
+export function listTestedPrograms(runs: readonly MeasuredRun[]): readonly string[] {
   return [...new Set(runs.flatMap(({ program }) => program ?? []))];
 }
 
@@ -52,7 +52,7 @@ export interface MetricComparison {
   readonly metric: ComparedMetric;
   /** The median over the runs of each variant; null if no run has a value. */
   readonly medians: readonly [number | null, number | null];
-  readonly comparison: Comparison;
+  readonly comparison: PairedComparisonResult;
 }
 
 /** The comparison of a secondary metric, which does not decide the result. */
@@ -68,7 +68,7 @@ export interface ComparisonReport {
   readonly others: readonly SecondaryComparison[];
 }
 
-const ALPHA = 0.05;
+const SIGNIFICANCE_LEVEL = 0.05;
 
 /**
  * Compares all metrics. The first one decides the result. The others get a Holm correction, because
@@ -80,12 +80,12 @@ export function compareRuns(
   precision: number,
 ): ComparisonReport {
   const [primary, ...others] = metrics;
-  const pairs = others.map((metric) => collectPairs(runs, metric));
+  const pairs = others.map((metric) => collectMetricPairs(runs, metric));
   const pValues = others.map((metric, i) =>
     pValueOfPairs(pairs[i] ?? [], { floor: metricFloor(metric) }),
   );
   const isSignificant = (all: readonly number[], i: number): boolean =>
-    (adjustHolm(all)[i] ?? 1) < ALPHA;
+    (adjustHolm(all)[i] ?? 1) < SIGNIFICANCE_LEVEL;
   return {
     primary: compareMetric(runs, primary, precision),
     others: others.map((metric, i) => ({
@@ -103,16 +103,19 @@ function compareMetric(
 ): MetricComparison {
   const valuesOf = (variant: number): readonly number[] =>
     runsOfVariant(runs, variant).flatMap((run) => run.values[metric.name] ?? []);
-  const options = { precision, alpha: ALPHA, floor: metricFloor(metric) };
+  const options = { precision, alpha: SIGNIFICANCE_LEVEL, floor: metricFloor(metric) };
   return {
     metric,
     medians: [median(valuesOf(0)), median(valuesOf(1))],
-    comparison: comparePairs(collectPairs(runs, metric), options),
+    comparison: comparePairs(collectMetricPairs(runs, metric), options),
   };
 }
 
 /** Returns the pairs in which both runs have a value for the metric. */
-function collectPairs(runs: readonly MeasuredRun[], { name }: ComparedMetric): readonly Pair[] {
+function collectMetricPairs(
+  runs: readonly MeasuredRun[],
+  { name }: ComparedMetric,
+): readonly MeasurementPair[] {
   const numbers = [...new Set(runs.map(({ pair }) => pair))];
   return numbers.flatMap((number) => {
     const [base, other] = [0, 1].map(

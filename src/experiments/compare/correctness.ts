@@ -12,7 +12,7 @@ const DISQUALIFYING_EXITS: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** The violation counts of one variant. Violations are counted, never averaged. */
-export interface Correctness {
+export interface ViolationCounts {
   readonly runs: number;
   readonly judged: number;
   readonly violated: number;
@@ -20,7 +20,7 @@ export interface Correctness {
   readonly violation: string | null;
 }
 
-export function countViolations(runs: readonly MeasuredRun[], variant: number): Correctness {
+export function countViolations(runs: readonly MeasuredRun[], variant: number): ViolationCounts {
   const variantRuns = runsOfVariant(runs, variant);
   return {
     runs: variantRuns.length,
@@ -31,7 +31,7 @@ export function countViolations(runs: readonly MeasuredRun[], variant: number): 
 }
 
 /** Returns `0 of 20 runs violated (at most 14 %, with 95 % confidence)`. */
-export function describeCorrectness(correctness: Correctness): string {
+export function describeCorrectness(correctness: ViolationCounts): string {
   const { runs, judged, violated, violation } = correctness;
   if (judged === 0) return 'no run has a verdict';
   const counted = `${violated} of ${plural(judged, 'run')} violated`;

@@ -1,7 +1,7 @@
 import { basename, resolve } from 'node:path';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { nameGroupsBySettings, refuseUnequal } from './comparable.ts';
+import { nameGroupsBySettings, rejectIncomparableRuns } from './comparable.ts';
 import { compareRuns, type MeasuredRun } from './comparison-report.ts';
 import { defaultMetrics } from './metrics.ts';
 import type { ComparisonResult } from './result.ts';
@@ -48,9 +48,9 @@ export async function compareDirectories(options: {
       fix: 'remove either the directories or these options',
     });
   }
-  const groups = [await readGroup(first), await readGroup(second)] as const;
+  const groups = [await readRunGroup(first), await readRunGroup(second)] as const;
   const manifests = groups.flatMap(({ runs }) => runs.map(({ manifest }) => manifest));
-  refuseUnequal(manifests, flags.force === true);
+  rejectIncomparableRuns(manifests, flags.force === true);
   const hasFaults = manifests.some(({ plan }) => plan.length > 0);
   const functions = workloads.get(manifests[0]?.workload ?? '')?.functions ?? [];
   const metrics = selectMetrics(flags.metric, defaultMetrics(hasFaults), functions);
@@ -61,12 +61,12 @@ export async function compareDirectories(options: {
     }
   }
   const report = compareRuns(runs, metrics, precision);
-  const names = nameGroups(groups, [first, second]);
+  const names = nameRunGroups(groups, [first, second]);
   return { names, runs, report, precision, ending: { type: 'all-read' }, pairNs: undefined };
 }
 
 /** Names groups by directory, or by settings if a directory name is only a timestamp. */
-function nameGroups(
+function nameRunGroups(
   [base, other]: readonly [RunGroup, RunGroup],
   paths: readonly [string, string],
 ): readonly [string, string] {
@@ -76,7 +76,7 @@ function nameGroups(
   return nameGroupsBySettings(first ?? [], second ?? []) ?? paths;
 }
 
-async function readGroup(directory: string): Promise<RunGroup> {
+async function readRunGroup(directory: string): Promise<RunGroup> {
   const found = await findRunDirectories(directory);
   const runs = [];
   for (const one of found) {
@@ -97,17 +97,17 @@ async function readGroup(directory: string): Promise<RunGroup> {
 
 /** Returns the directory if it is a run, or else the runs in it or in its suites. */
 export async function findRunDirectories(directory: string): Promise<readonly string[]> {
-  if (await isRun(directory)) return [directory];
+  if (await isRunDirectory(directory)) return [directory];
   const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
   const inside = entries
     .filter((one) => one.isDirectory())
     .map(({ name }) => join(directory, name));
   const runs: string[] = [];
-  for (const one of inside) if (await isRun(one)) runs.push(one);
+  for (const one of inside) if (await isRunDirectory(one)) runs.push(one);
   return runs.length > 0 ? runs : listRunDirectories(directory);
 }
 
-async function isRun(directory: string): Promise<boolean> {
+async function isRunDirectory(directory: string): Promise<boolean> {
   const entry = await stat(runPaths(directory).manifest).catch(() => undefined);
   return entry?.isFile() === true;
 }

@@ -3,15 +3,20 @@ import type { ComparisonAnswer } from './answer.ts';
 import {
   type MeasuredRun,
   type MetricComparison,
-  listPrograms,
+  listTestedPrograms,
   runsOfVariant,
 } from './comparison-report.ts';
-import { type Correctness, countViolations } from './correctness.ts';
+import { type ViolationCounts, countViolations } from './correctness.ts';
 import { sumOperations } from './error-rate.ts';
-import { type ComparisonResult, describeResult, type StopReason, finalAnswer } from './result.ts';
+import {
+  type ComparisonResult,
+  describeResult,
+  type StopReason,
+  finalMetricAnswer,
+} from './result.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 
-const COMPARISON_SCHEMA = 1;
+const COMPARISON_SCHEMA_VERSION = 1;
 
 interface MetricDocument {
   readonly metric: string;
@@ -26,7 +31,7 @@ interface MetricDocument {
   readonly high: number | null;
 }
 
-interface VariantDocument extends Correctness {
+interface VariantDocument extends ViolationCounts {
   readonly name: string;
   readonly operations: OperationCounts | null;
   readonly programs: readonly string[];
@@ -34,7 +39,7 @@ interface VariantDocument extends Correctness {
 
 /** The format of `--json` and `comparison.json`. Times are in nanoseconds, shares from 0 to 1. */
 export interface ComparisonDocument extends SetOutcome {
-  readonly schema: typeof COMPARISON_SCHEMA;
+  readonly schema: typeof COMPARISON_SCHEMA_VERSION;
   readonly directory: string | null;
   readonly sentence: string;
   readonly ended: StopReason['type'];
@@ -55,7 +60,7 @@ export function buildComparisonDocument(
 ): ComparisonDocument {
   const { names, runs, report, precision, ending } = result;
   return {
-    schema: COMPARISON_SCHEMA,
+    schema: COMPARISON_SCHEMA_VERSION,
     directory: options.directory,
     ...options.outcome,
     sentence: describeResult(result).headline,
@@ -65,7 +70,7 @@ export function buildComparisonDocument(
       name,
       ...countViolations(runs, variant),
       operations: sumOperations(runsOfVariant(runs, variant)),
-      programs: listPrograms(runsOfVariant(runs, variant)),
+      programs: listTestedPrograms(runsOfVariant(runs, variant)),
     })),
     primary: buildMetricDocument(result, report.primary),
     others: report.others.map((one) => ({
@@ -80,6 +85,6 @@ export function buildComparisonDocument(
 function buildMetricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
   const { name: metric, title, unit } = one.metric;
   const { pairs, ratio, low, high } = one.comparison;
-  const answer = finalAnswer(result, one);
+  const answer = finalMetricAnswer(result, one);
   return { metric, title, unit, answer, medians: one.medians, pairs, ratio, low, high };
 }

@@ -1,6 +1,6 @@
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
-import { RECOVERY_NS } from '../../analysis/statistics/phase.ts';
+import { RECOVERY_PHASE_NS } from '../../analysis/statistics/phase.ts';
 
 export interface LeadershipMetrics {
   /** Elections and split votes that no fault explains; null if the target reports no terms. */
@@ -19,12 +19,12 @@ const LEADER_PRESERVING_FAULTS: ReadonlySet<string> = new Set(['slow', 'bandwidt
 export function measureLeadership(events: readonly ClusterEvent[]): LeadershipMetrics {
   const faults: FaultRecord[] = events.flatMap((event) => (event.type === 'fault' ? [event] : []));
   return {
-    needlessElections: needlessElections(events, faults),
+    needlessElections: countNeedlessElections(events, faults),
     leaderlessNs: meanLeaderlessNs(faults),
   };
 }
 
-function needlessElections(
+function countNeedlessElections(
   events: readonly ClusterEvent[],
   faults: readonly FaultRecord[],
 ): number | null {
@@ -37,7 +37,7 @@ function needlessElections(
     const { term, time } = event;
     // Elections before the workload starts or after it ends do not affect clients.
     const isCounted = stage === 'run' && termMax !== null && term > termMax;
-    if (isCounted && !faults.some((fault) => explainsElection(fault, time)))
+    if (isCounted && !faults.some((fault) => faultExplainsElection(fault, time)))
       count += term - (termMax ?? 0);
     termMax = Math.max(termMax ?? 0, term);
   }
@@ -45,10 +45,10 @@ function needlessElections(
 }
 
 /** Recovery counts as part of a fault, because a rejoining node may start an election. */
-function explainsElection(fault: FaultRecord, time: number): boolean {
+function faultExplainsElection(fault: FaultRecord, time: number): boolean {
   if (fault.outcome !== 'injected' || LEADER_PRESERVING_FAULTS.has(fault.kind)) return false;
   const beganNs = fault.startedNs - (fault.injectionNs ?? 0);
-  return time >= beganNs && time <= fault.healedNs + RECOVERY_NS;
+  return time >= beganNs && time <= fault.healedNs + RECOVERY_PHASE_NS;
 }
 
 function meanLeaderlessNs(faults: readonly FaultRecord[]): number | null {

@@ -7,17 +7,17 @@ import { formatPercent } from '../../lib/text.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 
 /** Two error rates must differ by more than this to count as different. */
-const DIFFERENCE_MIN = 0.001;
-const RATIO_MIN = 1.1;
+const ERROR_RATE_GAP_MIN = 0.001;
+const ERROR_RATE_RATIO_MIN = 1.1;
 /** A difference must exceed this many standard errors. */
-const STANDARD_ERRORS_MIN = 3;
+const SIGNIFICANT_Z_SCORE = 3;
 /** If the ratio and the difference exceed these limits, the variance between runs is ignored. */
-const RATIO_LARGE = 2;
-const DIFFERENCE_LARGE = 0.05;
+const LARGE_ERROR_RATE_RATIO = 2;
+const LARGE_ERROR_RATE_GAP = 0.05;
 
 /** Sums the operation counts of several runs. Returns null if no run recorded any. */
 export function sumOperations(runs: readonly MeasuredRun[]): OperationCounts | null {
-  const counts = collectCounts(runs);
+  const counts = collectOperationCounts(runs);
   return counts.length === 0 ? null : sumCounts(counts);
 }
 
@@ -30,17 +30,19 @@ export function failsMoreOften(
   others: readonly MeasuredRun[],
 ): boolean {
   const [own, other] = [
-    estimateErrorRate(collectCounts(runs)),
-    estimateErrorRate(collectCounts(others)),
+    estimateErrorRate(collectOperationCounts(runs)),
+    estimateErrorRate(collectOperationCounts(others)),
   ];
   if (own === undefined || other === undefined) return false;
   const difference = own.mean - other.mean;
   const exceeds = (variance: number): boolean =>
-    difference > STANDARD_ERRORS_MIN * Math.sqrt(variance);
-  if (difference <= DIFFERENCE_MIN || own.mean <= RATIO_MIN * other.mean) return false;
+    difference > SIGNIFICANT_Z_SCORE * Math.sqrt(variance);
+  if (difference <= ERROR_RATE_GAP_MIN || own.mean <= ERROR_RATE_RATIO_MIN * other.mean)
+    return false;
   if (!exceeds(own.binomialVariance + other.binomialVariance)) return false;
   const isLarge =
-    own.mean > RATIO_LARGE * other.mean && (difference > DIFFERENCE_LARGE || own.min > other.max);
+    own.mean > LARGE_ERROR_RATE_RATIO * other.mean &&
+    (difference > LARGE_ERROR_RATE_GAP || own.min > other.max);
   return isLarge || exceeds(own.runVariance + other.runVariance);
 }
 
@@ -49,7 +51,7 @@ export function formatErrorRate(counts: OperationCounts | null): string {
   return counts === null ? '-' : formatPercent(errorRateOf(counts));
 }
 
-function collectCounts(runs: readonly MeasuredRun[]): readonly OperationCounts[] {
+function collectOperationCounts(runs: readonly MeasuredRun[]): readonly OperationCounts[] {
   return runs.flatMap(({ operations }) => operations ?? []).filter(({ started }) => started > 0);
 }
 

@@ -1,28 +1,33 @@
 import type { WriteStream } from 'node:tty';
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { progressBar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
+import {
+  progressBar,
+  canRedrawInPlace,
+  LiveBlock,
+  type TerminalOutput,
+} from '../../report/text/live-block.ts';
 import type { RunView } from '../run/view.ts';
 
 /** The message printed when a signal interrupts a series of runs. */
 export const INTERRUPT_MESSAGE =
   'healing faults, stopping and reporting partial results (interrupt again to exit immediately)';
 
-const BAR_COLUMNS = 24;
+const PROGRESS_BAR_COLUMNS = 24;
 /** A longer table would scroll out of a small terminal window. */
 const TABLE_LINES_MAX = 16;
 
 /** Shows the progress of a series of runs. On a terminal, the progress line is redrawn in place. */
-export class SeriesView {
-  readonly #screen: Screen;
+export class SeriesProgressView {
+  readonly #screen: TerminalOutput;
   readonly #block: LiveBlock | undefined;
 
   constructor(
-    stream: Screen & Pick<WriteStream, 'isTTY'>,
+    stream: TerminalOutput & Pick<WriteStream, 'isTTY'>,
     flags: { readonly json?: boolean | undefined } = {},
   ) {
     this.#screen = stream;
-    this.#block = isLive(stream, flags) ? new LiveBlock(stream) : undefined;
+    this.#block = canRedrawInPlace(stream, flags) ? new LiveBlock(stream) : undefined;
   }
 
   print(text: string): void {
@@ -39,7 +44,7 @@ export class SeriesView {
       progressIntervalNs: 1_000_000_000,
       print: (text) => this.print(text),
       progress: (progress) => draw(formatProgress(progress)),
-      stage: () => draw(progressBar(0, BAR_COLUMNS)),
+      stage: () => draw(progressBar(0, PROGRESS_BAR_COLUMNS)),
       close: () => block?.erase(),
     };
   }
@@ -48,5 +53,5 @@ export class SeriesView {
 function formatProgress({ elapsedNs, totalNs, okPerSecond, p50Ns }: RunProgress): string {
   const share = totalNs > 0 ? elapsedNs / totalNs : 0;
   const latency = okPerSecond > 0 ? `p50 ${formatDuration(p50Ns)}` : 'no successful operations';
-  return `${progressBar(share, BAR_COLUMNS)}  ${Math.round(okPerSecond)} ok/s   ${latency}`;
+  return `${progressBar(share, PROGRESS_BAR_COLUMNS)}  ${Math.round(okPerSecond)} ok/s   ${latency}`;
 }

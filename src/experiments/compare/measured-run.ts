@@ -4,9 +4,9 @@ import type { ComparedMetric } from './metrics.ts';
 import { readRunRecord, type RunRecord } from '../../report/index.ts';
 import { parseClusterLog } from '../../results/cluster-log.ts';
 import { formatProgram } from '../../results/program.ts';
-import { countUnsent } from '../../analysis/statistics/load.ts';
+import { countUnsentOperations } from '../../analysis/statistics/load.ts';
 import {
-  NEVER_SENT,
+  NEVER_SENT_ERROR_KIND,
   type OperationCounts,
   OperationCounter,
 } from '../../analysis/statistics/operation-counts.ts';
@@ -14,7 +14,7 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 
 /** Runs with these exit codes still have valid measurements. */
-const MEASURABLE_EXITS: ReadonlySet<number> = new Set([
+const MEASURABLE_EXIT_CODES: ReadonlySet<number> = new Set([
   EXIT.pass,
   EXIT.violation,
   EXIT.unknown,
@@ -37,7 +37,7 @@ export async function readMeasuredRun(
     excused = [],
     anomalies,
   } = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
-  const isComplete = MEASURABLE_EXITS.has(exit) && outcome?.interrupted === false;
+  const isComplete = MEASURABLE_EXIT_CODES.has(exit) && outcome?.interrupted === false;
   const isPromised =
     anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');
   const valid = isPromised || verdict?.valid;
@@ -65,7 +65,11 @@ function countOperations({ statistics, load }: RunRecord): OperationCounts | nul
   const errors = [
     { outcome: 'failed', kind: 'fail', count: fail },
     { outcome: 'unanswered', kind: 'info', count: info },
-    { outcome: 'unanswered', kind: NEVER_SENT, count: load === undefined ? 0 : countUnsent(load) },
+    {
+      outcome: 'unanswered',
+      kind: NEVER_SENT_ERROR_KIND,
+      count: load === undefined ? 0 : countUnsentOperations(load),
+    },
   ] as const;
   const tally = new OperationCounter(Infinity);
   const errorKinds = errors.filter(({ count }) => count > 0).map((one) => ({ ...one, maxNs: 0 }));

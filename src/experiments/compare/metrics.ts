@@ -3,7 +3,7 @@ import {
   measureMetric,
   formatMetricName,
 } from '../../harness/threshold-result.ts';
-import { EVERY_F, parseMetric, metricUnit } from '../../harness/threshold.ts';
+import { ANY_OPERATION_WILDCARD, parseMetric, metricUnit } from '../../harness/threshold.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 import type { LoadReport } from '../../analysis/statistics/load.ts';
 import type { LeadershipMetrics } from './elections.ts';
@@ -42,7 +42,7 @@ const LEADERSHIP_METRICS: readonly ComparedMetric[] = [
   },
 ];
 
-const CPU: ComparedMetric = {
+const CPU_METRIC: ComparedMetric = {
   name: 'cpu',
   title: 'cluster CPU time per operation',
   unit: 'ns',
@@ -53,7 +53,7 @@ const CPU: ComparedMetric = {
   },
 };
 
-const TITLES: Readonly<Record<string, string>> = {
+const METRIC_TITLES: Readonly<Record<string, string>> = {
   p50: 'median latency',
   p99: 'p99 latency',
   unavailable: 'longest outage',
@@ -68,7 +68,7 @@ const TITLES: Readonly<Record<string, string>> = {
  * @param functions - the operation names of the workload
  */
 export function findMetric(text: string, functions: readonly string[]): ComparedMetric | undefined {
-  const nodeMetric = [CPU, ...LEADERSHIP_METRICS].find(({ name }) => name === text.trim());
+  const nodeMetric = [CPU_METRIC, ...LEADERSHIP_METRICS].find(({ name }) => name === text.trim());
   if (nodeMetric !== undefined) return nodeMetric;
   const metric = parseMetric(text, functions);
   return metric === undefined || metric.type === 'staleness' ? undefined : toComparedMetric(metric);
@@ -78,7 +78,7 @@ function toComparedMetric(metric: ClientMetric): ComparedMetric {
   const name = formatMetricName(metric);
   return {
     name,
-    title: TITLES[name] ?? name,
+    title: METRIC_TITLES[name] ?? name,
     unit: metricUnit(metric),
     isLowerBetter: metric.type === 'latency' || metric.type === 'unavailable',
     of: ({ statistics }) => {
@@ -88,7 +88,7 @@ function toComparedMetric(metric: ClientMetric): ComparedMetric {
   };
 }
 
-const LATENCY = { type: 'latency', f: EVERY_F } as const;
+const LATENCY_METRIC_BASE = { type: 'latency', f: ANY_OPERATION_WILDCARD } as const;
 
 /** Smaller values are raised to this floor, so that a ratio with 0 is defined. */
 export function metricFloor({ unit }: ComparedMetric): number {
@@ -97,11 +97,17 @@ export function metricFloor({ unit }: ComparedMetric): number {
 
 /** Returns the default metrics. The first one is the primary metric. */
 export function defaultMetrics(hasFaults: boolean): readonly [ComparedMetric, ...ComparedMetric[]] {
-  const p50 = toComparedMetric({ ...LATENCY, statistic: 'p50' });
-  const p99 = toComparedMetric({ ...LATENCY, statistic: 'p99' });
-  const rate = toComparedMetric({ type: 'rate', f: EVERY_F });
-  const unavailable = toComparedMetric({ type: 'unavailable', f: EVERY_F });
+  const p50 = toComparedMetric({ ...LATENCY_METRIC_BASE, statistic: 'p50' });
+  const p99 = toComparedMetric({ ...LATENCY_METRIC_BASE, statistic: 'p99' });
+  const rate = toComparedMetric({ type: 'rate', f: ANY_OPERATION_WILDCARD });
+  const unavailable = toComparedMetric({ type: 'unavailable', f: ANY_OPERATION_WILDCARD });
   return hasFaults
     ? [unavailable, ...LEADERSHIP_METRICS, p50, p99, rate]
-    : [p50, p99, CPU, rate, ...LEADERSHIP_METRICS.filter(({ name }) => name === 'elections')];
+    : [
+        p50,
+        p99,
+        CPU_METRIC,
+        rate,
+        ...LEADERSHIP_METRICS.filter(({ name }) => name === 'elections'),
+      ];
 }

@@ -5,10 +5,10 @@ import { type Html, html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
-import { type DotRow, renderDotPlot, renderInterval } from './dots.ts';
+import { type DotPlotRow, renderDotPlot, renderConfidenceInterval } from './dots.ts';
 import { describeDetails } from './text.ts';
 
-const STYLE = `
+const PAGE_CSS = `
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
 body { max-width: 70rem; margin: 2rem auto; padding: 0 1rem; }
 h1 { font-size: 1.4rem; }
@@ -36,7 +36,7 @@ export function renderPlotPage(
       ${details.map((line) => html`<li>${line}</li>`)}
     </ul>
     ${plots}`;
-  return renderHtmlPage({ title, style: STYLE, body });
+  return renderHtmlPage({ title, style: PAGE_CSS, body });
 }
 
 /** Renders `comparison.html`: all runs as dots, and the interval of each difference. */
@@ -45,7 +45,7 @@ export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): s
   const parts = [primary, ...others].map((one) => {
     const difference = html`<tr>
       <th scope="row">difference</th>
-      <td>${renderInterval(one.comparison)}</td>
+      <td>${renderConfidenceInterval(one.comparison)}</td>
       <td>${describeDifference(one)}</td>
     </tr>`;
     return renderDotPlot(one.metric, toDotRows(result, one), difference);
@@ -56,7 +56,7 @@ export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): s
 function toDotRows(
   { names, runs }: ComparisonResult,
   { metric }: MetricComparison,
-): readonly DotRow[] {
+): readonly DotPlotRow[] {
   return names.map((name, variant) => ({
     name,
     runs: runs.flatMap((run) => {

@@ -1,5 +1,10 @@
-import { compareRuns, isMeasured, type MeasuredRun, runsOfVariant } from './comparison-report.ts';
-import { planPair, type RunSeries } from './series.ts';
+import {
+  compareRuns,
+  hasMetricValues,
+  type MeasuredRun,
+  runsOfVariant,
+} from './comparison-report.ts';
+import { planRunPair, type RunSeries } from './series.ts';
 import { type ComparisonResult, describeVerdict, type StopReason } from './result.ts';
 import type { ComparisonPlan } from './plan.ts';
 import type { BaselineRuns } from './baseline-file.ts';
@@ -36,7 +41,7 @@ export async function comparePairsOfRuns(
     if (pair > (baseline?.runs.length ?? Infinity)) return ended({ type: 'all-read' });
     const known = baseline?.runs[pair - 1];
     // A baseline omits runs that did not pass, so its pair numbers may have gaps.
-    for (const planned of planPair(seed, known?.pair ?? pair)) {
+    for (const planned of planRunPair(seed, known?.pair ?? pair)) {
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
       if (known !== undefined && planned.variant === 0) {
         runs.push({ ...known, pair });
@@ -49,7 +54,7 @@ export async function comparePairsOfRuns(
       const run = await series.measure(template, { ...planned, pair, resultsDir, title });
       if (series.counts(run)) runs.push(run);
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
-      if (keepsFailing(runs, variant)) return ended({ type: 'failed', variant });
+      if (variantKeepsFailing(runs, variant)) return ended({ type: 'failed', variant });
     }
     report = compareRuns(runs, plan.metrics, precision);
     pairNs = elapsedNs() / pair;
@@ -60,8 +65,8 @@ export async function comparePairsOfRuns(
   }
 }
 
-function keepsFailing(runs: readonly MeasuredRun[], variant: number): boolean {
+function variantKeepsFailing(runs: readonly MeasuredRun[], variant: number): boolean {
   const variantRuns = runsOfVariant(runs, variant);
-  const failed = variantRuns.filter((run) => !isMeasured(run));
+  const failed = variantRuns.filter((run) => !hasMetricValues(run));
   return failed.length >= FAILED_RUNS_MAX || failed.length === variantRuns.length;
 }

@@ -5,7 +5,7 @@ import {
   type ComparisonReport,
   type MeasuredRun,
   type MetricComparison,
-  listPrograms,
+  listTestedPrograms,
   runsOfVariant,
 } from './comparison-report.ts';
 import {
@@ -53,14 +53,14 @@ export function describeResult(result: ComparisonResult): {
       const text = describe(variant);
       return text === undefined || text === '' ? [] : [`${name}: ${text}`];
     });
-  const programs = listPrograms(runs);
+  const programs = listTestedPrograms(runs);
   return {
     headline: `${other} against ${base}: ${describeVerdict(result)}`,
-    ending: describeEnding(result),
+    ending: describeStopReason(result),
     correctness: perVariant((variant) => describeCorrectness(countViolations(runs, variant))),
     errors: perVariant((variant) => summarizeErrors(sumOperations(runsOfVariant(runs, variant)))),
     programs: (programs.length > 1
-      ? perVariant((variant) => listPrograms(runsOfVariant(runs, variant)).join('; '))
+      ? perVariant((variant) => listTestedPrograms(runsOfVariant(runs, variant)).join('; '))
       : programs
     ).map((program) => `tested ${program}`),
   };
@@ -79,12 +79,12 @@ export function describeVerdict(result: ComparisonResult): string {
 }
 
 /** The variance of an error rate cannot be estimated from fewer runs. */
-const RUNS_MIN = 3;
+const ERROR_RATE_RUNS_MIN = 3;
 
 /** Returns `operations fail more often (60 % against 0 %)` if the second variant's do. */
 export function describeErrorRegression({ runs }: ComparisonResult): string | undefined {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
-  if (Math.min(base.length, other.length) < RUNS_MIN || !failsMoreOften(other, base))
+  if (Math.min(base.length, other.length) < ERROR_RATE_RUNS_MIN || !failsMoreOften(other, base))
     return undefined;
   return `operations ${describeHigherErrorRate(other, base)}`;
 }
@@ -104,11 +104,14 @@ export function findDisqualifiedLeader(
 }
 
 /** Returns the answer for one metric. It is inconclusive if the leading variant is disqualified. */
-export function finalAnswer(result: ComparisonResult, one: MetricComparison): ComparisonAnswer {
+export function finalMetricAnswer(
+  result: ComparisonResult,
+  one: MetricComparison,
+): ComparisonAnswer {
   return findDisqualifiedLeader(result, one) === undefined ? decideAnswer(one) : 'cannot tell';
 }
 
-function describeEnding({ ending, report, precision, names }: ComparisonResult): string {
+function describeStopReason({ ending, report, precision, names }: ComparisonResult): string {
   const { pairs } = report.primary.comparison;
   const counted = `${plural(pairs, 'pair')} of runs`;
   switch (ending.type) {

@@ -17,12 +17,20 @@ export function runsCsv(
   return stringify([['variant', 'pair', ...runColumns(metrics)], ...rows]);
 }
 
-const COUNTS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
+const OPERATION_COUNT_COLUMNS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
 
 /** Returns the columns that the `runs.csv` of a comparison and of a sweep have in common. */
 export function runColumns(metrics: readonly ComparedMetric[]): readonly string[] {
   const titles = metrics.map(({ name, unit }) => textCell(`${name}${unit === 'ns' ? '_ns' : ''}`));
-  return ['seed', 'started_at', 'exit', 'violated', 'directory', ...titles, ...COUNTS];
+  return [
+    'seed',
+    'started_at',
+    'exit',
+    'violated',
+    'directory',
+    ...titles,
+    ...OPERATION_COUNT_COLUMNS,
+  ];
 }
 
 export function runCsvFields(
@@ -36,6 +44,6 @@ export function runCsvFields(
     run.kept === null ? '' : String(!run.kept),
     textCell(run.directory),
     ...metrics.map(({ name }) => run.values[name] ?? ''),
-    ...COUNTS.map((name) => run.operations?.[name] ?? ''),
+    ...OPERATION_COUNT_COLUMNS.map((name) => run.operations?.[name] ?? ''),
   ];
 }

@@ -1,11 +1,11 @@
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
 import { onSignals, type Signals } from '../../lib/processes/signals.ts';
-import { runError } from '../../report/text/print-failure.ts';
+import { toRunError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts';
 import { type PerformRun, performRun } from '../run/run.ts';
 import type { MeasuredRun } from './comparison-report.ts';
-import { type SeriesView, INTERRUPT_MESSAGE } from './live.ts';
+import { type SeriesProgressView, INTERRUPT_MESSAGE } from './live.ts';
 import { readMeasuredRun } from './measured-run.ts';
 import type { ComparedMetric } from './metrics.ts';
 import { makeRandom } from '../../lib/prng.ts';
@@ -69,11 +69,15 @@ interface SeriesRun extends Pick<MeasuredRun, 'variant' | 'pair' | 'seed'> {
 /** Performs and measures the runs of a series, and handles signals until it is disposed. */
 export class RunSeries implements Disposable {
   readonly signals: Signals;
-  readonly view: SeriesView;
+  readonly view: SeriesProgressView;
   readonly #perform: PerformRun;
   readonly #metrics: readonly ComparedMetric[];
 
-  constructor(request: SeriesRequest, view: SeriesView, metrics: readonly ComparedMetric[]) {
+  constructor(
+    request: SeriesRequest,
+    view: SeriesProgressView,
+    metrics: readonly ComparedMetric[],
+  ) {
     this.signals = onSignals(INTERRUPT_MESSAGE, (text) => view.print(text));
     this.view = view;
     this.#perform = request.perform ?? performRun;
@@ -98,7 +102,7 @@ export class RunSeries implements Disposable {
       return await readMeasuredRun(directory, { variant, pair }, this.#metrics, exit);
     } catch (error) {
       view.print(failureMessage(error));
-      const { code, what } = runError(error);
+      const { code, what } = toRunError(error);
       return unmeasured(exitCodeOf(error), `${code} ${what}`);
     }
   }
@@ -117,7 +121,7 @@ export class RunSeries implements Disposable {
  * Returns the two runs of a pair in random order. With a fixed order, a machine that slows down
  * over time would always penalize the second variant. Pair numbers start at 1.
  */
-export function planPair(seed: string, number: number): readonly PlannedRun[] {
+export function planRunPair(seed: string, number: number): readonly PlannedRun[] {
   const pairSeed = `${seed}-${number}`;
   const runs = ([0, 1] as const).map((variant) => ({ variant, seed: pairSeed }));
   return makeRandom(pairSeed).fork('order').shuffle(runs);

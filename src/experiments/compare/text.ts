@@ -28,7 +28,9 @@ export function describeComparisonPlan(
 export function formatComparisonText(result: ComparisonResult, outcome: SetOutcome): string {
   const lines = [
     describeResult(result).headline,
-    ...formatTable([buildHeader(result), ...buildRows(result)]).map((line) => `  ${line}`),
+    ...formatTable([buildTableHeader(result), ...buildMetricRows(result)]).map(
+      (line) => `  ${line}`,
+    ),
     ...describeDetails(result),
   ];
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;
@@ -44,7 +46,7 @@ export function formatComparisonMarkdown(
     `**${escapeMarkdown(describeResult(result).headline)}**`,
     '',
     ...outcomeMarkdown(outcome),
-    ...markdownTable(buildHeader(result), buildRows(result)),
+    ...markdownTable(buildTableHeader(result), buildMetricRows(result)),
     '',
     ...describeDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
     ...(command === undefined ? [] : ['', ...codeBlock([command], 'sh')]),
@@ -58,11 +60,11 @@ export function describeDetails(result: ComparisonResult): readonly string[] {
   return [...errors, ...correctness, ...programs, ending];
 }
 
-function buildHeader({ names }: ComparisonResult): readonly string[] {
+function buildTableHeader({ names }: ComparisonResult): readonly string[] {
   return ['median of runs', ...names, 'difference'];
 }
 
-function buildRows({ report, runs }: ComparisonResult): readonly (readonly string[])[] {
+function buildMetricRows({ report, runs }: ComparisonResult): readonly (readonly string[])[] {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
   const lower = failsMoreOften(base, other) ? 'clearly lower' : '';
   return [

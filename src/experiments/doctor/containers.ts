@@ -6,10 +6,10 @@ import { connectEngine, type Engine } from '../../clusters/docker/engine.ts';
 import { type ImageName, RECIPES } from '../../clusters/docker/images/recipes.ts';
 import { createRunLabels } from '../../clusters/docker/labels.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { EngineFacts, EngineFailure, ContainerCapabilities } from './facts.ts';
+import type { DockerEngineFacts, DockerEngineFailure, ContainerCapabilities } from './facts.ts';
 
 /** If the probe container takes longer, the machine is overloaded and the probe is skipped. */
-const PROBE_MS_MAX = 10_000;
+const PROBE_TIMEOUT_MS = 10_000;
 
 /**
  * Tests the network commands that faults need and prints one word per working feature. It uses full
@@ -32,7 +32,7 @@ try freezer sh -c "test -e /sys/fs/cgroup/cgroup.freeze || grep -q '^freezer.*1$
 `;
 
 /** Probes the Docker engine of `gong run --cluster docker` without building an image. */
-export async function probeEngine(): Promise<EngineFacts | EngineFailure> {
+export async function probeDockerEngine(): Promise<DockerEngineFacts | DockerEngineFailure> {
   try {
     const engine = await connectEngine();
     // This module loads a bundler, so it is imported only if an engine exists.
@@ -51,7 +51,7 @@ export async function probeEngine(): Promise<EngineFacts | EngineFailure> {
           ? 'no image'
           : await Promise.race([
               probeCapabilities(engine, tools.tag),
-              delay(PROBE_MS_MAX, 'too slow' as const, { ref: false }),
+              delay(PROBE_TIMEOUT_MS, 'too slow' as const, { ref: false }),
             ]),
     };
   } catch (error) {

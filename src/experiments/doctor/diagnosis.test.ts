@@ -2,7 +2,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { fakeOutput } from '../../dev/testing/fake-terminal.ts';
 import { diagnose, type Check, type Diagnosis } from './diagnosis.ts';
-import type { EngineFacts, Facts, MachineFacts } from './facts.ts';
+import type { DockerEngineFacts, EnvironmentFacts, MachineFacts } from './facts.ts';
 import { describeDiagnosis } from './text.ts';
 
 const GIB = 2 ** 30;
@@ -21,7 +21,7 @@ const machine: MachineFacts = {
   ports: { nodes: 5, needed: 30, failure: undefined },
   clock: { source: 'tsc', stepNs: 30 },
 };
-const engine: EngineFacts = {
+const engine: DockerEngineFacts = {
   version: '20.10.24+dfsg1',
   apiVersion: '1.41',
   imagesMissing: [],
@@ -33,7 +33,7 @@ const engine: EngineFacts = {
     hasLoopDevices: true,
   },
 };
-const fit: Facts = { machine, engine, etcd: { version: '3.5.16' } };
+const fit: EnvironmentFacts = { machine, engine, etcd: { version: '3.5.16' } };
 const noEngine = {
   code: 'GONG-E201',
   what: 'no Docker engine runs',
@@ -46,7 +46,7 @@ function checksOf({ machine: own, containers, systems }: Diagnosis): readonly Ch
 }
 
 /** Returns the status of each failed check, by name. */
-function failedChecks(facts: Facts): Readonly<Record<string, string>> {
+function failedChecks(facts: EnvironmentFacts): Readonly<Record<string, string>> {
   const bad = checksOf(diagnose(facts)).filter(({ status }) => status !== 'ok');
   return Object.fromEntries(bad.map(({ name, status }) => [name, status]));
 }
@@ -79,7 +79,7 @@ test.each<[string, Partial<MachineFacts>, Readonly<Record<string, string>>]>([
     { results: 'cannot', scratch: 'cannot' },
   ],
 ])('gong doctor flags a machine with %s', (_, part, expected) => {
-  const facts: Facts = { ...fit, machine: { ...machine, ...part } };
+  const facts: EnvironmentFacts = { ...fit, machine: { ...machine, ...part } };
   expect(failedChecks(facts)).toEqual(expected);
   const cannot = Object.values(expected).includes('cannot');
   const diagnosis = diagnose(facts);
@@ -95,7 +95,7 @@ test('gong doctor names the container that Gong itself runs in', () => {
 });
 
 describe('without Docker', () => {
-  const facts: Facts = { ...fit, engine: noEngine };
+  const facts: EnvironmentFacts = { ...fit, engine: noEngine };
 
   test('runs with local processes still work', () => {
     const { isFit, ways } = diagnose(facts);
@@ -106,7 +106,7 @@ describe('without Docker', () => {
   });
 
   test('the suggested fix depends on the platform, or unsets a wrong DOCKER_HOST', () => {
-    const fixOf = (some: Facts): string | undefined => {
+    const fixOf = (some: EnvironmentFacts): string | undefined => {
       const [check] = diagnose(some).containers;
       return check === undefined || check.status === 'ok' ? undefined : check.fix;
     };
@@ -132,7 +132,7 @@ describe('without Docker', () => {
 
 test('missing iptables support rules out container runs, and other missing features are warnings', () => {
   const none = { iptables: [], queues: [], hasFreezer: false, hasLoopDevices: false };
-  const facts: Facts = { ...fit, engine: { ...engine, powers: none } };
+  const facts: EnvironmentFacts = { ...fit, engine: { ...engine, powers: none } };
   expect(failedChecks(facts)).toEqual({
     cuts: 'cannot',
     pauses: 'warning',
@@ -149,7 +149,7 @@ test('a skipped container probe gives a warning', () => {
 });
 
 describe('gong doctor text output', () => {
-  const bad: Facts = {
+  const bad: EnvironmentFacts = {
     machine: {
       ...machine,
       cores: 128,

@@ -1,10 +1,10 @@
 import { formatDuration } from '../../lib/duration.ts';
 import type {
   DiskFacts,
-  EngineFacts,
-  EngineFailure,
+  DockerEngineFacts,
+  DockerEngineFailure,
   EtcdFacts,
-  Facts,
+  EnvironmentFacts,
   MachineFacts,
   ContainerCapabilities,
 } from './facts.ts';
@@ -20,7 +20,7 @@ export type Check = {
   | { readonly status: 'warning' | 'cannot'; readonly fix: string; readonly detail?: string }
 );
 
-export interface RunMode {
+export interface RunModeSupport {
   readonly command: string;
   readonly works: boolean;
 }
@@ -29,7 +29,7 @@ export interface Diagnosis {
   readonly machine: readonly Check[];
   readonly containers: readonly Check[];
   readonly systems: readonly Check[];
-  readonly ways: readonly RunMode[];
+  readonly ways: readonly RunModeSupport[];
   /** True if a default `gong run` works, with the reference node as local processes. */
   readonly isFit: boolean;
 }
@@ -37,20 +37,20 @@ export interface Diagnosis {
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
 /** Enough memory for the checker's default budget, five nodes and the clients. */
-const MEMORY_AMPLE = 3 * GIB;
-const MEMORY_MIN = 512 * MIB;
+const RECOMMENDED_MEMORY_BYTES = 3 * GIB;
+const MEMORY_BYTES_MIN = 512 * MIB;
 /** The ample size holds a nightly suite, and the minimum holds one short run. */
-const DISK_AMPLE = 5 * GIB;
-const DISK_MIN = 100 * MIB;
-const FILES_AMPLE = 1_024;
-const FILES_MIN = 256;
+const RECOMMENDED_DISK_BYTES = 5 * GIB;
+const FREE_DISK_BYTES_MIN = 100 * MIB;
+const RECOMMENDED_OPEN_FILES = 1_024;
+const OPEN_FILE_LIMIT_MIN = 256;
 /** The clock must resolve latencies of a few hundred microseconds. */
-const CLOCK_STEP_NS_MAX = 10_000;
+const CLOCK_RESOLUTION_NS_MAX = 10_000;
 /** Reading one of these clock sources takes as long as several requests. */
-const SLOW_CLOCKS = ['hpet', 'acpi_pm', 'jiffies', 'refined-jiffies'];
+const SLOW_CLOCK_SOURCES = ['hpet', 'acpi_pm', 'jiffies', 'refined-jiffies'];
 
 /** Evaluates the collected facts. This function performs no I/O. */
-export function diagnose({ machine, engine, etcd }: Facts): Diagnosis {
+export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis {
   const { platform } = machine;
   const own = [
     {
@@ -67,7 +67,7 @@ export function diagnose({ machine, engine, etcd }: Facts): Diagnosis {
     checkClock(machine),
   ];
   const containers =
-    'code' in engine ? [describeEngineFailure(engine, platform)] : checkEngine(engine);
+    'code' in engine ? [describeEngineFailure(engine, platform)] : checkDockerEngine(engine);
   const isFit = own.every(({ status }) => status !== 'cannot');
   const hasContainers = containers.every(({ status }) => status !== 'cannot');
   return {
@@ -96,10 +96,10 @@ function checkCores({ cores, load }: MachineFacts): Check {
 function checkMemory({ memoryBytes }: MachineFacts): Check {
   const found = `${formatSize(memoryBytes)} free`;
   const facts = { name: 'memory', found, why: 'checker uses up to 2 GiB' };
-  if (memoryBytes >= MEMORY_AMPLE) return { ...facts, status: 'ok' };
+  if (memoryBytes >= RECOMMENDED_MEMORY_BYTES) return { ...facts, status: 'ok' };
   return {
     ...facts,
-    status: memoryBytes < MEMORY_MIN ? 'cannot' : 'warning',
+    status: memoryBytes < MEMORY_BYTES_MIN ? 'cannot' : 'warning',
     fix: 'npx gong run --nodes 3 --budget 60s,512MiB',
   };
 }
@@ -111,8 +111,8 @@ function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): Check 
     found: isWritable ? `${formatSize(freeBytes)} free` : 'not writable',
     why: isResults ? 'histories, logs, reports' : 'node data directories',
   };
-  if (isWritable && freeBytes >= DISK_AMPLE) return { ...facts, status: 'ok' };
-  if (isWritable && freeBytes >= DISK_MIN) {
+  if (isWritable && freeBytes >= RECOMMENDED_DISK_BYTES) return { ...facts, status: 'ok' };
+  if (isWritable && freeBytes >= FREE_DISK_BYTES_MIN) {
     return {
       ...facts,
       status: 'warning',
@@ -132,8 +132,8 @@ function checkOpenFiles({ filesMax }: MachineFacts): Check {
   const why = 'one per connection';
   if (filesMax === undefined) return { name: 'files', status: 'ok', found: 'limit unknown', why };
   const found = filesMax === Infinity ? 'no limit' : `limit ${filesMax}`;
-  if (filesMax >= FILES_AMPLE) return { name: 'files', status: 'ok', found, why };
-  const status = filesMax < FILES_MIN ? 'cannot' : 'warning';
+  if (filesMax >= RECOMMENDED_OPEN_FILES) return { name: 'files', status: 'ok', found, why };
+  const status = filesMax < OPEN_FILE_LIMIT_MIN ? 'cannot' : 'warning';
   return { name: 'files', status, found, why, fix: 'ulimit -n 4096' };
 }
 
@@ -157,8 +157,8 @@ function checkClock({ clock: { source, stepNs } }: MachineFacts): Check {
     found: `${source === undefined ? '' : `${source}, `}${formatDuration(stepNs)} steps`,
     why: 'measures latencies',
   };
-  const isSlow = source !== undefined && SLOW_CLOCKS.includes(source);
-  if (!isSlow && stepNs <= CLOCK_STEP_NS_MAX) return { ...facts, status: 'ok' };
+  const isSlow = source !== undefined && SLOW_CLOCK_SOURCES.includes(source);
+  if (!isSlow && stepNs <= CLOCK_RESOLUTION_NS_MAX) return { ...facts, status: 'ok' };
   return {
     ...facts,
     status: 'warning',
@@ -168,7 +168,7 @@ function checkClock({ clock: { source, stepNs } }: MachineFacts): Check {
 }
 
 /** A short description and a fix command for each Docker error code. */
-const ENGINE_FAILURES: Readonly<
+const DOCKER_FAILURE_HINTS: Readonly<
   Record<string, { readonly found: string; readonly linux: string; readonly other: string }>
 > = {
   'GONG-E200': {
@@ -198,8 +198,8 @@ const ENGINE_FAILURES: Readonly<
   },
 };
 
-function describeEngineFailure(failure: EngineFailure, platform: string): Check {
-  const known = ENGINE_FAILURES[failure.code];
+function describeEngineFailure(failure: DockerEngineFailure, platform: string): Check {
+  const known = DOCKER_FAILURE_HINTS[failure.code];
   const fix = (platform === 'linux' ? known?.linux : known?.other) ?? 'docker version';
   return {
     name: 'engine',
@@ -213,19 +213,19 @@ function describeEngineFailure(failure: EngineFailure, platform: string): Check 
   };
 }
 
-function checkEngine(engine: EngineFacts): readonly Check[] {
+function checkDockerEngine(engine: DockerEngineFacts): readonly Check[] {
   const { version, apiVersion, inside, powers } = engine;
   const found = `Docker ${version.replace(/\+.*/, '')}, API ${apiVersion}`;
   return [
     { name: 'engine', status: 'ok', found, why: 'runs nodes in containers' },
-    ...(inside === undefined ? [] : [sharedNetwork(inside)]),
+    ...(inside === undefined ? [] : [sharedNetworkCheck(inside)]),
     checkImages(engine),
     ...(typeof powers === 'string' ? [describeSkippedProbe(powers)] : checkCapabilities(powers)),
   ];
 }
 
 /** Inside a container, Gong cannot reach published ports and joins the nodes' network instead. */
-function sharedNetwork(container: string): Check {
+function sharedNetworkCheck(container: string): Check {
   const found = `in ${container.slice(0, 20)}`;
   return { name: 'network', status: 'ok', found, why: 'Gong joins the node network' };
 }
@@ -238,7 +238,7 @@ function describeSkippedProbe(reason: 'no image' | 'too slow'): Check {
     : { ...facts, why, detail: 'Docker is too busy to start a container', fix: 'docker ps' };
 }
 
-function checkImages({ imagesMissing, hasPackages }: EngineFacts): Check {
+function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): Check {
   const facts = { name: 'images', why: 'container images for nodes' };
   if (imagesMissing.length === 0) return { ...facts, status: 'ok', found: 'all built' };
   const detail = hasPackages
@@ -298,7 +298,7 @@ function listRunModes(has: {
   readonly isFit: boolean;
   readonly hasContainers: boolean;
   readonly hasEtcd: boolean;
-}): readonly RunMode[] {
+}): readonly RunModeSupport[] {
   const { isFit, hasContainers, hasEtcd } = has;
   const inContainers = isFit && hasContainers;
   const command = 'npx gong run --target etcd';

@@ -1,7 +1,7 @@
 /** The raw observations of this machine, which `diagnose` evaluates. */
-export interface Facts {
+export interface EnvironmentFacts {
   readonly machine: MachineFacts;
-  readonly engine: EngineFacts | EngineFailure;
+  readonly engine: DockerEngineFacts | DockerEngineFailure;
   readonly etcd: EtcdFacts;
 }
 
@@ -35,7 +35,7 @@ export interface DiskFacts {
   readonly freeBytes: number;
 }
 
-export interface EngineFacts {
+export interface DockerEngineFacts {
   readonly version: string;
   readonly apiVersion: string;
   /** The name of the container that Gong runs in; undefined outside a container. */
@@ -58,7 +58,7 @@ export interface ContainerCapabilities {
 }
 
 /** The error that `gong run --cluster docker` would report. */
-export interface EngineFailure {
+export interface DockerEngineFailure {
   readonly code: string;
   readonly what: string;
   readonly why: string;

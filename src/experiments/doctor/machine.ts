@@ -7,9 +7,9 @@ import { errorMessage } from '../../lib/text.ts';
 import { claimPorts, portCount } from '../../clusters/local/ports.ts';
 import type { DiskFacts, EtcdFacts, MachineFacts } from './facts.ts';
 
-const NODES = 5;
-const CLOCK_READS = 10_000;
-const CLOCK_SOURCE = '/sys/devices/system/clocksource/clocksource0/current_clocksource';
+const DEFAULT_NODE_COUNT = 5;
+const CLOCK_SAMPLE_COUNT = 10_000;
+const CLOCK_SOURCE_PATH = '/sys/devices/system/clocksource/clocksource0/current_clocksource';
 
 /** Probes the resources that every run needs, without leaving files behind. */
 export async function probeMachine(resultsDir: string): Promise<MachineFacts> {
@@ -20,9 +20,13 @@ export async function probeMachine(resultsDir: string): Promise<MachineFacts> {
     load: loadavg()[0] ?? 0,
     memoryBytes: process.availableMemory(),
     disks: [await probeDisk('results', resultsDir), await probeDisk('temporary', tmpdir())],
-    filesMax: filesMax(),
-    ports: { nodes: NODES, needed: portCount(NODES), failure: await portFailure() },
-    clock: { source: clockSource(), stepNs: clockStepNs() },
+    filesMax: readOpenFileLimit(),
+    ports: {
+      nodes: DEFAULT_NODE_COUNT,
+      needed: portCount(DEFAULT_NODE_COUNT),
+      failure: await probePortClaimError(),
+    },
+    clock: { source: clockSource(), stepNs: measureClockResolutionNs() },
   };
 }
 
@@ -41,7 +45,7 @@ async function probeDisk(use: DiskFacts['use'], directory: string): Promise<Disk
 }
 
 /** Reads the open file limit that child processes inherit. Node has no API for it. */
-function filesMax(): number | undefined {
+function readOpenFileLimit(): number | undefined {
   try {
     const output = execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).trim();
     return output === 'unlimited' ? Infinity : Number(output);
@@ -50,9 +54,9 @@ function filesMax(): number | undefined {
   }
 }
 
-async function portFailure(): Promise<string | undefined> {
+async function probePortClaimError(): Promise<string | undefined> {
   try {
-    await using _claimed = await claimPorts(portCount(NODES));
+    await using _claimed = await claimPorts(portCount(DEFAULT_NODE_COUNT));
     return undefined;
   } catch (error) {
     return errorMessage(error);
@@ -60,13 +64,13 @@ async function portFailure(): Promise<string | undefined> {
 }
 
 function clockSource(): string | undefined {
-  return existsSync(CLOCK_SOURCE) ? readFileSync(CLOCK_SOURCE, 'utf8').trim() : undefined;
+  return existsSync(CLOCK_SOURCE_PATH) ? readFileSync(CLOCK_SOURCE_PATH, 'utf8').trim() : undefined;
 }
 
-function clockStepNs(): number {
+function measureClockResolutionNs(): number {
   let step = Infinity;
   let before = process.hrtime.bigint();
-  for (let i = 0; i < CLOCK_READS; i++) {
+  for (let i = 0; i < CLOCK_SAMPLE_COUNT; i++) {
     const now = process.hrtime.bigint();
     if (now > before) step = Math.min(step, Number(now - before));
     before = now;

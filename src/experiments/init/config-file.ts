@@ -8,17 +8,26 @@ export interface InitialSuite {
   readonly hint: string;
 }
 
-export function configFile({ target, name, workloads, options, hint }: InitialSuite): string {
+export function generateConfigFile({
+  target,
+  name,
+  workloads,
+  options,
+  hint,
+}: InitialSuite): string {
   const written = Object.entries(options)
-    .map(([option, value]) => `${option}: ${typeof value === 'number' ? value : quote(value)}`)
+    .map(
+      ([option, value]) =>
+        `${option}: ${typeof value === 'number' ? value : toStringLiteral(value)}`,
+    )
     .join(', ');
   return `import { defineConfig } from 'gong/config';
 
 export const config = defineConfig({
   suites: {
     nightly: {
-      targets: [{ target: ${quote(target)}, name: ${quote(name)}, options: { ${written} } }],
-      workloads: [${workloads.map(quote).join(', ')}],
+      targets: [{ target: ${toStringLiteral(target)}, name: ${toStringLiteral(name)}, options: { ${written} } }],
+      workloads: [${workloads.map(toStringLiteral).join(', ')}],
       // ${hint}
       nemeses: [${'nodes' in options ? "'none', 'pause'" : "'none'"}],
       budget: '1h',
@@ -28,6 +37,6 @@ export const config = defineConfig({
 `;
 }
 
-function quote(text: string): string {
+function toStringLiteral(text: string): string {
   return `'${text.replaceAll("'", '%27')}'`;
 }

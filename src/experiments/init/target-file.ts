@@ -1,16 +1,20 @@
 import { type RequestTemplate, toTemplateLiteral } from './request-form.ts';
 
 /** A shell word: unquoted characters, escapes, quoted strings and redirections such as `2>&1`. */
-const WORD = String.raw`(?:[<>]&|[^\s;&|()'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\[^])*")+`;
+const SHELL_WORD_PATTERN = String.raw`(?:[<>]&|[^\s;&|()'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\[^])*")+`;
 const SPACE = String.raw`(?:[ \t]|\\\n)`;
-const COMMAND = `${WORD}(?:${SPACE}+${WORD})*`;
+const SIMPLE_COMMAND_PATTERN = `${SHELL_WORD_PATTERN}(?:${SPACE}+${SHELL_WORD_PATTERN})*`;
 
 /** Simple commands joined by `&&`, `||`, `;` or newlines. The group is the last command. */
-const LIST = new RegExp(String.raw`^(?:${COMMAND}${SPACE}*(?:&&|\|\||;|\n)\s*)*(${COMMAND})$`);
-const ASSIGNMENTS = new RegExp(String.raw`^(?:(?=[A-Za-z_]\w*=)${WORD}(?:${SPACE}+|$))*`);
+const LIST = new RegExp(
+  String.raw`^(?:${SIMPLE_COMMAND_PATTERN}${SPACE}*(?:&&|\|\||;|\n)\s*)*(${SIMPLE_COMMAND_PATTERN})$`,
+);
+const ENV_ASSIGNMENTS_PATTERN = new RegExp(
+  String.raw`^(?:(?=[A-Za-z_]\w*=)${SHELL_WORD_PATTERN}(?:${SPACE}+|$))*`,
+);
 
 /** The patterns above do not handle the quoting of here-documents and substitutions. */
-const NESTED = /<<|\$[({]|`/;
+const HEREDOC_OR_SUBSTITUTION = /<<|\$[({]|`/;
 
 /** Keywords and built-in commands, which `exec` cannot run. */
 const NOT_A_PROGRAM = /^(?:exec|eval|command|source|time|wait|exit|done|fi|esac|[.!}])?(?:\s|$)/;
@@ -32,7 +36,7 @@ export function generateTargetFile({ read, write, start }: StoreDescription): st
   const writeRequest = [
     `method: '${write.method}'`,
     `path: ${toTemplateLiteral(write.path, inAddress)}`,
-    ...(body === undefined ? [] : [`body: ${generateBody(body)}`]),
+    ...(body === undefined ? [] : [`body: ${generateRequestBodyCode(body)}`]),
     ...(isJson ? [`headers: { 'content-type': 'application/json' }`] : []),
   ];
   const value =
@@ -76,7 +80,7 @@ ${writeRequest.map((line) => `          ${line},`).join('\n')}
       close: () => http.close(),
     };
   },
-${start === undefined ? '' : generateLaunch(start)}};
+${start === undefined ? '' : generateLaunchCode(start)}};
 
 /** An error response does not prove that the operation failed, so its outcome is unknown. */
 function unclear(status: number): Answer {
@@ -85,7 +89,7 @@ function unclear(status: number): Answer {
 `;
 }
 
-function generateBody(body: string): string {
+function generateRequestBodyCode(body: string): string {
   return body === '{value}'
     ? 'JSON.stringify(value)'
     : toTemplateLiteral(body, (expression) =>
@@ -93,7 +97,7 @@ function generateBody(body: string): string {
       );
 }
 
-function generateLaunch(start: string): string {
+function generateLaunchCode(start: string): string {
   const names = ['clientPort', 'dataDir'].filter((_, i) =>
     start.includes(['{port}', '{data}'][i] ?? ''),
   );
@@ -117,8 +121,8 @@ function generateLaunch(start: string): string {
  */
 export function insertExec(script: string): string {
   const trimmed = script.trim();
-  const last = NESTED.test(trimmed) ? undefined : LIST.exec(trimmed)?.[1];
-  const program = last?.replace(ASSIGNMENTS, '');
+  const last = HEREDOC_OR_SUBSTITUTION.test(trimmed) ? undefined : LIST.exec(trimmed)?.[1];
+  const program = last?.replace(ENV_ASSIGNMENTS_PATTERN, '');
   if (program === undefined || NOT_A_PROGRAM.test(program)) return trimmed;
   return `${trimmed.slice(0, -program.length)}exec ${program}`;
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { WORKFLOWS } from './workflow.ts';
+import { CI_WORKFLOW_TEMPLATES } from './workflow.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../..');
 const OWN = '.github/workflows';
@@ -78,14 +78,16 @@ describe('GitHub workflows', () => {
     (name) => [`${OWN}/${name}`, readFileSync(path.join(ROOT, OWN, name), 'utf8')] as const,
   );
 
-  test.each([['from gong init', WORKFLOWS.github.text] as const, ...own])(
+  test.each([['from gong init', CI_WORKFLOW_TEMPLATES.github.text] as const, ...own])(
     'actionlint accepts the workflow %s',
     async (_name, text) => {
       expect(await lintGithubWorkflow(text)).toEqual([]);
     },
   );
 
-  const steps = [WORKFLOWS.github.text, ...own.map(([, text]) => text)].flatMap(listSteps);
+  const steps = [CI_WORKFLOW_TEMPLATES.github.text, ...own.map(([, text]) => text)].flatMap(
+    listSteps,
+  );
 
   test('no upload follows results/latest, which would store the last run twice', () => {
     const uploads = steps.filter(({ uses }) => uses?.startsWith('actions/upload-artifact'));
@@ -104,13 +106,13 @@ describe('GitHub workflows', () => {
     ['an undefined matrix value', 'matrix.shard', 'matrix.part', '"part" is not defined'],
     ['an unknown action input', 'restore-keys:', 'restore-key:', '"restore-key"'],
   ])('actionlint detects %s', async (_name, right, wrong, expected) => {
-    const text = WORKFLOWS.github.text.replace(right, wrong);
+    const text = CI_WORKFLOW_TEMPLATES.github.text.replace(right, wrong);
     expect(await lintGithubWorkflow(text)).toContainEqual(expect.stringContaining(expected));
   });
 });
 
 describe('the GitLab workflow', () => {
-  const { text } = WORKFLOWS.gitlab;
+  const { text } = CI_WORKFLOW_TEMPLATES.gitlab;
 
   test('a scheduled pipeline runs the four shards', () => {
     const shards = [1, 2, 3, 4].map((shard) => `test gong-night: [${shard}/4]`);

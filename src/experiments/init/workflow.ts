@@ -1,4 +1,4 @@
-export const WORKFLOWS = {
+export const CI_WORKFLOW_TEMPLATES = {
   github: {
     path: '.github/workflows/gong.yml',
     text: `name: gong
@@ -137,4 +137,4 @@ gong-night:
   },
 } as const;
 
-export type CiService = keyof typeof WORKFLOWS;
+export type CiService = keyof typeof CI_WORKFLOW_TEMPLATES;

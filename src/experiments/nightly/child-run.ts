@@ -4,10 +4,10 @@ import { text } from 'node:stream/consumers';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
 import type { RunError } from '../../results/cluster-log.ts';
-import { SEND_ERRORS } from '../../report/text/print-failure.ts';
+import { SEND_ERRORS_ENV_VAR } from '../../report/text/print-failure.ts';
 import { NO_DEFECT_ARGS_ENV } from '../run/defect-args.ts';
 
-export interface ChildRun<Result = RunJson> {
+export interface ChildRunResult<Result = RunJson> {
   /** Null if the child was killed by a signal. */
   readonly exit: number | null;
   /** The child's `--json` output; undefined if it printed none. */
@@ -22,10 +22,10 @@ export interface ChildRun<Result = RunJson> {
  * @param args - the arguments after `gong`, without `--json`
  * @param signal - interrupts the child like Ctrl-C: it heals faults, stops and saves its results
  */
-export async function runChild<Result = RunJson>(
+export async function runInChildProcess<Result = RunJson>(
   args: readonly string[],
   signal: AbortSignal,
-): Promise<ChildRun<Result>> {
+): Promise<ChildRunResult<Result>> {
   const startMs = performance.now();
   const [, entryPoint = ''] = process.argv;
   const child = spawn(process.execPath, [entryPoint, ...args, '--json'], {
@@ -36,7 +36,7 @@ export async function runChild<Result = RunJson>(
       ...process.env,
       GITHUB_ACTIONS: '',
       GITHUB_STEP_SUMMARY: '',
-      [SEND_ERRORS]: '1',
+      [SEND_ERRORS_ENV_VAR]: '1',
       // A self-test run uses only the suite's options, not the defaults of its planted bug.
       [NO_DEFECT_ARGS_ENV]: '1',
     },
@@ -62,7 +62,7 @@ export async function runChild<Result = RunJson>(
 /** Returns the code and the first line of a child's first error, if it reported one. */
 export function describeFirstError({
   errors: [first],
-}: Pick<ChildRun, 'errors'>): string | undefined {
+}: Pick<ChildRunResult, 'errors'>): string | undefined {
   if (first === undefined) return undefined;
   const [headline = ''] = first.what.split('\n');
   return `${first.code}  ${escapeToOneLine(headline)}`;

@@ -18,7 +18,7 @@ const FINDING_EXIT_CODES: ReadonlySet<number | null> = new Set([1, 6]);
  * @param past - the runs of all nightly runs including this one, in order
  * @param fresh - the seed for a run that is not a retry
  */
-export function chooseRun(
+export function chooseNextRun(
   cells: readonly Combination[],
   past: readonly LoggedRun[],
   now: {
@@ -48,7 +48,7 @@ export function chooseRun(
       const why = isNew ? 'never run' : isChanged ? 'target changed' : 'least recently run';
       return { cell, why, place: position, rank: isNew || isChanged ? 0 : 1, at: run?.at ?? '' };
     })
-    .toSorted((a, b) => a.rank - b.rank || compare(a.at, b.at) || a.place - b.place);
+    .toSorted((a, b) => a.rank - b.rank || compareStrings(a.at, b.at) || a.place - b.place);
   return next && { cell: next.cell, seed: now.fresh, why: next.why };
 }
 
@@ -62,6 +62,6 @@ function listFailingRuns(searches: readonly LoggedRun[]): readonly LoggedRun[] {
     .toReversed();
 }
 
-function compare(a: string, b: string): number {
+function compareStrings(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -20,7 +20,7 @@ export function explainLowDetection(
   if (current.found === 0) {
     return `none of ${current.planted} planted bugs was detected, so real bugs would probably have been missed too`;
   }
-  if (!isSignificantlyFewer(current, earlier)) return undefined;
+  if (!hasDetectionRateDropped(current, earlier)) return undefined;
   return (
     `only ${current.found} of ${current.planted} planted bugs were detected, compared with ` +
     `${earlier.found} of ${earlier.planted} in earlier nightly runs; the tests have become ` +
@@ -29,7 +29,10 @@ export function explainLowDetection(
 }
 
 /** Returns true if the detection rate is significantly lower than in earlier nightly runs. */
-export function isSignificantlyFewer(current: DetectionCounts, earlier: DetectionCounts): boolean {
+export function hasDetectionRateDropped(
+  current: DetectionCounts,
+  earlier: DetectionCounts,
+): boolean {
   return fisherPValue(current, earlier) < SIGNIFICANCE_LEVEL;
 }
 
@@ -46,15 +49,15 @@ export function fisherPValue(current: DetectionCounts, earlier: DetectionCounts)
   let chance = 0;
   for (let count = least; count <= current.found; count++) {
     chance += Math.exp(
-      logChoose(current.planted, count) +
-        logChoose(earlier.planted, found - count) -
-        logChoose(all, found),
+      logBinomialCoefficient(current.planted, count) +
+        logBinomialCoefficient(earlier.planted, found - count) -
+        logBinomialCoefficient(all, found),
     );
   }
   return Math.min(1, chance);
 }
 
-function logChoose(n: number, k: number): number {
+function logBinomialCoefficient(n: number, k: number): number {
   let sum = 0;
   for (let i = 1; i <= k; i++) sum += Math.log((n - k + i) / i);
   return sum;

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { formatDigest, takeWebhook } from './digest.ts';
+import { formatDigest, takeWebhookFromEnv } from './digest.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
 
 const FINDING: NightlyFinding = {
@@ -55,7 +55,7 @@ async function webhook(answer: RequestListener): Promise<string> {
 async function sendAndCapture(address: string): Promise<string> {
   vi.stubEnv('GONG_DIGEST_WEBHOOK', address);
   let warnings = '';
-  const send = takeWebhook((line) => (warnings += line));
+  const send = takeWebhookFromEnv((line) => (warnings += line));
   await send(NIGHT);
   expect(warnings).not.toContain('secret');
   return warnings;
@@ -86,7 +86,7 @@ test("the digest has at most ten lines and escapes chat mentions in the store's 
 
 test('the webhook URL is removed from the environment that runs inherit', () => {
   vi.stubEnv('GONG_DIGEST_WEBHOOK', 'https://chat.example/secret');
-  takeWebhook(() => {});
+  takeWebhookFromEnv(() => {});
   expect(process.env['GONG_DIGEST_WEBHOOK']).toBeUndefined();
 });
 
@@ -121,7 +121,7 @@ test('a webhook that never responds times out', async () => {
 test('an invalid webhook URL is reported before the suite starts', () => {
   vi.stubEnv('GONG_DIGEST_WEBHOOK', 'chat.example/secret');
   const warnings: string[] = [];
-  takeWebhook((line) => void warnings.push(line));
+  takeWebhookFromEnv((line) => void warnings.push(line));
   expect(warnings).toEqual([expect.stringMatching(/GONG-E420.*https:\/\/\n$/)]);
 });
 

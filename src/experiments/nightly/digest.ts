@@ -6,11 +6,11 @@ import { sanitizeLine, truncate } from '../../report/markdown.ts';
 import type { NightlyResult } from './result.ts';
 import { describeSelfTests } from './text.ts';
 
-const WEBHOOK_VARIABLE = 'GONG_DIGEST_WEBHOOK';
-const TIMEOUT_MS = 10_000;
+const WEBHOOK_URL_ENV_VAR = 'GONG_DIGEST_WEBHOOK';
+const WEBHOOK_TIMEOUT_MS = 10_000;
 const PROXY_HINT = '; behind a proxy, check HTTPS_PROXY, HTTP_PROXY and NO_PROXY';
-const FINDINGS_LISTED = 4;
-const LENGTH_MAX = 200;
+const LISTED_FINDINGS_MAX = 4;
+const QUOTED_TEXT_LENGTH_MAX = 200;
 
 /** Posts the digest of a nightly run to a chat. It never throws, so it cannot fail the run. */
 export type SendDigest = (result: NightlyResult) => Promise<void>;
@@ -21,27 +21,27 @@ export type SendDigest = (result: NightlyResult) => Promise<void>;
  *
  * @param warn - receives a warning if the digest cannot be sent
  */
-export function takeWebhook(warn: (text: string) => void): SendDigest {
-  const address = process.env[WEBHOOK_VARIABLE] ?? '';
-  delete process.env[WEBHOOK_VARIABLE];
+export function takeWebhookFromEnv(warn: (text: string) => void): SendDigest {
+  const address = process.env[WEBHOOK_URL_ENV_VAR] ?? '';
+  delete process.env[WEBHOOK_URL_ENV_VAR];
   if (address === '') return async () => {};
   const fail = (why: string): void => warn(`GONG-E420  no digest was sent: ${why}\n`);
   if (!/^https?:\/\//.test(address) || !URL.canParse(address)) {
     // The warning is printed now rather than after hours of testing.
     warn(
-      `GONG-E420  no digest will be sent: ${WEBHOOK_VARIABLE} must be a URL that starts with https://\n`,
+      `GONG-E420  no digest will be sent: ${WEBHOOK_URL_ENV_VAR} must be a URL that starts with https://\n`,
     );
     return async () => {};
   }
   return async (result) => {
-    const signal = AbortSignal.timeout(TIMEOUT_MS);
+    const signal = AbortSignal.timeout(WEBHOOK_TIMEOUT_MS);
     try {
       const status = await postJson(new URL(address), { text: formatDigest(result) }, signal);
       if (status < 200 || status > 299) fail(`the webhook responded with status ${status}`);
     } catch (error) {
       fail(
         signal.aborted
-          ? `no response within ${TIMEOUT_MS / 1000} s${PROXY_HINT}`
+          ? `no response within ${WEBHOOK_TIMEOUT_MS / 1000} s${PROXY_HINT}`
           : explainError(error),
       );
     }
@@ -62,16 +62,19 @@ function explainError(error: unknown): string {
 export function formatDigest(result: NightlyResult): string {
   const { findings, problems, cells, exit, night } = result;
   const runs = cells.reduce((sum, cell) => sum + cell.runs, 0);
-  const more = findings.length - FINDINGS_LISTED;
+  const more = findings.length - LISTED_FINDINGS_MAX;
   const link = ciJobUrl();
   return [
     `Gong: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')} in ` +
-      `${quote(night)}`,
+      `${quoteForChat(night)}`,
     `${plural(runs, 'run')}; exit ${exit}, ${meaningOfExit(exit)}`,
     describeSelfTests(result),
     ...findings
-      .slice(0, FINDINGS_LISTED)
-      .map(({ name, sentence }) => `- ${quote(sentence === null ? name : `${name}: ${sentence}`)}`),
+      .slice(0, LISTED_FINDINGS_MAX)
+      .map(
+        ({ name, sentence }) =>
+          `- ${quoteForChat(sentence === null ? name : `${name}: ${sentence}`)}`,
+      ),
     ...(more > 0 ? [`- and ${more} more`] : []),
     ...(problems.length > 0 ? [`${plural(problems.length, 'problem')}: see the summary`] : []),
     ...(link === undefined ? [] : [link]),
@@ -87,8 +90,8 @@ function ciJobUrl(): string | undefined {
 }
 
 /** Quotes text so that chats do not interpret `<!channel>`, `@all` or links in it. */
-function quote(text: string): string {
-  const plain = sanitizeLine(truncate(text, LENGTH_MAX));
+function quoteForChat(text: string): string {
+  const plain = sanitizeLine(truncate(text, QUOTED_TEXT_LENGTH_MAX));
   return `\`${plain.replaceAll('<', '‹').replaceAll('>', '›').replaceAll('`', "'")}\``;
 }
 

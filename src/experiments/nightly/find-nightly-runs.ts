@@ -5,9 +5,9 @@ import { readLogLines } from './log.ts';
 export const RESULT_FILE = 'night.json';
 export const LOG_FILE = 'log.jsonl';
 export const NIGHTLY_DIRECTORY = 'nights';
-const DEPTH_MAX = 6;
+const SEARCH_DEPTH_MAX = 6;
 
-export interface NightlySource {
+export interface NightlyRunLocation {
   /** The directory that contains the log and the directories of the nightly runs. */
   readonly nights: string;
   /** The name of the nightly run to merge; undefined if the machine started none. */
@@ -18,51 +18,55 @@ export interface NightlySource {
   readonly isNamed: boolean;
 }
 
-export function findNightlyRuns(directory: string): readonly NightlySource[] {
+export function findNightlyRuns(directory: string): readonly NightlyRunLocation[] {
   if (existsSync(path.join(directory, RESULT_FILE)) || isUnfinishedRun(directory)) {
-    return [{ ...toSource(directory), isNamed: true }];
+    return [{ ...toRunLocation(directory), isNamed: true }];
   }
-  const found = search(directory, DEPTH_MAX, new Set());
+  const found = searchNightlyRuns(directory, SEARCH_DEPTH_MAX, new Set());
   // The output of an earlier merge may lie beside the shards.
   const shards = found.filter((source) => !isMergeOutput(source));
   return shards.length > 0 ? shards : found;
 }
 
-function search(directory: string, depth: number, seen: Set<string>): readonly NightlySource[] {
+function searchNightlyRuns(
+  directory: string,
+  depth: number,
+  seen: Set<string>,
+): readonly NightlyRunLocation[] {
   if (!isDirectory(directory)) return [];
   const real = realpathSync(directory);
   if (seen.has(real) || existsSync(path.join(directory, 'sweep.json'))) return [];
   seen.add(real);
-  if (existsSync(path.join(directory, RESULT_FILE))) return [toSource(directory)];
+  if (existsSync(path.join(directory, RESULT_FILE))) return [toRunLocation(directory)];
   const nights = [directory, path.join(directory, NIGHTLY_DIRECTORY)].find(containsNightlyRuns);
   if (nights !== undefined) {
-    const [night, ...otherNights] = findLatest(nights);
+    const [night, ...otherNights] = findLatestNightlyRuns(nights);
     return [{ nights, night, otherNights, isNamed: false }];
   }
   if (depth === 0) return [];
-  return listEntries(directory)
+  return listDirectoryEntries(directory)
     .filter((name) => !name.startsWith('.') && name !== 'node_modules')
-    .flatMap((name) => search(path.join(directory, name), depth - 1, seen));
+    .flatMap((name) => searchNightlyRuns(path.join(directory, name), depth - 1, seen));
 }
 
-function toSource(directory: string): NightlySource {
+function toRunLocation(directory: string): NightlyRunLocation {
   const night = path.basename(path.resolve(directory));
   return { nights: path.join(directory, '..'), night, otherNights: [], isNamed: false };
 }
 
 function isUnfinishedRun(directory: string): boolean {
-  const { nights, night } = toSource(directory);
+  const { nights, night } = toRunLocation(directory);
   const lines = isDirectory(directory) ? readLogLines(path.join(nights, LOG_FILE)) : [];
   return lines.some((line) => line.type === 'begin' && line.night === night);
 }
 
 function containsNightlyRuns(directory: string): boolean {
   if (readLogLines(path.join(directory, LOG_FILE)).length > 0) return true;
-  return path.basename(directory) === NIGHTLY_DIRECTORY && listReported(directory).length > 0;
+  return path.basename(directory) === NIGHTLY_DIRECTORY && listRunsWithReport(directory).length > 0;
 }
 
 /** Returns the latest nightly run of each suite, finished or not, newest first. */
-function findLatest(nights: string): readonly string[] {
+function findLatestNightlyRuns(nights: string): readonly string[] {
   const lines = readLogLines(path.join(nights, LOG_FILE));
   const merged = new Set(lines.flatMap((line) => (line.type === 'merged' ? line.shards : [])));
   // A merged log also lists other machines' runs. CI artifacts omit empty directories.
@@ -70,7 +74,7 @@ function findLatest(nights: string): readonly string[] {
     .flatMap(({ type, night }) => (type === 'begin' ? [night] : []))
     .filter((night) => !merged.has(night) || existsSync(path.join(nights, night)));
   // The names start with a timestamp, so they sort chronologically.
-  const newestFirst = [...started, ...listReported(nights)].toSorted().toReversed();
+  const newestFirst = [...started, ...listRunsWithReport(nights)].toSorted().toReversed();
   return [...Map.groupBy(newestFirst, parseSuiteName).values()].flatMap((own) => own.slice(0, 1));
 }
 
@@ -79,18 +83,20 @@ export function parseSuiteName(night: string): string {
   return night.replace(/^\d{8}T\d{6}Z-/, '').replace(/-\d+-of-\d+$/, '');
 }
 
-function isMergeOutput({ nights, night = '' }: NightlySource): boolean {
+function isMergeOutput({ nights, night = '' }: NightlyRunLocation): boolean {
   return readLogLines(path.join(nights, LOG_FILE)).some(
     (line) => line.type === 'merged' && line.night === night && !line.shards.includes(night),
   );
 }
 
-function listReported(nights: string): readonly string[] {
-  return listEntries(nights).filter((name) => existsSync(path.join(nights, name, RESULT_FILE)));
+function listRunsWithReport(nights: string): readonly string[] {
+  return listDirectoryEntries(nights).filter((name) =>
+    existsSync(path.join(nights, name, RESULT_FILE)),
+  );
 }
 
 /** A directory that cannot be read counts as empty, so its shard is reported as missing. */
-function listEntries(directory: string): readonly string[] {
+function listDirectoryEntries(directory: string): readonly string[] {
   try {
     return readdirSync(directory).toSorted();
   } catch {

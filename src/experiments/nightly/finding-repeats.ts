@@ -5,22 +5,22 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import {
-  type Attempt,
-  bestAttempt,
+  type ReproductionAttempt,
+  chooseBestReproduction,
   type RunFaults,
-  nextAttempt,
+  chooseNextReproduction,
   type AttemptCounts,
 } from './repeats.ts';
-import { reportJson } from '../../report/index.ts';
+import { buildReportJson } from '../../report/index.ts';
 import { writeError } from '../../results/write-error.ts';
 import { findCulprits } from '../../results/verdict.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { readRecord } from './run-facts.ts';
+import { readOptionalRunRecord } from './run-facts.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
 /** The history and the cluster log record the same fault within this time of each other. */
-const SAME_FAULT_NS = 1_000_000_000;
+const FAULT_MATCH_TOLERANCE_NS = 1_000_000_000;
 
 interface FailedRun {
   readonly faults: readonly InjectedFault[];
@@ -30,7 +30,7 @@ interface FailedRun {
   readonly prefix: string;
 }
 
-export interface Reproduction {
+export interface ReproductionCommand {
   readonly name: string;
   readonly args: readonly string[];
 }
@@ -59,10 +59,12 @@ export class FindingReproducer {
    *
    * @throws UserError (`infrastructure`, GONG-E041)
    */
-  async next(finding: string): Promise<(Reproduction & { readonly isKnown: boolean }) | undefined> {
-    const failed = await this.#failedRun(finding);
+  async next(
+    finding: string,
+  ): Promise<(ReproductionCommand & { readonly isKnown: boolean }) | undefined> {
+    const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
-    const next = nextAttempt(failed.known, this.#tried(finding));
+    const next = chooseNextReproduction(failed.known, this.#attemptCountsFor(finding));
     if (next.type !== 'try') return undefined;
     return {
       ...(await writeReproduction(failed, next.attempt)),
@@ -73,14 +75,17 @@ export class FindingReproducer {
   /** Returns the best reproduction if the run still exists. @throws UserError GONG-E041 */
   async best(
     finding: string,
-  ): Promise<(Reproduction & { readonly tried: AttemptCounts }) | undefined> {
-    const failed = await this.#failedRun(finding);
+  ): Promise<(ReproductionCommand & { readonly tried: AttemptCounts }) | undefined> {
+    const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
-    const { attempt, tried } = bestAttempt(failed.known, this.#tried(finding));
+    const { attempt, tried } = chooseBestReproduction(
+      failed.known,
+      this.#attemptCountsFor(finding),
+    );
     return { ...(await writeReproduction(failed, attempt)), tried };
   }
 
-  #tried(finding: string): ReadonlyMap<string, AttemptCounts> {
+  #attemptCountsFor(finding: string): ReadonlyMap<string, AttemptCounts> {
     const runs = this.#runs().filter((run) => run.purpose === 'repeat' && run.finding === finding);
     const tried = new Map<string, AttemptCounts>();
     for (const { attempt = '', exit } of runs) {
@@ -91,7 +96,7 @@ export class FindingReproducer {
     return tried;
   }
 
-  async #failedRun(finding: string): Promise<FailedRun | undefined> {
+  async #loadFailedRun(finding: string): Promise<FailedRun | undefined> {
     const known = this.#failed.get(finding);
     if (known !== undefined) return known;
     const searches = this.#runs().filter(({ purpose }) => purpose === 'search');
@@ -99,15 +104,15 @@ export class FindingReproducer {
     // A CI cache may have restored the log without the run directories.
     const run = searches.find((one) => one.finding === finding && existsSync(one.directory ?? ''));
     const cell = this.#cells.find(({ id }) => id === run?.cell);
-    const record = await readRecord(run?.directory);
+    const record = await readOptionalRunRecord(run?.directory);
     if (run === undefined || cell === undefined || record === undefined) return undefined;
-    const { faults, verdict } = reportJson(record, []);
+    const { faults, verdict } = buildReportJson(record, []);
     const injected = faults.flatMap((fault) => (fault.outcome === 'injected' ? [fault] : []));
     const [culprit] = verdict === null ? [] : findCulprits(verdict);
     const isInForce = (fault: InjectedFault): boolean =>
       (culprit?.faults ?? []).some(
         ({ kind, startTime }) =>
-          kind === fault.kind && Math.abs(startTime - fault.startedNs) < SAME_FAULT_NS,
+          kind === fault.kind && Math.abs(startTime - fault.startedNs) < FAULT_MATCH_TOLERANCE_NS,
       );
     const { nemesis: _nemesis, ...rest } = cell.options;
     const failed = {
@@ -126,8 +131,8 @@ export class FindingReproducer {
 
 async function writeReproduction(
   { faults, args, prefix }: FailedRun,
-  { name, faults: some }: Attempt,
-): Promise<Reproduction> {
+  { name, faults: some }: ReproductionAttempt,
+): Promise<ReproductionCommand> {
   if (some.length === 0) return { name, args: [...args, '--nemesis', 'none'] };
   const file = `${prefix}-${some.length}-of-${faults.length}-faults.json`;
   const written = faults.filter((_, i) => some.includes(i + 1)).map(toScheduleEntry);

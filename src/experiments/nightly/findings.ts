@@ -8,7 +8,7 @@ export interface Finding {
   readonly runs: readonly LoggedRun[];
 }
 
-const FATAL_LINE_MAX = 120;
+const FATAL_LINE_LENGTH_MAX = 120;
 
 /** Groups the search runs by finding. The finding with the most runs comes first. */
 export function groupFindings(runs: readonly LoggedRun[]): readonly Finding[] {
@@ -20,13 +20,13 @@ export function groupFindings(runs: readonly LoggedRun[]): readonly Finding[] {
 }
 
 /** The possible causes of each symptom. One defect can appear as either in different runs. */
-const CAUSES: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
+const CAUSES_BY_ANOMALY: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = {
   'lost-update': ['lost-write'],
   'stale-or-lost': ['lost-write', 'lost-update', 'stale-read'],
 };
 
 function findRunWithCause(run: LoggedRun, searches: readonly LoggedRun[]): LoggedRun | undefined {
-  const causes = run.anomaly === undefined ? [] : (CAUSES[run.anomaly] ?? []);
+  const causes = run.anomaly === undefined ? [] : (CAUSES_BY_ANOMALY[run.anomaly] ?? []);
   return causes
     .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))
     .find((found) => found !== undefined);
@@ -47,5 +47,5 @@ export function nameViolation(violation: {
 /** The name omits addresses, timestamps and line numbers, which differ from crash to crash. */
 export function nameCrash(target: string, fatalLine: string = ''): string {
   const pattern = fatalLine.replaceAll(/0x[\da-f]+|\d+/gi, '#').trim();
-  return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_MAX)}`}`;
+  return `${target}: a node crashed${pattern === '' ? '' : `: ${pattern.slice(0, FATAL_LINE_LENGTH_MAX)}`}`;
 }

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import type { NightlyResult } from './result.ts';
 
 const GONG = path.join(import.meta.dirname, '../../cli/gong.mjs');
@@ -26,7 +26,7 @@ async function runSuite(
   runs: number,
 ): Promise<NightlyResult> {
   const nightly = {
-    targets: [{ target: FLAWED_TARGET, name: 'store' }],
+    targets: [{ target: FLAWED_TARGET_PATH, name: 'store' }],
     workloads: ['rw-register'],
     nemeses: ['none'],
     settings: suite.settings,

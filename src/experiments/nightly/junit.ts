@@ -1,7 +1,7 @@
 import { meaningOfExit } from '../../report/index.ts';
 import { type Suite, suiteElement, type TestCase } from '../../report/junit-elements.ts';
 import { writeXml } from '../../report/xml.ts';
-import { outcomeSuite } from '../outcome/render.ts';
+import { outcomeJunitSuite } from '../outcome/render.ts';
 import type { NightlyResult } from './result.ts';
 import { describeCrashes, describePrograms } from './text.ts';
 
@@ -18,11 +18,11 @@ export function nightlyJunit(result: NightlyResult): string {
     },
   };
   const suites = [
-    outcomeSuite(result),
-    findings(result),
-    cells(result),
-    controls(result),
-    crashes(result),
+    outcomeJunitSuite(result),
+    buildFindingsSuite(result),
+    buildCombinationsSuite(result),
+    buildSelfTestSuite(result),
+    buildCrashesSuite(result),
   ].filter(({ cases }) => cases.length > 0);
   return writeXml({
     name: 'testsuites',
@@ -30,7 +30,7 @@ export function nightlyJunit(result: NightlyResult): string {
   });
 }
 
-function findings({ findings: all }: NightlyResult): Suite {
+function buildFindingsSuite({ findings: all }: NightlyResult): Suite {
   const cases = all.map(({ name, sentence, again, runs }): TestCase => {
     const message = sentence ?? name;
     const details = [message, ...(again === null ? [] : [again.command])].concat(
@@ -42,20 +42,20 @@ function findings({ findings: all }: NightlyResult): Suite {
 }
 
 /** Each combination gets the result of its most severe reason. */
-function cells(result: NightlyResult): Suite {
+function buildCombinationsSuite(result: NightlyResult): Suite {
   const cases = result.cells.map(({ cell: name, runs }): TestCase => {
     const reasons = result.reasons.filter(({ subject }) => subject === name);
     if (runs === 0 && reasons.length === 0) {
       return { name, result: { type: 'skipped', message: 'the combination did not run' } };
     }
-    const [worst] = outcomeSuite({ exit: result.exit, reasons, excused: [] }).cases;
+    const [worst] = outcomeJunitSuite({ exit: result.exit, reasons, excused: [] }).cases;
     return { name, result: worst?.result ?? { type: 'passed' } };
   });
   return { name: 'combinations', seconds: result.seconds, cases };
 }
 
 /** Self-test runs do not decide the exit code, so their crashes are not failures. */
-function crashes(result: NightlyResult): Suite {
+function buildCrashesSuite(result: NightlyResult): Suite {
   const cases = describeCrashes(result).map((message): TestCase => ({
     name: message,
     result: { type: 'skipped', message },
@@ -63,7 +63,7 @@ function crashes(result: NightlyResult): Suite {
   return { name: 'crashes in self-test runs', seconds: 0, cases };
 }
 
-function controls({ controls: { planted, found }, blind }: NightlyResult): Suite {
+function buildSelfTestSuite({ controls: { planted, found }, blind }: NightlyResult): Suite {
   if (planted === 0) return { name: 'controls', seconds: 0, cases: [] };
   const name = `${found} of ${planted} planted bugs were found`;
   const result: TestCase['result'] =

@@ -5,7 +5,7 @@ import type { TestedProgram } from '../../results/program.ts';
 import { writeError } from '../../results/write-error.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 
-const WITHOUT_TEST: ReadonlySet<number | null> = new Set([
+const UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
   null,
   EXIT.usage,
   EXIT.bug,
@@ -64,7 +64,7 @@ export interface LoggedRun {
 }
 
 /** The start or end of a nightly run. A run without an end mark can be resumed. */
-export interface NightlyMark {
+export interface NightlyBoundaryEntry {
   readonly type: 'begin' | 'end';
   readonly night: string;
   readonly suite: string;
@@ -77,13 +77,13 @@ export interface NightlyMark {
 }
 
 /** Records a merge. From this line on, the shards' runs belong to the merged nightly run. */
-export interface MergeMark {
+export interface ShardMergeEntry {
   readonly type: 'merged';
   readonly night: string;
   readonly shards: readonly string[];
 }
 
-export type NightlyLogLine = LoggedRun | NightlyMark | MergeMark;
+export type NightlyLogLine = LoggedRun | NightlyBoundaryEntry | ShardMergeEntry;
 
 /**
  * The append-only log of all nightly runs, with one line per finished run. A line torn by a kill is
@@ -98,15 +98,15 @@ export class NightlyLog {
     this.#path = path;
     const text = existsSync(path) ? readFileSync(path, 'utf8') : '';
     this.#isTorn = text !== '' && !text.endsWith('\n');
-    this.#lines = text.split('\n').flatMap(readLine);
-    for (const line of this.#lines) if (line.type === 'merged') this.#merge(line);
+    this.#lines = text.split('\n').flatMap(parseLogLine);
+    for (const line of this.#lines) if (line.type === 'merged') this.#applyShardMerge(line);
   }
 
   get runs(): readonly LoggedRun[] {
     return this.#lines.filter((line) => line.type === 'run');
   }
 
-  get marks(): readonly NightlyMark[] {
+  get marks(): readonly NightlyBoundaryEntry[] {
     return this.#lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
   }
 
@@ -116,14 +116,14 @@ export class NightlyLog {
     for (const line of others.flatMap(readTextLines)) {
       if (known.has(line)) continue;
       known.add(line);
-      for (const read of readLine(line)) this.add(read);
+      for (const read of parseLogLine(line)) this.add(read);
     }
   }
 
   /** @throws UserError GONG-E041 if the write fails; the line still stays in memory */
   add(line: NightlyLogLine): void {
     this.#lines.push(line);
-    if (line.type === 'merged') this.#merge(line);
+    if (line.type === 'merged') this.#applyShardMerge(line);
     try {
       appendFileSync(this.#path, `${this.#isTorn ? '\n' : ''}${JSON.stringify(line)}\n`);
     } catch (cause) {
@@ -132,7 +132,7 @@ export class NightlyLog {
     this.#isTorn = false;
   }
 
-  #merge({ night, shards }: MergeMark): void {
+  #applyShardMerge({ night, shards }: ShardMergeEntry): void {
     this.#lines = this.#lines.map((line) => {
       if (line.type === 'merged' || !shards.includes(line.night)) return line;
       if (line.type === 'run') return { ...line, night };
@@ -144,7 +144,7 @@ export class NightlyLog {
 
 /** Returns the lines of a log as written, without applying merges. A missing log has no lines. */
 export function readLogLines(path: string): readonly NightlyLogLine[] {
-  return readTextLines(path).flatMap(readLine);
+  return readTextLines(path).flatMap(parseLogLine);
 }
 
 function readTextLines(path: string): readonly string[] {
@@ -152,18 +152,21 @@ function readTextLines(path: string): readonly string[] {
 }
 
 /** Checks only the fields that every line of every released version has. */
-const LOG_LINE = z.object({ type: z.enum(['run', 'begin', 'end', 'merged']), night: z.string() });
+const LOG_LINE_SCHEMA = z.object({
+  type: z.enum(['run', 'begin', 'end', 'merged']),
+  night: z.string(),
+});
 
-function readLine(line: string): readonly NightlyLogLine[] {
+function parseLogLine(line: string): readonly NightlyLogLine[] {
   try {
     const parsed: unknown = JSON.parse(line);
-    return LOG_LINE.safeParse(parsed).success ? [parsed as NightlyLogLine] : [];
+    return LOG_LINE_SCHEMA.safeParse(parsed).success ? [parsed as NightlyLogLine] : [];
   } catch {
     return [];
   }
 }
 
 /** Returns true if a run got far enough to test the store. `exit` is null if the run was killed. */
-export function hasTested(exit: number | null): boolean {
-  return !WITHOUT_TEST.has(exit);
+export function didRunTestStore(exit: number | null): boolean {
+  return !UNTESTED_EXIT_CODES.has(exit);
 }

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { copyFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type MergeMark, NightlyLog, readLogLines } from './log.ts';
+import { type ShardMergeEntry, NightlyLog, readLogLines } from './log.ts';
 import { shellQuote } from '../../report/index.ts';
 import { writeError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
@@ -13,18 +13,18 @@ import {
   LOG_FILE,
   NIGHTLY_DIRECTORY,
   RESULT_FILE,
-  type NightlySource,
+  type NightlyRunLocation,
   parseSuiteName,
 } from './find-nightly-runs.ts';
 import { joinShards, formatShard } from './join-shards.ts';
-import { infrastructureReason, addReasons } from './outcome.ts';
+import { infrastructureReason, addFailureReasons } from './outcome.ts';
 import type { NightlyFinding, ShardResult } from './result.ts';
 import { noNightlyRunError, readShard, type ShardRun } from './read-shard.ts';
 import { type SavedNightlyRun, saveNightlyReports, printNightlyResult } from './save.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 
 /** The shards of one nightly run start within this time, which is half of a daily period. */
-const SAME_ROUND_MS = 12 * 3600 * 1000;
+const SHARD_START_WINDOW_MS = 12 * 3600 * 1000;
 
 interface MergeOptions {
   readonly resultsDir: string;
@@ -61,8 +61,8 @@ export async function mergeShards(
   { resultsDir, force = false, suite }: MergeOptions,
 ): Promise<SavedNightlyRun> {
   const nights = path.join(resultsDir, NIGHTLY_DIRECTORY);
-  const sources = findSources(directories);
-  const merges = readMerges([nights, ...sources.map((source) => source.nights)]);
+  const sources = findShardLocations(directories);
+  const merges = readMergeEntries([nights, ...sources.map((source) => source.nights)]);
   const shards = readShards(directories, sources, suite).toSorted(byShardIndex);
   assertCompatibleShards(shards);
   if (suite === undefined) refuseFailedSuites(sources, merges);
@@ -79,9 +79,9 @@ export async function mergeShards(
   await makeDirectory(folder);
   const moved = [];
   for (const shard of shards) {
-    const result = await relocateShard(folder, shard);
+    const result = await relocateShardPaths(folder, shard);
     const why = outdated.get(shard);
-    moved.push(why === undefined ? result : markOutdated(result, why));
+    moved.push(why === undefined ? result : markShardOutdated(result, why));
   }
   const result = { ...joinShards(moved, night), startedAt };
   const log = new NightlyLog(path.join(nights, LOG_FILE));
@@ -92,7 +92,7 @@ export async function mergeShards(
   return { folder, result };
 }
 
-function findSources(directories: readonly string[]): readonly NightlySource[] {
+function findShardLocations(directories: readonly string[]): readonly NightlyRunLocation[] {
   const found = directories.map((directory) => ({
     directory,
     sources: findNightlyRuns(directory),
@@ -112,7 +112,7 @@ function findSources(directories: readonly string[]): readonly NightlySource[] {
   return sources;
 }
 
-function readMerges(folders: readonly string[]): readonly MergeMark[] {
+function readMergeEntries(folders: readonly string[]): readonly ShardMergeEntry[] {
   return folders
     .flatMap((nights) => readLogLines(path.join(nights, LOG_FILE)))
     .filter((line) => line.type === 'merged');
@@ -121,7 +121,7 @@ function readMerges(folders: readonly string[]): readonly MergeMark[] {
 /** A machine that started no nightly run yields no shard, which then counts as missing. */
 function readShards(
   directories: readonly string[],
-  sources: readonly NightlySource[],
+  sources: readonly NightlyRunLocation[],
   suite: string | undefined,
 ): readonly ShardRun[] {
   const shards = sources.flatMap((source) => {
@@ -139,12 +139,12 @@ function readShards(
 }
 
 /** The failures of an outdated shard still count. Its passes do not. */
-function markOutdated(result: ShardResult, why: string): ShardResult {
+function markShardOutdated(result: ShardResult, why: string): ShardResult {
   const { night, problems, cells, reasons } = result;
   const text = `the shard is outdated: its latest nightly run is ${night}, and ${why}; pass --force to accept it`;
   const none = { planted: 0, found: 0 };
   return {
-    ...addReasons(result, [infrastructureReason(text)]),
+    ...addFailureReasons(result, [infrastructureReason(text)]),
     seconds: 0,
     controls: none,
     clientControls: none,
@@ -189,7 +189,7 @@ function assertCompatibleShards(shards: readonly ShardRun[]): void {
 }
 
 /** Rewrites a shard's paths, which refer to another machine, and copies its schedule files. */
-async function relocateShard(
+async function relocateShardPaths(
   folder: string,
   { folder: from, result }: ShardRun,
 ): Promise<ShardResult> {
@@ -223,16 +223,16 @@ async function relocateShard(
   };
 }
 
-const SCHEDULE = /(?<=--schedule )(?:'[^']*'|\S+)/;
+const SCHEDULE_PATH_PATTERN = /(?<=--schedule )(?:'[^']*'|\S+)/;
 
 async function relocateSchedule(
   command: string,
   move: (name: string) => Promise<string>,
 ): Promise<string> {
-  const [written] = SCHEDULE.exec(command) ?? [];
+  const [written] = SCHEDULE_PATH_PATTERN.exec(command) ?? [];
   if (written === undefined) return command;
   const file = await move(path.basename(written.replaceAll("'", '')));
-  return command.replace(SCHEDULE, () => shellQuote(file));
+  return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(file));
 }
 
 async function copyIfPresent(from: string, to: string): Promise<void> {
@@ -245,7 +245,10 @@ async function copyIfPresent(from: string, to: string): Promise<void> {
 }
 
 /** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */
-function refuseFailedSuites(sources: readonly NightlySource[], merges: readonly MergeMark[]): void {
+function refuseFailedSuites(
+  sources: readonly NightlyRunLocation[],
+  merges: readonly ShardMergeEntry[],
+): void {
   const merged = new Set(merges.flatMap(({ night, shards }) => [night, ...shards]));
   const chosen = new Set(
     sources.flatMap(({ night }) => (night === undefined ? [] : [parseSuiteName(night)])),
@@ -276,7 +279,7 @@ function refuseFailedSuites(sources: readonly NightlySource[], merges: readonly 
 function explainOutdated(
   shard: ShardRun,
   all: readonly ShardRun[],
-  merges: readonly MergeMark[],
+  merges: readonly ShardMergeEntry[],
 ): string | undefined {
   if (shard.isNamed) return undefined;
   const order = ({ result }: ShardRun): string => `${result.startedAt} ${result.night}`;
@@ -284,7 +287,7 @@ function explainOutdated(
   const own = merges.filter(({ shards }) => shards.includes(shard.result.night));
   const companions = new Set(own.flatMap(({ shards }) => shards));
   const isUsed = own.length > 0 && later.some(({ result }) => !companions.has(result.night));
-  if (isUsed || isLeftOver(shard, all)) return 'another shard has run again since';
+  if (isUsed || isFromEarlierNight(shard, all)) return 'another shard has run again since';
   const [target] = later.flatMap((other) => listChangedTargets(shard, other));
   return target === undefined ? undefined : `a later shard tested another version of ${target}`;
 }
@@ -306,12 +309,12 @@ function listChangedTargets(a: ShardRun, b: ShardRun): readonly string[] {
  * round. Such a shard ended before another began, and that other shard either began much later or
  * has recently run more often.
  */
-function isLeftOver(shard: ShardRun, all: readonly ShardRun[]): boolean {
+function isFromEarlierNight(shard: ShardRun, all: readonly ShardRun[]): boolean {
   return all.some((other) => {
     const { startedAt } = other.result;
     if (startedAt <= shard.endedAt) return false;
     const isRecent = (at: string): boolean =>
-      Date.parse(startedAt) - Date.parse(at) < SAME_ROUND_MS;
+      Date.parse(startedAt) - Date.parse(at) < SHARD_START_WINDOW_MS;
     const countRecent = ({ earlierStarts }: ShardRun): number =>
       earlierStarts.filter(isRecent).length;
     return !isRecent(shard.result.startedAt) || countRecent(other) > countRecent(shard);

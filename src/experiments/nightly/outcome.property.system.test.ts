@@ -11,7 +11,7 @@ import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { Shard } from './result.ts';
-import type { Job, RunJob } from './run-job.ts';
+import type { Job, JobRunner } from './run-job.ts';
 import { type SavedNightlyRun, printNightlyResult } from './save.ts';
 
 /** The documented order of exit codes, written out so that the oracle shares no code with Gong. */
@@ -117,7 +117,7 @@ async function runMachine(
         return controller.signal.aborted ? (143 as const) : undefined;
       },
     };
-    const runJob: RunJob = async (job) => {
+    const runJob: JobRunner = async (job) => {
       const next = pending.shift() ?? { search: 0, control: 1, isExcused: false, event: 'none' };
       if (next.event === 'kill') throw new Killed();
       if (next.event !== 'none') controller.abort();

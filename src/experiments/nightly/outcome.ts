@@ -17,10 +17,10 @@ export function decideNightlyOutcome(
   runs: readonly LoggedRun[],
   problems: readonly FailureReason[],
 ): SetOutcome {
-  return decideOutcome(runs.map(countRun), [...listAbandoned(runs), ...problems]);
+  return decideOutcome(runs.map(toCountedRun), [...abandonedTargetReasons(runs), ...problems]);
 }
 
-export function addReasons<Outcome extends SetOutcome>(
+export function addFailureReasons<Outcome extends SetOutcome>(
   outcome: Outcome,
   more: readonly FailureReason[],
 ): Outcome {
@@ -33,7 +33,7 @@ export function infrastructureReason(text: string): FailureReason {
   return { exit: EXIT.infrastructure, subject: null, text };
 }
 
-export function listAbandoned(runs: readonly LoggedRun[]): readonly FailureReason[] {
+export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly FailureReason[] {
   const byTarget = new Map(
     runs.flatMap((run) => (run.abandoned === undefined ? [] : [[run.abandoned, run] as const])),
   );
@@ -44,7 +44,7 @@ export function listAbandoned(runs: readonly LoggedRun[]): readonly FailureReaso
   }));
 }
 
-function countRun(run: LoggedRun): CountedRun {
+function toCountedRun(run: LoggedRun): CountedRun {
   const { cell, seed, seeds, purpose, exit, finding, anomaly, sentence, directory, excused } = run;
   const explained =
     anomaly === undefined || sentence === undefined ? sentence : `${anomaly}: ${sentence}`;

@@ -4,14 +4,14 @@ import type { NightlyLog, LoggedRun } from './log.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { html, type Html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
-import { STYLE } from '../../report/html/style.ts';
+import { STYLE_SHEET } from '../../report/html/style.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { evaluateSelfTests } from './self-test-results.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
 import { describeCrashes, describeSelfTests, describePrograms } from './text.ts';
 
 const TREND_ROWS_MAX = 60;
-const RUNS_SHOWN = 20;
+const SHOWN_RUNS_MAX = 20;
 
 /** Renders the findings and the trend of a nightly run. Links are relative to `folder`. */
 export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: string): string {
@@ -46,7 +46,7 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
       )}
     </table>
   `;
-  return renderHtmlPage({ title: `${title}: ${meaningOfExit(exit)}`, style: STYLE, body });
+  return renderHtmlPage({ title: `${title}: ${meaningOfExit(exit)}`, style: STYLE_SHEET, body });
 }
 
 function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): Html {
@@ -61,11 +61,11 @@ function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: 
           </p>`
     }
     <ul>
-      ${runs.slice(0, RUNS_SHOWN).map((run) => html`<li>${runLink(run, folder)}</li>`)}
+      ${runs.slice(0, SHOWN_RUNS_MAX).map((run) => html`<li>${renderRunLink(run, folder)}</li>`)}
     </ul>`;
 }
 
-function runLink({ cell, seed, seeds, directory }: LoggedRun, folder: string): Html {
+function renderRunLink({ cell, seed, seeds, directory }: LoggedRun, folder: string): Html {
   const label = `${cell}, seed ${seed}`;
   if (directory === undefined) return html`${label}`;
   const address = path

@@ -3,16 +3,16 @@ import path from 'node:path';
 import { z } from 'zod';
 import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { hasTested, type LoggedRun, type NightlyMark, readLogLines } from './log.ts';
+import { didRunTestStore, type LoggedRun, type NightlyBoundaryEntry, readLogLines } from './log.ts';
 import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { FailureReason } from '../outcome/outcome.ts';
-import { LOG_FILE, type NightlySource, RESULT_FILE } from './find-nightly-runs.ts';
+import { LOG_FILE, type NightlyRunLocation, RESULT_FILE } from './find-nightly-runs.ts';
 import {
   decideNightlyOutcome,
   infrastructureReason,
-  listAbandoned,
-  addReasons,
+  abandonedTargetReasons,
+  addFailureReasons,
 } from './outcome.ts';
 import { type ShardResult, summarizeNightlyRun, applyWorstRun } from './result.ts';
 
@@ -36,7 +36,7 @@ type StoredResult = Omit<ShardResult, 'reasons' | 'excused'> &
 const list = z.array(z.unknown());
 
 /** Checks only the fields that every released version wrote. */
-const STORED_RESULT = z.object({
+const STORED_RESULT_SCHEMA = z.object({
   schema: z.literal(1),
   night: z.string().refine(isNightName),
   shard: z.object({ index: z.int(), count: z.int() }),
@@ -56,9 +56,9 @@ const STORED_RESULT = z.object({
  *
  * @throws UserError (`usage`, GONG-E411) if neither is readable
  */
-export function readShard(source: NightlySource & { readonly night: string }): ShardRun {
+export function readShard(source: NightlyRunLocation & { readonly night: string }): ShardRun {
   const folder = path.join(source.nights, source.night);
-  const stored = readStored(path.join(folder, RESULT_FILE));
+  const stored = readStoredResult(path.join(folder, RESULT_FILE));
   const night = typeof stored === 'string' ? source.night : stored.night;
   const lines = readLogLines(path.join(source.nights, LOG_FILE));
   const marks = lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
@@ -66,7 +66,7 @@ export function readShard(source: NightlySource & { readonly night: string }): S
   const own = marks.filter((mark) => mark.night === night);
   const begin = own.find(({ type }) => type === 'begin');
   let result: ShardResult;
-  if (typeof stored !== 'string' && (begin === undefined || isCurrent(stored, runs, own))) {
+  if (typeof stored !== 'string' && (begin === undefined || isReportUpToDate(stored, runs, own))) {
     result = restoreOutcome(stored, runs);
   } else if (begin !== undefined && isNightName(night)) {
     result = rebuildFromLog(begin, runs);
@@ -108,10 +108,10 @@ export function noNightlyRunError(directory: string, why: string): UserError {
 }
 
 /** @returns the result, or the reason why it cannot be used */
-function readStored(file: string): StoredResult | string {
+function readStoredResult(file: string): StoredResult | string {
   try {
     const result: unknown = JSON.parse(readFileSync(file, 'utf8'));
-    const { success } = STORED_RESULT.safeParse(result);
+    const { success } = STORED_RESULT_SCHEMA.safeParse(result);
     return success ? (result as StoredResult) : `${file} has an unsupported format`;
   } catch (error) {
     return `${file}: ${errorMessage(error)}`;
@@ -123,17 +123,17 @@ function isNightName(night: string): boolean {
 }
 
 /** A run that was interrupted, resumed and killed has a report without its later results. */
-function isCurrent(
+function isReportUpToDate(
   { cells, supersededRuns = 0 }: StoredResult,
   runs: readonly LoggedRun[],
-  marks: readonly NightlyMark[],
+  marks: readonly NightlyBoundaryEntry[],
 ): boolean {
   const reported = cells.reduce((sum, cell) => sum + cell.runs, supersededRuns);
   const logged = runs.filter(({ purpose }) => purpose === 'search').length;
   return reported >= logged || marks.some(({ type }) => type === 'end');
 }
 
-function rebuildFromLog(mark: NightlyMark, runs: readonly LoggedRun[]): ShardResult {
+function rebuildFromLog(mark: NightlyBoundaryEntry, runs: readonly LoggedRun[]): ShardResult {
   const [index = 1, count = 1] = mark.shard.split('/').map(Number);
   const text = `the shard is incomplete: ${mark.night} has no final report; it was killed, or is still running`;
   const result = summarizeNightlyRun(
@@ -148,7 +148,7 @@ function rebuildFromLog(mark: NightlyMark, runs: readonly LoggedRun[]): ShardRes
       repeats: new Map(),
     },
   );
-  const abandoned = listAbandoned(runs).map((reason) => reason.text);
+  const abandoned = abandonedTargetReasons(runs).map((reason) => reason.text);
   const problems = [`shard ${mark.shard} is incomplete`, ...abandoned];
   return { ...result, problems, combinations: [] };
 }
@@ -159,9 +159,11 @@ function restoreOutcome(stored: StoredResult, runs: readonly LoggedRun[]): Shard
   const decided =
     reasons === undefined
       ? decideNightlyOutcome(
-          runs.length > 0 ? markAbandoned(runs) : stored.findings.flatMap((each) => each.runs),
+          runs.length > 0
+            ? markAbandonedTargets(runs)
+            : stored.findings.flatMap((each) => each.runs),
           [
-            ...(runs.length > 0 ? [] : cells.flatMap(combinationReasons)),
+            ...(runs.length > 0 ? [] : cells.flatMap(combinationFailureReasons)),
             ...(blind === null ? [] : [{ exit: EXIT.provedNothing, subject: null, text: blind }]),
           ],
         )
@@ -169,12 +171,12 @@ function restoreOutcome(stored: StoredResult, runs: readonly LoggedRun[]): Shard
   const exit = exitOfProcess(stored.exit);
   const isExplained = decided.reasons.some((reason) => reason.exit === exit);
   const recorded = { exit, subject: null, text: 'the nightly run ended with this exit code' };
-  const outcome = addReasons(decided, isExplained ? [] : [recorded]);
+  const outcome = addFailureReasons(decided, isExplained ? [] : [recorded]);
   return { ...stored, ...outcome, cells: cells.map((cell) => applyWorstRun(cell, outcome)) };
 }
 
 /** Findings are skipped here, because their own runs provide the reasons. */
-function combinationReasons({
+function combinationFailureReasons({
   cell,
   runs,
   exit,
@@ -185,11 +187,11 @@ function combinationReasons({
 }
 
 /** Earlier versions abandoned a target after two attempts at one job, and did not log that. */
-function markAbandoned(runs: readonly LoggedRun[]): readonly LoggedRun[] {
+function markAbandonedTargets(runs: readonly LoggedRun[]): readonly LoggedRun[] {
   return runs.map((run, i) => {
     const before = runs[i - 1];
     const isRetry = before?.cell === run.cell && before.purpose === run.purpose;
-    if (!isRetry || hasTested(before.exit) || hasTested(run.exit)) return run;
+    if (!isRetry || didRunTestStore(before.exit) || didRunTestStore(run.exit)) return run;
     return { ...run, abandoned: `the target of ${run.cell}` };
   });
 }

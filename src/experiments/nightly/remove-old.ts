@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { NightlyLog } from './log.ts';
-import { SIM_SUITE } from '../../results/run-dir.ts';
+import { SIM_SUITE_NAME } from '../../results/run-dir.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
@@ -37,7 +37,10 @@ export async function removeOldResults(
   const locations = [
     { folder: suite, found: old.map(({ directory = '' }) => path.basename(directory)) },
     // The simulator stores its failures in a separate directory.
-    { folder: SIM_SUITE, found: simulated.map(({ directory = '' }) => path.basename(directory)) },
+    {
+      folder: SIM_SUITE_NAME,
+      found: simulated.map(({ directory = '' }) => path.basename(directory)),
+    },
     { folder: 'nights', found: [...names, ...nights.flatMap((mark) => mark.shardNight ?? [])] },
   ];
   for (const { folder, found } of locations) {

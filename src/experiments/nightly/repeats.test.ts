@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { bestAttempt, nextAttempt, type AttemptCounts } from './repeats.ts';
+import { chooseBestReproduction, chooseNextReproduction, type AttemptCounts } from './repeats.ts';
 
 const WORKS = { runs: 3, failed: 3 };
 const USELESS = { runs: 8, failed: 0 };
@@ -7,7 +7,7 @@ const NONE = 'without faults';
 const ALL = 'with all of its faults';
 
 function next(tried: Readonly<Record<string, AttemptCounts>>, count = 3, active = [2]) {
-  return nextAttempt({ count, active }, new Map(Object.entries(tried)));
+  return chooseNextReproduction({ count, active }, new Map(Object.entries(tried)));
 }
 
 test('the attempt without faults is repeated until it has failed three times', () => {
@@ -44,7 +44,7 @@ test('a run without faults has only one reproduction attempt', () => {
 
 test('the reported attempt is the smallest that works, or else the one that failed most often', () => {
   const best = (tried: Readonly<Record<string, AttemptCounts>>) =>
-    bestAttempt({ count: 3, active: [2] }, new Map(Object.entries(tried))).attempt.name;
+    chooseBestReproduction({ count: 3, active: [2] }, new Map(Object.entries(tried))).attempt.name;
   expect(best({ [NONE]: { runs: 4, failed: 1 }, [ALL]: { runs: 2, failed: 1 } })).toBe(ALL);
   expect(best({ [NONE]: { runs: 3, failed: 0 } })).toBe(ALL);
   const two = 'with faults 2, 3 of its 3';

@@ -1,5 +1,5 @@
 /** An attempt to reproduce a violation with some of its run's faults, numbered from 1. */
-export interface Attempt {
+export interface ReproductionAttempt {
   /** The key of the attempt in the log, such as `with faults 1, 4 of its 5`. */
   readonly name: string;
   readonly faults: readonly number[];
@@ -17,15 +17,19 @@ export interface AttemptCounts {
   readonly failed: number;
 }
 
-const RUNS_MAX = 10;
-/** An attempt must reproduce the failure this often, within `RUNS_MAX` runs, to be useful. */
-const FAILURES_WANTED = 3;
+const RUNS_PER_ATTEMPT_MAX = 10;
+/** An attempt must reproduce the failure this often, within `RUNS_PER_ATTEMPT_MAX` runs, to be useful. */
+const REQUIRED_REPRODUCTIONS = 3;
 
 export type NextAttempt =
   /** `known` is an attempt with more faults that already works. */
-  | { readonly type: 'try'; readonly attempt: Attempt; readonly known: Attempt | undefined }
+  | {
+      readonly type: 'try';
+      readonly attempt: ReproductionAttempt;
+      readonly known: ReproductionAttempt | undefined;
+    }
   /** No attempt with fewer faults works. */
-  | { readonly type: 'known'; readonly attempt: Attempt }
+  | { readonly type: 'known'; readonly attempt: ReproductionAttempt }
   | { readonly type: 'unknown' };
 
 /**
@@ -34,12 +38,12 @@ export type NextAttempt =
  *
  * @param tried - the results so far, by attempt name
  */
-export function nextAttempt(
+export function chooseNextReproduction(
   faults: RunFaults,
   tried: ReadonlyMap<string, AttemptCounts>,
 ): NextAttempt {
-  let known: Attempt | undefined;
-  for (const attempt of firstAttempts(faults)) {
+  let known: ReproductionAttempt | undefined;
+  for (const attempt of initialReproductions(faults)) {
     const state = classifyAttempt(attempt, tried);
     if (state === 'open') return { type: 'try', attempt, known: undefined };
     if (state === 'works') {
@@ -64,28 +68,29 @@ export function nextAttempt(
  * Returns the attempt to report: the working attempt with the fewest faults, otherwise the one with
  * the highest failure rate, otherwise the one with all faults.
  */
-export function bestAttempt(
+export function chooseBestReproduction(
   faults: RunFaults,
   tried: ReadonlyMap<string, AttemptCounts>,
-): { readonly attempt: Attempt; readonly tried: AttemptCounts } {
-  const triedOf = ({ name }: Attempt): AttemptCounts => tried.get(name) ?? { runs: 0, failed: 0 };
-  const next = nextAttempt(faults, tried);
+): { readonly attempt: ReproductionAttempt; readonly tried: AttemptCounts } {
+  const triedOf = ({ name }: ReproductionAttempt): AttemptCounts =>
+    tried.get(name) ?? { runs: 0, failed: 0 };
+  const next = chooseNextReproduction(faults, tried);
   const known =
     next.type === 'unknown' ? undefined : next.type === 'try' ? next.known : next.attempt;
   if (known !== undefined) return { attempt: known, tried: triedOf(known) };
-  const shareOf = (attempt: Attempt): number => {
+  const shareOf = (attempt: ReproductionAttempt): number => {
     const { runs, failed } = triedOf(attempt);
     return failed / Math.max(1, runs);
   };
   const whole = createAttempt(allFaultNumbers(faults), faults);
-  const best = firstAttempts(faults).reduce(
+  const best = initialReproductions(faults).reduce(
     (one, other) => (shareOf(other) > shareOf(one) ? other : one),
     whole,
   );
   return { attempt: best, tried: triedOf(best) };
 }
 
-function firstAttempts(faults: RunFaults): readonly Attempt[] {
+function initialReproductions(faults: RunFaults): readonly ReproductionAttempt[] {
   const all = [[], faults.active, allFaultNumbers(faults)].map((some) =>
     createAttempt(some, faults),
   );
@@ -96,7 +101,7 @@ function allFaultNumbers({ count }: RunFaults): readonly number[] {
   return Array.from({ length: count }, (_, i) => i + 1);
 }
 
-function createAttempt(some: readonly number[], { count }: RunFaults): Attempt {
+function createAttempt(some: readonly number[], { count }: RunFaults): ReproductionAttempt {
   const name =
     some.length === 0
       ? 'without faults'
@@ -108,10 +113,10 @@ function createAttempt(some: readonly number[], { count }: RunFaults): Attempt {
 
 /** An attempt is useless as soon as it can no longer reach the required number of failures. */
 function classifyAttempt(
-  { name }: Attempt,
+  { name }: ReproductionAttempt,
   tried: ReadonlyMap<string, AttemptCounts>,
 ): 'open' | 'works' | 'useless' {
   const { runs, failed } = tried.get(name) ?? { runs: 0, failed: 0 };
-  if (failed >= FAILURES_WANTED) return 'works';
-  return failed + (RUNS_MAX - runs) >= FAILURES_WANTED ? 'open' : 'useless';
+  if (failed >= REQUIRED_REPRODUCTIONS) return 'works';
+  return failed + (RUNS_PER_ATTEMPT_MAX - runs) >= REQUIRED_REPRODUCTIONS ? 'open' : 'useless';
 }

@@ -1,9 +1,9 @@
 import type { Shard } from '../sweep/matrix.ts';
 import { groupFindings } from './findings.ts';
-import type { NightlyLog, NightlyMark, LoggedRun, TargetProgram } from './log.ts';
+import type { NightlyLog, NightlyBoundaryEntry, LoggedRun, TargetProgram } from './log.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import type { FailureReason, SetOutcome } from '../outcome/outcome.ts';
-import { decideNightlyOutcome, listAbandoned } from './outcome.ts';
+import { decideNightlyOutcome, abandonedTargetReasons } from './outcome.ts';
 import { evaluateSelfTests, type SelfTestResults } from './self-test-results.ts';
 
 /** The output of `gong nightly --json` and the contents of `night.json`. */
@@ -68,7 +68,7 @@ export interface CombinationResult {
 }
 
 export interface NightlyContext {
-  readonly mark: Pick<NightlyMark, 'night' | 'suite' | 'at'>;
+  readonly mark: Pick<NightlyBoundaryEntry, 'night' | 'suite' | 'at'>;
   readonly shard: Shard;
   /** The names of the combinations of this shard, and of the whole suite. */
   readonly cells: readonly string[];
@@ -126,7 +126,7 @@ export function summarizeNightlyRun(
       return applyWorstRun({ cell, runs: own.length, exit: null, why: null, lastAt }, outcome);
     }),
     problems: [
-      ...[...problems, ...listAbandoned(runs)].flatMap(({ exit, text }) =>
+      ...[...problems, ...abandonedTargetReasons(runs)].flatMap(({ exit, text }) =>
         exit === EXIT.interrupted || exit === EXIT.terminated ? [] : [text],
       ),
       ...leftOut,

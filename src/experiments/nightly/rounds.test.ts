@@ -1,8 +1,8 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { readVersions, startOrResumeNightly } from './run-nightly.ts';
+import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { computeVersionHashes, startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { Job } from './run-job.ts';
@@ -122,14 +122,14 @@ test('the version of a combination changes with its options and the files that t
       id: 'a',
       target: 'store',
       options: {
-        target: FLAWED_TARGET,
+        target: FLAWED_TARGET_PATH,
         nodes: '1',
         workload: 'rw-register',
         expect: expectations,
         ...more,
       },
     };
-    return (await readVersions([cell], 'r')).versionOf(cell);
+    return (await computeVersionHashes([cell], 'r')).versionOf(cell);
   };
   const version = await versionWith('[]');
   expect(await versionWith('[]', { duration: '7s' })).toBe(version);

@@ -9,27 +9,28 @@ import { sanitizeLine } from '../../lib/log-tail.ts';
 import { nodeLogPath } from '../../results/paths.ts';
 import { EXIT, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
-import { type ChildRun, describeFirstError } from './child-run.ts';
+import { type ChildRunResult, describeFirstError } from './child-run.ts';
 
 /** Node.js prints the source line, a caret, the thrown value, and then this line. */
-const NODE_TRAILER = /^Node\.js v\d/;
-const CARET = /^\s*\^+\s*$/;
+const NODE_VERSION_LINE = /^Node\.js v\d/;
+const CARET_LINE_PATTERN = /^\s*\^+\s*$/;
 /** Go prints this line, and then the stack of every goroutine. */
 const GO_PANIC: RegExp = /^(panic|fatal error): /;
-const GO_FRAME: RegExp = /\.go:\d+|^goroutine \d+/;
+const GO_STACK_FRAME_PATTERN: RegExp = /\.go:\d+|^goroutine \d+/;
 /** Rust prints the message on the following line. */
 const RUST_PANIC = /panicked at .*:$/;
-const FATAL = /\b(fatal|panic|panicked)\b|\bassert(ion)?\b.*\bfail|^Exception in thread|what\(\):/i;
+const FATAL_LINE_PATTERN =
+  /\b(fatal|panic|panicked)\b|\bassert(ion)?\b.*\bfail|^Exception in thread|what\(\):/i;
 /** Lines that runtimes and shells print after the cause. */
-const TRAILER =
+const CRASH_TRAILER_PATTERN =
   /^(Aborted|exit status \d+|note: run with|stack backtrace:|\s*\.\.\. \d+ more|\s*[\]}]\s*$)/;
 
 /** The part of a log line that comes from the run itself. */
 export type RunFacts = Partial<LoggedRun> & Pick<LoggedRun, 'exit'>;
 
 /** Reads the result of a search run from its directory. Only `--expect` excuses a violation. */
-export async function readSearchFacts(cell: Combination, run: ChildRun): Promise<RunFacts> {
-  const record = await readRecord(run.result?.directory);
+export async function readSearchFacts(cell: Combination, run: ChildRunResult): Promise<RunFacts> {
+  const record = await readOptionalRunRecord(run.result?.directory);
   const summary = record && (await summarizeRun(record, { honorsPromise: false }));
   const isWorse =
     summary !== undefined &&
@@ -64,7 +65,9 @@ export async function readSearchFacts(cell: Combination, run: ChildRun): Promise
 }
 
 /** @returns undefined if the run left no directory, or the directory was removed */
-export async function readRecord(directory: string | undefined): Promise<RunRecord | undefined> {
+export async function readOptionalRunRecord(
+  directory: string | undefined,
+): Promise<RunRecord | undefined> {
   if (directory === undefined) return undefined;
   try {
     return await readRunRecord(directory);
@@ -75,8 +78,11 @@ export async function readRecord(directory: string | undefined): Promise<RunReco
 }
 
 /** @returns the name of the crash; undefined if no node crashed */
-export async function readCrash(cell: Combination, directory: string): Promise<string | undefined> {
-  const record = await readRecord(directory);
+export async function readCrashName(
+  cell: Combination,
+  directory: string,
+): Promise<string | undefined> {
+  const record = await readOptionalRunRecord(directory);
   if (record?.exits.some(hasCrashed) !== true) return undefined;
   return nameCrash(cell.target, await readFatalLine(record));
 }
@@ -90,7 +96,7 @@ async function readFatalLine({ exits, paths }: RunRecord): Promise<string | unde
   if (crash === undefined) return undefined;
   const { node, fatalLine, lastLines = [] } = crash;
   if (fatalLine !== undefined) return fatalLine;
-  const isGoDump = lastLines.some((line) => GO_FRAME.test(line));
+  const isGoDump = lastLines.some((line) => GO_STACK_FRAME_PATTERN.test(line));
   const panic = isGoDump ? await findGoPanic(nodeLogPath(paths, node)) : undefined;
   return panic ?? findFatalLine(lastLines);
 }
@@ -113,13 +119,16 @@ async function findGoPanic(logFile: string): Promise<string | undefined> {
 
 /** Picks the cause of a crash from the last lines of a node's log, without stack frames. */
 export function findFatalLine(lines: readonly string[]): string | undefined {
-  if (NODE_TRAILER.test(lines.at(-1) ?? '')) {
-    const caret = lines.findLastIndex((line) => CARET.test(line));
+  if (NODE_VERSION_LINE.test(lines.at(-1) ?? '')) {
+    const caret = lines.findLastIndex((line) => CARET_LINE_PATTERN.test(line));
     const thrown = lines.slice(caret + 1, -1);
     return (thrown.find((line) => /^\S*(Error|Exception)\b/.test(line)) ?? thrown[0])?.trim();
   }
-  const fatal = lines.findLastIndex((line) => FATAL.test(line) && !GO_FRAME.test(line));
+  const fatal = lines.findLastIndex(
+    (line) => FATAL_LINE_PATTERN.test(line) && !GO_STACK_FRAME_PATTERN.test(line),
+  );
   const line = lines[fatal];
-  if (line === undefined) return lines.findLast((each) => !TRAILER.test(each))?.trim();
+  if (line === undefined)
+    return lines.findLast((each) => !CRASH_TRAILER_PATTERN.test(each))?.trim();
   return (RUST_PANIC.test(line) ? (lines[fatal + 1] ?? line) : line).trim();
 }

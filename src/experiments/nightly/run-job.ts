@@ -2,15 +2,15 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Combination } from './combinations.ts';
-import { hasTested, type LoggedRun } from './log.ts';
+import { didRunTestStore, type LoggedRun } from './log.ts';
 import { writeError } from '../../results/write-error.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
-import { type ChildRun, describeFirstError, runChild } from './child-run.ts';
-import { readCrash, readSearchFacts, type RunFacts, explanationField } from './run-facts.ts';
+import { type ChildRunResult, describeFirstError, runInChildProcess } from './child-run.ts';
+import { readCrashName, readSearchFacts, type RunFacts, explanationField } from './run-facts.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
-export const CANNOT_WRITE = 'GONG-E041';
+export const WRITE_FAILED_ERROR_CODE = 'GONG-E041';
 
 export interface Job {
   readonly cell: Combination;
@@ -29,19 +29,19 @@ export interface JobResult {
 }
 
 /** Executes a job. The signal interrupts the run, which still reports its result. */
-export type RunJob = (job: Job, signal: AbortSignal) => Promise<JobResult>;
+export type JobRunner = (job: Job, signal: AbortSignal) => Promise<JobResult>;
 
 /** Runs each job in a child process. Only searches and store crashes keep their directories. */
-export function childRunner(where: {
+export function createChildJobRunner(where: {
   readonly resultsDir: string;
   readonly suite: string;
-}): RunJob {
+}): JobRunner {
   return async (job, signal) => {
-    if (job.purpose === 'search') return runIn(job, where, signal);
+    if (job.purpose === 'search') return runJobInDirectory(job, where, signal);
     const resultsDir = await mkdtemp(path.join(tmpdir(), 'gong-night-'));
     try {
-      const result = await runIn(job, { ...where, resultsDir }, signal);
-      return await keepDirectory(result, path.join(where.resultsDir, where.suite));
+      const result = await runJobInDirectory(job, { ...where, resultsDir }, signal);
+      return await preserveRunDirectory(result, path.join(where.resultsDir, where.suite));
     } finally {
       await rm(resultsDir, { recursive: true, force: true });
     }
@@ -49,7 +49,7 @@ export function childRunner(where: {
 }
 
 /** Copies a result's run directory from its temporary location into `folder`. */
-async function keepDirectory(result: JobResult, folder: string): Promise<JobResult> {
+async function preserveRunDirectory(result: JobResult, folder: string): Promise<JobResult> {
   const { directory: from, ...facts } = result.facts;
   if (from === undefined) return result;
   const directory = path.join(folder, `${path.basename(from)}-self-test`);
@@ -61,7 +61,7 @@ async function keepDirectory(result: JobResult, folder: string): Promise<JobResu
   }
 }
 
-async function runIn(
+async function runJobInDirectory(
   job: Job,
   { resultsDir, suite }: { readonly resultsDir: string; readonly suite: string },
   signal: AbortSignal,
@@ -69,31 +69,35 @@ async function runIn(
   const { cell, seed, purpose, args } = job;
   const childArgs = [...args, '--results-dir', resultsDir];
   if (cell.simulated !== undefined) {
-    const run = await runChild<SearchJson>(['sim', ...childArgs], signal);
-    return toResult(run, { ...exitFacts(run), ...simulationLogFields(job, run) });
+    const run = await runInChildProcess<SearchJson>(['sim', ...childArgs], signal);
+    return toJobResult(run, { ...runFactsFromExit(run), ...simulationLogFields(job, run) });
   }
   if (!args.includes('--seed')) childArgs.push('--seed', seed);
   if (purpose === 'search') {
-    const run = await runChild(['run', ...childArgs, '--suite', suite], signal);
-    return toResult(run, await readSearchFacts(cell, run));
+    const run = await runInChildProcess(['run', ...childArgs, '--suite', suite], signal);
+    return toJobResult(run, await readSearchFacts(cell, run));
   }
   // With known failures, the first violation need not be the one that the run looks for.
   if (!args.includes('--expect')) childArgs.push('--stop-on-violation');
-  const run = await runChild(['run', ...childArgs, '--no-html'], signal);
+  const run = await runInChildProcess(['run', ...childArgs, '--no-html'], signal);
   const isMasked = purpose === 'control' && run.result?.expectations?.excuses === true;
-  const facts = { ...exitFacts(run), ...(isMasked && { isMasked }) };
+  const facts = { ...runFactsFromExit(run), ...(isMasked && { isMasked }) };
   const directory = run.result?.directory;
-  if (directory === undefined || job.marks?.plantedIn !== 'client') return toResult(run, facts);
+  if (directory === undefined || job.marks?.plantedIn !== 'client') return toJobResult(run, facts);
   // The exit code does not show a crash if the run also found the planted bug.
-  const crash = await readCrash(cell, directory);
-  return toResult(run, crash === undefined ? facts : { ...facts, crash, directory });
+  const crash = await readCrashName(cell, directory);
+  return toJobResult(run, crash === undefined ? facts : { ...facts, crash, directory });
 }
 
-function exitFacts(run: ChildRun<unknown>): RunFacts {
+function runFactsFromExit(run: ChildRunResult<unknown>): RunFacts {
   const { exit } = run;
-  return { exit, ...(!hasTested(exit) && explanationField(describeFirstError(run))) };
+  return { exit, ...(!didRunTestStore(exit) && explanationField(describeFirstError(run))) };
 }
 
-function toResult({ seconds, errors }: ChildRun<unknown>, facts: RunFacts): JobResult {
-  return { facts, seconds, writeError: errors.find(({ code }) => code === CANNOT_WRITE)?.what };
+function toJobResult({ seconds, errors }: ChildRunResult<unknown>, facts: RunFacts): JobResult {
+  return {
+    facts,
+    seconds,
+    writeError: errors.find(({ code }) => code === WRITE_FAILED_ERROR_CODE)?.what,
+  };
 }

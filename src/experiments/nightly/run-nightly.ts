@@ -2,22 +2,22 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { errorMessage, plural } from '../../lib/text.ts';
 import { type Combination, optionsToArgs, selectShard } from './combinations.ts';
-import { NightlyLog, type NightlyMark } from './log.ts';
+import { NightlyLog, type NightlyBoundaryEntry } from './log.ts';
 import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
 import { interruptionReasons, type FailureReason } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { onSignals, type Signals } from '../../lib/processes/signals.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
-import { infrastructureReason, addReasons } from './outcome.ts';
+import { infrastructureReason, addFailureReasons } from './outcome.ts';
 import { type NightlyResult, type Shard, summarizeNightlyRun } from './result.ts';
 import { removeOldResults } from './remove-old.ts';
-import { childRunner, type RunJob } from './run-job.ts';
+import { createChildJobRunner, type JobRunner } from './run-job.ts';
 import { printProgress, type SavedNightlyRun, saveNightlyReports } from './save.ts';
 import { type ResolvedSuite, toRunFlags } from './suite.ts';
 import { ARGV_FROM_ENV } from '../run/manifest.ts';
 import { gongRevision } from '../run/revision.ts';
-import { takeWebhook } from './digest.ts';
+import { takeWebhookFromEnv } from './digest.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { readRunConfig } from '../run/options.ts';
@@ -39,7 +39,7 @@ export interface SuiteRunOptions {
 export interface NightlyOptions extends SuiteRunOptions {
   readonly versionOf: (cell: Combination) => string;
   readonly buildOf?: SchedulerOptions['buildOf'];
-  readonly runJob: RunJob;
+  readonly runJob: JobRunner;
   readonly signals: Pick<Signals, 'signal' | 'exit'>;
   readonly report: (text: string) => void;
 }
@@ -49,10 +49,10 @@ export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNi
   const { suite, resultsDir } = options;
   const revision = (await gongRevision()) ?? 'unknown';
   process.env[ARGV_FROM_ENV] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
-  const versions = await readVersions(suite.combinations, revision);
+  const versions = await computeVersionHashes(suite.combinations, revision);
   using signals = onSignals('healing faults and saving the current run, then stopping the suite');
-  const sendDigest = takeWebhook(printProgress);
-  const runJob = childRunner({ resultsDir, suite: suite.name });
+  const sendDigest = takeWebhookFromEnv(printProgress);
+  const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
   const saved = await startOrResumeNightly({
     ...options,
     ...versions,
@@ -77,7 +77,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   await using _lock = await lockFolder(lock, `the suite ${suite.name}`);
   const log = new NightlyLog(path.join(nights, 'log.jsonl'));
   const which = { suite: suite.name, shard: `${shard.index}/${shard.count}` };
-  const resumed = findUnfinished(log, which);
+  const resumed = findUnfinishedRun(log, which);
   const mark = resumed ?? addBeginMark(log, which);
   const folder = path.join(nights, mark.night);
   await makeDirectory(folder);
@@ -123,16 +123,16 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   });
   // An interrupted nightly run gets no end mark, so that it can be resumed.
   const end = signalExit === undefined ? mark : undefined;
-  return { folder, result: await finish(result, { ...options, folder, log, end }) };
+  return { folder, result: await pruneAndSaveReports(result, { ...options, folder, log, end }) };
 }
 
 /** Deletes old results and saves the reports. An error becomes a reason in the result. */
-async function finish(
+async function pruneAndSaveReports(
   result: NightlyResult,
   options: NightlyOptions & {
     readonly folder: string;
     readonly log: NightlyLog;
-    readonly end: NightlyMark | undefined;
+    readonly end: NightlyBoundaryEntry | undefined;
   },
 ): Promise<NightlyResult> {
   const { folder, log, end, resultsDir, retentionMs, report } = options;
@@ -154,16 +154,16 @@ async function finish(
     const cause = errorMessage(error);
     const text = `the results could not be saved: ${cause}`;
     const reason: FailureReason = { exit: exitCodeOf(error), subject: null, text };
-    const failed = addReasons(result, [reason]);
+    const failed = addFailureReasons(result, [reason]);
     // Files that were already written must not report a pass. On a full disk, the output is all that remains.
     await saveNightlyReports(folder, failed, log).catch(() => undefined);
     return failed;
   }
 }
 
-type NightlyKey = Pick<NightlyMark, 'suite' | 'shard'>;
+type NightlyKey = Pick<NightlyBoundaryEntry, 'suite' | 'shard'>;
 
-function addBeginMark(log: NightlyLog, { suite, shard }: NightlyKey): NightlyMark {
+function addBeginMark(log: NightlyLog, { suite, shard }: NightlyKey): NightlyBoundaryEntry {
   const suffix = shard === '1/1' ? suite : `${suite}-${shard.replace('/', '-of-')}`;
   const nameAt = (ms: number): string =>
     `${new Date(ms).toISOString().replaceAll(/[-:]|\.\d+/g, '')}-${suffix}`;
@@ -172,7 +172,7 @@ function addBeginMark(log: NightlyLog, { suite, shard }: NightlyKey): NightlyMar
   // Two nightly runs that start within one second must not share a directory.
   let ms = now.getTime();
   while (taken.has(nameAt(ms))) ms += 1000;
-  const mark: NightlyMark = {
+  const mark: NightlyBoundaryEntry = {
     type: 'begin',
     night: nameAt(ms),
     suite,
@@ -184,7 +184,10 @@ function addBeginMark(log: NightlyLog, { suite, shard }: NightlyKey): NightlyMar
 }
 
 /** Returns the begin mark of a recent nightly run that was killed or interrupted. */
-function findUnfinished({ marks }: NightlyLog, which: NightlyKey): NightlyMark | undefined {
+function findUnfinishedRun(
+  { marks }: NightlyLog,
+  which: NightlyKey,
+): NightlyBoundaryEntry | undefined {
   const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
   const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUME_WINDOW_MS;
   return last?.type === 'begin' && isRecent ? last : undefined;
@@ -197,14 +200,14 @@ function findUnfinished({ marks }: NightlyLog, which: NightlyKey): NightlyMark |
  * @param cells - those of all shards, so that every shard gets the same digest for a target
  * @param revision - the revision of Gong
  */
-export async function readVersions(
+export async function computeVersionHashes(
   cells: readonly Combination[],
   revision: string,
 ): Promise<Required<Pick<SchedulerOptions, 'versionOf' | 'buildOf'>>> {
   const builds = new Map<string, string>();
   const real = cells.filter(({ simulated }) => simulated === undefined);
   for (const [target, own] of Map.groupBy(real, (cell) => cell.target)) {
-    builds.set(target, await digestTarget(own, revision));
+    builds.set(target, await hashTargetVersion(own, revision));
   }
   const buildOf = ({ simulated, target }: Combination): string | undefined =>
     simulated === undefined ? builds.get(target) : undefined;
@@ -214,7 +217,7 @@ export async function readVersions(
   return { versionOf, buildOf };
 }
 
-async function digestTarget(cells: readonly Combination[], revision: string): Promise<string> {
+async function hashTargetVersion(cells: readonly Combination[], revision: string): Promise<string> {
   const runs = [];
   for (const { options } of cells) {
     runs.push({ config: await readRunConfig(toRunFlags(options)), args: optionsToArgs(options) });

@@ -1,24 +1,24 @@
 import { readFile, rm } from 'node:fs/promises';
 import { UserError } from '../../lib/user-error.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
-import { chooseRun } from './choose.ts';
+import { chooseNextRun } from './choose.ts';
 import { isSelfTestDue } from './detection-rate.ts';
 import { groupFindings } from './findings.ts';
-import { hasTested, type LoggedRun, type NightlyLog } from './log.ts';
+import { didRunTestStore, type LoggedRun, type NightlyLog } from './log.ts';
 import { shellQuote } from '../../report/index.ts';
 import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { FindingReproducer } from './finding-repeats.ts';
 import { isStoreCrash, evaluateSelfTests } from './self-test-results.ts';
 import type { NightlyContext, NightlyFinding } from './result.ts';
-import { CANNOT_WRITE, type Job, type RunJob } from './run-job.ts';
-import { nextSeeds, simulationArgs } from './simulated-runs.ts';
+import { WRITE_FAILED_ERROR_CODE, type Job, type JobRunner } from './run-job.ts';
+import { nextSeedRange, simulationArgs } from './simulated-runs.ts';
 import { estimateRunS } from './suite.ts';
 import { runPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 
 /** The maximum share of the budget for reproducing findings. */
-const REPEATS_SHARE = 0.6;
+const REPRODUCTION_BUDGET_SHARE = 0.6;
 /** The maximum share of the budget for minimizing the faults of a reproduced finding. */
 const FEWER_FAULTS_SHARE = 0.3;
 /** A nightly run that has detected no planted bug tries this many, even beyond its budget. */
@@ -44,7 +44,7 @@ export interface SchedulerOptions {
   readonly simulatedSeeds: string;
   readonly budgetS: number;
   readonly log: NightlyLog;
-  readonly runJob: RunJob;
+  readonly runJob: JobRunner;
   readonly signal: AbortSignal;
   readonly report: (text: string) => void;
 }
@@ -86,14 +86,18 @@ export class NightlyScheduler {
     const { signal, budgetS } = this.#options;
     try {
       while (!signal.aborted && this.#ended === undefined) {
-        const confirmation = this.#confirmCrash() ?? this.#confirmBlindness();
-        const job = confirmation ?? (await this.#next());
+        const confirmation = this.#crashConfirmationJob() ?? this.#missedBugFollowUpJob();
+        const job = confirmation ?? (await this.#chooseNextJob());
         if (job === undefined) return;
-        if (job !== confirmation && this.#spentS() + this.#expectedS(job) > budgetS) return;
+        if (
+          job !== confirmation &&
+          this.#spentBudgetSeconds() + this.#estimateJobSeconds(job) > budgetS
+        )
+          return;
         await this.#runWithRetry(job);
       }
     } catch (error) {
-      if (!(error instanceof UserError) || error.code !== CANNOT_WRITE) throw error;
+      if (!(error instanceof UserError) || error.code !== WRITE_FAILED_ERROR_CODE) throw error;
       this.#ended = error.message;
     }
   }
@@ -115,12 +119,12 @@ export class NightlyScheduler {
     return repeats;
   }
 
-  #spentS(): number {
+  #spentBudgetSeconds(): number {
     return this.runs.reduce((sum, run) => sum + (this.#carriedOver.has(run) ? 0 : run.seconds), 0);
   }
 
   /** Estimates a job's duration from the longest similar run or its configured duration. */
-  #expectedS({ cell, purpose }: Pick<Job, 'cell' | 'purpose'>): number {
+  #estimateJobSeconds({ cell, purpose }: Pick<Job, 'cell' | 'purpose'>): number {
     const isSimulated = cell.simulated !== undefined;
     const known = this.runs
       .filter((run) => run.purpose === purpose && (run.seeds !== undefined) === isSimulated)
@@ -128,31 +132,32 @@ export class NightlyScheduler {
     return Math.max(purpose === 'search' ? estimateRunS(cell) : 0, ...known);
   }
 
-  async #next(): Promise<Job | undefined> {
+  async #chooseNextJob(): Promise<Job | undefined> {
     const { log, name, simulatedSeeds, versionOf } = this.#options;
-    const combinations = this.#activeCells();
+    const combinations = this.#activeCombinations();
     if (combinations.length === 0) return undefined;
-    const urgent = this.#pendingRetry(combinations) ?? (await this.#nextRepeat(combinations));
+    const urgent =
+      this.#pendingRetryJob(combinations) ?? (await this.#nextReproductionJob(combinations));
     if (urgent !== undefined) return urgent;
     const current = this.runs;
     const count = (purpose: LoggedRun['purpose']): number =>
       current.filter((run) => run.purpose === purpose).length;
     const fresh = this.#freshSeed();
     const isDue = isSelfTestDue(count('search'), count('control'));
-    const control = isDue ? this.#nextControl(combinations) : undefined;
+    const control = isDue ? this.#nextSelfTestJob(combinations) : undefined;
     if (control !== undefined) return control;
     const open = combinations.filter(
       (cell) =>
-        cell.simulated === undefined || nextSeeds(cell, simulatedSeeds, current) !== undefined,
+        cell.simulated === undefined || nextSeedRange(cell, simulatedSeeds, current) !== undefined,
     );
-    const chosen = chooseRun(open, log.runs, { night: name, versionOf, fresh });
+    const chosen = chooseNextRun(open, log.runs, { night: name, versionOf, fresh });
     if (chosen === undefined) return undefined;
     const { cell, seed, why } = chosen;
-    const range = cell.simulated && nextSeeds(cell, simulatedSeeds, current);
-    return searchJob(cell, seed === fresh ? (range ?? seed) : seed, why);
+    const range = cell.simulated && nextSeedRange(cell, simulatedSeeds, current);
+    return createBugSearchJob(cell, seed === fresh ? (range ?? seed) : seed, why);
   }
 
-  #activeCells(): readonly Combination[] {
+  #activeCombinations(): readonly Combination[] {
     return this.#options.combinations.filter(({ target }) => !this.#abandoned.has(target));
   }
 
@@ -161,36 +166,37 @@ export class NightlyScheduler {
   }
 
   /** A crash in a self-test counts only if an ordinary run with the same seed crashes too. */
-  #confirmCrash(): Job | undefined {
+  #crashConfirmationJob(): Job | undefined {
     const last = this.runs.at(-1);
     if (last === undefined || !isStoreCrash(last)) return undefined;
-    const cell = this.#activeCells().find(({ id }) => id === last.cell);
+    const cell = this.#activeCombinations().find(({ id }) => id === last.cell);
     return (
-      cell && searchJob(cell, last.seed, 'the store crashed in a self-test run with this seed')
+      cell &&
+      createBugSearchJob(cell, last.seed, 'the store crashed in a self-test run with this seed')
     );
   }
 
   /** A suite can miss one planted bug by chance, so more are tried before it fails. */
-  #confirmBlindness(): Job | undefined {
+  #missedBugFollowUpJob(): Job | undefined {
     const real = this.runs.filter(({ seeds }) => seeds === undefined);
     const { blind } = evaluateSelfTests(real, []);
     const attempts = real.filter(({ purpose }) => purpose === 'control').length;
     const isInDoubt = blind !== null && attempts < SELF_TEST_MISSES_MAX;
     const isNext = isInDoubt && this.runs.at(-1)?.seeds === undefined;
-    return isNext ? this.#nextControl(this.#activeCells()) : undefined;
+    return isNext ? this.#nextSelfTestJob(this.#activeCombinations()) : undefined;
   }
 
   /** An interruption may have come between an infrastructure error and its retry. */
-  #pendingRetry(combinations: readonly Combination[]): Job | undefined {
+  #pendingRetryJob(combinations: readonly Combination[]): Job | undefined {
     const last = this.runs.at(-1);
     if (last?.purpose !== 'search' || last.abandoned !== undefined) return undefined;
     const cell = combinations.find(({ id }) => id === last.cell);
     if (cell === undefined || exitOfProcess(last.exit) !== EXIT.infrastructure) return undefined;
-    return searchJob(cell, last.seeds ?? last.seed, 'retry after an infrastructure error');
+    return createBugSearchJob(cell, last.seeds ?? last.seed, 'retry after an infrastructure error');
   }
 
   /** Plants a bug in a combination that has already run in this nightly run. */
-  #nextControl(combinations: readonly Combination[]): Job | undefined {
+  #nextSelfTestJob(combinations: readonly Combination[]): Job | undefined {
     const seed = this.#freshSeed();
     const { log, name } = this.#options;
     const searches = this.runs.filter(({ purpose }) => purpose === 'search');
@@ -205,7 +211,7 @@ export class NightlyScheduler {
     const candidates = combinations.filter(
       (cell) =>
         (cell.simulated !== undefined) === wasSimulated &&
-        has(cell, ({ exit }) => hasTested(exit)) &&
+        has(cell, ({ exit }) => didRunTestStore(exit)) &&
         !failing.some(({ target }) => target === cell.target),
     );
     const control = chooseSelfTest(candidates, log.runs, { night: name, seed });
@@ -215,12 +221,12 @@ export class NightlyScheduler {
     return { cell, seed, purpose: 'control', args, why, marks };
   }
 
-  async #nextRepeat(combinations: readonly Combination[]): Promise<Job | undefined> {
+  async #nextReproductionJob(combinations: readonly Combination[]): Promise<Job | undefined> {
     const spentS = this.runs
       .filter(({ purpose }) => purpose === 'repeat')
       .reduce((sum, { seconds }) => sum + seconds, 0);
     const { budgetS } = this.#options;
-    if (spentS > REPEATS_SHARE * budgetS || this.#isLastChanceToCover(combinations))
+    if (spentS > REPRODUCTION_BUDGET_SHARE * budgetS || this.#isLastChanceToCover(combinations))
       return undefined;
     for (const { name: finding, runs } of groupFindings(this.runs)) {
       const cell = combinations.find(({ id }) => id === runs[0]?.cell);
@@ -241,8 +247,9 @@ export class NightlyScheduler {
   #isLastChanceToCover(combinations: readonly Combination[]): boolean {
     const ran = new Set(this.runs.map(({ cell }) => cell));
     const waiting = combinations.filter(({ id }) => !ran.has(id));
-    const times = waiting.map((cell) => this.#expectedS({ cell, purpose: 'search' }));
-    const spareS = this.#options.budgetS - this.#spentS() - times.reduce((sum, s) => sum + s, 0);
+    const times = waiting.map((cell) => this.#estimateJobSeconds({ cell, purpose: 'search' }));
+    const spareS =
+      this.#options.budgetS - this.#spentBudgetSeconds() - times.reduce((sum, s) => sum + s, 0);
     return spareS >= 0 && spareS < Math.max(0, ...times);
   }
 
@@ -250,18 +257,18 @@ export class NightlyScheduler {
   async #runWithRetry(job: Job): Promise<void> {
     const { report, signal } = this.#options;
     report(`${job.cell.id}   ${job.why}\n`);
-    const first = await this.#attempt(job, { isLast: false });
-    if (first === undefined || hasTested(first.exit)) return;
+    const first = await this.#runJobOnce(job, { isLast: false });
+    if (first === undefined || didRunTestStore(first.exit)) return;
     if (this.#ended !== undefined || signal.aborted) return;
     report('  the run did not test the store: retrying\n');
-    const second = await this.#attempt(job, { isLast: true });
+    const second = await this.#runJobOnce(job, { isLast: true });
     if (second?.abandoned === undefined) return;
     this.#abandoned.add(second.abandoned);
     report(`  abandoning ${second.abandoned}: ${second.sentence ?? 'the run reported no error'}\n`);
   }
 
   /** @returns the log entry; undefined if a signal ended the run before it had a result */
-  async #attempt(
+  async #runJobOnce(
     job: Job,
     { isLast }: { readonly isLast: boolean },
   ): Promise<LoggedRun | undefined> {
@@ -284,7 +291,7 @@ export class NightlyScheduler {
       ...(digest !== undefined && { build: { target: cell.target, digest } }),
       ...facts,
       ...marks,
-      ...(isLast && !hasTested(exit) && { abandoned: cell.target }),
+      ...(isLast && !didRunTestStore(exit) && { abandoned: cell.target }),
     };
     log.add(run);
     const found = finding === undefined ? '' : `: ${finding}`;
@@ -301,7 +308,7 @@ function isFailure(run: LoggedRun): boolean {
   return run.abandoned !== undefined || isStoreCrash(run);
 }
 
-function searchJob(cell: Combination, seed: string, why: string): Job {
+function createBugSearchJob(cell: Combination, seed: string, why: string): Job {
   const args =
     cell.simulated === undefined ? optionsToArgs(cell.options) : simulationArgs(cell, seed);
   return { cell, seed, purpose: 'search', args, why };

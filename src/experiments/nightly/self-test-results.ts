@@ -1,9 +1,9 @@
 import {
   type DetectionCounts,
-  isSignificantlyFewer,
+  hasDetectionRateDropped,
   explainLowDetection,
 } from './detection-rate.ts';
-import { hasTested, type LoggedRun } from './log.ts';
+import { didRunTestStore, type LoggedRun } from './log.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 
@@ -26,13 +26,15 @@ export function evaluateSelfTests(
   earlier: readonly LoggedRun[],
 ): SelfTestResults {
   // Earlier versions ran node bugs with other flags, so those runs are not comparable.
-  const comparable = earlier.filter((run) => run.plantedIn !== undefined || isInClient(run));
+  const comparable = earlier.filter(
+    (run) => run.plantedIn !== undefined || isBugPlantedInClient(run),
+  );
   const hasFinding = current.some(
     ({ purpose, finding }) => purpose === 'search' && finding !== undefined,
   );
   return {
     controls: countDetections(current),
-    clientControls: countDetections(current.filter(isInClient)),
+    clientControls: countDetections(current.filter(isBugPlantedInClient)),
     maskedControls: current.filter(({ isMasked }) => isMasked === true).length,
     controlCrashes: current.filter(isStoreCrash),
     earlierControls: countDetections(comparable),
@@ -47,7 +49,7 @@ function explainFailedSelfTests(
   earlier: readonly LoggedRun[],
 ): string | undefined {
   const isSimulated = ({ seeds }: LoggedRun): boolean => seeds !== undefined;
-  const isInNode = (run: LoggedRun): boolean => !isSimulated(run) && !isInClient(run);
+  const isInNode = (run: LoggedRun): boolean => !isSimulated(run) && !isBugPlantedInClient(run);
   const compare = (isOfGroup: (run: LoggedRun) => boolean): string | undefined =>
     explainLowDetection(
       countDetections(current.filter(isOfGroup)),
@@ -56,9 +58,9 @@ function explainFailedSelfTests(
   // Node bugs are harder to detect. Pooled with client bugs, a new mix would look like a drop.
   const hasFoundReal = countDetections(current.filter((run) => !isSimulated(run))).found > 0;
   const groups = hasFoundReal
-    ? [isInClient, isInNode].filter((isOfGroup) => {
+    ? [isBugPlantedInClient, isInNode].filter((isOfGroup) => {
         const before = countDetections(earlier.filter(isOfGroup));
-        return isSignificantlyFewer(countDetections(current.filter(isOfGroup)), before);
+        return hasDetectionRateDropped(countDetections(current.filter(isOfGroup)), before);
       })
     : [(run: LoggedRun) => !isSimulated(run)];
   return [...groups, isSimulated].map(compare).find((why) => why !== undefined);
@@ -66,10 +68,10 @@ function explainFailedSelfTests(
 
 /** Returns true if the store crashed in a self-test whose planted bug cannot explain a crash. */
 export function isStoreCrash(run: LoggedRun): boolean {
-  return isInClient(run) && (run.exit === EXIT.nodeCrashed || run.crash !== undefined);
+  return isBugPlantedInClient(run) && (run.exit === EXIT.nodeCrashed || run.crash !== undefined);
 }
 
-function isInClient({ plantedBug = '' }: LoggedRun): boolean {
+function isBugPlantedInClient({ plantedBug = '' }: LoggedRun): boolean {
   return CLIENT_BUGS.has(plantedBug);
 }
 
@@ -77,7 +79,7 @@ function countDetections(runs: readonly LoggedRun[]): DetectionCounts {
   const planted = runs
     .filter(
       ({ purpose, exit, isMasked }) =>
-        purpose === 'control' && hasTested(exit) && isMasked !== true,
+        purpose === 'control' && didRunTestStore(exit) && isMasked !== true,
     )
     .filter((run) => !isStoreCrash(run));
   const found = planted.filter(({ exit }) => exit === EXIT.violation);

@@ -6,7 +6,7 @@ import type { LoggedRun } from './log.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
 import { NO_DEFECT_ARGS_ENV, addDefectArgs } from '../run/defect-args.ts';
-import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { evaluateSelfTests } from './self-test-results.ts';
 import { readSuite } from './suite.ts';
@@ -33,8 +33,8 @@ test.each([
   ['raft', 'set', 'kill:all', [...IN_CLIENT, 'sync-that-lies', 'names-not-synced']],
   ['raft', 'queue', 'none', ['client-loses-writes', 'forwarded-twice']],
   ['raft', 'txn', 'none', ['client-invents-values']],
-  [FLAWED_TARGET, 'counter', 'none', ['client-reads-old-values']],
-  [FLAWED_TARGET, 'rw-register', 'kill:all', IN_CLIENT],
+  [FLAWED_TARGET_PATH, 'counter', 'none', ['client-reads-old-values']],
+  [FLAWED_TARGET_PATH, 'rw-register', 'kill:all', IN_CLIENT],
 ])('only applicable bugs are planted: %s %s %s', async (target, workload, nemesis, bugs) => {
   const [cell] = await readCombinations({
     targets: [target],

@@ -4,7 +4,7 @@ import type { LoggedRun } from './log.ts';
 import { selfTestSeedRange } from './simulated.ts';
 import {
   CLIENT_BUGS,
-  INVENTS_VALUES,
+  INVENTED_VALUES_BUG,
   READ_FUNCTIONS,
   WRITE_FUNCTIONS,
 } from '../../targets/client-bugs.ts';
@@ -44,7 +44,7 @@ const FAULT_FREE_BUGS: Readonly<Record<string, (traits: CombinationTraits) => bo
 };
 
 /** The bugs of the reference node that need a fault. Some runs miss them by chance. */
-const FAULT_BUGS: Readonly<Record<string, (traits: CombinationTraits) => boolean>> = {
+const FAULT_TRIGGERED_BUGS: Readonly<Record<string, (traits: CombinationTraits) => boolean>> = {
   'stale-leader-read': (traits) =>
     isolatesLeader(traits) && traits.confirmsReads && hasReads(traits.workload),
   'commit-without-quorum': isolatesLeader,
@@ -56,7 +56,7 @@ const FAULT_BUGS: Readonly<Record<string, (traits: CombinationTraits) => boolean
 };
 
 /** Bugs that real runs rarely trigger but that the simulator finds within a few seeds. */
-const SIMULATED_BUGS = [
+const SIMULATOR_ONLY_BUGS = [
   'acknowledge-before-fsync',
   'commit-unproved-entries',
   'vote-for-older-log',
@@ -67,8 +67,8 @@ const SIMULATED_BUGS = [
 const SIMULATED_READ_BUGS = ['read-by-earlier-round', 'read-before-own-commit'];
 
 /** The bugs that a run can miss, because they need a well-timed fault or many seeds. */
-const ELUSIVE_BUGS: ReadonlySet<string> = new Set([
-  ...Object.keys(FAULT_BUGS),
+const HARD_TO_TRIGGER_BUGS: ReadonlySet<string> = new Set([
+  ...Object.keys(FAULT_TRIGGERED_BUGS),
   'leader-counts-unsynced',
   'truncate-on-old-append',
 ]);
@@ -86,18 +86,18 @@ export function listPlantedBugs(options: CombinationOptions, config: RunConfig):
       .map((word) => word.trim()),
     confirmsReads: readMode === target.readModes[0] && readFrom !== 'follower',
   };
-  const ofNodes = Object.entries({ ...FAULT_FREE_BUGS, ...FAULT_BUGS });
+  const ofNodes = Object.entries({ ...FAULT_FREE_BUGS, ...FAULT_TRIGGERED_BUGS });
   return [...ofClients, ...ofNodes.flatMap(([name, applies]) => (applies(traits) ? [name] : []))];
 }
 
 /** Lists the planted bugs that can have an effect on a simulated combination. */
 export function listSimulatedBugs(workload: Workload | undefined): readonly string[] {
   const isReading = workload !== undefined && hasReads(workload);
-  return [...SIMULATED_BUGS, ...(isReading ? SIMULATED_READ_BUGS : [])];
+  return [...SIMULATOR_ONLY_BUGS, ...(isReading ? SIMULATED_READ_BUGS : [])];
 }
 
 function listClientBugs({ workload, model }: RunConfig): readonly string[] {
-  if (workload.functions.includes('txn')) return [INVENTS_VALUES.name];
+  if (workload.functions.includes('txn')) return [INVENTED_VALUES_BUG.name];
   // A workload's model for lagging reads accepts stale values, so it cannot detect stale reads.
   const rejectsOldReads = hasReads(workload) && model === workload.model;
   return [
@@ -134,7 +134,7 @@ export function chooseSelfTest(
     .map(({ cell, plantedBug }) => ({
       cell,
       plantedBug,
-      rank: ELUSIVE_BUGS.has(plantedBug) && !hasFoundOne(cell) ? 1 : 0,
+      rank: HARD_TO_TRIGGER_BUGS.has(plantedBug) && !hasFoundOne(cell) ? 1 : 0,
       pairAt: lastOfPair.get(`${cell.id} ${plantedBug}`) ?? -1,
       bugAt: lastOfBug.get(plantedBug) ?? -1,
     }))

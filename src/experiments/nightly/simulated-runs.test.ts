@@ -4,7 +4,7 @@ import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
-import { nextSeeds, simulationLogFields, simulationArgs } from './simulated-runs.ts';
+import { nextSeedRange, simulationLogFields, simulationArgs } from './simulated-runs.ts';
 
 const COMBINATION: Combination = {
   id: 'raft kv simulated',
@@ -20,10 +20,10 @@ function ran(seeds: string): LoggedRun {
 
 test('a nightly run searches each simulated seed range once', () => {
   const [first = '', second = ''] = seedRanges(COMBINATION, 'n');
-  expect(nextSeeds(COMBINATION, 'n', [])).toBe(first);
+  expect(nextSeedRange(COMBINATION, 'n', [])).toBe(first);
   // A retried seed from an earlier nightly run does not count as one of the ranges.
-  expect(nextSeeds(COMBINATION, 'n', [ran(first), ran('7..7')])).toBe(second);
-  expect(nextSeeds(COMBINATION, 'n', [ran(second), ran(first)])).toBeUndefined();
+  expect(nextSeedRange(COMBINATION, 'n', [ran(first), ran('7..7')])).toBe(second);
+  expect(nextSeedRange(COMBINATION, 'n', [ran(second), ran(first)])).toBeUndefined();
 });
 
 test('a simulated violation becomes a finding with its seed and reproduction command', () => {

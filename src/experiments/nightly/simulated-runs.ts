@@ -2,10 +2,10 @@ import { type Combination, optionsToArgs } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { seedRanges } from './simulated.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
-import { type ChildRun, describeFirstError } from './child-run.ts';
+import { type ChildRunResult, describeFirstError } from './child-run.ts';
 
 /** Returns the next seed range that a combination has not searched yet, if any. */
-export function nextSeeds(
+export function nextSeedRange(
   cell: Combination,
   night: string,
   runs: readonly LoggedRun[],
@@ -29,7 +29,7 @@ export function simulationLogFields(
     purpose,
     args,
   }: Pick<LoggedRun, 'purpose'> & { readonly cell: Combination; readonly args: readonly string[] },
-  run: ChildRun<SearchJson>,
+  run: ChildRunResult<SearchJson>,
 ): Partial<LoggedRun> {
   const seeds = args[args.indexOf('--seeds') + 1] ?? '';
   return { seeds, ...(purpose === 'search' ? readSimulationResult(cell, run) : {}) };
@@ -37,7 +37,7 @@ export function simulationLogFields(
 
 function readSimulationResult(
   { target }: Combination,
-  run: ChildRun<SearchJson>,
+  run: ChildRunResult<SearchJson>,
 ): Partial<LoggedRun> {
   const { result } = run;
   const firstError = describeFirstError(run);

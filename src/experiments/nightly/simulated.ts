@@ -3,8 +3,8 @@ import type { SuiteConfig } from './config/config.ts';
 import type { Combination } from './combinations.ts';
 
 /** The simulated seconds per seed. A small budget lowers them, down to the minimum. */
-const SEED_S = 60;
-const SEED_S_MIN = 10;
+const SECONDS_PER_SEED = 60;
+const SECONDS_PER_SEED_MIN = 10;
 /** The limit keeps a simulated run about as short as a real run. */
 const SEEDS_PER_RUN_MAX = 10;
 /** The default simulated time per budget. Simulating it takes at most a tenth of the budget. */
@@ -15,7 +15,7 @@ const SIMULATION_SPEEDUP = 40;
 export const SELF_TEST_SEEDS = 100;
 
 /** The amount of simulation for one combination in one nightly run. */
-export interface SimulatedAmount {
+export interface SimulationQuota {
   readonly runs: number;
   readonly seedsPerRun: number;
 }
@@ -31,12 +31,12 @@ export function simulatedCombinations(
   amountS: number,
   known: readonly string[],
 ): readonly Combination[] {
-  const raft = targetsOf(suite).find(({ target }) => target === 'raft');
+  const raft = listSuiteTargets(suite).find(({ target }) => target === 'raft');
   if (raft === undefined || amountS === 0) return [];
   const workloads = known.filter((name) => suite.workloads?.includes(name) ?? true);
   const shareS = Math.round(amountS / workloads.length);
-  const seedS = Math.max(SEED_S_MIN, Math.min(SEED_S, shareS));
-  const seeds = Math.max(1, Math.round(shareS / SEED_S));
+  const seedS = Math.max(SECONDS_PER_SEED_MIN, Math.min(SECONDS_PER_SEED, shareS));
+  const seeds = Math.max(1, Math.round(shareS / SECONDS_PER_SEED));
   const runs = Math.ceil(seeds / SEEDS_PER_RUN_MAX);
   const name = raft.name ?? raft.target;
   return workloads.map((workload) => ({
@@ -50,10 +50,10 @@ export function simulatedCombinations(
 /** Returns true if the suite requests simulated time but has no target that can be simulated. */
 export function lacksSimulatedTarget(suite: SuiteConfig): boolean {
   const isRequested = typeof suite.simulated === 'string';
-  return isRequested && !targetsOf(suite).some(({ target }) => target === 'raft');
+  return isRequested && !listSuiteTargets(suite).some(({ target }) => target === 'raft');
 }
 
-function targetsOf({ targets = ['raft'] }: SuiteConfig): readonly {
+function listSuiteTargets({ targets = ['raft'] }: SuiteConfig): readonly {
   readonly target: string;
   readonly name?: string | undefined;
 }[] {
@@ -75,15 +75,15 @@ export function seedRanges({ id, simulated }: Combination, night: string): reado
   const { runs, seedsPerRun } = simulated;
   const first = hashToNumber(`${night} ${id}`);
   return Array.from({ length: runs }, (_, run) =>
-    formatRange(first + run * seedsPerRun, seedsPerRun),
+    formatSeedRange(first + run * seedsPerRun, seedsPerRun),
   );
 }
 
 export function selfTestSeedRange(seed: string): string {
-  return formatRange(hashToNumber(seed), SELF_TEST_SEEDS);
+  return formatSeedRange(hashToNumber(seed), SELF_TEST_SEEDS);
 }
 
-function formatRange(first: number, count: number): string {
+function formatSeedRange(first: number, count: number): string {
   return `${first}..${first + count - 1}`;
 }
 
@@ -93,6 +93,6 @@ function hashToNumber(text: string): number {
 }
 
 /** Estimates the wall-clock duration of one simulated run, in seconds. */
-export function estimateSimulationS({ seedsPerRun }: SimulatedAmount): number {
-  return Math.ceil((seedsPerRun * SEED_S) / SIMULATION_SPEEDUP) + 2;
+export function estimateSimulationS({ seedsPerRun }: SimulationQuota): number {
+  return Math.ceil((seedsPerRun * SECONDS_PER_SEED) / SIMULATION_SPEEDUP) + 2;
 }

@@ -30,14 +30,18 @@ const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };
 const DEFAULT_NEMESES = ['none', 'partition', 'kill', 'pause', 'partition,kill,pause'] as const;
 
 /** The error codes for an unsupported workload (GONG-E147) or fault (GONG-E024, GONG-E154). */
-const UNSUPPORTED_CODES: ReadonlySet<string> = new Set(['GONG-E147', 'GONG-E024', 'GONG-E154']);
+const UNSUPPORTED_ERROR_CODES: ReadonlySet<string> = new Set([
+  'GONG-E147',
+  'GONG-E024',
+  'GONG-E154',
+]);
 
 /** The bounds of the default run duration, which is chosen so that several runs fit the budget. */
-const DURATION_NS = { least: 10 * SECOND, most: 30 * SECOND };
+const RUN_DURATION_BOUNDS_NS = { least: 10 * SECOND, most: 30 * SECOND };
 const RUNS_AT_LEAST = 12;
 /** The time that a run needs for startup and checking. */
-const OVERHEAD_S = 8;
-const DEFAULT_BUDGET = '1h';
+const RUN_OVERHEAD_SECONDS = 8;
+const DEFAULT_TIME_BUDGET = '1h';
 
 export interface ResolvedSuite {
   readonly name: string;
@@ -80,7 +84,7 @@ export async function readSuite(
   }
   for (const workload of suite.workloads ?? [])
     requireOneOf('workload', workload, workloads.keys());
-  const budgetNs = parseDurationFlag('--budget', budget ?? suite.budget ?? DEFAULT_BUDGET);
+  const budgetNs = parseDurationFlag('--budget', budget ?? suite.budget ?? DEFAULT_TIME_BUDGET);
   const all = deduplicateCombinations(
     await expandSuite(applyDefaultDuration(suite, budgetNs), findTargetDefaults),
   );
@@ -106,7 +110,7 @@ export async function readSuite(
   if (combinations.length > 0) {
     if (lacksSimulatedTarget(suite))
       skipped.push('simulated runs: only the target raft can be simulated');
-    const amountS = simulatedS(suite, budgetNs);
+    const amountS = simulationSeconds(suite, budgetNs);
     const simulations = simulatedCombinations(suite, amountS, [...SIMULATED_WORKLOADS.keys()]).map(
       (combination) => ({
         ...combination,
@@ -147,7 +151,7 @@ function deduplicateCombinations(combinations: readonly Combination[]): readonly
   return [...byName.values()];
 }
 
-function simulatedS({ simulated: amount }: SuiteConfig, budgetNs: number): number {
+function simulationSeconds({ simulated: amount }: SuiteConfig, budgetNs: number): number {
   if (amount === false) return 0;
   return amount === undefined
     ? defaultSimulatedS(budgetNs / SECOND)
@@ -167,7 +171,7 @@ function filterByName(combinations: readonly Combination[], only: string): reado
 }
 
 function applyDefaultDuration(suite: SuiteConfig, budgetNs: number): SuiteConfig {
-  const { least, most } = DURATION_NS;
+  const { least, most } = RUN_DURATION_BOUNDS_NS;
   const durationNs = Math.min(most, Math.max(least, budgetNs / RUNS_AT_LEAST));
   const duration = `${Math.round(durationNs / SECOND)}s`;
   return { ...suite, options: { duration, ...suite.options } };
@@ -179,7 +183,7 @@ export function estimateRunS({
   simulated: amount,
 }: Pick<Combination, 'options' | 'simulated'>): number {
   if (amount !== undefined) return estimateSimulationS(amount);
-  return (parseDuration(String(duration)) ?? 0) / SECOND + OVERHEAD_S;
+  return (parseDuration(String(duration)) ?? 0) / SECOND + RUN_OVERHEAD_SECONDS;
 }
 
 /** Returns the error for an unsupported workload or fault, and throws any other error. */
@@ -190,7 +194,7 @@ async function checkOptions(options: CombinationOptions): Promise<RunConfig | Us
     await loadExpectations(flags);
     return config;
   } catch (error) {
-    if (error instanceof UserError && UNSUPPORTED_CODES.has(error.code)) return error;
+    if (error instanceof UserError && UNSUPPORTED_ERROR_CODES.has(error.code)) return error;
     throw error;
   }
 }

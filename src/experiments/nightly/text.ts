@@ -3,27 +3,27 @@ import { SELF_TEST_SEEDS } from './simulated.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { codeBlock, escapeMarkdown } from '../../report/markdown.ts';
 import { formatProgram } from '../../results/program.ts';
-import { shareInterval } from '../../analysis/statistics/proportion.ts';
+import { clopperPearsonInterval } from '../../analysis/statistics/proportion.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { outcomeMarkdown } from '../outcome/render.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
 
-const RUNS_LISTED = 5;
-const COMBINATIONS_LISTED = 200;
-const PROBLEMS_LISTED = 50;
+const LISTED_RUNS_MAX = 5;
+const LISTED_COMBINATIONS_MAX = 200;
+const LISTED_PROBLEMS_MAX = 50;
 
 /** Formats a nightly run as Markdown for GitHub's job summary and the terminal. */
 export function nightlyMarkdown(result: NightlyResult): string {
   const sections = [
-    headline(result),
-    ...result.findings.map(finding),
-    problems(result),
-    cells(result),
+    formatHeadline(result),
+    ...result.findings.map(formatFindingSection),
+    formatProblemsSection(result),
+    formatCombinationTable(result),
   ].filter((lines) => lines.length > 0);
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
 
-function headline(result: NightlyResult): readonly string[] {
+function formatHeadline(result: NightlyResult): readonly string[] {
   const { findings, suite, startedAt, exit, seconds, cells: all } = result;
   const runs = all.reduce((sum, cell) => sum + cell.runs, 0);
   const ran = all.filter((cell) => cell.runs > 0).length;
@@ -65,7 +65,7 @@ export function describeSelfTests(result: NightlyResult): string {
   if (blind !== null) return `This nightly run proved nothing: ${blind}.`;
   const { planted, found } = controls;
   if (planted === 0) {
-    const limits = describeLimits(result);
+    const limits = describeCoverageLimits(result);
     if (findings.length > 0)
       return ['The findings show that the suite can detect a bug.', ...limits].join(' ');
     if (limits.length > 0) return limits.join(' ');
@@ -74,15 +74,15 @@ export function describeSelfTests(result: NightlyResult): string {
   const passedPrefix = exit === EXIT.pass ? 'Passed. ' : '';
   const all = { count: found + earlier.found, of: planted + earlier.planted };
   const over = earlier.planted === 0 ? '' : `; over all nightly runs ${all.count} of ${all.of}`;
-  const { low, high } = shareInterval(all);
+  const { low, high } = clopperPearsonInterval(all);
   const interval = `detection rate ${Math.round(low * 100)} to ${Math.round(high * 100)} %, 95 % confidence interval`;
   return [
     `${passedPrefix}Self-tests detected ${found} of ${plural(planted, 'planted bug')}${over} (${interval}).`,
-    ...describeLimits(result),
+    ...describeCoverageLimits(result),
   ].join(' ');
 }
 
-function describeLimits(result: NightlyResult): readonly string[] {
+function describeCoverageLimits(result: NightlyResult): readonly string[] {
   const {
     controls,
     clientControls,
@@ -107,13 +107,13 @@ function describeLimits(result: NightlyResult): readonly string[] {
   ];
 }
 
-function finding({ name, sentence, runs, again }: NightlyFinding): readonly string[] {
+function formatFindingSection({ name, sentence, runs, again }: NightlyFinding): readonly string[] {
   const seen = runs
-    .slice(0, RUNS_LISTED)
+    .slice(0, LISTED_RUNS_MAX)
     .map(({ cell, seed, directory }) =>
       escapeMarkdown(`${cell}, seed ${seed}: ${directory ?? 'no directory'}`),
     );
-  const more = runs.length > RUNS_LISTED ? [`- and ${runs.length - RUNS_LISTED} more`] : [];
+  const more = runs.length > LISTED_RUNS_MAX ? [`- and ${runs.length - LISTED_RUNS_MAX} more`] : [];
   return [
     `## ${escapeMarkdown(name)}`,
     '',
@@ -136,13 +136,13 @@ function finding({ name, sentence, runs, again }: NightlyFinding): readonly stri
   ];
 }
 
-function problems({ problems: notRun }: NightlyResult): readonly string[] {
-  const items = notRun.slice(0, PROBLEMS_LISTED).map((line) => `- ${escapeMarkdown(line)}`);
+function formatProblemsSection({ problems: notRun }: NightlyResult): readonly string[] {
+  const items = notRun.slice(0, LISTED_PROBLEMS_MAX).map((line) => `- ${escapeMarkdown(line)}`);
   return items.length === 0 ? [] : ['## Not run', '', ...items];
 }
 
-function cells({ cells: all }: NightlyResult): readonly string[] {
-  const rows = all.slice(0, COMBINATIONS_LISTED).map(({ cell, runs, exit, lastAt }) => {
+function formatCombinationTable({ cells: all }: NightlyResult): readonly string[] {
+  const rows = all.slice(0, LISTED_COMBINATIONS_MAX).map(({ cell, runs, exit, lastAt }) => {
     const ended = exit === null ? '' : `${exit} ${meaningOfExit(exit)}`;
     return `| ${escapeMarkdown(cell)} | ${runs} | ${ended} | ${lastAt?.slice(0, 16) ?? 'never'} |`;
   });

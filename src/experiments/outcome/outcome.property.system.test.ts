@@ -3,9 +3,9 @@ import path from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { scaleRuns } from '../../../checker/testing/runs.ts';
-import { type Captured, runCaptured } from '../../dev/testing/captured.ts';
-import { FLAWED_RUN, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { ScriptedRuns, SCRIPTS } from '../../dev/testing/scripted-runs.ts';
+import { type CapturedCommandOutput, runCaptured } from '../../dev/testing/captured.ts';
+import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { ScriptedRuns, SCRIPTED_OUTCOMES } from '../../dev/testing/scripted-runs.ts';
 
 // ../nightly/outcome.property.test.ts checks the same property for nightly runs and their merges.
 
@@ -18,16 +18,19 @@ const worst = (exits: readonly number[]): number => ORDER.find((exit) => exits.i
 
 /** Returns the exit code that a scripted run contributes after excuses are applied. */
 function countedExit(script: string): number {
-  return { excused: 0, excusedButSlow: 3 }[script] ?? SCRIPTS[script]?.exit ?? 0;
+  return { excused: 0, excusedButSlow: 3 }[script] ?? SCRIPTED_OUTCOMES[script]?.exit ?? 0;
 }
 
 const script = fc.oneof(
   { arbitrary: fc.constant('pass'), weight: 3 },
-  { arbitrary: fc.constantFrom(...Object.keys(SCRIPTS)), weight: 1 },
+  { arbitrary: fc.constantFrom(...Object.keys(SCRIPTED_OUTCOMES)), weight: 1 },
 );
 const scripts = (maxLength: number) => fc.array(script, { maxLength, size: 'max' });
 
-async function gong(next: readonly string[], ...args: readonly string[]): Promise<Captured> {
+async function gong(
+  next: readonly string[],
+  ...args: readonly string[]
+): Promise<CapturedCommandOutput> {
   scripted.next = [...next];
   return runCaptured(args, scripted.perform);
 }
@@ -46,13 +49,18 @@ const listed = (text: string): string[] =>
   text.split('\n').filter((line) => /^(exit \d+ |excused: )/.test(line));
 
 /** The terminal lists a reason if and only if the command fails, and the first reason has its exit code. */
-function expectReasons({ exit, stdout }: Captured): string[] {
+function expectReasons({ exit, stdout }: CapturedCommandOutput): string[] {
   const lines = listed(stdout);
   expect(Number(/^exit (\d+)/.exec(lines[0] ?? '')?.[1] ?? 0)).toBe(exit);
   return lines;
 }
 
-function expectFormatsAgree(result: Captured, directory: string, name: string, json: string): void {
+function expectFormatsAgree(
+  result: CapturedCommandOutput,
+  directory: string,
+  name: string,
+  json: string,
+): void {
   const lines = expectReasons(result);
   const read = (file: string): string => readFileSync(path.join(directory, file), 'utf8');
   const markdown = read(`${name}.md`).replaceAll(/^- /gm, '').replaceAll(/\\(.)/g, '$1');
@@ -66,7 +74,7 @@ function expectFormatsAgree(result: Captured, directory: string, name: string, j
   expect([exit, reasons.length + excused.length]).toEqual([result.exit, lines.length]);
 }
 
-const interrupts = (name: string): boolean => SCRIPTS[name]?.interrupts === true;
+const interrupts = (name: string): boolean => SCRIPTED_OUTCOMES[name]?.interrupts === true;
 
 test('compare ends with the exit code of its worst run', async () => {
   await fc.assert(
@@ -77,7 +85,7 @@ test('compare ends with the exit code of its worst run', async () => {
       const result = await gong(
         next,
         'compare',
-        ...FLAWED_RUN,
+        ...FLAWED_RUN_ARGS,
         ...variants,
         '--results-dir',
         project.root,
@@ -137,7 +145,7 @@ test('resuming or merging a sweep never erases a failure or hides a missing shar
       scripted.performed = [];
       const sweep = [
         'sweep',
-        ...FLAWED_RUN,
+        ...FLAWED_RUN_ARGS,
         '--set',
         'x=1,2',
         '--repeat',

@@ -51,15 +51,15 @@ export interface SetOutcome {
   readonly excused: readonly ExcusedViolations[];
 }
 
-const RETRIED_EXITS: ReadonlySet<ExitCode> = new Set([
+const RETRYABLE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
   EXIT.infrastructure,
   EXIT.interrupted,
   EXIT.terminated,
 ]);
 
 /** Returns whether a run with this exit code is retried, because it did not test the store. */
-export function isRetried(exit: number | null): boolean {
-  return RETRIED_EXITS.has(exitOfProcess(exit));
+export function isRetryableExit(exit: number | null): boolean {
+  return RETRYABLE_EXIT_CODES.has(exitOfProcess(exit));
 }
 
 /**
@@ -77,14 +77,14 @@ export function decideOutcome(
   const counted = dropRetriedRuns(runs.filter(({ isAuxiliary }) => isAuxiliary !== true));
   const subjects = [...Map.groupBy(counted, ({ subject }) => subject)];
   const all = [
-    ...subjects.flatMap(([subject, own]) => collectReasons(subject, own)),
+    ...subjects.flatMap(([subject, own]) => collectFailureReasons(subject, own)),
     ...problems.filter(({ exit }) => exit !== EXIT.pass),
   ];
-  const reasons = all.toSorted((a, b) => comparePrecedence(a.exit, b.exit));
+  const reasons = all.toSorted((a, b) => compareExitSeverity(a.exit, b.exit));
   return {
     exit: reasons[0]?.exit ?? EXIT.pass,
     reasons,
-    excused: subjects.flatMap(([subject, own]) => collectExcused(subject, own)),
+    excused: subjects.flatMap(([subject, own]) => collectExcusedViolations(subject, own)),
   };
 }
 
@@ -95,7 +95,7 @@ export function interruptionReasons(exit: ExitCode | undefined): readonly Failur
     : [{ exit, subject: null, text: 'a signal interrupted the command before all runs finished' }];
 }
 
-function comparePrecedence(a: ExitCode, b: ExitCode): number {
+function compareExitSeverity(a: ExitCode, b: ExitCode): number {
   if (a === b) return 0;
   return worstExit([a, b]) === a ? -1 : 1;
 }
@@ -104,11 +104,14 @@ function dropRetriedRuns(runs: readonly CountedRun[]): readonly CountedRun[] {
   const lastAttempts = new Map(runs.map(({ task }, index) => [task, index]));
   return runs.filter(
     ({ task, exit }, index) =>
-      task === undefined || lastAttempts.get(task) === index || !isRetried(exit),
+      task === undefined || lastAttempts.get(task) === index || !isRetryableExit(exit),
   );
 }
 
-function collectReasons(subject: string, runs: readonly CountedRun[]): readonly FailureReason[] {
+function collectFailureReasons(
+  subject: string,
+  runs: readonly CountedRun[],
+): readonly FailureReason[] {
   const byExit = Map.groupBy(runs, ({ exit }) => exitOfProcess(exit));
   byExit.delete(EXIT.pass);
   return Array.from(byExit, ([exit, failed]) => {
@@ -123,7 +126,7 @@ function collectReasons(subject: string, runs: readonly CountedRun[]): readonly 
   });
 }
 
-function collectExcused(
+function collectExcusedViolations(
   subject: string,
   runs: readonly CountedRun[],
 ): readonly ExcusedViolations[] {

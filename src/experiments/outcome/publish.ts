@@ -5,7 +5,7 @@ import type { SetOutcome } from './outcome.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { suiteElement } from '../../report/junit-elements.ts';
 import { writeXml } from '../../report/xml.ts';
-import { outcomeSuite } from './render.ts';
+import { outcomeJunitSuite } from './render.ts';
 
 /**
  * Saves and prints the reports of a set of runs. A step that fails, for example on a full disk, is
@@ -13,7 +13,7 @@ import { outcomeSuite } from './render.ts';
  *
  * @returns the exit code of the command
  */
-export async function publish(
+export async function publishReports(
   outcome: SetOutcome,
   steps: readonly (() => void | Promise<void>)[],
 ): Promise<ExitCode> {
@@ -38,6 +38,6 @@ export function outcomeJunit(
   const facts = { packageName: `gong.${command}`, startedAt, properties };
   return writeXml({
     name: 'testsuites',
-    children: [suiteElement(outcomeSuite(outcome), 0, facts)],
+    children: [suiteElement(outcomeJunitSuite(outcome), 0, facts)],
   });
 }

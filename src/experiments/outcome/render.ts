@@ -7,7 +7,7 @@ import type { ExcusedViolations, FailureReason, SetOutcome } from './outcome.ts'
 import { plural } from '../../lib/text.ts';
 
 /** JUnit reports these exit codes as failures of the store, and all others as test errors. */
-const FAILURES: ReadonlySet<ExitCode> = new Set([
+const STORE_FAILURE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
   EXIT.violation,
   EXIT.nodeCrashed,
   EXIT.thresholdBroken,
@@ -15,23 +15,23 @@ const FAILURES: ReadonlySet<ExitCode> = new Set([
 ]);
 
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
-export function describeReason(reason: FailureReason): string {
+export function describeFailureReason(reason: FailureReason): string {
   const { exit, text } = reason;
-  const parts = [`exit ${exit} (${meaningOfExit(exit)})`, describeScope(reason), text];
-  return oneLine(parts.filter((part) => part !== '').join(': '));
+  const parts = [`exit ${exit} (${meaningOfExit(exit)})`, describeAffectedRuns(reason), text];
+  return truncateToOneLine(parts.filter((part) => part !== '').join(': '));
 }
 
 /** Returns `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
-export function describeExcused(excused: ExcusedViolations): string {
+export function describeExcusedViolations(excused: ExcusedViolations): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
   const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
   const why = excuses.length === 0 ? '' : ` (${excuses.join('; ')})`;
-  return oneLine(`excused: ${describeScope(excused)}: ${kinds}${why}`);
+  return truncateToOneLine(`excused: ${describeAffectedRuns(excused)}: ${kinds}${why}`);
 }
 
 /** Returns the lines that every report format prints: the reasons, then the excused violations. */
 export function outcomeLines({ reasons, excused }: SetOutcome): readonly string[] {
-  return [...reasons.map(describeReason), ...excused.map(describeExcused)];
+  return [...reasons.map(describeFailureReason), ...excused.map(describeExcusedViolations)];
 }
 
 /** No line starts with text from the store, which GitHub Actions could take for a command. */
@@ -57,20 +57,25 @@ export function outcomeHtml(outcome: SetOutcome): Html {
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */
-export function outcomeSuite({ reasons, excused }: SetOutcome): Suite {
+export function outcomeJunitSuite({ reasons, excused }: SetOutcome): Suite {
   const failed = reasons.map((reason): TestCase => {
     const { exit, subject, directory } = reason;
-    const message = describeReason(reason);
+    const message = describeFailureReason(reason);
     const details = [message, ...(directory === undefined ? [] : [directory])];
     const kind = meaningOfExit(exit);
     return {
       name: subject === null ? kind : `${subject}: ${kind}`,
-      result: { type: FAILURES.has(exit) ? 'failure' : 'error', kind, message, details },
+      result: {
+        type: STORE_FAILURE_EXIT_CODES.has(exit) ? 'failure' : 'error',
+        kind,
+        message,
+        details,
+      },
     };
   });
   const skipped = excused.map((each): TestCase => ({
     name: `${each.subject}: excused violations`,
-    result: { type: 'skipped', message: describeExcused(each) },
+    result: { type: 'skipped', message: describeExcusedViolations(each) },
   }));
   const passed: TestCase = { name: 'all runs', result: { type: 'passed' } };
   return {
@@ -80,12 +85,12 @@ export function outcomeSuite({ reasons, excused }: SetOutcome): Suite {
   };
 }
 
-function describeScope({ subject, runs }: Pick<FailureReason, 'subject' | 'runs'>): string {
+function describeAffectedRuns({ subject, runs }: Pick<FailureReason, 'subject' | 'runs'>): string {
   const counted = runs === undefined ? null : `${runs.count} of ${plural(runs.of, 'run')}`;
   return [subject, counted].filter((part) => part !== null).join(', ');
 }
 
 /** Truncates the text enough that no report format has to truncate it again. */
-function oneLine(text: string): string {
+function truncateToOneLine(text: string): string {
   return sanitizeLine(truncate(text, 360));
 }

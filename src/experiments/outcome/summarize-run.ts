@@ -1,5 +1,10 @@
 import { type FoundAnomaly, findAnomalies } from '../../report/anomalies.ts';
-import { describeExit, hasCrashed, type RunRecord, thresholdsOf } from '../../report/index.ts';
+import {
+  describeExit,
+  hasCrashed,
+  type RunRecord,
+  listThresholdResults,
+} from '../../report/index.ts';
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import type { CountedRun } from './outcome.ts';
 
@@ -90,7 +95,7 @@ function listFailures(
     ...(undecided > 0 || verdict?.valid === 'unknown'
       ? [{ exit: EXIT.unknown, why: 'the checker reached no verdict within its budget' }]
       : []),
-    ...thresholdsOf(statistics)
+    ...listThresholdResults(statistics)
       .filter(({ kept }) => !kept)
       .map(({ text, shown }) => ({
         exit: EXIT.thresholdBroken,

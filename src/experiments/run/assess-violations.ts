@@ -1,13 +1,13 @@
-import { classifyRun } from '../../analysis/anomalies/classify.ts';
+import { classifyRunViolations } from '../../analysis/anomalies/classify.ts';
 import { summarizeViolations } from '../../analysis/anomalies/excuses.ts';
-import type { Limits } from '../../analysis/judge/analysis-budget.ts';
+import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
 import type { DocumentedAnomalies, FoundAnomaly } from '../../results/anomalies.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { applyExpectations, type ExpectationFile } from './expectations.ts';
 
-export interface Assessment {
+export interface ViolationAssessment {
   readonly anomalies: readonly FoundAnomaly[];
   /** Absent without `--expect`. */
   readonly expectations?: AppliedExpectations;
@@ -21,12 +21,12 @@ export async function assessViolations(
     readonly run: Parameters<typeof applyExpectations>[1];
     readonly documented: DocumentedAnomalies;
     readonly expected: ExpectationFile | undefined;
-    readonly limits: Limits;
+    readonly limits: AnalysisLimits;
   },
-): Promise<Assessment> {
+): Promise<ViolationAssessment> {
   const { paths, run, documented, expected, limits } = options;
   const { hasWeakReads, weaknesses } = documented;
-  const classification = await classifyRun(paths, verdict, { ...limits, hasWeakReads });
+  const classification = await classifyRunViolations(paths, verdict, { ...limits, hasWeakReads });
   const { violations, faults } = classification;
   const expectations = expected && applyExpectations(expected, run, verdict, classification);
   const anomalies = summarizeViolations(violations, { verdict, faults, weaknesses, expectations });

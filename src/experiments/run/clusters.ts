@@ -8,14 +8,14 @@ export interface ClusterKind {
 
 const NODE_CAPABILITIES = ['processes', 'links', 'hooks', 'membership', 'leadership'] as const;
 
-export const LOCAL: ClusterKind = {
+export const LOCAL_CLUSTER_KIND: ClusterKind = {
   about:
     'local processes with proxied links (--cluster local); membership, leadership and damage ' +
     'faults need support from the target',
   capabilities: new Set<Capability>([...NODE_CAPABILITIES, 'damage', 'bandwidth', 'restarts']),
 };
 
-export const DOCKER: ClusterKind = {
+export const DOCKER_CLUSTER_KIND: ClusterKind = {
   about:
     'Docker containers (--cluster docker); membership, leadership and damage faults need ' +
     'support from the target; clock faults need nodes that read the time through libc',
@@ -39,26 +39,26 @@ export const TARGET_DEPENDENT_CAPABILITIES: ReadonlySet<Capability> = new Set<Ca
   'clocks',
 ]);
 
-export const ENDPOINTS: ClusterKind = {
+export const EXTERNAL_CLUSTER_KIND: ClusterKind = {
   about: 'a running cluster that Gong does not manage (--endpoints URL,…)',
   capabilities: new Set(ENDPOINTS_CAPABILITIES),
 };
 
 /** The simulator has its own command, because it can run only the reference node. */
-export const SIM: ClusterKind = {
+export const SIMULATED_CLUSTER_KIND: ClusterKind = {
   about: 'the reference node in simulated time (gong sim)',
   capabilities: new Set<Capability>(['processes', 'links', 'membership', 'leadership']),
 };
 
-export const CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
-  ['local', LOCAL],
-  ['docker', DOCKER],
-  ['endpoints', ENDPOINTS],
-  ['sim', SIM],
+export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKind> = new Map([
+  ['local', LOCAL_CLUSTER_KIND],
+  ['docker', DOCKER_CLUSTER_KIND],
+  ['endpoints', EXTERNAL_CLUSTER_KIND],
+  ['sim', SIMULATED_CLUSTER_KIND],
 ]);
 
 /** The cluster kinds that Gong can start, by their `--cluster` value. */
 export const STARTABLE_CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
-  ['local', LOCAL],
-  ['docker', DOCKER],
+  ['local', LOCAL_CLUSTER_KIND],
+  ['docker', DOCKER_CLUSTER_KIND],
 ]);

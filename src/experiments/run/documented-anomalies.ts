@@ -11,7 +11,7 @@ export function documentedAnomalies(
   workload: Workload,
 ): DocumentedAnomalies {
   const { weaknesses = [] } = promise;
-  const weaker = weakerSetting(promise);
+  const weaker = weaknessesOfPromise(promise);
   const hasWeakReads = [...weaker, ...weaknesses].some(({ allows }) =>
     allows.includes('stale-read'),
   );
@@ -23,7 +23,7 @@ export function documentedAnomalies(
   return { hasWeakReads, weaknesses: [...applicable, ...weaknesses] };
 }
 
-function weakerSetting(promise: ConsistencyPromise): readonly Weakness[] {
+function weaknessesOfPromise(promise: ConsistencyPromise): readonly Weakness[] {
   if (promise.consistency === 'linearizable') return [];
   const { allows = ['stale-read'], note, needsOldLeader } = promise;
   return [{ allows, note, ...(needsOldLeader === true && { needsOldLeader }) }];

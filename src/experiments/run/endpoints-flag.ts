@@ -1,6 +1,6 @@
 import { usageError } from '../../lib/failure-message.ts';
 
-export const NODES_MAX = 15;
+export const NODE_COUNT_MAX = 15;
 
 /** Parses the comma-separated URLs of `--endpoints`. Returns undefined if the option is absent. */
 export function readEndpoints(flags: {
@@ -40,10 +40,10 @@ export function readEndpoints(flags: {
       'list each node once',
     );
   }
-  if (urls.length > NODES_MAX) {
+  if (urls.length > NODE_COUNT_MAX) {
     throw refuse(
       `--endpoints lists ${urls.length} nodes`,
-      `a run supports at most ${NODES_MAX} nodes`,
+      `a run supports at most ${NODE_COUNT_MAX} nodes`,
       'list fewer nodes',
     );
   }

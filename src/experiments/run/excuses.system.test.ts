@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RunJson } from '../../report/json.ts';
-import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 
 const ENTRY = {
   target: 'flawed-target',
@@ -17,7 +17,7 @@ test('an --expect entry for stale reads does not excuse invented values, and eve
   const args =
     '--nodes 1 --workload rw-register --duration 3s --concurrency 1 --expect old.json --json ' +
     '--set staleEvery=2 --set inventEvery=3 --set workload.keys=1 --operation-timeout 30s';
-  const run = project.gong('run', '--target', FLAWED_TARGET, ...args.split(' '));
+  const run = project.gong('run', '--target', FLAWED_TARGET_PATH, ...args.split(' '));
   const { anomalies } = JSON.parse(run.stdout) as RunJson;
   expect(run.status).toBe(1);
   expect(run.stderr).toContain('"kinds"');

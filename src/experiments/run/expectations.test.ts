@@ -8,7 +8,7 @@ import { ANOMALY_KINDS, type AnomalyKind } from '../../contracts/anomaly.ts';
 import type { Violation } from '../../analysis/anomalies/violation.ts';
 import { describeExpectations } from '../../report/index.ts';
 import type { Expectation } from '../../results/expectations.ts';
-import { exitOfVerdict } from '../../results/verdict-exit.ts';
+import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 import { applyExpectations, loadExpectations, readExpectations } from './expectations.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -64,13 +64,13 @@ test('a known violation is excused on its expiry date but not on the day after',
   const verdict = makeVerdict([{ key: 'k1', f: 'read' }]);
   const known = apply([ENTRY], verdict, { ...RUN, today: '2026-12-31' });
   expect(known).toMatchObject({ excuses: true, entries: [{ outcome: 'seen', keys: 1 }] });
-  expect(exitOfVerdict(verdict, known)).toBe(EXIT.pass);
+  expect(exitCodeOfVerdict(verdict, known)).toBe(EXIT.pass);
   expect(describeExpectations(known)).toEqual([
     expect.stringMatching(/2026-12-31.*raft\/register.*reads of a cut-off leader \(1 key\)/),
   ]);
   const expired = apply([ENTRY], verdict, { ...RUN, today: '2027-01-01' });
   expect(expired).toMatchObject({ excuses: false, entries: [{ outcome: 'expired' }] });
-  expect(exitOfVerdict(verdict, expired)).toBe(EXIT.violation);
+  expect(exitCodeOfVerdict(verdict, expired)).toBe(EXIT.violation);
   expect(describeExpectations(expired)[0]).toContain('expired on 2026-12-31');
 });
 
@@ -81,7 +81,7 @@ test('one violation that no --expect entry covers fails the run', () => {
   ]);
   const reads = apply([{ ...ENTRY, f: 'read' }], verdict);
   expect(reads).toMatchObject({ excuses: false, entries: [{ outcome: 'seen', keys: 1 }] });
-  expect(exitOfVerdict(verdict, reads)).toBe(EXIT.violation);
+  expect(exitCodeOfVerdict(verdict, reads)).toBe(EXIT.violation);
   const both = apply(
     [
       { ...ENTRY, f: 'read' },
@@ -89,7 +89,7 @@ test('one violation that no --expect entry covers fails the run', () => {
     ],
     verdict,
   );
-  expect(exitOfVerdict(verdict, both)).toBe(EXIT.pass);
+  expect(exitCodeOfVerdict(verdict, both)).toBe(EXIT.pass);
 });
 
 test('failed keys that the verdict does not list are excused only by an entry without a key or f', () => {
@@ -142,14 +142,14 @@ test('an --expect entry that lists faults applies only to runs with one of those
 
 test('a run with an excused violation and an undecided key exits as undecided', () => {
   const verdict = makeVerdict([{ key: 'k1', f: 'read' }], { unknown: 1 });
-  expect(exitOfVerdict(verdict, apply([ENTRY], verdict))).toBe(EXIT.unknown);
+  expect(exitCodeOfVerdict(verdict, apply([ENTRY], verdict))).toBe(EXIT.unknown);
 });
 
 test('an expected violation that does not occur is reported without failing the run, unless the verdict is undecided', () => {
   const passed = makeVerdict([]);
   const gone = apply([ENTRY], passed);
   expect(gone).toMatchObject({ excuses: false, entries: [{ outcome: 'not-seen' }] });
-  expect(exitOfVerdict(passed, gone)).toBe(EXIT.pass);
+  expect(exitCodeOfVerdict(passed, gone)).toBe(EXIT.pass);
   expect(describeExpectations(gone)[0]).toMatch(/remove .*known\.json/);
   const old = describeExpectations(apply([ENTRY], passed, { ...RUN, today: '2027-01-01' }));
   expect(old[0]).toContain('expired on 2026-12-31');
@@ -168,7 +168,7 @@ test('--expect entries for other targets and workloads are counted but excuse no
     verdict,
   );
   expect(applied).toMatchObject({ entries: [], others: 2, excuses: false });
-  expect(exitOfVerdict(verdict, applied)).toBe(EXIT.violation);
+  expect(exitCodeOfVerdict(verdict, applied)).toBe(EXIT.violation);
   expect(describeExpectations(applied)).toEqual([expect.stringMatching(/^2 .*known\.json/)]);
 });
 

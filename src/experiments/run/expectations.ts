@@ -22,7 +22,7 @@ export interface ExpectationFile {
   readonly entries: readonly Expectation[];
 }
 
-const FIELDS: ReadonlySet<string> = new Set([
+const ALLOWED_ENTRY_FIELDS: ReadonlySet<string> = new Set([
   'target',
   'workload',
   'check',
@@ -33,9 +33,9 @@ const FIELDS: ReadonlySet<string> = new Set([
   'reason',
   'expires',
 ]);
-const REQUIRED = ['target', 'workload', 'check', 'reason', 'expires'] as const;
-const CHECK = 'linearizable' as const;
-const EXAMPLE =
+const REQUIRED_ENTRY_FIELDS = ['target', 'workload', 'check', 'reason', 'expires'] as const;
+const SUPPORTED_CHECK_NAME = 'linearizable' as const;
+const EXAMPLE_FILE_JSON =
   '[{"target":"raft","workload":"register","check":"linearizable","kinds":["stale-read"],"reason":"…","expires":"2026-12-31"}]';
 
 /** Files that were already warned about. A series of runs reads the same file for every run. */
@@ -67,7 +67,7 @@ export async function readExpectations(file: string): Promise<ExpectationFile> {
       code: 'GONG-E183',
       what: `${file}:${line}:${column}: invalid file of known violations`,
       why: error.message,
-      fix: `for example ${EXAMPLE}`,
+      fix: `for example ${EXAMPLE_FILE_JSON}`,
     });
   }
 }
@@ -116,15 +116,15 @@ function readEntry(entry: ValueNode, location: string): Expectation {
   for (const { name, value } of entry.members) {
     const field = name.type === 'String' ? name.value : name.name;
     const at = `${location}.${field}`;
-    if (!FIELDS.has(field)) {
-      const why = `${at} is an unknown field; the fields are ${[...FIELDS].join(', ')}`;
+    if (!ALLOWED_ENTRY_FIELDS.has(field)) {
+      const why = `${at} is an unknown field; the fields are ${[...ALLOWED_ENTRY_FIELDS].join(', ')}`;
       throw new DocumentError(name.loc.start, why);
     }
     if (fields.has(field)) throw new DocumentError(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
       fields.set(
         field,
-        readNames(value, at, field === 'kinds' ? findKindProblem : findFaultProblem),
+        readValidatedNames(value, at, field === 'kinds' ? findKindProblem : findFaultProblem),
       );
       continue;
     }
@@ -132,14 +132,17 @@ function readEntry(entry: ValueNode, location: string): Expectation {
     if (wrong !== undefined) throw new DocumentError(value.loc.start, `${at} ${wrong}`);
     if (value.type === 'String') fields.set(field, value.value);
   }
-  for (const name of REQUIRED) {
+  for (const name of REQUIRED_ENTRY_FIELDS) {
     if (!fields.has(name)) throw new DocumentError(entry.loc.start, `${location} has no "${name}"`);
   }
-  const required = Object.fromEntries(fields) as Record<(typeof REQUIRED)[number], string>;
-  return { ...required, check: CHECK };
+  const required = Object.fromEntries(fields) as Record<
+    (typeof REQUIRED_ENTRY_FIELDS)[number],
+    string
+  >;
+  return { ...required, check: SUPPORTED_CHECK_NAME };
 }
 
-function readNames(
+function readValidatedNames(
   list: ValueNode,
   location: string,
   findProblem: (name: string) => string | undefined,
@@ -166,8 +169,8 @@ function findKindProblem(name: string): string | undefined {
 function findValueProblem(field: string, node: ValueNode): string | undefined {
   if (node.type !== 'String' || node.value === '') return 'must be a non-empty string';
   const shown = JSON.stringify(node.value.slice(0, 60));
-  if (field === 'check' && node.value !== CHECK) {
-    return `is ${shown}, but only "${CHECK}" is allowed: gates, thresholds and crashes cannot be excused`;
+  if (field === 'check' && node.value !== SUPPORTED_CHECK_NAME) {
+    return `is ${shown}, but only "${SUPPORTED_CHECK_NAME}" is allowed: gates, thresholds and crashes cannot be excused`;
   }
   return field === 'expires' && !isValidDate(node.value)
     ? `is ${shown}, which is not a date such as 2026-12-31`

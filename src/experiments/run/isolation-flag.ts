@@ -7,7 +7,10 @@ import { parseLevel, normalizeName } from '../../../checker/startup.ts';
 import type { ConsistencyPromise, Target } from '../../contracts/target.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { workloads } from '../../../workloads/index.ts';
-import { interpretRun, STRICT_SERIALIZABLE } from '../../analysis/judge/interpretation.ts';
+import {
+  chooseRunInterpretation,
+  STRICT_SERIALIZABLE,
+} from '../../analysis/judge/interpretation.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 type Settings = Readonly<Record<string, string>>;
@@ -71,7 +74,7 @@ export function selectIsolationLevel(
   const level = levels.find((candidate) => candidate === canonicalLevelName(lowered ?? promised));
   if (level === undefined)
     throw unsupportedLevelError(requested ?? '', `${target.name} promises`, levels);
-  const { type } = interpretRun({
+  const { type } = chooseRunInterpretation({
     model: workload.model,
     isolation: level,
     isolationBy: workload.isolationBy,

@@ -1,5 +1,5 @@
 import type { Workload } from '../../contracts/workload.ts';
-import type { Load } from '../../harness/run-options.ts';
+import type { ClientLoadSettings } from '../../harness/run-options.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { resolveWorkloadSettings } from '../../../workloads/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -23,7 +23,7 @@ export interface LoadFlags {
  *
  * @throws UserError (`usage`): GONG-E161 for a bad workload setting, GONG-E062 for a bad value
  */
-export function parseLoadFlags(flags: LoadFlags, workload: Workload): Load {
+export function parseLoadFlags(flags: LoadFlags, workload: Workload): ClientLoadSettings {
   const { concurrency, keyOps, values, rate } = flags;
   if (values !== undefined && workload.isolationBy === 'dependencies') {
     throw usageError({

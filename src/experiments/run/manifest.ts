@@ -1,13 +1,13 @@
 import packageJson from '../../../package.json' with { type: 'json' };
-import { machineKind } from '../../results/machine.ts';
-import { type Manifest, MANIFEST_SCHEMA } from '../../results/manifest.ts';
+import { describeHardware } from '../../results/machine.ts';
+import { type Manifest, MANIFEST_SCHEMA_VERSION } from '../../results/manifest.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { gongRevision } from './revision.ts';
 import type { RunConfig, RunFlags } from './options.ts';
 import { collectEffectiveSettings } from './recorded-settings.ts';
 import { locateProgram } from './tested-program.ts';
 
-export interface RunIdentity {
+export interface ManifestInputs {
   readonly flags: RunFlags;
   /** The command line without `gong`. */
   readonly argv: readonly string[];
@@ -22,16 +22,16 @@ export interface RunIdentity {
 export const ARGV_FROM_ENV = 'GONG_ARGV_FROM';
 
 /** Builds the manifest before a run starts. Throws a UserError if the program is not installed. */
-export async function buildManifest(config: RunConfig, run: RunIdentity): Promise<Manifest> {
+export async function buildManifest(config: RunConfig, run: ManifestInputs): Promise<Manifest> {
   const { seed, plan } = config;
   const { flags, argv, startedAt, suite } = run;
   const argvFrom = process.env[ARGV_FROM_ENV];
   return {
-    schema: MANIFEST_SCHEMA,
+    schema: MANIFEST_SCHEMA_VERSION,
     gong: packageJson.version,
     node: process.version,
     platform: `${process.platform}-${process.arch}`,
-    machine: machineKind(),
+    machine: describeHardware(),
     revision: await gongRevision(),
     argv: ['gong', ...argv],
     ...(argvFrom === undefined ? undefined : { argvFrom }),

@@ -3,18 +3,18 @@ import type { VersionChange } from '../../contracts/machine.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import type { Target } from '../../contracts/target.ts';
-import { READ_FROM, type ReadFrom } from '../../harness/interpreter/placement.ts';
+import { READ_ROUTING_MODES, type ReadRoutingMode } from '../../harness/interpreter/placement.ts';
 import { planFaults } from '../../harness/faults/plan.ts';
 import { readSchedule } from '../../harness/faults/schedule.ts';
 import { readScheduleFile } from '../../harness/faults/schedule-file.ts';
-import { assignNodes, spreadVersionSteps } from '../../harness/faults/version-steps.ts';
-import type { Load, RunLimits } from '../../harness/run-options.ts';
+import { assignNodesToSteps, spreadVersionSteps } from '../../harness/faults/version-steps.ts';
+import type { ClientLoadSettings, RunTimeouts } from '../../harness/run-options.ts';
 import type { Threshold } from '../../harness/threshold.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import { normalizeName } from '../../../checker/startup.ts';
 import { workloads } from '../../../workloads/index.ts';
-import { isMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
+import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
@@ -35,13 +35,13 @@ import { listFaultScripts } from './scripts.ts';
 import {
   compatibleNemeses,
   selectModel,
-  readSystem,
+  loadSystemUnderTest,
   type SystemUnderTest,
   type SystemFlags,
 } from './system.ts';
 import { parseThresholdFlags } from './threshold-flags.ts';
 import { type VersionFlags, parseVersionFlags } from './version-flags.ts';
-import { INVENTS_VALUES } from '../../targets/client-bugs.ts';
+import { INVENTED_VALUES_BUG } from '../../targets/client-bugs.ts';
 import { plantedStoreConflictError } from '../../targets/planted/index.ts';
 import { PLANTED_STORES } from '../../targets/planted/stores.ts';
 
@@ -75,11 +75,11 @@ export interface RunFlags extends SystemFlags, VersionFlags, LoadFlags {
 export interface RunConfig extends SystemUnderTest {
   readonly model: string;
   readonly durationNs: number;
-  readonly load: Load;
-  readonly limits: Partial<RunLimits>;
+  readonly load: ClientLoadSettings;
+  readonly limits: Partial<RunTimeouts>;
   /** The number of extra nodes that membership faults can add to the cluster. */
   readonly spares: number;
-  readonly readFrom: ReadFrom;
+  readonly readFrom: ReadRoutingMode;
   readonly basePort: number | undefined;
   /** If true, local nodes connect directly, without the proxies that network faults need. */
   readonly hasDirectLinks?: boolean;
@@ -112,15 +112,19 @@ export async function readRunConfig(
     spelled &&
     (workloads.keys().find((known) => normalizeName(known) === normalizeName(spelled)) ?? spelled);
   if (named !== undefined) requireOneOf('--workload', named, workloads.keys());
-  checkSuite(flags.suite);
+  validateSuiteName(flags.suite);
   const set = flags.set.filter((pair) => !isWorkloadSetting(pair));
-  const system = await readSystem({ ...flags, set }, workloads.get(named ?? ''), serverSettings);
+  const system = await loadSystemUnderTest(
+    { ...flags, set },
+    workloads.get(named ?? ''),
+    serverSettings,
+  );
   const { workload } = system;
   const load = parseLoadFlags(flags, workload);
   const durationNs = parseDurationFlag('--duration', flags.duration);
   const seed = flags.seed ?? String(randomInt(1_000_000_000));
-  const spares = countSpares(flags, system);
-  const plan = readPlan(flags, { ...system, spares, seed, durationNs });
+  const spares = countSpareNodes(flags, system);
+  const plan = buildFaultPlan(flags, { ...system, spares, seed, durationNs });
   requireCompatibleDefect(system, plan.length > 0);
   const scripts = listFaultScripts(plan, nemeses);
   return {
@@ -132,7 +136,7 @@ export async function readRunConfig(
     readFrom: parseReadFrom(flags.readFrom, system.target),
     limits: {
       operationNs: parseOperationTimeout(flags.operationTimeout),
-      ...startupLimits(system),
+      ...startupTimeouts(system),
       // A target that admits stale reads gets more time to converge.
       ...(documentedAnomalies(system.promise, workload).hasWeakReads && { convergeNs: 3 * SECOND }),
       // These workloads read every key at the end, and a longer run has more keys.
@@ -171,7 +175,7 @@ const RESERVED_SUITE_NAMES: ReadonlySet<string> = new Set([
   'bench',
 ]);
 
-function checkSuite(suite: string): void {
+function validateSuiteName(suite: string): void {
   const isName = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,39}$/.test(suite);
   if (isName && !RESERVED_SUITE_NAMES.has(suite)) return;
   throw usageError({
@@ -186,19 +190,23 @@ function checkSuite(suite: string): void {
 
 /** Returns why read staleness cannot be measured for this workload, or undefined if it can. */
 function whyNotMeasured(model: string, values: string | undefined): string | undefined {
-  if (!isMeasurable({ model })) return `the model ${model} is not a register`;
+  if (!isStalenessMeasurable({ model })) return `the model ${model} is not a register`;
   return values === undefined ? undefined : 'values are written more than once (--values)';
 }
 
 /** Returns the startup timeouts. Nodes start slowly on a busy host, and more so in Docker. */
-function startupLimits({ isInContainers, endpoints, target }: SystemUnderTest): Partial<RunLimits> {
+function startupTimeouts({
+  isInContainers,
+  endpoints,
+  target,
+}: SystemUnderTest): Partial<RunTimeouts> {
   const ownNs = endpoints === undefined ? target.startNsMax : undefined;
   if (ownNs !== undefined) return { settleNs: ownNs, settleAgainNs: ownNs };
   if (isInContainers) return { settleNs: 60 * SECOND, settleAgainNs: 60 * SECOND };
   return endpoints === undefined ? { settleNs: 30 * SECOND } : {};
 }
 
-function readPlan(
+function buildFaultPlan(
   flags: RunFlags,
   run: SystemUnderTest & {
     readonly spares: number;
@@ -214,7 +222,7 @@ function readPlan(
   const common = { nemeses: compatible, capabilities, spares, seed, durationNs };
   if (schedule === undefined) {
     const drawn = planFaults({ ...common, specs: nemesis, nodes: run.nodes, intervalNs });
-    return assignNodes(spreadVersionSteps(drawn, run), nodes);
+    return assignNodesToSteps(spreadVersionSteps(drawn, run), nodes);
   }
   if (nemesis !== 'none') {
     throw usageError({
@@ -224,14 +232,14 @@ function readPlan(
       fix: 'pass only one of the two options',
     });
   }
-  return assignNodes(readSchedule({ ...common, path: schedule, nodes }), nodes);
+  return assignNodesToSteps(readSchedule({ ...common, path: schedule, nodes }), nodes);
 }
 
-const SPARES_DEFAULT = 2;
-const SPARES_MAX = 4;
+const DEFAULT_SPARE_NODES = 2;
+const SPARE_NODES_MAX = 4;
 
 /** Returns the value of `--spares`, or a default if the run has membership faults. */
-function countSpares(
+function countSpareNodes(
   { spares, nemesis, schedule }: RunFlags,
   { endpoints, capabilities, target }: SystemUnderTest,
 ): number {
@@ -240,9 +248,9 @@ function countSpares(
     const specs = nemesis.split(',').map((spec) => spec.trim().split(':')[0] ?? '');
     const kinds = schedule === undefined ? specs : readScheduledKinds(schedule);
     const changesMembership = kinds.some((kind) => nemeses.get(kind)?.requires === 'membership');
-    return changesMembership && canChange ? SPARES_DEFAULT : 0;
+    return changesMembership && canChange ? DEFAULT_SPARE_NODES : 0;
   }
-  const count = parseIntegerFlag('--spares', spares, { min: 0, max: SPARES_MAX });
+  const count = parseIntegerFlag('--spares', spares, { min: 0, max: SPARE_NODES_MAX });
   if (count === 0 || canChange) return count;
   throw usageError({
     code: 'GONG-E165',
@@ -252,7 +260,7 @@ function countSpares(
   });
 }
 
-/** Ignores an invalid schedule, which `readPlan` rejects later. */
+/** Ignores an invalid schedule, which `buildFaultPlan` rejects later. */
 function readScheduledKinds(schedule: string): readonly string[] {
   try {
     return readScheduleFile(schedule).faults.map(({ kind }) => kind);
@@ -261,9 +269,9 @@ function readScheduledKinds(schedule: string): readonly string[] {
   }
 }
 
-function parseReadFrom(text: string, { hasLeader, name }: Target): ReadFrom {
-  requireOneOf('--read-from', text, READ_FROM);
-  const readFrom = READ_FROM.find((one) => one === text) ?? 'any';
+function parseReadFrom(text: string, { hasLeader, name }: Target): ReadRoutingMode {
+  requireOneOf('--read-from', text, READ_ROUTING_MODES);
+  const readFrom = READ_ROUTING_MODES.find((one) => one === text) ?? 'any';
   if (readFrom === 'any' || hasLeader === true) return readFrom;
   throw usageError({
     code: 'GONG-E166',
@@ -287,7 +295,7 @@ function requireCompatibleDefect(
     if (nodes > 1) throw plantedStoreConflictError(defect.name, `--nodes ${nodes}`);
     if (hasFaults) throw plantedStoreConflictError(defect.name, 'faults');
   }
-  const isOfTransactions = defect === INVENTS_VALUES;
+  const isOfTransactions = defect === INVENTED_VALUES_BUG;
   const isIneffective = isOfTransactions
     ? !workload.functions.includes('txn')
     : 'fakeCompletion' in defect && workload.isolationBy === 'dependencies';
@@ -296,6 +304,8 @@ function requireCompatibleDefect(
     code: 'GONG-E505',
     what: `--defect ${defect.name} has no effect on the workload ${workload.name}`,
     why: `this defect affects only ${isOfTransactions ? 'transactions' : 'single reads and writes'}`,
-    fix: isOfTransactions ? 'pass --workload list-append' : `pass --defect ${INVENTS_VALUES.name}`,
+    fix: isOfTransactions
+      ? 'pass --workload list-append'
+      : `pass --defect ${INVENTED_VALUES_BUG.name}`,
   });
 }

@@ -5,13 +5,19 @@ import path from 'node:path';
 import { requireEngine } from '../../clusters/docker/engine.ts';
 import type { Clock } from '../../contracts/clock.ts';
 import type { Cluster } from '../../contracts/cluster.ts';
-import { run } from '../../harness/run.ts';
+import { executeRun } from '../../harness/run.ts';
 import type { HarnessStage, RunResult } from '../../harness/run-options.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import { type RunJudge, startRunJudge } from '../../analysis/judge/index.ts';
 import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
 import { describeAnomalies } from '../../report/text/anomalies.ts';
-import { explain, describeExit, hasCrashed, meaningOfExit, runJson } from '../../report/index.ts';
+import {
+  explain,
+  describeExit,
+  hasCrashed,
+  meaningOfExit,
+  buildRunJson,
+} from '../../report/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { NodeExit } from '../../results/cluster-log.ts';
@@ -27,30 +33,30 @@ import { RunLog } from '../../results/run-log.ts';
 import { annotateVersions } from '../../results/served-versions.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
-import { exitOfVerdict } from '../../results/verdict-exit.ts';
+import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
 import { startCluster, nodesUnreachableError } from './start-cluster.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, formatStack } from '../../lib/failure-message.ts';
 import { printFailure } from '../../report/text/print-failure.ts';
-import { type Assessment, assessViolations } from './assess-violations.ts';
+import { type ViolationAssessment, assessViolations } from './assess-violations.ts';
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { formatUtcDate, type ExpectationFile, loadExpectations } from './expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
 import { describeCaveats, describeResult } from '../../report/text/result.ts';
-import { buildManifest, type RunIdentity } from './manifest.ts';
+import { buildManifest, type ManifestInputs } from './manifest.ts';
 import { collectRunFacts, saveReports } from './save.ts';
 import { isMissingProgram, recordVersions } from './tested-program.ts';
 import { applyServerSettings } from './server-settings.ts';
 import { describeDefect, describePlan } from './text.ts';
 import { makeRunView, type RunView } from './view.ts';
 import { describePromise } from './system.ts';
-import { borrowSignals, onSignals, type Signals } from '../../lib/processes/signals.ts';
+import { nonDisposingSignals, onSignals, type Signals } from '../../lib/processes/signals.ts';
 import { describeThresholds } from './threshold-text.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
-const INTERRUPTED_BUDGET_NS = 5_000_000_000;
+const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
 
 export type RunStage = HarnessStage | 'judge' | 'report';
 
@@ -114,7 +120,7 @@ export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promi
           'healing faults, stopping and saving results (interrupt again to exit immediately)',
           print,
         )
-      : borrowSignals(hooks.signals);
+      : nonDisposingSignals(hooks.signals);
   const startedAt = new Date();
   const paths = await openRunDir(config, { flags, argv, startedAt, suite: flags.suite });
   if (hooks.view === undefined) print(plan);
@@ -125,7 +131,7 @@ export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promi
   return { exit: await reportRun({ ...context, flags, ...assessed }), directory: paths.root };
 }
 
-interface AssessedRun extends Partial<Assessment> {
+interface AssessedRun extends Partial<ViolationAssessment> {
   readonly outcome: RunExecution;
 }
 
@@ -143,7 +149,7 @@ async function assessRun(
       run: { target: target.name, workload: workload.name, today: formatUtcDate(startedAt) },
       documented: documentedAnomalies(promise, workload),
       expected,
-      limits: judgeLimits(config, signals),
+      limits: checkerBudget(config, signals),
     });
     return { ...assessment, outcome };
   } catch (error) {
@@ -152,18 +158,25 @@ async function assessRun(
 }
 
 /** Creates the run directory and its manifest. Throws first if the program is not installed. */
-export async function openRunDir(config: RunConfig, run: RunIdentity): Promise<DiscardableRunDir> {
+export async function openRunDir(
+  config: RunConfig,
+  run: ManifestInputs,
+): Promise<DiscardableRunDir> {
   const { flags, startedAt, suite } = run;
   const location = { resultsDir: flags.resultsDir, suite, seed: config.seed, startedAt };
   const manifest = await buildManifest(config, run);
   const paths = await createDiscardableRunDir(location);
   await writeManifest(paths.manifest, manifest);
-  if (config.defect !== undefined) markLogs(paths, config.defect.name, config.scripts);
+  if (config.defect !== undefined) notePlantedBugInLogs(paths, config.defect.name, config.scripts);
   return paths;
 }
 
 /** Notes the planted bug in the logs of the supervisor and the fault scripts. */
-function markLogs(paths: RunPaths, plantedBug: string, scripts: readonly string[]): void {
+function notePlantedBugInLogs(
+  paths: RunPaths,
+  plantedBug: string,
+  scripts: readonly string[],
+): void {
   const names = ['supervisor.log', ...(scripts.length === 0 ? [] : ['hooks.log'])];
   for (const name of names) {
     using log = new RunLog(path.join(paths.logsDir, name));
@@ -205,7 +218,7 @@ export async function runAndJudge(context: RunContext): Promise<RunExecution> {
   const exits: NodeExit[] = [];
   let result: RunResult | undefined;
   let verdict: RunExecution['verdict'];
-  await using background = startJudge(context, (text) => {
+  await using background = startBackgroundChecker(context, (text) => {
     notes.push(text);
     // Without the background checker, --stop-on-violation has no effect, so warn the user.
     if (context.config.stopOnViolation) context.view.print(`${text}\n`);
@@ -235,7 +248,7 @@ export async function runAndJudge(context: RunContext): Promise<RunExecution> {
     try {
       context.view.stage('judge');
       context.hooks.onStage?.('judge');
-      const judged = await background.verdict(judgeLimits(context.config, context.signals));
+      const judged = await background.verdict(checkerBudget(context.config, context.signals));
       verdict = { ...judged, nodeCrashes: exits.filter(hasCrashed) };
       const first = context.config.versions?.first;
       if (first !== undefined && result !== undefined) {
@@ -257,7 +270,10 @@ export async function runAndJudge(context: RunContext): Promise<RunExecution> {
   return { result, verdict, program: manifest?.program ?? null, exits, errors, notes };
 }
 
-function startJudge({ config, paths, clock }: RunContext, note: (text: string) => void): RunJudge {
+function startBackgroundChecker(
+  { config, paths, clock }: RunContext,
+  note: (text: string) => void,
+): RunJudge {
   const { model, isolation, workload, stopOnViolation: isWatching, budget } = config;
   return startRunJudge(
     paths.history,
@@ -282,7 +298,7 @@ async function runOnce(
   };
   process.once('exit', remove);
   try {
-    return await run({
+    return await executeRun({
       ...config,
       plantedBug: config.defect?.name,
       nemeses: hooks.nemeses ?? nemeses,
@@ -340,11 +356,11 @@ async function makeDataDir(): Promise<string> {
   }
 }
 
-function judgeLimits({ budget }: RunConfig, signals: Signals): IsolationBudget {
+function checkerBudget({ budget }: RunConfig, signals: Signals): IsolationBudget {
   const isInterrupted = signals.exit !== undefined;
   const { timeNs } = budget;
   return {
-    budgetNs: isInterrupted ? Math.min(timeNs, INTERRUPTED_BUDGET_NS) : timeNs,
+    budgetNs: isInterrupted ? Math.min(timeNs, INTERRUPTED_CHECK_BUDGET_NS) : timeNs,
     memoryBytesMax: budget.memoryBytes,
     signal: isInterrupted ? undefined : signals.signal,
   };
@@ -401,14 +417,19 @@ async function reportRun(
     const names = { target: target.name, program, workload: workload.name };
     const identity = { seed, nodes, plantedBug: plantedBug ?? null, ...names };
     const reportedFacts = { ...facts, outcome: facts.outcome && { ...facts.outcome, exit } };
-    const json = runJson(reportedFacts, { directory: paths.root, ...identity });
+    const json = buildRunJson(reportedFacts, { directory: paths.root, ...identity });
     process.stdout.write(`${JSON.stringify(json)}\n`);
   }
   const meaning = expectations?.excuses === true && exit === 0 ? 'known' : meaningOfExit(exit);
   if (hooks.view === undefined) {
     process.stderr.write(`\nexit ${exit} (${meaning})   seed ${config.seed}   ${paths.root}\n`);
   }
-  logReport(paths, [...notes, text, ...[...errors, ...late].map(formatStack), `exit ${exit}`]);
+  appendSummaryToLog(paths, [
+    ...notes,
+    text,
+    ...[...errors, ...late].map(formatStack),
+    `exit ${exit}`,
+  ]);
   return exit;
 }
 
@@ -425,7 +446,7 @@ export function decideRunExit(
 ): ExitCode {
   return worstExit([
     ...errors.map((error) => exitCodeOf(error)),
-    ...(verdict === undefined ? [] : [exitOfVerdict(verdict, expectations)]),
+    ...(verdict === undefined ? [] : [exitCodeOfVerdict(verdict, expectations)]),
     ...(signals.exit === undefined ? [] : [signals.exit]),
     ...exits.flatMap(exitCodesForNodeExit),
     ...((result?.gateFailures.length ?? 0) > 0 ? [EXIT.provedNothing] : []),
@@ -450,7 +471,7 @@ export function printErrors(
 }
 
 /** Appends the summary to `run.log`. It was already printed, so a failure here is not fatal. */
-function logReport(paths: RunPaths, context: readonly string[]): void {
+function appendSummaryToLog(paths: RunPaths, context: readonly string[]): void {
   try {
     using log = new RunLog(paths.runLog);
     for (const part of context) if (part !== '') log.line(part);

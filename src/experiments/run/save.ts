@@ -16,7 +16,7 @@ import type { AppliedExpectations } from '../../results/expectations.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { writeError } from '../../results/write-error.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
-import { runError } from '../../report/text/print-failure.ts';
+import { toRunError } from '../../report/text/print-failure.ts';
 import { readDefaultSettings } from './recorded-settings.ts';
 import { writeFailure } from '../../report/failure/files.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -46,7 +46,7 @@ export function collectRunFacts(ended: {
       exit,
       interrupted: isInterrupted,
       endedEarly: result?.endedEarly ?? null,
-      errors: errors.map(runError),
+      errors: errors.map(toRunError),
       gatesKept: result?.passedGates ?? [],
       // An interrupted run does not wait for the nodes to respond.
       silentNodes: isInterrupted ? [] : (result?.silentNodes ?? []),

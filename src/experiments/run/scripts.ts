@@ -48,7 +48,7 @@ function findScriptProblem(script: string): string | undefined {
 }
 
 /** Enough bytes to contain the shebang line. */
-const HEAD_BYTES = 256;
+const SHEBANG_READ_BYTES = 256;
 
 /** Detects a missing interpreter, which the OS would misreport as a missing script. */
 function findInterpreterProblem(script: string): string | undefined {
@@ -68,8 +68,8 @@ function readFileHead(script: string): string {
     return '';
   }
   try {
-    const head = Buffer.alloc(HEAD_BYTES);
-    return head.toString('latin1', 0, readSync(file, head, 0, HEAD_BYTES, 0));
+    const head = Buffer.alloc(SHEBANG_READ_BYTES);
+    return head.toString('latin1', 0, readSync(file, head, 0, SHEBANG_READ_BYTES, 0));
   } finally {
     closeSync(file);
   }

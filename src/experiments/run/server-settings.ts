@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DEFAULT_LIMITS } from '../../harness/run-options.ts';
+import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
@@ -24,7 +24,7 @@ export async function applyServerSettings(
   if (endpoints === undefined || target.readServerSettings === undefined) return config;
   if (flags.dryRun === true) return config;
   const request = { endpoints, explicitSettings, readMode, timeoutNs: ATTEMPT_TIMEOUT_NS };
-  const { settleNs } = { ...DEFAULT_LIMITS, ...config.limits };
+  const { settleNs } = { ...DEFAULT_RUN_TIMEOUTS, ...config.limits };
   const deadlineMs = performance.now() + settleNs / MILLISECOND;
   const failAtProbe = (error: UserError): RunConfig => ({
     ...config,
@@ -36,13 +36,13 @@ export async function applyServerSettings(
       return await readRunConfig({ ...flags, seed }, await target.readServerSettings(request));
     } catch (error) {
       if (error instanceof UserError) return failAtProbe(error);
-      if (performance.now() >= deadlineMs) return failAtProbe(noResponse(error, settleNs));
+      if (performance.now() >= deadlineMs) return failAtProbe(noResponseError(error, settleNs));
     }
     await sleep(RETRY_PAUSE_MS);
   }
 }
 
-function noResponse(cause: unknown, waitedNs: number): UserError {
+function noResponseError(cause: unknown, waitedNs: number): UserError {
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E033',

@@ -2,8 +2,8 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { createRunId } from '../../clusters/docker/labels.ts';
 import { endpointsCluster } from '../../clusters/endpoints/endpoints-cluster.ts';
-import { withDamage } from '../../clusters/damage.ts';
-import { Hooks, withHooks } from '../../clusters/endpoints/hooks.ts';
+import { withDataCorruption } from '../../clusters/damage.ts';
+import { FaultScriptRunner, withHooks } from '../../clusters/endpoints/hooks.ts';
 import { launchLocalCluster } from '../../clusters/local/launch.ts';
 import { withRestarts } from '../../clusters/restarts.ts';
 import { withAdminOperations } from '../../clusters/admin-operations.ts';
@@ -12,11 +12,11 @@ import type { Capability, Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
-import { requireCommand } from '../../targets/install/command.ts';
-import { recordImages } from '../../results/manifest.ts';
+import { resolveExecutablePath } from '../../targets/install/command.ts';
+import { recordContainerImages } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import type { RunConfig } from './options.ts';
-import { recordPath } from './tested-program.ts';
+import { recordProgramPath } from './tested-program.ts';
 
 export interface StartClusterOptions {
   readonly config: RunConfig;
@@ -37,12 +37,12 @@ export async function startCluster(options: StartClusterOptions): Promise<Cluste
   const parts = { target, clock, signal };
   const cluster =
     endpoints === undefined
-      ? withRestarts(withAdminOperations(withDamage(baseCluster, parts), parts), parts)
+      ? withRestarts(withAdminOperations(withDataCorruption(baseCluster, parts), parts), parts)
       : baseCluster;
   if (config.scripts.length === 0) return cluster;
   try {
     mkdirSync(paths.logsDir, { recursive: true });
-    const hooks = await Hooks.open({
+    const hooks = await FaultScriptRunner.open({
       scripts: config.scripts,
       cluster,
       seed: config.seed,
@@ -84,7 +84,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
       uses: requiredCapabilities(config),
       basePort,
       signal,
-      onImages: (images) => recordImages(paths.manifest, images),
+      onImages: (images) => recordContainerImages(paths.manifest, images),
       reportProgress: (line) => print(`image ${line}\n`),
     });
   }
@@ -102,7 +102,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
           target.launch?.(request),
           'the launch function that readSystem required',
         );
-        executables.add(requireCommand(spec));
+        executables.add(resolveExecutablePath(spec));
         return spec;
       },
     },
@@ -121,7 +121,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
   started.use(cluster);
   // A built-in target may be launched by a wrapper, and its program is already recorded.
   const [executable] = config.isTargetFile && executables.size === 1 ? executables : [];
-  if (executable !== undefined) await recordPath(paths.manifest, executable);
+  if (executable !== undefined) await recordProgramPath(paths.manifest, executable);
   started.move();
   return cluster;
 }

@@ -12,7 +12,7 @@ import {
   describePromise,
   compatibleNemeses,
   selectModel,
-  readSystem,
+  loadSystemUnderTest,
   type SystemFlags,
 } from './system.ts';
 
@@ -62,7 +62,7 @@ function flags(change: Partial<SystemFlags>): SystemFlags {
   return { ...all, target: here(all.target) };
 }
 
-const read = (change: Partial<SystemFlags>) => readSystem(flags(change), register);
+const read = (change: Partial<SystemFlags>) => loadSystemUnderTest(flags(change), register);
 
 test('the default system is five local Raft nodes without a key prefix', async () => {
   const system = await read({});

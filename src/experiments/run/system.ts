@@ -18,11 +18,11 @@ import { TARGETS } from '../../targets/index.ts';
 import {
   TARGET_DEPENDENT_CAPABILITIES,
   type ClusterKind,
-  ENDPOINTS,
-  LOCAL,
+  EXTERNAL_CLUSTER_KIND,
+  LOCAL_CLUSTER_KIND,
   STARTABLE_CLUSTERS,
 } from './clusters.ts';
-import { NODES_MAX, readEndpoints } from './endpoints-flag.ts';
+import { NODE_COUNT_MAX, readEndpoints } from './endpoints-flag.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from './flag-values.ts';
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
@@ -75,7 +75,7 @@ export interface SystemUnderTest extends WorkloadChoice {
   readonly uncaughtError: () => UserError | undefined;
 }
 
-const NODES_DEFAULT = 5;
+const DEFAULT_NODE_COUNT = 5;
 
 /**
  * Loads the target and checks that target, cluster and workload are compatible.
@@ -84,7 +84,7 @@ const NODES_DEFAULT = 5;
  * @param fromServers - the result of `Target.readServerSettings`
  * @throws UserError (`usage`)
  */
-export async function readSystem(
+export async function loadSystemUnderTest(
   flags: SystemFlags,
   workload: Workload | undefined,
   fromServers: Readonly<Record<string, string>> = {},
@@ -97,7 +97,7 @@ export async function readSystem(
     defect === undefined || 'fakeCompletion' in defect
       ? await findTarget(flags.target)
       : createPlantedTarget(defect);
-  if (endpoints === undefined) requireLaunch(flags, target, isFile);
+  if (endpoints === undefined) requireLaunchableTarget(flags, target, isFile);
   const readMode = flags.readMode ?? target.readModes[0] ?? '';
   requireOneOf('--read-mode', readMode, target.readModes);
   const given = Object.fromEntries(flags.set.map(splitSetting));
@@ -107,8 +107,8 @@ export async function readSystem(
     resolved.map(([name, value]) => [name, fromServers[name] ?? value]),
   );
   const serverSettings = endpoints === undefined ? undefined : fromServers;
-  const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? NODES_DEFAULT);
-  const nodes = endpoints?.length ?? parseIntegerFlag('--nodes', count, NODES_BOUNDS);
+  const count = flags.nodes ?? String(target.nodesDefault?.(settings) ?? DEFAULT_NODE_COUNT);
+  const nodes = endpoints?.length ?? parseIntegerFlag('--nodes', count, NODE_COUNT_BOUNDS);
   const context = { readMode, settings, nodes, ...(serverSettings && { serverSettings }) };
   const compatible = chooseWorkload(target, target.promises(context), workload);
   const promise = target.promises({ ...context, model: compatible.workload.model });
@@ -129,7 +129,9 @@ export async function readSystem(
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
     capabilities: supportedCapabilities(
-      endpoints === undefined ? (STARTABLE_CLUSTERS.get(flags.cluster) ?? LOCAL) : ENDPOINTS,
+      endpoints === undefined
+        ? (STARTABLE_CLUSTERS.get(flags.cluster) ?? LOCAL_CLUSTER_KIND)
+        : EXTERNAL_CLUSTER_KIND,
       target,
     ),
     readMode,
@@ -172,7 +174,7 @@ function supportedCapabilities(
   );
 }
 
-const NODES_BOUNDS = { min: 1, max: NODES_MAX };
+const NODE_COUNT_BOUNDS = { min: 1, max: NODE_COUNT_MAX };
 
 interface FoundTarget {
   readonly target: Target;
@@ -226,17 +228,19 @@ function applyClientBug(target: Target, defect: PlantedBug | undefined): Target 
     : target;
 }
 
-const PLANTED_ENTRY = fileURLToPath(new URL('../../raft/defects/process/main.ts', import.meta.url));
+const BUGGY_NODE_ENTRY_PATH = fileURLToPath(
+  new URL('../../raft/defects/process/main.ts', import.meta.url),
+);
 
 /** Planted bugs run in a separate program, because the production node has no switch for them. */
 function createPlantedTarget({ name }: PlantedBug): FoundTarget {
   const store = PLANTED_STORES.get(name);
   const target =
-    store !== undefined ? makePlantedTarget(store) : makeRaftTarget(PLANTED_ENTRY, [name]);
+    store !== undefined ? makePlantedTarget(store) : makeRaftTarget(BUGGY_NODE_ENTRY_PATH, [name]);
   return { target, uncaughtError: () => undefined, isFile: false };
 }
 
-function requireLaunch(flags: SystemFlags, target: Target, isFile: boolean): void {
+function requireLaunchableTarget(flags: SystemFlags, target: Target, isFile: boolean): void {
   if (flags.cluster === 'docker') {
     if (target.container !== undefined) return;
     throw usageError({

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { formatProgram } from '../../results/program.ts';
 import { present } from '../../dev/testing/present.ts';
-import { FLAWED_TARGET, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 
 const SHORT = ['--nodes', '1', '--workload', 'rw-register', '--duration', '1s'];
 
@@ -14,7 +14,7 @@ afterEach(() => {
 
 /** Writes a variant of the flawed target. @returns the flags of a short run against it */
 function writeTarget(project: ScratchProject, members: string): readonly string[] {
-  const source = `import { target as base } from ${JSON.stringify(FLAWED_TARGET)};
+  const source = `import { target as base } from ${JSON.stringify(FLAWED_TARGET_PATH)};
     export const target = { ...base, name: 'store', ${members} };`;
   writeFileSync(path.join(project.root, 'store.ts'), source);
   return ['--target', './store.ts', ...SHORT];
@@ -45,7 +45,7 @@ describe('the version of the tested program', () => {
 
   test('is reported as unknown by gong bench if the target provides none', () => {
     using project = new ScratchProject();
-    const store = ['--target', FLAWED_TARGET, '--nodes', '1'];
+    const store = ['--target', FLAWED_TARGET_PATH, '--nodes', '1'];
     const load = [
       '--operations',
       'write',

@@ -30,18 +30,20 @@ export function locateProgram(config: RunConfig): TestedProgram {
 }
 
 /** The codes for a missing launch command, or a program that cannot be fetched, run or built. */
-const MISSING_PROGRAM = new Set(['GONG-E035', 'GONG-E400', 'GONG-E468', 'GONG-E522']);
+const MISSING_PROGRAM_CODES = new Set(['GONG-E035', 'GONG-E400', 'GONG-E468', 'GONG-E522']);
 
 /**
  * True for the errors that `locateProgram` cannot foresee: a target file names its command only when the
  * ports are chosen, and an upgrade fetches its programs first. An error with a log occurred after that.
  */
 export function isMissingProgram(error: unknown): boolean {
-  return error instanceof UserError && MISSING_PROGRAM.has(error.code) && error.log === undefined;
+  return (
+    error instanceof UserError && MISSING_PROGRAM_CODES.has(error.code) && error.log === undefined
+  );
 }
 
 /** Adds the executable of a target file's nodes to the manifest. @throws UserError (GONG-E041) */
-export async function recordPath(manifest: string, path: string): Promise<void> {
+export async function recordProgramPath(manifest: string, path: string): Promise<void> {
   const { program } = await readManifest(manifest);
   if (program !== undefined) await updateManifest(manifest, { program: { ...program, path } });
 }

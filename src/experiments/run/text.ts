@@ -1,6 +1,6 @@
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
-import { formatRunCommand, formatVictims, withoutDefect } from '../../report/index.ts';
+import { formatRunCommand, formatVictims, withoutDefectFlag } from '../../report/index.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import type { RunConfig } from './options.ts';
 import { listRunWarnings } from './warnings.ts';
@@ -10,10 +10,10 @@ import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { formatTable } from '../../report/text/table.ts';
 
 /** A longer fault list is summarized, so that the plan fits on one screen. */
-const LISTED_MAX = 20;
+const LISTED_FAULTS_MAX = 20;
 
 /** The background checker normally lags by up to this much, because of buffering and polling. */
-const BACKLOG_NS = 3_000_000_000;
+const NORMAL_CHECKER_LAG_NS = 3_000_000_000;
 
 export function describePlan(config: RunConfig): string {
   const { load, plan, thresholds } = config;
@@ -26,7 +26,7 @@ export function describePlan(config: RunConfig): string {
     `gong run  seed ${config.seed}`,
     `  cluster   ${describeCluster(config)}`,
     ...describeVersions(config),
-    `  workload  ${config.workload.name}, ${pace}, ${describeReads(config)}, ${formatDuration(config.durationNs)}`,
+    `  workload  ${config.workload.name}, ${pace}, ${describeReadMode(config)}, ${formatDuration(config.durationNs)}`,
     ...(config.isolation === undefined ? [] : [`  isolation checked at ${config.isolation}`]),
     ...listRunWarnings(config).map((warning) => `  note      ${warning}`),
     ...(promise === undefined ? [] : [`  promise   ${promise}`]),
@@ -44,7 +44,7 @@ export function describePlan(config: RunConfig): string {
 export function describeDefect({ defect, seed }: RunConfig, argv: readonly string[]): string {
   if (defect === undefined) return '';
   const { name, clientSees, source } = defect;
-  const sound = withoutDefect({ argv: ['gong', ...argv], seed });
+  const sound = withoutDefectFlag({ argv: ['gong', ...argv], seed });
   return [
     '*'.repeat(72),
     `*** ${describePlantedBug(name)} ***`,
@@ -62,7 +62,7 @@ function describeVersions({ versions }: RunConfig): readonly string[] {
   return [`  versions  from ${first} to ${first === older ? newer : older}, one node at a time`];
 }
 
-function describeReads({ readMode, readFrom }: RunConfig): string {
+function describeReadMode({ readMode, readFrom }: RunConfig): string {
   const from = { any: '', leader: ' from the leader', follower: ' from followers' }[readFrom];
   return `reads ${readMode}${from}`;
 }
@@ -91,13 +91,15 @@ export function describeProgress(progress: RunProgress): string {
     `  ${Math.round(progress.okPerSecond)} ok/s` +
     `  p50 ${formatDuration(progress.p50Ns)}  p99 ${formatDuration(progress.p99Ns)}` +
     `  ok ${counts.ok}  fail ${counts.fail}  info ${counts.info}` +
-    `${leader}${fault}${describeBacklog(progress)}\n`
+    `${leader}${fault}${describeCheckerLag(progress)}\n`
   );
 }
 
 /** Returns a note if the background checker has fallen behind, or else ''. */
-export function describeBacklog({ elapsedNs, judgedNs = elapsedNs }: RunProgress): string {
-  return elapsedNs - judgedNs > BACKLOG_NS ? `  checked up to ${formatSeconds(judgedNs)}` : '';
+export function describeCheckerLag({ elapsedNs, judgedNs = elapsedNs }: RunProgress): string {
+  return elapsedNs - judgedNs > NORMAL_CHECKER_LAG_NS
+    ? `  checked up to ${formatSeconds(judgedNs)}`
+    : '';
 }
 
 function formatSeconds(ns: number): string {
@@ -107,7 +109,7 @@ function formatSeconds(ns: number): string {
 /** Lists the planned faults, or summarizes them by kind if there are many. */
 export function describeFaults(plan: readonly PlannedFault[]): readonly string[] {
   if (plan.length === 0) return ['  faults    none'];
-  if (plan.length > LISTED_MAX) return summarizeFaults(plan);
+  if (plan.length > LISTED_FAULTS_MAX) return summarizeFaults(plan);
   return [
     '  faults    times are relative to the start of the workload',
     ...plan.map(describePlannedFault),

@@ -1,4 +1,4 @@
-import { formatMeasured } from '../../harness/threshold-result.ts';
+import { formatMeasuredValue } from '../../harness/threshold-result.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 
 /** Formats each threshold with its measured value, or the reason why none was evaluated. */
@@ -28,6 +28,6 @@ export function describeThresholds(
 
 function describeThreshold(result: ThresholdResult): string {
   const { text, value, shown, kept } = result;
-  const measured = value === null ? shown : formatMeasured({ ...result, value });
+  const measured = value === null ? shown : formatMeasuredValue({ ...result, value });
   return `threshold  ${text}: ${measured}, ${kept ? 'passed' : 'BROKEN'}\n`;
 }

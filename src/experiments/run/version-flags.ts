@@ -31,16 +31,16 @@ export function parseVersionFlags(
   const [shape] = shapes;
   if (shape === undefined) {
     if (from === undefined && to === undefined) return undefined;
-    throw versionError(
+    throw versionUsageError(
       '--from and --to need a fault that changes versions',
       'without such a fault, no node would run the second version',
       'add rolling:upgrade to --nemesis',
     );
   }
   const faultName = `rolling:${shape}`;
-  requireLocal(faultName, run);
+  requireLocalCluster(faultName, run);
   if (versions === undefined) {
-    throw versionError(
+    throw versionUsageError(
       `${name} does not support ${faultName}`,
       'Gong can start only one version of this target',
       'choose a target for which gong target lists versions, or restart nodes with rolling:stop',
@@ -48,7 +48,7 @@ export function parseVersionFlags(
   }
   const { known, whyNoDowngrade } = versions;
   if (!from || !to || from === to) {
-    throw versionError(
+    throw versionUsageError(
       `${faultName} needs two different versions`,
       '--from is the version that nodes start with, and --to is the version that they move to',
       `pass both --from and --to${known === undefined ? '' : `; ${name} has ${known.join(' and ')}`}`,
@@ -59,7 +59,7 @@ export function parseVersionFlags(
     requireOneOf('--from', from, known);
     requireOneOf('--to', to, known);
     if (known.indexOf(older) > known.indexOf(newer)) {
-      throw versionError(
+      throw versionUsageError(
         `--from ${from} --to ${to} is not a valid ${shape}`,
         `${name} ${newer} is older than ${older}`,
         `pass --from ${to} --to ${from}`,
@@ -67,7 +67,7 @@ export function parseVersionFlags(
     }
   }
   if (shapes.includes('downgrade') && whyNoDowngrade !== undefined) {
-    throw versionError(
+    throw versionUsageError(
       `${name} cannot be downgraded from ${newer} to ${older}`,
       whyNoDowngrade,
       `test only the upgrade: --nemesis rolling:upgrade --from ${older} --to ${newer}`,
@@ -76,16 +76,16 @@ export function parseVersionFlags(
   return { first: from, older, newer };
 }
 
-function requireLocal(faultName: string, { isInContainers, spares }: VersionContext): void {
+function requireLocalCluster(faultName: string, { isInContainers, spares }: VersionContext): void {
   if (isInContainers) {
-    throw versionError(
+    throw versionUsageError(
       `${faultName} does not work with --cluster docker`,
       'the image of an existing container cannot be changed',
       'pass --cluster local',
     );
   }
   if (spares > 0) {
-    throw versionError(
+    throw versionUsageError(
       `${faultName} does not work with spare nodes`,
       'each step waits until all nodes serve requests, which a spare node never does',
       'remove --spares and the membership faults',
@@ -93,6 +93,6 @@ function requireLocal(faultName: string, { isInContainers, spares }: VersionCont
   }
 }
 
-function versionError(what: string, why: string, fix: string): Error {
+function versionUsageError(what: string, why: string, fix: string): Error {
   return usageError({ code: 'GONG-E520', what, why, fix });
 }

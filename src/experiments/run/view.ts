@@ -2,11 +2,16 @@ import type { WriteStream } from 'node:tty';
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatVictims } from '../../report/index.ts';
-import { progressBar, isLive, LiveBlock, type Screen } from '../../report/text/live-block.ts';
+import {
+  progressBar,
+  canRedrawInPlace,
+  LiveBlock,
+  type TerminalOutput,
+} from '../../report/text/live-block.ts';
 import type { RunStage } from './run.ts';
-import { describeBacklog, describeProgress } from './text.ts';
+import { describeCheckerLag, describeProgress } from './text.ts';
 
-const BAR_COLUMNS = 24;
+const PROGRESS_BAR_COLUMNS = 24;
 
 const STAGE_LABELS: Readonly<Record<RunStage, string>> = {
   up: 'starting the cluster',
@@ -31,13 +36,15 @@ export interface RunView {
 
 /** Returns a view that redraws in place on a terminal, or prints lines otherwise. */
 export function makeRunView(
-  stream: Screen & Pick<WriteStream, 'isTTY'>,
+  stream: TerminalOutput & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},
 ): RunView {
-  return isLive(stream, flags) ? blockView(stream) : lineView(stream);
+  return canRedrawInPlace(stream, flags)
+    ? createLiveBlockView(stream)
+    : createLineByLineView(stream);
 }
 
-function lineView(screen: Screen): RunView {
+function createLineByLineView(screen: TerminalOutput): RunView {
   return {
     print: (text) => void screen.write(text),
     progress: (progress) => void screen.write(describeProgress(progress)),
@@ -48,7 +55,7 @@ function lineView(screen: Screen): RunView {
   };
 }
 
-function blockView(screen: Screen): RunView {
+function createLiveBlockView(screen: TerminalOutput): RunView {
   const block = new LiveBlock(screen);
   let isOpen = true;
   let lines: readonly string[] = [];
@@ -89,7 +96,7 @@ export function progressLines(progress: RunProgress): readonly string[] {
       ? `p50 ${formatDuration(p50Ns)}   p99 ${formatDuration(p99Ns)}`
       : 'no successful operations';
   return [
-    `  ${progressBar(share, BAR_COLUMNS)}  ${formatWholeSeconds(elapsedNs)} of ${formatWholeSeconds(totalNs)} s${describeBacklog(progress)}`,
+    `  ${progressBar(share, PROGRESS_BAR_COLUMNS)}  ${formatWholeSeconds(elapsedNs)} of ${formatWholeSeconds(totalNs)} s${describeCheckerLag(progress)}`,
     `  ${Math.round(okPerSecond)} ok/s   ${latency}`,
     `  ok ${counts.ok}   fail ${counts.fail}   info ${counts.info}`,
     `  ${leadership}${faultText}`,

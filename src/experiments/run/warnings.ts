@@ -3,13 +3,13 @@ import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RunConfig } from './options.ts';
 
 /** A run with fewer operations is unlikely to find anything. */
-const OPERATIONS_MIN = 10;
+const USEFUL_OPERATIONS_MIN = 10;
 /** In a shorter run the clients barely start. */
-const DURATION_NS_MIN = 100 * MILLISECOND;
+const USEFUL_DURATION_NS_MIN = 100 * MILLISECOND;
 const OPERATION_TIMEOUT_NS_MIN = MILLISECOND;
 const MEBIBYTE = 1024 ** 2;
 /** Even a short run writes this much: logs, initial node data, history and final reads. */
-const RUN_BYTES_MIN = 8 * MEBIBYTE;
+const RUN_DISK_BYTES_MIN = 8 * MEBIBYTE;
 
 type WarningInput = Pick<
   RunConfig,
@@ -40,9 +40,9 @@ export function listRunWarnings(config: WarningInput): readonly string[] {
       concurrency < nodes + spares &&
       `${concurrency} clients for ${nodes + spares} nodes: a fault on a node without a client has no ` +
         'observable effect, which makes the run inconclusive',
-    durationNs < DURATION_NS_MIN &&
+    durationNs < USEFUL_DURATION_NS_MIN &&
       `a duration of ${formatDuration(durationNs)} is too short for a meaningful test`,
-    due < OPERATIONS_MIN &&
+    due < USEFUL_OPERATIONS_MIN &&
       `--rate yields only ${Math.floor(due)} operations in the whole run, too few for a meaningful test`,
     (limits.operationNs ?? Infinity) < OPERATION_TIMEOUT_NS_MIN &&
       '--operation-timeout is shorter than almost any response time, so most outcomes will be unknown',
@@ -50,7 +50,7 @@ export function listRunWarnings(config: WarningInput): readonly string[] {
       nodes > 1 &&
       !hasFaultDuringMixedVersions(plan) &&
       'no other fault occurs while versions are mixed; increase --duration to make room for one',
-    maxDiskBytes < RUN_BYTES_MIN &&
-      `even a short run writes ${RUN_BYTES_MIN / MEBIBYTE} MiB, so --max-disk will stop this run early`,
+    maxDiskBytes < RUN_DISK_BYTES_MIN &&
+      `even a short run writes ${RUN_DISK_BYTES_MIN / MEBIBYTE} MiB, so --max-disk will stop this run early`,
   ].filter((warning) => typeof warning === 'string');
 }

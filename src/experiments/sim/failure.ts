@@ -69,8 +69,8 @@ async function writeFailureFiles(
   const { scenario } = result ?? failure;
   if (result !== undefined) await writeJson(file, scenarioJson(scenario));
   // Only a second signal aborts this run, since its trace is the evidence.
-  const options = { ...plantDefect(defect), yieldToEventLoop: makeYield() };
-  const run = await runTraced(scenario, { file: trace, level: 'story' }, options);
+  const options = { ...plantDefect(defect), yieldToEventLoop: makeEventLoopYield() };
+  const run = await runScenarioWithTrace(scenario, { file: trace, level: 'story' }, options);
   await writeHistory(history, run.history);
   if (result === undefined) return { directory, schedule, shrunk: undefined, trace, history };
   const { before, after, tried } = result;
@@ -93,7 +93,7 @@ export async function shrinkFailure(
   const shrinking = shrink(scenario, violation, {
     ...options,
     signal,
-    yieldToEventLoop: makeYield(signal),
+    yieldToEventLoop: makeEventLoopYield(signal),
     onProgress: ({ tried, size: { faults, operations } }) =>
       output.showStatus(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`),
   });
@@ -101,7 +101,7 @@ export async function shrinkFailure(
 }
 
 /** Runs a scenario and streams its trace. @throws UserError (`infrastructure`, GONG-E041) */
-export async function runTraced(
+export async function runScenarioWithTrace(
   scenario: Scenario,
   { file, level }: TraceFile,
   options: ScenarioOptions,
@@ -142,7 +142,7 @@ export async function runTraced(
  * Returns a function that yields to the real event loop, so that signals and output are handled
  * while a simulation occupies this thread. The function throws once `signal` is aborted.
  */
-export function makeYield(signal?: AbortSignal): () => Promise<void> {
+export function makeEventLoopYield(signal?: AbortSignal): () => Promise<void> {
   return async () => {
     await new Promise((resolve) => setImmediate(resolve));
     signal?.throwIfAborted();

@@ -39,7 +39,7 @@ export interface TraceFile {
 /** The seed or the schedule file that reproduces a run. */
 export type RunSource = { readonly seed: string } | { readonly schedule: string };
 
-export interface SearchExtent {
+export interface SeedSearchExtent {
   /** The completed fraction, from 0 to 1. */
   readonly share: number;
   /** The total number of seeds. Undefined if a time limit or a finding ends the search. */
@@ -54,7 +54,7 @@ export interface SimOutput {
   readonly printNotice: (text: string) => void;
   /** Prints an error that does not end the command. */
   readonly printError: (error: UserError) => void;
-  readonly showProgress: (progress: SearchProgress, extent: SearchExtent) => void;
+  readonly showProgress: (progress: SearchProgress, extent: SeedSearchExtent) => void;
   /** Shows a line that the next one replaces. `share` is the completed fraction, if known. */
   readonly showStatus: (line: string, share?: number) => void;
 }
@@ -65,7 +65,7 @@ export interface SimContext {
   readonly signal: AbortSignal;
 }
 
-export function* seedsOf({ from, to }: SeedRange): Generator<string> {
+export function* iterateSeeds({ from, to }: SeedRange): Generator<string> {
   for (let seed = from; seed <= to; seed++) yield String(seed);
 }
 

@@ -4,7 +4,7 @@ import { nemeses } from '../../../nemesis/index.ts';
 import type { Json } from '../../../checker/index.ts';
 import { nodeId } from '../../contracts/names.ts';
 import {
-  isSimulated,
+  isSimulatedSchedule,
   readScheduleFile,
   type ScheduledFault,
 } from '../../harness/faults/schedule-file.ts';
@@ -18,13 +18,13 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { SIM } from '../run/clusters.ts';
+import { SIMULATED_CLUSTER_KIND } from '../run/clusters.ts';
 
 /** The seed that supplies the machines and clients for a schedule that has only faults. */
-const SEED = '1';
-const NODES_MIN = 3;
+const DEFAULT_SCENARIO_SEED = '1';
+const NODE_COUNT_MIN = 3;
 /** The time that a run continues after its last fault, to observe the consequences. */
-const RECOVERY_NS = 10 * SECOND;
+const POST_FAULT_RECOVERY_NS = 10 * SECOND;
 
 /**
  * Reads a `--schedule` file: either a complete scenario written by `gong sim`, or the faults of a
@@ -36,16 +36,21 @@ export function readSimSchedule(file: string): Scenario {
   if (!isRunSchedule(file)) return readScenarioFile(file);
   const { faults, recordedNs = 0 } = readScheduleFile(file);
   for (const fault of faults) requireSimulatedFault(fault);
-  const ends = faults.map(({ atNs, durationNs }) => atNs + durationNs + RECOVERY_NS);
+  const ends = faults.map(({ atNs, durationNs }) => atNs + durationNs + POST_FAULT_RECOVERY_NS);
   const simTimeNs = Math.max(recordedNs, ...ends);
-  const drawn = drawScenario(SEED, { nodes: inferClusterSize(faults), simTimeNs });
+  const drawn = drawScenario(DEFAULT_SCENARIO_SEED, { nodes: inferClusterSize(faults), simTimeNs });
   return validateScenario(file, {
     ...drawn,
     faults: faults.map((fault, i) => ({
       atNs: fault.atNs,
       durationNs: fault.durationNs,
-      seed: fault.seed ?? `${SEED}/schedule/${i}`,
-      what: { type: 'nemesis', kind: fault.kind, shape: fault.shape, ...pinned(fault, drawn) },
+      seed: fault.seed ?? `${DEFAULT_SCENARIO_SEED}/schedule/${i}`,
+      what: {
+        type: 'nemesis',
+        kind: fault.kind,
+        shape: fault.shape,
+        ...fixedVictimsAndValue(fault, drawn),
+      },
     })),
   });
 }
@@ -58,7 +63,10 @@ function isRunSchedule(file: string): boolean {
   try {
     const value: unknown = JSON.parse(text);
     return (
-      typeof value === 'object' && value !== null && !('profile' in value) && !isSimulated(value)
+      typeof value === 'object' &&
+      value !== null &&
+      !('profile' in value) &&
+      !isSimulatedSchedule(value)
     );
   } catch {
     // A log such as cluster.jsonl has one object per line.
@@ -70,12 +78,12 @@ function isRunSchedule(file: string): boolean {
 function inferClusterSize(faults: readonly ScheduledFault[]): number {
   const named = JSON.stringify(faults.map(({ victims, value }) => [victims, value]));
   const numbers = [...named.matchAll(/\bn(\d+)\b/g)].map(([, number]) => Number(number));
-  return Math.max(NODES_MIN, ...numbers);
+  return Math.max(NODE_COUNT_MIN, ...numbers);
 }
 
 /** Returns the fixed victims and value of a fault, if the file names victims. */
-function pinned(
-  { kind, shape, victims, value, seed = SEED }: ScheduledFault,
+function fixedVictimsAndValue(
+  { kind, shape, victims, value, seed = DEFAULT_SCENARIO_SEED }: ScheduledFault,
   { nodes }: Scenario,
 ): { readonly pinned?: { readonly victims: readonly string[]; readonly value: Json } } {
   if (victims === undefined) return {};
@@ -88,7 +96,7 @@ function pinned(
 /** @throws UserError (`usage`, GONG-E196) if the simulator does not support the fault */
 function requireSimulatedFault({ location, kind, shape }: ScheduledFault): void {
   const nemesis = nemeses.get(kind);
-  if (nemesis !== undefined && SIM.capabilities.has(nemesis.requires)) return;
+  if (nemesis !== undefined && SIMULATED_CLUSTER_KIND.capabilities.has(nemesis.requires)) return;
   throw usageError({
     code: 'GONG-E196',
     what: `${location}: the simulator does not support the fault ${kind}:${shape}`,

@@ -14,16 +14,16 @@ import {
 import * as text from '../../sim/search/text.ts';
 import type { Violation } from '../../sim/violation.ts';
 import {
-  makeYield,
+  makeEventLoopYield,
   reportFailure,
-  runTraced,
+  runScenarioWithTrace,
   shrinkFailure,
   unlessInterrupted,
 } from './failure.ts';
-import { type SeedRange, seedsOf, type SimContext, type SingleRun } from './plan.ts';
+import { type SeedRange, iterateSeeds, type SimContext, type SingleRun } from './plan.ts';
 
 /** With at least this many seeds, a coverage counter that is still zero fails the search. */
-const COVERAGE_SEEDS = 1000;
+const COVERAGE_CHECK_SEEDS_MIN = 1000;
 /** A smaller shrink budget per bug, since there are dozens of planted bugs. */
 const DEFECT_SHRINK_BUDGET = { ...SHRINK_BUDGET, tries: 4000 };
 
@@ -35,7 +35,7 @@ const DEFECT_SHRINK_BUDGET = { ...SHRINK_BUDGET, tries: 4000 };
  */
 export function simulate(context: SimContext): Promise<ExitCode> {
   const { task } = context.plan;
-  if (task.type === 'one') return runSingle(context, task.source);
+  if (task.type === 'one') return runSingleScenario(context, task.source);
   return task.type === 'many' ? runSeedRange(context, task.seeds) : runDefectSearch(context);
 }
 
@@ -45,20 +45,20 @@ function exitCodeFor(violation: Violation | undefined): ExitCode {
   return violation.invariant.startsWith('liveness') ? EXIT.thresholdBroken : EXIT.violation;
 }
 
-async function runSingle(context: SimContext, source: SingleRun): Promise<ExitCode> {
+async function runSingleScenario(context: SimContext, source: SingleRun): Promise<ExitCode> {
   const { plan, output, signal } = context;
   const isSeed = source.type === 'seed';
   const name = isSeed ? { seed: source.seed } : { schedule: source.file };
   const scenario = isSeed ? drawScenario(source.seed, plan.constraints) : source.scenario;
   const options = {
     ...plantDefect(plan.defect),
-    yieldToEventLoop: makeYield(signal),
+    yieldToEventLoop: makeEventLoopYield(signal),
     // The run continues after the last fault, so the share can exceed 1.
     onProgress: (ns: number) =>
       output.showStatus(`${Math.round(ns / 1e9)} s simulated`, ns / scenario.durationNs),
   };
   const running = plan.trace
-    ? runTraced(scenario, plan.trace, options)
+    ? runScenarioWithTrace(scenario, plan.trace, options)
     : runScenario(scenario, options);
   const run = await unlessInterrupted(signal, running);
   if (run === undefined) {
@@ -90,12 +90,12 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
     const { entry, violation } = corpus.failure;
     output.printNotice(`${entry.name} failed again: ${entry.about}\n`);
     const report = await reportFailure(context, { scenario: entry.scenario, violation });
-    output.printJson(text.corpusJson(report));
+    output.printJson(text.corpusFailureJson(report));
     return exitCodeFor(violation);
   }
   const count = seeds.to - seeds.from + 1;
   const result = await searchSeeds({
-    seeds: seedsOf(seeds),
+    seeds: iterateSeeds(seeds),
     constraints,
     defect,
     threads,
@@ -111,7 +111,7 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
   });
   const failure = result.firstFailure;
   const zero = findUncovered(result.coverage, constraints.nodes);
-  const isLarge = result.ran >= COVERAGE_SEEDS;
+  const isLarge = result.ran >= COVERAGE_CHECK_SEEDS_MIN;
   output.printText(text.describeSearch(result, { zero, isLarge, corpus: corpus.ran }));
   const report = failure && (await reportFailure(context, failure, { seed: failure.seed }));
   output.printJson(text.searchJson(result, zero, report));

@@ -1,11 +1,11 @@
 import { randomInt } from 'node:crypto';
 import { meaningOfExit, readRunRecord, type RunRecord } from '../../report/index.ts';
-import { measuredRun } from '../../report/run-staleness.ts';
+import { cachedRunStaleness } from '../../report/run-staleness.ts';
 import { formatStaleness, formatStaleShare } from '../../report/text/stale-reads.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatProgram } from '../../results/program.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
-import { isMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
+import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { formatTable } from '../../report/text/table.ts';
@@ -16,7 +16,7 @@ import { requireOneOf } from '../run/flag-values.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type CountedRun, decideOutcome, interruptionReasons } from '../outcome/outcome.ts';
 import { outcomeText } from '../outcome/render.ts';
-import { printFailure, runError } from '../../report/text/print-failure.ts';
+import { printFailure, toRunError } from '../../report/text/print-failure.ts';
 import { readRunConfig, type RunFlags } from '../run/options.ts';
 import { type PerformRun, performRun } from '../run/run.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
@@ -76,12 +76,12 @@ export async function compareReadModes(
       // An error in a later run must not mask the violation of an earlier one.
       if (i === 0 || flags.dryRun === true) throw error;
       printFailure(error);
-      why = `${runError(error).code} ${runError(error).what}`;
+      why = `${toRunError(error).code} ${toRunError(error).what}`;
       return { exit: exitCodeOf(error), directory: undefined };
     });
     if (flags.dryRun === true) continue;
     const record = directory === undefined ? undefined : await readRunRecord(directory);
-    const staleness = record && (await measuredRun(record)).staleness;
+    const staleness = record && (await cachedRunStaleness(record)).staleness;
     results.push(summarizeReadMode({ readMode, exit, record, staleness }));
     const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
     runs.push({ subject, directory, exit, why, ...summary });
@@ -115,7 +115,7 @@ async function selectReadModes(flags: ReadModesFlags): Promise<readonly string[]
     });
   }
   const { target, workload } = await readRunConfig(buildRunFlags(flags, { seed: '0' }));
-  if (!isMeasurable(workload)) {
+  if (!isStalenessMeasurable(workload)) {
     throw usageError({
       code: 'GONG-E290',
       what: `cannot measure read staleness for the workload ${workload.name}`,
@@ -184,7 +184,7 @@ function summarizeReadMode(run: {
   };
 }
 
-const HEADER = [
+const TABLE_HEADER = [
   'read mode',
   'stale reads',
   'stale p99',
@@ -214,5 +214,5 @@ function formatReadModeTable(results: readonly ReadModeResult[]): readonly strin
       unavailableNs === null ? '-' : formatDuration(unavailableNs),
     ];
   });
-  return formatTable([HEADER, ...rows]);
+  return formatTable([TABLE_HEADER, ...rows]);
 }

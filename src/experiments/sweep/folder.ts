@@ -4,8 +4,8 @@ import { readdir, readFile, rename } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import type { Dimension, Shard } from './matrix.ts';
-import { machineKind } from '../../results/machine.ts';
+import type { SweepDimension, Shard } from './matrix.ts';
+import { describeHardware } from '../../results/machine.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { writeError } from '../../results/write-error.ts';
@@ -14,9 +14,9 @@ import type { InputDigests } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
 import { errorMessage } from '../../lib/text.ts';
 
-const SWEEP_SCHEMA = 1;
-const DEFINITION = z.object({ schema: z.literal(SWEEP_SCHEMA) });
-const STORED_RUN = z.object({
+const SWEEP_SCHEMA_VERSION = 1;
+const SWEEP_DEFINITION_SCHEMA = z.object({ schema: z.literal(SWEEP_SCHEMA_VERSION) });
+const STORED_RUN_SCHEMA = z.object({
   variant: z.int(),
   pair: z.int(),
   exit: z.int(),
@@ -26,11 +26,11 @@ const STORED_RUN = z.object({
 
 /** The format of `sweep.json`. Shards of one sweep differ only in `shard` and `machine`. */
 export interface SweepDefinition {
-  readonly schema: typeof SWEEP_SCHEMA;
+  readonly schema: typeof SWEEP_SCHEMA_VERSION;
   /** A hash of the arguments, dimensions, repetitions and seed. */
   readonly id: string;
   readonly words: readonly string[];
-  readonly dimensions: readonly Dimension[];
+  readonly dimensions: readonly SweepDimension[];
   readonly repeat: number;
   readonly seed: string;
   readonly hasFaults: boolean;
@@ -45,9 +45,9 @@ export function defineSweep(plan: SweepPlan): SweepDefinition {
   const identity = { words: sharedArgs, dimensions, repeat, seed };
   const id = createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 10);
   const hasFaults = metrics.some(({ name }) => name === 'leaderless');
-  const machine = machineKind();
+  const machine = describeHardware();
   return {
-    schema: SWEEP_SCHEMA,
+    schema: SWEEP_SCHEMA_VERSION,
     id,
     ...identity,
     hasFaults,
@@ -104,7 +104,7 @@ export class SweepStore {
   async save(number: number, run: MeasuredRun): Promise<void> {
     // The path is relative, so that the sweep directory can be moved.
     const directory = run.directory === null ? null : relative(this.root, run.directory);
-    await writeJson(this.#path(number), { ...run, directory });
+    await writeJson(this.#runResultPath(number), { ...run, directory });
   }
 
   /** Returns the finished runs by number. A damaged file counts as missing. */
@@ -113,7 +113,9 @@ export class SweepStore {
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
     const cells = new Map<number, MeasuredRun>();
     for (const number of numbers.toSorted((a, b) => a - b)) {
-      const run = parseStoredRun(await readFile(this.#path(number), 'utf8').catch(() => ''));
+      const run = parseStoredRun(
+        await readFile(this.#runResultPath(number), 'utf8').catch(() => ''),
+      );
       if (run === undefined) continue;
       const directory = run.directory === null ? null : join(this.root, run.directory);
       cells.set(number, { ...run, directory });
@@ -121,7 +123,7 @@ export class SweepStore {
     return cells;
   }
 
-  #path(number: number): string {
+  #runResultPath(number: number): string {
     return join(this.root, 'cells', `${number}.json`);
   }
 }
@@ -129,19 +131,19 @@ export class SweepStore {
 function parseStoredRun(text: string): MeasuredRun | undefined {
   try {
     const run: unknown = JSON.parse(text);
-    return STORED_RUN.safeParse(run).success ? (run as MeasuredRun) : undefined;
+    return STORED_RUN_SCHEMA.safeParse(run).success ? (run as MeasuredRun) : undefined;
   } catch {
     return undefined;
   }
 }
 
 /** @throws UserError (`usage`, GONG-E363) if the directory was not written by a sweep */
-export async function readDefinition(root: string): Promise<SweepDefinition> {
+export async function readSweepDefinition(root: string): Promise<SweepDefinition> {
   const path = join(root, 'sweep.json');
-  let why = `its sweep.json does not have schema version ${SWEEP_SCHEMA}, which this Gong reads`;
+  let why = `its sweep.json does not have schema version ${SWEEP_SCHEMA_VERSION}, which this Gong reads`;
   try {
     const found: unknown = JSON.parse(await readFile(path, 'utf8'));
-    if (DEFINITION.safeParse(found).success) return found as SweepDefinition;
+    if (SWEEP_DEFINITION_SCHEMA.safeParse(found).success) return found as SweepDefinition;
   } catch (error) {
     why = existsSync(path) ? errorMessage(error) : 'the directory has no sweep.json';
   }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { nodeId } from '../../contracts/names.ts';
 import type { LaunchSpec } from '../../contracts/target.ts';
-import { isExecutable, requireCommand } from '../../targets/install/command.ts';
+import { isExecutable, resolveExecutablePath } from '../../targets/install/command.ts';
 import { gongRevision } from '../run/revision.ts';
 import type { RunConfig } from '../run/options.ts';
 import { locateProgram } from '../run/tested-program.ts';
@@ -18,23 +18,23 @@ export interface PlannedRun {
 }
 
 /** Scripts are searched for the names of further files, such as the modules that they import. */
-const SCRIPT = /\.(?:[cm]?[jt]s|py|rb|pl|lua|php|(?:ba)?sh)$/i;
+const SCRIPT_FILE_PATTERN = /\.(?:[cm]?[jt]s|py|rb|pl|lua|php|(?:ba)?sh)$/i;
 /** Other files count only if they are executable. A store may rewrite its logs and data at any time. */
-const STATIC_FILE = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
-const FILES_MAX = 2000;
+const STATIC_FILE_PATTERN = /\.(?:jar|wasm|go|json|ya?ml|toml|conf|cfg|ini|xml|properties|edn)$/i;
+const HASHED_FILES_MAX = 2000;
 /** These tools locate the program's files themselves, so Gong cannot hash those files. */
-const LAUNCHER =
+const PACKAGE_RUNNER_PATTERN =
   /(?:^|[\s/;&|])(?:npm|npx|pnpm|yarn|bun run|deno task|go run|cargo|make|mvnw?|gradlew?|sbt|lein|mix|dotnet|docker|podman|uv|poetry|bundle|python[\d.]* -m)(?:\s|$)/m;
 /** An interpreter is not the store itself, so its arguments must name the store's files. */
-const INTERPRETER =
+const INTERPRETER_PATTERN =
   /^(?:node|bun|deno|tsx|python[\d.]*|ruby|perl|php|lua|java|env|(?:ba|da|z)?sh)$/;
-const SHELL_SCRIPT = /\.(?:ba)?sh$/i;
+const SHELL_SCRIPT_PATTERN = /\.(?:ba)?sh$/i;
 /** This stored input name means that a change of the program may go unnoticed. */
-const UNLOCATED_PROGRAM = 'a program that Gong cannot locate';
+const UNLOCATED_PROGRAM_KEY = 'a program that Gong cannot locate';
 
 /** Returns whether the inputs cover the store's program, unlike with `npm start`. */
-export function coversProgram(inputs: InputDigests): boolean {
-  return !(UNLOCATED_PROGRAM in inputs);
+export function inputsIncludeProgram(inputs: InputDigests): boolean {
+  return !(UNLOCATED_PROGRAM_KEY in inputs);
 }
 
 /**
@@ -47,24 +47,26 @@ export async function digestInputs(runs: readonly PlannedRun[]): Promise<InputDi
   const named = runs.map(findNamedFiles);
   const files = new Set(named.flatMap((each) => each.files));
   const inputs: Record<string, string> = {
-    settings: digest(JSON.stringify(runs.map(({ config }) => config.settings))),
+    settings: sha256Hex(JSON.stringify(runs.map(({ config }) => config.settings))),
   };
   if (named.some(({ hasProgram }) => !hasProgram))
-    inputs[UNLOCATED_PROGRAM] = digest(UNLOCATED_PROGRAM);
+    inputs[UNLOCATED_PROGRAM_KEY] = sha256Hex(UNLOCATED_PROGRAM_KEY);
   // Gong builds its images, and the node in them, from its own sources.
   if (runs.some(({ config }) => config.isInContainers)) {
-    inputs['the revision of Gong'] = digest(String(await gongRevision()));
+    inputs['the revision of Gong'] = sha256Hex(String(await gongRevision()));
   }
   for (const file of files) {
     // The Node.js executable is large, so its version is hashed instead.
     const content = file === process.execPath ? Buffer.from(process.version) : readFileSync(file);
-    inputs[path.relative('.', file)] = digest(content);
-    const isScript = SCRIPT.test(file) || content.toString('latin1', 0, 2) === '#!';
+    inputs[path.relative('.', file)] = sha256Hex(content);
+    const isScript = SCRIPT_FILE_PATTERN.test(file) || content.toString('latin1', 0, 2) === '#!';
     if (!isScript) continue;
     const launches =
-      SHELL_SCRIPT.test(file) && LAUNCHER.test(content.toString().replaceAll(/^\s*#.*/gm, ''));
-    if (launches || files.size > FILES_MAX) inputs[UNLOCATED_PROGRAM] = digest(UNLOCATED_PROGRAM);
-    if (files.size > FILES_MAX) continue;
+      SHELL_SCRIPT_PATTERN.test(file) &&
+      PACKAGE_RUNNER_PATTERN.test(content.toString().replaceAll(/^\s*#.*/gm, ''));
+    if (launches || files.size > HASHED_FILES_MAX)
+      inputs[UNLOCATED_PROGRAM_KEY] = sha256Hex(UNLOCATED_PROGRAM_KEY);
+    if (files.size > HASHED_FILES_MAX) continue;
     for (const each of findMentionedFiles(file, content.toString())) files.add(each);
   }
   return inputs;
@@ -91,25 +93,30 @@ function findNamedFiles({ config, args: words }: PlannedRun): {
   const installed = locateProgram(config).path;
   // Launching other built-in targets prepares data directories, and `installed` is their program.
   const samplesLaunch = isLocal && (config.isTargetFile || config.target.name === 'raft');
-  const launch = samplesLaunch ? sampleLaunch(config) : undefined;
+  const launch = samplesLaunch ? sampleLaunchCommand(config) : undefined;
   const { command = '', args = [], cwd = '.' } = launch ?? {};
   const candidates = (texts: readonly string[], from: string): readonly string[] =>
-    texts.flatMap((text) => [text, ...tokens(text)]).map((name) => path.resolve(from, name));
-  const ofLaunch = candidates(args, cwd).filter(isInput);
-  const isInterpreted = INTERPRETER.test(path.basename(command));
+    texts
+      .flatMap((text) => [text, ...extractPathTokens(text)])
+      .map((name) => path.resolve(from, name));
+  const ofLaunch = candidates(args, cwd).filter(isHashableInputFile);
+  const isInterpreted = INTERPRETER_PATTERN.test(path.basename(command));
   const isIndirect =
-    LAUNCHER.test([command, ...args].join(' ')) ||
-    (isInterpreted && ofLaunch.every((file) => STATIC_FILE.test(file) && !file.endsWith('.jar')));
-  const programs = [launch && requireCommand(launch), installed].flatMap((file) => file ?? []);
+    PACKAGE_RUNNER_PATTERN.test([command, ...args].join(' ')) ||
+    (isInterpreted &&
+      ofLaunch.every((file) => STATIC_FILE_PATTERN.test(file) && !file.endsWith('.jar')));
+  const programs = [launch && resolveExecutablePath(launch), installed].flatMap(
+    (file) => file ?? [],
+  );
   return {
-    files: [...candidates(words, '.').filter(isInput), ...ofLaunch, ...programs],
+    files: [...candidates(words, '.').filter(isHashableInputFile), ...ofLaunch, ...programs],
     hasProgram:
       config.endpoints === undefined && (!samplesLaunch || (launch !== undefined && !isIndirect)),
   };
 }
 
 /** Returns the launch command of a sample node, or undefined if the target throws. */
-function sampleLaunch({ target, settings }: RunConfig): LaunchSpec | undefined {
+function sampleLaunchCommand({ target, settings }: RunConfig): LaunchSpec | undefined {
   const dataDir = mkdtempSync(path.join(tmpdir(), 'gong-'));
   const node = nodeId('n1');
   const address = { host: '127.0.0.1', clientPort: 1, peerPort: 2, peers: [] };
@@ -132,23 +139,23 @@ function sampleLaunch({ target, settings }: RunConfig): LaunchSpec | undefined {
 function findMentionedFiles(script: string, text: string): readonly string[] {
   const [folder, extension] = [path.dirname(script), path.extname(script)];
   const entries = new Set(['.', '..', ...readdirSync(folder)]);
-  return [...new Set(tokens(text))]
+  return [...new Set(extractPathTokens(text))]
     .flatMap((token) => [token, `${token}${extension}`])
     .filter((name) => entries.has(name.split('/').find((part) => part !== '') ?? ''))
     .map((name) => path.join(folder, name))
-    .filter(isInput);
+    .filter(isHashableInputFile);
 }
 
-function tokens(text: string): readonly string[] {
+function extractPathTokens(text: string): readonly string[] {
   return text.match(/[\p{L}\p{N}_.@/-]{1,250}/gu) ?? [];
 }
 
-function isInput(file: string): boolean {
+function isHashableInputFile(file: string): boolean {
   try {
     const entry = statSync(file, { throwIfNoEntry: false });
     return (
       entry?.isFile() === true &&
-      (SCRIPT.test(file) || STATIC_FILE.test(file) || isExecutable(file))
+      (SCRIPT_FILE_PATTERN.test(file) || STATIC_FILE_PATTERN.test(file) || isExecutable(file))
     );
   } catch {
     // The token is not a valid path.
@@ -156,6 +163,6 @@ function isInput(file: string): boolean {
   }
 }
 
-function digest(content: string | Uint8Array): string {
+function sha256Hex(content: string | Uint8Array): string {
   return createHash('sha256').update(content).digest('hex');
 }

@@ -2,7 +2,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { type Variant, variantOfSetting } from '../compare/variants.ts';
 
 /** One axis of a sweep: a setting, or the list of variants. */
-export interface Dimension {
+export interface SweepDimension {
   readonly name: string;
   /** A dimension has at least two choices. */
   readonly choices: readonly Variant[];
@@ -19,12 +19,12 @@ export interface SweepRun {
 }
 
 export interface SweepMatrix {
-  readonly dimensions: readonly Dimension[];
+  readonly dimensions: readonly SweepDimension[];
   readonly repeat: number;
 }
 
 /** Builds the dimension of a setting whose values are comma-separated or given one by one. */
-export function dimensionOfSetting(name: string, values: readonly string[]): Dimension {
+export function dimensionOfSetting(name: string, values: readonly string[]): SweepDimension {
   const each = new Set(values.flatMap((value) => value.split(',')).map((value) => value.trim()));
   return { name, choices: [...each].map((value) => variantOfSetting(name, value)) };
 }
@@ -50,7 +50,7 @@ export function planSweepRuns(matrix: SweepMatrix, seed: string): readonly Sweep
 
 /** Returns the Cartesian product of the choices. The last dimension changes fastest. */
 export function listCombinations(
-  dimensions: readonly Dimension[],
+  dimensions: readonly SweepDimension[],
 ): readonly (readonly Variant[])[] {
   return dimensions.reduce<readonly (readonly Variant[])[]>(
     (all, { choices }) => all.flatMap((one) => choices.map((choice) => [...one, choice])),

@@ -4,8 +4,8 @@ import { countSweepRuns } from './matrix.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { isRetried, type FailureReason } from '../outcome/outcome.ts';
-import { readDefinition, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
+import { isRetryableExit, type FailureReason } from '../outcome/outcome.ts';
+import { readSweepDefinition, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
 import { changedInputs } from './inputs.ts';
 import { publishSweep } from './results.ts';
 import { readResults } from './resume.ts';
@@ -33,7 +33,7 @@ export async function runMergeCommand(
 ): Promise<ExitCode> {
   const shards = [];
   for (const root of directories.flatMap(findSweeps))
-    shards.push({ root, definition: await readDefinition(root) });
+    shards.push({ root, definition: await readSweepDefinition(root) });
   const [first] = shards;
   if (first === undefined) throw new Error('the parser requires at least one directory');
   const definitions = shards.map(({ definition }) => definition);
@@ -74,8 +74,8 @@ function findSweeps(directory: string): readonly string[] {
 function mergeRuns(done: RunsByNumber, cells: ReadonlyMap<number, MeasuredRun>): void {
   for (const [number, run] of cells) {
     const known = done.get(number);
-    if (known === undefined || isRetried(known.exit)) done.set(number, run);
-    else if (!isRetried(run.exit)) {
+    if (known === undefined || isRetryableExit(known.exit)) done.set(number, run);
+    else if (!isRetryableExit(run.exit)) {
       const worst = worstExit([known.exit, run.exit].map(exitOfProcess));
       if (worst !== known.exit) done.set(number, run);
     }
@@ -92,7 +92,7 @@ async function handleEarlierResults(
   done: RunsByNumber,
 ): Promise<void> {
   const earlier = await folder.read();
-  const before = await readDefinition(folder.root).catch(() => undefined);
+  const before = await readSweepDefinition(folder.root).catch(() => undefined);
   const numbers = [...earlier.keys()];
   const isSameRun = (number: number): boolean =>
     earlier.get(number)?.startedAt === done.get(number)?.startedAt &&

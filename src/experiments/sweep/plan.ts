@@ -5,7 +5,7 @@ import {
   planSweepRuns,
   listCombinations,
   countSweepRuns,
-  type Dimension,
+  type SweepDimension,
   dimensionOfSetting,
   type SweepMatrix,
   parseShard,
@@ -26,7 +26,7 @@ import {
 } from '../compare/series.ts';
 
 /** A sweep with more runs is probably a mistake, or should be sharded. */
-const RUNS_MAX = 1000;
+const SWEEP_RUNS_MAX = 1000;
 /** The estimated time per run for starting the nodes and checking the history. */
 const RUN_OVERHEAD_NS = 6 * SECOND;
 
@@ -53,7 +53,7 @@ export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<Swe
   const matrix = { dimensions, repeat };
   const count = Math.ceil(countSweepRuns(matrix) / (shard?.count ?? 1));
   const sharedArgs = buildSharedArgs(request, common);
-  if (count > RUNS_MAX && flags.force !== true) {
+  if (count > SWEEP_RUNS_MAX && flags.force !== true) {
     const { config } = await createRunTemplate(request, sharedArgs);
     throw tooManyRunsError(count, count * (config.durationNs + RUN_OVERHEAD_NS));
   }
@@ -79,7 +79,7 @@ export async function planSweep(request: SeriesRequest<SweepFlags>): Promise<Swe
 
 function readDimensions({ set, variant }: SweepFlags): {
   readonly common: readonly string[];
-  readonly dimensions: readonly Dimension[];
+  readonly dimensions: readonly SweepDimension[];
 } {
   const { common, varied } = groupSettings(set);
   const isVaried = (pair: string): boolean => pair.includes(',');
@@ -125,7 +125,7 @@ function tooManyRunsError(count: number, ns: number): Error {
   return usageError({
     code: 'GONG-E362',
     what: `this sweep has ${count} runs and would take ${time}`,
-    why: `a sweep runs every combination, and more than ${RUNS_MAX} runs are usually a mistake`,
+    why: `a sweep runs every combination, and more than ${SWEEP_RUNS_MAX} runs are usually a mistake`,
     fix: 'use fewer values, split the sweep with --shard 1/N, or pass --force',
   });
 }

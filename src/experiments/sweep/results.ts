@@ -1,13 +1,13 @@
 import { join } from 'node:path';
-import { listPrograms, type MeasuredRun } from '../compare/comparison-report.ts';
-import { listCombinations, type Dimension } from './matrix.ts';
+import { listTestedPrograms, type MeasuredRun } from '../compare/comparison-report.ts';
+import { listCombinations, type SweepDimension } from './matrix.ts';
 import { defaultMetrics, type ComparedMetric } from '../compare/metrics.ts';
 import { describeCombination, reportSweep } from './sweep-report.ts';
 import { shellQuote } from '../../report/index.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
-import { outcomeJunit, publish } from '../outcome/publish.ts';
+import { outcomeJunit, publishReports } from '../outcome/publish.ts';
 import { decideOutcome, type FailureReason, type SetOutcome } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import type { SweepDefinition } from './folder.ts';
@@ -39,7 +39,14 @@ export function summarizeSweep(
   );
   const planned = listCombinations(dimensions).map(describeCombination);
   const combinations = reportSweep(planned, runs, metrics);
-  return { metrics, combinations, cells, done: done.size, repeat, programs: listPrograms(runs) };
+  return {
+    metrics,
+    combinations,
+    cells,
+    done: done.size,
+    repeat,
+    programs: listTestedPrograms(runs),
+  };
 }
 
 /**
@@ -63,7 +70,9 @@ export async function publishSweep(
   },
 ): Promise<ExitCode> {
   const { cells, argv, isJson, problems } = options;
-  const notes = [describeAge(options.reused), options.warning].flatMap((note) => note ?? []);
+  const notes = [describeReusedRunAge(options.reused), options.warning].flatMap(
+    (note) => note ?? [],
+  );
   const done = new Map([...options.done].toSorted(([a], [b]) => a - b));
   const result = { ...summarizeSweep(definition, done, cells), notes };
   const { metrics, combinations, programs } = result;
@@ -98,7 +107,7 @@ export async function publishSweep(
     ? `${JSON.stringify(document)}\n`
     : formatForTerminal(formatSweepText(result, outcome), process.stdout);
   const save = (name: string, content: string) => writeAtomically(join(root, name), content);
-  return publish(outcome, [
+  return publishReports(outcome, [
     async () => {
       await writeJson(join(root, 'result.json'), document);
       await save('runs.csv', formatSweepCsv(definition.dimensions, metrics, done));
@@ -117,7 +126,7 @@ export async function publishSweep(
 }
 
 /** Returns `2 runs are stored results, the oldest from 2026-12-24 03:10 UTC (27 hours ago)`. */
-function describeAge(reused: readonly MeasuredRun[]): string | undefined {
+function describeReusedRunAge(reused: readonly MeasuredRun[]): string | undefined {
   const [oldest] = reused.flatMap(({ startedAt }) => startedAt ?? []).toSorted();
   if (oldest === undefined) return undefined;
   const minutes = Math.max(0, Math.round((Date.now() - Date.parse(oldest)) / 60_000));
@@ -136,7 +145,7 @@ function describeAge(reused: readonly MeasuredRun[]): string | undefined {
 
 /** Formats the `runs.csv` of a sweep: a row per run, and a column per dimension and metric. */
 function formatSweepCsv(
-  dimensions: readonly Dimension[],
+  dimensions: readonly SweepDimension[],
   metrics: readonly ComparedMetric[],
   cells: ReadonlyMap<number, MeasuredRun>,
 ): string {

@@ -2,7 +2,7 @@ import { appendFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSyn
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { runCaptured } from '../../dev/testing/captured.ts';
-import { FLAWED_RUN, ScratchProject } from '../../dev/testing/scratch-project.ts';
+import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { ScriptedRuns } from '../../dev/testing/scripted-runs.ts';
 import { changedInputs } from './inputs.ts';
 
@@ -65,7 +65,7 @@ async function sweep(
 test('repeating a sweep preserves an earlier crash and its logs', () => {
   using project = new ScratchProject();
   const flaws = ['--set', 'launches=1', '--set', 'crash=index-out-of-range'];
-  const args = ['sweep', ...FLAWED_RUN, ...flaws, '--set', 'x=1,2', '--repeat', '1'];
+  const args = ['sweep', ...FLAWED_RUN_ARGS, ...flaws, '--set', 'x=1,2', '--repeat', '1'];
   const first = project.gong(...args);
   expect(first.status, first.stderr).toBe(6);
   const again = project.gong(...args);

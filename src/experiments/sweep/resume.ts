@@ -5,14 +5,14 @@ import { defaultMetrics } from '../compare/metrics.ts';
 import { findRunDirectories } from '../compare/directories.ts';
 import { readMeasuredRun } from '../compare/measured-run.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { isRetried } from '../outcome/outcome.ts';
-import { readDefinition, type SweepStore, type SweepDefinition } from './folder.ts';
-import { changedInputs, coversProgram } from './inputs.ts';
+import { isRetryableExit } from '../outcome/outcome.ts';
+import { readSweepDefinition, type SweepStore, type SweepDefinition } from './folder.ts';
+import { changedInputs, inputsIncludeProgram } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
 
-const NAMES_MAX = 5;
+const LISTED_NAMES_MAX = 5;
 
-export interface Resumption {
+export interface SweepResumeState {
   readonly done: Map<number, MeasuredRun>;
   /** Why the stored runs cannot be reused; undefined if they can, or if there are none. */
   readonly outdated: string | undefined;
@@ -20,26 +20,30 @@ export interface Resumption {
 }
 
 /** Decides which stored runs of a sweep still count. Changes nothing on disk. */
-export async function findResumption(
+export async function findResumableRuns(
   folder: SweepStore,
   { plan, definition }: { readonly plan: SweepPlan; readonly definition: SweepDefinition },
   isFresh: boolean,
-): Promise<Resumption> {
+): Promise<SweepResumeState> {
   const none = { done: new Map(), outdated: undefined, warning: undefined };
   if (!existsSync(folder.root)) return none;
   if (isFresh) return { ...none, outdated: '--fresh was given' };
-  const before = await readDefinition(folder.root).catch(() => undefined);
+  const before = await readSweepDefinition(folder.root).catch(() => undefined);
   const changed = before?.inputs && changedInputs(before.inputs, definition.inputs ?? {});
   if (changed !== undefined && changed.length > 0) {
-    const more = changed.length > NAMES_MAX ? ` and ${changed.length - NAMES_MAX} more` : '';
-    return { ...none, outdated: `changed: ${changed.slice(0, NAMES_MAX).join(', ')}${more}` };
+    const more =
+      changed.length > LISTED_NAMES_MAX ? ` and ${changed.length - LISTED_NAMES_MAX} more` : '';
+    return {
+      ...none,
+      outdated: `changed: ${changed.slice(0, LISTED_NAMES_MAX).join(', ')}${more}`,
+    };
   }
   if (before !== undefined && before.machine !== definition.machine) {
     return { ...none, outdated: `they ran on a different machine type: ${before.machine}` };
   }
   const stored = await readResults(folder, definition);
-  const done = new Map([...stored].filter(([, { exit }]) => !isRetried(exit)));
-  const isVerified = changed !== undefined && coversProgram(plan.inputs);
+  const done = new Map([...stored].filter(([, { exit }]) => !isRetryableExit(exit)));
+  const isVerified = changed !== undefined && inputsIncludeProgram(plan.inputs);
   if (done.size === 0 || isVerified) return { ...none, done };
   // Earlier versions of Gong recorded no inputs. Their results must remain usable.
   const isLegacy = before !== undefined && before.inputs === undefined;
@@ -65,10 +69,10 @@ export async function readResults(
   const planned = planSweepRuns(definition, definition.seed);
   for (const { number, combination: variant, repetition: pair } of planned) {
     const run = results.get(number);
-    if (run !== undefined && !isRetried(run.exit)) continue;
+    if (run !== undefined && !isRetryableExit(run.exit)) continue;
     for (const directory of await findRunDirectories(folder.runFolder(number))) {
       const found = await readMeasuredRun(directory, { variant, pair }, metrics);
-      if (found.exit !== EXIT.pass && !isRetried(found.exit)) results.set(number, found);
+      if (found.exit !== EXIT.pass && !isRetryableExit(found.exit)) results.set(number, found);
     }
   }
   return results;

@@ -1,11 +1,15 @@
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import {
-  isMeasured,
+  hasMetricValues,
   type MeasuredRun,
   median,
   runsOfVariant,
 } from '../compare/comparison-report.ts';
-import { type Correctness, countViolations, findDisqualification } from '../compare/correctness.ts';
+import {
+  type ViolationCounts,
+  countViolations,
+  findDisqualification,
+} from '../compare/correctness.ts';
 import { sumOperations } from '../compare/error-rate.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
 import type { Variant } from '../compare/variants.ts';
@@ -28,7 +32,7 @@ export interface Combination {
 }
 
 export interface CombinationReport extends Combination {
-  readonly correctness: Correctness;
+  readonly correctness: ViolationCounts;
   readonly failed: number;
   /** One entry per metric; null if the metric was not measured. */
   readonly spreads: readonly (MetricSpread | null)[];
@@ -40,11 +44,11 @@ export interface CombinationReport extends Combination {
 }
 
 /** Matches the options of `gong run` that change the load rather than the store's configuration. */
-const LOAD_OPTION =
+const LOAD_OPTION_PATTERN =
   /^--(nemesis|nemesis-interval|schedule|rate|duration|concurrency|workload|key-ops|values|read-from)\b/;
 
 export function describeCombination(choices: readonly Variant[]): Combination {
-  const loads = choices.filter(({ words }) => words.some((arg) => LOAD_OPTION.test(arg)));
+  const loads = choices.filter(({ words }) => words.some((arg) => LOAD_OPTION_PATTERN.test(arg)));
   const named = (some: readonly Variant[]): string => some.map(({ name }) => name).join(' ');
   const settings = choices.filter((choice) => !loads.includes(choice));
   return { name: named(choices), settings: named(settings), load: named(loads) };
@@ -63,7 +67,7 @@ export function reportSweep(
     return {
       ...one,
       correctness: countViolations(combinationRuns, variant),
-      failed: combinationRuns.filter((run) => !isMeasured(run)).length,
+      failed: combinationRuns.filter((run) => !hasMetricValues(run)).length,
       spreads: metrics.map((metric) => computeSpread(combinationRuns, metric)),
       operations: sumOperations(combinationRuns),
       disqualified: findDisqualification(combinationRuns, rivals.filter(hasNoViolation)) ?? null,
@@ -128,11 +132,11 @@ export function findParetoFront<T>(
     return costs.length === getCosts(item).length ? [{ item, figures: costs }] : [];
   });
   return known
-    .filter(({ figures: costs }) => !known.some((other) => dominates(other.figures, costs)))
+    .filter(({ figures: costs }) => !known.some((other) => paretoDominates(other.figures, costs)))
     .map(({ item }) => item);
 }
 
-function dominates(a: readonly number[], b: readonly number[]): boolean {
+function paretoDominates(a: readonly number[], b: readonly number[]): boolean {
   const isNowhereWorse = a.every((figure, i) => figure <= (b[i] ?? Infinity));
   return isNowhereWorse && a.some((figure, i) => figure < (b[i] ?? -Infinity));
 }

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import { isMeasured, type MeasuredRun } from '../compare/comparison-report.ts';
+import { hasMetricValues, type MeasuredRun } from '../compare/comparison-report.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { sanitizeLine } from '../../report/markdown.ts';
-import { SeriesView } from '../compare/live.ts';
+import { SeriesProgressView } from '../compare/live.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { interruptionReasons } from '../outcome/outcome.ts';
 import type { RunFlags } from '../run/options.ts';
@@ -11,7 +11,7 @@ import { defineSweep, SweepStore, type SweepDefinition, sweepFolder } from './fo
 import { lockFolder } from '../run/lock.ts';
 import { planSweep, type SweepPlan } from './plan.ts';
 import { publishSweep, summarizeSweep } from './results.ts';
-import { findResumption } from './resume.ts';
+import { findResumableRuns } from './resume.ts';
 import { formatSweepTable } from './text.ts';
 import { RunSeries, type SeriesRequest } from '../compare/series.ts';
 import { defined } from '../../lib/assert.ts';
@@ -36,9 +36,9 @@ export async function runSweepCommand(request: SeriesRequest<SweepFlags>): Promi
   const definition = defineSweep(plan);
   const root = sweepFolder(flags.resultsDir, definition);
   const folder = new SweepStore(root);
-  const resumption = await findResumption(folder, { plan, definition }, flags.fresh === true);
+  const resumption = await findResumableRuns(folder, { plan, definition }, flags.fresh === true);
   const { done, outdated, warning } = resumption;
-  const view = new SeriesView(process.stderr, flags);
+  const view = new SeriesProgressView(process.stderr, flags);
   const { runs, runNs } = plan;
   const missing = runs.length - done.size;
   const left = missing === 0 ? 'nothing left to run' : `about ${formatDuration(missing * runNs)}`;
@@ -56,7 +56,7 @@ export async function runSweepCommand(request: SeriesRequest<SweepFlags>): Promi
   for (const [number, run] of done) await folder.save(number, run);
   const reused = [...done.values()];
   using series = new RunSeries(request, view, plan.metrics);
-  await runRemaining(series, { plan, definition, folder, done });
+  await performRemainingRuns(series, { plan, definition, folder, done });
   return await publishSweep(root, definition, {
     done,
     reused,
@@ -76,7 +76,7 @@ interface SweepState {
   readonly done: Map<number, MeasuredRun>;
 }
 
-async function runRemaining(series: RunSeries, state: SweepState): Promise<void> {
+async function performRemainingRuns(series: RunSeries, state: SweepState): Promise<void> {
   const { plan, definition, folder, done } = state;
   const total = plan.runs.length;
   const missing = plan.runs.filter(({ number }) => !done.has(number));
@@ -101,7 +101,7 @@ async function runRemaining(series: RunSeries, state: SweepState): Promise<void>
     const eachNs = ((performance.now() - beganMs) * 1e6) / (i + 1);
     left = formatDuration(eachNs * (missing.length - i - 1));
     const rest = i + 1 < missing.length ? `; ${left} left` : '';
-    const status = `${isMeasured(run) ? '' : 'FAILED: '}${meaningOfExit(run.exit)}`;
+    const status = `${hasMetricValues(run) ? '' : 'FAILED: '}${meaningOfExit(run.exit)}`;
     series.view.print(`${done.size}/${total}  ${name}  ${status}${rest}\n`);
   }
 }

@@ -25,7 +25,7 @@ export function formatSweepText(result: SweepResult, outcome: SetOutcome): strin
 }
 
 export function formatSweepTable(result: SweepResult): readonly string[] {
-  return formatTable([buildHeader(result), ...buildRows(result)]);
+  return formatTable([buildTableHeader(result), ...buildTableRows(result)]);
 }
 
 export function formatSweepMarkdown(
@@ -35,7 +35,7 @@ export function formatSweepMarkdown(
 ): string {
   return [
     ...outcomeMarkdown(outcome),
-    ...markdownTable(buildHeader(result), buildRows(result)),
+    ...markdownTable(buildTableHeader(result), buildTableRows(result)),
     '',
     ...describeSweepDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
     '',
@@ -44,11 +44,11 @@ export function formatSweepMarkdown(
   ].join('\n');
 }
 
-function buildHeader({ metrics }: SweepResult): readonly string[] {
+function buildTableHeader({ metrics }: SweepResult): readonly string[] {
   return ['', 'runs', 'errors', ...metrics.map(({ title }) => title)];
 }
 
-function buildRows({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
+function buildTableRows({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
   return combinations.map(({ name, correctness, failed, spreads, operations, isBest }) => {
     const { runs, violated } = correctness;
     const marks = [

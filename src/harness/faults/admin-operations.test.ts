@@ -12,7 +12,7 @@ import { parseClusterLog } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { createRunDir } from '../../results/run-dir.ts';
 import type { RunOptions, RunResult } from '../run-options.ts';
-import { run } from '../run.ts';
+import { executeRun } from '../run.ts';
 import { readSchedule } from './schedule.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
@@ -53,7 +53,7 @@ async function runPlan(
   store.latencyNs = SECOND / 40;
   change.break?.(store);
   const result = await clock.drive(
-    run({
+    executeRun({
       seed: '7',
       target: store.target(),
       settings: {},

@@ -5,7 +5,7 @@ import type { JoinedNode, MembersEvidence } from '../../contracts/fault-record.t
 import type { ClusterObservations } from '../observer.ts';
 
 /** The evidence of a fault that changes the cluster's membership or leader. */
-export interface AdminEvidence {
+export interface AdminChangeEvidence {
   readonly requests: readonly AdminRequest[];
   readonly members?: MembersEvidence;
 }
@@ -16,7 +16,7 @@ export function readAdminRequests(injected: AsyncDisposable): readonly AdminRequ
 }
 
 /** Watches whether the cluster makes the membership or leader change that a fault requested. */
-export class AdminWatch {
+export class AdminChangeWatcher {
   readonly #observer: ClusterObservations;
   readonly #requests: readonly AdminRequest[];
   readonly #before: readonly NodeId[];
@@ -43,7 +43,7 @@ export class AdminWatch {
   }
 
   /** Returns the evidence so far. Must be called before the heal. */
-  evidence(): AdminEvidence {
+  evidence(): AdminChangeEvidence {
     const requests = [...this.#requests];
     const changes = requests.flatMap((request) => readRequestedVoters(request.asked) ?? []);
     const requested = changes.at(-1);

@@ -22,28 +22,28 @@ import { UserError } from '../../lib/user-error.ts';
 import type { ElectionEvidence, FaultRecord, LinkEvidence } from '../../contracts/fault-record.ts';
 import { hasRequiredEvidence } from '../gates/faults.ts';
 import type { VictimOperationCounter } from './victim-operations.ts';
-import { LinkWatch } from './link-watch.ts';
+import { LinkTrafficWatcher } from './link-watch.ts';
 import type { ClusterObservations } from '../observer.ts';
 import { computeReachability } from './open-paths.ts';
-import { readAdminRequests, type AdminEvidence, AdminWatch } from './admin-watch.ts';
+import { readAdminRequests, type AdminChangeEvidence, AdminChangeWatcher } from './admin-watch.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 /** How long a partition lasts after the election, so that clients can catch a stale old leader. */
 const BOTH_SIDES_SERVE_NS = 2 * SECOND;
 /** A scheduled fault that is injected late is shortened by at most this much to heal on time. */
-const LATE_NS_MAX = 100 * MILLISECOND;
+const LATE_START_CATCHUP_NS_MAX = 100 * MILLISECOND;
 /** The interval between checks for evidence once a fault has reached its planned duration. */
 const EVIDENCE_POLL_NS = 50 * MILLISECOND;
 /**
  * A fault that was extended for its evidence lasts this much longer. A replay, which is accurate to
  * 100 ms, then shows the same evidence.
  */
-const MARGIN_NS = 200 * MILLISECOND;
+const FAULT_EXTENSION_MARGIN_NS = 200 * MILLISECOND;
 /** A fault is extended for at most this many election timeouts. Split votes may need several. */
-export const ELECTION_TIMEOUTS_MAX = 5;
+export const EVIDENCE_WAIT_ELECTIONS_MAX = 5;
 
 /** The dependencies for injecting a fault and collecting evidence that it works. */
-export interface InjectionPorts {
+export interface InjectionDependencies {
   readonly clock: Clock;
   readonly cluster: Cluster;
   readonly observer: ClusterObservations;
@@ -68,7 +68,7 @@ export interface FaultListener {
 }
 
 /** A planned fault, and the nemesis that injects it. */
-export interface PlannedStep {
+export interface PlannedFaultStep {
   readonly fault: number;
   readonly planned: PlannedFault;
   readonly nemesis: Nemesis;
@@ -85,15 +85,15 @@ export interface FaultTarget {
 }
 
 /** The record of an injected fault before the operations on its victims are counted. */
-export type InjectedProgress = Omit<
+export type PartialInjectionRecord = Omit<
   Extract<FaultRecord, { outcome: 'injected' }>,
   'victimOperations' | 'otherOperations' | 'asked'
 >;
 
 /** The watchers that collect evidence while a fault is active. */
 interface EvidenceWatchers {
-  readonly links: LinkWatch | undefined;
-  readonly admin: AdminWatch | undefined;
+  readonly links: LinkTrafficWatcher | undefined;
+  readonly admin: AdminChangeWatcher | undefined;
 }
 
 /** The timeline and evidence of a fault. Times are in nanoseconds since the start of the run. */
@@ -104,14 +104,14 @@ interface FaultTimeline {
   readonly healedNs: number;
   readonly election: ElectionEvidence | null;
   readonly links: LinkEvidence | undefined;
-  readonly admin: AdminEvidence | undefined;
+  readonly admin: AdminChangeEvidence | undefined;
 }
 
-export function hasNonVictim(nodes: readonly NodeId[], victims: readonly string[]): boolean {
+export function hasNonVictimNode(nodes: readonly NodeId[], victims: readonly string[]): boolean {
   return nodes.some((node) => !victims.includes(node));
 }
 
-export function identifyFault({ fault, planned: { kind, shape } }: PlannedStep): {
+export function identifyFault({ fault, planned: { kind, shape } }: PlannedFaultStep): {
   readonly fault: number;
   readonly kind: string;
   readonly shape: string;
@@ -121,8 +121,8 @@ export function identifyFault({ fault, planned: { kind, shape } }: PlannedStep):
 
 /** Manages one fault from its injection to its heal. */
 export class FaultInjection {
-  readonly #ports: InjectionPorts;
-  readonly #step: PlannedStep;
+  readonly #ports: InjectionDependencies;
+  readonly #step: PlannedFaultStep;
   readonly #faultTarget: FaultTarget;
   readonly #onActive: { readonly begin: () => void; readonly end: () => void };
   readonly #pidsBefore: readonly (number | undefined)[];
@@ -137,8 +137,8 @@ export class FaultInjection {
 
   /** @param onActive - notified when the fault takes effect and when its heal begins */
   constructor(
-    ports: InjectionPorts,
-    step: PlannedStep,
+    ports: InjectionDependencies,
+    step: PlannedFaultStep,
     faultTarget: FaultTarget,
     onActive: { readonly begin: () => void; readonly end: () => void },
   ) {
@@ -146,7 +146,7 @@ export class FaultInjection {
     this.#ports = ports;
     this.#step = step;
     this.#faultTarget = faultTarget;
-    this.#pidsBefore = this.#pids();
+    this.#pidsBefore = this.#victimPids();
     this.#before = ports.observer.view();
   }
 
@@ -168,7 +168,7 @@ export class FaultInjection {
     const requestedNs = clock.now();
     phases?.began(fault, `${planned.kind}:${planned.shape}`, requestedNs);
     healing.defer(() => phases?.healed(fault, clock.now()));
-    const injected = await this.#runStep('take effect', () =>
+    const injected = await this.#runFaultStep('take effect', () =>
       nemesis.inject(cluster, resolved, planned.shape, clock),
     );
     if ('seen' in injected) this.#witness = injected as ObservedFault;
@@ -177,7 +177,7 @@ export class FaultInjection {
       const requests = readAdminRequests(injected);
       const observations = 'looks' in injected ? (injected as DiskFault).looks : undefined;
       try {
-        await this.#runStep('heal', async () => injected[Symbol.asyncDispose]());
+        await this.#runFaultStep('heal', async () => injected[Symbol.asyncDispose]());
       } finally {
         if (calls !== undefined) this.#hook = [...calls];
         if (requests !== undefined) this.#requests = [...requests];
@@ -191,9 +191,9 @@ export class FaultInjection {
     const start = { phase: 'start', fault, shape: planned.shape, victims, ...fields };
     const startedNs = recordEvent(planned.kind, start);
     windows.open(fault, { victims, startedNs, ...this.#expectedEffects() });
-    await this.#runStep('take effect', async () => watch?.markActive());
+    await this.#runFaultStep('take effect', async () => watch?.markActive());
     const admin = await this.#watchAdminOperations(injected);
-    const election = await this.#hold({ requestedNs, startedNs }, signal);
+    const election = await this.#keepFaultActive({ requestedNs, startedNs }, signal);
     if (planned.resolved === undefined)
       await this.#waitForEvidence(startedNs, { links: watch, admin }, signal);
     const releasedNs = clock.now();
@@ -208,13 +208,13 @@ export class FaultInjection {
   }
 
   /** Returns the fault's record, even if it did not heal, or undefined if it never took effect. */
-  progress(): InjectedProgress | undefined {
-    return this.#seen === undefined ? undefined : this.#record(this.#seen);
+  progress(): PartialInjectionRecord | undefined {
+    return this.#seen === undefined ? undefined : this.#buildFaultRecord(this.#seen);
   }
 
-  #record(seen: FaultTimeline): InjectedProgress {
+  #buildFaultRecord(seen: FaultTimeline): PartialInjectionRecord {
     const { victims, leader, value } = this.#faultTarget.resolved;
-    const pidsAfter = this.#pids();
+    const pidsAfter = this.#victimPids();
     return {
       ...identifyFault(this.#step),
       outcome: 'injected',
@@ -262,18 +262,18 @@ export class FaultInjection {
   }
 
   /** Starts watching the links that the fault affects, if there are any. */
-  async #watchLinks(): Promise<LinkWatch | undefined> {
+  async #watchLinks(): Promise<LinkTrafficWatcher | undefined> {
     const control = this.#ports.cluster.links;
     const links = this.#step.nemesis.links?.(this.#faultTarget.resolved);
     if (control === undefined || links === undefined) return undefined;
-    return this.#runStep('take effect', () => LinkWatch.begin(control, links));
+    return this.#runFaultStep('take effect', () => LinkTrafficWatcher.begin(control, links));
   }
 
   /** Starts watching the membership or leader change that the fault requests, if there is one. */
-  async #watchAdminOperations(injected: AsyncDisposable): Promise<AdminWatch | undefined> {
+  async #watchAdminOperations(injected: AsyncDisposable): Promise<AdminChangeWatcher | undefined> {
     const requests = readAdminRequests(injected);
     if (requests === undefined) return undefined;
-    const watch = new AdminWatch(this.#ports.observer, requests, this.#before.voters);
+    const watch = new AdminChangeWatcher(this.#ports.observer, requests, this.#before.voters);
     await watch.markActive();
     return watch;
   }
@@ -283,7 +283,7 @@ export class FaultInjection {
    * seen, because a split vote would otherwise fail the run at random. A scheduled fault ends on
    * schedule.
    */
-  async #hold(
+  async #keepFaultActive(
     { requestedNs, startedNs }: { readonly requestedNs: number; readonly startedNs: number },
     signal: AbortSignal,
   ): Promise<ElectionEvidence | null> {
@@ -296,7 +296,7 @@ export class FaultInjection {
       // Heal on time after a slightly late injection, but never shorten the fault by much.
       const lateNs = Math.min(
         requestedNs - (this.#faultTarget.notBeforeNs ?? requestedNs),
-        LATE_NS_MAX,
+        LATE_START_CATCHUP_NS_MAX,
       );
       const endNs = requestedNs + planned.durationNs - lateNs;
       await clock.sleep(Math.max(0, endNs - clock.now()), signal);
@@ -307,7 +307,7 @@ export class FaultInjection {
     await this.#waitForLastStep(signal);
     const required = requiredEvidence(this.#step);
     if (!required.some(({ isElection }) => isElection === true)) return election() ?? null;
-    const leftNs = startedNs + ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax - clock.now();
+    const leftNs = startedNs + EVIDENCE_WAIT_ELECTIONS_MAX * electionTimeoutNsMax - clock.now();
     await observer.until(() => election() !== undefined, leftNs, signal);
     const seen = election();
     if (seen === undefined) return null;
@@ -339,10 +339,10 @@ export class FaultInjection {
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, electionTimeoutNsMax } = this.#ports;
-    const deadlineNs = startedNs + ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax;
+    const deadlineNs = startedNs + EVIDENCE_WAIT_ELECTIONS_MAX * electionTimeoutNsMax;
     for (let observations = 0; !signal.aborted && clock.now() < deadlineNs; observations++) {
       if (await this.#hasEvidence(startedNs, watches)) {
-        if (observations > 0) await clock.sleep(MARGIN_NS, signal);
+        if (observations > 0) await clock.sleep(FAULT_EXTENSION_MARGIN_NS, signal);
         return;
       }
       await clock.sleep(Math.min(EVIDENCE_POLL_NS, Math.max(0, deadlineNs - clock.now())), signal);
@@ -362,10 +362,10 @@ export class FaultInjection {
       contactedNodes,
     } = windows.interimCounts(fault, nowNs);
     const seen = { requestedNs: startedNs, startedNs, releasedNs: nowNs, healedNs: nowNs };
-    const shown = this.#record({ ...seen, election: null, links, admin });
+    const shown = this.#buildFaultRecord({ ...seen, election: null, links, admin });
     const record = { ...shown, victimOperations, asked: contactedNodes };
     return hasRequiredEvidence(
-      hasNonVictim(this.#before.voters, record.victims)
+      hasNonVictimNode(this.#before.voters, record.victims)
         ? { ...record, otherOperations: others }
         : record,
       requiredEvidence(this.#step),
@@ -373,21 +373,21 @@ export class FaultInjection {
   }
 
   async #probeVictims(): Promise<void> {
-    await this.#runStep('show an effect on its victims', async () => this.#witness?.probe?.());
+    await this.#runFaultStep('show an effect on its victims', async () => this.#witness?.probe?.());
   }
 
-  #readLinkEvidence(watch: LinkWatch | undefined): Promise<LinkEvidence | undefined> {
+  #readLinkEvidence(watch: LinkTrafficWatcher | undefined): Promise<LinkEvidence | undefined> {
     const { victims } = this.#faultTarget.resolved;
-    return this.#runStep('show an effect on the links', async () => watch?.evidence(victims));
+    return this.#runFaultStep('show an effect on the links', async () => watch?.evidence(victims));
   }
 
-  #pids(): (number | undefined)[] {
+  #victimPids(): (number | undefined)[] {
     const { processes } = this.#ports.cluster;
     return this.#faultTarget.resolved.victims.map((node: NodeId) => processes?.pid(node));
   }
 
   /** Runs a step of the fault, and wraps any error other than a `UserError` as GONG-E034. */
-  async #runStep<T>(
+  async #runFaultStep<T>(
     what: 'take effect' | 'show an effect on the links' | 'show an effect on its victims' | 'heal',
     act: () => Promise<T>,
   ): Promise<T> {
@@ -418,7 +418,7 @@ interface ScriptFault {
  * Returns the evidence that a fault must show. A scheduled fault hits the nodes that it names,
  * whichever one leads, so it need not cause an election.
  */
-function requiredEvidence({ planned, shape }: PlannedStep): NemesisShape['evidence'] {
+function requiredEvidence({ planned, shape }: PlannedFaultStep): NemesisShape['evidence'] {
   return planned.resolved === undefined
     ? shape.evidence
     : shape.evidence.filter(({ isElection }) => isElection !== true);

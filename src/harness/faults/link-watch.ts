@@ -5,7 +5,7 @@ import type { LinkEvidence } from '../../contracts/fault-record.ts';
 type TrafficCounter = keyof LinkTraffic;
 
 /** Reads the traffic counters of the links that a fault acts on, as evidence that it works. */
-export class LinkWatch {
+export class LinkTrafficWatcher {
   readonly #control: LinkControl;
   readonly #links: readonly Link[];
   /** The counters before the fault. All traffic held, delayed or reset since then is evidence. */
@@ -24,18 +24,18 @@ export class LinkWatch {
   }
 
   /** Takes the first reading of the counters. Must be called before the fault is injected. */
-  static async begin(control: LinkControl, links: readonly Link[]): Promise<LinkWatch> {
-    return new LinkWatch(control, links, await read(control, links));
+  static async begin(control: LinkControl, links: readonly Link[]): Promise<LinkTrafficWatcher> {
+    return new LinkTrafficWatcher(control, links, await readLinkTraffic(control, links));
   }
 
   /** Takes the second reading. Must be called when the fault has taken effect. */
   async markActive(): Promise<void> {
-    this.#atActivation = await read(this.#control, this.#links);
+    this.#atActivation = await readLinkTraffic(this.#control, this.#links);
   }
 
   /** Returns the traffic since the earlier readings. Must be called before the heal. */
   async evidence(victims: readonly NodeId[]): Promise<LinkEvidence> {
-    const after = await read(this.#control, this.#links);
+    const after = await readLinkTraffic(this.#control, this.#links);
     const since = (earlier: readonly LinkTraffic[], counter: TrafficCounter) => (i: number) =>
       (after[i]?.[counter] ?? 0) - (earlier[i]?.[counter] ?? 0);
     const forwarded = since(this.#atActivation, 'forwardedBytes');
@@ -60,6 +60,9 @@ export class LinkWatch {
   }
 }
 
-function read(control: LinkControl, links: readonly Link[]): Promise<readonly LinkTraffic[]> {
+function readLinkTraffic(
+  control: LinkControl,
+  links: readonly Link[],
+): Promise<readonly LinkTraffic[]> {
   return Promise.all(links.map((link) => control.traffic(link)));
 }

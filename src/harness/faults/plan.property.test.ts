@@ -5,9 +5,14 @@ import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { FIRST_FAULT_NS, planFaults, type PlanRequest, RECOVERY_NS } from './plan.ts';
+import {
+  FIRST_FAULT_DELAY_NS,
+  planFaults,
+  type FaultPlanRequest,
+  FINAL_RECOVERY_NS,
+} from './plan.ts';
 
-const request: PlanRequest = {
+const request: FaultPlanRequest = {
   specs: 'partition,kill',
   nemeses,
   capabilities: new Set([...nemeses.values()].map(({ requires }) => requires)),
@@ -71,14 +76,14 @@ test('planned faults do not overlap, start after a warm-up, and leave time to re
   fc.assert(
     fc.property(requests, (some) => {
       const plan = planFaults(some);
-      let endNs = FIRST_FAULT_NS;
+      let endNs = FIRST_FAULT_DELAY_NS;
       for (const { atNs, durationNs } of plan) {
         expect(atNs).toBeGreaterThanOrEqual(endNs);
         expect(durationNs).toBeGreaterThanOrEqual(500 * MILLISECOND - 1);
         expect(durationNs / some.intervalNs).toBeLessThanOrEqual(0.6);
         endNs = atNs + durationNs;
       }
-      expect(endNs).toBeLessThanOrEqual(some.durationNs - RECOVERY_NS);
+      expect(endNs).toBeLessThanOrEqual(some.durationNs - FINAL_RECOVERY_NS);
     }),
   );
 });
@@ -164,7 +169,7 @@ test('a plan for an empty --nemesis has no faults', () => {
   expect(planFaults({ ...request, specs: 'none', durationNs: 1 })).toEqual([]);
 });
 
-function catchPlanError(change: Partial<PlanRequest>): UserError {
+function catchPlanError(change: Partial<FaultPlanRequest>): UserError {
   try {
     planFaults({ ...request, ...change });
   } catch (error) {

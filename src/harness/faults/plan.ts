@@ -8,21 +8,21 @@ import { plural } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
 /** The warm-up before the first fault, which shows that the cluster works without faults. */
-export const FIRST_FAULT_NS: number = 1_500 * MILLISECOND;
+export const FIRST_FAULT_DELAY_NS: number = 1_500 * MILLISECOND;
 /** The workload continues this long after the last heal, so that recovery is tested too. */
-export const RECOVERY_NS: number = 2 * SECOND;
+export const FINAL_RECOVERY_NS: number = 2 * SECOND;
 
 /** The random delay and the duration of a fault, as shares of the interval between faults. */
-const JITTER_MAX = 0.1;
-const DURATION_MIN = 0.15;
-const DURATION_MAX = 0.6;
+const START_JITTER_SHARE_MAX = 0.1;
+const FAULT_DURATION_SHARE_MIN = 0.15;
+const FAULT_DURATION_SHARE_MAX = 0.6;
 /** A leader fault lasts at least this share of the interval, so that the new leader gets load. */
-const LEADER_DURATION_MIN = 0.5;
+const LEADER_FAULT_SHARE_MIN = 0.5;
 /** To affect enough operations, a fault lasts this long or two fifths of a short interval. */
-const SHORTEST_NS = 500 * MILLISECOND;
-const SHORTEST_SHARE = 0.4;
+const FAULT_DURATION_NS_MIN = 500 * MILLISECOND;
+const SHORT_INTERVAL_FAULT_SHARE = 0.4;
 
-export interface PlanRequest extends SelectionRequest {
+export interface FaultPlanRequest extends SelectionRequest {
   readonly seed: string;
   readonly durationNs: number;
   /** The time from the earliest start of one fault to that of the next. */
@@ -36,11 +36,11 @@ export interface PlanRequest extends SelectionRequest {
  * @returns the faults in time order; empty if no nemesis is named
  * @throws UserError (`usage`) as `selectNemeses` does, and GONG-E022 if the duration is too short
  */
-export function planFaults(request: PlanRequest): readonly PlannedFault[] {
+export function planFaults(request: FaultPlanRequest): readonly PlannedFault[] {
   const selections = selectNemeses(request);
   if (selections.length === 0) return [];
   const { durationNs, intervalNs } = request;
-  const shortestNs = FIRST_FAULT_NS + faultSpanNsMax(intervalNs) + RECOVERY_NS;
+  const shortestNs = FIRST_FAULT_DELAY_NS + faultSpanNsMax(intervalNs) + FINAL_RECOVERY_NS;
   const slots = Math.floor((durationNs - shortestNs) / intervalNs) + 1;
   if (slots < selections.length) {
     throw durationTooShortError(
@@ -50,13 +50,13 @@ export function planFaults(request: PlanRequest): readonly PlannedFault[] {
     );
   }
   const random = makeRandom(request.seed).fork('plan');
-  return drawShapes(selections, slots, random).map(({ spec, kind, shape }, i) => {
-    const jitterNs = random.float() * JITTER_MAX * intervalNs;
+  return drawFaultShapes(selections, slots, random).map(({ spec, kind, shape }, i) => {
+    const jitterNs = random.float() * START_JITTER_SHARE_MAX * intervalNs;
     return {
       kind,
       shape: shape.shape,
-      atNs: Math.floor(FIRST_FAULT_NS + i * intervalNs + jitterNs),
-      durationNs: drawLength({ shape, intervalNs, random }),
+      atNs: Math.floor(FIRST_FAULT_DELAY_NS + i * intervalNs + jitterNs),
+      durationNs: drawFaultDuration({ shape, intervalNs, random }),
       seed: `${request.seed}/fault/${i}`,
       word: spec,
     };
@@ -67,20 +67,23 @@ export function planFaults(request: PlanRequest): readonly PlannedFault[] {
  * Draws a log-uniform fault duration: as many faults last 15 to 30 % of the interval as 30 to 60 %.
  * Some end before a client times out, and others span many elections.
  */
-function drawLength(options: {
+function drawFaultDuration(options: {
   readonly shape: NemesisShape;
   readonly intervalNs: number;
   readonly random: Random;
 }): number {
   const { shape, intervalNs, random } = options;
-  const shortest = Math.max(DURATION_MIN, Math.min(SHORTEST_SHARE, SHORTEST_NS / intervalNs));
-  const least = shape.hitsLeader ? LEADER_DURATION_MIN : shortest;
-  return Math.floor(least * (DURATION_MAX / least) ** random.float() * intervalNs);
+  const shortest = Math.max(
+    FAULT_DURATION_SHARE_MIN,
+    Math.min(SHORT_INTERVAL_FAULT_SHARE, FAULT_DURATION_NS_MIN / intervalNs),
+  );
+  const least = shape.hitsLeader ? LEADER_FAULT_SHARE_MIN : shortest;
+  return Math.floor(least * (FAULT_DURATION_SHARE_MAX / least) ** random.float() * intervalNs);
 }
 
 /** Returns the longest time from the earliest start of a fault to its heal. */
 function faultSpanNsMax(intervalNs: number): number {
-  return Math.ceil((JITTER_MAX + DURATION_MAX) * intervalNs);
+  return Math.ceil((START_JITTER_SHARE_MAX + FAULT_DURATION_SHARE_MAX) * intervalNs);
 }
 
 interface DrawnFault {
@@ -90,12 +93,14 @@ interface DrawnFault {
 }
 
 /** Draws faults in rounds, each with every `--nemesis` entry once. The first round always fits. */
-function drawShapes(
+function drawFaultShapes(
   selections: readonly NemesisSelection[],
   slots: number,
   random: Random,
 ): DrawnFault[] {
-  const decks = new Map(selections.map((one) => [one, new ShapeDeck(one.shapes, random)]));
+  const decks = new Map(
+    selections.map((one) => [one, new ShuffledFaultShapes(one.shapes, random)]),
+  );
   const withLeader = selections.filter(({ shapes }) => shapes.some((one) => one.hitsLeader));
   if (withLeader.length > 0) {
     const chosen = random.pick(withLeader);
@@ -113,7 +118,7 @@ function drawShapes(
 }
 
 /** Deals every shape once before repeating any, so that even a short plan has many shapes. */
-class ShapeDeck {
+class ShuffledFaultShapes {
   readonly #shapes: readonly NemesisShape[];
   readonly #random: Random;
   #left: NemesisShape[];
@@ -134,7 +139,11 @@ class ShapeDeck {
   }
 }
 
-function durationTooShortError(request: PlanRequest, leastNs: number, faults: number): UserError {
+function durationTooShortError(
+  request: FaultPlanRequest,
+  leastNs: number,
+  faults: number,
+): UserError {
   const least = `${Math.ceil(leastNs / (SECOND / 10)) / 10}s`;
   return usageError({
     code: 'GONG-E022',

@@ -7,28 +7,28 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import {
   FaultInjection,
-  hasNonVictim,
+  hasNonVictimNode,
   type FaultTarget,
-  type InjectedProgress,
-  type InjectionPorts,
+  type PartialInjectionRecord,
+  type InjectionDependencies,
   identifyFault,
-  type PlannedStep,
+  type PlannedFaultStep,
 } from './injection.ts';
 import { findShape } from './selection.ts';
 import { isVersionStep } from './version-steps.ts';
 
 /** How long a fault waits until its victims can be chosen. */
-const RESOLVE_NS_MAX = 10 * SECOND;
+const VICTIM_CHOICE_TIMEOUT_NS = 10 * SECOND;
 /** The time between two attempts to choose victims. */
-const RESOLVE_STEP_NS = 20 * MILLISECOND;
+const VICTIM_CHOICE_RETRY_NS = 20 * MILLISECOND;
 /** How long a fault waits for the cluster to recover from the previous fault. */
-const SETTLE_NS_MAX = 10 * SECOND;
+const CLUSTER_SETTLE_TIMEOUT_NS = 10 * SECOND;
 /** The time between a heal and the start of the next fault when the plan is behind schedule. */
 const FAULT_GAP_NS = SECOND;
 /** How long before its time a scheduled fault is prepared. */
-const PREPARATION_NS = 100 * MILLISECOND;
+const FAULT_PREPARATION_LEAD_NS = 100 * MILLISECOND;
 
-export interface NemesisRunnerOptions extends InjectionPorts {
+export interface NemesisRunnerOptions extends InjectionDependencies {
   readonly nemeses: ReadonlyMap<string, Nemesis>;
   readonly plan: readonly PlannedFault[];
   readonly log: (event: ClusterEvent) => void;
@@ -43,7 +43,7 @@ export interface ActiveFault {
 }
 
 /** The record of a planned fault before the operations on its victims are counted. */
-type Progress = Exclude<FaultRecord, { outcome: 'injected' }> | InjectedProgress;
+type PartialFaultRecord = Exclude<FaultRecord, { outcome: 'injected' }> | PartialInjectionRecord;
 
 /**
  * Executes a plan of faults, one after the other. Scheduled faults with known victims start exactly
@@ -51,7 +51,7 @@ type Progress = Exclude<FaultRecord, { outcome: 'injected' }> | InjectedProgress
  */
 export class NemesisRunner {
   readonly #options: NemesisRunnerOptions;
-  readonly #progress: Progress[] = [];
+  readonly #progress: PartialFaultRecord[] = [];
   #active: ActiveFault | undefined;
   /** When the last heal finished. */
   #healedNs: number;
@@ -79,15 +79,15 @@ export class NemesisRunner {
     const scheduled: Promise<void>[] = [];
     let previousEndNs = 0;
     for (const [fault, planned] of this.#options.plan.entries()) {
-      const step = this.#step(fault, planned);
+      const step = this.#buildFaultStep(fault, planned);
       if (planned.resolved !== undefined) {
-        scheduled.push(this.#replay(step, stop).catch(abortOnError));
+        scheduled.push(this.#runScheduledFault(step, stop).catch(abortOnError));
       } else {
         await Promise.all(scheduled);
         // An extended fault delays the following ones, so that faults never overlap.
         const gapNs = Math.min(FAULT_GAP_NS, planned.atNs - previousEndNs);
         const earliestNs = fault === 0 ? 0 : this.#healedNs + gapNs;
-        await this.#runInTurn(step, earliestNs, stop).catch(abortOnError);
+        await this.#runGeneratedFault(step, earliestNs, stop).catch(abortOnError);
       }
       previousEndNs = planned.atNs + planned.durationNs;
     }
@@ -111,19 +111,23 @@ export class NemesisRunner {
         };
         // Only voters count, because clients send no requests to other nodes.
         const voters = one.voters ?? cluster.nodes;
-        if (!hasNonVictim(voters.map(nodeId), one.victims)) return record;
+        if (!hasNonVictimNode(voters.map(nodeId), one.victims)) return record;
         return { ...record, otherOperations: windows.otherOperations(one.fault) };
       });
   }
 
-  #step(fault: number, planned: PlannedFault): PlannedStep {
+  #buildFaultStep(fault: number, planned: PlannedFault): PlannedFaultStep {
     const nemesis = defined(this.#options.nemeses.get(planned.kind), 'a plan names known kinds');
     const shape = defined(findShape(nemesis, planned.shape), 'a plan names known shapes');
     return { fault, planned, nemesis, shape };
   }
 
   /** Runs a generated fault once it is due, the cluster has settled and victims are chosen. */
-  async #runInTurn(step: PlannedStep, earliestNs: number, signal: AbortSignal): Promise<void> {
+  async #runGeneratedFault(
+    step: PlannedFaultStep,
+    earliestNs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
     // An upgrade is always completed, however far the plan is behind schedule.
     const latestNs = isVersionStep(step.planned) ? Infinity : this.#options.latestNs;
@@ -131,14 +135,14 @@ export class NemesisRunner {
     if (atNs <= latestNs) {
       await clock.sleep(Math.max(0, atNs - clock.now()), signal);
       // Wait for recovery from the last fault, whose effects could pass as evidence for this one.
-      const leftNs = Math.min(SETTLE_NS_MAX, latestNs - clock.now());
+      const leftNs = Math.min(CLUSTER_SETTLE_TIMEOUT_NS, latestNs - clock.now());
       await observer.until(() => observer.isSettled(), leftNs, signal);
     }
-    if (signal.aborted || atNs > latestNs) return this.#skip(step);
+    if (signal.aborted || atNs > latestNs) return this.#recordSkippedFault(step);
     const resolveStartNs = clock.now();
-    const hit = await this.#resolve(step, signal);
-    if (hit !== undefined) return this.#execute(step, hit, signal);
-    if (signal.aborted) return this.#skip(step);
+    const hit = await this.#chooseVictims(step, signal);
+    if (hit !== undefined) return this.#executeFault(step, hit, signal);
+    if (signal.aborted) return this.#recordSkippedFault(step);
     const waitedNs = clock.now() - resolveStartNs;
     const { voters } = observer.view();
     const tooFew = voters.length < step.shape.nodesMin ? { voters } : {};
@@ -146,21 +150,25 @@ export class NemesisRunner {
   }
 
   /** Runs a scheduled fault at its time, whatever state the cluster is in. */
-  async #replay(step: PlannedStep, signal: AbortSignal): Promise<void> {
+  async #runScheduledFault(step: PlannedFaultStep, signal: AbortSignal): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
     const { atNs, resolved } = step.planned;
     const notBeforeNs = beganNs + atNs;
-    await clock.sleep(Math.max(0, notBeforeNs - PREPARATION_NS - clock.now()), signal);
-    if (signal.aborted) return this.#skip(step);
+    await clock.sleep(Math.max(0, notBeforeNs - FAULT_PREPARATION_LEAD_NS - clock.now()), signal);
+    if (signal.aborted) return this.#recordSkippedFault(step);
     const known = defined(resolved, 'a scheduled fault has resolved victims');
-    await this.#execute(
+    await this.#executeFault(
       step,
       { resolved: known, termBefore: observer.termMax, notBeforeNs },
       signal,
     );
   }
 
-  async #execute(step: PlannedStep, hit: FaultTarget, signal: AbortSignal): Promise<void> {
+  async #executeFault(
+    step: PlannedFaultStep,
+    hit: FaultTarget,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { clock, log, recordEvent } = this.#options;
     const { planned, fault } = step;
     const { victims, value } = hit.resolved;
@@ -174,7 +182,7 @@ export class NemesisRunner {
     try {
       const wasInjected = await injection.run(signal);
       if (wasInjected) recordEvent(planned.kind, { phase: 'heal', fault });
-      else this.#skip(step);
+      else this.#recordSkippedFault(step);
     } finally {
       // Record a fault that did not heal too, because its record helps to find the cause.
       const progress = injection.progress();
@@ -183,7 +191,7 @@ export class NemesisRunner {
     this.#healedNs = Math.max(this.#healedNs, clock.now());
   }
 
-  #skip(step: PlannedStep): void {
+  #recordSkippedFault(step: PlannedFaultStep): void {
     this.#progress.push({ ...identifyFault(step), outcome: 'skipped' });
   }
 
@@ -191,12 +199,12 @@ export class NemesisRunner {
    * Tries to choose victims until it succeeds or times out. Every attempt uses the same seed, and
    * probes the nodes again, because a leader can be replaced within a second.
    */
-  async #resolve(
-    { planned, shape }: PlannedStep,
+  async #chooseVictims(
+    { planned, shape }: PlannedFaultStep,
     signal: AbortSignal,
   ): Promise<FaultTarget | undefined> {
     const { clock, observer } = this.#options;
-    const deadlineNs = clock.now() + RESOLVE_NS_MAX;
+    const deadlineNs = clock.now() + VICTIM_CHOICE_TIMEOUT_NS;
     for (;;) {
       await observer.refresh();
       if (signal.aborted) return undefined;
@@ -209,7 +217,7 @@ export class NemesisRunner {
       if (resolved !== undefined) return { resolved, termBefore: observer.termMax };
       const leftNs = deadlineNs - clock.now();
       if (leftNs <= 0) return undefined;
-      await clock.sleep(Math.min(RESOLVE_STEP_NS, leftNs), signal);
+      await clock.sleep(Math.min(VICTIM_CHOICE_RETRY_NS, leftNs), signal);
     }
   }
 }

@@ -41,20 +41,26 @@ function durationSchema(minNs: number): z.ZodType<number> {
     .pipe(z.int({ error }).min(minNs));
 }
 
-const NAME = z.string({ error: 'expected a non-empty string' }).min(1);
-const NODES_ERROR = { error: 'expected a list of nodes, such as ["n1","n2"]' };
-const FAULT = z.object({
-  kind: NAME,
-  shape: NAME,
+const NAME_SCHEMA = z.string({ error: 'expected a non-empty string' }).min(1);
+const INVALID_NODE_LIST_ERROR = { error: 'expected a list of nodes, such as ["n1","n2"]' };
+const FAULT_SCHEMA = z.object({
+  kind: NAME_SCHEMA,
+  shape: NAME_SCHEMA,
   at: durationSchema(0),
   duration: durationSchema(1),
   seed: z.string({ error: 'expected a string or a number' }).optional(),
   word: z.string().optional().catch(undefined),
-  nodes: z.array(z.string(NODES_ERROR), NODES_ERROR).optional(),
+  nodes: z.array(z.string(INVALID_NODE_LIST_ERROR), INVALID_NODE_LIST_ERROR).optional(),
 });
-const FIELDS = [...FAULT.keyof().options, 'atNs', 'durationNs', 'victims', 'value'];
-const MANIFEST = z.object({ config: z.object({ duration: z.string() }) });
-const CLUSTER_EVENT = z.object({ time: z.number(), type: z.string() });
+const ALLOWED_FAULT_FIELDS = [
+  ...FAULT_SCHEMA.keyof().options,
+  'atNs',
+  'durationNs',
+  'victims',
+  'value',
+];
+const MANIFEST_SCHEMA = z.object({ config: z.object({ duration: z.string() }) });
+const CLUSTER_EVENT_SCHEMA = z.object({ time: z.number(), type: z.string() });
 
 const SCHEDULE_FORMATS =
   'a run directory, its cluster.jsonl or manifest.json, the output of --dry-run --json, or a ' +
@@ -87,7 +93,7 @@ export function readScheduleFile(path: string): ScheduleFile {
     if (isClusterLog(text)) return readClusterLog(path, text);
     throw invalidScheduleError(path, errorMessage(cause), cause);
   }
-  return CLUSTER_EVENT.safeParse(parsed).success
+  return CLUSTER_EVENT_SCHEMA.safeParse(parsed).success
     ? readClusterLog(path, text)
     : parseScheduleJson(path, parsed);
 }
@@ -124,7 +130,7 @@ function readInjectedFaults(path: string, text?: string): readonly ScheduledFaul
 /** Reads the `--duration` of the recorded run from its manifest. */
 function readRecordedDuration(manifest: string): number | undefined {
   try {
-    const { config } = MANIFEST.parse(JSON.parse(readFileSync(manifest, 'utf8')));
+    const { config } = MANIFEST_SCHEMA.parse(JSON.parse(readFileSync(manifest, 'utf8')));
     return parseDuration(config.duration);
   } catch {
     // The duration is optional. Without it, the check for a long enough run is only stricter.
@@ -135,7 +141,7 @@ function readRecordedDuration(manifest: string): number | undefined {
 function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
   if (!isRecord(parsed)) throw invalidScheduleError(path, `expected ${SCHEDULE_FORMATS}`);
   const { plan, faults, schema } = parsed;
-  if (isSimulated(parsed)) return parseSimulatedFaults(path, parsed.faults);
+  if (isSimulatedSchedule(parsed)) return parseSimulatedFaults(path, parsed.faults);
   if (Array.isArray(plan))
     return { faults: parseFaults(path, 'plan', plan), recordedNs: undefined };
   if (!Array.isArray(faults)) {
@@ -162,11 +168,11 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
   }
   const written = parseFaults(path, 'faults', faults);
   // A mistyped field in a hand-written file would otherwise be silently ignored.
-  const known = new Set([...FIELDS, 'leader', 'resolved']);
+  const known = new Set([...ALLOWED_FAULT_FIELDS, 'leader', 'resolved']);
   for (const [i, one] of faults.entries()) {
     const unknown = Object.keys(isRecord(one) ? one : {}).find((key) => !known.has(key));
     if (unknown === undefined) continue;
-    const why = `unknown field; the fields of a fault are ${FIELDS.join(', ')}`;
+    const why = `unknown field; the fields of a fault are ${ALLOWED_FAULT_FIELDS.join(', ')}`;
     throw invalidScheduleError(`${path}, faults[${i}].${unknown}`, why);
   }
   return { faults: written, recordedNs: undefined };
@@ -177,7 +183,7 @@ interface SimulatedSchedule {
   readonly faults: readonly { readonly what: JsonRecord }[];
 }
 
-export function isSimulated(value: object): value is SimulatedSchedule {
+export function isSimulatedSchedule(value: object): value is SimulatedSchedule {
   const faults: unknown = 'faults' in value ? value.faults : undefined;
   return Array.isArray(faults) && faults.some((one) => isRecord(one) && isRecord(one['what']));
 }
@@ -214,7 +220,7 @@ function parseFault(input: unknown, location: string): ScheduledFault {
   if (!isRecord(input)) throw invalidScheduleError(location, 'expected an object');
   const { at, atNs, duration, durationNs, resolved, seed } = input;
   const target = isRecord(resolved) ? resolved : input;
-  const { data, error } = FAULT.safeParse({
+  const { data, error } = FAULT_SCHEMA.safeParse({
     ...input,
     at: at ?? atNs,
     duration: duration ?? durationNs,
@@ -242,7 +248,8 @@ function parseFault(input: unknown, location: string): ScheduledFault {
 function isClusterLog(content: string): boolean {
   const end = content.indexOf('\n');
   try {
-    return CLUSTER_EVENT.safeParse(JSON.parse(end < 0 ? content : content.slice(0, end))).success;
+    return CLUSTER_EVENT_SCHEMA.safeParse(JSON.parse(end < 0 ? content : content.slice(0, end)))
+      .success;
   } catch {
     return false;
   }

@@ -11,7 +11,7 @@ import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { computeReachability } from './open-paths.ts';
-import { RECOVERY_NS } from './plan.ts';
+import { FINAL_RECOVERY_NS } from './plan.ts';
 import { invalidScheduleError, readScheduleFile, type ScheduledFault } from './schedule-file.ts';
 import { findShape, suggestSupportedCluster, faultUsageError } from './selection.ts';
 
@@ -47,7 +47,8 @@ export function readSchedule(request: ScheduleRequest): readonly PlannedFault[] 
     }
   }
   // Extended faults can outlast the recorded --duration, which must still suffice for a replay.
-  const endNs = Math.max(...plan.map(({ atNs, durationNs }) => atNs + durationNs)) + RECOVERY_NS;
+  const endNs =
+    Math.max(...plan.map(({ atNs, durationNs }) => atNs + durationNs)) + FINAL_RECOVERY_NS;
   const leastNs = Math.min(endNs, recordedNs ?? Infinity);
   if (request.durationNs < leastNs) throw durationTooShortError(request, leastNs);
   return plan;
@@ -69,7 +70,7 @@ function planScheduledFault(
   const nemesis = requireNemesis(fault, request);
   const known = requireShape(fault, nemesis);
   const seed = fault.seed ?? `${request.seed}/schedule/${position}`;
-  const resolved = resolve(fault, { nemesis, shape: known, seed }, request.nodes);
+  const resolved = resolveScheduledVictims(fault, { nemesis, shape: known, seed }, request.nodes);
   const { nodes, spares = 0 } = request;
   const length = nodes.length - spares;
   const { nodesMin, sparesMin = 0 } = known;
@@ -128,7 +129,7 @@ function requireShape({ kind, shape, location }: ScheduledFault, nemesis: Nemesi
 }
 
 /** Returns the victims and value from the file, or undefined if the shape chooses them. */
-function resolve(
+function resolveScheduledVictims(
   { location, kind, victims: named, value: given }: ScheduledFault,
   { nemesis, shape, seed }: FaultDefinition,
   nodes: readonly NodeId[],
@@ -168,12 +169,12 @@ function resolve(
     );
   }
   const isCutOff = shape.evidence.some((one) => one.isOfCut === true && one.service === 'gone');
-  if (isCutOff) requireIsolation(resolved, { links, nodes, location });
+  if (isCutOff) requireVictimsIsolated(resolved, { links, nodes, location });
   return resolved;
 }
 
 /** Rejects a partition that tests nothing because a victim can still reach other nodes. */
-function requireIsolation(
+function requireVictimsIsolated(
   { victims }: ResolvedFault,
   {
     links,

@@ -30,7 +30,7 @@ export interface SelectionRequest {
 export function selectNemeses(request: SelectionRequest): readonly NemesisSelection[] {
   const specs = request.specs.split(',').map((spec) => spec.trim());
   const named = specs.filter((spec) => spec !== '' && spec !== 'none');
-  return [...new Set(named)].map((spec) => select(spec, request));
+  return [...new Set(named)].map((spec) => parseNemesisEntry(spec, request));
 }
 
 const DOCKER_ONLY_CAPABILITIES: readonly Capability[] = ['disks', 'loss', 'resources'];
@@ -55,7 +55,7 @@ export function findShape(nemesis: Nemesis, shape: string): NemesisShape | undef
   return nemesis.shapes.find((one) => one.shape === shape) ?? nemesis.shapeNamed?.(shape);
 }
 
-function select(
+function parseNemesisEntry(
   spec: string,
   { nemeses, capabilities, nodes, spares = 0 }: SelectionRequest,
 ): NemesisSelection {
@@ -81,7 +81,7 @@ function select(
   const shapes =
     shape === undefined
       ? nemesis.shapes.filter(({ isOnlyByName }) => isOnlyByName !== true)
-      : named(nemesis, shape);
+      : findShapesByName(nemesis, shape);
   if (shapes.length === 0) throw unknownShapeError(nemesis, shape);
   const compatible = shapes.filter((one) => one.nodesMin <= nodes);
   if (compatible.length === 0) {
@@ -102,7 +102,7 @@ function select(
   });
 }
 
-function named(nemesis: Nemesis, shape: string): readonly NemesisShape[] {
+function findShapesByName(nemesis: Nemesis, shape: string): readonly NemesisShape[] {
   const found = shape === '' ? undefined : findShape(nemesis, shape);
   return found === undefined ? [] : [found];
 }

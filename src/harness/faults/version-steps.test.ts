@@ -5,7 +5,7 @@ import { nodeId } from '../../contracts/names.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { planFaults } from './plan.ts';
 import {
-  assignNodes,
+  assignNodesToSteps,
   isVersionStep,
   hasFaultDuringMixedVersions,
   spreadVersionSteps,
@@ -22,7 +22,7 @@ function buildUpgradePlan(specs: string, run: { seed: string; nodes: number; sec
   const capabilities = new Set(['restarts', 'links'] as const);
   const drawn = planFaults({ ...request, capabilities, intervalNs: 5 * SECOND });
   const names = Array.from({ length: run.nodes }, (_, i) => nodeId(`n${i + 1}`));
-  const plan = assignNodes(spreadVersionSteps(drawn, request), names);
+  const plan = assignNodesToSteps(spreadVersionSteps(drawn, request), names);
   const changes = plan.flatMap(({ shape, assigned = [] }) => assigned.map((node) => [shape, node]));
   return { drawn, plan, names, changes };
 }
@@ -74,7 +74,7 @@ test('no fault occurs during mixed versions if one step upgrades all nodes', () 
 test('a plan that is repeated from its manifest gives each step the same nodes', () => {
   const { plan, names } = buildUpgradePlan('rolling:upgrade', { seed: '1', nodes: 5, seconds: 30 });
   const read = plan.map(({ assigned: _assigned, ...fault }) => fault);
-  expect(assignNodes(read, names)).toEqual(plan);
+  expect(assignNodesToSteps(read, names)).toEqual(plan);
 });
 
 test('--nemesis rolling without a shape changes no version', () => {

@@ -2,9 +2,9 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 
 /** Versions change within this share of a run. The rest of the run tests the new version. */
-const CHANGING_SHARE = 2 / 3;
+const UPGRADE_TIME_SHARE = 2 / 3;
 /** A short run exceeds that share to fit this many steps. One step would hardly mix versions. */
-const STEPS_MIN = 2;
+const UPGRADE_STEPS_MIN = 2;
 
 export function isVersionStep({ kind, shape }: Pick<PlannedFault, 'kind' | 'shape'>): boolean {
   return kind === 'rolling' && (shape === 'upgrade' || shape === 'downgrade');
@@ -21,10 +21,13 @@ export function spreadVersionSteps(
   const drawn = plan.filter(isVersionStep);
   const shapes = ['upgrade', 'downgrade'].filter((one) => drawn.some(({ shape }) => shape === one));
   const early = drawn.filter(
-    ({ atNs }, i) => i < STEPS_MIN * shapes.length || atNs <= CHANGING_SHARE * run.durationNs,
+    ({ atNs }, i) =>
+      i < UPGRADE_STEPS_MIN * shapes.length || atNs <= UPGRADE_TIME_SHARE * run.durationNs,
   );
-  const spread = divide(early, run.nodes * shapes.length).flatMap((part) => part.slice(-1));
-  const stepsByShape = divide(spread, shapes.length);
+  const spread = splitIntoChunks(early, run.nodes * shapes.length).flatMap((part) =>
+    part.slice(-1),
+  );
+  const stepsByShape = splitIntoChunks(spread, shapes.length);
   return plan.flatMap((fault) => {
     if (!isVersionStep(fault)) return [fault];
     const shape = shapes.find((_, i) => stepsByShape[i]?.includes(fault));
@@ -39,7 +42,7 @@ export function spreadVersionSteps(
  * The first node is upgraded last and downgraded first: it is the primary in stores with a fixed
  * primary, and a replica must not be older than its primary.
  */
-export function assignNodes(
+export function assignNodesToSteps(
   plan: readonly PlannedFault[],
   nodes: readonly NodeId[],
 ): readonly PlannedFault[] {
@@ -53,7 +56,7 @@ export function assignNodes(
     const round = rounds.find((steps) => steps.includes(fault));
     if (round === undefined) return [fault];
     const order = fault.shape === 'upgrade' ? nodes.toReversed() : nodes;
-    const assigned = divide(order, round.length)[round.indexOf(fault)];
+    const assigned = splitIntoChunks(order, round.length)[round.indexOf(fault)];
     return assigned === undefined ? [] : [{ ...fault, assigned }];
   });
 }
@@ -68,7 +71,7 @@ export function hasFaultDuringMixedVersions(plan: readonly PlannedFault[]): bool
 }
 
 /** Splits a list into at most `partsMax` non-empty chunks of nearly equal length. */
-function divide<T>(items: readonly T[], partsMax: number): readonly (readonly T[])[] {
+function splitIntoChunks<T>(items: readonly T[], partsMax: number): readonly (readonly T[])[] {
   const parts = Math.min(partsMax, items.length);
   const startOf = (part: number): number => Math.floor((part * items.length) / parts);
   return Array.from({ length: parts }, (_, i) => items.slice(startOf(i), startOf(i + 1)));

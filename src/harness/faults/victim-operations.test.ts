@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Completion } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import type { VictimOperations } from '../../contracts/fault-record.ts';
+import type { VictimOperationCounts } from '../../contracts/fault-record.ts';
 import { VictimOperationCounter } from './victim-operations.ts';
 
 const ok = (servedBy: string): Completion => ({ type: 'ok', value: null, servedBy });
@@ -14,7 +14,7 @@ function countOneOperation(operation: {
   readonly invokedMs: number;
   readonly completedMs: number;
   readonly completion: Completion;
-}): Partial<VictimOperations> {
+}): Partial<VictimOperationCounts> {
   const { healedMs = 2_000, invokedMs, completedMs, completion } = operation;
   const windows = new VictimOperationCounter();
   windows.open(0, { victims: [nodeId('n1')], startedNs: 1_000 * MILLISECOND });

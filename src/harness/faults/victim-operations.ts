@@ -1,15 +1,15 @@
 import type { Completion } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import type { VictimOperations } from '../../contracts/fault-record.ts';
-import type { Reaches } from './open-paths.ts';
+import type { VictimOperationCounts } from '../../contracts/fault-record.ts';
+import type { ReachabilityPredicate } from './open-paths.ts';
 import type { StartedOperation } from '../interpreter/ports.ts';
 import type { FinishedOperation } from '../recorder.ts';
 
 /** An operation is delayed if it waited this long in a fault, or a quarter of a shorter fault. */
-const DELAYED_NS = 250 * MILLISECOND;
+const DELAY_THRESHOLD_NS = 250 * MILLISECOND;
 
-type Counts = Required<VictimOperations>;
+type Counts = Required<VictimOperationCounts>;
 
 const ZERO_COUNTS: Counts = {
   ok: 0,
@@ -24,26 +24,26 @@ const ZERO_COUNTS: Counts = {
 
 const OK_COMPLETION: Completion = { type: 'ok', value: null };
 
-export interface OpenedFault {
+export interface StartedFault {
   readonly victims: readonly NodeId[];
   readonly startedNs: number;
   /** The connectivity during a partition. By default, victims reach only other victims. */
-  readonly reaches?: Reaches | undefined;
+  readonly reaches?: ReachabilityPredicate | undefined;
   /** The minimum delay that a slow-link fault adds. */
   readonly delayNs?: number | undefined;
 }
 
 /** The operation counts so far of a fault that is still active. */
-interface InterimCounts {
+interface ActiveFaultCounts {
   readonly victims: Counts;
   readonly others: number;
   readonly contactedNodes: readonly string[];
 }
 
-interface CountedFault {
+interface FaultWithCounts {
   readonly fault: number;
   readonly victims: ReadonlySet<string>;
-  readonly reaches: Reaches;
+  readonly reaches: ReachabilityPredicate;
   readonly delayNs: number;
   readonly startedNs: number;
   healedNs: number;
@@ -64,11 +64,11 @@ interface CountedFault {
  */
 export class VictimOperationCounter {
   /** Ordered by start time. A fault may start while the previous one is still healing. */
-  readonly #faults: CountedFault[] = [];
+  readonly #faults: FaultWithCounts[] = [];
   /** The operations in flight, at most one per client. */
   readonly #inFlight = new Set<StartedOperation>();
 
-  open(fault: number, { victims, startedNs, reaches, delayNs }: OpenedFault): void {
+  open(fault: number, { victims, startedNs, reaches, delayNs }: StartedFault): void {
     const hit = new Set<string>(victims);
     this.#faults.push({
       fault,
@@ -108,31 +108,31 @@ export class VictimOperationCounter {
       const counted = this.#faults[i];
       // All earlier faults had healed, too, before this operation was sent.
       if (counted === undefined || operation.invokedNs >= counted.healedUpToNs) return;
-      count(counted, operation);
+      countOperation(counted, operation);
     }
   }
 
   /** Returns the counts of the operations that were sent to the victims of a fault. */
   operations(fault: number): Counts {
-    return { ...(this.#find(fault)?.counts ?? ZERO_COUNTS) };
+    return { ...(this.#findFault(fault)?.counts ?? ZERO_COUNTS) };
   }
 
   /** Returns how many operations were in flight on other nodes during the fault. */
   otherOperations(fault: number): number {
-    return this.#find(fault)?.others ?? 0;
+    return this.#findFault(fault)?.others ?? 0;
   }
 
   /** Returns the sorted nodes that had an operation in flight during the fault. */
   contactedNodes(fault: number): readonly string[] {
-    return [...(this.#find(fault)?.contactedNodes ?? [])].toSorted();
+    return [...(this.#findFault(fault)?.contactedNodes ?? [])].toSorted();
   }
 
   /**
    * Returns the counts that a fault would have if it healed now and every pending operation then
    * succeeded. The time that an operation has waited is known before it ends.
    */
-  interimCounts(fault: number, nowNs: number): InterimCounts {
-    const counted = this.#find(fault);
+  interimCounts(fault: number, nowNs: number): ActiveFaultCounts {
+    const counted = this.#findFault(fault);
     if (counted === undefined)
       return { victims: { ...ZERO_COUNTS }, others: 0, contactedNodes: [] };
     const { counts, contactedNodes } = counted;
@@ -143,7 +143,7 @@ export class VictimOperationCounter {
       contactedNodes: new Set(contactedNodes),
     };
     for (const operation of this.#inFlight) {
-      count(trial, { ...operation, completedNs: nowNs, completion: OK_COMPLETION });
+      countOperation(trial, { ...operation, completedNs: nowNs, completion: OK_COMPLETION });
     }
     return {
       victims: trial.counts,
@@ -152,12 +152,12 @@ export class VictimOperationCounter {
     };
   }
 
-  #find(fault: number): CountedFault | undefined {
+  #findFault(fault: number): FaultWithCounts | undefined {
     return this.#faults.find((one) => one.fault === fault);
   }
 }
 
-function count(counted: CountedFault, operation: FinishedOperation): void {
+function countOperation(counted: FaultWithCounts, operation: FinishedOperation): void {
   const { invokedNs, completedNs, node } = operation;
   if (invokedNs >= counted.healedNs || completedNs < counted.startedNs) return;
   counted.contactedNodes.add(node);
@@ -165,12 +165,15 @@ function count(counted: CountedFault, operation: FinishedOperation): void {
     counted.others++;
     return;
   }
-  if (invokedNs >= counted.startedNs) countSent(counted, operation);
+  if (invokedNs >= counted.startedNs) countSentOperation(counted, operation);
   if (isDelayed(counted, operation)) counted.counts.delayed++;
-  if (waitedNs(counted, operation) >= counted.delayNs) counted.counts.slowed++;
+  if (timeInFlightUnderFaultNs(counted, operation) >= counted.delayNs) counted.counts.slowed++;
 }
 
-function countSent({ counts, reaches, victims, healedNs }: CountedFault, sent: FinishedOperation) {
+function countSentOperation(
+  { counts, reaches, victims, healedNs }: FaultWithCounts,
+  sent: FinishedOperation,
+) {
   const { completion, completedNs, node } = sent;
   counts[completion.type]++;
   if (completion.type !== 'ok') return;
@@ -182,16 +185,22 @@ function countSent({ counts, reaches, victims, healedNs }: CountedFault, sent: F
   if (isInside && !reaches(node, servedBy)) counts.leaked++;
 }
 
-function isDelayed(counted: CountedFault, operation: FinishedOperation): boolean {
+function isDelayed(counted: FaultWithCounts, operation: FinishedOperation): boolean {
   const { startedNs, healedNs } = counted;
   const { invokedNs, completedNs, completion } = operation;
   const isAnsweredInside = completion.type === 'ok' && completedNs < healedNs;
   const isCountedAlready = completion.type !== 'ok' && invokedNs >= startedNs;
   if (isAnsweredInside || isCountedAlready) return false;
-  return waitedNs(counted, operation) >= Math.min(DELAYED_NS, (healedNs - startedNs) / 4);
+  return (
+    timeInFlightUnderFaultNs(counted, operation) >=
+    Math.min(DELAY_THRESHOLD_NS, (healedNs - startedNs) / 4)
+  );
 }
 
 /** Returns how long an operation was in flight while the fault was active. */
-function waitedNs({ startedNs, healedNs }: CountedFault, operation: FinishedOperation): number {
+function timeInFlightUnderFaultNs(
+  { startedNs, healedNs }: FaultWithCounts,
+  operation: FinishedOperation,
+): number {
   return Math.min(operation.completedNs, healedNs) - Math.max(operation.invokedNs, startedNs);
 }

@@ -35,7 +35,7 @@ export function checkFaultGates(input: FaultGateInput): readonly GateFailure[] {
   const excused = findExcusedFaults(input);
   return input.faults
     .filter((record) => !excused.has(record))
-    .flatMap((record) => checkFault(record, input));
+    .flatMap((record) => checkFaultEvidence(record, input));
 }
 
 /**
@@ -66,7 +66,7 @@ function findExcusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlyS
   return excused;
 }
 
-function checkFault(record: FaultRecord, input: FaultGateInput): GateFailure[] {
+function checkFaultEvidence(record: FaultRecord, input: FaultGateInput): GateFailure[] {
   const name = `fault ${record.fault + 1} (${record.kind}:${record.shape})`;
   const gate = (what: string): string => `fault-${record.fault + 1}-${what}`;
   switch (record.outcome) {
@@ -117,13 +117,13 @@ function checkFault(record: FaultRecord, input: FaultGateInput): GateFailure[] {
 /** Returns whether an active fault would pass its gates if it healed now, as far as is known. */
 export function hasRequiredEvidence(record: InjectedFault, required: readonly Evidence[]): boolean {
   const context = { word: undefined, isScheduled: false, electionTimeoutNsMax: Infinity };
-  return withImplied(required).every((one) =>
+  return withImpliedEvidence(required).every((one) =>
     one.isShown === undefined ? one.missing(record, context) === undefined : one.isShown(record),
   );
 }
 
 /** Appends the evidence that the given evidence implies, without repeating any. */
-function withImplied(required: readonly Evidence[]): readonly Evidence[] {
+function withImpliedEvidence(required: readonly Evidence[]): readonly Evidence[] {
   return [...new Set([...required, ...required.flatMap(({ implies = [] }) => implies)])];
 }
 
@@ -132,7 +132,7 @@ export function listRequiredEvidence(
   { required }: InjectedFault,
   evidence: EvidenceByName,
 ): readonly Evidence[] {
-  return withImplied(
+  return withImpliedEvidence(
     required.map((name) => defined(evidence.get(name), () => `the evidence ${name}`)),
   );
 }

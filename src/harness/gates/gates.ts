@@ -5,8 +5,8 @@ import { checkPhaseGates, type PhaseCounts } from './phases.ts';
 import type { TransactionConflicts } from '../transaction-contention.ts';
 
 /** Each operation type needs this many ok operations or this share of all, whichever is more. */
-const OK_MIN = 5;
-const OK_SHARE_MIN = 1 / 200;
+const OK_OPERATIONS_MIN = 5;
+const OK_OPERATION_SHARE_MIN = 1 / 200;
 
 export interface ContentionCounts {
   /** The number of operations that overlapped with another process's on the same key. */
@@ -62,7 +62,7 @@ function checkOperationGates(input: GateInput): GateFailure[] {
     return error === undefined ? '' : ` (last error: ${error})`;
   };
   const total = functions.reduce((sum, f) => sum + okCount(f), 0);
-  const least = okMin ?? Math.max(OK_MIN, Math.floor(total * OK_SHARE_MIN));
+  const least = okMin ?? Math.max(OK_OPERATIONS_MIN, Math.floor(total * OK_OPERATION_SHARE_MIN));
   const tooFew = functions
     .filter((f) => okCount(f) < least)
     .map((f) => ({

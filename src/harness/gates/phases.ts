@@ -1,16 +1,16 @@
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { leavesMajorities } from '../../lib/roles.ts';
+import { sparesMajorityOfEachRole } from '../../lib/roles.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
-import { type Phase, PHASES } from '../../analysis/statistics/phase.ts';
+import { type Phase, RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import { type EvidenceByName, listRequiredEvidence } from './faults.ts';
-import { ELECTION_TIMEOUTS_MAX } from '../faults/injection.ts';
+import { EVIDENCE_WAIT_ELECTIONS_MAX } from '../faults/injection.ts';
 
 /** In each phase, every operation type needs this share of what its average rate would yield. */
-const SHARE_MIN = 1 / 50;
+const PHASE_THROUGHPUT_SHARE_MIN = 1 / 50;
 /** Phases in which the cluster could serve for less time than this are not checked. */
-const SERVING_NS_MIN = SECOND;
+const CHECKED_PHASE_NS_MIN = SECOND;
 
 /** The operation counts of each phase. The phases add up to the duration of the workload. */
 export interface PhaseCounts {
@@ -45,12 +45,12 @@ export interface PhaseGateInput {
 export function checkPhaseGates(input: PhaseGateInput): readonly GateFailure[] {
   const { phases, functions, okCount } = input;
   if (phases === undefined) return [];
-  const totalNs = PHASES.reduce((sum, phase) => sum + phases.lengthNs(phase), 0);
-  return PHASES.flatMap((phase) => {
-    const servingNs = Math.min(phases.lengthNs(phase), servingTime(phase, input, phases));
-    if (servingNs < SERVING_NS_MIN) return [];
+  const totalNs = RUN_PHASES.reduce((sum, phase) => sum + phases.lengthNs(phase), 0);
+  return RUN_PHASES.flatMap((phase) => {
+    const servingNs = Math.min(phases.lengthNs(phase), expectedAvailableNs(phase, input, phases));
+    if (servingNs < CHECKED_PHASE_NS_MIN) return [];
     return functions.flatMap((f) => {
-      const least = Math.floor(okCount(f) * (servingNs / totalNs) * SHARE_MIN);
+      const least = Math.floor(okCount(f) * (servingNs / totalNs) * PHASE_THROUGHPUT_SHARE_MIN);
       const seen = phases.okCount(f, phase);
       if (seen >= least) return [];
       return [
@@ -59,7 +59,7 @@ export function checkPhaseGates(input: PhaseGateInput): readonly GateFailure[] {
           sentence:
             `expected at least ${least} successful ${f} operations ${PHASE_LABELS[phase]} (the ` +
             `cluster could serve for ${formatDuration(servingNs)}), saw ${seen} of ` +
-            `${okCount(f)} in total: ${PHASE_FIXES[phase]}`,
+            `${okCount(f)} in total: ${FIX_HINTS_BY_PHASE[phase]}`,
         },
       ];
     });
@@ -72,7 +72,7 @@ const PHASE_LABELS: Readonly<Record<Phase, string>> = {
   recovery: 'during recovery from faults',
 };
 
-const PHASE_FIXES: Readonly<Record<Phase, string>> = {
+const FIX_HINTS_BY_PHASE: Readonly<Record<Phase, string>> = {
   steady: 'increase --nemesis-interval or --duration',
   fault:
     'set --concurrency above the node count, and check the logs of the unaffected nodes for ' +
@@ -81,7 +81,7 @@ const PHASE_FIXES: Readonly<Record<Phase, string>> = {
 };
 
 /** Returns how long the cluster should have been able to serve clients in this phase. */
-function servingTime(
+function expectedAvailableNs(
   phase: Phase,
   { faults, evidence, electionTimeoutNsMax }: PhaseGateInput,
   { nodes, recoveryNs }: PhaseCounts,
@@ -89,7 +89,7 @@ function servingTime(
   if (phase === 'steady') return Infinity;
   // If the election timeout is unknown, the cluster may have been electing the whole time.
   if (electionTimeoutNsMax === undefined) return 0;
-  const electionNsMax = ELECTION_TIMEOUTS_MAX * electionTimeoutNsMax;
+  const electionNsMax = EVIDENCE_WAIT_ELECTIONS_MAX * electionTimeoutNsMax;
   return faults
     .filter((one) => one.outcome === 'injected')
     .map((record) => {
@@ -100,10 +100,10 @@ function servingTime(
         return phase === 'recovery' ? recoveryNs : servingNsAfterAdminChange(record);
       // No quorum means no service. The effect of a script or a partial partition is unknown.
       if (!services.includes('gone') || record.victims.length >= voters / 2) return 0;
-      if (!leavesMajorities(record.victims, record.roles)) return 0;
+      if (!sparesMajorityOfEachRole(record.victims, record.roles)) return 0;
       // Skip a fault during which no request went to a healthy node. Another gate reports that.
       if (record.otherOperations === 0) return 0;
-      const fromNs = servesFromNs(record, electionNsMax);
+      const fromNs = availableAgainAtNs(record, electionNsMax);
       if (phase === 'fault') return Math.max(0, record.healedNs - fromNs);
       return Math.max(0, Math.min(recoveryNs, record.healedNs + recoveryNs - fromNs));
     })
@@ -131,7 +131,7 @@ function servingNsAfterAdminChange({
  * Returns when the cluster could serve again: immediately if the leader was not hit, otherwise
  * after the election. If no election was seen, it may have taken several timeouts.
  */
-function servesFromNs(record: InjectedFault, electionNsMax: number): number {
+function availableAgainAtNs(record: InjectedFault, electionNsMax: number): number {
   const { startedNs, election, leaderBefore = null, victims } = record;
   if (leaderBefore !== null && !victims.includes(leaderBefore)) return startedNs;
   return election?.atNs ?? startedNs + electionNsMax;

@@ -14,7 +14,7 @@ import { SECOND } from '../../lib/duration.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { createRunDir } from '../../results/run-dir.ts';
 import type { RunOptions } from '../run-options.ts';
-import { run } from '../run.ts';
+import { executeRun } from '../run.ts';
 import { FakeStore } from '../testing/fake-store.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 
@@ -62,7 +62,7 @@ async function listFailedGates({
     },
   });
   const { gateFailures } = await clock.drive(
-    run({
+    executeRun({
       seed: '7',
       target: {
         ...target,

@@ -12,7 +12,7 @@ export interface DispatchedOperation {
   readonly heldUntilNs: number | undefined;
 }
 
-interface Waiter {
+interface WaitingClient {
   readonly woken: AbortController;
   readonly orCompletion: boolean;
 }
@@ -21,11 +21,11 @@ interface Waiter {
  * Hands each client its next operation, or makes it wait if the generator requires that. All waits
  * end when the generator is exhausted or `close` is called.
  */
-export class Dispatcher {
+export class OperationDispatcher {
   readonly #generator: Generator;
   readonly #clock: Clock;
   readonly #clients: number;
-  readonly #waiters = new Set<Waiter>();
+  readonly #waiters = new Set<WaitingClient>();
   /** The number of clients that can continue only when an operation completes. */
   #waitingForCompletion = 0;
   #idleRounds = 0;
@@ -60,7 +60,7 @@ export class Dispatcher {
           this.close();
           break;
         case 'wait':
-          await this.#wait(draw, nowNs);
+          await this.#waitUntilDue(draw, nowNs);
           // Timers fire late. That lateness must not count as a delay that the generator requested.
           heldUntilNs = Math.min(this.#clock.now(), draw.untilNs);
           break;
@@ -73,22 +73,22 @@ export class Dispatcher {
 
   completed(process: number, invocation: Invocation, completion: Completion): void {
     this.#generator.completed?.(process, invocation, completion);
-    this.#wake(({ orCompletion }) => orCompletion);
+    this.#wakeWaitingClients(({ orCompletion }) => orCompletion);
   }
 
   /** Stops dispatching operations and ends all waits. */
   close(): void {
     this.#isClosed = true;
-    this.#wake(() => true);
+    this.#wakeWaitingClients(() => true);
   }
 
-  async #wait(
+  async #waitUntilDue(
     { untilNs, orCompletion }: Extract<Draw, { type: 'wait' }>,
     nowNs: number,
   ): Promise<void> {
     assert(untilNs > nowNs, 'the workload must not wait for a time in the past');
     assert(orCompletion || untilNs < Infinity, 'the workload must wait for a time or a completion');
-    const waiter: Waiter = { woken: new AbortController(), orCompletion };
+    const waiter: WaitingClient = { woken: new AbortController(), orCompletion };
     const { signal } = waiter.woken;
     this.#waiters.add(waiter);
     try {
@@ -102,7 +102,7 @@ export class Dispatcher {
   async #waitForCompletion(signal: AbortSignal): Promise<void> {
     this.#waitingForCompletion++;
     try {
-      if (this.#waitingForCompletion === this.#clients) this.#pollAgain();
+      if (this.#waitingForCompletion === this.#clients) this.#wakeIdleClientsToPoll();
       if (signal.aborted) return;
       await new Promise<void>((resolve) => {
         signal.addEventListener('abort', () => resolve(), { once: true });
@@ -116,16 +116,16 @@ export class Dispatcher {
    * Makes every client poll the generator again when all wait for a completion that cannot come. A
    * poll by one client may have changed the result for another, for example by ending a phase.
    */
-  #pollAgain(): void {
+  #wakeIdleClientsToPoll(): void {
     if (++this.#idleRounds > IDLE_ROUNDS_MAX) {
       throw new InvariantError(
         'deadlock: every client waits for a completion, but no operation is in flight',
       );
     }
-    this.#wake(() => true);
+    this.#wakeWaitingClients(() => true);
   }
 
-  #wake(shouldWake: (waiter: Waiter) => boolean): void {
+  #wakeWaitingClients(shouldWake: (waiter: WaitingClient) => boolean): void {
     for (const waiter of this.#waiters) if (shouldWake(waiter)) waiter.woken.abort();
   }
 }

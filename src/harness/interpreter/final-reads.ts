@@ -9,9 +9,9 @@ import type { ClientPorts } from './ports.ts';
  * A node gets no more final reads after this many consecutive timeouts or failures. Failures are
  * immediate, so the pause after each doubles, which gives a node seconds to find its leader.
  */
-const UNANSWERED_MAX = 3;
-const FAILED_MAX = 10;
-const PAUSE_NS_MAX = SECOND;
+const CONSECUTIVE_TIMEOUTS_MAX = 3;
+const CONSECUTIVE_FAILURES_MAX = 10;
+const RETRY_PAUSE_NS_MAX = SECOND;
 
 /** The results of the final reads on one node. */
 export interface FinalReadResult {
@@ -61,7 +61,12 @@ async function readFromNode(
   let [ok, unanswered, failed] = [0, 0, 0];
   let error: string | undefined;
   for (const invocation of invocations) {
-    if (signal.aborted || unanswered >= UNANSWERED_MAX || failed >= FAILED_MAX) break;
+    if (
+      signal.aborted ||
+      unanswered >= CONSECUTIVE_TIMEOUTS_MAX ||
+      failed >= CONSECUTIVE_FAILURES_MAX
+    )
+      break;
     const completion = await client.perform(invocation);
     switch (completion.type) {
       case 'ok':
@@ -72,7 +77,7 @@ async function readFromNode(
         unanswered++;
         break;
       case 'fail':
-        await clock.sleep(Math.min(pauseAfterFailNs * 2 ** failed++, PAUSE_NS_MAX), signal);
+        await clock.sleep(Math.min(pauseAfterFailNs * 2 ** failed++, RETRY_PAUSE_NS_MAX), signal);
         break;
       default:
         assertNever(completion);

@@ -3,16 +3,16 @@ import type { NodeId } from '../../contracts/names.ts';
 import type { Generator } from '../../contracts/workload.ts';
 import { assert, assertNever, InvariantError } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { Dispatcher } from './dispatcher.ts';
+import { OperationDispatcher } from './dispatcher.ts';
 import { LogicalClient } from './logical-client.ts';
 import type { Pace } from './pace.ts';
-import { assignRoundRobin, type Placement } from './placement.ts';
+import { assignRoundRobin, type ClientNodeChooser } from './placement.ts';
 import type { ClientPorts } from './ports.ts';
 
 /** A client counts as stuck if it has not completed this long after its deadline. */
-const GRACE_NS = 2 * SECOND;
+const STUCK_CLIENT_GRACE_NS = 2 * SECOND;
 /** The grace period is split into steps, so that a process suspension uses up only one. */
-const GRACE_STEPS = 10;
+const GRACE_PERIOD_STEP_COUNT = 10;
 
 export interface InterpreterOptions extends ClientPorts {
   readonly generator: Generator;
@@ -21,7 +21,7 @@ export interface InterpreterOptions extends ClientPorts {
   /** The number of logical clients. */
   readonly concurrency: number;
   /** Chooses the node for each operation; by default clients are assigned to nodes round-robin. */
-  readonly chooseNode?: Placement | undefined;
+  readonly chooseNode?: ClientNodeChooser | undefined;
   /** After an abort no new operation starts, but operations in flight are awaited. */
   readonly signal: AbortSignal;
 }
@@ -40,7 +40,11 @@ export async function interpret(options: InterpreterOptions): Promise<number> {
   const failed = new AbortController();
   const stop = AbortSignal.any([options.signal, failed.signal]);
   const done = new AbortController();
-  const dispatcher = new Dispatcher({ generator: options.generator, clock, clients: concurrency });
+  const dispatcher = new OperationDispatcher({
+    generator: options.generator,
+    clock,
+    clients: concurrency,
+  });
   if (stop.aborted) dispatcher.close();
   else stop.addEventListener('abort', () => dispatcher.close(), { once: true });
   const chooseNode = options.chooseNode ?? assignRoundRobin(nodes);
@@ -54,7 +58,11 @@ export async function interpret(options: InterpreterOptions): Promise<number> {
       failed.abort(error);
     }
   });
-  const limit = enforceShutdownDeadline(deadlineNs + GRACE_NS, { clock, stop, done: done.signal });
+  const limit = enforceShutdownDeadline(deadlineNs + STUCK_CLIENT_GRACE_NS, {
+    clock,
+    stop,
+    done: done.signal,
+  });
   try {
     await Promise.race([Promise.all(working), limit]);
   } finally {
@@ -74,7 +82,7 @@ async function runClient({
 }: {
   readonly client: LogicalClient;
   readonly slot: number;
-  readonly dispatcher: Dispatcher;
+  readonly dispatcher: OperationDispatcher;
   readonly options: InterpreterOptions;
   readonly stop: AbortSignal;
 }): Promise<void> {
@@ -109,12 +117,13 @@ async function enforceShutdownDeadline(
   limitNs: number,
   { clock, stop, done }: { clock: Clock; stop: AbortSignal; done: AbortSignal },
 ): Promise<void> {
-  await aborted(AbortSignal.any([stop, done]));
-  for (let i = 0; i < GRACE_STEPS; i++) await clock.sleep(limitNs / GRACE_STEPS, done);
+  await waitForAbort(AbortSignal.any([stop, done]));
+  for (let i = 0; i < GRACE_PERIOD_STEP_COUNT; i++)
+    await clock.sleep(limitNs / GRACE_PERIOD_STEP_COUNT, done);
   if (!done.aborted) throw new InvariantError('a client missed the deadline of its operation');
 }
 
-export async function aborted(signal: AbortSignal): Promise<void> {
+export async function waitForAbort(signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   await new Promise<void>((resolve) => {
     signal.addEventListener('abort', () => resolve(), { once: true });

@@ -46,7 +46,7 @@ export class LogicalClient implements AsyncDisposable {
     const started = recorder.invoke({ process: this.#process, node, invocation, intendedNs });
     const completion = await client.invoke(invocation, deadlineNs);
     recorder.complete(started, completion);
-    if (completion.type === 'info') await this.#retire();
+    if (completion.type === 'info') await this.#retireProcessId();
     return completion;
   }
 
@@ -73,7 +73,7 @@ export class LogicalClient implements AsyncDisposable {
     return client;
   }
 
-  async #retire(): Promise<void> {
+  async #retireProcessId(): Promise<void> {
     this.#process += this.#stride;
     // Close the connections, so that a late response is not taken for that of the next operation.
     await this[Symbol.asyncDispose]();

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { nodeId, type NodeId } from '../../contracts/names.ts';
-import { createPlacement, type PlacementOptions, type ReadFrom } from './placement.ts';
+import { createPlacement, type PlacementOptions, type ReadRoutingMode } from './placement.ts';
 
 const names = (...all: readonly string[]): readonly NodeId[] => all.map(nodeId);
 const NODES = names('n1', 'n2', 'n3', 'n4', 'n5');
 const read = { f: 'read', value: null };
 const write = { f: 'write', value: 1 };
 
-function setUpPlacement(readFrom: ReadFrom = 'any') {
+function setUpPlacement(readFrom: ReadRoutingMode = 'any') {
   const state = { members: NODES, leader: nodeId('n2') as NodeId | undefined, nowNs: 0 };
   const options: PlacementOptions = {
     nodes: NODES,

@@ -6,18 +6,18 @@ import { assertNever, defined } from '../../lib/assert.ts';
  * The node that a client reads from: its assigned node (`any`), the last known leader, or a
  * follower. All other operations go to the assigned node.
  */
-export const READ_FROM = ['any', 'leader', 'follower'] as const;
-export type ReadFrom = (typeof READ_FROM)[number];
+export const READ_ROUTING_MODES = ['any', 'leader', 'follower'] as const;
+export type ReadRoutingMode = (typeof READ_ROUTING_MODES)[number];
 
 /** Chooses the node for a client's operation. The choice is stable while the cluster is. */
-export type Placement = (client: number, invocation: Invocation) => NodeId;
+export type ClientNodeChooser = (client: number, invocation: Invocation) => NodeId;
 
 export interface PlacementOptions {
   readonly nodes: readonly NodeId[];
   readonly members: () => readonly NodeId[];
   /** Returns the current leader, if known. */
   readonly leader: () => NodeId | undefined;
-  readonly readFrom: ReadFrom;
+  readonly readFrom: ReadRoutingMode;
   readonly isRead: (f: string) => boolean;
   readonly nowNs: () => number;
   /** How long clients keep using a removed node, whose responses must be correct too. */
@@ -33,7 +33,7 @@ export function assignRoundRobin(nodes: readonly NodeId[]): (client: number) => 
  * Assigns clients to all nodes round-robin, and reassigns those of non-members to members. Every
  * member thus has clients, and no other client moves when the membership changes.
  */
-export function createPlacement(options: PlacementOptions): Placement {
+export function createPlacement(options: PlacementOptions): ClientNodeChooser {
   const { nodes, members, leader, readFrom, isRead, nowNs, lingerNs } = options;
   const memberAtNs = new Map<NodeId, number>();
   let lastLeader: NodeId | undefined;

@@ -2,8 +2,12 @@ import { expect, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { Generator, OperationSource } from '../../contracts/workload.ts';
-import { atMost, each, limit } from '../../../workloads/generator/base.ts';
-import { phases, stagger, untilOk } from '../../../workloads/generator/testing/waiting-sources.ts';
+import { limitConcurrency, each, limit } from '../../../workloads/generator/base.ts';
+import {
+  runSourcesInSequence,
+  staggerOperations,
+  repeatUntilOk,
+} from '../../../workloads/generator/testing/waiting-sources.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
@@ -70,21 +74,21 @@ test('clients stop as soon as the generator has no more operations', async () =>
 });
 
 test('a client that waits for a time stops at once when the signal aborts', async () => {
-  const { clock, run, finished } = setUp(stagger(1e15, endless('a'), makeRandom('slow')));
+  const { clock, run, finished } = setUp(staggerOperations(1e15, endless('a'), makeRandom('slow')));
   await run(SECOND);
   expect(finished).toHaveLength(1);
   expect(clock.now()).toBe(SECOND);
 });
 
 test('a client that waits for a completion continues when it comes, or stops when the signal aborts', async () => {
-  const { clock, run, finished } = setUp(atMost(1, endless('a')), { concurrency: 2 });
+  const { clock, run, finished } = setUp(limitConcurrency(1, endless('a')), { concurrency: 2 });
   await run(SECOND);
   expect(finished).toHaveLength(100);
   expect(clock.now()).toBe(SECOND);
 });
 
 test('a phase of the workload begins for all clients at the last completion of the phase before', async () => {
-  const { run, of } = setUp(phases(some('a', 5), some('b', 4)));
+  const { run, of } = setUp(runSourcesInSequence(some('a', 5), some('b', 4)));
   await run(SECOND);
   expect(of('a').map(({ completedNs }) => completedNs / LATENCY_NS)).toEqual([1, 1, 1, 1, 2]);
   expect(of('b').map(({ invokedNs }) => invokedNs / LATENCY_NS)).toEqual([2, 2, 2, 2]);
@@ -101,7 +105,7 @@ test('a phase with a time limit ends on time, even while other clients wait for 
       return draw.type === 'done' ? { type: 'wait', untilNs: Infinity, orCompletion: true } : draw;
     },
   };
-  const { run, of } = setUp(phases(first, some('c', 2)), { concurrency: 2 });
+  const { run, of } = setUp(runSourcesInSequence(first, some('c', 2)), { concurrency: 2 });
   await run(10 * SECOND);
   expect([of('a').length, of('c').length]).toEqual([1, 2]);
   expect(of('c')[0]?.invokedNs).toBe(SECOND);
@@ -109,7 +113,7 @@ test('a phase with a time limit ends on time, even while other clients wait for 
 
 test('the generator receives completions, so untilOk can repeat an operation until it succeeds', async () => {
   let tried = 0;
-  const { run, of } = setUp(phases(untilOk(endless('try')), some('after', 1)), {
+  const { run, of } = setUp(runSourcesInSequence(repeatUntilOk(endless('try')), some('after', 1)), {
     concurrency: 1,
     respond: ({ f }) => (f === 'try' && ++tried < 5 ? { type: 'info', error: 'reset' } : ok),
   });
@@ -131,7 +135,10 @@ test('a deadlock among waiting clients fails the run instead of blocking it', as
 });
 
 test('an open loop does not count operations as late while the generator delays them', async () => {
-  const source = phases(some('a', 1), stagger(50 * MILLISECOND, some('b', 20), makeRandom('x')));
+  const source = runSourcesInSequence(
+    some('a', 1),
+    staggerOperations(50 * MILLISECOND, some('b', 20), makeRandom('x')),
+  );
   const { clock, run, finished } = setUp(source);
   await run(10 * SECOND, openLoop(clock, 1_000));
   expect(finished).toHaveLength(21);

@@ -20,7 +20,7 @@ export class FakeMachine {
       const observe = (node: NodeId, moment: ObservationMoment): ClockObservation => {
         return { type: 'clock', node, moment, aheadNs: this.#aheadNs.get(node) ?? 0 };
       };
-      return this.#begin(nodes, observe, (sign) => {
+      return this.#beginFakeFault(nodes, observe, (sign) => {
         for (const node of nodes) {
           this.#aheadNs.set(node, (this.#aheadNs.get(node) ?? 0) + sign * aheadNs);
         }
@@ -30,12 +30,14 @@ export class FakeMachine {
   };
 
   readonly resources: ResourceControl = {
-    limitCpu: async (nodes) => this.#begin(nodes, shortage({ throttledNs: 1_000 })),
-    limitMemory: async (nodes) => this.#begin(nodes, shortage({ memoryLeftBytes: 0 })),
+    limitCpu: async (nodes) =>
+      this.#beginFakeFault(nodes, fakeShortageObserver({ throttledNs: 1_000 })),
+    limitMemory: async (nodes) =>
+      this.#beginFakeFault(nodes, fakeShortageObserver({ memoryLeftBytes: 0 })),
     healAll: async () => {},
   };
 
-  #begin(
+  #beginFakeFault(
     nodes: readonly NodeId[],
     observe: (node: NodeId, moment: ObservationMoment) => NodeObservation,
     change: (sign: 1 | -1) => void = () => {},
@@ -60,7 +62,7 @@ export class FakeMachine {
 }
 
 /** Reports a CPU or memory shortage on a node, except in the observation before the fault. */
-function shortage(active: Partial<ResourceObservation>) {
+function fakeShortageObserver(active: Partial<ResourceObservation>) {
   return (node: NodeId, moment: ObservationMoment): ResourceObservation => ({
     type: 'shortage',
     node,

@@ -22,9 +22,9 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { FakeMachine } from './fake-machine.ts';
 
 /** How long a membership change takes: it needs two log entries. */
-const CHANGE_NS = 30 * MILLISECOND;
+const MEMBERSHIP_CHANGE_NS = 30 * MILLISECOND;
 /** How often an operation on a paused node checks whether the node has resumed. */
-const RESUME_STEP_NS = 10 * MILLISECOND;
+const PAUSED_NODE_POLL_NS = 10 * MILLISECOND;
 export const FAKE_ELECTION_NS: number = 300 * MILLISECOND;
 
 /** The links that a fault affected, and its time interval. */
@@ -69,7 +69,7 @@ export class FakeStore {
   refusesAdmin: string | undefined;
   /** If true, a removed leader reports the new membership once and then steps down. */
   stepsDownWhenLeft = false;
-  changeNs: number = CHANGE_NS;
+  changeNs: number = MEMBERSHIP_CHANGE_NS;
   /** The latency of a request. A higher value gives a run fewer operations to simulate. */
   latencyNs: number = 8 * MILLISECOND;
   /** If true, membership and leader change requests report success but do nothing. */
@@ -143,10 +143,10 @@ export class FakeStore {
   };
 
   readonly links: LinkControl = {
-    cut: async (links) => this.#impair(links, Infinity),
-    slow: async (links, { delayNs }) => this.#impair(links, delayNs),
-    lose: async (links) => this.#impair(links, 0, 'lostPackets'),
-    throttle: async (links) => this.#impair(links, 0, 'throttledBytes'),
+    cut: async (links) => this.#injectLinkFault(links, Infinity),
+    slow: async (links, { delayNs }) => this.#injectLinkFault(links, delayNs),
+    lose: async (links) => this.#injectLinkFault(links, 0, 'lostPackets'),
+    throttle: async (links) => this.#injectLinkFault(links, 0, 'throttledBytes'),
     reset: async (links) => this.#resets.push(...links),
     resetEvery: async (links, everyNs) => {
       const ended = new AbortController();
@@ -159,16 +159,18 @@ export class FakeStore {
       void again();
       return { [Symbol.asyncDispose]: async () => ended.abort() };
     },
-    healAll: async () => this.#activeLinkFaults().forEach((fault) => this.#heal(fault)),
+    healAll: async () => this.#activeLinkFaults().forEach((fault) => this.#healLinkFault(fault)),
     // Count one byte per microsecond as forwarded, delayed or held back.
     traffic: async (link) => {
       const nowNs = this.#clock.now();
       const lasted = (isCut: boolean, what?: LinkFault['counts']): number =>
         this.#linkFaults
           .filter(({ counts }) => counts === what)
-          .filter(({ links, delayNs }) => (delayNs === Infinity) === isCut && has(links, link))
+          .filter(
+            ({ links, delayNs }) => (delayNs === Infinity) === isCut && includesLink(links, link),
+          )
           .reduce((ns, { fromNs, toNs }) => ns + Math.min(toNs, nowNs) - fromNs, 0);
-      const resets = this.#resets.filter((one) => has([one], link)).length;
+      const resets = this.#resets.filter((one) => includesLink([one], link)).length;
       return {
         forwardedBytes: Math.floor((nowNs - lasted(true)) / 1_000),
         heldBytes: Math.floor(lasted(true) / 1_000),
@@ -240,13 +242,13 @@ export class FakeStore {
   /** The admin API. Only the leader accepts its requests. */
   readonly admin: Required<TargetAdmin> = {
     members: async (url) => {
-      if (this.status(nodeOf(url)) === undefined) return undefined;
+      if (this.status(nodeIdFromUrl(url)) === undefined) return undefined;
       const isLeft = this.stepsDownWhenLeft && !this.#voters.includes(this.#leader);
       if (isLeft) this.claim(this.#leader, this.#term);
       return { voters: this.#voters, outgoing: this.#outgoing, learners: [] };
     },
     changeMembers: (url, voters) =>
-      this.#administer(nodeOf(url), async () => {
+      this.#runAdminRequest(nodeIdFromUrl(url), async () => {
         this.#outgoing = this.#voters;
         this.#voters = this.nodes.filter((node) => voters.includes(node));
         await this.#clock.sleep(this.changeNs);
@@ -254,15 +256,15 @@ export class FakeStore {
         this.#index++;
       }),
     transferLeadership: (url, to) =>
-      this.#administer(nodeOf(url), async () => {
+      this.#runAdminRequest(nodeIdFromUrl(url), async () => {
         this.#leader = to;
         this.#term++;
       }),
   };
 
-  async #administer(node: NodeId, act: () => Promise<void>): Promise<AdminOutcome> {
+  async #runAdminRequest(node: NodeId, act: () => Promise<void>): Promise<AdminOutcome> {
     await this.#clock.sleep(this.latencyNs);
-    this.#elect();
+    this.#electLeaderIfNeeded();
     const error = this.refusesAdmin ?? (node === this.#leader ? undefined : 'not the leader');
     if (error !== undefined || this.#outgoing.length > 0) {
       return { type: 'refused', error: error ?? 'a change is in progress' };
@@ -307,20 +309,20 @@ export class FakeStore {
       launch: () => ({ command: 'none', args: [], env: {} }),
       resolveSettings: (settings) => settings,
       electionTimeoutNsMax: () => FAKE_ELECTION_NS,
-      probe: async (url) => this.status(nodeOf(url)),
-      connect: (url) => this.client(nodeOf(url)),
+      probe: async (url) => this.status(nodeIdFromUrl(url)),
+      connect: (url) => this.client(nodeIdFromUrl(url)),
       admin: this.admin,
     };
   }
 
   status(node: NodeId): NodeStatus | undefined {
-    this.#elect();
+    this.#electLeaderIfNeeded();
     const pid = this.#pids.get(node);
     const claim = this.#claims.get(node);
     if (pid === undefined || claim === undefined || this.unresponsive.has(node)) return undefined;
     if (this.#paused.has(node)) return undefined;
     const isServed = this.#voters.includes(node) && !this.starved.has(node);
-    if (isServed && this.#reaches(this.#leader, node)) this.#applied.set(node, this.#index);
+    if (isServed && this.#canReachNode(this.#leader, node)) this.#applied.set(node, this.#index);
     const lastApplied = this.#applied.get(node) ?? 0;
     return { id: node, ...claim, leader: this.#leader, commitIndex: lastApplied, lastApplied, pid };
   }
@@ -328,30 +330,39 @@ export class FakeStore {
   client(node: NodeId): Client {
     this.openClients++;
     return {
-      invoke: (invocation, deadlineNs) => this.#serve(node, invocation, deadlineNs),
+      invoke: (invocation, deadlineNs) => this.#serveOperation(node, invocation, deadlineNs),
       [Symbol.asyncDispose]: async () => void this.openClients--,
     };
   }
 
-  async #serve(node: NodeId, invocation: Invocation, deadlineNs: number): Promise<Completion> {
+  async #serveOperation(
+    node: NodeId,
+    invocation: Invocation,
+    deadlineNs: number,
+  ): Promise<Completion> {
     const beganNs = this.#clock.now();
-    await this.#clock.sleep(this.latencyNs + this.#delayOf(node));
+    await this.#clock.sleep(this.latencyNs + this.#roundTripDelayNs(node));
     if (this.bug !== undefined) throw this.bug;
     if (!this.#pids.has(node)) return { type: 'fail', error: 'ECONNREFUSED' };
     if (!this.#voters.includes(node)) return { type: 'fail', error: 'not a member' };
     while (this.#paused.has(node) && this.#clock.now() - beganNs < deadlineNs) {
-      await this.#clock.sleep(RESUME_STEP_NS);
+      await this.#clock.sleep(PAUSED_NODE_POLL_NS);
     }
     if (this.#paused.has(node)) return { type: 'info', error: 'timeout' };
-    this.#elect();
-    if (this.#lostSinceNs !== undefined || !this.#reaches(node, this.#leader)) {
+    this.#electLeaderIfNeeded();
+    if (this.#lostSinceNs !== undefined || !this.#canReachNode(node, this.#leader)) {
       await this.#clock.sleep(deadlineNs - (this.#clock.now() - beganNs));
       return { type: 'info', error: 'timeout' };
     }
-    return { type: 'ok', ...this.#apply(invocation), servedBy: this.#leader, term: this.#term };
+    return {
+      type: 'ok',
+      ...this.#applyOperation(invocation),
+      servedBy: this.#leader,
+      term: this.#term,
+    };
   }
 
-  #apply({ f, key = '', value }: Invocation): { value: Json; applied?: boolean } {
+  #applyOperation({ f, key = '', value }: Invocation): { value: Json; applied?: boolean } {
     const current = this.#data.get(key) ?? null;
     if (f === 'read') return { value: current };
     this.#index++;
@@ -365,18 +376,18 @@ export class FakeStore {
     return { value, applied: true };
   }
 
-  #reaches(from: NodeId, to: NodeId): boolean {
+  #canReachNode(from: NodeId, to: NodeId): boolean {
     const isAlive = (node: NodeId): boolean => this.#pids.has(node) && !this.#paused.has(node);
     if (!isAlive(from) || !isAlive(to)) return false;
     return !this.#activeLinkFaults().some(
-      ({ links, delayNs }) => delayNs === Infinity && has(links, { from, to }),
+      ({ links, delayNs }) => delayNs === Infinity && includesLink(links, { from, to }),
     );
   }
 
   /** Returns the delay that slow links add to a round trip between a node and the leader. */
-  #delayOf(node: NodeId): number {
+  #roundTripDelayNs(node: NodeId): number {
     const link = { from: node, to: this.#leader };
-    const slow = this.#activeLinkFaults().filter(({ links }) => has(links, link));
+    const slow = this.#activeLinkFaults().filter(({ links }) => includesLink(links, link));
     const delays = slow.map(({ delayNs }) => delayNs).filter((delayNs) => delayNs < Infinity);
     return 2 * Math.max(0, ...delays);
   }
@@ -385,22 +396,26 @@ export class FakeStore {
     return this.#linkFaults.filter(({ toNs }) => toNs === Infinity);
   }
 
-  #impair(links: readonly Link[], delayNs: number, counts?: LinkFault['counts']): AsyncDisposable {
+  #injectLinkFault(
+    links: readonly Link[],
+    delayNs: number,
+    counts?: LinkFault['counts'],
+  ): AsyncDisposable {
     const fault = { links, delayNs, counts, fromNs: this.#clock.now(), toNs: Infinity };
     this.#linkFaults.push(fault);
-    return { [Symbol.asyncDispose]: async () => this.#heal(fault) };
+    return { [Symbol.asyncDispose]: async () => this.#healLinkFault(fault) };
   }
 
-  #heal(fault: LinkFault): void {
+  #healLinkFault(fault: LinkFault): void {
     fault.toNs = Math.min(fault.toNs, this.#clock.now());
   }
 
   #hasQuorum(node: NodeId): boolean {
-    const reached = this.#voters.filter((other) => this.#reaches(node, other));
+    const reached = this.#voters.filter((other) => this.#canReachNode(node, other));
     return this.#voters.includes(node) && reached.length > this.#voters.length / 2;
   }
 
-  #elect(): void {
+  #electLeaderIfNeeded(): void {
     if (this.#hasQuorum(this.#leader)) {
       this.#lostSinceNs = undefined;
     } else {
@@ -413,20 +428,22 @@ export class FakeStore {
       this.#lostSinceNs = undefined;
     }
     for (const node of this.#voters) {
-      if (!this.#reaches(this.#leader, node)) continue;
+      if (!this.#canReachNode(this.#leader, node)) continue;
       const role = node === this.#leader ? 'leader' : 'follower';
       this.#claims.set(node, { role, term: this.#term });
     }
   }
 }
 
-type Unnamed<T> = T extends unknown ? Omit<T, 'node'> : never;
+type WithoutNodeField<T> = T extends unknown ? Omit<T, 'node'> : never;
 
 /** Builds a disk fault that reports on each node twice: while it is active and when it heals. */
 function diskFault(
   nodes: readonly NodeId[],
-  inForce: Unnamed<DiskObservation> | undefined,
-  heal: (node: NodeId) => Unnamed<DiskObservation> | Promise<Unnamed<DiskObservation> | void>,
+  inForce: WithoutNodeField<DiskObservation> | undefined,
+  heal: (
+    node: NodeId,
+  ) => WithoutNodeField<DiskObservation> | Promise<WithoutNodeField<DiskObservation> | void>,
 ): DiskFault {
   const observations: DiskObservation[] =
     inForce === undefined ? [] : nodes.map((node) => ({ ...inForce, node }));
@@ -441,10 +458,10 @@ function diskFault(
   };
 }
 
-function has(links: readonly Link[], { from, to }: Link): boolean {
+function includesLink(links: readonly Link[], { from, to }: Link): boolean {
   return links.some((link) => link.from === from && link.to === to);
 }
 
-function nodeOf(url: string): NodeId {
+function nodeIdFromUrl(url: string): NodeId {
   return nodeId(url.replace('fake://', ''));
 }

@@ -2,11 +2,11 @@ import { setImmediate as immediate, setTimeout as timeout } from 'node:timers/pr
 import type { Clock } from '../../contracts/clock.ts';
 
 /** After this many event loop turns without a sleeper, the work must be waiting for file I/O. */
-const IDLE_TURNS_MAX = 20_000;
+const IDLE_EVENT_LOOP_TURNS_MAX = 20_000;
 /** The milliseconds to wait for file I/O before the work counts as stuck. A busy disk is slow. */
-const FILE_WAITS_MAX = 60_000;
+const FILE_IO_WAIT_MS_MAX = 60_000;
 
-interface Sleeper {
+interface SleepingTask {
   readonly untilNs: number;
   readonly wake: () => void;
 }
@@ -15,7 +15,7 @@ interface Sleeper {
 export class SimulatedClock implements Clock {
   #nowNs = 0;
   /** Ordered by wake-up time, and by arrival for equal times. */
-  readonly #sleepers: Sleeper[] = [];
+  readonly #sleepers: SleepingTask[] = [];
 
   now(): number {
     return this.#nowNs;
@@ -46,8 +46,8 @@ export class SimulatedClock implements Clock {
       state.isDone = true;
     };
     work.then(end, end);
-    for (let idle = 0; idle < IDLE_TURNS_MAX + FILE_WAITS_MAX; idle++) {
-      await (idle < IDLE_TURNS_MAX ? immediate() : timeout(1));
+    for (let idle = 0; idle < IDLE_EVENT_LOOP_TURNS_MAX + FILE_IO_WAIT_MS_MAX; idle++) {
+      await (idle < IDLE_EVENT_LOOP_TURNS_MAX ? immediate() : timeout(1));
       if (state.isDone) return work;
       const next = this.#sleepers.shift();
       if (next === undefined) continue;

@@ -22,11 +22,11 @@ export async function loadModule(
   registerProvidedModules(provided);
   if (hasUpperCaseExtension(file)) await registerUpperCaseFile(file);
   const url = pathToFileURL(file).href;
-  if (file.endsWith('.ts') && isInCommonJsPackage(url)) return loadCompiled(file);
+  if (file.endsWith('.ts') && isInCommonJsPackage(url)) return loadWithTsx(file);
   try {
     return (await import(url)) as LoadedModule;
   } catch (error) {
-    if (needsCompiler(error)) return loadCompiled(file);
+    if (needsCompiler(error)) return loadWithTsx(file);
     throw error;
   }
 }
@@ -46,10 +46,10 @@ function registerProvidedModules(modules: ReadonlyMap<string, string>): void {
   for (const [name, url] of modules) providedUrls.set(name, url);
 }
 
-async function loadCompiled(file: string): Promise<LoadedModule> {
+async function loadWithTsx(file: string): Promise<LoadedModule> {
   const { tsImport } = await import('tsx/esm/api');
   const url = pathToFileURL(file).href;
-  const tsconfig = findUpwards(path.dirname(file), 'tsconfig.json') ?? false;
+  const tsconfig = findFileInAncestors(path.dirname(file), 'tsconfig.json') ?? false;
   const loaded = (await tsImport(url, { parentURL: url, tsconfig })) as LoadedModule;
   // An ES module that was compiled to CommonJS has its exports one level deeper.
   const inner = loaded['default'];
@@ -91,11 +91,11 @@ function needsCompiler(error: unknown): boolean {
   return isOfLoader || ('code' in error && COMPILER_NEEDED_CODES.has(error.code));
 }
 
-function findUpwards(folder: string, name: string): string | undefined {
+function findFileInAncestors(folder: string, name: string): string | undefined {
   const file = path.join(folder, name);
   if (existsSync(file)) return file;
   const parent = path.dirname(folder);
-  return parent === folder ? undefined : findUpwards(parent, name);
+  return parent === folder ? undefined : findFileInAncestors(parent, name);
 }
 
 /** Whether the file is JavaScript or TypeScript with an extension such as `.TS`, which Node and tsx reject. */

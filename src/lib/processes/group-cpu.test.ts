@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, test } from 'vitest';
-import { GroupCpu } from './group-cpu.ts';
+import { ProcessGroupCpuMeter } from './group-cpu.ts';
 
 const BUSY = `const until = process.cpuUsage().user + 300_000;
   process.stdin.once('data', () => {
@@ -15,13 +15,13 @@ test.runIf(process.platform === 'linux')(
   async () => {
     const child = spawn(process.execPath, ['--eval', BUSY], { detached: true });
     await once(child.stdout, 'data');
-    const cpu = new GroupCpu([child.pid ?? 0]);
+    const cpu = new ProcessGroupCpuMeter([child.pid ?? 0]);
     child.stdin.write('\n');
     await once(child.stdout, 'data');
     expect(cpu.usedNs()).toBeGreaterThan(200e6);
     child.kill('SIGKILL');
     await once(child, 'close');
     expect(cpu.usedNs()).toBeUndefined();
-    expect(new GroupCpu([]).usedNs()).toBeUndefined();
+    expect(new ProcessGroupCpuMeter([]).usedNs()).toBeUndefined();
   },
 );

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { ProcessTree } from './tree.ts';
-import { readChildCpuSeconds, readLineage } from './usage.ts';
+import { readChildCpuSeconds, readParentAndGroup } from './usage.ts';
 
 /** Returns the CPU time of all live threads of a process, in nanoseconds. Linux only. */
 export function readCpuNs(pid: number): number {
@@ -14,7 +14,7 @@ export function readCpuNs(pid: number): number {
 }
 
 /** Measures the CPU time that process groups and their descendants use after construction. */
-export class GroupCpu {
+export class ProcessGroupCpuMeter {
   readonly #trees: readonly ProcessTree[];
   /**
    * The members whose parent is not a member. Any other member's CPU time passes to its parent on
@@ -26,27 +26,27 @@ export class GroupCpu {
   /** @param groups - the pids of the group leaders; empty if the nodes are remote */
   constructor(groups: readonly number[]) {
     this.#trees = groups.map((group) => new ProcessTree(group));
-    const members = this.#members();
+    const members = this.#memberPids();
     this.#roots = members.filter((pid) => {
-      const parent = readLineage(pid)?.parent;
+      const parent = readParentAndGroup(pid)?.parent;
       return parent !== undefined && !members.includes(parent);
     });
-    this.#firstNs = totalNs(members);
+    this.#firstNs = totalCpuNs(members);
   }
 
   /** Returns the CPU time used so far; undefined if a node has exited or none is local. */
   usedNs(): number | undefined {
-    const members = this.#members();
+    const members = this.#memberPids();
     const isComplete = this.#roots.length > 0 && this.#roots.every((pid) => members.includes(pid));
-    return isComplete ? Math.max(0, totalNs(members) - this.#firstNs) : undefined;
+    return isComplete ? Math.max(0, totalCpuNs(members) - this.#firstNs) : undefined;
   }
 
-  #members(): readonly number[] {
+  #memberPids(): readonly number[] {
     return this.#trees.flatMap((tree) => tree.members());
   }
 }
 
-function totalNs(pids: readonly number[]): number {
+function totalCpuNs(pids: readonly number[]): number {
   let sum = 0;
   for (const pid of pids) {
     try {

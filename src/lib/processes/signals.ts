@@ -3,7 +3,7 @@ import { EXIT, type ExitCode } from '../exit-codes.ts';
 /**
  * A second signal within this time is treated as a duplicate: a terminal may deliver Ctrl-C twice.
  */
-const DUPLICATE_SIGNAL_MS = 1000;
+const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
 
 export interface Signals extends Disposable {
   /** Aborted by the first signal. */
@@ -35,7 +35,7 @@ export function onSignals(
         firstAt = now;
         print(`\ninterrupted: ${consequence}\n`);
         controller.abort();
-      } else if (now - firstAt > DUPLICATE_SIGNAL_MS) process.exit(exit);
+      } else if (now - firstAt > DUPLICATE_SIGNAL_WINDOW_MS) process.exit(exit);
     };
   const listeners = new Map<NodeJS.Signals, () => void>([
     ['SIGINT', listen(EXIT.interrupted)],
@@ -55,7 +55,7 @@ export function onSignals(
 }
 
 /** Returns a view of `signals` whose disposal leaves the handlers installed. */
-export function borrowSignals(signals: Signals): Signals {
+export function nonDisposingSignals(signals: Signals): Signals {
   return {
     signal: signals.signal,
     get exit() {

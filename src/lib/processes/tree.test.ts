@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { GroupCpu } from './group-cpu.ts';
+import { ProcessGroupCpuMeter } from './group-cpu.ts';
 import { ProcessTree } from './tree.ts';
 import { readUsage } from './usage.ts';
 
@@ -32,7 +32,7 @@ test.runIf(process.platform === 'linux')(
     };
     await once(server.stdout, 'data');
     const tree = new ProcessTree(pid);
-    const cpu = new GroupCpu([pid]);
+    const cpu = new ProcessGroupCpuMeter([pid]);
     const usedSeconds = (): number => readUsage(tree.members())?.cpuSeconds ?? 0;
     const before = usedSeconds();
 

@@ -1,4 +1,4 @@
-import { listProcesses, type Lineage, readLineage } from './usage.ts';
+import { listProcesses, type ParentAndGroupIds, readParentAndGroup } from './usage.ts';
 
 /**
  * The processes of one node: its process group and all descendants. The group alone is not enough,
@@ -19,8 +19,8 @@ export class ProcessTree {
   members(): readonly number[] {
     const known = this.#membership;
     const pids = listProcesses();
-    const added = new Map<number, Lineage | undefined>(
-      pids.filter((pid) => !known.has(pid)).map((pid) => [pid, readLineage(pid)]),
+    const added = new Map<number, ParentAndGroupIds | undefined>(
+      pids.filter((pid) => !known.has(pid)).map((pid) => [pid, readParentAndGroup(pid)]),
     );
     const isMember = (pid: number): boolean => {
       const lineage = added.get(pid);

@@ -66,13 +66,13 @@ export function listProcesses(): readonly number[] {
   }
 }
 
-export interface Lineage {
+export interface ParentAndGroupIds {
   readonly parent: number;
   readonly group: number;
 }
 
 /** Returns the parent and process group of a process, or undefined if it has exited. */
-export function readLineage(pid: number): Lineage | undefined {
+export function readParentAndGroup(pid: number): ParentAndGroupIds | undefined {
   try {
     const [, parent, group] = readStatFields(`/proc/${pid}/stat`);
     return { parent: Number(parent), group: Number(group) };

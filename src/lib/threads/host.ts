@@ -1,7 +1,7 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { assertNever, defined } from '../assert.ts';
 import { UserError } from '../user-error.ts';
-import type { ThreadProtocol, FromThread, ToThread } from './thread.ts';
+import type { ThreadProtocol, MessageFromWorker, MessageToWorker } from './thread.ts';
 
 /** The worker's side of a `Thread`: receives requests from the parent and sends responses. */
 export class Host<C extends ThreadProtocol> {
@@ -18,14 +18,14 @@ export class Host<C extends ThreadProtocol> {
   ): void {
     const reply = async (question: C['question']): Promise<void> => {
       try {
-        this.#post({ type: 'answer', answer: await answer(question) });
+        this.#postToParent({ type: 'answer', answer: await answer(question) });
       } catch (error) {
-        if (!(error instanceof UserError)) return this.#post({ type: 'threw', error });
+        if (!(error instanceof UserError)) return this.#postToParent({ type: 'threw', error });
         const { kind, code, message: what, why, fix, log } = error;
-        this.#post({ type: 'refused', error: { kind, code, what, why, fix, log } });
+        this.#postToParent({ type: 'refused', error: { kind, code, what, why, fix, log } });
       }
     };
-    this.#port.on('message', (message: ToThread<C>) => {
+    this.#port.on('message', (message: MessageToWorker<C>) => {
       switch (message.type) {
         case 'question':
           return void reply(message.question);
@@ -38,10 +38,10 @@ export class Host<C extends ThreadProtocol> {
   }
 
   report(progress: C['progress']): void {
-    this.#post({ type: 'progress', progress });
+    this.#postToParent({ type: 'progress', progress });
   }
 
-  #post(message: FromThread<C>): void {
+  #postToParent(message: MessageFromWorker<C>): void {
     this.#port.postMessage(message, []);
   }
 }

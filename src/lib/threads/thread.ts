@@ -7,7 +7,7 @@ import { errorMessage } from '../text.ts';
 import { UserError } from '../user-error.ts';
 
 /** The longest delay of a Node timer (24 days). Longer limits are treated as infinite. */
-const TIMER_MS_MAX = 0x7fff_ffff;
+const TIMER_DELAY_MS_MAX = 0x7fff_ffff;
 
 /** The types of the messages between a worker thread and its parent. */
 export interface ThreadProtocol {
@@ -21,11 +21,11 @@ export interface ThreadProtocol {
   readonly notice?: unknown;
 }
 
-export type ToThread<C extends ThreadProtocol> =
+export type MessageToWorker<C extends ThreadProtocol> =
   | { readonly type: 'question'; readonly question: C['question'] }
   | { readonly type: 'notice'; readonly notice: C['notice'] };
 
-export type FromThread<C extends ThreadProtocol> =
+export type MessageFromWorker<C extends ThreadProtocol> =
   | { readonly type: 'answer'; readonly answer: C['answer'] }
   | { readonly type: 'progress'; readonly progress: C['progress'] }
   | { readonly type: 'threw'; readonly error: unknown }
@@ -84,7 +84,7 @@ export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
       resourceLimits: { maxOldGenerationSizeMb: heapMebibytesMax },
     });
     if (this.#worker.stdin !== null) process.stdin.pipe(this.#worker.stdin);
-    this.#worker.on('message', (message: FromThread<C>) => {
+    this.#worker.on('message', (message: MessageFromWorker<C>) => {
       switch (message.type) {
         case 'progress':
           return onProgress?.(message.progress);
@@ -128,7 +128,7 @@ export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
     this.#pending = Promise.withResolvers();
     this.setResponseTimeout(withinNs);
     try {
-      this.#post({ type: 'question', question });
+      this.#postToWorker({ type: 'question', question });
       return await this.#pending.promise;
     } finally {
       clearTimeout(this.#timer);
@@ -142,7 +142,7 @@ export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
   setResponseTimeout(withinNs: number): void {
     clearTimeout(this.#timer);
     const ms = withinNs / MILLISECOND;
-    if (this.#pending === undefined || ms > TIMER_MS_MAX) return;
+    if (this.#pending === undefined || ms > TIMER_DELAY_MS_MAX) return;
     const late = (): void =>
       this.#terminateWith('time', `the thread is stuck: no response for ${withinNs / SECOND} s`);
     this.#timer = setTimeout(late, ms);
@@ -150,7 +150,7 @@ export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
 
   /** Sends a notification. Does nothing if the thread has ended. */
   notify(notice: C['notice']): void {
-    this.#post({ type: 'notice', notice });
+    this.#postToWorker({ type: 'notice', notice });
   }
 
   /** Terminates the thread. Progress messages that it has already sent are still delivered. */
@@ -159,7 +159,7 @@ export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
     await this.#worker.terminate();
   }
 
-  #post(message: ToThread<C>): void {
+  #postToWorker(message: MessageToWorker<C>): void {
     this.#worker.postMessage(message, []);
   }
 

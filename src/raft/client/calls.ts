@@ -2,15 +2,15 @@ import type { Json } from '../../../checker/index.ts';
 import type { Completion, Invocation, Served } from '../../contracts/client.ts';
 import type { Command } from '../kv/commands.ts';
 import type { Datum } from '../kv/datum.ts';
-import { EXPIRY_MS_MAX } from '../kv/limits.ts';
-import type { ReadTarget } from '../kv/state-machine.ts';
-import type { Compare, Operation } from '../kv/transaction.ts';
+import { TTL_MS_MAX } from '../kv/limits.ts';
+import type { ReadableObjectType } from '../kv/state-machine.ts';
+import type { TransactionCondition, Operation } from '../kv/transaction.ts';
 import type { Value } from '../kv/value.ts';
 
 /** A request to the key-value store. */
 export type Call =
   | { readonly type: 'command'; readonly command: Command }
-  | { readonly type: 'read'; readonly of: ReadTarget; readonly key: string };
+  | { readonly type: 'read'; readonly of: ReadableObjectType; readonly key: string };
 
 /** The store's response to a call. `applied` is false when the command's condition did not hold. */
 export interface CallResponse {
@@ -28,12 +28,12 @@ interface ModelTranslator {
 }
 
 /** Values are stored as JSON strings; null means that the key is absent. */
-function encode(value: Json): Value {
+function encodeStoredValue(value: Json): Value {
   return value === null ? null : JSON.stringify(value);
 }
 
 /** A value that is not JSON was not written by Gong. It is passed on for the checker to reject. */
-function decode(value: Datum): Json {
+function decodeStoredValue(value: Datum): Json {
   if (typeof value !== 'string') return value;
   try {
     return JSON.parse(value) as Json;
@@ -42,7 +42,7 @@ function decode(value: Datum): Json {
   }
 }
 
-function command(of: Command): Call {
+function toCommandCall(of: Command): Call {
   return { type: 'command', command: of };
 }
 
@@ -52,35 +52,42 @@ function parsePair(value: Json): readonly [Json, Json] | undefined {
   return [first, second];
 }
 
-const REGISTER: ModelTranslator = {
+const REGISTER_TRANSLATOR: ModelTranslator = {
   functions: ['read', 'write', 'cas'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'value', key };
     if (f === 'cas') {
       const pair = parsePair(value);
       if (pair === undefined) return undefined;
-      return command({ type: 'cas', key, from: encode(pair[0]), to: encode(pair[1]) });
+      return toCommandCall({
+        type: 'cas',
+        key,
+        from: encodeStoredValue(pair[0]),
+        to: encodeStoredValue(pair[1]),
+      });
     }
-    const text = encode(value);
+    const text = encodeStoredValue(value);
     // A history uses null for an absent key, so writing null deletes the key.
-    return command(text === null ? { type: 'delete', key } : { type: 'put', key, value: text });
+    return toCommandCall(
+      text === null ? { type: 'delete', key } : { type: 'put', key, value: text },
+    );
   },
-  result: (f, value, response) => (f === 'read' ? decode(response.value) : value),
+  result: (f, value, response) => (f === 'read' ? decodeStoredValue(response.value) : value),
 };
 
 /** The `kv` model stores strings without JSON encoding, so that they can be appended to. */
-const KV: ModelTranslator = {
+const KV_TRANSLATOR: ModelTranslator = {
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   call(f, key, value) {
     if (f === 'get') return { type: 'read', of: 'value', key };
-    if (f === 'delete') return command({ type: 'delete', key });
+    if (f === 'delete') return toCommandCall({ type: 'delete', key });
     if (f === 'cas') {
       const [from, to] = parsePair(value) ?? [0, 0];
       if (!isValue(from) || !isValue(to)) return undefined;
-      return command({ type: 'cas', key, from, to });
+      return toCommandCall({ type: 'cas', key, from, to });
     }
     if (typeof value !== 'string') return undefined;
-    return command({ type: f === 'put' ? 'put' : 'append', key, value });
+    return toCommandCall({ type: f === 'put' ? 'put' : 'append', key, value });
   },
   result: (f, value, response) => (f === 'get' ? response.value : value),
 };
@@ -89,22 +96,22 @@ function isValue(value: Json): value is Value {
   return value === null || typeof value === 'string';
 }
 
-const COUNTER: ModelTranslator = {
+const COUNTER_TRANSLATOR: ModelTranslator = {
   functions: ['read', 'incr', 'add'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'value', key };
-    return typeof value === 'number' ? command({ type: 'incr', key, by: value }) : undefined;
+    return typeof value === 'number' ? toCommandCall({ type: 'incr', key, by: value }) : undefined;
   },
   result: (f, value, response) =>
-    f === 'read' ? (decode(response.value) ?? 0) : f === 'incr' ? response.value : value,
+    f === 'read' ? (decodeStoredValue(response.value) ?? 0) : f === 'incr' ? response.value : value,
 };
 
 /** A list is stored as one string: the JSON of each element, followed by a comma. */
-const LIST: ModelTranslator = {
+const LIST_TRANSLATOR: ModelTranslator = {
   functions: ['read', 'append'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'value', key };
-    return command({ type: 'append', key, value: `${JSON.stringify(value)},` });
+    return toCommandCall({ type: 'append', key, value: `${JSON.stringify(value)},` });
   },
   result(f, value, response) {
     return f === 'read' ? decodeList(response.value) : value;
@@ -112,51 +119,51 @@ const LIST: ModelTranslator = {
 };
 
 function decodeList(value: Datum): Json {
-  return typeof value === 'string' ? decode(`[${value.slice(0, -1)}]`) : value;
+  return typeof value === 'string' ? decodeStoredValue(`[${value.slice(0, -1)}]`) : value;
 }
 
-const SET: ModelTranslator = {
+const SET_TRANSLATOR: ModelTranslator = {
   functions: ['read', 'add'],
   call(f, key, value) {
     if (f === 'read') return { type: 'read', of: 'set', key };
-    return command({ type: 'set-add', key, element: JSON.stringify(value) });
+    return toCommandCall({ type: 'set-add', key, element: JSON.stringify(value) });
   },
   result(f, value, response) {
     if (f !== 'read') return value;
-    return Array.isArray(response.value) ? response.value.map(decode) : response.value;
+    return Array.isArray(response.value) ? response.value.map(decodeStoredValue) : response.value;
   },
 };
 
-const QUEUE: ModelTranslator = {
+const QUEUE_TRANSLATOR: ModelTranslator = {
   functions: ['enqueue', 'dequeue'],
   call: (f, key, value) =>
-    command(
+    toCommandCall(
       f === 'enqueue'
         ? { type: 'enqueue', key, element: JSON.stringify(value) }
         : { type: 'dequeue', key },
     ),
-  result: (f, value, response) => (f === 'enqueue' ? value : decode(response.value)),
+  result: (f, value, response) => (f === 'enqueue' ? value : decodeStoredValue(response.value)),
 };
 
 /** A lock without expiry gets the store's maximum TTL, which is longer than any run. */
 function parseTtlMs(time: Json): number | undefined {
-  if (time === null) return EXPIRY_MS_MAX;
+  if (time === null) return TTL_MS_MAX;
   return typeof time === 'number' ? time : undefined;
 }
 
-const LOCK: ModelTranslator = {
+const LOCK_TRANSLATOR: ModelTranslator = {
   functions: ['acquire', 'renew', 'release'],
   call(f, key, value) {
     if (f === 'acquire') {
       const ttlMs = parseTtlMs(value);
       return ttlMs === undefined
         ? undefined
-        : command({ type: 'acquire', key, owner: 'gong', ttlMs });
+        : toCommandCall({ type: 'acquire', key, owner: 'gong', ttlMs });
     }
     const [token, time] = f === 'renew' ? (parsePair(value) ?? [null, null]) : [value, null];
     const ttlMs = parseTtlMs(time);
     if (typeof token !== 'number' || ttlMs === undefined) return undefined;
-    return command(
+    return toCommandCall(
       f === 'renew' ? { type: 'renew', key, token, ttlMs } : { type: 'release', key, token },
     );
   },
@@ -164,27 +171,27 @@ const LOCK: ModelTranslator = {
 };
 
 /** The keys of a transaction group are stored with the prefix `GROUP/`. */
-const TXN: ModelTranslator = {
+const TRANSACTION_TRANSLATOR: ModelTranslator = {
   functions: ['txn'],
   call(_, group, value) {
-    const compares: Compare[] = [];
+    const compares: TransactionCondition[] = [];
     const success: Operation[] = [];
     for (const [microOp, operand, wanted] of parseMicroOps(value)) {
       const key = `${group}/${typeof operand === 'string' ? operand : JSON.stringify(operand)}`;
-      const text = encode(wanted);
+      const text = encodeStoredValue(wanted);
       if (microOp === 'if') compares.push({ key, is: '=', value: text });
       else if (microOp === 'read' || microOp === 'r') success.push({ type: 'get', key });
       else if (microOp === 'delete' || text === null) success.push({ type: 'delete', key });
       else success.push({ type: 'put', key, value: text });
     }
-    return command({ type: 'txn', compares, success, failure: [] });
+    return toCommandCall({ type: 'txn', compares, success, failure: [] });
   },
   result(_, value, response) {
     if (!response.applied) return value;
     const results = Array.isArray(response.value) ? response.value : [];
     let at = 0;
     return parseMicroOps(value).map(([microOp, key, operand]): Json => {
-      const answer = microOp === 'if' ? null : decode(results[at++] ?? null);
+      const answer = microOp === 'if' ? null : decodeStoredValue(results[at++] ?? null);
       return [microOp, key, microOp === 'read' || microOp === 'r' ? answer : operand];
     });
   },
@@ -207,7 +214,7 @@ function makeTransactionTranslator(decodeRead: (stored: Datum) => Json): ModelTr
           ? { type: 'put', key, value: text }
           : { type: 'append', key, value: `${text},` };
       });
-      return command({ type: 'txn', compares: [], success, failure: [] });
+      return toCommandCall({ type: 'txn', compares: [], success, failure: [] });
     },
     result(_, value, response) {
       const results = Array.isArray(response.value) ? response.value : [];
@@ -231,33 +238,35 @@ function parseMicroOps(value: Json): readonly (readonly [Json, Json, Json])[] {
 }
 
 /** The translator for each checker model, by model name. */
-const TRANSLATORS: ReadonlyMap<string, ModelTranslator> = new Map([
-  ['register', REGISTER],
-  ['cas-register', REGISTER],
-  ['kv', KV],
-  ['set', SET],
-  ['grow-counter', COUNTER],
-  ['counter', COUNTER],
-  ['queue', QUEUE],
-  ['unordered-queue', QUEUE],
-  ['lease-lock', LOCK],
-  ['append-list', LIST],
-  ['multi-register', TXN],
-  ['txn-kv', TXN],
+const TRANSLATORS_BY_MODEL: ReadonlyMap<string, ModelTranslator> = new Map([
+  ['register', REGISTER_TRANSLATOR],
+  ['cas-register', REGISTER_TRANSLATOR],
+  ['kv', KV_TRANSLATOR],
+  ['set', SET_TRANSLATOR],
+  ['grow-counter', COUNTER_TRANSLATOR],
+  ['counter', COUNTER_TRANSLATOR],
+  ['queue', QUEUE_TRANSLATOR],
+  ['unordered-queue', QUEUE_TRANSLATOR],
+  ['lease-lock', LOCK_TRANSLATOR],
+  ['append-list', LIST_TRANSLATOR],
+  ['multi-register', TRANSACTION_TRANSLATOR],
+  ['txn-kv', TRANSACTION_TRANSLATOR],
   ['list-append', makeTransactionTranslator((stored) => decodeList(stored) ?? [])],
-  ['rw-transactions', makeTransactionTranslator(decode)],
+  ['rw-transactions', makeTransactionTranslator(decodeStoredValue)],
 ]);
 
-export const SUPPORTED_MODELS: readonly string[] = [...TRANSLATORS.keys()];
+export const SUPPORTED_MODELS: readonly string[] = [...TRANSLATORS_BY_MODEL.keys()];
 
 /** Whether read modes apply to the model. Queues, locks and transactions use only commands. */
-export function hasReads(model: string): boolean {
-  return TRANSLATORS.get(model)?.functions.some((f) => f === 'read' || f === 'get') ?? true;
+export function modelHasReads(model: string): boolean {
+  return (
+    TRANSLATORS_BY_MODEL.get(model)?.functions.some((f) => f === 'read' || f === 'get') ?? true
+  );
 }
 
 /** The operation names (`f`) of all supported models. */
 export const SUPPORTED_FUNCTIONS: readonly string[] = [
-  ...new Set([...TRANSLATORS.values()].flatMap(({ functions }) => functions)),
+  ...new Set([...TRANSLATORS_BY_MODEL.values()].flatMap(({ functions }) => functions)),
 ];
 
 /** Operations whose condition can fail; the history then records `applied: false`. */
@@ -268,7 +277,7 @@ export function toStoreCall(
   model: string,
   { f, key = 'gong', value }: Invocation,
 ): Call | undefined {
-  const translator = TRANSLATORS.get(model);
+  const translator = TRANSLATORS_BY_MODEL.get(model);
   return translator?.functions.includes(f) === true ? translator.call(f, key, value) : undefined;
 }
 
@@ -278,7 +287,7 @@ export function responseToCompletion(
   { f, value }: Invocation,
   response: CallResponse & { readonly served: Served },
 ): Completion {
-  const result = TRANSLATORS.get(model)?.result(f, value, response) ?? null;
+  const result = TRANSLATORS_BY_MODEL.get(model)?.result(f, value, response) ?? null;
   const isObservation = !response.applied && CONDITIONAL_FUNCTIONS.includes(f);
   const done: Completion = { type: 'ok', value: result, ...response.served };
   return isObservation ? { ...done, applied: false } : done;

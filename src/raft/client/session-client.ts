@@ -8,17 +8,17 @@ import type { RefusalReason } from '../kv/result.ts';
 import { type Call, responseToCompletion } from './calls.ts';
 
 /** The default idle time after which a session expires. */
-export const EXPIRY_MS = 60_000;
+export const DEFAULT_SESSION_EXPIRY_MS = 60_000;
 /** The delay before a retry. */
 const RETRY_DELAY_NS = 20 * MILLISECOND;
 /** Each attempt gets this fraction of the operation's remaining time, within the bounds below. */
-const ATTEMPT_SHARE = 1 / 3;
-const ATTEMPT_NS_MIN = 100 * MILLISECOND;
+const ATTEMPT_TIMEOUT_SHARE = 1 / 3;
+const ATTEMPT_TIMEOUT_NS_MIN = 100 * MILLISECOND;
 /** An unanswered request is retried after this time at the latest. */
-const ATTEMPT_NS_MAX = SECOND;
+const ATTEMPT_TIMEOUT_NS_MAX = SECOND;
 
 /** Identifies a write by its session id and its sequence number in that session. */
-export interface SessionStamp {
+export interface SessionWriteId {
   readonly id: number;
   readonly sequence: number;
 }
@@ -39,9 +39,9 @@ export type AttemptOutcome =
   | { readonly type: 'unknown'; readonly error: string };
 
 /** Sends one request without retrying. */
-export type Attempt = (
+export type SingleRequestSender = (
   call: Call,
-  stamp: SessionStamp | undefined,
+  stamp: SessionWriteId | undefined,
   deadlineNs: number,
 ) => Promise<AttemptOutcome>;
 
@@ -67,9 +67,9 @@ export interface SessionClientOptions {
   readonly model: string;
   /** Translates an operation into a store call. */
   readonly toCall: (invocation: Invocation) => Call;
-  readonly attempt: Attempt;
+  readonly attempt: SingleRequestSender;
   readonly clock: Clock;
-  /** The idle time after the last write at which the session expires. Defaults to `EXPIRY_MS`. */
+  /** The idle time after the last write at which the session expires. Defaults to `DEFAULT_SESSION_EXPIRY_MS`. */
   readonly expiryMs?: number | undefined;
   readonly close: () => Promise<void>;
 }
@@ -94,7 +94,7 @@ export class SessionClient implements Client {
     const outcome =
       call.type === 'read'
         ? await attempt(call, undefined, deadlineNs)
-        : await this.#writeOnce(call, endNs);
+        : await this.#writeExactlyOnce(call, endNs);
     return outcomeToCompletion(model, invocation, outcome);
   }
 
@@ -102,8 +102,8 @@ export class SessionClient implements Client {
     await this.#options.close();
   }
 
-  async #writeOnce(call: Call, endNs: number): Promise<AttemptOutcome> {
-    this.#session ??= await this.#open(endNs);
+  async #writeExactlyOnce(call: Call, endNs: number): Promise<AttemptOutcome> {
+    this.#session ??= await this.#openSession(endNs);
     const id = this.#session;
     // The write was never sent, so it definitely failed.
     if (id === undefined) return { type: 'refused', error: 'no session could be opened in time' };
@@ -113,39 +113,47 @@ export class SessionClient implements Client {
   }
 
   /** If a response is lost, the retry opens a second session and the first one expires unused. */
-  async #open(endNs: number): Promise<number | undefined> {
-    const { expiryMs = EXPIRY_MS } = this.#options;
+  async #openSession(endNs: number): Promise<number | undefined> {
+    const { expiryMs = DEFAULT_SESSION_EXPIRY_MS } = this.#options;
     const command: Command = { type: 'open-session', expiryMs };
     for (;;) {
-      const outcome = await this.#attempt({ type: 'command', command }, undefined, endNs);
+      const outcome = await this.#sendOneRequest({ type: 'command', command }, undefined, endNs);
       if (outcome.type === 'ok' && typeof outcome.value === 'number') return outcome.value;
-      if (!(await this.#pause(endNs))) return undefined;
+      if (!(await this.#pauseBeforeRetry(endNs))) return undefined;
     }
   }
 
-  async #sendWithRetries(call: Call, stamp: SessionStamp, endNs: number): Promise<AttemptOutcome> {
+  async #sendWithRetries(
+    call: Call,
+    stamp: SessionWriteId,
+    endNs: number,
+  ): Promise<AttemptOutcome> {
     let unknown: string | undefined;
     for (;;) {
-      const outcome = await this.#attempt(call, stamp, endNs);
+      const outcome = await this.#sendOneRequest(call, stamp, endNs);
       if (outcome.type === 'ok') return outcome;
       if (outcome.type === 'unknown') unknown = outcome.error;
       // SAFETY (thesis §6.3): a rejection applies only to its own attempt. An earlier attempt with
       // an unknown outcome may have taken effect, or may still do so.
       else if (unknown === undefined) return outcome;
       else if (outcome.reason !== undefined) return { type: 'unknown', error: outcome.error };
-      if (!(await this.#pause(endNs))) return { type: 'unknown', error: unknown };
+      if (!(await this.#pauseBeforeRetry(endNs))) return { type: 'unknown', error: unknown };
     }
   }
 
-  #attempt(call: Call, stamp: SessionStamp | undefined, endNs: number): Promise<AttemptOutcome> {
+  #sendOneRequest(
+    call: Call,
+    stamp: SessionWriteId | undefined,
+    endNs: number,
+  ): Promise<AttemptOutcome> {
     const { attempt, clock } = this.#options;
     const leftNs = Math.max(1, endNs - clock.now());
-    const shareNs = Math.max(ATTEMPT_NS_MIN, Math.round(leftNs * ATTEMPT_SHARE));
-    return attempt(call, stamp, Math.min(leftNs, shareNs, ATTEMPT_NS_MAX));
+    const shareNs = Math.max(ATTEMPT_TIMEOUT_NS_MIN, Math.round(leftNs * ATTEMPT_TIMEOUT_SHARE));
+    return attempt(call, stamp, Math.min(leftNs, shareNs, ATTEMPT_TIMEOUT_NS_MAX));
   }
 
   /** Waits before a retry. Returns false if no time is left for another attempt. */
-  async #pause(endNs: number): Promise<boolean> {
+  async #pauseBeforeRetry(endNs: number): Promise<boolean> {
     const { clock } = this.#options;
     if (endNs - clock.now() <= RETRY_DELAY_NS) return false;
     await clock.sleep(RETRY_DELAY_NS);

@@ -3,7 +3,7 @@ import { type Configuration, isVoter } from './configuration.ts';
 import { nodeId, type NodeId } from './types.ts';
 
 /** The format version, stored with every configuration because data outlives releases. */
-const VERSION = 1;
+const FORMAT_VERSION = 1;
 
 const writer = ByteWriter.shared();
 
@@ -23,7 +23,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
 
 export function writeConfiguration(to: ByteWriter, configuration: Configuration): void {
   const { voters, outgoing, learners, addresses } = configuration;
-  to.u8(VERSION);
+  to.u8(FORMAT_VERSION);
   for (const list of [voters, outgoing, learners]) {
     to.u32(list.length);
     for (const node of list) to.text(node);
@@ -34,10 +34,11 @@ export function writeConfiguration(to: ByteWriter, configuration: Configuration)
 
 export function readConfiguration(reader: ByteReader): Configuration {
   const version = reader.u8();
-  if (version !== VERSION) throw new DecodeError(`unknown configuration format version ${version}`);
-  const voters = readNodes(reader);
-  const outgoing = readNodes(reader);
-  const learners = readNodes(reader);
+  if (version !== FORMAT_VERSION)
+    throw new DecodeError(`unknown configuration format version ${version}`);
+  const voters = readNodeIds(reader);
+  const outgoing = readNodeIds(reader);
+  const learners = readNodeIds(reader);
   const addresses = new Map<NodeId, string>();
   // The count is untrusted, so nothing is preallocated; reading past the end throws.
   for (let count = reader.u32(); count > 0; count--) {
@@ -52,7 +53,7 @@ export function readConfiguration(reader: ByteReader): Configuration {
   return configuration;
 }
 
-function readNodes(reader: ByteReader): readonly NodeId[] {
+function readNodeIds(reader: ByteReader): readonly NodeId[] {
   const nodes: NodeId[] = [];
   for (let count = reader.u32(); count > 0; count--) nodes.push(nodeId(reader.text()));
   if (new Set(nodes).size !== nodes.length)

@@ -9,7 +9,7 @@ import {
   isVoter,
   makeConfiguration,
   members,
-  quorumValue,
+  highestValueOfQuorum,
 } from './configuration.ts';
 import { type Entry, logIndex, nodeId, term } from './types.ts';
 
@@ -42,7 +42,7 @@ test('quorumValue returns the greatest value that a quorum has reached (ยง5.3, ย
   fc.assert(
     fc.property(configuration, values, (joint, reached) => {
       const of = (node: string): number => reached[NAMES.findIndex((name) => name === node)] ?? -1;
-      const found = quorumValue(joint, of);
+      const found = highestValueOfQuorum(joint, of);
       expect(hasQuorum(joint, (node) => of(node) >= found)).toBe(true);
       expect(hasQuorum(joint, (node) => of(node) > found)).toBe(false);
     }),
@@ -85,7 +85,7 @@ test('members lists the voters of both halves and then the learners, without dup
 test('an empty configuration never has a quorum', () => {
   const none: Configuration = { voters: [], outgoing: [], learners: [], addresses: new Map() };
   expect(hasQuorum(none, () => true)).toBe(false);
-  expect(quorumValue(none, () => 1)).toBe(-Infinity);
+  expect(highestValueOfQuorum(none, () => 1)).toBe(-Infinity);
 });
 
 test('a configuration round-trips through its encoding, and truncated bytes are rejected', () => {

@@ -84,20 +84,23 @@ export function hasQuorum(
 export function isMajority(voters: readonly NodeId[], agrees: (voter: NodeId) => boolean): boolean {
   let agreeing = 0;
   for (const voter of voters) if (agrees(voter)) agreeing += 1;
-  return agreeing >= majority(voters);
+  return agreeing >= majoritySize(voters);
 }
 
 /**
  * Returns the greatest value that a quorum has reached, such as a match index (§5.3, §6) or a time
  * of last contact. Returns -Infinity if there are no voters.
  */
-export function quorumValue(configuration: Configuration, of: (voter: NodeId) => number): number {
+export function highestValueOfQuorum(
+  configuration: Configuration,
+  of: (voter: NodeId) => number,
+): number {
   const { voters, outgoing } = configuration;
-  const value = majorityValue(voters, of);
-  return outgoing.length === 0 ? value : Math.min(value, majorityValue(outgoing, of));
+  const value = highestValueOfMajority(voters, of);
+  return outgoing.length === 0 ? value : Math.min(value, highestValueOfMajority(outgoing, of));
 }
 
-function majorityValue(voters: readonly NodeId[], of: (voter: NodeId) => number): number {
+function highestValueOfMajority(voters: readonly NodeId[], of: (voter: NodeId) => number): number {
   if (voters.length === 0) return -Infinity;
   // Insertion sort is used because this runs several times per step, on a handful of voters.
   let count = 0;
@@ -111,10 +114,13 @@ function majorityValue(voters: readonly NodeId[], of: (voter: NodeId) => number)
     }
     descending[at] = value;
   }
-  return defined(descending[majority(voters) - 1], 'a configuration must have at least one voter');
+  return defined(
+    descending[majoritySize(voters) - 1],
+    'a configuration must have at least one voter',
+  );
 }
 
-/** A scratch array that `majorityValue` reuses to avoid allocation. */
+/** A scratch array that `highestValueOfMajority` reuses to avoid allocation. */
 const descending: number[] = [];
 
 /**
@@ -123,17 +129,17 @@ const descending: number[] = [];
  * @see Raft §5.3, §5.4.2. The caller must also check that entry's term: counting replicas commits
  *   only entries of the leader's current term.
  */
-export function quorumIndex(
+export function quorumMatchIndex(
   configuration: Configuration,
   matchIndex: (voter: NodeId) => LogIndex,
 ): LogIndex {
-  return logIndex(quorumValue(configuration, matchIndex));
+  return logIndex(highestValueOfQuorum(configuration, matchIndex));
 }
 
 export function isSameSet(a: readonly NodeId[], b: readonly NodeId[]): boolean {
   return a.length === b.length && a.every((node) => b.includes(node));
 }
 
-function majority(voters: readonly NodeId[]): number {
+function majoritySize(voters: readonly NodeId[]): number {
   return Math.floor(voters.length / 2) + 1;
 }

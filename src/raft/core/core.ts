@@ -12,7 +12,7 @@ import {
   onVoteResponse,
   refuseVote,
 } from './election.ts';
-import { acknowledgeDurable, onAppendEntries } from './follower.ts';
+import { acknowledgeDurableEntries, onAppendEntries } from './follower.ts';
 import { finishLeaderStep, onAppendResponse, onDisconnected } from './leader.ts';
 import { RaftLog } from './log.ts';
 import {
@@ -22,21 +22,21 @@ import {
   onReadIndex,
   onReadIndexResponse,
 } from './reads.ts';
-import { mayAppendCommands, mustLeave, onChangeConfiguration } from './membership.ts';
+import { mayAppendCommands, leaderMustStepDown, onChangeConfiguration } from './membership.ts';
 import type { Rules } from './rules.ts';
 import {
   compactLog,
   onInstallSnapshot,
   onSnapshotReceived,
   onSnapshotResponse,
-  snapshotNeeds,
+  followersNeedingSnapshot,
 } from './snapshots.ts';
 import {
   appendAsLeader,
   becomeFollower,
   type CoreState,
   emptyOutbox,
-  handOut,
+  listOrSharedEmpty,
   limitTermJump,
   EMPTY_LIST,
   refuseRead,
@@ -44,7 +44,7 @@ import {
   resetElectionTimer,
   send,
 } from './state.ts';
-import { onTransfer, advanceTransfer } from './transfer.ts';
+import { onTransferRequest, advanceTransfer } from './transfer.ts';
 import {
   type Entry,
   type HardState,
@@ -160,14 +160,14 @@ export function makeRaftCore(options: {
       state.nowNs = nowNs;
       resetOutbox(state.out);
       // A removed leader steps down first, because any entry that it appended now would be lost.
-      if (state.role === 'leader' && mustLeave(state)) {
+      if (state.role === 'leader' && leaderMustStepDown(state)) {
         becomeFollower(state, state.hard.term, undefined);
       }
       for (const input of inputs) handleInput(state, input);
       if (state.role === 'leader') finishLeaderStep(state);
       else requestReadIndex(state);
       if (state.transfer !== undefined) advanceTransfer(state);
-      return takeReady(state);
+      return takeReadyOutputs(state);
     },
     configurationAt: (index) => configurations.at(index),
   };
@@ -200,7 +200,7 @@ function handleInput(state: CoreState, input: Input): void {
     case 'read':
       return onRead(state, input);
     case 'transfer':
-      return onTransfer(state, input);
+      return onTransferRequest(state, input);
     case 'change-configuration':
       return onChangeConfiguration(state, input);
     case 'compact':
@@ -209,8 +209,8 @@ function handleInput(state: CoreState, input: Input): void {
     case 'snapshot-received':
       return onSnapshotReceived(state, input);
     case 'synced':
-      onSynced(state, input.write);
-      acknowledgeDurable(state);
+      onWritesSynced(state, input.write);
+      acknowledgeDurableEntries(state);
       return;
     case 'disconnected':
       onDisconnected(state, input.peer);
@@ -220,7 +220,7 @@ function handleInput(state: CoreState, input: Input): void {
   }
 }
 
-function onSynced(state: CoreState, upTo: number): void {
+function onWritesSynced(state: CoreState, upTo: number): void {
   const { writes } = state;
   for (let oldest = writes[0]; oldest !== undefined; oldest = writes[0]) {
     if (oldest.number > upTo) return;
@@ -304,7 +304,7 @@ function respondToStaleTerm(state: CoreState, from: NodeId, message: Message): v
   }
 }
 
-function takeReady(state: CoreState): Ready {
+function takeReadyOutputs(state: CoreState): Ready {
   const { out, log } = state;
   const committed =
     state.commitIndex > state.lastDeliveredIndex
@@ -326,48 +326,48 @@ function takeReady(state: CoreState): Ready {
   }
   return {
     hardState: out.hardStateChanged ? state.hard : undefined,
-    entries: handOut(out.entries),
-    logChange: logChange(state),
+    entries: listOrSharedEmpty(out.entries),
+    logChange: pendingLogChange(state),
     write: hasWrite ? state.lastWrite : undefined,
-    messages: handOut(out.messages),
-    messagesAfterSync: handOut(out.messagesAfterSync),
+    messages: listOrSharedEmpty(out.messages),
+    messagesAfterSync: listOrSharedEmpty(out.messagesAfterSync),
     committed,
     installed: out.installed,
-    chunks: handOut(out.chunks),
-    needSnapshot: snapshotNeeds(state.progress.values()) ?? EMPTY_LIST,
-    accepted: handOut(out.accepted),
-    refused: handOut(out.refused),
-    reads: handOut(out.reads),
-    refusedReads: handOut(out.refusedReads),
-    transfers: handOut(out.transfers),
+    chunks: listOrSharedEmpty(out.chunks),
+    needSnapshot: followersNeedingSnapshot(state.progress.values()) ?? EMPTY_LIST,
+    accepted: listOrSharedEmpty(out.accepted),
+    refused: listOrSharedEmpty(out.refused),
+    reads: listOrSharedEmpty(out.reads),
+    refusedReads: listOrSharedEmpty(out.refusedReads),
+    transfers: listOrSharedEmpty(out.transfers),
     transferee: state.transfer?.to,
-    changes: handOut(out.changes),
+    changes: listOrSharedEmpty(out.changes),
     configuration: state.configurations.current,
     configurationIndex: state.configurations.currentIndex,
-    rejected: handOut(out.rejected),
+    rejected: listOrSharedEmpty(out.rejected),
     role: state.role,
     term: state.hard.term,
     leader: state.leader,
     commitIndex: state.commitIndex,
     firstIndex: log.firstIndex,
     lastIndex: log.lastIndex,
-    deadlineNs: deadlineNs(state),
+    deadlineNs: nextTimerDeadlineNs(state),
   };
 }
 
-function logChange({ out, log, configurations }: CoreState): LogChange | undefined {
+function pendingLogChange({ out, log, configurations }: CoreState): LogChange | undefined {
   if (out.logChange === undefined) return undefined;
   const { base } = log;
   return { type: out.logChange, base, configuration: configurations.at(base.index) };
 }
 
-function deadlineNs(state: CoreState): number {
+function nextTimerDeadlineNs(state: CoreState): number {
   const transferNs = state.transfer?.deadlineNs ?? Infinity;
   if (state.role !== 'leader') {
     const againNs = Math.min(voteRetryDeadlineNs(state), readIndexRetryDeadlineNs(state));
     return Math.min(state.electionDeadlineNs, againNs, transferNs);
   }
-  if (mustLeave(state)) return state.nowNs;
+  if (leaderMustStepDown(state)) return state.nowNs;
   const { checkQuorum, electionTimeout, heartbeatIntervalNs } = state.config;
   const stepDownNs = checkQuorum ? state.quorumHeardNs + electionTimeout.minNs : Infinity;
   // Only a planted defect keeps a leader past its step-down time, which must then not be a

@@ -1,6 +1,6 @@
 import { isVoter } from './configuration.ts';
 import { becomeLeader } from './leader.ts';
-import { mayCampaign } from './membership.ts';
+import { mayStartElection } from './membership.ts';
 import {
   becomeFollower,
   currentConfiguration,
@@ -17,7 +17,7 @@ import { type NodeId, type RequestVote, term, type VoteResponse } from './types.
 
 /** Starts an election, unless the node is a learner or knows that it has been removed (§6). */
 export function onElectionTimeout(state: CoreState): void {
-  if (!mayCampaign(state)) {
+  if (!mayStartElection(state)) {
     becomeFollower(state, state.hard.term, undefined);
     return resetElectionTimer(state);
   }

@@ -24,7 +24,7 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
   if (state.role === 'leader' && message.term === state.hard.term) return;
   recordLeaderContact(state, message.term, from);
   const { log, rules } = state;
-  const conflict = committedConflict(state, message);
+  const conflict = findCommittedConflict(state, message);
   if (conflict !== undefined) {
     const reason = `entry ${conflict} conflicts with the committed entry on this node`;
     state.out.rejected.push({ from, reason });
@@ -32,7 +32,7 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
   }
   if (message.prev.index < log.base.index) {
     // Entries before the base are committed and therefore match, so the message adds nothing.
-    return acknowledge(state, from, message.round);
+    return sendAppendAck(state, from, message.round);
   }
   if (!rules.logMatches(message.prev, log.termAt(message.prev.index))) {
     return send(state, from, {
@@ -55,13 +55,13 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
     leaderCommit: message.leaderCommit,
     verified: last,
   });
-  const isAcknowledged = ownAcknowledged(state) >= last;
+  const isAcknowledged = acknowledgeableIndex(state) >= last;
   if (!isAcknowledged) state.owesAcknowledgement = true;
   // A heartbeat or a new round is acknowledged at once, so that a slow disk cannot depose the
   // leader. Entries are acknowledged only after fsync.
   const isHeartbeat = message.entries.length === 0;
   if (isAcknowledged || isHeartbeat || message.round > state.answeredRound) {
-    acknowledge(state, from, message.round);
+    sendAppendAck(state, from, message.round);
   }
 }
 
@@ -70,7 +70,7 @@ export function onAppendEntries(state: CoreState, from: NodeId, message: AppendE
  * every later leader has all committed entries, so one of the two nodes is faulty. The message is
  * neither stored nor answered, since a response would cause an endless retry loop.
  */
-function committedConflict(
+function findCommittedConflict(
   { log, commitIndex }: CoreState,
   message: AppendEntries,
 ): LogIndex | undefined {
@@ -116,10 +116,10 @@ function storeEntries(state: CoreState, message: AppendEntries): void {
 }
 
 /** Sends the acknowledgement that was waiting for entries to become durable. */
-export function acknowledgeDurable(state: CoreState): void {
+export function acknowledgeDurableEntries(state: CoreState): void {
   if (!state.owesAcknowledgement || state.leader === undefined) return;
   if (state.durable >= state.verified) state.owesAcknowledgement = false;
-  acknowledge(state, state.leader, state.answeredRound);
+  sendAppendAck(state, state.leader, state.answeredRound);
 }
 
 /**
@@ -129,7 +129,7 @@ export function acknowledgeDurable(state: CoreState): void {
  * this leader (§5.2), so a leader of an older term cannot reach a quorum, with or without this
  * node.
  */
-export function acknowledge(state: CoreState, leader: NodeId, round: number): void {
+export function sendAppendAck(state: CoreState, leader: NodeId, round: number): void {
   if (round > state.answeredRound) state.answeredRound = round;
   send(state, leader, {
     type: 'append-response',
@@ -137,12 +137,12 @@ export function acknowledge(state: CoreState, leader: NodeId, round: number): vo
     round: state.answeredRound,
     result: {
       success: true,
-      matchIndex: ownAcknowledged(state),
+      matchIndex: acknowledgeableIndex(state),
     },
     patienceNs: voteRefusalPeriodNs(state.config),
   });
 }
 
-function ownAcknowledged(state: CoreState): LogIndex {
+function acknowledgeableIndex(state: CoreState): LogIndex {
   return state.rules.acknowledgedIndex({ verified: state.verified, durable: state.durable });
 }

@@ -1,14 +1,14 @@
 import { defined } from '../../lib/assert.ts';
 import { confirmReads, processWaitingReads } from './reads.ts';
-import { hasQuorum, isMember, members, quorumValue } from './configuration.ts';
-import { advanceMembershipChange, mustLeave } from './membership.ts';
+import { hasQuorum, isMember, members, highestValueOfQuorum } from './configuration.ts';
+import { advanceMembershipChange, leaderMustStepDown } from './membership.ts';
 import { transferBeforeLeaving } from './transfer.ts';
 import {
   appendAsLeader,
   becomeFollower,
   currentConfiguration,
   type CoreState,
-  type Progress,
+  type FollowerProgress,
   send,
 } from './state.ts';
 import { type AppendResponse, type LogIndex, logIndex, type NodeId } from './types.ts';
@@ -21,7 +21,7 @@ export function becomeLeader(state: CoreState): void {
   state.progress = new Map();
   state.wantedRound = 0;
   state.roundTimes = [];
-  trackMembers(state);
+  trackMemberProgress(state);
   const { index } = appendAsLeader(state, { kind: 'noop', data: new Uint8Array(0) });
   // SAFETY (Raft §5.2): a sole voter becomes leader before its term is durable. After a crash it
   // could lead the same term again, so it must send nothing to learners until the term is durable.
@@ -29,7 +29,7 @@ export function becomeLeader(state: CoreState): void {
   state.silentUntil = isAlone ? index : logIndex(0);
 }
 
-function makeProgress(state: CoreState, peer: NodeId): Progress {
+function newFollowerProgress(state: CoreState, peer: NodeId): FollowerProgress {
   return {
     peer,
     nextIndex: logIndex(state.log.lastIndex + 1),
@@ -48,17 +48,17 @@ function makeProgress(state: CoreState, peer: NodeId): Progress {
 }
 
 /**
- * Creates a `Progress` for each new member. A removed member keeps receiving the log for a while,
+ * Creates a `FollowerProgress` for each new member. A removed member keeps receiving the log for a while,
  * because it stops campaigning once it has the entry that removed it (§6).
  */
-function trackMembers(state: CoreState): void {
+function trackMemberProgress(state: CoreState): void {
   const { progress, config } = state;
   const configuration = currentConfiguration(state);
   if (state.trackedConfiguration !== configuration) {
     state.trackedConfiguration = configuration;
     for (const member of members(configuration)) {
       if (member === config.id || progress.has(member)) continue;
-      progress.set(member, makeProgress(state, member));
+      progress.set(member, newFollowerProgress(state, member));
     }
     state.hasRemovedMembers = true;
   }
@@ -100,12 +100,12 @@ export function onAppendResponse(state: CoreState, from: NodeId, message: Append
     // which takes a planted defect. Clamping it keeps this node running.
     const match = logIndex(Math.min(result.matchIndex, state.log.lastIndex));
     if (match > progress.matchIndex) progress.matchIndex = match;
-    forgetAcknowledged(progress);
+    dropAcknowledgedInflight(progress);
     if (progress.nextIndex <= progress.matchIndex) {
       progress.nextIndex = logIndex(progress.matchIndex + 1);
     }
     if (progress.mode === 'snapshot') {
-      if (progress.matchIndex >= state.log.base.index) probe(state, progress);
+      if (progress.matchIndex >= state.log.base.index) probeFollowerLog(state, progress);
       return;
     }
     if (isLate) return;
@@ -122,30 +122,34 @@ export function onAppendResponse(state: CoreState, from: NodeId, message: Append
     prevIndex: result.prevIndex,
     hintIndex: result.hint.index,
   });
-  if (needsSnapshot) return awaitSnapshot(state, progress, result);
+  if (needsSnapshot) return markNeedsSnapshot(state, progress, result);
   if (isLate) return;
   if (progress.mode === 'replicate' && result.prevIndex <= progress.matchIndex) {
     // The rejection is stale, or the follower lost acknowledged entries (no fsync). A probe
     // decides.
     progress.nextIndex = logIndex(progress.matchIndex + 1);
-    return probe(state, progress);
+    return probeFollowerLog(state, progress);
   }
   if (progress.mode === 'probe' && result.prevIndex !== progress.nextIndex - 1) return;
   const match = state.log.lastPossibleMatch(result.hint);
   // The match index decreases only after such a loss. A lower value is always safe.
   progress.matchIndex = logIndex(Math.min(progress.matchIndex, match.index));
   progress.nextIndex = logIndex(match.index + 1);
-  probe(state, progress);
+  probeFollowerLog(state, progress);
 }
 
-function awaitSnapshot(state: CoreState, progress: Progress, { hint }: AppendRejection): void {
+function markNeedsSnapshot(
+  state: CoreState,
+  progress: FollowerProgress,
+  { hint }: AppendRejection,
+): void {
   progress.matchIndex = logIndex(Math.min(progress.matchIndex, hint.index));
   progress.mode = 'snapshot';
   // Heartbeats now probe the log base, so one succeeds as soon as the snapshot is installed.
   progress.nextIndex = state.log.firstIndex;
 }
 
-function forgetAcknowledged({ inflight, matchIndex }: Progress): void {
+function dropAcknowledgedInflight({ inflight, matchIndex }: FollowerProgress): void {
   for (let oldest = inflight[0]; oldest !== undefined; oldest = inflight[0]) {
     if (oldest > matchIndex) return;
     inflight.shift();
@@ -158,10 +162,10 @@ export function onDisconnected(state: CoreState, peer: NodeId): void {
   // The snapshot sender retransmits lost chunks itself.
   if (progress === undefined || progress.mode === 'snapshot') return;
   progress.nextIndex = logIndex(progress.matchIndex + 1);
-  probe(state, progress);
+  probeFollowerLog(state, progress);
 }
 
-function probe(state: CoreState, progress: Progress): void {
+function probeFollowerLog(state: CoreState, progress: FollowerProgress): void {
   state.round += 1;
   progress.probeRound = state.round;
   progress.mode = 'probe';
@@ -172,7 +176,7 @@ function probe(state: CoreState, progress: Progress): void {
 /** Runs at the end of each leader step: advances the commit index, handles reads and replicates. */
 export function finishLeaderStep(state: CoreState): void {
   const { rules, config } = state;
-  state.quorumHeardNs = quorumHeardNs(state);
+  state.quorumHeardNs = lastQuorumContactNs(state);
   const isStale =
     config.checkQuorum &&
     rules.mustStepDown({
@@ -189,14 +193,14 @@ export function finishLeaderStep(state: CoreState): void {
     termAt: (index) => state.log.termAt(index),
   });
   advanceMembershipChange(state);
-  trackMembers(state);
-  const isLeaving = mustLeave(state);
+  trackMemberProgress(state);
+  const isLeaving = leaderMustStepDown(state);
   // A removed leader sends one last heartbeat, so that the followers learn the commit index.
   if (isLeaving)
     for (const peerProgress of state.progress.values()) peerProgress.sentNs = -Infinity;
   processWaitingReads(state);
   if (state.durable >= state.silentUntil) {
-    for (const progress of state.progress.values()) replicate(state, progress);
+    for (const progress of state.progress.values()) replicateToFollower(state, progress);
   }
   if (isLeaving) transferBeforeLeaving(state);
   confirmReads(state);
@@ -213,19 +217,19 @@ function matchIndex(state: CoreState, voter: NodeId): LogIndex {
   return state.progress.get(voter)?.matchIndex ?? logIndex(0);
 }
 
-function quorumHeardNs(state: CoreState): number {
-  return quorumValue(currentConfiguration(state), (voter) =>
+function lastQuorumContactNs(state: CoreState): number {
+  return highestValueOfQuorum(currentConfiguration(state), (voter) =>
     voter === state.config.id ? state.nowNs : (state.progress.get(voter)?.heardNs ?? -Infinity),
   );
 }
 
 /** Sends the entries that the follower lacks, or a heartbeat if one is due or a round needs one. */
-function replicate(state: CoreState, progress: Progress): void {
+function replicateToFollower(state: CoreState, progress: FollowerProgress): void {
   const { log, config } = state;
   if (progress.nextIndex <= log.base.index) {
     // The next entry was compacted. A probe at the base decides whether a snapshot is needed.
     progress.nextIndex = log.firstIndex;
-    if (progress.mode !== 'snapshot') probe(state, progress);
+    if (progress.mode !== 'snapshot') probeFollowerLog(state, progress);
   }
   const isDue = state.nowNs - progress.sentNs >= config.heartbeatIntervalNs;
   if (progress.mode === 'probe' && (!progress.probeSent || isDue)) {
@@ -252,11 +256,14 @@ function replicate(state: CoreState, progress: Progress): void {
 }
 
 /** Nagle's algorithm (RFC 896): while an append is in flight, only a full batch is sent. */
-function shouldSendBatch({ log, config }: CoreState, { inflight, nextIndex }: Progress): boolean {
+function shouldSendBatch(
+  { log, config }: CoreState,
+  { inflight, nextIndex }: FollowerProgress,
+): boolean {
   return inflight.length === 0 || log.lastIndex - nextIndex + 1 >= config.maxEntriesPerAppend;
 }
 
-function sendAppend(state: CoreState, progress: Progress, countMax: number): void {
+function sendAppend(state: CoreState, progress: FollowerProgress, countMax: number): void {
   const { log, config } = state;
   const prevIndex = logIndex(progress.nextIndex - 1);
   const entries = log.slice(progress.nextIndex, countMax, config.maxBytesPerAppend);

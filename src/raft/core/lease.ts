@@ -1,5 +1,5 @@
 import { defined } from '../../lib/assert.ts';
-import { quorumValue } from './configuration.ts';
+import { highestValueOfQuorum } from './configuration.ts';
 import type { CoreConfig } from './core-config.ts';
 import { currentConfiguration, type CoreState } from './state.ts';
 
@@ -17,7 +17,7 @@ export function voteRefusalPeriodNs(
 }
 
 /** Starts a heartbeat round with a fresh number, which is sent to every follower. */
-export function openRound(state: CoreState): void {
+export function startHeartbeatRound(state: CoreState): void {
   state.round += 1;
   state.wantedRound = state.round;
   const { roundTimes, nowNs } = state;
@@ -40,7 +40,7 @@ export function ownLeaseEndNs(state: CoreState): number {
   const { config, rules, nowNs } = state;
   const { leaseDriftPpm: clockDriftPpm } = config;
   const electionTimeoutNsMin = config.electionTimeout.minNs;
-  return quorumValue(currentConfiguration(state), (voter) => {
+  return highestValueOfQuorum(currentConfiguration(state), (voter) => {
     if (voter === config.id) {
       const patienceNs = voteRefusalPeriodNs(config);
       return rules.leaseEndNs({ sentNs: nowNs, patienceNs, electionTimeoutNsMin, clockDriftPpm });
@@ -49,13 +49,13 @@ export function ownLeaseEndNs(state: CoreState): number {
       state.progress.get(voter),
       'a leader must track the progress of every other voter',
     );
-    const sentNs = openedNs(state, acknowledgedRound);
+    const sentNs = roundStartNs(state, acknowledgedRound);
     return rules.leaseEndNs({ sentNs, patienceNs, electionTimeoutNsMin, clockDriftPpm });
   });
 }
 
 /** Returns the start time of the round or of an earlier one, so the result is never too late. */
-function openedNs({ roundTimes }: CoreState, round: number): number {
+function roundStartNs({ roundTimes }: CoreState, round: number): number {
   for (let at = roundTimes.length - 1; at >= 0; at--) {
     const time = roundTimes[at];
     if (time !== undefined && time.round <= round) return time.openedNs;
@@ -68,5 +68,5 @@ export function renewLease(state: CoreState): void {
   const { nowNs, config } = state;
   if (!config.checkQuorum || nowNs - state.leaseWantedNs >= config.electionTimeout.minNs) return;
   const lastNs = state.roundTimes.at(-1)?.openedNs ?? -Infinity;
-  if (nowNs - lastNs >= config.heartbeatIntervalNs) openRound(state);
+  if (nowNs - lastNs >= config.heartbeatIntervalNs) startHeartbeatRound(state);
 }

@@ -12,7 +12,7 @@ import {
 } from './testing/messages.ts';
 import { ELECTION_NS, type InFlightMessage, HEARTBEAT_NS, TestNetwork } from './testing/network.ts';
 import {
-  type ChangeProgress,
+  type MembershipChangeProgress,
   type Entry,
   logIndex,
   type Message,
@@ -29,7 +29,7 @@ function formatConfiguration({ configuration: { voters, outgoing, learners } }: 
 
 /** Returns a network that records the outcome of every membership change. */
 function makeRecordingNetwork(size: number, spares: number, seed: number = 1) {
-  const changes: ChangeProgress[] = [];
+  const changes: MembershipChangeProgress[] = [];
   const network = new TestNetwork({
     size,
     spares,

@@ -1,13 +1,13 @@
 import { type Configuration, isJoint, isSameSet, isVoter, members } from './configuration.ts';
 import { encodeConfiguration } from './configuration-codec.ts';
-import { openRound } from './lease.ts';
+import { startHeartbeatRound } from './lease.ts';
 import {
   appendAsLeader,
   currentConfiguration,
   type CoreState,
-  type PlannedChange,
+  type PlannedMembershipChange,
 } from './state.ts';
-import type { ChangeRefusal, Entry, Input, NodeId, RequestId } from './types.ts';
+import type { MembershipChangeRefusal, Entry, Input, NodeId, RequestId } from './types.ts';
 
 /**
  * Membership changes by joint consensus, one at a time (Raft §6; thesis §4.2.1, §4.3):
@@ -30,11 +30,11 @@ export function onChangeConfiguration(
   { id, voters, addresses }: Extract<Input, { readonly type: 'change-configuration' }>,
 ): void {
   const why = findRefusalReason(state, voters);
-  if (why !== undefined) return refuse(state, id, why);
+  if (why !== undefined) return refuseMembershipChange(state, id, why);
   const current = currentConfiguration(state);
   const known = new Map([...current.addresses, ...addresses]);
   const learners = voters.filter((voter) => !current.voters.includes(voter));
-  if (learners.length > 0) append(state, { ...current, learners, addresses: known });
+  if (learners.length > 0) appendConfiguration(state, { ...current, learners, addresses: known });
   state.plannedChange = {
     id,
     voters,
@@ -47,7 +47,10 @@ export function onChangeConfiguration(
   };
 }
 
-function findRefusalReason(state: CoreState, voters: readonly NodeId[]): ChangeRefusal | undefined {
+function findRefusalReason(
+  state: CoreState,
+  voters: readonly NodeId[],
+): MembershipChangeRefusal | undefined {
   if (state.role !== 'leader') return 'not-leader';
   if (voters.length === 0 || new Set(voters).size !== voters.length) return 'bad-voters';
   if (state.plannedChange !== undefined) return 'change-under-way';
@@ -63,7 +66,11 @@ function findRefusalReason(state: CoreState, voters: readonly NodeId[]): ChangeR
   return log.termAt(commitIndex) === state.hard.term ? 'change-under-way' : 'too-early';
 }
 
-function refuse(state: CoreState, id: RequestId, why: ChangeRefusal): void {
+function refuseMembershipChange(
+  state: CoreState,
+  id: RequestId,
+  why: MembershipChangeRefusal,
+): void {
   state.out.changes.push({ type: 'refused', id, why });
 }
 
@@ -75,19 +82,19 @@ export function advanceMembershipChange(state: CoreState): void {
   const { current, currentIndex } = configurations;
   if (isJoint(current)) {
     if (rules.mayEndJoint({ configurationIndex: currentIndex, commitIndex })) {
-      append(state, { ...current, outgoing: [], learners: [] });
+      appendConfiguration(state, { ...current, outgoing: [], learners: [] });
     }
     return;
   }
   if (plannedChange === undefined || plannedChange.livenessCheck !== undefined) return;
-  if (currentIndex <= commitIndex) catchUp(state, plannedChange);
+  if (currentIndex <= commitIndex) advanceLearnerCatchUp(state, plannedChange);
 }
 
 /**
  * Learners catch up in rounds, each of which replicates the entries appended during the previous
  * one. They are ready when a round takes less than an election timeout (thesis §4.2.1).
  */
-function catchUp(state: CoreState, change: PlannedChange): void {
+function advanceLearnerCatchUp(state: CoreState, change: PlannedMembershipChange): void {
   const { nowNs, config, progress } = state;
   const { current } = state.configurations;
   const isBehind = current.learners.some(
@@ -108,15 +115,17 @@ function catchUp(state: CoreState, change: PlannedChange): void {
 }
 
 /** Starts a heartbeat round, because a recently seen node may have failed since. */
-function startLivenessCheck(state: CoreState): NonNullable<PlannedChange['livenessCheck']> {
-  openRound(state);
+function startLivenessCheck(
+  state: CoreState,
+): NonNullable<PlannedMembershipChange['livenessCheck']> {
+  startHeartbeatRound(state);
   return { round: state.round, openedNs: state.nowNs };
 }
 
 function beginIfQuorumResponded(
   state: CoreState,
-  change: PlannedChange,
-  livenessCheck: NonNullable<PlannedChange['livenessCheck']>,
+  change: PlannedMembershipChange,
+  livenessCheck: NonNullable<PlannedMembershipChange['livenessCheck']>,
 ): void {
   const canDecide = state.rules.newVotersRespond({
     voters: change.voters,
@@ -129,24 +138,28 @@ function beginIfQuorumResponded(
   abortChange(state, change, 'unheard');
 }
 
-function abortChange(state: CoreState, { id }: PlannedChange, why: ChangeRefusal): void {
+function abortChange(
+  state: CoreState,
+  { id }: PlannedMembershipChange,
+  why: MembershipChangeRefusal,
+): void {
   state.plannedChange = undefined;
   const current = currentConfiguration(state);
-  if (current.learners.length > 0) append(state, { ...current, learners: [] });
-  refuse(state, id, why);
+  if (current.learners.length > 0) appendConfiguration(state, { ...current, learners: [] });
+  refuseMembershipChange(state, id, why);
 }
 
 /** Appends the entry that decides the change: `C_old,new`, unless the voters stay the same. */
-function beginChange(state: CoreState, { id, voters, addresses }: PlannedChange): void {
+function beginChange(state: CoreState, { id, voters, addresses }: PlannedMembershipChange): void {
   state.plannedChange = undefined;
   const current = currentConfiguration(state);
   const isSame = isSameSet(voters, current.voters);
   const outgoing = isSame ? [] : current.voters;
-  const { index, term } = append(state, { voters, outgoing, learners: [], addresses });
+  const { index, term } = appendConfiguration(state, { voters, outgoing, learners: [], addresses });
   state.out.changes.push({ type: 'appended', id, index, term });
 }
 
-function append(state: CoreState, configuration: Configuration): Entry {
+function appendConfiguration(state: CoreState, configuration: Configuration): Entry {
   const { addresses } = configuration;
   const all = members(configuration);
   const memberAddresses = new Map([...addresses].filter(([node]) => all.includes(node)));
@@ -154,7 +167,12 @@ function append(state: CoreState, configuration: Configuration): Entry {
   return appendAsLeader(state, { kind: 'configuration', data });
 }
 
-export function mayCampaign({ config, configurations, commitIndex, rules }: CoreState): boolean {
+export function mayStartElection({
+  config,
+  configurations,
+  commitIndex,
+  rules,
+}: CoreState): boolean {
   const { current, currentIndex } = configurations;
   return rules.mayCampaign({
     isVoter: isVoter(current, config.id),
@@ -168,7 +186,12 @@ export function mayCampaign({ config, configurations, commitIndex, rules }: Core
  * Whether the leader must step down because its removal is committed. Until then it manages a
  * cluster of which it is not a member, and does not count itself (§6).
  */
-export function mustLeave({ config, configurations, commitIndex, rules }: CoreState): boolean {
+export function leaderMustStepDown({
+  config,
+  configurations,
+  commitIndex,
+  rules,
+}: CoreState): boolean {
   return rules.mustLeave({
     isVoter: isVoter(configurations.current, config.id),
     configurationIndex: configurations.currentIndex,

@@ -1,5 +1,5 @@
 import { defined } from '../../lib/assert.ts';
-import { renewLease, openRound, ownLeaseEndNs } from './lease.ts';
+import { renewLease, startHeartbeatRound, ownLeaseEndNs } from './lease.ts';
 import {
   currentConfiguration,
   type CoreState,
@@ -9,7 +9,7 @@ import {
   send,
   type WaitingRead,
 } from './state.ts';
-import { isHandingOver } from './transfer.ts';
+import { isTransferringLeadership } from './transfer.ts';
 import type {
   Input,
   LogIndex,
@@ -63,13 +63,13 @@ function serveByLease(state: CoreState): void {
   const isHeld = state.rules.holdsLease({
     nowNs: state.nowNs,
     leaseEndNs,
-    isHandingOver: isHandingOver(state),
+    isHandingOver: isTransferringLeadership(state),
   });
   if (!isHeld) return;
   const { waitingReads, commitIndex } = state;
   state.waitingReads = waitingReads.filter(({ isLease }) => !isLease);
   for (const read of waitingReads) {
-    if (read.isLease) confirm(state, read, commitIndex, leaseEndNs);
+    if (read.isLease) confirmRead(state, read, commitIndex, leaseEndNs);
   }
 }
 
@@ -79,7 +79,7 @@ function serveByLease(state: CoreState): void {
  */
 function openReadRound(state: CoreState): void {
   if (state.waitingReads.length === 0) return;
-  openRound(state);
+  startHeartbeatRound(state);
   state.rounds.push({
     round: state.round,
     readIndex: state.commitIndex,
@@ -101,11 +101,11 @@ export function confirmReads(state: CoreState): void {
     });
     if (!isConfirmed) return;
     state.rounds.shift();
-    for (const read of oldest.reads) confirm(state, read, oldest.readIndex);
+    for (const read of oldest.reads) confirmRead(state, read, oldest.readIndex);
   }
 }
 
-function confirm(
+function confirmRead(
   state: CoreState,
   { id, from }: WaitingRead,
   readIndex: LogIndex,

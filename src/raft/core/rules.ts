@@ -3,7 +3,7 @@ import {
   hasQuorum,
   isJoint,
   isMajority,
-  quorumIndex,
+  quorumMatchIndex,
 } from './configuration.ts';
 import type { ConfigurationHistory } from './configurations.ts';
 import type { HardState, LogIndex, LogPosition, NodeId, Term } from './types.ts';
@@ -164,7 +164,7 @@ export function leaderCommitIndex(state: {
   readonly currentTerm: Term;
   readonly termAt: (index: LogIndex) => Term | undefined;
 }): LogIndex {
-  const counted = quorumIndex(state.configuration, state.matchIndex);
+  const counted = quorumMatchIndex(state.configuration, state.matchIndex);
   if (counted <= state.commitIndex) return state.commitIndex;
   return state.termAt(counted) === state.currentTerm ? counted : state.commitIndex;
 }

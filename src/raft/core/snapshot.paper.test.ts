@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { type Configuration, makeConfiguration } from './configuration.ts';
-import { CLUSTER, SingleCore } from './testing/single-core.ts';
+import { THREE_NODE_CONFIGURATION, SingleCore } from './testing/single-core.ts';
 import {
   acknowledge,
   append,
@@ -45,10 +45,18 @@ function chunk(
   more: Partial<InstallSnapshot> = {},
 ): InstallSnapshot {
   const data = Uint8Array.of(1, 2, 3);
-  return installSnapshot(at, last, { configuration: CLUSTER, data, done: true, ...more });
+  return installSnapshot(at, last, {
+    configuration: THREE_NODE_CONFIGURATION,
+    data,
+    done: true,
+    ...more,
+  });
 }
 
-function received(last: LogPosition, configuration: Configuration = CLUSTER): Input {
+function received(
+  last: LogPosition,
+  configuration: Configuration = THREE_NODE_CONFIGURATION,
+): Input {
   return { type: 'snapshot-received', last, configuration };
 }
 
@@ -66,7 +74,7 @@ test('compaction removes the entries that a durable snapshot covers (§7)', () =
   expect(core.ready.logChange).toMatchObject({
     type: 'compacted',
     base: position(8, 1),
-    configuration: CLUSTER,
+    configuration: THREE_NODE_CONFIGURATION,
   });
   expect(core.ready).toMatchObject({ firstIndex: 9, lastIndex: 10, entries: [] });
   expect(

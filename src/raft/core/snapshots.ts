@@ -1,12 +1,12 @@
-import { acknowledge, recordLeaderContact } from './follower.ts';
-import type { CoreState, Progress } from './state.ts';
+import { sendAppendAck, recordLeaderContact } from './follower.ts';
+import type { CoreState, FollowerProgress } from './state.ts';
 import {
   type Input,
   type InstallSnapshot,
   logIndex,
   type LogIndex,
   type NodeId,
-  type SnapshotNeed,
+  type FollowerNeedingSnapshot,
 } from './types.ts';
 
 /** Handles a snapshot chunk of the current term or a newer one (§7). */
@@ -17,7 +17,7 @@ export function onInstallSnapshot(state: CoreState, from: NodeId, chunk: Install
   const { last } = chunk;
   if (!state.rules.mustInstall({ last, commitIndex: state.commitIndex })) {
     // The acknowledgement shows the leader that this node does not need the snapshot.
-    return acknowledge(state, from, state.answeredRound);
+    return sendAppendAck(state, from, state.answeredRound);
   }
   state.out.chunks.push({ from, chunk });
 }
@@ -42,8 +42,8 @@ export function onSnapshotReceived(
     log.reset(last);
     const own = configurations.current;
     configurations.reset(last, rules.installedConfiguration({ own, ofSnapshot: configuration }));
-    state.durable = atMost(state.durable, last.index);
-    for (const write of state.writes) write.lastIndex = atMost(write.lastIndex, last.index);
+    state.durable = minLogIndex(state.durable, last.index);
+    for (const write of state.writes) write.lastIndex = minLogIndex(write.lastIndex, last.index);
   }
   state.commitIndex = last.index;
   state.lastDeliveredIndex = last.index;
@@ -68,14 +68,16 @@ export function onSnapshotResponse(state: CoreState, from: NodeId): void {
 }
 
 /** Returns the followers that need a snapshot, or undefined if there are none. */
-export function snapshotNeeds(progresses: Iterable<Progress>): readonly SnapshotNeed[] | undefined {
-  let needs: SnapshotNeed[] | undefined;
+export function followersNeedingSnapshot(
+  progresses: Iterable<FollowerProgress>,
+): readonly FollowerNeedingSnapshot[] | undefined {
+  let needs: FollowerNeedingSnapshot[] | undefined;
   for (const { mode, peer, matchIndex } of progresses) {
     if (mode === 'snapshot') (needs ??= []).push({ to: peer, matchIndex });
   }
   return needs;
 }
 
-function atMost(index: LogIndex, max: LogIndex): LogIndex {
+function minLogIndex(index: LogIndex, max: LogIndex): LogIndex {
   return logIndex(Math.min(index, max));
 }

@@ -5,7 +5,7 @@ import type { ConfigurationHistory } from './configurations.ts';
 import type { RaftLog } from './log.ts';
 import type { Rules } from './rules.ts';
 import {
-  type ChangeProgress,
+  type MembershipChangeProgress,
   type ConfirmedRead,
   type Entry,
   type EntryKind,
@@ -27,7 +27,7 @@ import {
 } from './types.ts';
 
 /** The leader's replication state for one follower (Figure 2). */
-export interface Progress {
+export interface FollowerProgress {
   readonly peer: NodeId;
   nextIndex: LogIndex;
   matchIndex: LogIndex;
@@ -58,7 +58,7 @@ export interface Progress {
  * A membership change that has not yet changed the voters. New members catch up as learners (thesis
  * §4.2.1), and then the leader checks that the new voters are alive.
  */
-export interface PlannedChange {
+export interface PlannedMembershipChange {
   readonly id: RequestId;
   /** The voters of C_new. */
   readonly voters: readonly NodeId[];
@@ -97,7 +97,7 @@ export interface PendingReadIndexRequest {
 }
 
 /** A leadership transfer in progress. It ends when a leader is known or the deadline passes. */
-export interface Transfer {
+export interface LeadershipTransfer {
   readonly id: RequestId;
   readonly to: NodeId;
   /** The term in which the transfer started. */
@@ -121,7 +121,7 @@ export interface Outbox {
   reads: ConfirmedRead[];
   refusedReads: RequestId[];
   transfers: TransferOutcome[];
-  changes: ChangeProgress[];
+  changes: MembershipChangeProgress[];
   rejected: RejectedMessage[];
 }
 
@@ -161,12 +161,12 @@ export interface CoreState {
   /** Candidate: the time of the last vote requests. */
   votesRequestedNs: number;
   /** Leader: the progress of every other member, and of recently removed members. */
-  progress: Map<NodeId, Progress>;
+  progress: Map<NodeId, FollowerProgress>;
   /** Leader: the configuration that `progress` reflects. */
   trackedConfiguration: Configuration | undefined;
   /** Leader: whether `progress` includes removed members. */
   hasRemovedMembers: boolean;
-  plannedChange: PlannedChange | undefined;
+  plannedChange: PlannedMembershipChange | undefined;
   /** Leader: no message is sent until this index is durable locally. */
   silentUntil: LogIndex;
   /** Leader: the latest time at which a quorum, including this node, was in contact. */
@@ -185,7 +185,7 @@ export interface CoreState {
   /** Follower: pending ReadIndex requests, oldest first. */
   readIndexRequests: PendingReadIndexRequest[];
   lastReadRequestId: number;
-  transfer: Transfer | undefined;
+  transfer: LeadershipTransfer | undefined;
   /** The last term in which this node sent TimeoutNow. */
   handedOverTerm: Term | undefined;
   /** Candidate: whether a leadership transfer started this election (thesis §3.10). */
@@ -236,7 +236,7 @@ export function resetOutbox(out: Outbox): void {
  */
 export const EMPTY_LIST: readonly never[] = [];
 
-export function handOut<T>(list: readonly T[]): readonly T[] {
+export function listOrSharedEmpty<T>(list: readonly T[]): readonly T[] {
   return list.length === 0 ? EMPTY_LIST : list;
 }
 

@@ -1,9 +1,15 @@
 import { isVoter } from './configuration.ts';
-import { currentConfiguration, type CoreState, otherVoters, send, type Transfer } from './state.ts';
+import {
+  currentConfiguration,
+  type CoreState,
+  otherVoters,
+  send,
+  type LeadershipTransfer,
+} from './state.ts';
 import type { Input, NodeId, TransferOutcome } from './types.ts';
 
 /** Starts a leadership transfer (thesis §3.10). */
-export function onTransfer(
+export function onTransferRequest(
   state: CoreState,
   { id, to: requestedTarget }: Extract<Input, { type: 'transfer' }>,
 ): void {
@@ -41,7 +47,7 @@ export function transferBeforeLeaving(state: CoreState): void {
   const to = mostUpToDate(state);
   const match = to === undefined ? undefined : state.progress.get(to)?.matchIndex;
   if (to === undefined || match !== state.log.lastIndex) return;
-  timeoutNow(state, to);
+  sendTimeoutNow(state, to);
 }
 
 /** Advances the transfer at the end of each step, in any role, until it has an outcome. */
@@ -58,14 +64,14 @@ export function advanceTransfer(state: CoreState): void {
   const match = state.progress.get(transfer.to)?.matchIndex;
   if (match !== state.log.lastIndex) return;
   transfer.timeoutNowSent = true;
-  timeoutNow(state, transfer.to);
+  sendTimeoutNow(state, transfer.to);
 }
 
 /**
  * SAFETY (thesis §3.10, §6.4.1): the lease is void for the rest of this term. The target may
  * receive TimeoutNow late, and its election bypasses the vote refusal period.
  */
-function timeoutNow(state: CoreState, to: NodeId): void {
+function sendTimeoutNow(state: CoreState, to: NodeId): void {
   state.handedOverTerm = state.hard.term;
   send(state, to, { type: 'timeout-now', term: state.hard.term });
 }
@@ -73,7 +79,7 @@ function timeoutNow(state: CoreState, to: NodeId): void {
 /** Returns the outcome of the transfer, or undefined while it is in progress. */
 function transferOutcome(
   state: CoreState,
-  { id, to, term, deadlineNs, timeoutNowSent }: Transfer,
+  { id, to, term, deadlineNs, timeoutNowSent }: LeadershipTransfer,
 ): TransferOutcome | undefined {
   const { leader } = state;
   const leads = state.role === 'leader' && state.hard.term === term;
@@ -90,6 +96,6 @@ function transferOutcome(
 }
 
 /** Whether a transfer is running or TimeoutNow was sent in this term. Either voids the lease. */
-export function isHandingOver(state: CoreState): boolean {
+export function isTransferringLeadership(state: CoreState): boolean {
   return state.transfer !== undefined || state.handedOverTerm === state.hard.term;
 }

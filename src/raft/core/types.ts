@@ -202,16 +202,16 @@ export type Input =
   | { readonly type: 'disconnected'; readonly peer: NodeId };
 
 /** The local outcome of a membership change request. */
-export type ChangeProgress =
+export type MembershipChangeProgress =
   /**
    * The leader appended the deciding entry (`C_old,new`, unless the voters are unchanged). The
    * change happens if and only if that entry commits.
    */
   | ({ readonly type: 'appended'; readonly id: RequestId } & LogPosition)
   /** The voters were not changed and will not be changed by this request. */
-  | { readonly type: 'refused'; readonly id: RequestId; readonly why: ChangeRefusal };
+  | { readonly type: 'refused'; readonly id: RequestId; readonly why: MembershipChangeRefusal };
 
-export type ChangeRefusal =
+export type MembershipChangeRefusal =
   | 'not-leader'
   /** Another change is uncommitted, or its new members are still catching up. */
   | 'change-under-way'
@@ -239,7 +239,7 @@ export interface LogChange {
 }
 
 /** A follower whose next entry was compacted. */
-export interface SnapshotNeed {
+export interface FollowerNeedingSnapshot {
   readonly to: NodeId;
   /** The follower's match index. Only a snapshot beyond it is useful. */
   readonly matchIndex: LogIndex;
@@ -293,7 +293,7 @@ export interface Ready {
   /** Snapshot chunks from the leader, which the driver stores and acknowledges. */
   readonly chunks: readonly { readonly from: NodeId; readonly chunk: InstallSnapshot }[];
   /** Leader: all followers that currently need a snapshot. */
-  readonly needSnapshot: readonly SnapshotNeed[];
+  readonly needSnapshot: readonly FollowerNeedingSnapshot[];
   /** Proposals that the leader appended to its log. They may or may not commit. */
   readonly accepted: readonly (LogPosition & { readonly id: RequestId })[];
   /** Proposals that were not appended and therefore have no effect. */
@@ -306,7 +306,7 @@ export interface Ready {
   /** The target of the leadership transfer in progress, during which proposals are rejected. */
   readonly transferee: NodeId | undefined;
   /** The outcomes of membership change requests, in order. */
-  readonly changes: readonly ChangeProgress[];
+  readonly changes: readonly MembershipChangeProgress[];
   /** The latest configuration in the log, committed or not. A change gives a new object. */
   readonly configuration: Configuration;
   /** The index of the configuration's entry, or the log base if that entry was compacted. */

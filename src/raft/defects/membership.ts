@@ -12,8 +12,9 @@ export const MEMBERSHIP_DEFECTS: readonly Defect[] = [
     breaks: 'safety',
     rules: {
       leaderCommitIndex: (state) =>
-        leaderCommitIndex({ ...state, configuration: onlyNew(state.configuration) }),
-      isElected: ({ configuration, hasVote }) => hasQuorum(onlyNew(configuration), hasVote),
+        leaderCommitIndex({ ...state, configuration: withoutOutgoingVoters(state.configuration) }),
+      isElected: ({ configuration, hasVote }) =>
+        hasQuorum(withoutOutgoingVoters(configuration), hasVote),
     },
   },
   // A leader appends C_new before C_old,new is committed.
@@ -81,6 +82,6 @@ export const MEMBERSHIP_DEFECTS: readonly Defect[] = [
   },
 ];
 
-function onlyNew(configuration: Configuration): Configuration {
+function withoutOutgoingVoters(configuration: Configuration): Configuration {
   return { ...configuration, outgoing: [] };
 }

@@ -1,4 +1,4 @@
-import { allVoters, quorumIndex } from '../core/configuration.ts';
+import { allVoters, quorumMatchIndex } from '../core/configuration.ts';
 import { LOG_START } from '../core/log.ts';
 import { mayGrantPreVote, mayGrantVote } from '../core/rules.ts';
 import { logIndex } from '../core/types.ts';
@@ -25,7 +25,7 @@ export const REPLICATION_DEFECTS: readonly Defect[] = [
     breaks: 'safety',
     rules: {
       leaderCommitIndex: ({ configuration, matchIndex, commitIndex }) =>
-        logIndex(Math.max(commitIndex, quorumIndex(configuration, matchIndex))),
+        logIndex(Math.max(commitIndex, quorumMatchIndex(configuration, matchIndex))),
     },
   },
   // Followers and the leader count entries as stored before fsync.

@@ -1,5 +1,5 @@
 import type { Disk } from '../driver/ports.ts';
-import { batchAt, encodeBatch, type Seal } from '../driver/wal-segments.ts';
+import { batchAt, encodeBatch, type BatchMetadata } from '../driver/wal-segments.ts';
 import type { Defect } from './defect.ts';
 
 /** Defects in the handling of persistent state. */
@@ -81,7 +81,10 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
 ];
 
 /** Wraps a disk so that each WAL batch is written with a different seal. */
-function withForgedSeals(disk: Disk, seal: (number: number, own: Seal) => Seal): Disk {
+function withForgedSeals(
+  disk: Disk,
+  seal: (number: number, own: BatchMetadata) => BatchMetadata,
+): Disk {
   const reseal = (bytes: Uint8Array): Uint8Array => {
     const batch = batchAt(bytes, 0);
     // Snapshot data and multi-batch copies of the log, which are already resealed, pass unchanged.

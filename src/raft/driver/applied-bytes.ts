@@ -1,17 +1,17 @@
 import type { Entry, LogIndex } from '../core/types.ts';
 
 /** The minimum distance between marks, so that many small entries need few marks. */
-const STEP_BYTES = 64 * 1024;
+const CHECKPOINT_SPACING_BYTES = 64 * 1024;
 
-interface Mark {
+interface ByteCountCheckpoint {
   readonly index: number;
   /** The total size of the entries up to `index`. */
   readonly bytes: number;
 }
 
 /** Tracks the cumulative size of applied entries, for byte-based snapshot and retention limits. */
-export class AppliedBytes {
-  #marks: Mark[] = [];
+export class AppliedBytesTracker {
+  #marks: ByteCountCheckpoint[] = [];
   #total = 0;
 
   get total(): number {
@@ -22,7 +22,8 @@ export class AppliedBytes {
     for (const { index, data } of entries) {
       this.#total += data.length;
       const before = this.#marks.at(-1)?.bytes ?? 0;
-      if (this.#total - before >= STEP_BYTES) this.#marks.push({ index, bytes: this.#total });
+      if (this.#total - before >= CHECKPOINT_SPACING_BYTES)
+        this.#marks.push({ index, bytes: this.#total });
     }
   }
 

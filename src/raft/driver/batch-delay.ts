@@ -4,7 +4,7 @@ import type { Input } from '../core/types.ts';
  * Delays proposals so that they enter the core in one step. Group commit already batches while the
  * disk is busy; this delay trades latency for fewer appends when the disk is idle.
  */
-export class BatchDelay {
+export class ProposalBatcher {
   readonly #delayNs: number;
   #waiting: Input[] = [];
   #dueNs = Infinity;

@@ -10,11 +10,11 @@ import {
   nodeId,
   term,
 } from '../core/types.ts';
-import { checkPeerMessage, NUMBER_MAX } from './peer-check.ts';
+import { checkPeerMessage, TERM_OR_INDEX_MAX } from './peer-check.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from './peer-message.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
-const BEYOND = logIndex(NUMBER_MAX + 1);
+const BEYOND = logIndex(TERM_OR_INDEX_MAX + 1);
 
 function entry(index: number, at: number): Entry {
   return { index: logIndex(index), term: term(at), kind: 'noop', data: new Uint8Array(0) };
@@ -137,8 +137,8 @@ test('a forwarded membership change keeps the addresses of its new members', () 
 
 test('a peer term is accepted up to 2^52 and rejected above', () => {
   const timeoutNow = (at: number): Message => ({ type: 'timeout-now', term: term(at) });
-  expect(() => checkPeerMessage(timeoutNow(NUMBER_MAX))).not.toThrow();
-  expect(() => checkPeerMessage(timeoutNow(NUMBER_MAX + 1))).toThrow(DecodeError);
+  expect(() => checkPeerMessage(timeoutNow(TERM_OR_INDEX_MAX))).not.toThrow();
+  expect(() => checkPeerMessage(timeoutNow(TERM_OR_INDEX_MAX + 1))).toThrow(DecodeError);
 });
 
 test.each<[string, Message]>([

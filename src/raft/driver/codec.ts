@@ -11,15 +11,15 @@ import {
 } from '../core/types.ts';
 
 /** The entry format version. Every entry carries it, since entries outlive releases. */
-const ENTRY_VERSION = 1;
+const ENTRY_FORMAT_VERSION = 1;
 const ENTRY_KINDS = ['noop', 'command', 'configuration'] as const satisfies readonly EntryKind[];
-const HAS_CLIENT = 1;
+const HAS_CLIENT_FLAG = 1;
 
 export function writeEntry(writer: ByteWriter, entry: Entry): void {
   writer
-    .u8(ENTRY_VERSION)
+    .u8(ENTRY_FORMAT_VERSION)
     .u8(ENTRY_KINDS.indexOf(entry.kind))
-    .u8(entry.client === undefined ? 0 : HAS_CLIENT)
+    .u8(entry.client === undefined ? 0 : HAS_CLIENT_FLAG)
     .u53(entry.index)
     .u53(entry.term);
   if (entry.client !== undefined) writer.u53(entry.client.id).u53(entry.client.sequence);
@@ -28,25 +28,26 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
 
 export function readEntry(reader: ByteReader): Entry {
   const version = reader.u8();
-  if (version !== ENTRY_VERSION) throw new DecodeError(`unknown entry format version ${version}`);
+  if (version !== ENTRY_FORMAT_VERSION)
+    throw new DecodeError(`unknown entry format version ${version}`);
   const kindNumber = reader.u8();
   const kind = ENTRY_KINDS[kindNumber];
   if (kind === undefined) throw new DecodeError(`unknown entry kind ${kindNumber}`);
   const flags = reader.u8();
   const index = logIndex(reader.u53());
   const at = term(reader.u53());
-  if ((flags & HAS_CLIENT) === 0) return { index, term: at, kind, data: reader.block() };
+  if ((flags & HAS_CLIENT_FLAG) === 0) return { index, term: at, kind, data: reader.block() };
   const client = { id: reader.u53(), sequence: reader.u53() };
   return { index, term: at, kind, data: reader.block(), client };
 }
 
 /** Flags of an AppendEntries response. */
-const SUCCESS = 1;
-const HAS_PATIENCE = 2;
+const APPEND_SUCCESS_FLAG = 1;
+const HAS_VOTE_REFUSAL_FLAG = 2;
 
 /** Flags of a RequestVote message. */
-const PRE_VOTE = 1;
-const TRANSFER = 2;
+const PRE_VOTE_FLAG = 1;
+const LEADER_TRANSFER_FLAG = 2;
 
 const MESSAGE_TYPES = [
   'request-vote',
@@ -65,14 +66,17 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
   writer.u8(MESSAGE_TYPES.indexOf(message.type)).u53(message.term);
   switch (message.type) {
     case 'request-vote':
-      writer.u8((message.preVote ? PRE_VOTE : 0) + (message.transfer === true ? TRANSFER : 0));
-      writePosition(writer, message.lastLog);
+      writer.u8(
+        (message.preVote ? PRE_VOTE_FLAG : 0) +
+          (message.transfer === true ? LEADER_TRANSFER_FLAG : 0),
+      );
+      writeLogPosition(writer, message.lastLog);
       break;
     case 'vote-response':
       writer.u8(Number(message.preVote)).u8(Number(message.granted));
       break;
     case 'append-entries':
-      writePosition(writer, message.prev);
+      writeLogPosition(writer, message.prev);
       writer.u53(message.leaderCommit).u53(message.round).u32(message.entries.length);
       for (const entry of message.entries) writeEntry(writer, entry);
       break;
@@ -80,25 +84,25 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
       writer
         .u53(message.round)
         .u8(
-          (message.result.success ? SUCCESS : 0) +
-            (message.patienceNs === undefined ? 0 : HAS_PATIENCE),
+          (message.result.success ? APPEND_SUCCESS_FLAG : 0) +
+            (message.patienceNs === undefined ? 0 : HAS_VOTE_REFUSAL_FLAG),
         );
       if (message.patienceNs !== undefined) writer.u53(message.patienceNs);
       if (message.result.success) writer.u53(message.result.matchIndex);
       else {
         writer.u53(message.result.prevIndex);
-        writePosition(writer, message.result.hint);
+        writeLogPosition(writer, message.result.hint);
       }
       break;
     case 'timeout-now':
       break;
     case 'install-snapshot':
-      writePosition(writer, message.last);
+      writeLogPosition(writer, message.last);
       writeConfiguration(writer, message.configuration);
       writer.u53(message.offset).block(message.data).u8(Number(message.done));
       break;
     case 'snapshot-response':
-      writePosition(writer, message.last);
+      writeLogPosition(writer, message.last);
       writer.u53(message.nextOffset).u8(Number(message.isDamaged));
       break;
     case 'read-index':
@@ -119,25 +123,26 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
 /** @throws DecodeError if the bytes are not a valid encoded message */
 export function readMessage(reader: ByteReader): Message {
   const type = MESSAGE_TYPES[reader.u8()];
-  return readBody(reader, type);
+  return readMessageBody(reader, type);
 }
 
-function readBody(reader: ByteReader, type: Message['type'] | undefined): Message {
+function readMessageBody(reader: ByteReader, type: Message['type'] | undefined): Message {
   if (type === undefined) throw new DecodeError('unknown Raft message type');
   const at = term(reader.u53());
   switch (type) {
     case 'request-vote': {
       const flags = reader.u8();
-      if (flags > PRE_VOTE + TRANSFER) throw new DecodeError(`invalid RequestVote flags ${flags}`);
-      const preVote = (flags & PRE_VOTE) !== 0;
-      const lastLog = readPosition(reader);
-      const isTransfer = (flags & TRANSFER) !== 0;
+      if (flags > PRE_VOTE_FLAG + LEADER_TRANSFER_FLAG)
+        throw new DecodeError(`invalid RequestVote flags ${flags}`);
+      const preVote = (flags & PRE_VOTE_FLAG) !== 0;
+      const lastLog = readLogPosition(reader);
+      const isTransfer = (flags & LEADER_TRANSFER_FLAG) !== 0;
       return { type, term: at, preVote, lastLog, ...(isTransfer ? { transfer: true } : {}) };
     }
     case 'vote-response':
-      return { type, term: at, preVote: readFlag(reader), granted: readFlag(reader) };
+      return { type, term: at, preVote: readBoolean(reader), granted: readBoolean(reader) };
     case 'append-entries': {
-      const prev = readPosition(reader);
+      const prev = readLogPosition(reader);
       const leaderCommit = logIndex(reader.u53());
       const round = reader.u53();
       const entries = readEntries(reader, prev);
@@ -148,22 +153,22 @@ function readBody(reader: ByteReader, type: Message['type'] | undefined): Messag
     case 'append-response': {
       const round = reader.u53();
       const flags = reader.u8();
-      if (flags > SUCCESS + HAS_PATIENCE) {
+      if (flags > APPEND_SUCCESS_FLAG + HAS_VOTE_REFUSAL_FLAG) {
         throw new DecodeError(`invalid AppendEntries response flags ${flags}`);
       }
-      const patienceNs = (flags & HAS_PATIENCE) === 0 ? undefined : reader.u53();
-      if ((flags & SUCCESS) !== 0) {
+      const patienceNs = (flags & HAS_VOTE_REFUSAL_FLAG) === 0 ? undefined : reader.u53();
+      if ((flags & APPEND_SUCCESS_FLAG) !== 0) {
         const matchIndex = logIndex(reader.u53());
         return { type, term: at, round, result: { success: true, matchIndex }, patienceNs };
       }
       const prevIndex = logIndex(reader.u53());
-      const hint = readPosition(reader);
+      const hint = readLogPosition(reader);
       return { type, term: at, round, result: { success: false, prevIndex, hint }, patienceNs };
     }
     case 'timeout-now':
       return { type, term: at };
     case 'install-snapshot': {
-      const last = readPosition(reader);
+      const last = readLogPosition(reader);
       const configuration = readConfiguration(reader);
       const offset = reader.u53();
       return {
@@ -173,22 +178,22 @@ function readBody(reader: ByteReader, type: Message['type'] | undefined): Messag
         configuration,
         offset,
         data: reader.block(),
-        done: readFlag(reader),
+        done: readBoolean(reader),
       };
     }
     case 'snapshot-response':
       return {
         type,
         term: at,
-        last: readPosition(reader),
+        last: readLogPosition(reader),
         nextOffset: reader.u53(),
-        isDamaged: readFlag(reader),
+        isDamaged: readBoolean(reader),
       };
     case 'read-index':
-      return { type, term: at, ask: reader.u53(), lease: readFlag(reader) };
+      return { type, term: at, ask: reader.u53(), lease: readBoolean(reader) };
     case 'read-index-response': {
-      const [ask, lease] = [reader.u53(), readFlag(reader)];
-      const readIndex = readFlag(reader) ? logIndex(reader.u53()) : undefined;
+      const [ask, lease] = [reader.u53(), readBoolean(reader)];
+      const readIndex = readBoolean(reader) ? logIndex(reader.u53()) : undefined;
       return { type, term: at, ask, lease, readIndex };
     }
     default:
@@ -212,16 +217,16 @@ function readEntries(reader: ByteReader, prev: LogPosition): Entry[] {
   return entries;
 }
 
-function readFlag(reader: ByteReader): boolean {
+function readBoolean(reader: ByteReader): boolean {
   const flag = reader.u8();
   if (flag > 1) throw new DecodeError(`invalid boolean value ${flag}`);
   return flag === 1;
 }
 
-function writePosition(writer: ByteWriter, position: LogPosition): void {
+function writeLogPosition(writer: ByteWriter, position: LogPosition): void {
   writer.u53(position.index).u53(position.term);
 }
 
-export function readPosition(reader: ByteReader): LogPosition {
+export function readLogPosition(reader: ByteReader): LogPosition {
   return { index: logIndex(reader.u53()), term: term(reader.u53()) };
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ConsecutiveMap } from './consecutive-map.ts';
+import { SequentialKeyMap } from './consecutive-map.ts';
 
 const step = fc.oneof(
   { weight: 6, arbitrary: fc.constant('add' as const) },
@@ -14,7 +14,7 @@ test('ConsecutiveMap behaves like a Map with consecutive keys under any order of
       fc.nat(2 ** 30),
       fc.array(step, { maxLength: 600, size: 'max' }),
       (first, steps) => {
-        const ring = new ConsecutiveMap<string>(first);
+        const ring = new SequentialKeyMap<string>(first);
         const model = new Map<number, string>();
         let next = first;
         const seen: unknown[] = [];
@@ -49,7 +49,7 @@ test('ConsecutiveMap behaves like a Map with consecutive keys under any order of
 });
 
 test('ConsecutiveMap allows deleting the current and later entries during iteration', () => {
-  const ring = new ConsecutiveMap<string>(7);
+  const ring = new SequentialKeyMap<string>(7);
   for (const value of ['a', 'b', 'c', 'd']) ring.add(value);
   const seen: string[] = [];
   for (const [key, value] of ring.entries()) {
@@ -63,7 +63,7 @@ test('ConsecutiveMap allows deleting the current and later entries during iterat
 });
 
 test('an absent key does not alias a present key in the same ring slot', () => {
-  const map = new ConsecutiveMap<number>(100);
+  const map = new SequentialKeyMap<number>(100);
   for (let value = 0; value < 64; value++) expect(map.add(value)).toBe(100 + value);
   expect([map.get(99), map.get(100), map.get(163), map.get(164)]).toEqual([
     undefined,
@@ -85,7 +85,7 @@ test('an absent key does not alias a present key in the same ring slot', () => {
 });
 
 test('reserved keys take no space and do not displace stored values', () => {
-  const map = new ConsecutiveMap<number>(100);
+  const map = new SequentialKeyMap<number>(100);
   for (let key = 100; key < 1000; key++) expect(map.reserve()).toBe(key);
   for (let value = 0; value < 64; value++) expect(map.add(value)).toBe(1000 + value);
   expect(map).toMatchObject({ size: 64, oldest: 0 });

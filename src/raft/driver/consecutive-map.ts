@@ -9,7 +9,7 @@ const CAPACITY_MIN = 64;
  * requests (4 KB each) survived until the next full GC. With this class a write takes 0.79 and a
  * linearizable read 0.86 of the CPU time, and GC pauses on the leader last 1.4 ms instead of 13 ms.
  */
-export class ConsecutiveMap<V> {
+export class SequentialKeyMap<V> {
   #slots: (V | undefined)[];
   /** A lower bound of the keys in the map. */
   #oldest: number;
@@ -67,13 +67,13 @@ export class ConsecutiveMap<V> {
   }
 
   #nextKey(): number {
-    if (this.#next - this.#oldest === this.#slots.length) this.#grow();
+    if (this.#next - this.#oldest === this.#slots.length) this.#doubleCapacity();
     const key = this.#next;
     this.#next += 1;
     return key;
   }
 
-  #grow(): void {
+  #doubleCapacity(): void {
     const grown = emptySlots<V>(2 * this.#slots.length);
     for (let key = this.#oldest; key < this.#next; key++) {
       grown[key % grown.length] = this.get(key);

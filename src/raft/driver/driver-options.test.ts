@@ -6,7 +6,7 @@ import { encodeConfiguration } from '../core/configuration-codec.ts';
 import { append } from '../core/testing/messages.ts';
 import { type Entry, logIndex, type Message, type NodeId, nodeId, term } from '../core/types.ts';
 import { encodePeerMessage } from './peer-message.ts';
-import { NUMBER_MAX } from './peer-check.ts';
+import { TERM_OR_INDEX_MAX } from './peer-check.ts';
 import type { Request } from './requests.ts';
 import { TestDrivers, type TestDriversOptions } from './testing/drivers.ts';
 
@@ -117,8 +117,8 @@ test.each<[string, Message]>([
     'a configuration without voters',
     append(1, [0, 0], { entries: [entryOf('configuration', noVoters)] }),
   ],
-  ['an out-of-range term', append(NUMBER_MAX + 1, [0, 0], {})],
-  ['an out-of-range index', append(1, [NUMBER_MAX + 1, 1], {})],
+  ['an out-of-range term', append(TERM_OR_INDEX_MAX + 1, [0, 0], {})],
+  ['an out-of-range index', append(1, [TERM_OR_INDEX_MAX + 1, 1], {})],
 ])('a peer message with %s is rejected before it reaches the log', async (_name, message) => {
   const { drivers, leader, follower } = await startCluster();
   const before = drivers.driver(follower).status();

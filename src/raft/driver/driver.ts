@@ -6,7 +6,7 @@ import { makeRaftCore, type RaftCore, type RestoredState } from '../core/core.ts
 import { voteRefusalPeriodNs } from '../core/lease.ts';
 import type { Rules } from '../core/rules.ts';
 import {
-  type ChangeProgress,
+  type MembershipChangeProgress,
   type ConfirmedRead,
   type Entry,
   type Envelope,
@@ -34,15 +34,20 @@ import {
   membersStatus,
   CHANGE_REJECTION_MESSAGES,
 } from './membership.ts';
-import { BatchDelay } from './batch-delay.ts';
-import { LogClock } from './log-clock.ts';
-import { Newcomer } from './newcomer.ts';
+import { ProposalBatcher } from './batch-delay.ts';
+import { EntryTimestampClock } from './log-clock.ts';
+import { EmptyDiskVotingGuard } from './newcomer.ts';
 import { checkPeerMessage } from './peer-check.ts';
 import { decodePeerMessage, encodePeerMessage } from './peer-message.ts';
 import { PendingRequests } from './pending.ts';
 import type { Disk, DriverObserver, Network, Scheduler } from './ports.ts';
-import { checkRestored } from './restored-check.ts';
-import { type StoreResponse, CONSISTENCIES, type Consistency, type Request } from './requests.ts';
+import { validateRestoredState } from './restored-check.ts';
+import {
+  type StoreResponse,
+  READ_CONSISTENCY_LEVELS,
+  type Consistency,
+  type Request,
+} from './requests.ts';
 import {
   recoverState,
   type RecoveredState,
@@ -51,7 +56,7 @@ import {
 } from './snapshot-files.ts';
 import { type SnapshotSettings, SnapshotManager, type SnapshotStatus } from './snapshots.ts';
 import { drawSalt, type FsyncMode, readWal, Wal, type WalRecords } from './wal.ts';
-import type { TornEnd } from './wal-segments.ts';
+import type { TornWriteTail } from './wal-segments.ts';
 
 export interface DriverOptions {
   readonly config: CoreConfig;
@@ -121,28 +126,30 @@ function snapshotOwner({ clusterId, stateRules }: DriverOptions): SnapshotOwner 
   return { clusterId, stateRules };
 }
 
-const NO_SNAPSHOTS: SnapshotSettings = { threshold: Infinity, trailing: 0 };
-const NO_CHANGE: Pick<WalRecords, 'base'> = {};
-const NEWCOMER_CLEARED: Pick<WalRecords, 'isNewcomer'> = { isNewcomer: false };
+const SNAPSHOTS_DISABLED: SnapshotSettings = { threshold: Infinity, trailing: 0 };
+const NO_LOG_CHANGE: Pick<WalRecords, 'base'> = {};
+const CLEAR_NEWCOMER_FLAG_RECORD: Pick<WalRecords, 'isNewcomer'> = { isNewcomer: false };
 
-function changeRecords({ type, base, configuration }: LogChange): WalRecords {
+function logChangeToWalRecords({ type, base, configuration }: LogChange): WalRecords {
   return { base, configuration, ...(type === 'replaced' ? { isReplaced: true } : {}) };
 }
 
-const TICK: Input = { type: 'tick' };
-const NOT_LEADER: StoreResponse = { type: 'refused', error: 'this node does not lead' };
-const NO_LEADER: StoreResponse = { type: 'refused', error: 'no leader is known here' };
+const TICK_INPUT: Input = { type: 'tick' };
+const NOT_LEADER_RESPONSE: StoreResponse = { type: 'refused', error: 'this node does not lead' };
+const NO_LEADER_RESPONSE: StoreResponse = { type: 'refused', error: 'no leader is known here' };
 const NOT_CAUGHT_UP: StoreResponse = {
   type: 'refused',
   error: 'this node is being sent a snapshot, and has not caught up',
 };
 const NO_READ_INDEX: StoreResponse = { type: 'refused', error: 'no leader confirmed the read' };
 
-function noConnection(leader: NodeId): Extract<ChangeResponse, { readonly type: 'refused' }> {
+function noConnectionResponse(
+  leader: NodeId,
+): Extract<ChangeResponse, { readonly type: 'refused' }> {
   return { type: 'refused', error: `no connection to ${leader}` };
 }
 
-function proposal(
+function toProposalInput(
   id: RequestId,
   { command, session }: Extract<Request, { readonly type: 'command' }>,
   timeMs: number,
@@ -188,29 +195,29 @@ export class Driver {
   readonly #options: DriverOptions;
   readonly #core: RaftCore;
   readonly #wal: Wal;
-  #newcomer: Newcomer | undefined;
+  #newcomer: EmptyDiskVotingGuard | undefined;
   #machine: StateMachine;
   readonly #snapshots: SnapshotManager;
-  readonly #logClock: LogClock;
+  readonly #logClock: EntryTimestampClock;
   readonly #pending: PendingRequests;
   readonly #responseCounts: Record<StoreResponse['type'], number> = {
     ok: 0,
     refused: 0,
     unknown: 0,
   };
-  readonly #reads = Object.fromEntries(CONSISTENCIES.map((name) => [name, 0])) as Record<
+  readonly #reads = Object.fromEntries(READ_CONSISTENCY_LEVELS.map((name) => [name, 0])) as Record<
     Consistency,
     number
   >;
-  readonly #delayed: BatchDelay;
+  readonly #delayed: ProposalBatcher;
   /** The inputs for the next turn. */
   #inputs: Input[] = [];
   /** The number of client requests in `#inputs`. Only these may delay a turn for batching. */
   #requests = 0;
   // These callbacks are passed to the scheduler in every turn, so they are allocated once.
-  readonly #runTurn = (): void => this.#turn();
+  readonly #runTurn = (): void => this.#stepCoreWithInputs();
   readonly #requestsWaiting = (): number => this.#requests;
-  readonly #runTick = (): void => this.#enqueue(TICK);
+  readonly #runTick = (): void => this.#enqueueCoreInput(TICK_INPUT);
   #isTurnDue = false;
   #isStopped = false;
   #state: Pick<
@@ -240,10 +247,10 @@ export class Driver {
   static async start(options: DriverOptions): Promise<{
     readonly driver: Driver;
     /** Torn writes that recovery discarded. */
-    readonly torn: readonly TornEnd[];
+    readonly torn: readonly TornWriteTail[];
     /** Descriptions of corrupt snapshots that were skipped in favor of an older one. */
     readonly damages: readonly string[];
-    /** Whether the node started empty and is restricted in voting (see `Newcomer`). */
+    /** Whether the node started empty and is restricted in voting (see `EmptyDiskVotingGuard`). */
     readonly isNewcomer: boolean;
   }> {
     const { disk, clusterId, config, observer, segmentBytesMax } = options;
@@ -252,7 +259,7 @@ export class Driver {
     const isOwn = options.rules.isOwnDirectory;
     const stored = await readWal(disk, { identity, configuration, isOwn });
     const found = await recoverState(disk, snapshotOwner(options), stored);
-    checkRestored(found.restored);
+    validateRestoredState(found.restored);
     // Everything above only reads the directory; the steps below modify it.
     const wal = await Wal.resume(
       disk,
@@ -262,7 +269,7 @@ export class Driver {
         patienceNs: voteRefusalPeriodNs(config),
         fsync: options.fsync,
         salt: drawSalt(options.random.fork('wal')),
-        onFailure: (error) => driver.#fail(error),
+        onFailure: (error) => driver.#stopWithFatalError(error),
         onWritten: (file, end, records) => observer?.written(file, end, records),
         onRemoved: (name) => observer?.snapshot({ type: 'segment-removed', name }),
         ...(segmentBytesMax === undefined ? {} : { segmentBytesMax }),
@@ -280,7 +287,7 @@ export class Driver {
     observer?.snapshot({ type: 'restored', last, machine, damages, isLogReplaced });
     const core = makeRaftCore({ ...options, restored, nowNs: options.scheduler.now() });
     const driver = new Driver(options, core, wal, found);
-    driver.#enqueue(TICK);
+    driver.#enqueueCoreInput(TICK_INPUT);
     return { driver, torn: stored.log.torn, damages, isNewcomer: wal.isNewcomer };
   }
 
@@ -288,22 +295,24 @@ export class Driver {
     this.#options = options;
     this.#core = core;
     this.#wal = wal;
-    this.#newcomer = wal.isNewcomer ? new Newcomer(options.config, options.rules) : undefined;
+    this.#newcomer = wal.isNewcomer
+      ? new EmptyDiskVotingGuard(options.config, options.rules)
+      : undefined;
     this.#machine = found.machine;
     this.#lastApplied = found.restored.snapshot ?? found.restored.base;
     this.#snapshots = new SnapshotManager(
       {
-        settings: options.snapshots ?? NO_SNAPSHOTS,
+        settings: options.snapshots ?? SNAPSHOTS_DISABLED,
         rules: options.rules,
         disk: options.disk,
         scheduler: options.scheduler,
         owner: snapshotOwner(options),
         cpuNs: options.cpuNs ?? (() => options.scheduler.now()),
         retryNs: options.config.electionTimeout.minNs,
-        send: (to, message) => this.#send(to, encodePeerMessage({ type: 'raft', message })),
-        enqueue: (input) => this.#enqueue(input),
+        send: (to, message) => this.#sendToPeer(to, encodePeerMessage({ type: 'raft', message })),
+        enqueue: (input) => this.#enqueueCoreInput(input),
         configurationAt: (index) => options.rules.membersInSnapshot(core.configurationAt(index)),
-        onFailure: (error) => this.#fail(error),
+        onFailure: (error) => this.#stopWithFatalError(error),
         observer: (event) => {
           if (!this.#isStopped) options.observer?.snapshot(event);
         },
@@ -320,10 +329,10 @@ export class Driver {
       requestTimeoutNs: options.requestTimeoutNs,
       changeTimeoutNs: options.changeTimeoutNs,
       random: options.random.fork('requests'),
-      ok: (value, applied) => this.#ok(value, applied),
+      ok: (value, applied) => this.#successResponse(value, applied),
     });
-    this.#delayed = new BatchDelay(options.batchDelayNs ?? 0);
-    this.#logClock = new LogClock(options.scheduler.now());
+    this.#delayed = new ProposalBatcher(options.batchDelayNs ?? 0);
+    this.#logClock = new EntryTimestampClock(options.scheduler.now());
     this.#logClock.onApplied(this.#machine.timeMs, options.scheduler.now());
     this.#state = core.step([], options.scheduler.now());
     options.onConfiguration?.(this.#state.configuration);
@@ -343,7 +352,7 @@ export class Driver {
     if (isRead && request.consistency === 'stale') return this.#handleLocally(request, count);
     if (leader === undefined) {
       // During a leadership transfer the request waits for the new leader.
-      if (transferee === undefined) return count(NO_LEADER);
+      if (transferee === undefined) return count(NO_LEADER_RESPONSE);
       const id = this.#pending.add(request, this.#options.scheduler.now(), count);
       this.#pending.hold(id);
       return this.#setTimer();
@@ -353,7 +362,7 @@ export class Driver {
     if (this.#options.followers === 'redirect') {
       return count({ type: 'refused', error: `${leader} leads`, leader });
     }
-    this.#forward(leader, request, count);
+    this.#forwardToLeader(leader, request, count);
   }
 
   /** Requests a new set of voters. `done` is called exactly once, unless the node stops. */
@@ -362,8 +371,11 @@ export class Driver {
     if (leader === undefined) return done({ type: 'refused', error: 'no leader is known here' });
     if (leader === this.#options.config.id) return this.#handleChangeLocally(change, done);
     const id = this.#pending.addChange(this.#options.scheduler.now(), done, leader);
-    const isSent = this.#send(leader, encodePeerMessage({ type: 'forward-change', id, change }));
-    if (!isSent) this.#pending.respondToChange(id, noConnection(leader));
+    const isSent = this.#sendToPeer(
+      leader,
+      encodePeerMessage({ type: 'forward-change', id, change }),
+    );
+    if (!isSent) this.#pending.respondToChange(id, noConnectionResponse(leader));
     this.#setTimer();
   }
 
@@ -378,14 +390,14 @@ export class Driver {
       case 'raft':
         checkPeerMessage(peerMessage.message);
         if (this.#newcomer?.ignores(peerMessage.message) === true) return;
-        return this.#enqueue({ type: 'message', from, message: peerMessage.message });
+        return this.#enqueueCoreInput({ type: 'message', from, message: peerMessage.message });
       case 'forward':
-        return this.#onForwarded(from, peerMessage.id, peerMessage.request);
+        return this.#onForwardedRequest(from, peerMessage.id, peerMessage.request);
       case 'answer':
         return this.#pending.respondFromPeer(from, peerMessage.id, peerMessage.answer);
       case 'forward-change':
         return this.#handleChangeLocally(peerMessage.change, (answer) => {
-          this.#send(
+          this.#sendToPeer(
             from,
             encodePeerMessage({ type: 'change-answer', id: peerMessage.id, answer }),
           );
@@ -400,7 +412,7 @@ export class Driver {
   /** Reports that recent messages to this peer may have been lost. */
   disconnected(peer: NodeId): void {
     this.#snapshots.disconnected(peer);
-    this.#enqueue({ type: 'disconnected', peer });
+    this.#enqueueCoreInput({ type: 'disconnected', peer });
   }
 
   /** Stops all further steps and responses. */
@@ -442,7 +454,7 @@ export class Driver {
   #handleLocally(request: Request, done: (answer: StoreResponse) => void): void {
     if (request.type === 'read') this.#reads[request.consistency] += 1;
     if (request.type === 'read' && request.consistency === 'stale') {
-      return done(this.#ok(this.#machine.read(request.key, request.of), true));
+      return done(this.#successResponse(this.#machine.read(request.key, request.of), true));
     }
     const id = this.#pending.add(request, this.#options.scheduler.now(), done);
     this.#submitToCore(id, request);
@@ -452,21 +464,21 @@ export class Driver {
     switch (request.type) {
       case 'command': {
         const now = this.#options.scheduler.now();
-        return this.#propose(proposal(id, request, this.#logClock.readMs(now)), now);
+        return this.#propose(toProposalInput(id, request, this.#logClock.readMs(now)), now);
       }
       case 'read': {
         const isLease = request.consistency === 'lease';
-        return this.#enqueue({ type: 'read', id, ...(isLease ? { lease: true } : {}) });
+        return this.#enqueueCoreInput({ type: 'read', id, ...(isLease ? { lease: true } : {}) });
       }
       case 'transfer':
-        return this.#enqueue({ type: 'transfer', id, to: request.to });
+        return this.#enqueueCoreInput({ type: 'transfer', id, to: request.to });
       default:
         return assertNever(request);
     }
   }
 
   #propose(input: Input, now: number): void {
-    if (!this.#delayed.isOn) return this.#enqueue(input);
+    if (!this.#delayed.isOn) return this.#enqueueCoreInput(input);
     this.#delayed.add(input, now);
     this.#setTimer();
   }
@@ -486,32 +498,32 @@ export class Driver {
       return done({ type: 'refused', error: `no address of ${unreachableVoter} is known` });
     }
     const id = this.#pending.addChange(scheduler.now(), done);
-    this.#enqueue({ type: 'change-configuration', id, ...change });
+    this.#enqueueCoreInput({ type: 'change-configuration', id, ...change });
   }
 
-  #forward(leader: NodeId, request: Request, done: (answer: StoreResponse) => void): void {
+  #forwardToLeader(leader: NodeId, request: Request, done: (answer: StoreResponse) => void): void {
     const id = this.#pending.add(request, this.#options.scheduler.now(), done, leader);
-    this.#sendForward(leader, id, request);
+    this.#sendForwardedRequest(leader, id, request);
   }
 
-  #sendForward(leader: NodeId, id: RequestId, request: Request): void {
-    const isSent = this.#send(leader, encodePeerMessage({ type: 'forward', id, request }));
-    if (!isSent) this.#pending.respond(id, noConnection(leader));
+  #sendForwardedRequest(leader: NodeId, id: RequestId, request: Request): void {
+    const isSent = this.#sendToPeer(leader, encodePeerMessage({ type: 'forward', id, request }));
+    if (!isSent) this.#pending.respond(id, noConnectionResponse(leader));
     this.#setTimer();
   }
 
   /** A forwarded request is not forwarded again, because two followers could form a loop. */
-  #onForwarded(from: NodeId, id: number, request: Request): void {
+  #onForwardedRequest(from: NodeId, id: number, request: Request): void {
     this.#handleLocally(request, (answer) => {
-      this.#send(from, encodePeerMessage({ type: 'answer', id, answer }));
+      this.#sendToPeer(from, encodePeerMessage({ type: 'answer', id, answer }));
     });
   }
 
-  #send(to: NodeId, bytes: Uint8Array): boolean {
+  #sendToPeer(to: NodeId, bytes: Uint8Array): boolean {
     return this.#options.network.send(to, bytes);
   }
 
-  #enqueue(input: Input): void {
+  #enqueueCoreInput(input: Input): void {
     if (input.type === 'propose' || input.type === 'read') this.#requests += 1;
     if (this.#isTurnDue) return void this.#inputs.push(input);
     this.#inputs = [input];
@@ -519,7 +531,7 @@ export class Driver {
     this.#options.scheduler.soon(this.#runTurn, this.#requestsWaiting);
   }
 
-  #turn(): void {
+  #stepCoreWithInputs(): void {
     this.#isTurnDue = false;
     this.#requests = 0;
     if (this.#isStopped) return;
@@ -529,7 +541,7 @@ export class Driver {
     try {
       const ready = this.#core.step(inputs, now);
       this.#options.observer?.stepped(inputs, ready);
-      this.#processReady(ready);
+      this.#processCoreOutputs(ready);
       this.#snapshots.afterStep(inputs, ready, {
         lastApplied: this.#lastApplied,
         machine: this.#machine,
@@ -543,30 +555,31 @@ export class Driver {
       }
       this.#setTimer();
     } catch (error) {
-      this.#fail(error);
+      this.#stopWithFatalError(error);
     }
   }
 
-  #processReady(ready: Ready): void {
+  #processCoreOutputs(ready: Ready): void {
     const isNew = ready.configuration !== this.#state.configuration;
     this.#state = ready;
-    for (const rejected of ready.rejected) this.#onRejected(rejected);
+    for (const rejected of ready.rejected) this.#onMessageRejected(rejected);
     if (isNew) this.#options.onConfiguration?.(ready.configuration);
     if (ready.messages.length > 0) {
       // Messages are sent before the local write (thesis §10.2.1) and before client responses.
       // Forty responses take half a millisecond, during which the followers can already work.
-      for (const envelope of ready.messages) this.#sendRaft(envelope);
+      for (const envelope of ready.messages) this.#sendRaftMessage(envelope);
       this.#options.network.flush?.();
     }
-    this.#persist(ready);
+    this.#persistToWal(ready);
     for (const accepted of ready.accepted) this.#pending.appended(accepted);
-    for (const change of ready.changes) this.#onChange(change);
-    if (ready.installed !== undefined) this.#install(ready.installed);
-    for (const entry of ready.committed) this.#apply(entry);
-    for (const id of ready.refused) this.#onRefused(id, ready);
+    for (const change of ready.changes) this.#onMembershipProgress(change);
+    if (ready.installed !== undefined) this.#installSnapshot(ready.installed);
+    for (const entry of ready.committed) this.#applyEntry(entry);
+    for (const id of ready.refused) this.#onProposalRefused(id, ready);
     if (ready.transferee === undefined && this.#pending.isHolding) this.#releaseHeldRequests(ready);
     for (const id of ready.refusedReads) this.#pending.respond(id, NO_READ_INDEX);
-    for (const end of ready.transfers) this.#pending.respond(end.id, this.#transferAnswer(end));
+    for (const end of ready.transfers)
+      this.#pending.respond(end.id, this.#leaderTransferResponse(end));
     if (ready.committed.length > 0) {
       this.#logClock.onApplied(this.#machine.timeMs, this.#options.scheduler.now());
     }
@@ -574,7 +587,7 @@ export class Driver {
     this.#serveReads();
   }
 
-  #onChange(change: ChangeProgress): void {
+  #onMembershipProgress(change: MembershipChangeProgress): void {
     if (change.type === 'appended') return this.#pending.changeAppended(change);
     this.#pending.respondToChange(change.id, {
       type: 'refused',
@@ -583,8 +596,8 @@ export class Driver {
   }
 
   /** During a leadership transfer, a rejected proposal waits for the new leader. */
-  #onRefused(id: RequestId, { transferee }: Ready): void {
-    if (transferee === undefined) this.#pending.respond(id, NOT_LEADER);
+  #onProposalRefused(id: RequestId, { transferee }: Ready): void {
+    if (transferee === undefined) this.#pending.respond(id, NOT_LEADER_RESPONSE);
     else this.#pending.hold(id);
   }
 
@@ -596,31 +609,33 @@ export class Driver {
   #releaseHeldRequests({ leader }: Ready): void {
     const isOwn = leader === this.#options.config.id;
     for (const { id, request } of this.#pending.release(isOwn ? undefined : leader)) {
-      if (leader === undefined) this.#pending.respond(id, NO_LEADER);
+      if (leader === undefined) this.#pending.respond(id, NO_LEADER_RESPONSE);
       else if (isOwn || request.type === 'read') this.#submitToCore(id, request);
-      else this.#sendForward(leader, id, request);
+      else this.#sendForwardedRequest(leader, id, request);
     }
   }
 
-  #transferAnswer(end: TransferOutcome): StoreResponse {
-    return end.type === 'done' ? this.#ok(end.leader, true) : { type: end.type, error: end.why };
+  #leaderTransferResponse(end: TransferOutcome): StoreResponse {
+    return end.type === 'done'
+      ? this.#successResponse(end.leader, true)
+      : { type: end.type, error: end.why };
   }
 
-  #persist(ready: Ready): void {
+  #persistToWal(ready: Ready): void {
     const { hardState, entries, write, logChange } = ready;
     const isSettled = this.#endsNewcomerState(ready);
     if (hardState !== undefined || entries.length > 0 || logChange !== undefined || isSettled) {
       this.#persisted += 1;
-      const records = logChange === undefined ? NO_CHANGE : changeRecords(logChange);
-      const settled = isSettled ? NEWCOMER_CLEARED : undefined;
+      const records = logChange === undefined ? NO_LOG_CHANGE : logChangeToWalRecords(logChange);
+      const settled = isSettled ? CLEAR_NEWCOMER_FLAG_RECORD : undefined;
       this.#wal.persist({ hardState, ...records, entries, ...settled }, () => {
-        this.#onDurable(write);
-        if (logChange !== undefined) this.#logChanged(logChange.base.index);
+        this.#onWriteDurable(write);
+        if (logChange !== undefined) this.#onLogChangeDurable(logChange.base.index);
       });
     }
     if (ready.messagesAfterSync.length === 0) return;
     if (this.#durable === this.#persisted) {
-      for (const envelope of ready.messagesAfterSync) this.#sendRaft(envelope);
+      for (const envelope of ready.messagesAfterSync) this.#sendRaftMessage(envelope);
     } else {
       this.#holdUntilDurable(ready.messagesAfterSync);
     }
@@ -644,24 +659,24 @@ export class Driver {
     if (added.length > 0) this.#heldMessages.push({ until: this.#persisted, envelopes: added });
   }
 
-  #onDurable(write: number | undefined): void {
+  #onWriteDurable(write: number | undefined): void {
     if (this.#isStopped) return;
     this.#durable += 1;
     for (;;) {
       const held = this.#heldMessages[0];
       if (held === undefined || held.until > this.#durable) break;
       this.#heldMessages.shift();
-      for (const envelope of held.envelopes) this.#sendRaft(envelope);
+      for (const envelope of held.envelopes) this.#sendRaftMessage(envelope);
     }
-    if (write !== undefined) this.#enqueue({ type: 'synced', write });
+    if (write !== undefined) this.#enqueueCoreInput({ type: 'synced', write });
   }
 
   /** Records in the WAL that a snapshot replaced the log during startup. */
   #replaceStoredLog({ hardState, base, configuration }: RestoredState): void {
     this.#persisted += 1;
     this.#wal.persist({ hardState, base, isReplaced: true, configuration }, () => {
-      this.#onDurable(undefined);
-      this.#logChanged(base.index);
+      this.#onWriteDurable(undefined);
+      this.#onLogChangeDurable(base.index);
     });
   }
 
@@ -669,29 +684,29 @@ export class Driver {
     this.#oldPromiseExpiryNs = Infinity;
     this.#persisted += 1;
     const patienceNs = voteRefusalPeriodNs(this.#options.config);
-    this.#wal.persist({ patienceNs }, () => this.#onDurable(undefined));
+    this.#wal.persist({ patienceNs }, () => this.#onWriteDurable(undefined));
   }
 
   /**
    * SAFETY (Raft §7): old segments are removed only after the snapshot and the new log base are
    * durable.
    */
-  #logChanged(base: LogIndex): void {
+  #onLogChangeDurable(base: LogIndex): void {
     if (this.#isStopped) return;
     this.#wal.removeUpTo(base);
     this.#snapshots.logChanged(base);
   }
 
-  #install(last: LogPosition): void {
+  #installSnapshot(last: LogPosition): void {
     this.#machine = this.#snapshots.install(last);
     this.#lastApplied = last;
     this.#logClock.onApplied(this.#machine.timeMs, this.#options.scheduler.now());
     this.#pending.installed(last);
   }
 
-  #sendRaft({ to, message }: Envelope): void {
+  #sendRaftMessage({ to, message }: Envelope): void {
     if (this.#newcomer?.suppresses(message) === true) return;
-    this.#send(
+    this.#sendToPeer(
       to,
       encodePeerMessage({ type: 'raft', message: this.#downgradeForPeer(to, message) }),
     );
@@ -704,7 +719,7 @@ export class Driver {
     return { ...message, patienceNs: undefined };
   }
 
-  #apply(entry: Entry): void {
+  #applyEntry(entry: Entry): void {
     const applied = entry.kind === 'command' ? this.#machine.apply(entry) : undefined;
     this.#lastApplied = { index: entry.index, term: entry.term };
     this.#options.observer?.applied(entry, applied);
@@ -725,12 +740,15 @@ export class Driver {
         return mayWait;
       }
       if (leaseEndNs !== undefined && !this.#holdsLease(leaseEndNs)) {
-        this.#enqueue({ type: 'read', id });
+        this.#enqueueCoreInput({ type: 'read', id });
         return false;
       }
       const request = this.#pending.get(id);
       if (request?.type === 'read') {
-        this.#pending.respond(id, this.#ok(this.#machine.read(request.key, request.of), true));
+        this.#pending.respond(
+          id,
+          this.#successResponse(this.#machine.read(request.key, request.of), true),
+        );
       }
       return false;
     });
@@ -742,7 +760,7 @@ export class Driver {
     return this.#options.rules.holdsLease({ nowNs, leaseEndNs, isHandingOver: false });
   }
 
-  #onRejected(rejected: RejectedMessage): void {
+  #onMessageRejected(rejected: RejectedMessage): void {
     const { onRejected } = this.#options;
     assert(
       onRejected !== undefined,
@@ -751,7 +769,7 @@ export class Driver {
     onRejected(rejected);
   }
 
-  #ok(value: Datum, applied: boolean): StoreResponse {
+  #successResponse(value: Datum, applied: boolean): StoreResponse {
     return {
       type: 'ok',
       value,
@@ -776,7 +794,7 @@ export class Driver {
     );
   }
 
-  #fail(error: unknown): void {
+  #stopWithFatalError(error: unknown): void {
     if (this.#isStopped) return;
     this.#isStopped = true;
     this.#options.onFatal(error);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Entry, logIndex, nodeId, term } from '../core/types.ts';
-import { AppliedBytes } from './applied-bytes.ts';
+import { AppliedBytesTracker } from './applied-bytes.ts';
 import { TestDrivers } from './testing/drivers.ts';
 
 const MS = 1_000_000;
@@ -15,7 +15,7 @@ const entry = (index: number, bytes: number): Entry => ({
 });
 
 test('indexBefore finds the entry that lies a given number of bytes before an index', () => {
-  const applied = new AppliedBytes();
+  const applied = new AppliedBytesTracker();
   expect(applied.indexBefore(logIndex(0), 1)).toBe(0);
   applied.add(Array.from({ length: 10 }, (_, i) => entry(i + 1, 100 * KIB)));
   expect(applied.total).toBe(1000 * KIB);
@@ -30,7 +30,7 @@ test('indexBefore finds the entry that lies a given number of bytes before an in
 });
 
 test('AppliedBytes keeps one mark per 64 KiB of small entries', () => {
-  const applied = new AppliedBytes();
+  const applied = new AppliedBytesTracker();
   applied.add(Array.from({ length: 7 }, (_, i) => entry(i + 1, 32 * KIB)));
   const marks = [1, 2, 3, 4, 5, 6, 7].map((last) => applied.indexBefore(logIndex(last), 0));
   expect(marks).toEqual([0, 2, 2, 4, 4, 6, 6]);

@@ -1,4 +1,4 @@
-const MS = 1_000_000;
+const NS_PER_MS = 1_000_000;
 
 /**
  * The clock with which a leader timestamps its entries. It continues from the latest applied
@@ -7,7 +7,7 @@ const MS = 1_000_000;
  * Local clocks have arbitrary origins, so only elapsed time counts. Log time stands still while all
  * nodes are down.
  */
-export class LogClock {
+export class EntryTimestampClock {
   #timeMs = 0;
   /** The local time that corresponds to `#timeMs`. */
   #atNs: number;
@@ -18,7 +18,7 @@ export class LogClock {
 
   /** Returns milliseconds, because nanoseconds would exceed the safe integers in 104 days. */
   readMs(nowNs: number): number {
-    const passedMs = Math.max(0, Math.floor((nowNs - this.#atNs) / MS));
+    const passedMs = Math.max(0, Math.floor((nowNs - this.#atNs) / NS_PER_MS));
     return Math.min(this.#timeMs + passedMs, Number.MAX_SAFE_INTEGER);
   }
 

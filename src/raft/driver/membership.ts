@@ -1,6 +1,6 @@
 import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { type Configuration, isJoint } from '../core/configuration.ts';
-import { type ChangeRefusal, type LogIndex, nodeId, type NodeId } from '../core/types.ts';
+import { type MembershipChangeRefusal, type LogIndex, nodeId, type NodeId } from '../core/types.ts';
 
 /** The new set of voters. All other members are removed. */
 export interface MembershipChange {
@@ -49,7 +49,7 @@ export function membersStatus(ready: {
 }
 
 /** The error message for each reason for which the core rejects a membership change. */
-export const CHANGE_REJECTION_MESSAGES: Readonly<Record<ChangeRefusal, string>> = {
+export const CHANGE_REJECTION_MESSAGES: Readonly<Record<MembershipChangeRefusal, string>> = {
   'not-leader': 'this node does not lead',
   'change-under-way': 'another change of the membership is under way',
   'too-early': 'this leader has committed nothing in its term yet',
@@ -61,14 +61,17 @@ export const CHANGE_REJECTION_MESSAGES: Readonly<Record<ChangeRefusal, string>> 
     'this node leads no more, and the change had not begun; the voters stay as they are',
 };
 
-export function writeChange(writer: ByteWriter, { voters, addresses }: MembershipChange): void {
+export function writeMembershipChange(
+  writer: ByteWriter,
+  { voters, addresses }: MembershipChange,
+): void {
   writer.u32(voters.length);
   for (const voter of voters) writer.text(voter);
   writer.u32(addresses.size);
   for (const [node, address] of addresses) writer.text(node).text(address);
 }
 
-export function readChange(reader: ByteReader): MembershipChange {
+export function readMembershipChange(reader: ByteReader): MembershipChange {
   const voters: NodeId[] = [];
   for (let count = reader.u32(); count > 0; count--) voters.push(nodeId(reader.text()));
   const addresses = new Map<NodeId, string>();
@@ -78,16 +81,20 @@ export function readChange(reader: ByteReader): MembershipChange {
   return { voters, addresses };
 }
 
-const TYPES = ['ok', 'refused', 'unknown'] as const satisfies readonly ChangeResponse['type'][];
+const CHANGE_RESPONSE_TYPES = [
+  'ok',
+  'refused',
+  'unknown',
+] as const satisfies readonly ChangeResponse['type'][];
 
 export function writeChangeResponse(writer: ByteWriter, answer: ChangeResponse): void {
-  writer.u8(TYPES.indexOf(answer.type));
+  writer.u8(CHANGE_RESPONSE_TYPES.indexOf(answer.type));
   if (answer.type === 'ok') writer.u53(answer.index);
   else writer.text(answer.error);
 }
 
 export function readChangeResponse(reader: ByteReader): ChangeResponse {
-  const type = TYPES[reader.u8()];
+  const type = CHANGE_RESPONSE_TYPES[reader.u8()];
   if (type === undefined) throw new DecodeError('unknown membership change response type');
   return type === 'ok' ? { type, index: reader.u53() } : { type, error: reader.text() };
 }

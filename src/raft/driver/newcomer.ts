@@ -17,7 +17,7 @@ import { logIndex, type LogPosition, type Message, type Ready, type Term } from 
  * does not know of. That vote could later elect a candidate that lacks entries acknowledged in the
  * meantime.
  */
-export class Newcomer {
+export class EmptyDiskVotingGuard {
   readonly #config: Pick<CoreConfig, 'id' | 'preVote'>;
   readonly #rules: Pick<Rules, 'newcomerMayElect'>;
   /** The term of the newest leader; `#leaderCommit` is its highest reported commit index. */

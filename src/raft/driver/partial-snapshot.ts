@@ -4,11 +4,11 @@ import type { Disk } from './ports.ts';
 const UNSYNCED_BYTES_MAX = 1024 * 1024;
 
 /** The disk has no space for a snapshot. The snapshot is aborted, and the node keeps running. */
-export class DiskFull extends Error {
+export class DiskFullError extends Error {
   override readonly name = 'DiskFull';
 }
 
-const FULL_CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
+const DISK_FULL_ERROR_CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
 
 /**
  * Some file systems allocate space only at fsync, which can therefore fail with ENOSPC.
@@ -17,8 +17,9 @@ const FULL_CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
  * and lost WAL pages would fail the WAL's own fsync.
  */
 function wrapDiskFull(error: unknown): unknown {
-  const isFull = error instanceof Error && 'code' in error && FULL_CODES.includes(error.code);
-  return isFull ? new DiskFull(error.message, { cause: error }) : error;
+  const isFull =
+    error instanceof Error && 'code' in error && DISK_FULL_ERROR_CODES.includes(error.code);
+  return isFull ? new DiskFullError(error.message, { cause: error }) : error;
 }
 
 /** A snapshot in a temporary file, which is renamed once it is complete and durable. */
@@ -70,7 +71,7 @@ export class PartialSnapshot {
     try {
       // A sync may still be running.
       await this.#syncing.catch((error: unknown) => {
-        if (!(error instanceof DiskFull)) throw error;
+        if (!(error instanceof DiskFullError)) throw error;
       });
       await this.#disk.remove(this.#name);
     } catch {

@@ -7,7 +7,7 @@ import { decodeStamped } from '../kv/stamped-command.ts';
  * The highest term or index accepted from a peer. No real cluster reaches it, and higher values
  * would leave no room to increment.
  */
-export const NUMBER_MAX: number = 2 ** 52;
+export const TERM_OR_INDEX_MAX: number = 2 ** 52;
 
 /**
  * Rejects messages that decode but are semantically invalid. Log entries are applied again after
@@ -19,21 +19,21 @@ export const NUMBER_MAX: number = 2 ** 52;
  * @throws DecodeError
  */
 export function checkPeerMessage(message: Message): void {
-  checkNumber('term', message.term);
+  checkUpperBound('term', message.term);
   switch (message.type) {
     case 'append-entries':
-      checkNumber('index', message.prev.index);
-      for (const entry of message.entries) checkEntry(entry);
+      checkUpperBound('index', message.prev.index);
+      for (const entry of message.entries) validateLogEntry(entry);
       return;
     case 'install-snapshot':
-      checkNumber('index', message.last.index);
+      checkUpperBound('index', message.last.index);
       if (message.last.term > message.term)
         throw new DecodeError('the snapshot has a higher term than its message');
       if (message.configuration.voters.length === 0)
         throw new DecodeError('the configuration has no voter');
       return;
     case 'read-index-response':
-      checkNumber('index', message.readIndex ?? 0);
+      checkUpperBound('index', message.readIndex ?? 0);
       return;
     case 'read-index':
     case 'request-vote':
@@ -46,14 +46,17 @@ export function checkPeerMessage(message: Message): void {
 }
 
 /** Throws a DecodeError unless the entry can be applied as a command or a configuration. */
-export function checkEntry({ kind, data, index }: Entry, numberMax: number = NUMBER_MAX): void {
-  checkNumber('index', index, numberMax);
-  if (kind === 'command') checkNumber('log time', decodeStamped(data).timeMs, numberMax);
+export function validateLogEntry(
+  { kind, data, index }: Entry,
+  numberMax: number = TERM_OR_INDEX_MAX,
+): void {
+  checkUpperBound('index', index, numberMax);
+  if (kind === 'command') checkUpperBound('log time', decodeStamped(data).timeMs, numberMax);
   if (kind !== 'configuration') return;
   if (decodeConfiguration(data).voters.length === 0)
     throw new DecodeError('the configuration has no voter');
 }
 
-function checkNumber(what: string, value: number, max: number = NUMBER_MAX): void {
+function checkUpperBound(what: string, value: number, max: number = TERM_OR_INDEX_MAX): void {
   if (value > max) throw new DecodeError(`${what} ${value} is out of range`);
 }

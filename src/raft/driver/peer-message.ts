@@ -5,9 +5,9 @@ import { readMessage, writeMessage } from './codec.ts';
 import {
   type ChangeResponse,
   type MembershipChange,
-  readChange,
+  readMembershipChange,
   readChangeResponse,
-  writeChange,
+  writeMembershipChange,
   writeChangeResponse,
 } from './membership.ts';
 import {
@@ -27,7 +27,7 @@ export type PeerMessage =
   | { readonly type: 'forward-change'; readonly id: number; readonly change: MembershipChange }
   | { readonly type: 'change-answer'; readonly id: number; readonly answer: ChangeResponse };
 
-const TYPES = [
+const PEER_MESSAGE_TYPES = [
   'raft',
   'forward',
   'answer',
@@ -39,7 +39,7 @@ const writer = ByteWriter.shared();
 
 /** The caller owns the returned bytes. */
 export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
-  writer.begin().u8(TYPES.indexOf(peerMessage.type));
+  writer.begin().u8(PEER_MESSAGE_TYPES.indexOf(peerMessage.type));
   switch (peerMessage.type) {
     case 'raft':
       writeMessage(writer, peerMessage.message);
@@ -53,7 +53,7 @@ export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
       writeResponse(writer, peerMessage.answer);
       break;
     case 'forward-change':
-      writeChange(writer.u53(peerMessage.id), peerMessage.change);
+      writeMembershipChange(writer.u53(peerMessage.id), peerMessage.change);
       break;
     case 'change-answer':
       writeChangeResponse(writer.u53(peerMessage.id), peerMessage.answer);
@@ -66,7 +66,7 @@ export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
 
 /** @throws DecodeError if the bytes are not a valid encoded peer message */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
-  const type = TYPES[bytes[0] ?? TYPES.length];
+  const type = PEER_MESSAGE_TYPES[bytes[0] ?? PEER_MESSAGE_TYPES.length];
   if (type === undefined) throw new DecodeError('unknown peer message type');
   const reader = new ByteReader(bytes, 1);
   const decoded = readPeerMessage(reader, type);
@@ -83,7 +83,7 @@ function readPeerMessage(reader: ByteReader, type: PeerMessage['type']): PeerMes
     case 'answer':
       return { type, id: reader.u53(), answer: readResponse(reader) };
     case 'forward-change':
-      return { type, id: reader.u53(), change: readChange(reader) };
+      return { type, id: reader.u53(), change: readMembershipChange(reader) };
     case 'change-answer':
       return { type, id: reader.u53(), answer: readChangeResponse(reader) };
     default:

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { PAPER_RULES } from '../core/rules.ts';
 import { type Input, logIndex, nodeId, term } from '../core/types.ts';
-import { BatchDelay } from './batch-delay.ts';
-import { LogClock } from './log-clock.ts';
-import { PendingRequests, TIMED_OUT } from './pending.ts';
+import { ProposalBatcher } from './batch-delay.ts';
+import { EntryTimestampClock } from './log-clock.ts';
+import { PendingRequests, TIMEOUT_MESSAGE } from './pending.ts';
 import type { StoreResponse, Request } from './requests.ts';
 
 const [n2, n3] = [nodeId('n2'), nodeId('n3')];
@@ -40,9 +40,9 @@ test('a timeout rejects reads and held requests, and gives other writes an unkno
   expect(answers).toEqual([]);
   requests.expire(100);
   expect(answers.splice(0)).toEqual([
-    ['read', { type: 'refused', error: TIMED_OUT }],
-    ['write', { type: 'unknown', error: TIMED_OUT }],
-    ['held', { type: 'refused', error: TIMED_OUT }],
+    ['read', { type: 'refused', error: TIMEOUT_MESSAGE }],
+    ['write', { type: 'unknown', error: TIMEOUT_MESSAGE }],
+    ['held', { type: 'refused', error: TIMEOUT_MESSAGE }],
   ]);
   expect(requests).toMatchObject({ deadlineNs: 101, size: 1, isHolding: false });
 });
@@ -125,8 +125,8 @@ test('a request resolved by an entry or a snapshot can be garbage collected', as
 
 test('delayed proposals are released together when the first one is due', () => {
   const [a, b] = [1, 2].map((id): Input => ({ type: 'propose', id, data: new Uint8Array(0) }));
-  expect([new BatchDelay(0).isOn, new BatchDelay(1).isOn]).toEqual([false, true]);
-  const delay = new BatchDelay(10);
+  expect([new ProposalBatcher(0).isOn, new ProposalBatcher(1).isOn]).toEqual([false, true]);
+  const delay = new ProposalBatcher(10);
   expect(delay.dueNs).toBe(Infinity);
   delay.add(a as Input, 5);
   delay.add(b as Input, 9);
@@ -138,7 +138,7 @@ test('delayed proposals are released together when the first one is due', () => 
 
 test('log time continues from the latest applied timestamp and never decreases', () => {
   const ms = 1_000_000;
-  const clock = new LogClock(5 * ms);
+  const clock = new EntryTimestampClock(5 * ms);
   expect(clock.readMs(8 * ms - 1)).toBe(2);
   clock.onApplied(100, 8 * ms);
   expect(clock.readMs(10 * ms)).toBe(102);

@@ -5,12 +5,12 @@ import type { Rules } from '../core/rules.ts';
 import type { Entry, LogIndex, LogPosition, NodeId, RequestId } from '../core/types.ts';
 import type { Datum } from '../kv/datum.ts';
 import type { ApplyOutcome } from '../kv/state-machine.ts';
-import { ConsecutiveMap } from './consecutive-map.ts';
+import { SequentialKeyMap } from './consecutive-map.ts';
 import type { ChangeResponse } from './membership.ts';
 import type { StoreResponse, Request } from './requests.ts';
 
 /** The error message for a request that timed out. */
-export const TIMED_OUT = 'no answer from the cluster in time';
+export const TIMEOUT_MESSAGE = 'no answer from the cluster in time';
 
 interface PendingRequest {
   readonly request: Request;
@@ -22,7 +22,7 @@ interface PendingRequest {
   isHeld: boolean;
 }
 
-interface PendingChange {
+interface PendingMembershipChange {
   readonly done: (response: ChangeResponse) => void;
   readonly deadlineNs: number;
   readonly forwardedTo: NodeId | undefined;
@@ -31,9 +31,9 @@ interface PendingChange {
 /** The log position that decides the outcome of a request. */
 type AwaitedEntry = LogPosition & { readonly id: RequestId };
 
-const TAKEN_OVER = 'another leader took over meanwhile';
-const NOT_COMMITTED = 'another leader took over and the entry was not committed';
-const REPLACED = 'a snapshot took the place of the log where this was proposed';
+const LEADER_CHANGED_MESSAGE = 'another leader took over meanwhile';
+const NOT_COMMITTED_MESSAGE = 'another leader took over and the entry was not committed';
+const LOG_REPLACED_MESSAGE = 'a snapshot took the place of the log where this was proposed';
 
 export interface PendingRequestsOptions {
   readonly rules: Pick<Rules, 'hidesOutcome'>;
@@ -58,9 +58,9 @@ export interface PendingRequestsOptions {
 export class PendingRequests {
   readonly #options: PendingRequestsOptions;
   /** All requests have the same timeout, so the oldest always expires first. */
-  readonly #requests: ConsecutiveMap<PendingRequest>;
+  readonly #requests: SequentialKeyMap<PendingRequest>;
   /** Changes can wait for an hour, which would bloat the ring buffer, so they have a map. */
-  readonly #changes = new Map<RequestId, PendingChange>();
+  readonly #changes = new Map<RequestId, PendingMembershipChange>();
   /** The request that waits for each unapplied log index. */
   readonly #entries = new Map<LogIndex, AwaitedEntry>();
   /** The membership change whose entry this node appended. There is at most one at a time (§6). */
@@ -73,7 +73,7 @@ export class PendingRequests {
     this.#options = options;
     const { random } = options;
     const firstId = random.integer(1, 2 ** 20) * 2 ** 32 + random.integer(0, 2 ** 32 - 1);
-    this.#requests = new ConsecutiveMap(firstId);
+    this.#requests = new SequentialKeyMap(firstId);
   }
 
   add(
@@ -140,7 +140,8 @@ export class PendingRequests {
   appended(entry: AwaitedEntry): void {
     const before = this.#entries.get(entry.index);
     this.#entries.set(entry.index, entry);
-    if (before !== undefined) this.respond(before.id, { type: 'unknown', error: TAKEN_OVER });
+    if (before !== undefined)
+      this.respond(before.id, { type: 'unknown', error: LEADER_CHANGED_MESSAGE });
   }
 
   /** Records the log position of a membership change. */
@@ -148,19 +149,19 @@ export class PendingRequests {
     const before = this.#activeChange;
     this.#activeChange = change;
     if (before !== undefined)
-      this.respondToChange(before.id, { type: 'unknown', error: TAKEN_OVER });
+      this.respondToChange(before.id, { type: 'unknown', error: LEADER_CHANGED_MESSAGE });
   }
 
   /** Responds to the request that waits for the index of a newly applied entry. */
   applied(entry: Entry, applied: ApplyOutcome | undefined): void {
-    if (this.#activeChange !== undefined) this.#changeApplied(this.#activeChange, entry);
+    if (this.#activeChange !== undefined) this.#onMembershipEntryApplied(this.#activeChange, entry);
     const awaited = this.#entries.get(entry.index);
     if (awaited === undefined) return;
     this.#entries.delete(entry.index);
     if (awaited.term !== entry.term || applied === undefined) {
       // SAFETY (Raft §5.3): another entry is committed at this index, so the proposal never will
       // be.
-      return this.respond(awaited.id, { type: 'refused', error: NOT_COMMITTED });
+      return this.respond(awaited.id, { type: 'refused', error: NOT_COMMITTED_MESSAGE });
     }
     const { result } = applied;
     if (result.type === 'refused') return this.respond(awaited.id, result);
@@ -168,11 +169,11 @@ export class PendingRequests {
   }
 
   /** SAFETY (Raft §6): once C_old,new is committed every later leader has it, and appends C_new. */
-  #changeApplied({ id, index, term }: AwaitedEntry, entry: Entry): void {
+  #onMembershipEntryApplied({ id, index, term }: AwaitedEntry, entry: Entry): void {
     if (entry.index < index) return;
     if (entry.index === index && entry.term !== term) {
       this.#activeChange = undefined;
-      return this.respondToChange(id, { type: 'refused', error: NOT_COMMITTED });
+      return this.respondToChange(id, { type: 'refused', error: NOT_COMMITTED_MESSAGE });
     }
     if (entry.kind !== 'configuration' || isJoint(decodeConfiguration(entry.data))) return;
     this.#activeChange = undefined;
@@ -186,12 +187,12 @@ export class PendingRequests {
     if (this.#activeChange !== undefined && isHidden(this.#activeChange)) {
       const { id } = this.#activeChange;
       this.#activeChange = undefined;
-      this.respondToChange(id, { type: 'unknown', error: REPLACED });
+      this.respondToChange(id, { type: 'unknown', error: LOG_REPLACED_MESSAGE });
     }
     for (const awaited of this.#entries.values()) {
       if (!isHidden(awaited)) continue;
       this.#entries.delete(awaited.index);
-      this.respond(awaited.id, { type: 'unknown', error: REPLACED });
+      this.respond(awaited.id, { type: 'unknown', error: LOG_REPLACED_MESSAGE });
     }
   }
 
@@ -232,13 +233,14 @@ export class PendingRequests {
   /** Times out overdue requests. Reads and held requests had no effect; all others are unknown. */
   expire(nowNs: number): void {
     for (const [id, { deadlineNs }] of this.#changes) {
-      if (deadlineNs <= nowNs) this.respondToChange(id, { type: 'unknown', error: TIMED_OUT });
+      if (deadlineNs <= nowNs)
+        this.respondToChange(id, { type: 'unknown', error: TIMEOUT_MESSAGE });
     }
     if (nowNs < this.#deadlineNs) return;
     for (const [id, { request, deadlineNs, isHeld }] of this.#requests.entries()) {
       if (deadlineNs > nowNs) return;
       const type = request.type === 'read' || isHeld ? 'refused' : 'unknown';
-      this.respond(id, { type, error: TIMED_OUT });
+      this.respond(id, { type, error: TIMEOUT_MESSAGE });
     }
   }
 }

@@ -5,7 +5,7 @@ import { nodeId } from '../core/types.ts';
 import type { Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
 import type { FsyncMode } from './wal.ts';
-import { encodeBatch, parseSegmentName, type Seal, WalDamage } from './wal-segments.ts';
+import { encodeBatch, parseSegmentName, type BatchMetadata, WalDamage } from './wal-segments.ts';
 
 const MS = 1_000_000;
 const n1 = nodeId('n1');
@@ -47,7 +47,7 @@ function forgedBatch(isSealed: boolean): string {
   for (let low = 1; ; low++) {
     const ascii = (low & 0x7f) | ((low & 0x3f80) << 1) | ((low & 0x1fc000) << 2);
     const number = 0x7f * 2 ** 32 + ascii;
-    const seal: Seal | undefined = isSealed ? { salt: ascii, synced: number } : undefined;
+    const seal: BatchMetadata | undefined = isSealed ? { salt: ascii, synced: number } : undefined;
     const bytes = encodeBatch(number, () => {}, seal);
     if (bytes.every((byte) => byte < 0x80)) return String.fromCharCode(...bytes);
   }

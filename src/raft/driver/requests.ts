@@ -3,19 +3,19 @@ import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { type NodeId, nodeId } from '../core/types.ts';
 import { type Command, decodeCommand, encodeCommand } from '../kv/commands.ts';
 import { type Datum, readDatum, writeDatum } from '../kv/datum.ts';
-import { readReason, type RefusalReason, writeReason } from '../kv/result.ts';
-import { type ReadTarget, READ_TARGETS } from '../kv/state-machine.ts';
+import { readRefusalReason, type RefusalReason, writeRefusalReason } from '../kv/result.ts';
+import { type ReadableObjectType, READABLE_OBJECT_TYPES } from '../kv/state-machine.ts';
 
 /**
  * The read consistency levels. `linearizable` uses ReadIndex. `stale` reads the local state.
  * `lease` is linearizable while clock drift stays within the configured bound (thesis §6.4.1), and
  * falls back to ReadIndex without a lease. The wire format encodes the position in this list.
  */
-export const CONSISTENCIES = ['linearizable', 'stale', 'lease'] as const;
-export type Consistency = (typeof CONSISTENCIES)[number];
+export const READ_CONSISTENCY_LEVELS = ['linearizable', 'stale', 'lease'] as const;
+export type Consistency = (typeof READ_CONSISTENCY_LEVELS)[number];
 
 /** Identifies a write by its session and sequence number (thesis §6.3). */
-export interface SessionNumber {
+export interface SessionSequenceNumber {
   /** The session id, which is the log index of the entry that opened the session. */
   readonly id: number;
   readonly sequence: number;
@@ -28,12 +28,12 @@ export type Request =
       readonly type: 'command';
       readonly command: Command;
       /** Makes retries idempotent. A command without a session must not be sent twice. */
-      readonly session?: SessionNumber;
+      readonly session?: SessionSequenceNumber;
     }
   | {
       readonly type: 'read';
       /** The type of the object to read. Defaults to `value`. */
-      readonly of?: ReadTarget;
+      readonly of?: ReadableObjectType;
       readonly key: string;
       readonly consistency: Consistency;
     }
@@ -41,7 +41,7 @@ export type Request =
   | { readonly type: 'transfer'; readonly to: NodeId | undefined };
 
 /** The node that served a request, with its term and applied index. */
-export interface ServedBy {
+export interface ServingNodeInfo {
   readonly servedBy: NodeId;
   readonly term: number;
   readonly appliedIndex: number;
@@ -54,7 +54,7 @@ export type StoreResponse =
       readonly value: Datum;
       /** False if a command's condition did not hold; true for reads. */
       readonly applied: boolean;
-    } & ServedBy)
+    } & ServingNodeInfo)
   /**
    * This request had no effect, although an earlier one with the same sequence number may have had
    * one. A `reason` means that the state machine rejected it and would do so again.
@@ -76,8 +76,8 @@ export function writeRequest(writer: ByteWriter, request: Request): void {
   if (request.type === 'read') {
     const { of = 'value', key, consistency } = request;
     if (of === 'value') writer.u8(REQUEST_TAGS.readValue);
-    else writer.u8(REQUEST_TAGS.read).u8(READ_TARGETS.indexOf(of));
-    writer.u8(CONSISTENCIES.indexOf(consistency)).text(key);
+    else writer.u8(REQUEST_TAGS.read).u8(READABLE_OBJECT_TYPES.indexOf(of));
+    writer.u8(READ_CONSISTENCY_LEVELS.indexOf(consistency)).text(key);
     return;
   }
   if (request.type === 'transfer') {
@@ -109,7 +109,7 @@ export function readRequest(reader: ByteReader): Request {
     case REQUEST_TAGS.readValue:
       return { type: 'read', ...readKeyAndConsistency(reader) };
     case REQUEST_TAGS.read: {
-      const of = READ_TARGETS[reader.u8()];
+      const of = READABLE_OBJECT_TYPES[reader.u8()];
       if (of === undefined) throw new DecodeError('unknown object type in read request');
       return { type: 'read', of, ...readKeyAndConsistency(reader) };
     }
@@ -122,7 +122,7 @@ function readKeyAndConsistency(reader: ByteReader): {
   readonly key: string;
   readonly consistency: Consistency;
 } {
-  const consistency = CONSISTENCIES[reader.u8()];
+  const consistency = READ_CONSISTENCY_LEVELS[reader.u8()];
   if (consistency === undefined) throw new DecodeError('unknown read consistency');
   return { key: reader.text(), consistency };
 }
@@ -131,7 +131,7 @@ const RESPONSE_TAGS = ['ok', 'refused', 'unknown', 'refused-with-reason'] as con
 
 export function writeResponse(writer: ByteWriter, answer: StoreResponse): void {
   if (answer.type === 'refused' && answer.reason !== undefined) {
-    writeReason(writer.u8(RESPONSE_TAGS.indexOf('refused-with-reason')), answer.reason);
+    writeRefusalReason(writer.u8(RESPONSE_TAGS.indexOf('refused-with-reason')), answer.reason);
     writer.text(answer.error);
     return;
   }
@@ -161,7 +161,7 @@ export function readResponse(reader: ByteReader): StoreResponse {
     case 'unknown':
       return { type: form, error: reader.text() };
     case 'refused-with-reason': {
-      const reason = readReason(reader);
+      const reason = readRefusalReason(reader);
       return { type: 'refused', reason, error: reader.text() };
     }
     case undefined:

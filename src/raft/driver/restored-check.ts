@@ -1,7 +1,7 @@
 import { DecodeError } from '../../lib/bytes.ts';
 import type { RestoredState } from '../core/core.ts';
 import type { LogPosition } from '../core/types.ts';
-import { checkEntry } from './peer-check.ts';
+import { validateLogEntry } from './peer-check.ts';
 import { WalDamage } from './wal-segments.ts';
 
 /**
@@ -10,7 +10,7 @@ import { WalDamage } from './wal-segments.ts';
  *
  * @throws WalDamage that names the entry
  */
-export function checkRestored({ hardState, base, entries }: RestoredState): void {
+export function validateRestoredState({ hardState, base, entries }: RestoredState): void {
   let before: LogPosition = base;
   for (const entry of entries) {
     const { index, term } = entry;
@@ -21,7 +21,7 @@ export function checkRestored({ hardState, base, entries }: RestoredState): void
     }
     try {
       // The limit for peers does not apply, because a node may have counted on from that limit.
-      checkEntry(entry, Number.MAX_SAFE_INTEGER);
+      validateLogEntry(entry, Number.MAX_SAFE_INTEGER);
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;
       throw new WalDamage(`log entry ${index}: ${cause.message}`, { cause });

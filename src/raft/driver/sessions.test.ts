@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import type { NodeId } from '../core/types.ts';
 import type { Command } from '../kv/commands.ts';
-import { LogClock } from './log-clock.ts';
+import { EntryTimestampClock } from './log-clock.ts';
 import type { StoreResponse, Request } from './requests.ts';
 import { TestDrivers } from './testing/drivers.ts';
 
@@ -140,7 +140,7 @@ test('a state machine rejection keeps its reason when it is forwarded through a 
 });
 
 test('log time advances from the latest applied timestamp at the rate of the local clock', () => {
-  const clock = new LogClock(5e12);
+  const clock = new EntryTimestampClock(5e12);
   expect(clock.readMs(5e12 + 3 * MS)).toBe(3);
   clock.onApplied(1000, 5e12 + 4 * MS);
   expect(clock.readMs(5e12 + 4 * MS)).toBe(1000);
@@ -148,7 +148,7 @@ test('log time advances from the latest applied timestamp at the rate of the loc
 });
 
 test('log time does not go backwards after an older timestamp or a local clock jump', () => {
-  const clock = new LogClock(0);
+  const clock = new EntryTimestampClock(0);
   clock.onApplied(1000, 0);
   expect(clock.readMs(500 * MS)).toBe(1500);
   clock.onApplied(1200, 500 * MS);

@@ -15,7 +15,7 @@ import type { ChangeResponse, MembershipChange } from './membership.ts';
 import { encodePeerMessage } from './peer-message.ts';
 import type { DriverObserver } from './ports.ts';
 import type { Request } from './requests.ts';
-import { checkRestored } from './restored-check.ts';
+import { validateRestoredState } from './restored-check.ts';
 import { snapshotName } from './snapshot-format.ts';
 import { SingleDriver } from './testing/single-driver.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
@@ -696,6 +696,8 @@ test.each<[string, number, readonly Entry[]]>([
 ])('an inconsistent restored log is rejected: %s', (why, at, entries) => {
   const hardState = { term: term(at), votedFor: undefined };
   const base = positionAt(0, 0);
-  expect(() => checkRestored({ hardState, base, entries })).toThrow(why);
-  expect(() => checkRestored({ hardState, base, entries: [putEntry(1, 1, 'v')] })).not.toThrow();
+  expect(() => validateRestoredState({ hardState, base, entries })).toThrow(why);
+  expect(() =>
+    validateRestoredState({ hardState, base, entries: [putEntry(1, 1, 'v')] }),
+  ).not.toThrow();
 });

@@ -10,7 +10,7 @@ import {
   isPartialSnapshotName,
   partialSnapshotName,
   parseSnapshotName,
-  SnapshotDamage,
+  CorruptSnapshotError,
   SnapshotReader,
 } from './snapshot-format.ts';
 import { PartialSnapshot } from './partial-snapshot.ts';
@@ -54,7 +54,7 @@ export interface RecoveredState {
   readonly damages: readonly string[];
 }
 
-const READ_BYTES = 256 * 1024;
+const READ_CHUNK_BYTES = 256 * 1024;
 
 /**
  * Restores the newest intact snapshot and combines it with the log, without modifying the disk.
@@ -75,15 +75,15 @@ export async function recoverState(
   const damages: string[] = [];
   const others: SnapshotFile[] = [];
   let found: { machine: StateMachine; snapshot: StoredSnapshot } | undefined;
-  for (const file of newestFirst(names)) {
+  for (const file of listSnapshotsNewestFirst(names)) {
     if (found !== undefined || file.last.index < stored.base.index) {
       others.push(file);
       continue;
     }
     try {
-      found = await restore(disk, file, owner);
+      found = await restoreSnapshot(disk, file, owner);
     } catch (error) {
-      if (!(error instanceof SnapshotDamage)) throw error;
+      if (!(error instanceof CorruptSnapshotError)) throw error;
       damages.push(`${file.name} ${error.message}`);
       others.push({ ...file, isDamaged: true });
     }
@@ -96,7 +96,7 @@ export async function recoverState(
   return { machine, snapshot: undefined, restored: stored, isLogReplaced: false, ...beside };
 }
 
-function newestFirst(names: readonly string[]): readonly SnapshotFile[] {
+function listSnapshotsNewestFirst(names: readonly string[]): readonly SnapshotFile[] {
   return names
     .flatMap((name) => {
       const last = parseSnapshotName(name);
@@ -137,7 +137,7 @@ function combineWithLog(
   };
 }
 
-async function restore(
+async function restoreSnapshot(
   disk: Disk,
   { name, last }: SnapshotFile,
   owner: SnapshotOwner,
@@ -145,7 +145,7 @@ async function restore(
   const restoring = new SnapshotRestorer(owner, last);
   let offset = 0;
   for (;;) {
-    const bytes = await disk.readAt(name, offset, READ_BYTES);
+    const bytes = await disk.readAt(name, offset, READ_CHUNK_BYTES);
     if (bytes.length === 0) break;
     restoring.push(bytes);
     offset += bytes.length;
@@ -167,7 +167,7 @@ async function restore(
 export async function rewriteSnapshot(disk: Disk, { name, bytes }: StoredSnapshot): Promise<void> {
   const part = new PartialSnapshot(disk, partialSnapshotName('renewed', 1));
   while (part.bytes < bytes) {
-    const read = await disk.readAt(name, part.bytes, READ_BYTES);
+    const read = await disk.readAt(name, part.bytes, READ_CHUNK_BYTES);
     assert(read.length > 0, 'the snapshot file must not shrink during startup');
     part.append(read);
     if (part.mustSync) await part.sync();
@@ -214,7 +214,7 @@ export class SnapshotRestorer {
       return { machine: this.#rows.finish(), configuration: this.#configuration };
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;
-      throw new SnapshotDamage(cause.message, { cause });
+      throw new CorruptSnapshotError(cause.message, { cause });
     }
   }
 }

@@ -8,7 +8,7 @@ import {
   splitChunks,
 } from '../../dev/fuzz/raft/snapshot-chunks.ts';
 import {
-  SnapshotDamage,
+  CorruptSnapshotError,
   type SnapshotHeader,
   SnapshotReader,
   SnapshotWriter,
@@ -66,7 +66,7 @@ test('any flipped bit in a snapshot is detected and reported with a byte offset'
       const bytes = encodeSnapshot(rows);
       const at = where % bytes.length;
       bytes[at] = (bytes[at] ?? 0) ^ (1 << bit);
-      expect(() => read(bytes)).toThrow(SnapshotDamage);
+      expect(() => read(bytes)).toThrow(CorruptSnapshotError);
       expect(() => read(bytes)).toThrow(/^at byte \d+: /);
     }),
   );
@@ -80,8 +80,8 @@ test('a snapshot that is truncated or has trailing bytes is rejected', () => {
       fc.uint8Array({ minLength: 1, maxLength: 40 }),
       (rows, cut, more) => {
         const bytes = encodeSnapshot(rows);
-        expect(() => read(bytes.subarray(0, cut % bytes.length))).toThrow(SnapshotDamage);
-        expect(() => read(Buffer.concat([bytes, more]))).toThrow(SnapshotDamage);
+        expect(() => read(bytes.subarray(0, cut % bytes.length))).toThrow(CorruptSnapshotError);
+        expect(() => read(Buffer.concat([bytes, more]))).toThrow(CorruptSnapshotError);
       },
     ),
   );
@@ -103,7 +103,7 @@ test('a mix of valid records from two snapshots is rejected', () => {
   };
   const mixed = records(one).with(1, records(other)[1] ?? one);
   expect(mixed).toHaveLength(4);
-  expect(() => read(Buffer.concat(mixed))).toThrow(SnapshotDamage);
+  expect(() => read(Buffer.concat(mixed))).toThrow(CorruptSnapshotError);
 });
 
 test('the reader reports each complete snapshot record and stops before a corrupt one', () => {
@@ -115,7 +115,7 @@ test('the reader reports each complete snapshot record and stops before a corrup
     onHead: () => {},
     onState: (state) => void found.push(hexOf(state)),
   });
-  expect(() => reader.push(bytes)).toThrow(SnapshotDamage);
+  expect(() => reader.push(bytes)).toThrow(CorruptSnapshotError);
   expect(found).toEqual(['01', '02']);
 });
 
@@ -137,7 +137,7 @@ test.each<[string, readonly SnapshotChunk[]]>([
   ['version 2', [{ ...HEADER_RECORD, payload: HEADER_RECORD.payload.slice().fill(2, 0, 1) }]],
 ])('an invalid snapshot record is rejected despite valid checksums: %s', (why, records) => {
   expect(joinChunks(RECORDS)).toEqual(Uint8Array.from(encodeSnapshot([Uint8Array.of(7)])));
-  expect(() => read(joinChunks(records))).toThrow(SnapshotDamage);
+  expect(() => read(joinChunks(records))).toThrow(CorruptSnapshotError);
   expect(() => read(joinChunks(records))).toThrow(why);
 });
 

@@ -24,13 +24,13 @@ import { type LogPosition, logIndex, term } from '../core/types.ts';
  *
  * The chain ties each record to all earlier ones, so a mix of two snapshots is detected.
  */
-const MAGIC = 0x47534e50;
-const VERSION = 1;
-const KIND_HEAD = 1;
-const KIND_STATE = 2;
-const KIND_END = 3;
+const SNAPSHOT_MAGIC_NUMBER = 0x47534e50;
+const FORMAT_VERSION = 1;
+const RECORD_KIND_HEADER = 1;
+const RECORD_KIND_STATE = 2;
+const RECORD_KIND_END = 3;
 const RECORD_HEADER_BYTES = 21;
-const CHAIN_AT = 17;
+const CHAIN_CHECKSUM_OFFSET = 17;
 /** Far above the size of any real record; a larger length field means corruption. */
 const PAYLOAD_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -51,9 +51,9 @@ export class SnapshotWriter {
 
   head({ clusterId, last, configuration }: SnapshotHeader): Uint8Array {
     const writer = new ByteWriter();
-    writer.u8(VERSION).text(clusterId).u53(last.index).u53(last.term);
+    writer.u8(FORMAT_VERSION).text(clusterId).u53(last.index).u53(last.term);
     writeConfiguration(writer, configuration);
-    return this.#record(KIND_HEAD, writer.finish());
+    return this.#record(RECORD_KIND_HEADER, writer.finish());
   }
 
   /**
@@ -62,20 +62,25 @@ export class SnapshotWriter {
    * @param rows - the result of one call of `FrozenState.next`
    */
   state(rows: Uint8Array): Uint8Array {
-    return this.#header(KIND_STATE, rows).finish();
+    return this.#encodeRecordHeader(RECORD_KIND_STATE, rows).finish();
   }
 
   end(): Uint8Array {
-    return this.#record(KIND_END, new ByteWriter().u53(this.bytes).finish());
+    return this.#record(RECORD_KIND_END, new ByteWriter().u53(this.bytes).finish());
   }
 
   #record(kind: number, payload: Uint8Array): Uint8Array {
-    return this.#header(kind, payload).raw(payload).finish();
+    return this.#encodeRecordHeader(kind, payload).raw(payload).finish();
   }
 
-  #header(kind: number, payload: Uint8Array): ByteWriter {
+  #encodeRecordHeader(kind: number, payload: Uint8Array): ByteWriter {
     const writer = new ByteWriter(RECORD_HEADER_BYTES);
-    writer.u32(MAGIC).u8(kind).u32(this.#number).u32(payload.length).u32(crc32c(payload));
+    writer
+      .u32(SNAPSHOT_MAGIC_NUMBER)
+      .u8(kind)
+      .u32(this.#number)
+      .u32(payload.length)
+      .u32(crc32c(payload));
     this.#chain = chainChecksum(this.#chain, writer.finish());
     this.#number += 1;
     this.bytes += RECORD_HEADER_BYTES + payload.length;
@@ -88,7 +93,7 @@ function chainChecksum(before: number, header: Uint8Array): number {
 }
 
 /** A snapshot is corrupt. The message gives the byte offset. */
-export class SnapshotDamage extends Error {
+export class CorruptSnapshotError extends Error {
   override readonly name = 'SnapshotDamage';
 }
 
@@ -128,54 +133,56 @@ export class SnapshotReader {
       at = end;
     }
     if (this.#isComplete && at < all.length)
-      this.#throwDamage('unexpected bytes after the end record');
+      this.#throwCorruptionError('unexpected bytes after the end record');
     // Copy the remainder so that the chunk can be freed; `Buffer.slice` would return a view.
     this.#rest = new Uint8Array(all.subarray(at));
   }
 
   /** @throws SnapshotDamage if the end record is missing */
   finish(): void {
-    if (!this.#isComplete) this.#throwDamage('the snapshot is truncated');
+    if (!this.#isComplete) this.#throwCorruptionError('the snapshot is truncated');
   }
 
   /** Returns the end offset of the record, or undefined if it is incomplete. */
   #record(bytes: Uint8Array, at: number): number | undefined {
     const header = new ByteReader(bytes.subarray(at, at + RECORD_HEADER_BYTES));
-    const isMagic = header.u32() === MAGIC;
+    const isMagic = header.u32() === SNAPSHOT_MAGIC_NUMBER;
     const kind = header.u8();
     const number = header.u32();
     const length = header.u32();
     const checksum = header.u32();
-    const chain = chainChecksum(this.#chain, bytes.subarray(at, at + CHAIN_AT));
+    const chain = chainChecksum(this.#chain, bytes.subarray(at, at + CHAIN_CHECKSUM_OFFSET));
     const isExpected = isMagic && number === this.#number && header.u32() === chain;
-    if (!isExpected || length > PAYLOAD_BYTES_MAX) this.#throwDamage('invalid record header');
+    if (!isExpected || length > PAYLOAD_BYTES_MAX)
+      this.#throwCorruptionError('invalid record header');
     const from = at + RECORD_HEADER_BYTES;
     const end = from + length;
     if (end > bytes.length) return undefined;
-    if (crc32c(bytes, from, end) !== checksum) this.#throwDamage('record checksum mismatch');
+    if (crc32c(bytes, from, end) !== checksum)
+      this.#throwCorruptionError('record checksum mismatch');
     try {
-      this.#read(kind, bytes.subarray(from, end));
+      this.#handleRecordPayload(kind, bytes.subarray(from, end));
     } catch (cause) {
       if (!(cause instanceof DecodeError)) throw cause;
       // The checksum matches, so another version or a bug wrote these bytes.
-      this.#throwDamage(cause.message, cause);
+      this.#throwCorruptionError(cause.message, cause);
     }
     this.#number += 1;
     this.#chain = chain;
     return end;
   }
 
-  #read(kind: number, payload: Uint8Array): void {
+  #handleRecordPayload(kind: number, payload: Uint8Array): void {
     if (this.#isComplete) throw new DecodeError('unexpected record after the end record');
-    if ((kind === KIND_HEAD) !== (this.#number === 0)) {
+    if ((kind === RECORD_KIND_HEADER) !== (this.#number === 0)) {
       throw new DecodeError(`unexpected record of kind ${kind} at position ${this.#number}`);
     }
     switch (kind) {
-      case KIND_HEAD:
-        return this.#onHead(readHead(payload));
-      case KIND_STATE:
+      case RECORD_KIND_HEADER:
+        return this.#onHead(readSnapshotHeader(payload));
+      case RECORD_KIND_STATE:
         return this.#onState(payload);
-      case KIND_END: {
+      case RECORD_KIND_END: {
         const reader = new ByteReader(payload);
         const bytes = reader.u53();
         reader.end();
@@ -189,15 +196,16 @@ export class SnapshotReader {
     }
   }
 
-  #throwDamage(what: string, cause?: unknown): never {
-    throw new SnapshotDamage(`at byte ${this.#bytes}: ${what}`, { cause });
+  #throwCorruptionError(what: string, cause?: unknown): never {
+    throw new CorruptSnapshotError(`at byte ${this.#bytes}: ${what}`, { cause });
   }
 }
 
-function readHead(payload: Uint8Array): SnapshotHeader {
+function readSnapshotHeader(payload: Uint8Array): SnapshotHeader {
   const reader = new ByteReader(payload);
   const version = reader.u8();
-  if (version !== VERSION) throw new DecodeError(`unknown snapshot format version ${version}`);
+  if (version !== FORMAT_VERSION)
+    throw new DecodeError(`unknown snapshot format version ${version}`);
   const clusterId = reader.text();
   const last = { index: logIndex(reader.u53()), term: term(reader.u53()) };
   const configuration = readConfiguration(reader);
@@ -205,7 +213,7 @@ function readHead(payload: Uint8Array): SnapshotHeader {
   return { clusterId, last, configuration };
 }
 
-const SNAPSHOT_NAME = /^snapshot-(\d{16})-(\d{16})\.snap$/;
+const SNAPSHOT_NAME_PATTERN = /^snapshot-(\d{16})-(\d{16})\.snap$/;
 
 /** Returns the file name of the snapshot that ends at the given position. */
 export function snapshotName({ index, term: at }: LogPosition): string {
@@ -215,7 +223,7 @@ export function snapshotName({ index, term: at }: LogPosition): string {
 
 /** Returns undefined if the name is not that of a snapshot. */
 export function parseSnapshotName(name: string): LogPosition | undefined {
-  const match = SNAPSHOT_NAME.exec(name);
+  const match = SNAPSHOT_NAME_PATTERN.exec(name);
   if (match === null) return undefined;
   return { index: logIndex(Number(match[1])), term: term(Number(match[2])) };
 }

@@ -10,8 +10,8 @@ import type {
 import type { StateMachine } from '../kv/state-machine.ts';
 import type { Disk } from './ports.ts';
 import { SnapshotRestorer, type SnapshotOwner, type StoredSnapshot } from './snapshot-files.ts';
-import { partialSnapshotName, SnapshotDamage, snapshotName } from './snapshot-format.ts';
-import { DiskFull, PartialSnapshot } from './partial-snapshot.ts';
+import { partialSnapshotName, CorruptSnapshotError, snapshotName } from './snapshot-format.ts';
+import { DiskFullError, PartialSnapshot } from './partial-snapshot.ts';
 
 export interface SnapshotReceiverOptions {
   readonly disk: Disk;
@@ -61,10 +61,10 @@ export class SnapshotReceiver {
       return this.#options.respond(from, { last: chunk.last, nextOffset: 0, isDamaged: false });
     }
     if (incoming.complete === undefined && chunk.offset === incoming.part.bytes) {
-      const isTaken = this.#append(incoming, chunk);
+      const isTaken = this.#appendChunk(incoming, chunk);
       if (!isTaken) return;
     }
-    this.#respond(incoming);
+    this.#acknowledgeChunk(incoming);
   }
 
   /** Whether a snapshot is partly received. */
@@ -78,7 +78,7 @@ export class SnapshotReceiver {
     if (incoming === undefined || incoming.last.index > commitIndex) return;
     // A complete snapshot still gets its final name and is retained like a local one.
     if (incoming.complete !== undefined) this.#incoming = undefined;
-    else this.#abandon(incoming, 'the log has caught up');
+    else this.#abandonSnapshot(incoming, 'the log has caught up');
   }
 
   /** Hands over the restored state machine, or returns undefined if `last` does not match. */
@@ -104,7 +104,7 @@ export class SnapshotReceiver {
       // This is a late chunk of a snapshot that the leader has since abandoned.
       const isOlder = term === incoming.term && last.index < incoming.last.index;
       if (offset !== 0 || isOlder || incoming.complete !== undefined) return undefined;
-      this.#abandon(incoming, `superseded by a snapshot at index ${last.index}`);
+      this.#abandonSnapshot(incoming, `superseded by a snapshot at index ${last.index}`);
     }
     if (offset !== 0) return undefined;
     this.#files += 1;
@@ -121,14 +121,14 @@ export class SnapshotReceiver {
   }
 
   /** Returns false if the snapshot was abandoned. */
-  #append(incoming: IncomingSnapshot, { data, done }: InstallSnapshot): boolean {
+  #appendChunk(incoming: IncomingSnapshot, { data, done }: InstallSnapshot): boolean {
     const { part, restoring, last, from } = incoming;
     try {
       restoring.push(data);
       if (done) incoming.complete = restoring.finish();
     } catch (error) {
-      if (!(error instanceof SnapshotDamage)) throw error;
-      this.#forget(incoming);
+      if (!(error instanceof CorruptSnapshotError)) throw error;
+      this.#discardPartialSnapshot(incoming);
       this.#options.onDamaged(last, error.message);
       this.#options.respond(from, { last, nextOffset: 0, isDamaged: true });
       return false;
@@ -137,15 +137,16 @@ export class SnapshotReceiver {
       part.append(data);
     } catch (error) {
       // The disk is full. Without a response the leader retries later.
-      this.#abandon(incoming, String(error));
+      this.#abandonSnapshot(incoming, String(error));
       return false;
     }
-    if (incoming.complete !== undefined) this.#finish(incoming, incoming.complete.configuration);
+    if (incoming.complete !== undefined)
+      this.#finalizeSnapshot(incoming, incoming.complete.configuration);
     return true;
   }
 
   /** Responds after any required sync, so the leader sends no faster than the disk writes. */
-  #respond(incoming: IncomingSnapshot): void {
+  #acknowledgeChunk(incoming: IncomingSnapshot): void {
     const { part, last, from } = incoming;
     if (incoming.isSyncing) return;
     if (part.mustSync && incoming.complete === undefined) {
@@ -154,7 +155,7 @@ export class SnapshotReceiver {
         .sync()
         .then(() => {
           incoming.isSyncing = false;
-          if (this.#incoming === incoming) this.#respond(incoming);
+          if (this.#incoming === incoming) this.#acknowledgeChunk(incoming);
         })
         .catch((error: unknown) => this.#onSyncFailed(incoming, error));
       return;
@@ -162,7 +163,7 @@ export class SnapshotReceiver {
     this.#options.respond(from, { last, nextOffset: part.bytes, isDamaged: false });
   }
 
-  #finish(incoming: IncomingSnapshot, configuration: Configuration): void {
+  #finalizeSnapshot(incoming: IncomingSnapshot, configuration: Configuration): void {
     const { last, part } = incoming;
     const name = snapshotName(last);
     part
@@ -173,16 +174,16 @@ export class SnapshotReceiver {
 
   /** If the disk is full, the leader retries later. */
   #onSyncFailed(incoming: IncomingSnapshot, error: unknown): void {
-    if (!(error instanceof DiskFull)) return this.#options.onFailure(error);
-    if (this.#incoming === incoming) this.#abandon(incoming, String(error));
+    if (!(error instanceof DiskFullError)) return this.#options.onFailure(error);
+    if (this.#incoming === incoming) this.#abandonSnapshot(incoming, String(error));
   }
 
-  #abandon(incoming: IncomingSnapshot, why: string): void {
-    this.#forget(incoming);
+  #abandonSnapshot(incoming: IncomingSnapshot, why: string): void {
+    this.#discardPartialSnapshot(incoming);
     this.#options.onAbandoned(incoming.last, why);
   }
 
-  #forget({ part }: IncomingSnapshot): void {
+  #discardPartialSnapshot({ part }: IncomingSnapshot): void {
     this.#incoming = undefined;
     void part.discard();
   }

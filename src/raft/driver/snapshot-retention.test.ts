@@ -15,7 +15,7 @@ import { snapshotName } from './snapshot-format.ts';
 import { type SnapshotSettings, SnapshotManager } from './snapshots.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
 import {
-  machineWith,
+  stateMachineWithValue,
   positionAt,
   SNAPSHOT_CONFIGURATION,
   snapshotOf,
@@ -39,7 +39,7 @@ class SnapshotsFixture {
     restored: Partial<RecoveredState['restored']> = {},
   ) {
     const found: RecoveredState = {
-      machine: machineWith('old'),
+      machine: stateMachineWithValue('old'),
       snapshot: undefined,
       restored: {
         hardState: { term: term(3), votedFor: undefined },
@@ -91,7 +91,7 @@ class SnapshotsFixture {
     };
     this.snapshots.afterStep(inputs, all as Partial<Ready> as Ready, {
       lastApplied: positionAt(index),
-      machine: machineWith(`at ${index}`),
+      machine: stateMachineWithValue(`at ${index}`),
     });
     await this.settle();
   }
@@ -243,7 +243,7 @@ test('a snapshot from the leader is stored, reported to the core and installed (
 test('installing a newer snapshot aborts a local snapshot in progress (§7)', async () => {
   const fixture = new SnapshotsFixture();
   const chunk = singleChunkSnapshot(positionAt(20), 'new');
-  const state = { lastApplied: positionAt(8), machine: machineWith('v') };
+  const state = { lastApplied: positionAt(8), machine: stateMachineWithValue('v') };
   const ready = {
     term: term(3),
     chunks: [{ from: n2, chunk }],

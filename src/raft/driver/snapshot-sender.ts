@@ -2,7 +2,7 @@ import type {
   InstallSnapshot,
   LogPosition,
   NodeId,
-  SnapshotNeed,
+  FollowerNeedingSnapshot,
   SnapshotResponse,
   Term,
 } from '../core/types.ts';
@@ -11,7 +11,7 @@ import type { StoredSnapshot } from './snapshot-files.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 /** The limit on unacknowledged snapshot bytes per follower. */
-const WINDOW_BYTES = 256 * 1024;
+const SEND_WINDOW_BYTES = 256 * 1024;
 
 export interface SnapshotSenderOptions {
   readonly disk: Disk;
@@ -28,7 +28,7 @@ export interface SnapshotSenderOptions {
   readonly onUnusable: (snapshot: StoredSnapshot) => void;
 }
 
-interface Transfer {
+interface SnapshotTransfer {
   readonly to: NodeId;
   readonly snapshot: StoredSnapshot;
   /** The number of bytes that the follower has acknowledged. */
@@ -51,7 +51,7 @@ interface Transfer {
  */
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
-  readonly #transfers = new Map<NodeId, Transfer>();
+  readonly #transfers = new Map<NodeId, SnapshotTransfer>();
   /** The term as of the last step. */
   #term: Term | undefined;
 
@@ -64,7 +64,11 @@ export class SnapshotSender {
    *
    * @param newest - undefined if there is no usable snapshot
    */
-  update(needs: readonly SnapshotNeed[], term: Term, newest: StoredSnapshot | undefined): void {
+  update(
+    needs: readonly FollowerNeedingSnapshot[],
+    term: Term,
+    newest: StoredSnapshot | undefined,
+  ): void {
     this.#term = term;
     if (needs.length === 0 && this.#transfers.size === 0) return;
     for (const [to, { snapshot }] of this.#transfers) {
@@ -76,7 +80,7 @@ export class SnapshotSender {
     if (newest === undefined) return;
     for (const { to, matchIndex } of needs) {
       if (this.#transfers.has(to) || matchIndex >= newest.last.index) continue;
-      const transfer: Transfer = {
+      const transfer: SnapshotTransfer = {
         to,
         snapshot: newest,
         acknowledged: 0,
@@ -88,7 +92,7 @@ export class SnapshotSender {
         retryAtNs: this.#options.now() + this.#options.retryNs,
       };
       this.#transfers.set(to, transfer);
-      this.#pump(transfer);
+      this.#sendNextChunk(transfer);
     }
   }
 
@@ -114,23 +118,23 @@ export class SnapshotSender {
       transfer.sent = next;
     } else if (next < transfer.acknowledged) {
       // The response is stale, or the follower lost its data. A probe decides.
-      return this.#probe(transfer);
+      return this.#probeFollowerOffset(transfer);
     } else {
       transfer.acknowledged = next;
       if (next > transfer.sent) transfer.sent = next;
     }
-    this.#pump(transfer);
+    this.#sendNextChunk(transfer);
   }
 
   onDisconnected(peer: NodeId): void {
     const transfer = this.#transfers.get(peer);
-    if (transfer !== undefined) this.#probe(transfer);
+    if (transfer !== undefined) this.#probeFollowerOffset(transfer);
   }
 
   tick(): void {
     const now = this.#options.now();
     for (const transfer of this.#transfers.values()) {
-      if (now >= transfer.retryAtNs) this.#probe(transfer);
+      if (now >= transfer.retryAtNs) this.#probeFollowerOffset(transfer);
     }
   }
 
@@ -162,18 +166,18 @@ export class SnapshotSender {
   }
 
   /** Resends one chunk to learn the follower's offset. */
-  #probe(transfer: Transfer): void {
+  #probeFollowerOffset(transfer: SnapshotTransfer): void {
     const { bytes } = transfer.snapshot;
     transfer.isOffsetKnown = false;
     transfer.isInterrupted = true;
     // At least one byte must be sent, even if everything was acknowledged.
     transfer.sent = Math.min(transfer.acknowledged, bytes - 1);
     transfer.retryAtNs = this.#options.now() + this.#options.retryNs;
-    this.#pump(transfer);
+    this.#sendNextChunk(transfer);
   }
 
-  #pump(transfer: Transfer): void {
-    const { chunkBytes = CHUNK_BYTES, windowBytes = WINDOW_BYTES } = this.#options;
+  #sendNextChunk(transfer: SnapshotTransfer): void {
+    const { chunkBytes = CHUNK_BYTES, windowBytes = SEND_WINDOW_BYTES } = this.#options;
     const { snapshot, sent, acknowledged, isOffsetKnown } = transfer;
     if (transfer.isReading || sent >= snapshot.bytes) return;
     const isFirst = sent <= acknowledged;
@@ -182,18 +186,18 @@ export class SnapshotSender {
     transfer.isReading = true;
     this.#options.disk
       .readAt(snapshot.name, sent, chunkBytes)
-      .then((data) => this.#onRead(transfer, sent, data))
-      .catch(() => this.#abort(transfer));
+      .then((data) => this.#onChunkRead(transfer, sent, data))
+      .catch(() => this.#abortTransfer(transfer));
   }
 
-  #onRead(transfer: Transfer, offset: number, data: Uint8Array): void {
+  #onChunkRead(transfer: SnapshotTransfer, offset: number, data: Uint8Array): void {
     transfer.isReading = false;
     const { to, snapshot, sent } = transfer;
     if (this.#transfers.get(to) !== transfer || this.#term === undefined) return;
     // A response changed the offset during the read.
-    if (sent !== offset) return this.#pump(transfer);
+    if (sent !== offset) return this.#sendNextChunk(transfer);
     const { last, configuration, bytes } = snapshot;
-    if (data.length === 0) return this.#abort(transfer);
+    if (data.length === 0) return this.#abortTransfer(transfer);
     if (offset === 0 && transfer.isNew) this.#options.onStarted(to, last, 0);
     const end = offset + data.length;
     const isSent = this.#options.send(to, {
@@ -208,11 +212,11 @@ export class SnapshotSender {
     // The connection is full or down. The retry timer resumes the transfer.
     if (!isSent) return;
     transfer.sent = end;
-    this.#pump(transfer);
+    this.#sendNextChunk(transfer);
   }
 
   /** Aborts a transfer whose file is unreadable or shorter than expected. */
-  #abort(transfer: Transfer): void {
+  #abortTransfer(transfer: SnapshotTransfer): void {
     transfer.isReading = false;
     if (this.#transfers.get(transfer.to) === transfer) this.#transfers.delete(transfer.to);
     this.#options.onUnusable(transfer.snapshot);

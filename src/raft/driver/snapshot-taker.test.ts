@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SnapshotTaker } from './snapshot-taker.ts';
 import { MemoryDisk } from './testing/memory-disk.ts';
-import { machineWith, positionAt, SNAPSHOT_CONFIGURATION } from './testing/snapshots.ts';
+import { stateMachineWithValue, positionAt, SNAPSHOT_CONFIGURATION } from './testing/snapshots.ts';
 
 const MEBIBYTE = 1024 * 1024;
 const MS = 1_000_000;
@@ -26,7 +26,7 @@ class TakerFixture {
 
   begin(index: number, value: string): void {
     const head = { clusterId: 'c', last: positionAt(index), configuration: SNAPSHOT_CONFIGURATION };
-    const frozen = machineWith(value).freeze();
+    const frozen = stateMachineWithValue(value).freeze();
     this.isFrozen = true;
     this.taking.begin(head, {
       next: (bytes) => frozen.next(bytes),

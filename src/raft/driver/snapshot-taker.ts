@@ -7,16 +7,16 @@ import {
   snapshotName,
   SnapshotWriter,
 } from './snapshot-format.ts';
-import { DiskFull, PartialSnapshot } from './partial-snapshot.ts';
+import { DiskFullError, PartialSnapshot } from './partial-snapshot.ts';
 
 /** The bytes encoded and written per event loop turn, which take less than 1 ms of CPU time. */
-const SLICE_BYTES = 32 * 1024;
+const WRITE_SLICE_BYTES = 32 * 1024;
 /**
  * The pause after a slice, as a multiple of its duration. This limits snapshots to a quarter of a
  * CPU; the kernel deprioritizes a process that never sleeps, which would delay heartbeats.
  */
-const PAUSE_FACTOR = 3;
-const PAUSE_NS_MIN = 1_000_000;
+const PAUSE_TO_WORK_RATIO = 3;
+const SLICE_PAUSE_NS_MIN = 1_000_000;
 
 export interface SnapshotTakerOptions {
   readonly disk: Disk;
@@ -33,7 +33,7 @@ export interface SnapshotTakerOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
-interface Job {
+interface SnapshotWriteJob {
   readonly head: SnapshotHeader;
   readonly frozen: FrozenState;
   readonly writer: SnapshotWriter;
@@ -48,7 +48,7 @@ interface Job {
  */
 export class SnapshotTaker {
   readonly #options: SnapshotTakerOptions;
-  #job: Job | undefined;
+  #job: SnapshotWriteJob | undefined;
   #files = 0;
   /** The time at which `tick` is due; Infinity when idle. */
   dueNs: number = Infinity;
@@ -71,7 +71,13 @@ export class SnapshotTaker {
   begin(head: SnapshotHeader, frozen: FrozenState): void {
     this.#files += 1;
     const part = new PartialSnapshot(this.#options.disk, partialSnapshotName('taken', this.#files));
-    const job: Job = { head, frozen, writer: new SnapshotWriter(), part, isFinishing: false };
+    const job: SnapshotWriteJob = {
+      head,
+      frozen,
+      writer: new SnapshotWriter(),
+      part,
+      isFinishing: false,
+    };
     this.#job = job;
     this.dueNs = this.#options.now();
     this.#options.wake();
@@ -88,13 +94,13 @@ export class SnapshotTaker {
   abandon(why: string): void {
     const job = this.#job;
     if (job === undefined || job.isFinishing) return;
-    this.#end(job);
+    this.#releaseJob(job);
     void job.part.discard();
     this.#options.onAbandoned(job.head, why);
   }
 
-  #writeSlice(job: Job): void {
-    const { cpuNs, now, sliceBytes = SLICE_BYTES } = this.#options;
+  #writeSlice(job: SnapshotWriteJob): void {
+    const { cpuNs, now, sliceBytes = WRITE_SLICE_BYTES } = this.#options;
     const { writer, part, frozen, head } = job;
     const [beganNs, beganCpuNs] = [now(), cpuNs()];
     const rows = frozen.next(sliceBytes);
@@ -111,8 +117,8 @@ export class SnapshotTaker {
     this.slices += 1;
     const tookNs = now() - beganNs;
     this.sliceCpuNsMax = Math.max(this.sliceCpuNsMax, Math.min(tookNs, cpuNs() - beganCpuNs));
-    if (rows === undefined) return this.#finish(job);
-    const dueNs = now() + Math.max(PAUSE_NS_MIN, PAUSE_FACTOR * tookNs);
+    if (rows === undefined) return this.#finalizeSnapshot(job);
+    const dueNs = now() + Math.max(SLICE_PAUSE_NS_MIN, PAUSE_TO_WORK_RATIO * tookNs);
     if (!part.mustSync) {
       this.dueNs = dueNs;
       return;
@@ -127,7 +133,7 @@ export class SnapshotTaker {
       .catch((error: unknown) => this.#onSyncFailed(job, error));
   }
 
-  #finish(job: Job): void {
+  #finalizeSnapshot(job: SnapshotWriteJob): void {
     const { head, writer, part, frozen } = job;
     frozen[Symbol.dispose]();
     const { last, configuration } = head;
@@ -136,21 +142,21 @@ export class SnapshotTaker {
     part
       .finish(name)
       .then(() => {
-        this.#end(job);
+        this.#releaseJob(job);
         this.#options.onTaken({ name, last, configuration, bytes: writer.bytes });
       })
       .catch((error: unknown) => this.#onSyncFailed(job, error));
   }
 
-  #onSyncFailed(job: Job, error: unknown): void {
-    if (!(error instanceof DiskFull)) return this.#options.onFailure(error);
+  #onSyncFailed(job: SnapshotWriteJob, error: unknown): void {
+    if (!(error instanceof DiskFullError)) return this.#options.onFailure(error);
     // The job was already abandoned for another reason.
     if (this.#job !== job) return;
     job.isFinishing = false;
     this.abandon(String(error));
   }
 
-  #end(job: Job): void {
+  #releaseJob(job: SnapshotWriteJob): void {
     job.frozen[Symbol.dispose]();
     this.#job = undefined;
     this.dueNs = Infinity;

@@ -19,7 +19,7 @@ import type {
   SnapshotOwner,
   StoredSnapshot,
 } from './snapshot-files.ts';
-import { AppliedBytes } from './applied-bytes.ts';
+import { AppliedBytesTracker } from './applied-bytes.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 import { SnapshotSender } from './snapshot-sender.ts';
 import { SnapshotTaker } from './snapshot-taker.ts';
@@ -75,7 +75,7 @@ export interface SnapshotStatus {
  */
 const TRANSFER_RETENTION_FACTOR = 4;
 /** An abandoned snapshot is retried after the threshold divided by this number. */
-const RETRY_DIVISOR = 4;
+const RETRY_THRESHOLD_DIVISOR = 4;
 
 export interface AppliedState {
   readonly lastApplied: LogPosition;
@@ -100,7 +100,7 @@ export class SnapshotManager {
   #nextIndex: number;
   #nextBytes: number;
   readonly #thresholdBytes: number;
-  readonly #applied = new AppliedBytes();
+  readonly #applied = new AppliedBytesTracker();
   #term: Term;
   #removing: Promise<void> = Promise.resolve();
   #taken = 0;
@@ -126,8 +126,8 @@ export class SnapshotManager {
       cpuNs,
       wake: () => options.enqueue({ type: 'tick' }),
       sliceBytes,
-      onTaken: (snapshot) => this.#onTaken(snapshot),
-      onAbandoned: ({ last }, why) => this.#onAbandoned(last, why),
+      onTaken: (snapshot) => this.#onSnapshotTaken(snapshot),
+      onAbandoned: ({ last }, why) => this.#onSnapshotAbandoned(last, why),
       onFailure,
     });
     this.#sender = new SnapshotSender({
@@ -147,7 +147,7 @@ export class SnapshotManager {
       owner,
       respond: (to, answer) =>
         void options.send(to, { type: 'snapshot-response', term: this.#term, ...answer }),
-      onReceived: (snapshot) => this.#onReceived(snapshot),
+      onReceived: (snapshot) => this.#onSnapshotReceived(snapshot),
       onDamaged: (last, why) => observer({ type: 'damaged', last, why }),
       onAbandoned: (last, why) => observer({ type: 'abandoned', was: 'received', last, why }),
       onFailure,
@@ -186,7 +186,7 @@ export class SnapshotManager {
       nextBytes: this.#nextBytes,
     });
     if (isDue || !(isUsable || this.#newest === undefined)) {
-      this.#take(state);
+      this.#takeSnapshot(state);
     }
   }
 
@@ -199,7 +199,7 @@ export class SnapshotManager {
   logChanged(base: LogIndex): void {
     this.#base = base;
     this.#applied.forget(base);
-    this.#removeOld();
+    this.#removeOldSnapshots();
   }
 
   disconnected(peer: NodeId): void {
@@ -235,7 +235,7 @@ export class SnapshotManager {
     }
   }
 
-  #take({ lastApplied, machine }: AppliedState): void {
+  #takeSnapshot({ lastApplied, machine }: AppliedState): void {
     const { owner, configurationAt, observer } = this.#options;
     const { clusterId } = owner;
     const configuration = configurationAt(lastApplied.index);
@@ -245,19 +245,19 @@ export class SnapshotManager {
   }
 
   /** SAFETY (Raft §7): entries may be compacted only now that the snapshot is durable. */
-  #onTaken(snapshot: StoredSnapshot): void {
+  #onSnapshotTaken(snapshot: StoredSnapshot): void {
     const { settings, enqueue, observer } = this.#options;
     const { last, bytes } = snapshot;
     this.#taken += 1;
     this.#nextIndex = Math.max(this.#nextIndex, last.index + settings.threshold);
-    this.#add(snapshot);
+    this.#registerSnapshot(snapshot);
     observer({ type: 'taken', last, bytes });
-    const upTo = this.#compactedUpTo(last.index);
+    const upTo = this.#compactionEndIndex(last.index);
     if (upTo > this.#base) enqueue({ type: 'compact', upTo: logIndex(upTo) });
-    this.#removeOld();
+    this.#removeOldSnapshots();
   }
 
-  #compactedUpTo(last: LogIndex): number {
+  #compactionEndIndex(last: LogIndex): number {
     const { threshold, trailing, trailingBytes = Infinity } = this.#options.settings;
     const upTo = Math.max(last - trailing, this.#applied.indexBefore(last, trailingBytes));
     const retainedEntries = TRANSFER_RETENTION_FACTOR * (trailing + threshold);
@@ -269,21 +269,22 @@ export class SnapshotManager {
     return Math.min(upTo, Math.max(this.#sender.oldestIndex, retentionFloor));
   }
 
-  #onAbandoned(last: LogPosition, why: string): void {
-    this.#nextIndex = last.index + Math.ceil(this.#options.settings.threshold / RETRY_DIVISOR);
-    this.#nextBytes = this.#applied.total + this.#thresholdBytes / RETRY_DIVISOR;
+  #onSnapshotAbandoned(last: LogPosition, why: string): void {
+    this.#nextIndex =
+      last.index + Math.ceil(this.#options.settings.threshold / RETRY_THRESHOLD_DIVISOR);
+    this.#nextBytes = this.#applied.total + this.#thresholdBytes / RETRY_THRESHOLD_DIVISOR;
     this.#unusable = undefined;
     this.#options.observer({ type: 'abandoned', was: 'taken', last, why });
   }
 
-  #onReceived(snapshot: StoredSnapshot): void {
+  #onSnapshotReceived(snapshot: StoredSnapshot): void {
     const { last, configuration } = snapshot;
-    this.#add(snapshot);
+    this.#registerSnapshot(snapshot);
     this.#options.observer({ type: 'received', last });
     this.#options.enqueue({ type: 'snapshot-received', last, configuration });
   }
 
-  #add(snapshot: StoredSnapshot): void {
+  #registerSnapshot(snapshot: StoredSnapshot): void {
     const before = this.#newest;
     this.#others = this.#others.filter(({ name }) => name !== snapshot.name);
     if (before !== undefined && before.last.index > snapshot.last.index) {
@@ -298,7 +299,7 @@ export class SnapshotManager {
    * Removes older snapshots, except one fallback that the log reaches back to. A file with a later
    * position is kept, because a new snapshot may be about to take its name.
    */
-  #removeOld(): void {
+  #removeOldSnapshots(): void {
     const newest = this.#newest?.last.index ?? 0;
     const older = this.#others
       .filter(({ name, last }) => last.index < newest && !this.#sender.isInUse(name))

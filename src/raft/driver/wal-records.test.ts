@@ -7,7 +7,7 @@ import {
   FRESH_HARD_STATE,
   WalContents,
   type WalRecords,
-  writeHead,
+  writeSegmentHeader,
   writeRecords,
 } from './wal-records.ts';
 
@@ -22,7 +22,7 @@ const HEAD = {
 /** Replays a segment head that continues after index `behind`, followed by one entry. */
 function replayed(index: number, behind = 5): WalContents {
   const writer = new ByteWriter();
-  writeHead(writer, { ...HEAD, last: { index: logIndex(behind), term: term(1) } });
+  writeSegmentHeader(writer, { ...HEAD, last: { index: logIndex(behind), term: term(1) } });
   const entry = {
     index: logIndex(index),
     term: term(1),
@@ -70,7 +70,7 @@ test('a segment head restores the owner, hard state, configuration and last log 
   const hardState = { term: term(4), votedFor: nodeId('n2') };
   const head = { ...HEAD, hardState, configuration: CONFIGURATION, last: at(5, 3) };
   const contents = new WalContents();
-  const found = contents.replay(payloadOf((writer) => writeHead(writer, head)));
+  const found = contents.replay(payloadOf((writer) => writeSegmentHeader(writer, head)));
   expect(found).toEqual({ maxIndex: 0, hasHead: true, hasBase: false, isReplaced: false });
   expect(contents).toMatchObject({
     identity: HEAD.identity,
@@ -118,7 +118,9 @@ test.each([true, false])(
     expect(inBatch.replay(batchOf(metadata))).toMatchObject({ maxIndex: 0, hasBase: false });
     expect(inBatch).toMatchObject(metadata);
     const inHead = new WalContents();
-    inHead.replay(payloadOf((writer) => writeHead(writer, { ...HEAD, ...metadata, last: at(2) })));
+    inHead.replay(
+      payloadOf((writer) => writeSegmentHeader(writer, { ...HEAD, ...metadata, last: at(2) })),
+    );
     expect(inHead).toMatchObject(metadata);
   },
 );
@@ -131,14 +133,14 @@ test.each<[string, readonly Uint8Array[]]>([
     'continues after entry 2 of term 1',
     [
       batchOf({ entries: entries(1, 3) }),
-      payloadOf((writer) => writeHead(writer, { ...HEAD, last: at(2) })),
+      payloadOf((writer) => writeSegmentHeader(writer, { ...HEAD, last: at(2) })),
     ],
   ],
   [
     'continues after entry 3 of term 2',
     [
       batchOf({ entries: entries(1, 3) }),
-      payloadOf((writer) => writeHead(writer, { ...HEAD, last: at(3, 2) })),
+      payloadOf((writer) => writeSegmentHeader(writer, { ...HEAD, last: at(3, 2) })),
     ],
   ],
   ['record kind 10', [Uint8Array.of(10)]],
@@ -153,10 +155,10 @@ test.each<[string, readonly Uint8Array[]]>([
 test('a segment head continues the log, and a base record accounts for the entries of removed segments (§7)', () => {
   const contents = new WalContents();
   contents.replay(batchOf({ entries: entries(1, 3) }));
-  contents.replay(payloadOf((writer) => writeHead(writer, { ...HEAD, last: at(3) })));
+  contents.replay(payloadOf((writer) => writeSegmentHeader(writer, { ...HEAD, last: at(3) })));
   expect(contents).toMatchObject({ base: at(0, 0), last: at(3), missingUpTo: 0 });
   const later = new WalContents();
-  later.replay(payloadOf((writer) => writeHead(writer, { ...HEAD, last: at(5) })));
+  later.replay(payloadOf((writer) => writeSegmentHeader(writer, { ...HEAD, last: at(5) })));
   later.replay(batchOf({ entries: entries(3, 4, 2) }));
   expect(later.missingUpTo).toBe(2);
   later.replay(batchOf({ base: at(2) }));

@@ -12,7 +12,7 @@ import {
   type NodeId,
   term,
 } from '../core/types.ts';
-import { readEntry, readPosition, writeEntry } from './codec.ts';
+import { readEntry, readLogPosition, writeEntry } from './codec.ts';
 
 /** The owner of a WAL. A node refuses to start from another node's directory. */
 export interface WalIdentity {
@@ -38,7 +38,7 @@ export interface WalRecords {
 }
 
 /** The state at the start of a segment, which allows earlier segments to be removed. */
-export interface SegmentHead {
+export interface SegmentStartState {
   readonly identity: WalIdentity;
   readonly hardState: HardState;
   /** The configuration in effect at the log base, if known. */
@@ -49,14 +49,14 @@ export interface SegmentHead {
   readonly patienceNs: number | undefined;
 }
 
-const RECORD_IDENTITY = 1;
+const IDENTITY_RECORD_TAG = 1;
 const RECORD_HARD_STATE = 2;
-const RECORD_ENTRY = 3;
-const RECORD_BASE = 4;
-const RECORD_CONFIGURATION = 5;
+const ENTRY_RECORD_TAG = 3;
+const LOG_BASE_RECORD_TAG = 4;
+const CONFIGURATION_RECORD_TAG = 5;
 const RECORD_PREVIOUS_POSITION = 6;
 const RECORD_REPLACED_BY = 7;
-const RECORD_NEWCOMER = 8;
+const NEW_NODE_RECORD_TAG = 8;
 const RECORD_VOTE_REFUSAL_PERIOD = 9;
 
 /** A placeholder for the term of an entry in a removed segment. No real term is this high. */
@@ -66,18 +66,18 @@ export const FRESH_HARD_STATE: HardState = { term: term(0), votedFor: undefined 
 
 /** Writes the owner record, which starts the first segment and every segment head. */
 export function writeIdentity(writer: ByteWriter, { clusterId, node }: WalIdentity): void {
-  writer.u8(RECORD_IDENTITY).text(clusterId).text(node);
+  writer.u8(IDENTITY_RECORD_TAG).text(clusterId).text(node);
 }
 
-export function writeHead(writer: ByteWriter, head: SegmentHead): void {
+export function writeSegmentHeader(writer: ByteWriter, head: SegmentStartState): void {
   const { identity, hardState, configuration, last, isNewcomer, patienceNs } = head;
   writeIdentity(writer, identity);
   writeHardState(writer, hardState);
   if (configuration !== undefined) {
-    writeConfiguration(writer.u8(RECORD_CONFIGURATION), configuration);
+    writeConfiguration(writer.u8(CONFIGURATION_RECORD_TAG), configuration);
   }
   writer.u8(RECORD_PREVIOUS_POSITION).u53(last.index).u53(last.term);
-  writeNewcomer(writer, isNewcomer);
+  writeNewNodeRecord(writer, isNewcomer);
   if (patienceNs !== undefined) writeVoteRefusalPeriod(writer, patienceNs);
 }
 
@@ -85,8 +85,8 @@ function writeVoteRefusalPeriod(writer: ByteWriter, patienceNs: number): void {
   writer.u8(RECORD_VOTE_REFUSAL_PERIOD).u53(patienceNs);
 }
 
-function writeNewcomer(writer: ByteWriter, isNewcomer: boolean): void {
-  writer.u8(RECORD_NEWCOMER).u8(isNewcomer ? 1 : 0);
+function writeNewNodeRecord(writer: ByteWriter, isNewcomer: boolean): void {
+  writer.u8(NEW_NODE_RECORD_TAG).u8(isNewcomer ? 1 : 0);
 }
 
 function writeHardState(writer: ByteWriter, hardState: HardState): void {
@@ -99,18 +99,18 @@ function writeHardState(writer: ByteWriter, hardState: HardState): void {
 export function writeRecords(writer: ByteWriter, batch: readonly WalRecords[]): void {
   for (const records of batch) {
     const { hardState, base, isReplaced, configuration, entries, isNewcomer, patienceNs } = records;
-    if (isNewcomer !== undefined) writeNewcomer(writer, isNewcomer);
+    if (isNewcomer !== undefined) writeNewNodeRecord(writer, isNewcomer);
     if (patienceNs !== undefined) writeVoteRefusalPeriod(writer, patienceNs);
     if (hardState !== undefined) writeHardState(writer, hardState);
     if (base !== undefined) {
-      writer.u8(isReplaced === true ? RECORD_REPLACED_BY : RECORD_BASE);
+      writer.u8(isReplaced === true ? RECORD_REPLACED_BY : LOG_BASE_RECORD_TAG);
       writer.u53(base.index).u53(base.term);
     }
     if (configuration !== undefined) {
-      writeConfiguration(writer.u8(RECORD_CONFIGURATION), configuration);
+      writeConfiguration(writer.u8(CONFIGURATION_RECORD_TAG), configuration);
     }
     for (const entry of entries ?? []) {
-      writer.u8(RECORD_ENTRY);
+      writer.u8(ENTRY_RECORD_TAG);
       writeEntry(writer, entry);
     }
   }
@@ -118,7 +118,7 @@ export function writeRecords(writer: ByteWriter, batch: readonly WalRecords[]): 
 
 /** Whether the batch starts with a segment head, so that replay can start here. */
 export function startsWithSegmentHead(payload: Uint8Array): boolean {
-  return payload[0] === RECORD_IDENTITY;
+  return payload[0] === IDENTITY_RECORD_TAG;
 }
 
 /** The facts about a batch that decide how long its segment is needed. */
@@ -162,7 +162,7 @@ export class WalContents {
     };
     while (reader.remaining > 0) {
       const kind = reader.u8();
-      if (kind === RECORD_BASE || kind === RECORD_REPLACED_BY) found.hasBase = true;
+      if (kind === LOG_BASE_RECORD_TAG || kind === RECORD_REPLACED_BY) found.hasBase = true;
       if (kind === RECORD_REPLACED_BY) Object.assign(found, { isReplaced: true, maxIndex: 0 });
       const index = this.#replayRecord(kind, reader);
       if (index > found.maxIndex) found.maxIndex = index;
@@ -173,7 +173,7 @@ export class WalContents {
   /** Returns the index if the record is an entry, and 0 otherwise. */
   #replayRecord(kind: number, reader: ByteReader): number {
     switch (kind) {
-      case RECORD_IDENTITY:
+      case IDENTITY_RECORD_TAG:
         this.identity = { clusterId: reader.text(), node: nodeId(reader.text()) };
         return 0;
       case RECORD_HARD_STATE: {
@@ -182,30 +182,30 @@ export class WalContents {
         this.hardState = { term: at, votedFor: vote === '' ? undefined : nodeId(vote) };
         return 0;
       }
-      case RECORD_ENTRY: {
+      case ENTRY_RECORD_TAG: {
         const entry = readEntry(reader);
         this.#replayEntry(entry);
         return entry.index;
       }
-      case RECORD_BASE:
-        this.#replayBase(readPosition(reader));
+      case LOG_BASE_RECORD_TAG:
+        this.#replayLogBaseRecord(readLogPosition(reader));
         return 0;
       case RECORD_REPLACED_BY:
-        this.base = readPosition(reader);
+        this.base = readLogPosition(reader);
         this.entries = [];
         this.missingUpTo = logIndex(0);
         return 0;
-      case RECORD_CONFIGURATION:
+      case CONFIGURATION_RECORD_TAG:
         this.configuration = readConfiguration(reader);
         return 0;
-      case RECORD_NEWCOMER:
+      case NEW_NODE_RECORD_TAG:
         this.isNewcomer = reader.u8() === 1;
         return 0;
       case RECORD_VOTE_REFUSAL_PERIOD:
         this.patienceNs = reader.u53();
         return 0;
       case RECORD_PREVIOUS_POSITION:
-        this.#replayPreviousPosition(readPosition(reader));
+        this.#replayPreviousPosition(readLogPosition(reader));
         return 0;
       default:
         throw new DecodeError(`unknown record kind ${kind}`);
@@ -229,7 +229,7 @@ export class WalContents {
     this.entries.push(entry);
   }
 
-  #replayBase(base: LogPosition): void {
+  #replayLogBaseRecord(base: LogPosition): void {
     // This base is from an earlier compaction than the one that removed the preceding segments.
     if (base.index < this.base.index) return;
     const at = base.index - this.base.index;
@@ -248,7 +248,7 @@ export class WalContents {
     if (isFirst) {
       this.base = last;
       this.missingUpTo = last.index;
-    } else if (!this.#endsWith(last)) {
+    } else if (!this.#logEndsAt(last)) {
       throw new DecodeError(
         `the segment continues after entry ${last.index} of term ${last.term}, but the log ` +
           `ends with entry ${this.last.index} of term ${this.last.term}`,
@@ -256,7 +256,7 @@ export class WalContents {
     }
   }
 
-  #endsWith({ index, term: at }: LogPosition): boolean {
+  #logEndsAt({ index, term: at }: LogPosition): boolean {
     const { last } = this;
     return index === last.index && (at === last.term || last.term === UNKNOWN_TERM);
   }

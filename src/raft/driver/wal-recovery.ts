@@ -22,14 +22,14 @@ export interface LogEnd {
 }
 
 /** The temporary name of a new segment during recovery. */
-const TEMPORARY_SEGMENT = 'wal-segment.new';
+const TEMPORARY_SEGMENT_NAME = 'wal-segment.new';
 
 /**
  * Reads the WAL of a directory without modifying it.
  *
  * @throws WalDamage if acknowledged data is corrupt; also disk errors
  */
-export async function readDirectory(
+export async function readWalDirectory(
   disk: Disk,
 ): Promise<{ readonly names: readonly string[]; readonly log: StoredLog }> {
   const files: SegmentFile[] = [];
@@ -61,7 +61,7 @@ export async function rewriteTail(disk: Disk, log: StoredLog, salt: number): Pro
   for (const { name } of leftovers) await disk.remove(name);
   for (const { name } of beforeGap) await disk.remove(name);
   for (const name of await disk.list()) {
-    if (name === TEMPORARY_SEGMENT || name === SPARE_SEGMENT_NAME) await disk.remove(name);
+    if (name === TEMPORARY_SEGMENT_NAME || name === SPARE_SEGMENT_NAME) await disk.remove(name);
   }
   const last = batches.at(-1);
   if (last === undefined) {
@@ -73,11 +73,11 @@ export async function rewriteTail(disk: Disk, log: StoredLog, salt: number): Pro
   const { first, bytes } =
     last.salt === 0 ? upgradeLastBatch(last, salt) : unsyncedTail(batches, last);
   const segment = segmentName(first);
-  disk.append(TEMPORARY_SEGMENT, bytes);
-  await disk.sync(TEMPORARY_SEGMENT);
+  disk.append(TEMPORARY_SEGMENT_NAME, bytes);
+  await disk.sync(TEMPORARY_SEGMENT_NAME);
   // SAFETY: the name appears only once the batch is durable, so the segment is a valid end of the
   // log after any crash. A segment that it replaces held nothing else that is needed.
-  await disk.rename(TEMPORARY_SEGMENT, segment);
+  await disk.rename(TEMPORARY_SEGMENT_NAME, segment);
   await disk.syncDirectory();
   return {
     nextNumber,
@@ -88,20 +88,20 @@ export async function rewriteTail(disk: Disk, log: StoredLog, salt: number): Pro
   };
 }
 
-interface Tail {
+interface UnsyncedWalTail {
   /** The number of the first batch. */
   readonly first: number;
   readonly bytes: Uint8Array;
 }
 
 /** Re-encodes the last batch of a version 1 WAL in the current format. */
-function upgradeLastBatch({ number, payload }: StoredBatch, salt: number): Tail {
+function upgradeLastBatch({ number, payload }: StoredBatch, salt: number): UnsyncedWalTail {
   const seal = { salt, synced: number };
   return { first: number, bytes: encodeBatch(number, (writer) => writer.raw(payload), seal) };
 }
 
 /** Returns the unsynced batches, all in one file since a segment is synced before the next. */
-function unsyncedTail(batches: readonly StoredBatch[], last: StoredBatch): Tail {
+function unsyncedTail(batches: readonly StoredBatch[], last: StoredBatch): UnsyncedWalTail {
   const first =
     batches.find(({ file, number }) => file === last.file && number > last.synced) ?? last;
   return { first: first.number, bytes: last.file.bytes.subarray(first.at, last.end) };

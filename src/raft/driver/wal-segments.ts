@@ -8,44 +8,44 @@ export class WalDamage extends Error {
 }
 
 /** "GWAL" */
-const MAGIC = 0x4757414c;
+const WAL_MAGIC_NUMBER = 0x4757414c;
 const MAGIC_BYTES = Uint8Array.of(0x47, 0x57, 0x41, 0x4c);
-/** Version 1 batches have only a payload, without a `Seal`. */
-const VERSION_UNSEALED = 1;
-/** Version 2 batches have a `Seal` and a payload under one checksum. */
-const VERSION_SEALED = 2;
+/** Version 1 batches have only a payload, without a `BatchMetadata`. */
+const UNSALTED_BATCH_VERSION = 1;
+/** Version 2 batches have a `BatchMetadata` and a payload under one checksum. */
+const SALTED_BATCH_VERSION = 2;
 /** The only kind of batch so far: a sequence of records. */
-const KIND_RECORDS = 1;
+const BATCH_KIND_RECORDS = 1;
 /**
  * Field sizes: magic 4, version 1, kind 1, number 8, payload length 4, payload checksum 4, header
  * checksum 4. All versions share this header, so a node recognizes a newer batch and leaves it
  * intact.
  */
-const HEADER_BYTES = 26;
+const BATCH_HEADER_BYTES = 26;
 /** Field sizes: salt 8, synced 8. */
-const SEAL_BYTES = 16;
+const BATCH_METADATA_BYTES = 16;
 
 /** Segments are named by the number of their first batch. */
 export function segmentName(firstBatch: number): string {
   return `wal-${String(firstBatch).padStart(16, '0')}.log`;
 }
 
-const SEGMENT_NAME = /^wal-(\d{16})\.log$/;
+const SEGMENT_NAME_PATTERN = /^wal-(\d{16})\.log$/;
 
 /** Returns the number of a segment's first batch, or undefined for any other file name. */
 export function parseSegmentName(name: string): number | undefined {
-  const digits = SEGMENT_NAME.exec(name)?.[1];
+  const digits = SEGMENT_NAME_PATTERN.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);
 }
 
-const LENGTH_AT = 14;
+const LENGTH_FIELD_OFFSET = 14;
 const PAYLOAD_CHECKSUM_AT = 18;
 const HEADER_CHECKSUM_AT = 22;
 
 const writer = ByteWriter.shared();
 
 /** The metadata that precedes the records of a batch. */
-export interface Seal {
+export interface BatchMetadata {
   /**
    * A secret shared by all batches of one WAL; 0 in version 1. Clients control the payload, so
    * after a torn write a forged batch inside a value must not pass for a real one.
@@ -67,27 +67,35 @@ export interface Seal {
 export function encodeBatch(
   number: number,
   writePayload: (writer: ByteWriter) => void,
-  seal?: Seal,
+  seal?: BatchMetadata,
 ): Uint8Array {
-  const version = seal === undefined ? VERSION_UNSEALED : VERSION_SEALED;
-  writer.begin().u32(MAGIC).u8(version).u8(KIND_RECORDS).u53(number).u32(0).u32(0).u32(0);
+  const version = seal === undefined ? UNSALTED_BATCH_VERSION : SALTED_BATCH_VERSION;
+  writer
+    .begin()
+    .u32(WAL_MAGIC_NUMBER)
+    .u8(version)
+    .u8(BATCH_KIND_RECORDS)
+    .u53(number)
+    .u32(0)
+    .u32(0)
+    .u32(0);
   if (seal !== undefined) writer.u53(seal.salt).u53(seal.synced);
   writePayload(writer);
   const written = writer.finish();
-  writer.patchU32(LENGTH_AT, written.length - HEADER_BYTES);
-  writer.patchU32(PAYLOAD_CHECKSUM_AT, crc32c(written, HEADER_BYTES));
+  writer.patchU32(LENGTH_FIELD_OFFSET, written.length - BATCH_HEADER_BYTES);
+  writer.patchU32(PAYLOAD_CHECKSUM_AT, crc32c(written, BATCH_HEADER_BYTES));
   writer.patchU32(HEADER_CHECKSUM_AT, crc32c(written, 0, HEADER_CHECKSUM_AT));
   return writer.take();
 }
 
 /** One atomic write to the WAL. */
-export interface Batch extends Seal {
+export interface Batch extends BatchMetadata {
   readonly number: number;
   readonly payload: Uint8Array;
   readonly end: number;
 }
 
-interface Header {
+interface BatchHeader {
   readonly version: number;
   readonly kind: number;
   readonly number: number;
@@ -100,19 +108,22 @@ function readUncheckedU64(reader: ByteReader): number {
   return reader.u32() * 0x1_0000_0000 + reader.u32();
 }
 
-function headerAt(bytes: Uint8Array, at: number): Header | undefined {
-  if (at + HEADER_BYTES > bytes.length) return undefined;
+function readBatchHeaderAt(bytes: Uint8Array, at: number): BatchHeader | undefined {
+  if (at + BATCH_HEADER_BYTES > bytes.length) return undefined;
   const reader = new ByteReader(bytes, at);
-  if (reader.u32() !== MAGIC) return undefined;
+  if (reader.u32() !== WAL_MAGIC_NUMBER) return undefined;
   const headerChecksum = new ByteReader(bytes, at + HEADER_CHECKSUM_AT).u32();
   if (crc32c(bytes, at, at + HEADER_CHECKSUM_AT) !== headerChecksum) return undefined;
   const [version, kind, number] = [reader.u8(), reader.u8(), readUncheckedU64(reader)];
-  const end = at + HEADER_BYTES + reader.u32();
+  const end = at + BATCH_HEADER_BYTES + reader.u32();
   return { version, kind, number, end, checksum: reader.u32() };
 }
 
-function isKnown({ version, kind }: Header): boolean {
-  return (version === VERSION_UNSEALED || version === VERSION_SEALED) && kind === KIND_RECORDS;
+function isKnownBatchFormat({ version, kind }: BatchHeader): boolean {
+  return (
+    (version === UNSALTED_BATCH_VERSION || version === SALTED_BATCH_VERSION) &&
+    kind === BATCH_KIND_RECORDS
+  );
 }
 
 /**
@@ -122,10 +133,10 @@ function isKnown({ version, kind }: Header): boolean {
  * @throws WalDamage if the batch has an unknown version or kind
  */
 export function batchAt(bytes: Uint8Array, at: number, salt?: number): Batch | undefined {
-  const header = headerAt(bytes, at);
+  const header = readBatchHeaderAt(bytes, at);
   if (header === undefined) return undefined;
   const { version, kind } = header;
-  if (!isKnown(header)) {
+  if (!isKnownBatchFormat(header)) {
     throw new WalDamage(`unsupported WAL batch format: version ${version}, kind ${kind}`);
   }
   return verifyBatch(bytes, at, header, salt);
@@ -134,12 +145,12 @@ export function batchAt(bytes: Uint8Array, at: number, salt?: number): Batch | u
 function verifyBatch(
   bytes: Uint8Array,
   at: number,
-  { version, number, end, checksum }: Header,
+  { version, number, end, checksum }: BatchHeader,
   salt: number | undefined,
 ): Batch | undefined {
-  const isSealed = version === VERSION_SEALED;
-  const contentAt = at + HEADER_BYTES;
-  const payloadAt = isSealed ? contentAt + SEAL_BYTES : contentAt;
+  const isSealed = version === SALTED_BATCH_VERSION;
+  const contentAt = at + BATCH_HEADER_BYTES;
+  const payloadAt = isSealed ? contentAt + BATCH_METADATA_BYTES : contentAt;
   if (payloadAt > end || end > bytes.length) return undefined;
   const reader = new ByteReader(bytes, contentAt);
   // A version 1 batch is assumed to have been synced before it was relied on.
@@ -165,7 +176,7 @@ export interface StoredBatch extends Batch {
 }
 
 /** Trailing bytes that are not a valid batch, from a torn write or corruption. */
-export interface TornEnd {
+export interface TornWriteTail {
   readonly file: string;
   readonly at: number;
   readonly bytes: number;
@@ -177,7 +188,7 @@ export interface StoredLog {
   readonly batches: readonly StoredBatch[];
   readonly nextNumber: number;
   /** The non-zero bytes after the last batch, by file. Empty after a clean shutdown. */
-  readonly torn: readonly TornEnd[];
+  readonly torn: readonly TornWriteTail[];
   /** Segment files without a valid batch, because their first write was interrupted. */
   readonly leftovers: readonly SegmentFile[];
   /**
@@ -210,7 +221,7 @@ export function readLog(files: readonly SegmentFile[]): StoredLog {
   let next = segments[0]?.first ?? 1;
   for (const [i, { file, first, salt }] of segments.entries()) {
     if (first !== next) {
-      if (!isHead(file, first)) break;
+      if (!startsWithHeaderBatch(file, first)) break;
       gap = formatLostBatchError(next, { number: first, file, at: 0 });
       beforeGap = [...ends].flatMap(([one, end]) => (end > 0 ? [one] : []));
       batches.length = 0;
@@ -265,7 +276,7 @@ function sortSegmentsWithSalts(files: readonly SegmentFile[]): readonly Segment[
     });
 }
 
-function isHead({ bytes }: SegmentFile, first: number): boolean {
+function startsWithHeaderBatch({ bytes }: SegmentFile, first: number): boolean {
   const batch = batchAt(bytes, 0);
   return batch?.number === first && startsWithSegmentHead(batch.payload);
 }
@@ -311,8 +322,8 @@ function assertNoLaterBatch({ file, salt }: Segment, from: number, next: number)
  * header length, because without a salt its payload could pass for a batch.
  */
 function skipTornBatch(bytes: Uint8Array, at: number, number: number): number {
-  const header = headerAt(bytes, at);
-  if (header?.version !== VERSION_UNSEALED || header.number !== number) return at;
+  const header = readBatchHeaderAt(bytes, at);
+  if (header?.version !== UNSALTED_BATCH_VERSION || header.number !== number) return at;
   return verifyBatch(bytes, at, header, 0) === undefined ? header.end : at;
 }
 
@@ -332,8 +343,8 @@ function findNextBatch(
   salt: number | undefined,
 ): { at: number; batch: Batch } | undefined {
   for (let at = indexOfMagic(bytes, from); at >= 0; at = indexOfMagic(bytes, at + 1)) {
-    const header = headerAt(bytes, at);
-    if (header === undefined || !isKnown(header)) continue;
+    const header = readBatchHeaderAt(bytes, at);
+    if (header === undefined || !isKnownBatchFormat(header)) continue;
     const batch = verifyBatch(bytes, at, header, salt);
     if (batch !== undefined) return { at, batch };
   }

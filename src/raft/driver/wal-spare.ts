@@ -4,7 +4,7 @@ import type { Disk } from './ports.ts';
 export const SPARE_SEGMENT_NAME = 'wal-segment.spare';
 
 /** Zeros are synced in chunks of this size, because one large sync would stall the WAL. */
-const CHUNK_BYTES = 256 * 1024;
+const ZERO_FILL_CHUNK_BYTES = 256 * 1024;
 /** Zeros written per WAL byte. The next segment is ready when this one is a third full. */
 const ZEROS_PER_BYTE = 3;
 
@@ -18,7 +18,7 @@ const ZEROS_PER_BYTE = 3;
  * SAFETY: the file becomes a segment only when all its zeros are durable. It never held other data,
  * so no old batch can reappear. The first invalid batch ends the log, zeros or not.
  */
-export class SpareSegment {
+export class PreallocatedSegment {
   readonly #disk: Disk;
   readonly #bytes: number;
   #owed = 0;
@@ -39,7 +39,7 @@ export class SpareSegment {
   /** Reports bytes written to the WAL, which drive the preallocation. */
   onWritten(bytes: number): void {
     this.#owed = Math.min(this.#owed + bytes * ZEROS_PER_BYTE, this.#bytes);
-    if (!this.#isFilling && !this.#hasFailed) void this.#fill();
+    if (!this.#isFilling && !this.#hasFailed) void this.#fillWithZeros();
   }
 
   /** Renames the spare file to the given segment name and starts on the next spare. */
@@ -53,11 +53,11 @@ export class SpareSegment {
   }
 
   /** Never rejects. */
-  async #fill(): Promise<void> {
+  async #fillWithZeros(): Promise<void> {
     this.#isFilling = true;
     try {
       for (;;) {
-        const chunkBytes = Math.min(CHUNK_BYTES, this.#bytes - this.#filled);
+        const chunkBytes = Math.min(ZERO_FILL_CHUNK_BYTES, this.#bytes - this.#filled);
         if (chunkBytes === 0 || this.#filled + chunkBytes > this.#owed) break;
         await this.#disk.allocate(SPARE_SEGMENT_NAME, chunkBytes);
         this.#filled += chunkBytes;

@@ -12,21 +12,21 @@ import {
   WalContents,
   type WalIdentity,
   type WalRecords,
-  writeHead,
+  writeSegmentHeader,
   writeIdentity,
   writeRecords,
 } from './wal-records.ts';
-import { type LogEnd, readDirectory, rewriteTail } from './wal-recovery.ts';
+import { type LogEnd, readWalDirectory, rewriteTail } from './wal-recovery.ts';
 import {
   encodeBatch,
   segmentName,
   type StoredBatch,
   type StoredLog,
-  type TornEnd,
+  type TornWriteTail,
   WalDamage,
 } from './wal-segments.ts';
 import { type Segment, SegmentList } from './wal-compaction.ts';
-import { SpareSegment } from './wal-spare.ts';
+import { PreallocatedSegment } from './wal-spare.ts';
 
 export { WalDamage } from './wal-segments.ts';
 export type { WalIdentity, WalRecords } from './wal-records.ts';
@@ -68,13 +68,13 @@ export interface WalOptions {
 }
 
 /** The records of one group commit, and the callbacks that wait for it. */
-interface Batch {
+interface GroupCommitBatch {
   readonly records: WalRecords[];
   readonly done: (() => void)[];
 }
 
 /** A write that needs no sync completes immediately. */
-const WRITTEN: Promise<void> = Promise.resolve();
+const COMPLETED_WRITE: Promise<void> = Promise.resolve();
 
 /**
  * The write-ahead log, which stores the hard state and entries in numbered, checksummed batches.
@@ -105,8 +105,8 @@ export class Wal {
   /** Whether the current segment was preallocated. */
   #segmentIsPreallocated = false;
   readonly #segmentBytesMax: number;
-  readonly #spare: SpareSegment;
-  #waiting: Batch = { records: [], done: [] };
+  readonly #spare: PreallocatedSegment;
+  #waiting: GroupCommitBatch = { records: [], done: [] };
   #isWriting = false;
   #hasFailed = false;
   /** The number of batches written, which shows the effect of group commit. */
@@ -132,7 +132,7 @@ export class Wal {
       stored.log.batches.length > 0,
     );
     this.#segmentBytesMax = options.segmentBytesMax ?? SEGMENT_BYTES_MAX;
-    this.#spare = new SpareSegment(disk, this.#segmentBytesMax);
+    this.#spare = new PreallocatedSegment(disk, this.#segmentBytesMax);
   }
 
   /**
@@ -148,7 +148,7 @@ export class Wal {
   ): Promise<{
     readonly wal: Wal;
     readonly restored: RestoredState;
-    readonly torn: readonly TornEnd[];
+    readonly torn: readonly TornWriteTail[];
     readonly tornBytes: number;
   }> {
     const stored = await readWal(disk, options);
@@ -178,7 +178,7 @@ export class Wal {
     if (this.#hasFailed) return;
     this.#waiting.records.push(records);
     this.#waiting.done.push(done);
-    if (!this.#isWriting) this.#writeWaiting();
+    if (!this.#isWriting) this.#writeWaitingRecords();
   }
 
   /** Whether a write is in progress. */
@@ -204,7 +204,9 @@ export class Wal {
         this.#options.onRemoved?.(name);
       }
     };
-    this.#removing = this.#removing.then(run).catch((error: unknown) => this.#fail(error));
+    this.#removing = this.#removing
+      .then(run)
+      .catch((error: unknown) => this.#failOnDiskError(error));
   }
 
   /** Whether the node started with an empty directory and is still restricted in voting. */
@@ -225,16 +227,16 @@ export class Wal {
       await this.#syncSegment();
       this.#synced = Math.max(this.#synced, last);
     } catch (error) {
-      this.#fail(error);
+      this.#failOnDiskError(error);
     }
   }
 
   #syncSegment(): Promise<void> {
     const syncing = this.#disk.sync(this.#segment);
-    return this.#segmentIsNew ? this.#syncName(this.#segment, syncing) : syncing;
+    return this.#segmentIsNew ? this.#syncDirectoryEntry(this.#segment, syncing) : syncing;
   }
 
-  async #syncName(segment: string, syncing: Promise<void>): Promise<void> {
+  async #syncDirectoryEntry(segment: string, syncing: Promise<void>): Promise<void> {
     await syncing;
     await this.#disk.syncDirectory();
     // A new segment may have been started in the meantime.
@@ -243,7 +245,7 @@ export class Wal {
 
   /** Writes the startup records that a new or old WAL lacks, or that a setting has changed. */
   async #writeStartupRecords(isEmpty: boolean, first: WalRecords): Promise<void> {
-    this.#append((writer) => {
+    this.#appendToSegment((writer) => {
       if (isEmpty) writeIdentity(writer, this.#options.identity);
       writeRecords(writer, [first]);
     });
@@ -257,31 +259,31 @@ export class Wal {
    * Writes the waiting records as one batch. It uses callbacks instead of `await` because this is
    * the hot path of every write: one batch costs one promise reaction.
    */
-  #writeWaiting(): void {
+  #writeWaitingRecords(): void {
     const batch = this.#waiting;
     this.#waiting = { records: [], done: [] };
     this.#isWriting = true;
-    this.#write(batch).then(
-      () => this.#onWritten(batch),
-      (error: unknown) => this.#fail(error),
+    this.#startBatchWrite(batch).then(
+      () => this.#onBatchWritten(batch),
+      (error: unknown) => this.#failOnDiskError(error),
     );
   }
 
-  #onWritten(batch: Batch): void {
+  #onBatchWritten(batch: GroupCommitBatch): void {
     // SAFETY: `syncNow` may have failed in the meantime, and the kernel reports an error only once.
     if (this.#hasFailed) return;
     try {
       for (const done of batch.done) done();
     } catch (error) {
-      return this.#fail(error);
+      return this.#failOnDiskError(error);
     }
     // SAFETY: the next batch is written only after the previous one is synced.
-    if (this.#waiting.done.length > 0) this.#writeWaiting();
+    if (this.#waiting.done.length > 0) this.#writeWaitingRecords();
     else this.#isWriting = false;
   }
 
   /** Turns synchronous disk errors into rejections. */
-  #write(batch: Batch): Promise<void> {
+  #startBatchWrite(batch: GroupCommitBatch): Promise<void> {
     try {
       return this.#needsNewSegment(batch) ? this.#writeNextSegment(batch) : this.#writeBatch(batch);
     } catch (error) {
@@ -293,8 +295,8 @@ export class Wal {
    * A base record goes to a short segment with a head, so that earlier segments can be removed soon
    * and recovery has little to read.
    */
-  #needsNewSegment({ records }: Batch): boolean {
-    if (this.#isSegmentDone()) return true;
+  #needsNewSegment({ records }: GroupCommitBatch): boolean {
+    if (this.#shouldRotateSegment()) return true;
     if (!records.some(({ base }) => base !== undefined)) return false;
     return (
       !this.#segments.hasHead ||
@@ -303,12 +305,12 @@ export class Wal {
   }
 
   /** A segment that was not preallocated ends as soon as a preallocated one is ready. */
-  #isSegmentDone(): boolean {
+  #shouldRotateSegment(): boolean {
     if (this.#segmentBytes >= this.#segmentBytesMax) return true;
     return !this.#segmentIsPreallocated && this.#spare.isReady;
   }
 
-  async #writeNextSegment(batch: Batch): Promise<void> {
+  async #writeNextSegment(batch: GroupCommitBatch): Promise<void> {
     // SAFETY: the old segment must be durable before a batch is written to the next one.
     await this.#syncSegment();
     this.#synced = this.#number - 1;
@@ -323,7 +325,7 @@ export class Wal {
     await this.#writeBatch(batch);
   }
 
-  #writeBatch(batch: Batch): Promise<void> {
+  #writeBatch(batch: GroupCommitBatch): Promise<void> {
     const { identity } = this.#options;
     const hasHead = this.#segmentBytes === 0;
     const head = {
@@ -334,8 +336,8 @@ export class Wal {
       isNewcomer: this.#isNewcomer,
       patienceNs: this.#patienceNs,
     };
-    this.#append((writer) => {
-      if (hasHead) writeHead(writer, head);
+    this.#appendToSegment((writer) => {
+      if (hasHead) writeSegmentHeader(writer, head);
       writeRecords(writer, batch.records);
     });
     this.#segments.recordBatch(this.#segment, { ...this.#trackRecords(batch.records), hasHead });
@@ -344,10 +346,10 @@ export class Wal {
     // SAFETY: this record is always synced. Otherwise a cluster-wide power failure could leave only
     // newcomers with non-empty logs, which cannot elect a leader.
     const isSettled = batch.records.some(({ isNewcomer }) => isNewcomer === false);
-    return isSettled ? this.#syncSegment() : WRITTEN;
+    return isSettled ? this.#syncSegment() : COMPLETED_WRITE;
   }
 
-  #append(payload: (writer: ByteWriter) => void): void {
+  #appendToSegment(payload: (writer: ByteWriter) => void): void {
     const synced = this.#options.fsync === 'always' ? this.#number : this.#synced;
     const bytes = encodeBatch(this.#number, payload, { salt: this.#salt, synced });
     this.#disk.append(this.#segment, bytes);
@@ -383,7 +385,7 @@ export class Wal {
   }
 
   /** A failed fsync is fatal: the kernel may drop the pages, so a retry could falsely succeed. */
-  #fail(error: unknown): void {
+  #failOnDiskError(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.#isWriting = false;
@@ -417,15 +419,18 @@ export async function readWal(
     isOwn = isOwnDirectory,
   }: Pick<WalOptions, 'identity' | 'configuration'> & { readonly isOwn?: typeof isOwnDirectory },
 ): Promise<StoredWal> {
-  const { names, log } = await readDirectory(disk);
+  const { names, log } = await readWalDirectory(disk);
   const contents = new WalContents();
   const segments = new SegmentList();
   // A crash can interrupt the removal of old segments. Batches before the first head are obsolete.
   const head = log.batches.findIndex(({ payload }) => startsWithSegmentHead(payload));
   for (const [at, batch] of log.batches.entries()) {
-    segments.recordBatch(batch.file.name, at < head ? OBSOLETE_BATCH : replay(contents, batch));
+    segments.recordBatch(
+      batch.file.name,
+      at < head ? OBSOLETE_BATCH : replayBatch(contents, batch),
+    );
   }
-  if (contents.identity !== undefined) checkIdentity(contents.identity, identity, isOwn);
+  if (contents.identity !== undefined) checkWalOwner(contents.identity, identity, isOwn);
   else if (log.batches.length > 0) {
     throw new WalDamage('the first segment is missing: the log has no owner record');
   }
@@ -460,7 +465,7 @@ const OBSOLETE_BATCH: ReplayedBatch = {
   isReplaced: false,
 };
 
-function replay(contents: WalContents, { payload, file, at }: StoredBatch): ReplayedBatch {
+function replayBatch(contents: WalContents, { payload, file, at }: StoredBatch): ReplayedBatch {
   try {
     return contents.replay(payload);
   } catch (cause) {
@@ -470,7 +475,7 @@ function replay(contents: WalContents, { payload, file, at }: StoredBatch): Repl
   }
 }
 
-function checkIdentity(found: WalIdentity, own: WalIdentity, isOwn: typeof isOwnDirectory): void {
+function checkWalOwner(found: WalIdentity, own: WalIdentity, isOwn: typeof isOwnDirectory): void {
   if (isOwn({ found, own })) return;
   throw new WalDamage(
     `the directory belongs to node ${found.node} of cluster ${found.clusterId}, ` +

@@ -5,7 +5,11 @@ import { decodeCommand, encodeCommand } from './commands.ts';
 import { type Datum, readDatum, writeDatum } from './datum.ts';
 import { readResult, type Result, writeResult } from './result.ts';
 import { decodeStamped, encodeStamped } from './stamped-command.ts';
-import { ANYTHING, commands, stamped } from './testing/arbitrary-commands.ts';
+import {
+  FULL_RANGE_GENERATORS,
+  arbitraryCommand,
+  arbitraryTimestampedCommand,
+} from './testing/arbitrary-commands.ts';
 
 const datum: fc.Arbitrary<Datum> = fc.letrec<{ datum: Datum }>((tie) => ({
   datum: fc.oneof(
@@ -29,7 +33,7 @@ const result: fc.Arbitrary<Result> = fc.oneof(
 
 test('a command round-trips through its encoding', () => {
   fc.assert(
-    fc.property(commands(ANYTHING), (command) => {
+    fc.property(arbitraryCommand(FULL_RANGE_GENERATORS), (command) => {
       expect(decodeCommand(encodeCommand(command))).toEqual(command);
     }),
   );
@@ -37,7 +41,7 @@ test('a command round-trips through its encoding', () => {
 
 test('a timestamped command and a result round-trip through their encodings', () => {
   fc.assert(
-    fc.property(stamped(ANYTHING), result, (one, outcome) => {
+    fc.property(arbitraryTimestampedCommand(FULL_RANGE_GENERATORS), result, (one, outcome) => {
       expect(decodeStamped(encodeStamped(one))).toEqual(one);
       const writer = new ByteWriter();
       writeResult(writer, outcome);
@@ -48,7 +52,7 @@ test('a timestamped command and a result round-trip through their encodings', ()
 
 test('an entry of the old format without a timestamp decodes with time 0', () => {
   fc.assert(
-    fc.property(commands(ANYTHING), (command) => {
+    fc.property(arbitraryCommand(FULL_RANGE_GENERATORS), (command) => {
       const read = decodeStamped(encodeCommand(command));
       expect(read).toEqual({ timeMs: 0, acknowledged: 0, command });
     }),
@@ -59,7 +63,7 @@ test('an entry of the old format without a timestamp decodes with time 0', () =>
 
 test('a command that is truncated or has trailing bytes is rejected', () => {
   fc.assert(
-    fc.property(stamped(ANYTHING), fc.nat(), (one, cut) => {
+    fc.property(arbitraryTimestampedCommand(FULL_RANGE_GENERATORS), fc.nat(), (one, cut) => {
       for (const bytes of [encodeStamped(one), encodeCommand(one.command)]) {
         expect(() => decodeStamped(bytes.slice(0, cut % bytes.length))).toThrow(DecodeError);
         expect(() => decodeStamped(Uint8Array.from([...bytes, 0]))).toThrow(DecodeError);

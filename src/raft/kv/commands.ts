@@ -48,7 +48,7 @@ export type Command =
   | { readonly type: 'close-session'; readonly id: number };
 
 /** The position in this list is the encoded type, so only append to it. */
-const TYPES = [
+const COMMAND_TYPES = [
   'put',
   'delete',
   'cas',
@@ -83,7 +83,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 }
 
 export function writeCommand(to: ByteWriter, command: Command): void {
-  to.u8(TYPES.indexOf(command.type));
+  to.u8(COMMAND_TYPES.indexOf(command.type));
   switch (command.type) {
     case 'put':
     case 'append':
@@ -131,7 +131,7 @@ export function writeCommand(to: ByteWriter, command: Command): void {
 }
 
 export function readCommand(reader: ByteReader): Command {
-  const type = TYPES[reader.u8()];
+  const type = COMMAND_TYPES[reader.u8()];
   if (type === undefined) throw new DecodeError('unknown command type');
   switch (type) {
     case 'put':

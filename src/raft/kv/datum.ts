@@ -6,7 +6,7 @@ export type Datum =
 
 const TAG = { null: 0, text: 1, natural: 2, negative: 3, no: 4, yes: 5, list: 6, record: 7 };
 /** The nesting limit, which is above that of any real value and prevents a stack overflow. */
-const DEPTH_MAX = 8;
+const NESTING_DEPTH_MAX = 8;
 
 export function writeDatum(writer: ByteWriter, datum: Datum): void {
   if (datum === null) writer.u8(TAG.null);
@@ -25,7 +25,7 @@ export function writeDatum(writer: ByteWriter, datum: Datum): void {
 }
 
 export function readDatum(reader: ByteReader, depth: number = 0): Datum {
-  if (depth > DEPTH_MAX) throw new DecodeError('the value is nested too deeply');
+  if (depth > NESTING_DEPTH_MAX) throw new DecodeError('the value is nested too deeply');
   const tag = reader.u8();
   switch (tag) {
     case TAG.null:

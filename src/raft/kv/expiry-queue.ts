@@ -1,4 +1,4 @@
-import { orderedNumber, PRESENT, Table } from './table.ts';
+import { orderedNumber, KEY_ONLY_ROW_CODEC, Table } from './table.ts';
 
 /** The limit on expiry checks per command. Each removes at most one session's responses. */
 const CHECKS_PER_COMMAND_MAX = 4;
@@ -8,7 +8,7 @@ const CHECKS_PER_COMMAND_MAX = 4;
  * object past its deadline is expired even if not yet removed. Each command handles a few items.
  */
 export class ExpiryQueue {
-  readonly table: Table<true> = new Table(PRESENT);
+  readonly table: Table<true> = new Table(KEY_ONLY_ROW_CODEC);
 
   /** @param name - identifies the object; the caller must remember `atMs` in order to remove it */
   add(atMs: number, name: string): void {

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
-import type { FrozenRows, Rows } from './table.ts';
+import type { FrozenRows, FreezableTable } from './table.ts';
 
 /**
  * A copy-on-write view of the state, encoded in chunks while commands continue to be applied. The
@@ -13,31 +13,31 @@ export interface FrozenState extends Disposable {
   next(bytesMax: number): Uint8Array | undefined;
 }
 
-const VERSION = 1;
+const FORMAT_VERSION = 1;
 /** Headroom for the row that exceeds `bytesMax`, which avoids growing and copying the buffer. */
 const LAST_ROW_BYTES = 256;
 /** The limit on the initial buffer size, since `bytesMax` may be huge. */
-const CAPACITY_MAX = 1024 * 1024;
+const INITIAL_BUFFER_BYTES_MAX = 1024 * 1024;
 /** The tag bytes of the first and last rows. Other rows start with their table number, from 1. */
-const FIRST_ROW = 0;
-const LAST_ROW = 255;
+const HEADER_ROW_TAG = 0;
+const TRAILER_ROW_TAG = 255;
 
 /** @param tables - always in the same order, since the position is the encoded table number */
-export function freeze(timeMs: number, tables: readonly Rows[]): FrozenState {
+export function freezeTables(timeMs: number, tables: readonly FreezableTable[]): FrozenState {
   // All tables are frozen now, although they are read later.
   let frozen: readonly FrozenRows[] | undefined = tables.map((table) => table.freezeRows());
   let [at, rows, hasHeader] = [0, 0, false];
   return {
     next(bytesMax) {
       if (frozen === undefined) return undefined;
-      const writer = new ByteWriter(Math.min(bytesMax + LAST_ROW_BYTES, CAPACITY_MAX));
-      if (!hasHeader) writer.u8(FIRST_ROW).u8(VERSION).u53(timeMs);
+      const writer = new ByteWriter(Math.min(bytesMax + LAST_ROW_BYTES, INITIAL_BUFFER_BYTES_MAX));
+      if (!hasHeader) writer.u8(HEADER_ROW_TAG).u8(FORMAT_VERSION).u53(timeMs);
       hasHeader = true;
       while (writer.length < bytesMax || writer.length === 0) {
         const table = frozen[at];
         if (table === undefined) {
           frozen = undefined;
-          return writer.u8(LAST_ROW).u53(rows).take();
+          return writer.u8(TRAILER_ROW_TAG).u53(rows).take();
         }
         if (table.write(writer, at + 1)) rows += 1;
         else at += 1;
@@ -53,16 +53,16 @@ export function freeze(timeMs: number, tables: readonly Rows[]): FrozenState {
 /**
  * Fills tables from the chunks of a frozen state.
  *
- * @param tables - empty tables in the order that `freeze` was given
+ * @param tables - empty tables in the order that `freezeTables` was given
  */
 export class TableRestorer {
-  readonly #tables: readonly Rows[];
+  readonly #tables: readonly FreezableTable[];
   #timeMs: number | undefined;
   #table = 0;
   #rows = 0;
   #isComplete = false;
 
-  constructor(tables: readonly Rows[]) {
+  constructor(tables: readonly FreezableTable[]) {
     this.#tables = tables;
   }
 
@@ -71,8 +71,8 @@ export class TableRestorer {
     while (reader.remaining > 0) {
       if (this.#isComplete) throw new DecodeError('unexpected data after the end of the state');
       const kind = reader.u8();
-      if (this.#timeMs === undefined) this.#timeMs = readFirst(reader, kind);
-      else if (kind === LAST_ROW) this.#readLast(reader);
+      if (this.#timeMs === undefined) this.#timeMs = readHeaderRow(reader, kind);
+      else if (kind === TRAILER_ROW_TAG) this.#readTrailerRow(reader);
       else this.#readRow(reader, kind);
     }
   }
@@ -94,7 +94,7 @@ export class TableRestorer {
     rows.restoreRow(reader);
   }
 
-  #readLast(reader: ByteReader): void {
+  #readTrailerRow(reader: ByteReader): void {
     const rows = reader.u53();
     if (rows !== this.#rows)
       throw new DecodeError(`expected ${rows} state rows, found ${this.#rows}`);
@@ -102,9 +102,9 @@ export class TableRestorer {
   }
 }
 
-function readFirst(reader: ByteReader, kind: number): number {
-  if (kind !== FIRST_ROW) throw new DecodeError('the state has no header row');
+function readHeaderRow(reader: ByteReader, kind: number): number {
+  if (kind !== HEADER_ROW_TAG) throw new DecodeError('the state has no header row');
   const version = reader.u8();
-  if (version !== VERSION) throw new DecodeError(`unknown state format version ${version}`);
+  if (version !== FORMAT_VERSION) throw new DecodeError(`unknown state format version ${version}`);
   return reader.u53();
 }

@@ -1,6 +1,6 @@
 import type { Datum } from './datum.ts';
 import { type ExpiryQueue, addSaturating } from './expiry-queue.ts';
-import { applied, APPLIED, NOT_APPLIED, type Result } from './result.ts';
+import { appliedResult, APPLIED, NOT_APPLIED, type Result } from './result.ts';
 import type { StateRules } from './state-rules.ts';
 import { type RowCodec, Table } from './table.ts';
 
@@ -13,7 +13,7 @@ interface Lock {
   readonly checkAtMs: number;
 }
 
-const LOCK: RowCodec<Lock> = {
+const LOCK_CODEC: RowCodec<Lock> = {
   write: (writer, { token, owner, deadlineMs, checkAtMs }) =>
     void writer.u53(token).text(owner).u53(deadlineMs).u53(checkAtMs),
   read: (reader) => ({
@@ -32,8 +32,8 @@ const LOCK: RowCodec<Lock> = {
  * Expiry uses log time, which is the same on every replica. A clock jump on the leader can make a
  * lock expire early or late, but never duplicates a token.
  */
-export class Locks {
-  readonly table: Table<Lock> = new Table(LOCK);
+export class LockTable {
+  readonly table: Table<Lock> = new Table(LOCK_CODEC);
   readonly #deadlines: ExpiryQueue;
   readonly #rules: StateRules;
 
@@ -50,12 +50,12 @@ export class Locks {
   ): Result {
     const before = this.table.get(key);
     if (!this.#rules.mayAcquire({ deadlineMs: before?.deadlineMs, nowMs })) return NOT_APPLIED;
-    if (before !== undefined) this.#deadlines.remove(before.checkAtMs, expiryName(key));
+    if (before !== undefined) this.#deadlines.remove(before.checkAtMs, expiryQueueKey(key));
     const token = this.#rules.fencingToken({ index, before: before?.token });
     const deadlineMs = addSaturating(nowMs, lock.ttlMs);
-    this.#deadlines.add(deadlineMs, expiryName(key));
+    this.#deadlines.add(deadlineMs, expiryQueueKey(key));
     this.table.set(key, { token, owner: lock.owner, deadlineMs, checkAtMs: deadlineMs });
-    return applied(token);
+    return appliedResult(token);
   }
 
   renew(
@@ -63,24 +63,24 @@ export class Locks {
     { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
     nowMs: number,
   ): Result {
-    const lock = this.#heldBy(key, token, nowMs);
+    const lock = this.#lockHeldByToken(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
     const deadlineMs = addSaturating(nowMs, ttlMs);
     // A later deadline keeps the scheduled expiry check; an earlier one moves it forward.
     const checkAtMs = Math.min(lock.checkAtMs, deadlineMs);
     if (checkAtMs !== lock.checkAtMs) {
-      this.#deadlines.remove(lock.checkAtMs, expiryName(key));
-      this.#deadlines.add(checkAtMs, expiryName(key));
+      this.#deadlines.remove(lock.checkAtMs, expiryQueueKey(key));
+      this.#deadlines.add(checkAtMs, expiryQueueKey(key));
     }
     this.table.set(key, { ...lock, deadlineMs, checkAtMs });
     return APPLIED;
   }
 
   release(key: string, token: number, nowMs: number): Result {
-    const lock = this.#heldBy(key, token, nowMs);
+    const lock = this.#lockHeldByToken(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
     this.table.delete(key);
-    this.#deadlines.remove(lock.checkAtMs, expiryName(key));
+    this.#deadlines.remove(lock.checkAtMs, expiryQueueKey(key));
     return APPLIED;
   }
 
@@ -96,12 +96,12 @@ export class Locks {
     const lock = this.table.get(key);
     if (lock === undefined) return false;
     if (lock.deadlineMs <= nowMs) return this.table.delete(key);
-    this.#deadlines.add(lock.deadlineMs, expiryName(key));
+    this.#deadlines.add(lock.deadlineMs, expiryQueueKey(key));
     this.table.set(key, { ...lock, checkAtMs: lock.deadlineMs });
     return false;
   }
 
-  #heldBy(key: string, presentedToken: number, nowMs: number): Lock | undefined {
+  #lockHeldByToken(key: string, presentedToken: number, nowMs: number): Lock | undefined {
     const lock = this.table.get(key);
     if (lock === undefined) return undefined;
     const { token, deadlineMs } = lock;
@@ -110,8 +110,8 @@ export class Locks {
 }
 
 /** The prefix of lock names in the expiry queue. */
-export const LOCK_PREFIX = 'l';
+export const LOCK_EXPIRY_KEY_PREFIX = 'l';
 
-function expiryName(key: string): string {
-  return LOCK_PREFIX + key;
+function expiryQueueKey(key: string): string {
+  return LOCK_EXPIRY_KEY_PREFIX + key;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Command } from './commands.ts';
-import { APPENDED_UNITS_MAX, SET_MAX, TXN_RESPONSE_UNITS_MAX } from './limits.ts';
+import { APPENDED_VALUE_LENGTH_MAX, SET_SIZE_LIMITS, TXN_RESPONSE_UNITS_MAX } from './limits.ts';
 import type { Result } from './result.ts';
 import { encodeStamped } from './stamped-command.ts';
 import { StateMachine } from './state-machine.ts';
@@ -57,7 +57,7 @@ test('incr rejects a sum outside the safe integer range', () => {
 
 test('append is rejected if the value would exceed the size limit', () => {
   const { machine, apply } = log();
-  const half = 'é'.repeat(APPENDED_UNITS_MAX / 2);
+  const half = 'é'.repeat(APPENDED_VALUE_LENGTH_MAX / 2);
   expect(apply({ type: 'append', key: 'k', value: half })).toMatchObject({ value: half.length });
   expect(apply({ type: 'append', key: 'k', value: half })).toMatchObject({ applied: true });
   expect(apply({ type: 'append', key: 'k', value: 'x' })).toMatchObject(CONFLICT);
@@ -128,8 +128,8 @@ test('a set has no duplicates, is read in sorted order, and rejects additions wh
   expect(machine.read('', 'set'), 'another set is unaffected').toEqual([]);
   expect(apply({ type: 'set-remove', key: 's', element: 'a' })).toEqual(DONE);
   expect(apply({ type: 'set-remove', key: 's', element: 'a' })).toEqual(MISSED);
-  expect(add('x'.repeat(SET_MAX.units))).toMatchObject(CONFLICT);
-  for (let i = 2; i < SET_MAX.elements; i++) add(String(i));
+  expect(add('x'.repeat(SET_SIZE_LIMITS.units))).toMatchObject(CONFLICT);
+  for (let i = 2; i < SET_SIZE_LIMITS.elements; i++) add(String(i));
   expect(add('one more')).toMatchObject(CONFLICT);
   expect(add('b'), 'the element is already in the set').toEqual(MISSED);
   apply({ type: 'set-remove', key: 's', element: 'b' });

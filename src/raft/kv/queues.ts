@@ -1,27 +1,27 @@
 import { defined } from '../../lib/assert.ts';
-import { applied, APPLIED, NOT_APPLIED, type Result } from './result.ts';
-import { orderedNumber, type RowCodec, rowsPrefix, Table, TEXT } from './table.ts';
+import { appliedResult, APPLIED, NOT_APPLIED, type Result } from './result.ts';
+import { orderedNumber, type RowCodec, rowKeyPrefix, Table, STRING_ROW_CODEC } from './table.ts';
 
 /** The position of the first element of a non-empty queue, and the position after its last. */
-interface QueueEnds {
+interface QueueHeadAndTail {
   readonly head: number;
   readonly tail: number;
 }
 
-const ENDS: RowCodec<QueueEnds> = {
+const HEAD_AND_TAIL_CODEC: RowCodec<QueueHeadAndTail> = {
   write: (writer, { head, tail }) => void writer.u53(head).u53(tail),
   read: (reader) => ({ head: reader.u53(), tail: reader.u53() }),
 };
 
-const EMPTY: QueueEnds = { head: 0, tail: 0 };
+const EMPTY_QUEUE_POSITIONS: QueueHeadAndTail = { head: 0, tail: 0 };
 
 /** FIFO queues with one row per element. An empty queue has no rows. */
-export class Queues {
-  readonly ends: Table<QueueEnds> = new Table(ENDS);
-  readonly elements: Table<string> = new Table(TEXT);
+export class QueueStore {
+  readonly ends: Table<QueueHeadAndTail> = new Table(HEAD_AND_TAIL_CODEC);
+  readonly elements: Table<string> = new Table(STRING_ROW_CODEC);
 
   enqueue(key: string, element: string): Result {
-    const { head, tail } = this.ends.get(key) ?? EMPTY;
+    const { head, tail } = this.ends.get(key) ?? EMPTY_QUEUE_POSITIONS;
     this.elements.set(elementKey(key, tail), element);
     this.ends.set(key, { head, tail: tail + 1 });
     return APPLIED;
@@ -39,15 +39,15 @@ export class Queues {
     const head = ends.head + 1;
     if (head === ends.tail) this.ends.delete(key);
     else this.ends.set(key, { head, tail: ends.tail });
-    return applied(element);
+    return appliedResult(element);
   }
 
   length(key: string): number {
-    const { head, tail } = this.ends.get(key) ?? EMPTY;
+    const { head, tail } = this.ends.get(key) ?? EMPTY_QUEUE_POSITIONS;
     return tail - head;
   }
 }
 
 function elementKey(key: string, position: number): string {
-  return rowsPrefix(key) + orderedNumber(position);
+  return rowKeyPrefix(key) + orderedNumber(position);
 }

@@ -21,21 +21,21 @@ export type Result =
 export const APPLIED: Result = { type: 'done', applied: true, value: null };
 export const NOT_APPLIED: Result = { type: 'done', applied: false, value: null };
 
-export function applied(value: Datum): Result {
+export function appliedResult(value: Datum): Result {
   return { type: 'done', applied: true, value };
 }
 
-export function conflict(error: string): Result {
+export function conflictResult(error: string): Result {
   return { type: 'refused', reason: 'conflict', error };
 }
 
-const REASONS = ['conflict', 'session'] as const satisfies readonly RefusalReason[];
+const REFUSAL_REASONS = ['conflict', 'session'] as const satisfies readonly RefusalReason[];
 const RESULT_TAGS = { applied: 0, notApplied: 1, refused: 2 };
 
 export function writeResult(writer: ByteWriter, result: Result): void {
   if (result.type === 'refused') {
     writer.u8(RESULT_TAGS.refused);
-    writeReason(writer, result.reason);
+    writeRefusalReason(writer, result.reason);
     writer.text(result.error);
   } else {
     writeDatum(
@@ -48,18 +48,18 @@ export function writeResult(writer: ByteWriter, result: Result): void {
 export function readResult(reader: ByteReader): Result {
   const form = reader.u8();
   if (form === RESULT_TAGS.refused) {
-    return { type: 'refused', reason: readReason(reader), error: reader.text() };
+    return { type: 'refused', reason: readRefusalReason(reader), error: reader.text() };
   }
   if (form > RESULT_TAGS.refused) throw new DecodeError(`unknown result type ${form}`);
   return { type: 'done', applied: form === RESULT_TAGS.applied, value: readDatum(reader) };
 }
 
-export function writeReason(writer: ByteWriter, reason: RefusalReason): void {
-  writer.u8(REASONS.indexOf(reason));
+export function writeRefusalReason(writer: ByteWriter, reason: RefusalReason): void {
+  writer.u8(REFUSAL_REASONS.indexOf(reason));
 }
 
-export function readReason(reader: ByteReader): RefusalReason {
-  const reason = REASONS[reader.u8()];
+export function readRefusalReason(reader: ByteReader): RefusalReason {
+  const reason = REFUSAL_REASONS[reader.u8()];
   if (reason === undefined) throw new DecodeError('unknown rejection reason');
   return reason;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Command } from './commands.ts';
-import { EXPIRY_MS_MAX, SESSION_RESPONSES_MAX } from './limits.ts';
+import { TTL_MS_MAX, RESPONSE_CACHE_LIMITS } from './limits.ts';
 import type { Result } from './result.ts';
 import { encodeStamped } from './stamped-command.ts';
 import { type ApplyOutcome, StateMachine } from './state-machine.ts';
@@ -101,7 +101,7 @@ test('a session discards acknowledged responses and rejects their sequence numbe
 test('a session without acknowledgements caches only its newest responses', () => {
   const log = new Log();
   const id = log.open();
-  const { count } = SESSION_RESPONSES_MAX;
+  const { count } = RESPONSE_CACHE_LIMITS;
   for (let sequence = 0; sequence <= count; sequence++) log.apply(INCR, { id, sequence });
   expect(log.apply(INCR, { id, sequence: 0 }).result).toMatchObject(SESSION_REJECTION);
   expect(log.apply(INCR, { id, sequence: 1 }).result).toEqual(done(2));
@@ -111,7 +111,7 @@ test('a session without acknowledgements caches only its newest responses', () =
 test('a session evicts cached responses by size but always keeps the newest', () => {
   const log = new Log();
   const id = log.open();
-  const value = 'x'.repeat(SESSION_RESPONSES_MAX.units * 0.7);
+  const value = 'x'.repeat(RESPONSE_CACHE_LIMITS.units * 0.7);
   for (const key of ['a', 'b']) log.apply({ type: 'enqueue', key, element: value });
   log.apply({ type: 'dequeue', key: 'a' }, { id, sequence: 1 });
   expect(log.apply({ type: 'dequeue', key: 'a' }, { id, sequence: 1 }).isRepeated).toBe(true);
@@ -170,7 +170,7 @@ test('an entry with an earlier timestamp does not move log time backwards', () =
 test('sessions and snapshots still work at the largest possible log time', () => {
   const log = new Log();
   log.timeMs = Number.MAX_SAFE_INTEGER;
-  const id = log.open(EXPIRY_MS_MAX);
+  const id = log.open(TTL_MS_MAX);
   expect(log.apply({ type: 'keep-session', id }).result).toMatchObject({ type: 'done' });
   using frozen = log.machine.freeze();
   const restoring = StateMachine.restoring();

@@ -1,7 +1,14 @@
 import { estimateSize } from './datum.ts';
 import { type ExpiryQueue, addSaturating } from './expiry-queue.ts';
-import { SESSION_RESPONSES_MAX } from './limits.ts';
-import { APPLIED, applied, NOT_APPLIED, readResult, type Result, writeResult } from './result.ts';
+import { RESPONSE_CACHE_LIMITS } from './limits.ts';
+import {
+  APPLIED,
+  appliedResult,
+  NOT_APPLIED,
+  readResult,
+  type Result,
+  writeResult,
+} from './result.ts';
 import type { StateRules } from './state-rules.ts';
 import { orderedNumber, type RowCodec, Table } from './table.ts';
 
@@ -18,7 +25,7 @@ interface Session {
   readonly units: number;
 }
 
-const SESSION: RowCodec<Session> = {
+const SESSION_CODEC: RowCodec<Session> = {
   write: (writer, { expiryMs, deadlineMs, checkAtMs, floor, answers, units }) =>
     void writer.u53(expiryMs).u53(deadlineMs).u53(checkAtMs).u53(floor).u53(answers).u53(units),
   read: (reader) => ({
@@ -31,10 +38,10 @@ const SESSION: RowCodec<Session> = {
   }),
 };
 
-const RESULT: RowCodec<Result> = { write: writeResult, read: readResult };
+const RESULT_CODEC: RowCodec<Result> = { write: writeResult, read: readResult };
 
 /** Identifies a write by its session id and sequence number. */
-export interface SessionWrite {
+export interface SessionWriteId {
   readonly id: number;
   readonly sequence: number;
 }
@@ -47,10 +54,10 @@ export interface SessionWrite {
  * acknowledges them or a size limit evicts the oldest. A number below the cache is rejected,
  * although an earlier entry with that number may have taken effect.
  */
-export class Sessions {
-  readonly table: Table<Session> = new Table(SESSION);
+export class ClientSessionTable {
+  readonly table: Table<Session> = new Table(SESSION_CODEC);
   /** The cached responses, keyed by session id and sequence number. */
-  readonly answers: Table<Result> = new Table(RESULT);
+  readonly answers: Table<Result> = new Table(RESULT_CODEC);
   readonly #deadlines: ExpiryQueue;
   readonly #rules: StateRules;
 
@@ -64,22 +71,22 @@ export class Sessions {
     const deadlineMs = addSaturating(nowMs, expiryMs);
     const session = { expiryMs, deadlineMs, checkAtMs: deadlineMs, floor: 0, answers: 0, units: 0 };
     this.table.set(orderedNumber(id), session);
-    this.#deadlines.add(deadlineMs, expiryName(id));
-    return applied(id);
+    this.#deadlines.add(deadlineMs, expiryQueueKey(id));
+    return appliedResult(id);
   }
 
   keepAlive(id: number, nowMs: number): Result {
-    const session = this.#alive(id, nowMs);
+    const session = this.#findUnexpiredSession(id, nowMs);
     if (session === undefined) return NOT_APPLIED;
-    this.#touch(id, session, nowMs);
+    this.#extendSessionDeadline(id, session, nowMs);
     return APPLIED;
   }
 
   close(id: number, nowMs: number): Result {
-    const session = this.#alive(id, nowMs);
+    const session = this.#findUnexpiredSession(id, nowMs);
     if (session === undefined) return NOT_APPLIED;
-    this.#deadlines.remove(session.checkAtMs, expiryName(id));
-    this.#forget(id);
+    this.#deadlines.remove(session.checkAtMs, expiryQueueKey(id));
+    this.#deleteSession(id);
     return APPLIED;
   }
 
@@ -90,31 +97,34 @@ export class Sessions {
    * @returns the response if the write must not be applied; otherwise undefined
    */
   beforeWrite(
-    { id, sequence }: SessionWrite,
+    { id, sequence }: SessionWriteId,
     acknowledged: number,
     nowMs: number,
   ): { readonly result: Result; readonly isRepeated: boolean } | undefined {
-    const session = this.#alive(id, nowMs);
+    const session = this.#findUnexpiredSession(id, nowMs);
     if (session === undefined) {
       if (!this.#rules.refusesUnknownSession()) return undefined;
-      return refused('the session is over, or never was');
+      return sessionRefusal('the session is over, or never was');
     }
     const floor = Math.max(session.floor, acknowledged);
-    const updated = this.#dropBelow(id, this.#touch(id, { ...session, floor }, nowMs));
+    const updated = this.#dropResponsesBelowFloor(
+      id,
+      this.#extendSessionDeadline(id, { ...session, floor }, nowMs),
+    );
     if (this.#rules.isDiscardedSequence({ sequence, floor: updated.floor })) {
-      return refused('the session is past this number');
+      return sessionRefusal('the session is past this number');
     }
     const result = this.#rules.cachedResponse(this.answers.get(responseKey(id, sequence)));
     return result === undefined ? undefined : { result, isRepeated: true };
   }
 
   /** Caches the result of a session write. */
-  afterWrite({ id, sequence }: SessionWrite, result: Result): void {
+  afterWrite({ id, sequence }: SessionWriteId, result: Result): void {
     const session = this.table.get(orderedNumber(id));
     // A write may have closed its own session.
     if (session === undefined) return;
     this.answers.set(responseKey(id, sequence), result);
-    const [answers, units] = [session.answers + 1, session.units + sizeOf(result)];
+    const [answers, units] = [session.answers + 1, session.units + estimateResponseSize(result)];
     this.#evictOverLimit(id, { ...session, answers, units });
   }
 
@@ -127,31 +137,31 @@ export class Sessions {
     const session = this.table.get(orderedNumber(id));
     if (session === undefined) return false;
     if (session.deadlineMs <= nowMs) {
-      this.#forget(id);
+      this.#deleteSession(id);
       return true;
     }
-    this.#deadlines.add(session.deadlineMs, expiryName(id));
+    this.#deadlines.add(session.deadlineMs, expiryQueueKey(id));
     this.table.set(orderedNumber(id), { ...session, checkAtMs: session.deadlineMs });
     return false;
   }
 
-  #alive(id: number, nowMs: number): Session | undefined {
+  #findUnexpiredSession(id: number, nowMs: number): Session | undefined {
     const session = this.table.get(orderedNumber(id));
     return session === undefined || session.deadlineMs <= nowMs ? undefined : session;
   }
 
-  #touch(id: number, session: Session, nowMs: number): Session {
+  #extendSessionDeadline(id: number, session: Session, nowMs: number): Session {
     const touched = { ...session, deadlineMs: addSaturating(nowMs, session.expiryMs) };
     this.table.set(orderedNumber(id), touched);
     return touched;
   }
 
-  #dropBelow(id: number, session: Session): Session {
+  #dropResponsesBelowFloor(id: number, session: Session): Session {
     let updated = session;
     for (;;) {
-      const first = this.#first(id);
+      const first = this.#oldestCachedResponse(id);
       if (first === undefined || first.sequence >= session.floor) break;
-      updated = this.#drop(id, updated, first);
+      updated = this.#dropCachedResponse(id, updated, first);
     }
     if (updated !== session) this.table.set(orderedNumber(id), updated);
     return updated;
@@ -160,36 +170,36 @@ export class Sessions {
   /** Evicts the oldest responses until the limits hold. The newest is kept, however large. */
   #evictOverLimit(id: number, session: Session): void {
     let updated = session;
-    const { count, units } = SESSION_RESPONSES_MAX;
+    const { count, units } = RESPONSE_CACHE_LIMITS;
     while (updated.answers > 1 && (updated.answers > count || updated.units > units)) {
-      const first = this.#first(id);
+      const first = this.#oldestCachedResponse(id);
       if (first === undefined) break;
-      updated = this.#drop(id, { ...updated, floor: first.sequence + 1 }, first);
+      updated = this.#dropCachedResponse(id, { ...updated, floor: first.sequence + 1 }, first);
     }
     this.table.set(orderedNumber(id), updated);
   }
 
-  #drop(id: number, session: Session, { sequence, result }: CachedResponse): Session {
+  #dropCachedResponse(id: number, session: Session, { sequence, result }: CachedResponse): Session {
     this.answers.delete(responseKey(id, sequence));
     return {
       ...session,
       answers: session.answers - 1,
-      units: session.units - sizeOf(result),
+      units: session.units - estimateResponseSize(result),
     };
   }
 
   /** Returns the cached response with the lowest sequence number. */
-  #first(id: number): CachedResponse | undefined {
+  #oldestCachedResponse(id: number): CachedResponse | undefined {
     const prefix = orderedNumber(id);
     const rows = this.answers.cursor(prefix);
     if (!rows.next() || !rows.key.startsWith(prefix)) return undefined;
     return { sequence: Number.parseInt(rows.key.slice(prefix.length), 36), result: rows.value };
   }
 
-  #forget(id: number): void {
+  #deleteSession(id: number): void {
     this.table.delete(orderedNumber(id));
     for (;;) {
-      const first = this.#first(id);
+      const first = this.#oldestCachedResponse(id);
       if (first === undefined) return;
       this.answers.delete(responseKey(id, first.sequence));
     }
@@ -202,10 +212,10 @@ interface CachedResponse {
 }
 
 /** The prefix of session names in the expiry queue. */
-export const SESSION_PREFIX = 's';
+export const SESSION_EXPIRY_KEY_PREFIX = 's';
 
-function expiryName(id: number): string {
-  return SESSION_PREFIX + orderedNumber(id);
+function expiryQueueKey(id: number): string {
+  return SESSION_EXPIRY_KEY_PREFIX + orderedNumber(id);
 }
 
 /** Parses a session id from its name in the expiry queue, without the prefix. */
@@ -217,11 +227,11 @@ function responseKey(id: number, sequence: number): string {
   return orderedNumber(id) + orderedNumber(sequence);
 }
 
-function refused(error: string): { readonly result: Result; readonly isRepeated: boolean } {
+function sessionRefusal(error: string): { readonly result: Result; readonly isRepeated: boolean } {
   return { result: { type: 'refused', reason: 'session', error }, isRepeated: false };
 }
 
 /** Returns the approximate size of a cached response in UTF-16 units, including overhead. */
-function sizeOf(result: Result): number {
+function estimateResponseSize(result: Result): number {
   return 32 + (result.type === 'done' ? estimateSize(result.value) : result.error.length);
 }

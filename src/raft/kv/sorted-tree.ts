@@ -3,22 +3,22 @@ import { assert, defined } from '../../lib/assert.ts';
 /** The most rows per leaf or children per branch, which bounds the copying per tree level. */
 const FANOUT_MAX = 64;
 /** Small siblings are merged only up to this size, so that they are not split again soon. */
-const MERGED_MAX = 48;
+const MERGED_NODE_SIZE_MAX = 48;
 const MERGE_THRESHOLD = 16;
 
 /** Identifies the tree version that may modify a node in place. Freezing replaces the owner. */
-type Owner = object;
+type CopyOnWriteOwner = object;
 
 interface Leaf<V> {
   readonly isLeaf: true;
-  readonly owner: Owner;
+  readonly owner: CopyOnWriteOwner;
   readonly keys: string[];
   readonly values: V[];
 }
 
 interface Branch<V> {
   readonly isLeaf: false;
-  readonly owner: Owner;
+  readonly owner: CopyOnWriteOwner;
   /** `keys[i]` is a lower bound of the keys in `children[i]`. `keys[0]` is unused. */
   readonly keys: string[];
   readonly children: Node<V>[];
@@ -33,7 +33,7 @@ type Node<V> = Leaf<V> | Branch<V>;
  * Iteration order depends only on the keys, so all replicas iterate alike.
  */
 export class SortedTree<V> {
-  #owner: Owner = {};
+  #owner: CopyOnWriteOwner = {};
   #root: Node<V> = { isLeaf: true, owner: this.#owner, keys: [], values: [] };
   #size = 0;
 
@@ -49,9 +49,9 @@ export class SortedTree<V> {
   }
 
   set(key: string, value: V): void {
-    const root = this.#ensureOwned(this.#root);
+    const root = this.#ensureWritableNode(this.#root);
     this.#root = root;
-    const split = this.#put(root, key, value);
+    const split = this.#insertIntoSubtree(root, key, value);
     if (split === undefined) return;
     const keys = ['', defined(split.keys[0], 'a split node must not be empty')];
     this.#root = { isLeaf: false, owner: this.#owner, keys, children: [root, split] };
@@ -61,9 +61,10 @@ export class SortedTree<V> {
   delete(key: string): boolean {
     // Deleting an absent key must not copy any node.
     if (this.get(key) === undefined) return false;
-    let root = this.#ensureOwned(this.#root);
-    this.#remove(root, key);
-    while (!root.isLeaf && root.children.length === 1) root = this.#ensureOwned(childAt(root, 0));
+    let root = this.#ensureWritableNode(this.#root);
+    this.#removeFromSubtree(root, key);
+    while (!root.isLeaf && root.children.length === 1)
+      root = this.#ensureWritableNode(childAt(root, 0));
     this.#root = root;
     this.#size -= 1;
     return true;
@@ -80,8 +81,8 @@ export class SortedTree<V> {
     return new Cursor(this.#root, '');
   }
 
-  #ensureOwned<N extends Node<V>>(node: N): N;
-  #ensureOwned(node: Node<V>): Node<V> {
+  #ensureWritableNode<N extends Node<V>>(node: N): N;
+  #ensureWritableNode(node: Node<V>): Node<V> {
     if (node.owner === this.#owner) return node;
     const [owner, keys] = [this.#owner, node.keys.slice()];
     return node.isLeaf
@@ -89,14 +90,14 @@ export class SortedTree<V> {
       : { isLeaf: false, owner, keys, children: node.children.slice() };
   }
 
-  #ownChild(branch: Branch<V>, at: number): Node<V> {
-    const child = this.#ensureOwned(childAt(branch, at));
+  #ensureWritableChild(branch: Branch<V>, at: number): Node<V> {
+    const child = this.#ensureWritableNode(childAt(branch, at));
     branch.children[at] = child;
     return child;
   }
 
   /** Returns the upper half of the node if it had to be split. */
-  #put(node: Node<V>, key: string, value: V): Node<V> | undefined {
+  #insertIntoSubtree(node: Node<V>, key: string, value: V): Node<V> | undefined {
     if (node.isLeaf) {
       const at = lowerBound(node.keys, key);
       if (node.keys[at] === key) {
@@ -104,19 +105,19 @@ export class SortedTree<V> {
         return undefined;
       }
       this.#size += 1;
-      insert(node.keys, at, key);
-      insert(node.values, at, value);
+      insertIntoArray(node.keys, at, key);
+      insertIntoArray(node.values, at, value);
     } else {
       const at = findChildIndex(node, key);
-      const split = this.#put(this.#ownChild(node, at), key, value);
+      const split = this.#insertIntoSubtree(this.#ensureWritableChild(node, at), key, value);
       if (split === undefined) return undefined;
-      insert(node.keys, at + 1, defined(split.keys[0], 'a split node must not be empty'));
-      insert(node.children, at + 1, split);
+      insertIntoArray(node.keys, at + 1, defined(split.keys[0], 'a split node must not be empty'));
+      insertIntoArray(node.children, at + 1, split);
     }
-    return node.keys.length > FANOUT_MAX ? this.#split(node, key) : undefined;
+    return node.keys.length > FANOUT_MAX ? this.#splitNode(node, key) : undefined;
   }
 
-  #split(node: Node<V>, key: string): Node<V> {
+  #splitNode(node: Node<V>, key: string): Node<V> {
     const { length } = node.keys;
     // Sequential inserts split at the end, which leaves full nodes behind.
     const isLast = node.isLeaf && node.keys[length - 1] === key;
@@ -127,7 +128,7 @@ export class SortedTree<V> {
       : { isLeaf: false, owner, keys, children: node.children.splice(at) };
   }
 
-  #remove(node: Node<V>, key: string): void {
+  #removeFromSubtree(node: Node<V>, key: string): void {
     if (node.isLeaf) {
       const at = lowerBound(node.keys, key);
       node.keys.splice(at, 1);
@@ -135,21 +136,21 @@ export class SortedTree<V> {
       return;
     }
     const at = findChildIndex(node, key);
-    const child = this.#ownChild(node, at);
-    this.#remove(child, key);
+    const child = this.#ensureWritableChild(node, at);
+    this.#removeFromSubtree(child, key);
     if (child.keys.length >= MERGE_THRESHOLD) return;
     if (child.keys.length === 0) {
       node.keys.splice(at, 1);
       node.children.splice(at, 1);
-    } else if (at > 0) this.#merge(node, at - 1);
-    else if (node.children.length > 1) this.#merge(node, at);
+    } else if (at > 0) this.#mergeWithRightSibling(node, at - 1);
+    else if (node.children.length > 1) this.#mergeWithRightSibling(node, at);
   }
 
   /** Merges the child with its right sibling if the result is small enough. */
-  #merge(branch: Branch<V>, at: number): void {
+  #mergeWithRightSibling(branch: Branch<V>, at: number): void {
     const right = childAt(branch, at + 1);
-    if (childAt(branch, at).keys.length + right.keys.length > MERGED_MAX) return;
-    const left = this.#ownChild(branch, at);
+    if (childAt(branch, at).keys.length + right.keys.length > MERGED_NODE_SIZE_MAX) return;
+    const left = this.#ensureWritableChild(branch, at);
     if (left.isLeaf && right.isLeaf) {
       left.keys.push(...right.keys);
       left.values.push(...right.values);
@@ -250,7 +251,7 @@ function lowerBound(keys: readonly string[], key: string): number {
   return low;
 }
 
-function insert<T>(array: T[], at: number, item: T): void {
+function insertIntoArray<T>(array: T[], at: number, item: T): void {
   if (at === array.length) array.push(item);
   else array.splice(at, 0, item);
 }

@@ -2,15 +2,15 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DecodeError } from '../../lib/bytes.ts';
 import type { Result } from './result.ts';
-import { type FrozenState, READ_TARGETS, StateMachine } from './state-machine.ts';
-import { encodeStamped, type StampedCommand } from './stamped-command.ts';
-import { commands, FEW } from './testing/arbitrary-commands.ts';
+import { type FrozenState, READABLE_OBJECT_TYPES, StateMachine } from './state-machine.ts';
+import { encodeStamped, type TimestampedCommand } from './stamped-command.ts';
+import { arbitraryCommand, COLLIDING_GENERATORS } from './testing/arbitrary-commands.ts';
 import { NaiveMachine } from './testing/naive-machine.ts';
 
 const KEYS = ['a', 'b', '1:a', ''] as const;
 
 /** A generated log entry. Times mostly increase; session ids and tokens are earlier indexes. */
-interface Step extends StampedCommand {
+interface Step extends TimestampedCommand {
   readonly client: { readonly id: number; readonly sequence: number } | undefined;
 }
 
@@ -18,7 +18,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   timeMs: fc.nat(200),
   acknowledged: fc.oneof(fc.constant(0), fc.nat(4)),
   command: fc.oneof(
-    commands(FEW),
+    arbitraryCommand(COLLIDING_GENERATORS),
     // Extra sessions and locks, because random ids and tokens rarely match otherwise.
     fc.record({
       type: fc.constant('open-session' as const),
@@ -26,8 +26,8 @@ const step: fc.Arbitrary<Step> = fc.record({
     }),
     fc.record({
       type: fc.constant('acquire' as const),
-      key: FEW.key,
-      owner: FEW.value,
+      key: COLLIDING_GENERATORS.key,
+      owner: COLLIDING_GENERATORS.value,
       ttlMs: fc.integer({ min: 10, max: 80 }),
     }),
   ),
@@ -81,7 +81,8 @@ test('the state machine matches a naive reference model in results, reads, expir
         expect(machine.timeMs).toBe(naive.timeMs);
       }
       for (const key of KEYS) {
-        for (const of of READ_TARGETS) expect(machine.read(key, of)).toEqual(naive.read(key, of));
+        for (const of of READABLE_OBJECT_TYPES)
+          expect(machine.read(key, of)).toEqual(naive.read(key, of));
       }
     }),
     { numRuns: 500 },

@@ -2,23 +2,23 @@ import { assertNever } from '../../lib/assert.ts';
 import type { Command } from './commands.ts';
 import type { Datum } from './datum.ts';
 import { ExpiryQueue } from './expiry-queue.ts';
-import { freeze, type FrozenState, TableRestorer } from './frozen-state.ts';
-import { LOCK_PREFIX, Locks } from './locks.ts';
-import { Queues } from './queues.ts';
+import { freezeTables, type FrozenState, TableRestorer } from './frozen-state.ts';
+import { LOCK_EXPIRY_KEY_PREFIX, LockTable } from './locks.ts';
+import { QueueStore } from './queues.ts';
 import type { Result } from './result.ts';
 import { STATE_RULES, type StateRules } from './state-rules.ts';
-import { parseSessionId, Sessions, type SessionWrite } from './sessions.ts';
-import { Sets } from './sets.ts';
+import { parseSessionId, ClientSessionTable, type SessionWriteId } from './sessions.ts';
+import { SetStore } from './sets.ts';
 import { decodeStamped } from './stamped-command.ts';
-import type { Rows } from './table.ts';
-import { applyOperation, Values } from './values.ts';
+import type { FreezableTable } from './table.ts';
+import { applyOperation, StringValueTable } from './values.ts';
 
 export type { FrozenState } from './frozen-state.ts';
 
 /** The part of a log entry that the state machine needs. */
 export interface CommandEntry {
   readonly index: number;
-  readonly client?: SessionWrite;
+  readonly client?: SessionWriteId;
   /** An encoded `StampedCommand`. */
   readonly data: Uint8Array;
 }
@@ -33,8 +33,8 @@ export interface ApplyOutcome {
 }
 
 /** The object types that a read can address. */
-export const READ_TARGETS = ['value', 'set', 'queue', 'lock'] as const;
-export type ReadTarget = (typeof READ_TARGETS)[number];
+export const READABLE_OBJECT_TYPES = ['value', 'set', 'queue', 'lock'] as const;
+export type ReadableObjectType = (typeof READABLE_OBJECT_TYPES)[number];
 
 const NOTHING_EXPIRED: ApplyOutcome['expired'] = { sessions: 0, locks: 0 };
 
@@ -46,17 +46,17 @@ const NOTHING_EXPIRED: ApplyOutcome['expired'] = { sessions: 0, locks: 0 };
  * depend on time, which only bounds how long they are kept.
  */
 export class StateMachine {
-  readonly #values = new Values();
-  readonly #sets = new Sets();
-  readonly #queues = new Queues();
+  readonly #values = new StringValueTable();
+  readonly #sets = new SetStore();
+  readonly #queues = new QueueStore();
   readonly #deadlines = new ExpiryQueue();
-  readonly #locks: Locks;
-  readonly #sessions: Sessions;
+  readonly #locks: LockTable;
+  readonly #sessions: ClientSessionTable;
   #timeMs = 0;
 
   constructor(rules: StateRules = STATE_RULES) {
-    this.#locks = new Locks(this.#deadlines, rules);
-    this.#sessions = new Sessions(this.#deadlines, rules);
+    this.#locks = new LockTable(this.#deadlines, rules);
+    this.#sessions = new ClientSessionTable(this.#deadlines, rules);
   }
 
   /** @throws DecodeError if this version cannot decode the entry; the node must then stop */
@@ -65,17 +65,17 @@ export class StateMachine {
     if (timeMs > this.#timeMs) this.#timeMs = timeMs;
     const expired = this.#deadlines.table.size === 0 ? NOTHING_EXPIRED : this.#removeExpired();
     if (client === undefined) {
-      return { result: this.#execute(command, index), isRepeated: false, expired };
+      return { result: this.#executeCommand(command, index), isRepeated: false, expired };
     }
     const known = this.#sessions.beforeWrite(client, acknowledged, this.#timeMs);
     if (known !== undefined) return { ...known, expired };
-    const result = this.#execute(command, index);
+    const result = this.#executeCommand(command, index);
     this.#sessions.afterWrite(client, result);
     return { result, isRepeated: false, expired };
   }
 
   /** Returns a key's value, a set's sorted elements, a queue's length or a lock's holder. */
-  read(key: string, of: ReadTarget = 'value'): Datum {
+  read(key: string, of: ReadableObjectType = 'value'): Datum {
     switch (of) {
       case 'value':
         return this.#values.read(key);
@@ -108,7 +108,7 @@ export class StateMachine {
 
   /** Runs in constant time. The frozen state retains replaced tree nodes until it is disposed. */
   freeze(): FrozenState {
-    return freeze(this.#timeMs, this.#tables());
+    return freezeTables(this.#timeMs, this.#tables());
   }
 
   /** Builds a state machine from the chunks of a frozen state, in order and split at any rows. */
@@ -130,7 +130,7 @@ export class StateMachine {
   }
 
   /** The position in this list is the encoded table number, so only append to it. */
-  #tables(): readonly Rows[] {
+  #tables(): readonly FreezableTable[] {
     return [
       this.#values.table,
       this.#sets.sizes,
@@ -144,7 +144,7 @@ export class StateMachine {
     ];
   }
 
-  #execute(command: Command, index: number): Result {
+  #executeCommand(command: Command, index: number): Result {
     const nowMs = this.#timeMs;
     switch (command.type) {
       case 'put':
@@ -185,7 +185,7 @@ export class StateMachine {
     let [sessions, locks] = [0, 0];
     this.#deadlines.checkDue(this.#timeMs, (what) => {
       const name = what.slice(1);
-      if (what.startsWith(LOCK_PREFIX))
+      if (what.startsWith(LOCK_EXPIRY_KEY_PREFIX))
         locks += Number(this.#locks.removeIfExpired(name, this.#timeMs));
       else sessions += Number(this.#sessions.removeIfExpired(parseSessionId(name), this.#timeMs));
     });

@@ -13,14 +13,14 @@ export interface FrozenRows {
 }
 
 /** The view of a table that the state encoding needs, independent of the value type. */
-export interface Rows {
+export interface FreezableTable {
   freezeRows(): FrozenRows;
   /** Restores the next row. Throws a DecodeError unless keys are ascending. */
   restoreRow(reader: ByteReader): void;
 }
 
 /** A sorted table whose rows can be frozen and restored. */
-export class Table<V> extends SortedTree<V> implements Rows {
+export class Table<V> extends SortedTree<V> implements FreezableTable {
   readonly #codec: RowCodec<V>;
   #lastRestored: string | undefined;
 
@@ -51,13 +51,13 @@ export class Table<V> extends SortedTree<V> implements Rows {
   }
 }
 
-export const TEXT: RowCodec<string> = {
+export const STRING_ROW_CODEC: RowCodec<string> = {
   write: (writer, value) => void writer.text(value),
   read: (reader) => reader.text(),
 };
 
 /** The codec for tables that have only keys. */
-export const PRESENT: RowCodec<true> = { write() {}, read: () => true };
+export const KEY_ONLY_ROW_CODEC: RowCodec<true> = { write() {}, read: () => true };
 
 /** Encodes a number for use in a key, so that string order equals numeric order. */
 export function orderedNumber(value: number): string {
@@ -65,6 +65,6 @@ export function orderedNumber(value: number): string {
 }
 
 /** Returns the row key prefix of one object. The length prevents collisions between objects. */
-export function rowsPrefix(key: string): string {
+export function rowKeyPrefix(key: string): string {
   return `${key.length}:${key}`;
 }

@@ -3,7 +3,7 @@ import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.t
 import { readInteger, readValue, type Value, writeInteger, writeValue } from './value.ts';
 
 /** A transaction condition on a key's value; null means absent. */
-export interface Compare {
+export interface TransactionCondition {
   readonly key: string;
   readonly is: '=' | '!=';
   readonly value: Value;
@@ -24,13 +24,13 @@ export type Operation =
  */
 export interface Transaction {
   readonly type: 'txn';
-  readonly compares: readonly Compare[];
+  readonly compares: readonly TransactionCondition[];
   readonly success: readonly Operation[];
   readonly failure: readonly Operation[];
 }
 
-const RELATIONS = ['=', '!='] as const satisfies readonly Compare['is'][];
-const TYPES = [
+const COMPARISON_OPERATORS = ['=', '!='] as const satisfies readonly TransactionCondition['is'][];
+const OPERATION_TYPES = [
   'get',
   'put',
   'delete',
@@ -45,17 +45,17 @@ export function writeTransaction(
 ): void {
   writer.u32(compares.length);
   for (const { key, is, value } of compares) {
-    writeValue(writer.text(key).u8(RELATIONS.indexOf(is)), value);
+    writeValue(writer.text(key).u8(COMPARISON_OPERATORS.indexOf(is)), value);
   }
   writeOperations(writer, success);
   writeOperations(writer, failure);
 }
 
 export function readTransaction(reader: ByteReader): Transaction {
-  const compares: Compare[] = [];
+  const compares: TransactionCondition[] = [];
   for (let left = reader.u32(); left > 0; left--) {
     const key = reader.text();
-    const is = RELATIONS[reader.u8()];
+    const is = COMPARISON_OPERATORS[reader.u8()];
     if (is === undefined) throw new DecodeError('unknown comparison operator');
     compares.push({ key, is, value: readValue(reader) });
   }
@@ -66,7 +66,7 @@ export function readTransaction(reader: ByteReader): Transaction {
 function writeOperations(writer: ByteWriter, operations: readonly Operation[]): void {
   writer.u32(operations.length);
   for (const operation of operations) {
-    writer.u8(TYPES.indexOf(operation.type)).text(operation.key);
+    writer.u8(OPERATION_TYPES.indexOf(operation.type)).text(operation.key);
     switch (operation.type) {
       case 'get':
       case 'delete':
@@ -91,7 +91,7 @@ function readOperations(reader: ByteReader): Operation[] {
 }
 
 function readOperation(reader: ByteReader): Operation {
-  const type = TYPES[reader.u8()];
+  const type = OPERATION_TYPES[reader.u8()];
   if (type === undefined) throw new DecodeError('unknown transaction operation');
   const key = reader.text();
   switch (type) {

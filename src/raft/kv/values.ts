@@ -1,19 +1,19 @@
 import { assertNever } from '../../lib/assert.ts';
 import { estimateSize, type Datum } from './datum.ts';
-import { APPENDED_UNITS_MAX, TXN_RESPONSE_UNITS_MAX } from './limits.ts';
-import { applied, APPLIED, conflict, NOT_APPLIED, type Result } from './result.ts';
-import { Table, TEXT } from './table.ts';
-import type { Compare, Operation, Transaction } from './transaction.ts';
+import { APPENDED_VALUE_LENGTH_MAX, TXN_RESPONSE_UNITS_MAX } from './limits.ts';
+import { appliedResult, APPLIED, conflictResult, NOT_APPLIED, type Result } from './result.ts';
+import { Table, STRING_ROW_CODEC } from './table.ts';
+import type { TransactionCondition, Operation, Transaction } from './transaction.ts';
 import type { Value } from './value.ts';
 
 /** Value storage: either the table or the write buffer of a transaction. */
-interface Store {
+interface ValueStorage {
   read(key: string): Value;
   write(key: string, value: Value): void;
 }
 
-export class Values implements Store {
-  readonly table: Table<string> = new Table(TEXT);
+export class StringValueTable implements ValueStorage {
+  readonly table: Table<string> = new Table(STRING_ROW_CODEC);
 
   read(key: string): Value {
     return this.table.get(key) ?? null;
@@ -31,7 +31,7 @@ export class Values implements Store {
   }
 
   transact({ compares, success, failure }: Transaction): Result {
-    const holds = compares.every((compare) => this.#holds(compare));
+    const holds = compares.every((compare) => this.#conditionHolds(compare));
     const draft = new TransactionBuffer(this);
     const results: Datum[] = [];
     let units = 0;
@@ -39,22 +39,23 @@ export class Values implements Store {
       const result = applyOperation(draft, operation);
       if (result.type === 'refused') return result;
       units += estimateSize(result.value);
-      if (units > TXN_RESPONSE_UNITS_MAX) return conflict('the transaction would read too much');
+      if (units > TXN_RESPONSE_UNITS_MAX)
+        return conflictResult('the transaction would read too much');
       results.push(result.value);
     }
     draft.finish();
     return { type: 'done', applied: holds, value: results };
   }
 
-  #holds({ key, is, value }: Compare): boolean {
+  #conditionHolds({ key, is, value }: TransactionCondition): boolean {
     return (this.read(key) === value) === (is === '=');
   }
 }
 
-export function applyOperation(store: Store, operation: Operation): Result {
+export function applyOperation(store: ValueStorage, operation: Operation): Result {
   switch (operation.type) {
     case 'get':
-      return applied(store.read(operation.key));
+      return appliedResult(store.read(operation.key));
     case 'put':
       store.write(operation.key, operation.value);
       return APPLIED;
@@ -62,41 +63,41 @@ export function applyOperation(store: Store, operation: Operation): Result {
       store.write(operation.key, null);
       return APPLIED;
     case 'incr':
-      return increment(store, operation.key, operation.by);
+      return incrementValue(store, operation.key, operation.by);
     case 'append':
-      return append(store, operation.key, operation.value);
+      return appendToValue(store, operation.key, operation.value);
     default:
       return assertNever(operation);
   }
 }
 
-function increment(store: Store, key: string, by: number): Result {
+function incrementValue(store: ValueStorage, key: string, by: number): Result {
   const text = store.read(key) ?? '0';
   const number = Number(text);
   // Only canonical integers are accepted: no spaces, no leading zeros, no -0.
   if (!Number.isSafeInteger(number) || String(number) !== text) {
-    return conflict('the value is no integer');
+    return conflictResult('the value is no integer');
   }
   const sum = number + by;
-  if (!Number.isSafeInteger(sum)) return conflict('the sum is beyond 2^53');
+  if (!Number.isSafeInteger(sum)) return conflictResult('the sum is beyond 2^53');
   store.write(key, String(sum));
-  return applied(sum);
+  return appliedResult(sum);
 }
 
-function append(store: Store, key: string, tail: string): Result {
+function appendToValue(store: ValueStorage, key: string, tail: string): Result {
   const text = store.read(key) ?? '';
   const length = text.length + tail.length;
-  if (length > APPENDED_UNITS_MAX) return conflict('the value would be too long');
+  if (length > APPENDED_VALUE_LENGTH_MAX) return conflictResult('the value would be too long');
   store.write(key, text + tail);
-  return applied(length);
+  return appliedResult(length);
 }
 
 /** Buffers the writes of a transaction on top of the stored values. */
-class TransactionBuffer implements Store {
-  readonly #base: Store;
+class TransactionBuffer implements ValueStorage {
+  readonly #base: ValueStorage;
   readonly #written = new Map<string, Value>();
 
-  constructor(below: Store) {
+  constructor(below: ValueStorage) {
     this.#base = below;
   }
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type http from 'node:http';
 import net from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { ClientServer, type ClientServerOptions } from './client-server.ts';
+import { ClientHttpServer, type ClientServerOptions } from './client-server.ts';
 import { SharedToken } from './token.ts';
 
 const TOKEN = 'correct-horse-battery-staple';
@@ -11,7 +11,7 @@ async function open(
   options: Partial<ClientServerOptions> = {},
   api: http.RequestListener = (_request, response) => response.end('{"served":true}'),
 ) {
-  const clients = new ClientServer(
+  const clients = new ClientHttpServer(
     { maxClientConnections: 100, maxPendingRequests: 100, ...options },
     api,
   );

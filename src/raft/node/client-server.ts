@@ -18,7 +18,7 @@ export interface ClientServerOptions {
 }
 
 /** Counts of requests and connections that were rejected before they reached the API. */
-export interface ClientCounts {
+export interface RejectedRequestCounts {
   /** Invalid or timed-out HTTP requests. */
   malformed: number;
   /** Requests without a valid token or certificate. */
@@ -29,11 +29,11 @@ export interface ClientCounts {
   dropped: number;
 }
 
-const HEAD_TIMEOUT_MS = 10_000;
+const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 30_000;
 /** The idle timeout is long so that a connection is rarely closed just as a client reuses it. */
 const KEEP_ALIVE_MS = 120_000;
-const HEAD_BYTES_MAX = 16 * 1024;
+const HEADER_BYTES_MAX = 16 * 1024;
 /** The liveness probe needs no token, since it reveals nothing secret. */
 const UNAUTHENTICATED_PATH = '/healthz';
 
@@ -41,9 +41,14 @@ const UNAUTHENTICATED_PATH = '/healthz';
  * The HTTP server for clients, which enforces authentication, concurrency limits and timeouts. A
  * slow, silent or malformed client loses only its own connection.
  */
-export class ClientServer {
+export class ClientHttpServer {
   readonly server: http.Server;
-  readonly counts: ClientCounts = { malformed: 0, unauthorized: 0, overloaded: 0, dropped: 0 };
+  readonly counts: RejectedRequestCounts = {
+    malformed: 0,
+    unauthorized: 0,
+    overloaded: 0,
+    dropped: 0,
+  };
   readonly #options: ClientServerOptions;
   #pending = 0;
   /** The pending responses of each connection. */
@@ -52,17 +57,17 @@ export class ClientServer {
   constructor(options: ClientServerOptions, api: http.RequestListener) {
     this.#options = options;
     const requestTimeout = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
-    const headersTimeout = Math.min(options.headTimeoutMs ?? HEAD_TIMEOUT_MS, requestTimeout);
+    const headersTimeout = Math.min(options.headTimeoutMs ?? HEADERS_TIMEOUT_MS, requestTimeout);
     const limits: http.ServerOptions = {
       headersTimeout,
       requestTimeout,
       connectionsCheckingInterval: Math.min(1000, headersTimeout),
       keepAliveTimeout: KEEP_ALIVE_MS,
-      maxHeaderSize: HEAD_BYTES_MAX,
+      maxHeaderSize: HEADER_BYTES_MAX,
       noDelay: true,
     };
     const listener: http.RequestListener = (request, response) =>
-      this.#admit(request, response, api);
+      this.#admitRequest(request, response, api);
     this.server =
       options.tls === undefined
         ? http.createServer(limits, listener)
@@ -80,7 +85,7 @@ export class ClientServer {
     this.server.on('drop', () => (this.counts.dropped += 1));
     this.server.on('tlsClientError', () => (this.counts.unauthorized += 1));
     this.server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      this.#onMalformed(error, socket as net.Socket);
+      this.#onMalformedRequest(error, socket as net.Socket);
     });
   }
 
@@ -89,7 +94,7 @@ export class ClientServer {
     return this.#pending;
   }
 
-  #admit(
+  #admitRequest(
     request: http.IncomingMessage,
     response: http.ServerResponse,
     api: http.RequestListener,
@@ -107,17 +112,17 @@ export class ClientServer {
       if (!token.matchesHeader(request.headers.authorization)) {
         this.counts.unauthorized += 1;
         response.setHeader('www-authenticate', 'Bearer');
-        return refuse(request, response, 401, 'missing or invalid bearer token');
+        return rejectRequest(request, response, 401, 'missing or invalid bearer token');
       }
     }
     if (this.#pending > maxPendingRequests) {
       this.counts.overloaded += 1;
-      return refuse(request, response, 503, 'too many pending requests');
+      return rejectRequest(request, response, 503, 'too many pending requests');
     }
     api(request, response);
   }
 
-  #onMalformed(error: NodeJS.ErrnoException, socket: net.Socket): void {
+  #onMalformedRequest(error: NodeJS.ErrnoException, socket: net.Socket): void {
     if (error.code === 'ECONNRESET') return void socket.destroy();
     this.counts.malformed += 1;
     // SAFETY: an error response would be mistaken for the response to the oldest pending request.
@@ -135,7 +140,7 @@ export class ClientServer {
 }
 
 /** Rejects a request without reading its body, so a connection with a body must be closed. */
-function refuse(
+function rejectRequest(
   request: http.IncomingMessage,
   response: http.ServerResponse,
   status: number,

@@ -1,15 +1,15 @@
 import { formatDuration } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { CONSISTENCIES, type Consistency } from '../driver/requests.ts';
+import { READ_CONSISTENCY_LEVELS, type Consistency } from '../driver/requests.ts';
 import type { FsyncMode } from '../driver/wal.ts';
 import {
   duration,
-  durationRange,
+  durationRangeParser,
   type Form,
   integer,
-  oneOf,
+  choiceParser,
   partsPerMillion,
-  size,
+  byteSizeParser,
   TRUE_OR_FALSE,
 } from '../../lib/setting-forms.ts';
 
@@ -48,7 +48,7 @@ export interface NodeSettings {
  * Half this size costs more CPU per write at 64 connections on three nodes: 42.6 instead of 39.6
  * µs, and 50.7 instead of 43.3 µs.
  */
-export const RUNTIME_FLAGS: readonly string[] = ['--max-semi-space-size=8'];
+export const NODEJS_RUNTIME_FLAGS: readonly string[] = ['--max-semi-space-size=8'];
 
 const FSYNC_MODES = ['always', 'interval', 'never'] as const satisfies readonly FsyncMode[];
 
@@ -59,8 +59,8 @@ interface SettingDefinition<K extends keyof NodeSettings> extends Form<NodeSetti
 }
 
 /** The ways in which a follower can handle a request that needs the leader. */
-export const FOLLOWER_MODES = ['forward', 'redirect'] as const;
-export type FollowerMode = (typeof FOLLOWER_MODES)[number];
+export const FOLLOWER_REQUEST_MODES = ['forward', 'redirect'] as const;
+export type FollowerMode = (typeof FOLLOWER_REQUEST_MODES)[number];
 
 const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition<K> } = {
   heartbeatIntervalNs: {
@@ -73,7 +73,7 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     name: 'raft.electionTimeout',
     fallback: '1000..2000ms',
     meaning: 'the range of the random time after which a follower or candidate starts an election',
-    ...durationRange('10ms', '60s'),
+    ...durationRangeParser('10ms', '60s'),
   },
   maxEntriesPerAppend: {
     name: 'raft.maxEntriesPerAppend',
@@ -86,7 +86,7 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     fallback: '1MiB',
     meaning:
       'the maximum size of the entries in one AppendEntries message; a larger entry is sent alone',
-    ...size('1KiB', '8MiB'),
+    ...byteSizeParser('1KiB', '8MiB'),
   },
   maxInflightAppends: {
     name: 'raft.maxInflightAppends',
@@ -107,7 +107,7 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     meaning:
       'when the log is synced to disk. always: before every acknowledgement; the other modes ' +
       'lose writes in a power failure',
-    ...oneOf(FSYNC_MODES),
+    ...choiceParser(FSYNC_MODES),
   },
   fsyncIntervalNs: {
     name: 'raft.fsyncInterval',
@@ -135,19 +135,19 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     meaning:
       'the size of applied entries that triggers a snapshot before raft.snapshotThreshold is ' +
       'reached; the log is held in memory',
-    ...size('64KiB', '1024GiB'),
+    ...byteSizeParser('64KiB', '1024GiB'),
   },
   snapshotTrailingBytes: {
     name: 'raft.snapshotTrailingBytes',
     fallback: '24MiB',
     meaning: 'the maximum size of the log entries that raft.snapshotTrailing retains',
-    ...size('0B', '1024GiB'),
+    ...byteSizeParser('0B', '1024GiB'),
   },
   readMode: {
     name: 'raft.readMode',
     fallback: 'linearizable',
     meaning: 'the consistency of reads that do not specify one',
-    ...oneOf(CONSISTENCIES),
+    ...choiceParser(READ_CONSISTENCY_LEVELS),
   },
   requestTimeoutNs: {
     name: 'raft.requestTimeout',
@@ -196,26 +196,26 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
     fallback: 'forward',
     meaning:
       'how a follower handles a request for the leader: forward it, or redirect with status 307',
-    ...oneOf(FOLLOWER_MODES),
+    ...choiceParser(FOLLOWER_REQUEST_MODES),
   },
   maxKeyBytes: {
     name: 'raft.maxKeyBytes',
     fallback: '512B',
     meaning: 'the maximum key size in UTF-8 bytes; a longer key gets status 400',
-    ...size('1B', '512B'),
+    ...byteSizeParser('1B', '512B'),
   },
   maxValueBytes: {
     name: 'raft.maxValueBytes',
     fallback: '256KiB',
     meaning: 'the maximum value size in UTF-8 bytes; a longer value gets status 413',
-    ...size('1B', '256KiB'),
+    ...byteSizeParser('1B', '256KiB'),
   },
   maxBodyBytes: {
     name: 'raft.maxBodyBytes',
     fallback: '4MiB',
     meaning:
       'the maximum size of a request body; JSON escaping can take six bytes per byte of a value',
-    ...size('1KiB', '8MiB'),
+    ...byteSizeParser('1KiB', '8MiB'),
   },
   maxPendingRequests: {
     name: 'raft.maxPendingRequests',
@@ -257,12 +257,12 @@ export function parseNodeSettings(settings: Readonly<Record<string, string>>): N
   ]);
   // The type of `SETTINGS_BY_FIELD` guarantees a parser of the right type for every field.
   const parsedSettings = Object.fromEntries(fields) as NodeSettings;
-  rejectConflicts(parsedSettings);
+  rejectConflictingSettings(parsedSettings);
   return parsedSettings;
 }
 
 /** Rejects conflicting settings. Merely unwise ones get a warning from `settingWarnings`. */
-function rejectConflicts(parsedSettings: NodeSettings): void {
+function rejectConflictingSettings(parsedSettings: NodeSettings): void {
   if (parsedSettings.readMode === 'lease' && !parsedSettings.checkQuorum) {
     throw new UserError({
       kind: 'usage',

@@ -14,7 +14,7 @@ const LOCK_FILE = 'owner.lock';
 /** SQLite cannot open a file with a longer real path. */
 const LOCK_PATH_BYTES_MAX = 500;
 /** The error code `SQLITE_BUSY`. */
-const BUSY = 5;
+const SQLITE_BUSY_ERROR_CODE = 5;
 
 /**
  * Locks a directory, creating it if necessary, until the lock is disposed or the process ends.
@@ -33,8 +33,9 @@ export async function lockDirectory(directory: string): Promise<Disposable> {
     database.exec('BEGIN EXCLUSIVE');
   } catch (error) {
     database.close();
-    const isBusy = error instanceof Error && 'errcode' in error && error.errcode === BUSY;
-    throw isBusy ? inUse(directory, error) : error;
+    const isBusy =
+      error instanceof Error && 'errcode' in error && error.errcode === SQLITE_BUSY_ERROR_CODE;
+    throw isBusy ? directoryInUseError(directory, error) : error;
   }
   return { [Symbol.dispose]: () => database.close() };
 }
@@ -48,12 +49,12 @@ async function lockByName(directory: string): Promise<Disposable> {
     await once(server, 'listening');
   } catch (error) {
     const isBusy = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE';
-    throw isBusy ? inUse(directory, error) : error;
+    throw isBusy ? directoryInUseError(directory, error) : error;
   }
   server.unref();
   return { [Symbol.dispose]: () => void server.close() };
 }
 
-function inUse(directory: string, cause: unknown): DirectoryInUse {
+function directoryInUseError(directory: string, cause: unknown): DirectoryInUse {
   return new DirectoryInUse(`another process is using ${directory}`, { cause });
 }

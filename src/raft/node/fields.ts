@@ -1,6 +1,6 @@
 import { BadRequest } from './bad-request.ts';
 import type { NodeSettings } from './config.ts';
-import { EXPIRY_MS_MAX } from '../kv/limits.ts';
+import { TTL_MS_MAX } from '../kv/limits.ts';
 import type { Value } from '../kv/value.ts';
 
 /** The size limits of the API, in bytes. */
@@ -38,7 +38,7 @@ export function parseKey(encoded: string, limits: ApiLimits): string {
   } catch {
     throw new BadRequest(400, 'the key is not percent-encoded UTF-8');
   }
-  return checkKey(key, 'the key', limits);
+  return checkKeyLength(key, 'the key', limits);
 }
 
 export function parseKeyField(body: object, name: string, limits: ApiLimits): string {
@@ -46,11 +46,11 @@ export function parseKeyField(body: object, name: string, limits: ApiLimits): st
   if (typeof key !== 'string' || key === '' || !key.isWellFormed()) {
     throw new BadRequest(400, `${name} must be a non-empty string`);
   }
-  return checkKey(key, name, limits);
+  return checkKeyLength(key, name, limits);
 }
 
 /** Enforces the length limit of keys, which also applies to lock owners. */
-export function checkKey(key: string, what: string, { maxKeyBytes }: ApiLimits): string {
+export function checkKeyLength(key: string, what: string, { maxKeyBytes }: ApiLimits): string {
   if (Buffer.byteLength(key) > maxKeyBytes) {
     throw new BadRequest(400, `${what} is longer than ${maxKeyBytes} bytes`);
   }
@@ -71,5 +71,5 @@ export function parseInteger(
 }
 
 export function parseTtlMs(body: object): number {
-  return parseInteger(body, 'ttlMs', [1, EXPIRY_MS_MAX]);
+  return parseInteger(body, 'ttlMs', [1, TTL_MS_MAX]);
 }

@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openVolatileDirectory } from '../defects/process/volatile-disk.ts';
-import { openDirectory } from './files.ts';
+import { openDirectoryAsDisk } from './files.ts';
 
 let root = '';
 beforeAll(() => {
@@ -12,7 +12,7 @@ beforeAll(() => {
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
 test.each([
-  ['a directory', openDirectory],
+  ['a directory', openDirectoryAsDisk],
   ['a volatile directory', openVolatileDirectory],
 ])('in %s, an append after a rename goes to the renamed file', async (name, open) => {
   const directory = path.join(root, name);
@@ -35,7 +35,7 @@ test.each([
 });
 
 test.each([
-  ['a real disk', openDirectory],
+  ['a real disk', openDirectoryAsDisk],
   ['a volatile disk', openVolatileDirectory],
 ])(
   'on %s, appends overwrite preallocated zeros and then extend the file, even after a rename',

@@ -6,7 +6,7 @@ import type { Disk } from '../driver/ports.ts';
 const fdatasync = promisify(fs.fdatasync);
 const write = promisify(fs.write);
 
-const ZEROS = new Uint8Array(64 * 1024);
+const ZERO_FILL_BUFFER = new Uint8Array(64 * 1024);
 
 interface OpenFile {
   readonly descriptor: number;
@@ -20,7 +20,7 @@ interface OpenFile {
  * Opens a directory as a `Disk`. Appends are synchronous, since `writeSync` is cheaper than the
  * thread pool. Syncs use the pool, so that they do not block the event loop.
  */
-export function openDirectory(directory: string): Disk & Disposable {
+export function openDirectoryAsDisk(directory: string): Disk & Disposable {
   fs.mkdirSync(directory, { recursive: true });
   const files = new Map<string, OpenFile>();
   const open = (name: string): OpenFile => {
@@ -69,8 +69,14 @@ export function openDirectory(directory: string): Disk & Disposable {
     async allocate(name, bytes) {
       const file = open(name);
       for (const end = file.size + bytes; file.size < end;) {
-        const length = Math.min(ZEROS.length, end - file.size);
-        const { bytesWritten } = await write(file.descriptor, ZEROS, 0, length, file.size);
+        const length = Math.min(ZERO_FILL_BUFFER.length, end - file.size);
+        const { bytesWritten } = await write(
+          file.descriptor,
+          ZERO_FILL_BUFFER,
+          0,
+          length,
+          file.size,
+        );
         file.size += bytesWritten;
       }
       await fdatasync(file.descriptor);

@@ -2,14 +2,14 @@ import { crc32c } from '../../lib/crc32c.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 
 /** The peer protocol version. Nodes reject frames of any other version. */
-const VERSION = 3;
+const PEER_PROTOCOL_VERSION = 3;
 /** Field sizes: length 4 (of the bytes after the checksum), checksum 4, version 1, kind 1. */
 const HEADER_BYTES = 10;
 /** Far above the largest append; a larger length means a corrupt or foreign stream. */
 export const FRAME_BYTES_MAX: number = 16 * 1024 * 1024;
 
 export type FrameKind = 'handshake' | 'message';
-const KINDS = ['handshake', 'message'] as const satisfies readonly FrameKind[];
+const FRAME_KINDS = ['handshake', 'message'] as const satisfies readonly FrameKind[];
 
 export interface Frame {
   readonly kind: FrameKind;
@@ -24,8 +24,8 @@ export function encodeFrame(kind: FrameKind, payload: Uint8Array): Uint8Array {
     .begin()
     .u32(payload.length + 2)
     .u32(0)
-    .u8(VERSION)
-    .u8(KINDS.indexOf(kind))
+    .u8(PEER_PROTOCOL_VERSION)
+    .u8(FRAME_KINDS.indexOf(kind))
     .raw(payload);
   return writer.patchU32(4, crc32c(writer.finish(), 8)).take();
 }
@@ -67,12 +67,12 @@ export class FrameReader {
     let at = 0;
     this.#needed = HEADER_BYTES;
     while (bytes.length - at >= HEADER_BYTES) {
-      const end = at + this.#sizeAt(bytes, at);
+      const end = at + this.#readFrameSizeAt(bytes, at);
       if (end > bytes.length) {
         this.#needed = end - at;
         break;
       }
-      const frame = frameAt(bytes, at, end);
+      const frame = decodeFrameAt(bytes, at, end);
       at = end;
       yield frame;
     }
@@ -82,7 +82,7 @@ export class FrameReader {
   }
 
   /** Returns the total frame size from its header. */
-  #sizeAt(bytes: Uint8Array, at: number): number {
+  #readFrameSizeAt(bytes: Uint8Array, at: number): number {
     const length = new ByteReader(bytes, at).u32();
     if (length < 2 || length > this.#bytesMax)
       throw new DecodeError(`invalid frame length ${length}`);
@@ -90,12 +90,13 @@ export class FrameReader {
   }
 }
 
-function frameAt(bytes: Uint8Array, at: number, end: number): Frame {
+function decodeFrameAt(bytes: Uint8Array, at: number, end: number): Frame {
   const header = new ByteReader(bytes, at + 4);
   if (crc32c(bytes, at + 8, end) !== header.u32()) throw new DecodeError('frame checksum mismatch');
   const version = header.u8();
-  if (version !== VERSION) throw new DecodeError(`unsupported peer protocol version ${version}`);
-  const kind = KINDS[header.u8()];
+  if (version !== PEER_PROTOCOL_VERSION)
+    throw new DecodeError(`unsupported peer protocol version ${version}`);
+  const kind = FRAME_KINDS[header.u8()];
   if (kind === undefined) throw new DecodeError('unknown frame kind');
   return { kind, payload: bytes.subarray(at + HEADER_BYTES, end) };
 }

@@ -4,11 +4,11 @@ import net from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestDrivers } from '../driver/testing/drivers.ts';
 import { nodeId } from '../core/types.ts';
-import { EXPIRY_MS_MAX, TXN_LENGTH_MAX } from '../kv/limits.ts';
+import { TTL_MS_MAX, TXN_LENGTH_MAX } from '../kv/limits.ts';
 import type { StoreResponse, Request } from '../driver/requests.ts';
-import { ClientServer } from './client-server.ts';
+import { ClientHttpServer } from './client-server.ts';
 import { parseNodeSettings } from './config.ts';
-import { makeApi, type Store } from './http.ts';
+import { createApiRequestHandler, type StoreDriver } from './http.ts';
 
 const settings = parseNodeSettings({});
 const { maxKeyBytes, maxValueBytes } = settings;
@@ -28,7 +28,7 @@ beforeAll(async () => {
   const drivers = new TestDrivers(1);
   await drivers.startAll();
   const status = drivers.driver(nodeId('n1')).status();
-  const driver: Store = {
+  const driver: StoreDriver = {
     submit(request, done) {
       submitted.push(request);
       done(answer);
@@ -36,7 +36,7 @@ beforeAll(async () => {
     status: () => status,
     changeMembers: (change, done) => done({ type: 'ok', index: change.voters.length }),
   };
-  const api = makeApi(driver, {
+  const api = createApiRequestHandler(driver, {
     readMode: 'linearizable',
     limits: settings,
     sessionExpiryMs: 60_000,
@@ -45,7 +45,7 @@ beforeAll(async () => {
     metrics: async () => ({ type: 'text/plain', text: 'gong_raft_term 1\n' }),
     clientUrlOf: (node) => CLIENT_URLS.get(node),
   });
-  ({ server } = new ClientServer(settings, api));
+  ({ server } = new ClientHttpServer(settings, api));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
@@ -234,7 +234,7 @@ test.each([
   ['GET', '/queue/a/dequeue', undefined, 405],
   ['POST', '/queue/a/enqueue', `{"value":"${long}"}`, 413],
   ['POST', '/lock/a/acquire', '{}', 400],
-  ['POST', '/lock/a/acquire', `{"ttlMs":${EXPIRY_MS_MAX + 1}}`, 400],
+  ['POST', '/lock/a/acquire', `{"ttlMs":${TTL_MS_MAX + 1}}`, 400],
   ['POST', '/lock/a/acquire', `{"ttlMs":1,"owner":"${'o'.repeat(maxKeyBytes + 1)}"}`, 400],
   ['POST', '/lock/a/renew', '{"ttlMs":1}', 400],
   ['POST', '/lock/a/release', '{"token":"7"}', 400],

@@ -14,7 +14,7 @@ import { ROUTES, type RouteOptions } from './routes/index.ts';
 export type { ApiLimits } from './fields.ts';
 
 /** The driver methods that the API uses. */
-export type Store = Pick<Driver, 'submit'> & ClusterControl;
+export type StoreDriver = Pick<Driver, 'submit'> & ClusterControl;
 
 export interface ApiOptions {
   readonly readMode: Consistency;
@@ -34,7 +34,10 @@ export interface ApiOptions {
  * The node's HTTP API. Every error response states whether the operation definitely had no effect
  * (`"definite":true`) or may have had one.
  */
-export function makeApi(store: Store, options: ApiOptions): http.RequestListener {
+export function createApiRequestHandler(
+  store: StoreDriver,
+  options: ApiOptions,
+): http.RequestListener {
   const { readMode, limits, sessionExpiryMs } = options;
   const bodies = new JsonBodyReader(limits.maxBodyBytes);
   const api = { store, options, bodies, routing: { readMode, limits, sessionExpiryMs } };
@@ -47,8 +50,8 @@ export function makeApi(store: Store, options: ApiOptions): http.RequestListener
   };
 }
 
-interface Api {
-  readonly store: Store;
+interface ApiContext {
+  readonly store: StoreDriver;
   readonly options: ApiOptions;
   readonly routing: RouteOptions;
   readonly bodies: JsonBodyReader;
@@ -56,11 +59,11 @@ interface Api {
 
 /** @throws BadRequest if the request is invalid before its body is read */
 function handleRequest(
-  { store, options, routing, bodies }: Api,
+  { store, options, routing, bodies }: ApiContext,
   request: http.IncomingMessage,
   response: http.ServerResponse,
 ): void {
-  const target = parseTarget(request.url ?? '/');
+  const target = parseRequestUrl(request.url ?? '/');
   const { name, rest, query } = target;
   // Node.js omits the body of a response to HEAD.
   const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'the method');
@@ -72,7 +75,7 @@ function handleRequest(
   // A leadership transfer is an ordinary request, which followers forward.
   if (name === 'cluster' && rest !== 'transfer') {
     serveClusterMembers({ control: store, bodies, request, method, rest }).then(
-      ({ status, body }) => reply(response, status, body),
+      ({ status, body }) => sendJsonResponse(response, status, body),
       refused,
     );
     return;
@@ -82,7 +85,8 @@ function handleRequest(
     const names = [...ROUTES.keys(), 'cluster', 'status', 'config', 'metrics', 'healthz'];
     throw new BadRequest(404, `unknown path; it must start with one of /${names.join(', /')}`);
   }
-  const done = (result: StoreResponse): void => replyWith(options, target, response, result);
+  const done = (result: StoreResponse): void =>
+    sendStoreResponse(options, target, response, result);
   const routed = route({ options: routing, request, method, rest, query });
   if (typeof routed !== 'function') return store.submit(routed, done);
   const submit = (body: object): void => {
@@ -101,26 +105,26 @@ function replyWithError(
   error: unknown,
 ): void {
   if (!(error instanceof BadRequest)) {
-    return reply(response, 500, { error: errorMessage(error), definite: false });
+    return sendJsonResponse(response, 500, { error: errorMessage(error), definite: false });
   }
   // The rest of the body is not read, so the connection cannot be reused.
   if (!request.complete) response.setHeader('connection', 'close');
   if (error.allow !== undefined) response.setHeader('allow', error.allow);
-  reply(response, error.status, { error: error.message, definite: true });
+  sendJsonResponse(response, error.status, { error: error.message, definite: true });
 }
 
 /** Serves `/status`, `/healthz`, `/config` and `/metrics`. */
 async function serveNodeInfo(
   options: ApiOptions,
-  { name, rest }: Target,
+  { name, rest }: ParsedRequestUrl,
   method: string,
   response: http.ServerResponse,
 ): Promise<void> {
   if (rest !== '') throw new BadRequest(404, `unknown path; expected /${name}`);
   if (method !== 'GET') throw methodNotAllowed(method, ['GET']);
-  if (name === 'status') reply(response, 200, options.status());
-  else if (name === 'healthz') reply(response, 200, { ok: true });
-  else if (name === 'config') reply(response, 200, options.config());
+  if (name === 'status') sendJsonResponse(response, 200, options.status());
+  else if (name === 'healthz') sendJsonResponse(response, 200, { ok: true });
+  else if (name === 'config') sendJsonResponse(response, 200, options.config());
   else {
     const { type, text } = await options.metrics();
     response.writeHead(200, { 'content-type': type, 'content-length': Buffer.byteLength(text) });
@@ -130,28 +134,28 @@ async function serveNodeInfo(
 
 const NODE_INFO_PATHS: ReadonlySet<string> = new Set(['status', 'healthz', 'config', 'metrics']);
 
-function replyWith(
+function sendStoreResponse(
   options: ApiOptions,
-  { path, query }: Target,
+  { path, query }: ParsedRequestUrl,
   response: http.ServerResponse,
   result: StoreResponse,
 ): void {
   if (result.type === 'ok') {
     const { value, applied, servedBy, term, appliedIndex } = result;
-    return reply(response, 200, { value, applied, servedBy, term, appliedIndex });
+    return sendJsonResponse(response, 200, { value, applied, servedBy, term, appliedIndex });
   }
   const definite = result.type === 'refused';
   const { leader, reason } =
     result.type === 'refused' ? result : { leader: undefined, reason: undefined };
   if (leader === undefined) {
-    return reply(response, rejectionStatus(reason), { error: result.error, definite });
+    return sendJsonResponse(response, rejectionStatus(reason), { error: result.error, definite });
   }
   const body = { error: result.error, definite, leader };
   const at = options.clientUrlOf(leader);
   // Without a usable URL the client has to find the leader itself.
-  if (at === undefined || hasWildcardHost(at)) return reply(response, 503, body);
+  if (at === undefined || hasWildcardHost(at)) return sendJsonResponse(response, 503, body);
   response.setHeader('location', at + path + query);
-  reply(response, 307, body);
+  sendJsonResponse(response, 307, body);
 }
 
 /** Whether the URL has a wildcard host, which a client would resolve to its own machine. */
@@ -173,7 +177,7 @@ function rejectionStatus(reason: RefusalReason | undefined): number {
   }
 }
 
-function reply(response: http.ServerResponse, status: number, body: object): void {
+function sendJsonResponse(response: http.ServerResponse, status: number, body: object): void {
   const text = JSON.stringify(body);
   response.writeHead(status, {
     'content-type': 'application/json',
@@ -183,7 +187,7 @@ function reply(response: http.ServerResponse, status: number, body: object): voi
 }
 
 /** A parsed request target: `/kv/a/cas?x` has name `kv`, rest `a/cas` and query `?x`. */
-interface Target {
+interface ParsedRequestUrl {
   readonly path: string;
   readonly name: string;
   readonly rest: string;
@@ -191,26 +195,28 @@ interface Target {
   readonly query: string;
 }
 
-function parseTarget(target: string): Target {
+function parseRequestUrl(target: string): ParsedRequestUrl {
   // `new URL` costs as much as the rest of a small request, so simple paths bypass it.
-  if (!isSimpleTarget(target)) return parseUrl(target);
+  if (!isNormalizedUrlPath(target)) return parseUrl(target);
   const mark = target.indexOf('?');
-  return mark < 0 ? split(target, '') : split(target.slice(0, mark), target.slice(mark));
+  return mark < 0
+    ? splitRequestPath(target, '')
+    : splitRequestPath(target.slice(0, mark), target.slice(mark));
 }
 
 /** Whether URL parsing would leave the path and query unchanged. */
-function isSimpleTarget(target: string): boolean {
+function isNormalizedUrlPath(target: string): boolean {
   return /^\/(?!\/)[\w\-~%/?=&]*$/.test(target);
 }
 
 /** Targets such as `//` pass the HTTP parser but are not valid URLs. */
-function parseUrl(target: string): Target {
+function parseUrl(target: string): ParsedRequestUrl {
   const url = URL.canParse(target, 'http://node') ? new URL(target, 'http://node') : undefined;
   if (url === undefined) throw new BadRequest(400, 'the request target is not a valid URL');
-  return split(url.pathname, url.search);
+  return splitRequestPath(url.pathname, url.search);
 }
 
-function split(path: string, query: string): Target {
+function splitRequestPath(path: string, query: string): ParsedRequestUrl {
   const slash = path.indexOf('/', 1);
   if (slash < 0) return { path, name: path.slice(1), rest: '', query };
   return { path, name: path.slice(1, slash), rest: path.slice(slash + 1), query };

@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { BadRequest } from './bad-request.ts';
 
 /** The limit on the total size of all bodies being read at the same time. */
-const BODIES_BYTES_MAX = 256 * 1024 * 1024;
+const BUFFERED_BODY_BYTES_MAX = 256 * 1024 * 1024;
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
@@ -48,7 +48,7 @@ export class JsonBodyReader {
       if (isOver) return;
       size += chunk.length;
       this.#bytes += chunk.length;
-      if (size > bytesMax || this.#bytes > BODIES_BYTES_MAX) {
+      if (size > bytesMax || this.#bytes > BUFFERED_BODY_BYTES_MAX) {
         request.pause();
         return end(
           size > bytesMax
@@ -64,7 +64,7 @@ export class JsonBodyReader {
       isOver = true;
       this.#bytes -= size;
       const first = firstChunk ?? Buffer.alloc(0);
-      const body = parseObject(more === undefined ? first : Buffer.concat([first, ...more]));
+      const body = parseJsonObject(more === undefined ? first : Buffer.concat([first, ...more]));
       if (body instanceof BadRequest) refuse(body);
       else done(body);
     });
@@ -72,7 +72,7 @@ export class JsonBodyReader {
   }
 }
 
-function parseObject(bytes: Buffer): object | BadRequest {
+function parseJsonObject(bytes: Buffer): object | BadRequest {
   let text: string;
   try {
     text = utf8.decode(bytes);

@@ -1,5 +1,5 @@
-const WINDOW_MS = 10_000;
-const LINES_MAX = 20;
+const RATE_LIMIT_WINDOW_MS = 10_000;
+const LINES_PER_WINDOW_MAX = 20;
 
 /** Rate-limits log lines that remote parties can trigger. Excess lines are only counted. */
 export class LogLimiter {
@@ -19,11 +19,11 @@ export class LogLimiter {
     const now = this.#now();
     if (now >= this.#windowEndMs) {
       if (this.#suppressed > 0) this.#log(`${this.#suppressed} similar messages were suppressed`);
-      this.#windowEndMs = now + WINDOW_MS;
+      this.#windowEndMs = now + RATE_LIMIT_WINDOW_MS;
       this.#lines = 0;
       this.#suppressed = 0;
     }
-    if (this.#lines < LINES_MAX) this.#log(text);
+    if (this.#lines < LINES_PER_WINDOW_MAX) this.#log(text);
     else this.#suppressed += 1;
     this.#lines += 1;
   }

@@ -2,27 +2,31 @@ import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom
 import type { Input, LogIndex, Ready, Role, Term } from '../core/types.ts';
 import type { DriverStatus } from '../driver/driver.ts';
 import type { Disk, DriverObserver } from '../driver/ports.ts';
-import type { ClientCounts } from './client-server.ts';
+import type { RejectedRequestCounts } from './client-server.ts';
 import type { Transport } from './transport.ts';
 
 /** The components whose counters are read at scrape time. */
 export interface MetricSources {
   readonly status: () => DriverStatus;
   readonly peers: Pick<Transport, 'connections' | 'queuedBytes'>;
-  readonly clients: { readonly counts: ClientCounts; readonly pending: number };
+  readonly clients: { readonly counts: RejectedRequestCounts; readonly pending: number };
 }
 
 type ValuesByLabel = Readonly<Record<string, number>>;
 
-const ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
+const RAFT_ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 /** Bucket bounds in seconds, from a disk that ignores fsync to one that is failing. */
-const FSYNC_BUCKETS = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 0.5, 2];
-const APPEND_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5];
+const FSYNC_LATENCY_BUCKETS = [
+  0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.1, 0.5, 2,
+];
+const APPEND_LATENCY_BUCKETS = [
+  0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 5,
+];
 /** Bucket bounds from 1 ms to 10 s in steps of 25 %, which is fine enough for quantiles. */
-const GAP_BUCKETS = Array.from({ length: 42 }, (_, i) =>
+const LEADER_MESSAGE_GAP_BUCKETS = Array.from({ length: 42 }, (_, i) =>
   Number((0.001 * 1.25 ** i).toPrecision(3)),
 );
-const BATCH_BUCKETS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 1024];
+const BATCH_SIZE_BUCKETS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 1024];
 
 /**
  * The node's Prometheus metrics. Frequent events cost one increment, and everything else is read at
@@ -47,25 +51,25 @@ export class NodeMetrics {
     this.#fsync = new Histogram({
       name: 'gong_raft_fsync_seconds',
       help: 'the duration of fsync calls',
-      buckets: FSYNC_BUCKETS,
+      buckets: FSYNC_LATENCY_BUCKETS,
       registers,
     });
     this.#append = new Histogram({
       name: 'gong_raft_append_seconds',
       help: 'the time from appending entries on the leader to committing them',
-      buckets: APPEND_BUCKETS,
+      buckets: APPEND_LATENCY_BUCKETS,
       registers,
     });
     this.#batch = new Histogram({
       name: 'gong_raft_batch_entries',
       help: 'the number of log entries per WAL write',
-      buckets: BATCH_BUCKETS,
+      buckets: BATCH_SIZE_BUCKETS,
       registers,
     });
     this.#leaderGap = new Histogram({
       name: 'gong_raft_leader_gap_seconds',
       help: 'the time between consecutive messages from the leader, measured on followers',
-      buckets: GAP_BUCKETS,
+      buckets: LEADER_MESSAGE_GAP_BUCKETS,
       registers,
     });
     // The default event loop monitor would wake the node 100 times per second.
@@ -77,8 +81,8 @@ export class NodeMetrics {
     applied() {},
     snapshot() {},
     stepped: (inputs, ready) => {
-      this.#stepped(ready);
-      this.#observeLeader(inputs, ready);
+      this.#onCoreStep(ready);
+      this.#observeLeaderContact(inputs, ready);
     },
     written: (_file, _end, records) => {
       let entries = 0;
@@ -117,7 +121,7 @@ export class NodeMetrics {
     return { type: this.#registry.contentType, text: await this.#registry.metrics() };
   }
 
-  #stepped(ready: Ready): void {
+  #onCoreStep(ready: Ready): void {
     const last = this.#last;
     const { role, term, leader } = ready;
     if (last?.role !== role || last.term !== term || last.leader !== leader) {
@@ -127,10 +131,10 @@ export class NodeMetrics {
     }
     const own = ready.accepted.at(-1);
     if (own !== undefined) this.#appended.push({ index: own.index, atMs: performance.now() });
-    if (this.#appended.length > 0) this.#observeCommitted(ready);
+    if (this.#appended.length > 0) this.#observeCommitLatency(ready);
   }
 
-  #observeLeader(inputs: readonly Input[], { role, leader }: Ready): void {
+  #observeLeaderContact(inputs: readonly Input[], { role, leader }: Ready): void {
     if (role !== 'follower' || leader === undefined) {
       this.#leaderHeardMs = undefined;
       return;
@@ -152,7 +156,7 @@ export class NodeMetrics {
     }
   }
 
-  #observeCommitted(ready: Ready): void {
+  #observeCommitLatency(ready: Ready): void {
     // Entries that a later leader commits are not timed here.
     if (ready.role !== 'leader') this.#appended = [];
     for (let oldest = this.#appended[0]; oldest !== undefined; oldest = this.#appended[0]) {
@@ -163,72 +167,101 @@ export class NodeMetrics {
   }
 
   #registerLogMetrics({ status }: MetricSources): void {
-    this.#gauge('term', 'the current term', () => status().term);
-    this.#gauge(
+    this.#registerGauge('term', 'the current term', () => status().term);
+    this.#registerGauge(
       'commit_index',
       'the index of the last entry known to be committed',
       () => status().commitIndex,
     );
-    this.#gauge('applied_index', 'the index of the last applied entry', () => status().lastApplied);
-    this.#gauge(
+    this.#registerGauge(
+      'applied_index',
+      'the index of the last applied entry',
+      () => status().lastApplied,
+    );
+    this.#registerGauge(
       'log_first_index',
       'the index of the first entry in the log',
       () => status().log.firstIndex,
     );
-    this.#gauge(
+    this.#registerGauge(
       'log_last_index',
       'the index of the last entry in the log',
       () => status().log.lastIndex,
     );
-    this.#gauges('role', '1 for the current role of this node', 'role', () =>
-      Object.fromEntries(ROLES.map((role) => [role, Number(status().role === role)])),
+    this.#registerLabelledGauge('role', '1 for the current role of this node', 'role', () =>
+      Object.fromEntries(RAFT_ROLES.map((role) => [role, Number(status().role === role)])),
     );
-    this.#counters(
+    this.#registerLabelledCounter(
       'elections_total',
       'the elections that this node started and won',
       'event',
       () => this.#elections,
     );
-    this.#counter(
+    this.#registerCounter(
       'leader_changes_total',
       'the number of leader changes that this node has seen',
       () => this.#leaderChanges,
     );
-    this.#counter('wal_batches_total', 'the number of WAL writes', () => status().walBatches);
-    this.#gauge('wal_segments', 'the number of WAL segment files', () => status().walSegments);
+    this.#registerCounter(
+      'wal_batches_total',
+      'the number of WAL writes',
+      () => status().walBatches,
+    );
+    this.#registerGauge(
+      'wal_segments',
+      'the number of WAL segment files',
+      () => status().walSegments,
+    );
     this.#registerSnapshotMetrics(status);
   }
 
   #registerSnapshotMetrics(status: MetricSources['status']): void {
-    this.#gauge('snapshot_index', 'the last log index of the newest snapshot', () => {
+    this.#registerGauge('snapshot_index', 'the last log index of the newest snapshot', () => {
       return status().snapshot.lastIndex;
     });
-    this.#gauge('snapshot_bytes', 'the size of the newest snapshot', () => status().snapshot.bytes);
-    this.#gauge(
+    this.#registerGauge(
+      'snapshot_bytes',
+      'the size of the newest snapshot',
+      () => status().snapshot.bytes,
+    );
+    this.#registerGauge(
       'snapshot_slice_cpu_seconds_max',
       'the longest CPU time of one snapshot slice',
       () => {
         return status().snapshot.sliceCpuNsMax / 1e9;
       },
     );
-    this.#counters('snapshots_total', 'the snapshots taken and installed', 'event', () => {
-      const { taken, installed } = status().snapshot;
-      return { taken, installed };
-    });
+    this.#registerLabelledCounter(
+      'snapshots_total',
+      'the snapshots taken and installed',
+      'event',
+      () => {
+        const { taken, installed } = status().snapshot;
+        return { taken, installed };
+      },
+    );
   }
 
   #registerQueueMetrics({ status, peers, clients }: MetricSources): void {
-    this.#gauges('queue_length', 'the length of each internal queue', 'queue', () => {
-      const { queues, pending } = status();
-      return { ...queues, requests: pending, http: clients.pending };
-    });
-    this.#gauges('peer_queue_bytes', 'the bytes queued for sending to each peer', 'peer', () =>
-      Object.fromEntries<number>(peers.queuedBytes),
+    this.#registerLabelledGauge(
+      'queue_length',
+      'the length of each internal queue',
+      'queue',
+      () => {
+        const { queues, pending } = status();
+        return { ...queues, requests: pending, http: clients.pending };
+      },
     );
-    this.#gauge('peer_connections', 'the number of open incoming peer connections', () => {
+    this.#registerLabelledGauge(
+      'peer_queue_bytes',
+      'the bytes queued for sending to each peer',
+      'peer',
+      () => Object.fromEntries<number>(peers.queuedBytes),
+    );
+    this.#registerGauge('peer_connections', 'the number of open incoming peer connections', () => {
       return peers.connections.open;
     });
-    this.#counters(
+    this.#registerLabelledCounter(
       'peer_connections_closed_total',
       'the incoming peer connections that this node closed, by reason',
       'reason',
@@ -237,19 +270,19 @@ export class NodeMetrics {
   }
 
   #registerRequestMetrics({ status, clients }: MetricSources): void {
-    this.#counters(
+    this.#registerLabelledCounter(
       'requests_total',
       'client requests by outcome',
       'outcome',
       () => status().requests,
     );
-    this.#counters(
+    this.#registerLabelledCounter(
       'reads_total',
       'reads handled by this node, by consistency',
       'mode',
       () => status().reads,
     );
-    this.#counters(
+    this.#registerLabelledCounter(
       'clients_refused_total',
       'client requests and connections rejected before they reached the store',
       'reason',
@@ -257,37 +290,47 @@ export class NodeMetrics {
     );
   }
 
-  #gauge(name: string, help: string, read: () => number): void {
+  #registerGauge(name: string, help: string, read: () => number): void {
     const collect = (): void => gauge.set(read());
-    const gauge: Gauge = new Gauge({ ...this.#describe(name, help), collect });
+    const gauge: Gauge = new Gauge({ ...this.#metricOptions(name, help), collect });
   }
 
-  #gauges(name: string, help: string, label: string, read: () => ValuesByLabel): void {
+  #registerLabelledGauge(
+    name: string,
+    help: string,
+    label: string,
+    read: () => ValuesByLabel,
+  ): void {
     const collect = (): void => {
       gauge.reset();
       for (const [value, count] of Object.entries(read())) gauge.set({ [label]: value }, count);
     };
-    const gauge: Gauge = new Gauge({ ...this.#describe(name, help, label), collect });
+    const gauge: Gauge = new Gauge({ ...this.#metricOptions(name, help, label), collect });
   }
 
   /** Exports a count that is maintained elsewhere by resetting the counter at each scrape. */
-  #counter(name: string, help: string, read: () => number): void {
+  #registerCounter(name: string, help: string, read: () => number): void {
     const collect = (): void => {
       counter.reset();
       counter.inc(read());
     };
-    const counter: Counter = new Counter({ ...this.#describe(name, help), collect });
+    const counter: Counter = new Counter({ ...this.#metricOptions(name, help), collect });
   }
 
-  #counters(name: string, help: string, label: string, read: () => ValuesByLabel): void {
+  #registerLabelledCounter(
+    name: string,
+    help: string,
+    label: string,
+    read: () => ValuesByLabel,
+  ): void {
     const collect = (): void => {
       counter.reset();
       for (const [value, count] of Object.entries(read())) counter.inc({ [label]: value }, count);
     };
-    const counter: Counter = new Counter({ ...this.#describe(name, help, label), collect });
+    const counter: Counter = new Counter({ ...this.#metricOptions(name, help, label), collect });
   }
 
-  #describe(name: string, help: string, ...labelNames: string[]) {
+  #metricOptions(name: string, help: string, ...labelNames: string[]) {
     return { name: `gong_raft_${name}`, help, labelNames, registers: [this.#registry] };
   }
 }

@@ -10,7 +10,7 @@ export interface MachineClocks {
   readonly sinceBootMs: () => number;
 }
 
-const MACHINE: MachineClocks = {
+const SYSTEM_CLOCKS: MachineClocks = {
   monotonicMs: () => performance.now(),
   wallMs: () => Date.now(),
   // On macOS the monotonic clock includes suspended time, and the uptime has only whole seconds.
@@ -18,7 +18,7 @@ const MACHINE: MachineClocks = {
 };
 
 /** The shortest detectable suspend. It exceeds the rounding noise of the 10 ms and 1 ms clocks. */
-const SUSPENSION_MS_MIN = 50;
+const DETECTABLE_SUSPEND_MS_MIN = 50;
 
 /**
  * Returns a monotonic clock in nanoseconds that includes time in which the machine was suspended.
@@ -29,7 +29,7 @@ const SUSPENSION_MS_MIN = 50;
  * A wall clock jump only triggers a check of the uptime, so setting it never adds time. A virtual
  * machine paused by its host has no clock that kept running, so leases are unsafe there.
  */
-export function makeNodeClock(clocks: MachineClocks = MACHINE): () => number {
+export function makeNodeClock(clocks: MachineClocks = SYSTEM_CLOCKS): () => number {
   const { monotonicMs, wallMs, sinceBootMs } = clocks;
   let wallAheadMs = wallMs() - monotonicMs();
   const bootAheadMs = sinceBootMs() - monotonicMs();
@@ -37,10 +37,10 @@ export function makeNodeClock(clocks: MachineClocks = MACHINE): () => number {
   return () => {
     const nowMs = monotonicMs();
     const aheadMs = wallMs() - nowMs;
-    if (Math.abs(aheadMs - wallAheadMs) >= SUSPENSION_MS_MIN) {
+    if (Math.abs(aheadMs - wallAheadMs) >= DETECTABLE_SUSPEND_MS_MIN) {
       wallAheadMs = aheadMs;
       const sleptMs = sinceBootMs() - monotonicMs() - bootAheadMs;
-      if (sleptMs - suspendedMs >= SUSPENSION_MS_MIN) suspendedMs = sleptMs;
+      if (sleptMs - suspendedMs >= DETECTABLE_SUSPEND_MS_MIN) suspendedMs = sleptMs;
     }
     return Math.round((nowMs + suspendedMs) * 1e6);
   };

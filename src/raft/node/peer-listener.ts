@@ -41,12 +41,12 @@ export interface PeerListenerOptions {
 
 const HANDSHAKE_TIMEOUT_MS = 5000;
 /** The maximum delay before received data is acknowledged with a one-byte receipt. */
-const RECEIPT_MS = 200;
+const ACK_DELAY_MS_MAX = 200;
 /**
  * The receipt's value is a feature level: 0 is commit c8fea27, and 1 can decode
  * `AppendResponse.patienceNs`. All versions accept any byte as a receipt.
  */
-const RECEIPT = Uint8Array.of(1);
+const RECEIPT_ACK_BYTE = Uint8Array.of(1);
 /** The limit on connections without a handshake. The oldest one is closed to make room. */
 const PENDING_HANDSHAKES_MAX = 64;
 /** A peer may have several connections, so that it can reconnect before its old one is closed. */
@@ -103,16 +103,17 @@ export class PeerListener implements AsyncDisposable {
     this.#isKnown = isKnown;
     this.#onClientUrl = onClientUrl;
     this.#log = new LogLimiter(options.log);
-    const accept = (socket: net.Socket): void => this.#accept(socket);
+    const accept = (socket: net.Socket): void => this.#acceptConnection(socket);
     this.#server =
       options.tls === undefined
         ? net.createServer({ noDelay: true }, accept)
         : tls.createServer({ ...mutualTlsOptions(options.tls), noDelay: true }, accept);
-    this.#server.on('connection', (socket: net.Socket) => this.#admit(socket));
+    this.#server.on('connection', (socket: net.Socket) => this.#startHandshakeTimer(socket));
     this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: tls.TLSSocket) => {
       socket.destroy();
       const why = tlsRejectionReason(error, socket);
-      if (why !== undefined) this.#count('unauthorized', `rejected a TLS connection: ${why}`);
+      if (why !== undefined)
+        this.#countClosedConnection('unauthorized', `rejected a TLS connection: ${why}`);
     });
   }
 
@@ -146,7 +147,7 @@ export class PeerListener implements AsyncDisposable {
   /** Closes all connections from this peer, which may reconnect. */
   closeFrom(peer: NodeId, reason: CloseReason, why: string): void {
     for (const socket of this.#socketsByPeer.get(peer)?.slice() ?? []) {
-      this.#close(socket, new ConnectionRejected(reason, why), peer);
+      this.#closeConnection(socket, new ConnectionRejected(reason, why), peer);
     }
   }
 
@@ -159,12 +160,15 @@ export class PeerListener implements AsyncDisposable {
   }
 
   /** Starts the handshake timer before TLS, so a silent connection cannot hold a slot forever. */
-  #admit(socket: net.Socket): void {
+  #startHandshakeTimer(socket: net.Socket): void {
     const address = addressOf(socket);
     const timeoutMs = this.#options.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS;
     const timer = setTimeout(
       () =>
-        this.#close(socket, new ConnectionRejected('handshake-timeout', 'the handshake timed out')),
+        this.#closeConnection(
+          socket,
+          new ConnectionRejected('handshake-timeout', 'the handshake timed out'),
+        ),
       timeoutMs,
     );
     this.#pendingHandshakes.set(address, { socket, timer });
@@ -176,7 +180,7 @@ export class PeerListener implements AsyncDisposable {
     });
     const [oldest] = this.#pendingHandshakes;
     if (this.#pendingHandshakes.size > PENDING_HANDSHAKES_MAX && oldest !== undefined) {
-      this.#close(
+      this.#closeConnection(
         oldest[1].socket,
         new ConnectionRejected('crowded', 'too many connections are waiting for a handshake'),
       );
@@ -189,14 +193,14 @@ export class PeerListener implements AsyncDisposable {
     this.#pendingHandshakes.delete(address);
   }
 
-  #accept(socket: net.Socket): void {
+  #acceptConnection(socket: net.Socket): void {
     const address = addressOf(socket);
     const frames = new FrameReader(HANDSHAKE_BYTES_MAX);
     let from: NodeId | undefined;
     let receipt: NodeJS.Timeout | undefined;
     const acknowledge = (): void => {
       receipt = undefined;
-      socket.write(RECEIPT);
+      socket.write(RECEIPT_ACK_BYTE);
     };
     socket.on('close', () => clearTimeout(receipt));
     socket.on('data', (chunk: Buffer) => {
@@ -212,14 +216,14 @@ export class PeerListener implements AsyncDisposable {
             this.#endPendingHandshake(address);
             this.#registerPeerSocket(from, socket);
             // The first receipt is sent immediately because it announces this node's feature level.
-            socket.write(RECEIPT);
+            socket.write(RECEIPT_ACK_BYTE);
           }
           // Handling the frame may have closed the connection.
           if (socket.destroyed) return;
         }
-        if (from !== undefined) receipt ??= setTimeout(acknowledge, RECEIPT_MS);
+        if (from !== undefined) receipt ??= setTimeout(acknowledge, ACK_DELAY_MS_MAX);
       } catch (error) {
-        this.#close(socket, error, from);
+        this.#closeConnection(socket, error, from);
       }
     });
     socket.on('error', () => socket.destroy());
@@ -269,22 +273,25 @@ export class PeerListener implements AsyncDisposable {
     const [oldest] = sockets;
     if (sockets.length <= CONNECTIONS_PER_PEER_MAX || oldest === undefined) return;
     sockets.shift();
-    this.#close(
+    this.#closeConnection(
       oldest,
       new ConnectionRejected('crowded', 'the peer has too many newer connections'),
       peer,
     );
   }
 
-  #close(socket: net.Socket, error: unknown, from?: string): void {
+  #closeConnection(socket: net.Socket, error: unknown, from?: string): void {
     if (socket.destroyed) return;
     const address = addressOf(socket);
     socket.destroy();
     const reason = error instanceof ConnectionRejected ? error.reason : 'malformed';
-    this.#count(reason, `closed the connection from ${from ?? address}: ${errorMessage(error)}`);
+    this.#countClosedConnection(
+      reason,
+      `closed the connection from ${from ?? address}: ${errorMessage(error)}`,
+    );
   }
 
-  #count(reason: CloseReason, line: string): void {
+  #countClosedConnection(reason: CloseReason, line: string): void {
     this.closed[reason] += 1;
     this.#log.line(line);
   }

@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
-import { isLoopback, readSecurity, type SecurityFlags } from './security.ts';
+import { isLoopback, readCredentials, type SecurityFlags } from './security.ts';
 import { certificateFile } from './testing/identities.ts';
 
 let directory = '';
@@ -20,7 +20,7 @@ function tokenFile(text: string): string {
 
 function refusalOf(flags: Partial<SecurityFlags>): string {
   try {
-    readSecurity({ host: '127.0.0.1', insecure: false, ...flags });
+    readCredentials({ host: '127.0.0.1', insecure: false, ...flags });
   } catch (error) {
     if (error instanceof UserError) return `${error.message}; ${error.why}`;
     throw error;

@@ -4,7 +4,7 @@ import { readTlsIdentity, type TlsIdentity } from './tls-identity.ts';
 import { readTokenFile, type SharedToken } from './token.ts';
 
 /** The credentials with which a node authenticates peers and clients. */
-export interface Security {
+export interface NodeCredentials {
   readonly token: SharedToken | undefined;
   readonly tls: TlsIdentity | undefined;
 }
@@ -25,7 +25,7 @@ export interface SecurityFlags {
  * @throws UserError (`usage`) if a file is invalid or the node would be unauthenticated on a
  *   network
  */
-export function readSecurity(flags: SecurityFlags): Security {
+export function readCredentials(flags: SecurityFlags): NodeCredentials {
   const token = flags.tokenFile === undefined ? undefined : readTokenFile(flags.tokenFile);
   const tls = readTlsIdentity({ cert: flags.tlsCert, key: flags.tlsKey, ca: flags.tlsCa });
   const isOpen = token === undefined && tls === undefined;

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { type DocumentNode, type MemberNode, parse } from '@humanwhocodes/momoa';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { GivenSetting } from './settings.ts';
+import type { UnparsedSetting } from './settings.ts';
 
 /**
  * Reads settings from a JSON file, which may have comments. It holds one object that maps
@@ -10,7 +10,7 @@ import type { GivenSetting } from './settings.ts';
  *
  * @throws UserError (`usage`) that names the file, line and key
  */
-export function readSettingsFile(path: string): readonly GivenSetting[] {
+export function readSettingsFile(path: string): readonly UnparsedSetting[] {
   let text: string;
   try {
     text = decodeText(fs.readFileSync(path));
@@ -30,9 +30,9 @@ export function readSettingsFile(path: string): readonly GivenSetting[] {
       'the file must be one object of "raft.NAME": "VALUE" pairs',
     );
   }
-  const given = new Map<string, GivenSetting>();
+  const given = new Map<string, UnparsedSetting>();
   for (const member of document.body.members) {
-    const setting = parseMember(path, member);
+    const setting = parseSettingEntry(path, member);
     if (given.has(setting.name)) {
       const line = member.loc.start.line;
       throw settingsFileError(
@@ -52,7 +52,7 @@ function decodeText(bytes: Uint8Array): string {
   return new TextDecoder(encoding).decode(bytes);
 }
 
-function parseMember(path: string, { name: key, value, loc }: MemberNode): GivenSetting {
+function parseSettingEntry(path: string, { name: key, value, loc }: MemberNode): UnparsedSetting {
   const name = key.type === 'String' ? key.value : key.name;
   const { line } = loc.start;
   const source = { type: 'file', path, line } as const;

@@ -14,7 +14,7 @@ export type SettingSource =
   | { readonly type: 'environment'; readonly variable: string }
   | { readonly type: 'flag' };
 
-export interface GivenSetting {
+export interface UnparsedSetting {
   readonly name: string;
   readonly text: string;
   readonly source: SettingSource;
@@ -24,15 +24,15 @@ export interface GivenSetting {
 export interface Settings {
   readonly values: NodeSettings;
   /** Every setting by name, in the order of `SETTING_DEFINITIONS`. */
-  readonly resolved: ReadonlyMap<string, Omit<GivenSetting, 'name'>>;
+  readonly resolved: ReadonlyMap<string, Omit<UnparsedSetting, 'name'>>;
 }
 
-const VARIABLE_PREFIX = 'GONG_RAFT_';
+const ENV_VAR_PREFIX = 'GONG_RAFT_';
 
 /** Maps `raft.heartbeatInterval` to `GONG_RAFT_HEARTBEAT_INTERVAL`. */
 export function environmentVariableName(name: string): string {
   const word = name.replace(/^raft\./, '');
-  return VARIABLE_PREFIX + word.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
+  return ENV_VAR_PREFIX + word.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase();
 }
 
 /**
@@ -46,13 +46,13 @@ export function gatherSettings(sources: {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly flags: readonly (readonly [name: string, text: string])[];
 }): Settings {
-  const given: GivenSetting[] = [];
+  const given: UnparsedSetting[] = [];
   if (sources.file !== undefined) given.push(...readSettingsFile(sources.file));
   given.push(...readEnvironment(sources.environment));
   for (const [name, text] of sources.flags) given.push({ name, text, source: { type: 'flag' } });
   for (const setting of given) validateSetting(setting);
   const texts = Object.fromEntries(given.map(({ name, text }) => [name, text]));
-  const resolved = new Map<string, Omit<GivenSetting, 'name'>>(
+  const resolved = new Map<string, Omit<UnparsedSetting, 'name'>>(
     Object.entries(resolveSettings(texts)).map(([name, text]) => [
       name,
       { text, source: { type: 'default' } },
@@ -64,10 +64,10 @@ export function gatherSettings(sources: {
 
 function readEnvironment(
   environment: Readonly<Record<string, string | undefined>>,
-): readonly GivenSetting[] {
-  const given: GivenSetting[] = [];
+): readonly UnparsedSetting[] {
+  const given: UnparsedSetting[] = [];
   for (const [variable, text] of Object.entries(environment)) {
-    if (!variable.startsWith(VARIABLE_PREFIX) || text === undefined) continue;
+    if (!variable.startsWith(ENV_VAR_PREFIX) || text === undefined) continue;
     const name = SETTING_DEFINITIONS.find(
       (definition) => environmentVariableName(definition.name) === variable,
     )?.name;
@@ -85,7 +85,7 @@ function readEnvironment(
   return given;
 }
 
-function validateSetting({ name, text, source }: GivenSetting): void {
+function validateSetting({ name, text, source }: UnparsedSetting): void {
   const definition = SETTING_DEFINITIONS.find((row) => row.name === name);
   if (definition === undefined) {
     throw new UserError({

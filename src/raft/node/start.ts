@@ -12,19 +12,19 @@ import type { Disk, Network } from '../driver/ports.ts';
 import { WalDamage } from '../driver/wal.ts';
 import { STATE_RULES, type StateRules } from '../kv/state-rules.ts';
 import { DirectoryInUse, lockDirectory } from './directory-lock.ts';
-import { openDirectory } from './files.ts';
-import { ClientServer } from './client-server.ts';
-import { makeApi } from './http.ts';
+import { openDirectoryAsDisk } from './files.ts';
+import { ClientHttpServer } from './client-server.ts';
+import { createApiRequestHandler } from './http.ts';
 import { NodeMetrics } from './metrics.ts';
 import { parseAddress } from './peer-address.ts';
 import { settingWarnings } from './config.ts';
 import { makeScheduler } from './scheduler.ts';
-import { readSecurity, type Security } from './security.ts';
+import { readCredentials, type NodeCredentials } from './security.ts';
 import { describeSettings, gatherSettings, type Settings, settingsHelp } from './settings.ts';
-import { type PeerAddress, SILENCE_MS_MAX, Transport } from './transport.ts';
+import { type PeerAddress, PEER_SILENCE_TIMEOUT_MS, Transport } from './transport.ts';
 
 /** The exit codes of a node. 1 is avoided because Node.js uses it for any uncaught error. */
-export const NODE_EXIT = {
+export const NODE_EXIT_CODES = {
   ok: 0,
   usage: 64,
   damage: 65,
@@ -43,10 +43,10 @@ export interface NodeComponents {
   readonly wrapNetwork: (network: Network) => Network;
 }
 
-export const PRODUCTION: NodeComponents = {
+export const PRODUCTION_COMPONENTS: NodeComponents = {
   rules: PAPER_RULES,
   stateRules: STATE_RULES,
-  openDisk: openDirectory,
+  openDisk: openDirectoryAsDisk,
   wrapNetwork: (network) => network,
 };
 
@@ -65,12 +65,12 @@ const USAGE = `gong raft node
   --stop-with-stdin (exit when standard input closes)`;
 
 /** Prints an error message and exits. */
-function quit(code: number, message: string): never {
+function exitWithError(code: number, message: string): never {
   process.stderr.write(`${message}\n`);
   process.exit(code);
 }
 
-interface Arguments {
+interface NodeArguments {
   readonly id: string;
   readonly clusterId: string;
   readonly dataDir: string;
@@ -82,11 +82,11 @@ interface Arguments {
   readonly initial: Configuration;
   readonly settings: Settings;
   readonly stopWithStdin: boolean;
-  readonly security: Security;
+  readonly security: NodeCredentials;
   readonly clientUrl: string;
 }
 
-function parseArguments(argv: readonly string[]): Arguments {
+function parseArguments(argv: readonly string[]): NodeArguments {
   const { values } = parseArgs({
     args: [...argv],
     options: {
@@ -113,13 +113,13 @@ function parseArguments(argv: readonly string[]): Arguments {
   });
   if (values.help) {
     process.stdout.write(`${USAGE}\n\nsettings, with their defaults:\n${settingsHelp()}\n`);
-    process.exit(NODE_EXIT.ok);
+    process.exit(NODE_EXIT_CODES.ok);
   }
   const { id } = values;
   const dataDir = values['data-dir'];
   if (id === undefined || dataDir === undefined)
     throw new Error('--id and --data-dir are required');
-  const security = readSecurity({
+  const security = readCredentials({
     host: values.host,
     tokenFile: values['token-file'],
     tlsCert: values['tls-cert'],
@@ -141,7 +141,7 @@ function parseArguments(argv: readonly string[]): Arguments {
     clientPort,
     peerPort: parsePort('--peer-port', values['peer-port']),
     peers,
-    initial: parseInitial(nodeId(id), peers, values),
+    initial: parseInitialVoters(nodeId(id), peers, values),
     settings: gatherSettings({
       file: values.config,
       environment: process.env,
@@ -174,7 +174,7 @@ function parsePeer(text: string): PeerAddress {
 }
 
 /** Returns the initial voters, which are none if the node is to join an existing cluster. */
-function parseInitial(
+function parseInitialVoters(
   id: NodeId,
   peers: readonly PeerAddress[],
   args: { readonly initial?: string | undefined; readonly join: boolean },
@@ -206,12 +206,12 @@ export async function startNode(
   argv: readonly string[],
   components: NodeComponents,
 ): Promise<void> {
-  let args: Arguments;
+  let args: NodeArguments;
   try {
     args = parseArguments(argv);
   } catch (error) {
     const why = error instanceof UserError ? `${error.message}: ${error.why}` : String(error);
-    return quit(NODE_EXIT.usage, `${why}\n${USAGE}`);
+    return exitWithError(NODE_EXIT_CODES.usage, `${why}\n${USAGE}`);
   }
   const { values: settings } = args.settings;
   const log = (line: string): void => {
@@ -231,12 +231,12 @@ export async function startNode(
     clientUrl: args.clientUrl,
     ...args.security,
     // A long election timeout implies a slow network, whose connections must not be dropped.
-    silenceMsMax: Math.max(SILENCE_MS_MAX, settings.electionTimeout.maxNs / 1e6),
+    silenceMsMax: Math.max(PEER_SILENCE_TIMEOUT_MS, settings.electionTimeout.maxNs / 1e6),
     onMessage: (from, bytes) => driver?.receive(from, bytes),
     onDisconnect: (peer) => driver?.disconnected(peer),
     log,
   }).catch((error: unknown) =>
-    quit(NODE_EXIT.portInUse, `peer port ${args.peerPort}: ${String(error)}`),
+    exitWithError(NODE_EXIT_CODES.portInUse, `peer port ${args.peerPort}: ${String(error)}`),
   );
 
   await lockDataDirectory(args.dataDir);
@@ -282,7 +282,10 @@ export async function startNode(
       scheduler: makeScheduler(),
       onFatal: (error) => {
         const isBug = error instanceof Error && error.name === 'InvariantError';
-        quit(isBug ? NODE_EXIT.bug : NODE_EXIT.disk, `stopped: ${describe(error)}`);
+        exitWithError(
+          isBug ? NODE_EXIT_CODES.bug : NODE_EXIT_CODES.disk,
+          `stopped: ${formatErrorStack(error)}`,
+        );
       },
     });
     driver = started.driver;
@@ -299,16 +302,20 @@ export async function startNode(
       log(`discarded ${bytes} bytes of an interrupted write in ${file} from byte ${at}`);
     }
   } catch (error) {
-    if (!(error instanceof WalDamage)) return quit(NODE_EXIT.disk, describe(error));
-    return quit(NODE_EXIT.damage, `refuses to start on ${args.dataDir}: ${error.message}`);
+    if (!(error instanceof WalDamage))
+      return exitWithError(NODE_EXIT_CODES.disk, formatErrorStack(error));
+    return exitWithError(
+      NODE_EXIT_CODES.damage,
+      `refuses to start on ${args.dataDir}: ${error.message}`,
+    );
   }
   transport.connect();
-  await listen(serveClients(driver, transport, metrics, args).server, args);
+  await listenOnClientPort(serveClients(driver, transport, metrics, args).server, args);
   log(`serves clients on ${args.host}:${args.clientPort}, pid ${process.pid}`);
 
   const stop = (): void => {
     driver.stop();
-    process.exit(NODE_EXIT.ok);
+    process.exit(NODE_EXIT_CODES.ok);
   };
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
@@ -326,10 +333,13 @@ async function lockDataDirectory(directory: string): Promise<void> {
     process.once('exit', () => lock[Symbol.dispose]());
   } catch (error) {
     if (!(error instanceof DirectoryInUse)) {
-      return quit(NODE_EXIT.disk, `cannot lock ${directory}: ${describe(error)}`);
+      return exitWithError(
+        NODE_EXIT_CODES.disk,
+        `cannot lock ${directory}: ${formatErrorStack(error)}`,
+      );
     }
     const fix = 'stop that process, or choose another directory with --data-dir';
-    return quit(NODE_EXIT.directoryInUse, `cannot start: ${error.message}; ${fix}`);
+    return exitWithError(NODE_EXIT_CODES.directoryInUse, `cannot start: ${error.message}; ${fix}`);
   }
 }
 
@@ -337,10 +347,10 @@ function serveClients(
   driver: Driver,
   transport: Transport,
   metrics: NodeMetrics,
-  args: Arguments,
-): ClientServer {
+  args: NodeArguments,
+): ClientHttpServer {
   const { values: settings } = args.settings;
-  const api = makeApi(driver, {
+  const api = createApiRequestHandler(driver, {
     readMode: settings.readMode,
     limits: settings,
     sessionExpiryMs: Math.round(settings.sessionExpiryNs / 1_000_000),
@@ -362,15 +372,15 @@ function serveClients(
     metrics: () => metrics.scrape(),
     clientUrlOf: (node) => (node === args.id ? args.clientUrl : transport.clientUrlOf(node)),
   });
-  const clients = new ClientServer({ ...args.security, ...settings }, api);
+  const clients = new ClientHttpServer({ ...args.security, ...settings }, api);
   metrics.read({ status: () => driver.status(), peers: transport, clients });
   return clients;
 }
 
-async function listen(server: http.Server, args: Arguments): Promise<void> {
+async function listenOnClientPort(server: http.Server, args: NodeArguments): Promise<void> {
   const listening = Promise.withResolvers<void>();
   server.once('error', (error) =>
-    quit(NODE_EXIT.portInUse, `client port ${args.clientPort}: ${error.message}`),
+    exitWithError(NODE_EXIT_CODES.portInUse, `client port ${args.clientPort}: ${error.message}`),
   );
   server.listen(args.clientPort, args.host, () => listening.resolve());
   await listening.promise;
@@ -382,6 +392,6 @@ function threadCpuNs(): number {
   return 1000 * (user + system);
 }
 
-function describe(error: unknown): string {
+function formatErrorStack(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

@@ -40,7 +40,7 @@ export function readTlsIdentity(files: {
       'at least one of the three flags is missing',
     );
   }
-  const identity = { cert: read(cert), key: read(key), ca: read(ca) };
+  const identity = { cert: readPemFile(cert), key: readPemFile(key), ca: readPemFile(ca) };
   try {
     tls.createSecureContext(identity);
   } catch (cause) {
@@ -50,7 +50,7 @@ export function readTlsIdentity(files: {
   return identity;
 }
 
-function read(path: string): Buffer {
+function readPemFile(path: string): Buffer {
   try {
     return fs.readFileSync(path);
   } catch (cause) {

@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import fs from 'node:fs';
 import { UserError } from '../../lib/user-error.ts';
 
-const LENGTH_MIN = 16;
+const TOKEN_LENGTH_MIN = 16;
 
 /** A secret that nodes and clients share. It never appears in a log, a response or a metric. */
 export class SharedToken {
@@ -47,11 +47,11 @@ export function readTokenFile(path: string): SharedToken {
       'a token must be one line of printable ASCII without spaces',
     );
   }
-  if (text.length < LENGTH_MIN) {
+  if (text.length < TOKEN_LENGTH_MIN) {
     throw tokenFileError(
       path,
       'contains a token that is too short',
-      `a token must have at least ${LENGTH_MIN} characters`,
+      `a token must have at least ${TOKEN_LENGTH_MIN} characters`,
     );
   }
   return new SharedToken(text);

@@ -19,11 +19,11 @@ export interface TransportOptions extends PeerListenerOptions {
   /** This node's client URL, which is announced to its peers. */
   readonly clientUrl?: string | undefined;
   readonly onDisconnect: (peer: NodeId) => void;
-  /** The time to wait for a receipt before reconnecting. Defaults to `SILENCE_MS_MAX`. */
+  /** The time to wait for a receipt before reconnecting. Defaults to `PEER_SILENCE_TIMEOUT_MS`. */
   readonly silenceMsMax?: number;
 }
 
-const BACKOFF_MS = { first: 20, max: 500 };
+const RECONNECT_BACKOFF_MS = { first: 20, max: 500 };
 /** A connection that lasted this long resets the reconnect backoff. */
 const STABLE_CONNECTION_MS = 1000;
 const CONNECT_TIMEOUT_MS = 1000;
@@ -33,11 +33,11 @@ const QUEUED_BYTES_MAX = 2 * FRAME_BYTES_MAX;
  * A connection without a receipt for this long is closed and reopened. After a partition, TCP's
  * retransmission backoff could otherwise keep a reachable node out for as long again.
  */
-export const SILENCE_MS_MAX = 1500;
+export const PEER_SILENCE_TIMEOUT_MS = 1500;
 /** How long the connection to a removed member stays open. */
-const LINGER_MS = 10_000;
+const REMOVED_PEER_LINGER_MS = 10_000;
 /** The limit on connected peers that are neither in `peers` nor in a configuration. */
-const UNKNOWN_MAX = 64;
+const UNKNOWN_PEERS_MAX = 64;
 const CLIENT_URLS_MAX = 1024;
 
 /**
@@ -58,7 +58,7 @@ export class Transport implements Network, AsyncDisposable {
     this.#listener = new PeerListener(
       options,
       (name) => this.#acceptPeerName(name),
-      (id, url) => this.#learnUrl(id, url),
+      (id, url) => this.#rememberClientUrl(id, url),
     );
     this.#outgoing = new Map(
       options.peers.map((at) => [at.id, new OutgoingConnection(options, at)]),
@@ -82,7 +82,7 @@ export class Transport implements Network, AsyncDisposable {
     const { id: own, peers } = this.#options;
     const all = members(configuration);
     for (const node of all) {
-      this.#cancelRemoval(node);
+      this.#cancelPeerRemoval(node);
       const address = parseAddress(configuration.addresses.get(node) ?? '');
       if (address === undefined || node === own || peers.some(({ id }) => id === node)) continue;
       const before = this.#outgoing.get(node);
@@ -93,23 +93,24 @@ export class Transport implements Network, AsyncDisposable {
       if (this.#isConnecting) outgoing.dial();
     }
     for (const node of this.#outgoing.keys()) {
-      if (!all.includes(node) && !peers.some(({ id }) => id === node)) this.#scheduleRemoval(node);
+      if (!all.includes(node) && !peers.some(({ id }) => id === node))
+        this.#schedulePeerRemoval(node);
     }
   }
 
-  #cancelRemoval(node: NodeId): void {
+  #cancelPeerRemoval(node: NodeId): void {
     clearTimeout(this.#leaving.get(node));
     this.#leaving.delete(node);
   }
 
   /** The connection lingers so that the node can learn of its removal. */
-  #scheduleRemoval(node: NodeId): void {
+  #schedulePeerRemoval(node: NodeId): void {
     if (this.#leaving.has(node)) return;
     const timer = setTimeout(() => {
       this.#leaving.delete(node);
       this.#outgoing.get(node)?.close();
       this.#outgoing.delete(node);
-    }, LINGER_MS);
+    }, REMOVED_PEER_LINGER_MS);
     this.#leaving.set(node, timer.unref());
   }
 
@@ -121,11 +122,11 @@ export class Transport implements Network, AsyncDisposable {
     const id = nodeId(name);
     if (name === '' || id === this.#options.id) return undefined;
     if (this.#outgoing.has(id)) return id;
-    return this.#listener.hasRoomFor(id, UNKNOWN_MAX) ? id : undefined;
+    return this.#listener.hasRoomFor(id, UNKNOWN_PEERS_MAX) ? id : undefined;
   }
 
   /** The map is bounded because a peer could connect under ever new names. */
-  #learnUrl(peer: NodeId, url: string): void {
+  #rememberClientUrl(peer: NodeId, url: string): void {
     const hasRoom = this.#clientUrls.has(peer) || this.#clientUrls.size < CLIENT_URLS_MAX;
     if (hasRoom || this.knows(peer)) this.#clientUrls.set(peer, url);
   }
@@ -185,7 +186,7 @@ class OutgoingConnection {
   #connectedAt = 0;
   #isCorked = false;
   #isClosed = false;
-  #backoffMs = BACKOFF_MS.first;
+  #backoffMs = RECONNECT_BACKOFF_MS.first;
   #timer: NodeJS.Timeout | undefined;
   /** False until the first receipt arrives. */
   readsPatience = false;
@@ -212,7 +213,7 @@ class OutgoingConnection {
       this.#isConnected = true;
       this.#connectedAt = performance.now();
       socket.write(this.#handshake());
-      this.#awaitReceipt(socket);
+      this.#startAckTimeout(socket);
     });
     socket.on('error', (error) => {
       // A refused connection is normal, but a certificate error needs an operator's attention.
@@ -266,7 +267,7 @@ class OutgoingConnection {
       process.nextTick(() => this.flush());
     }
     socket.write(encodeFrame('message', bytes));
-    this.#awaitReceipt(socket);
+    this.#startAckTimeout(socket);
     return true;
   }
 
@@ -283,7 +284,7 @@ class OutgoingConnection {
     this.#socket?.destroy();
   }
 
-  #awaitReceipt(socket: net.Socket): void {
+  #startAckTimeout(socket: net.Socket): void {
     this.#receiptTimer ??= setTimeout(() => {
       const silence = this.#receiptTimer;
       // A process that was paused must first read the receipts that arrived in the meantime.
@@ -294,7 +295,7 @@ class OutgoingConnection {
         if (socket instanceof tls.TLSSocket) socket.destroy();
         else socket.resetAndDestroy();
       });
-    }, this.#options.silenceMsMax ?? SILENCE_MS_MAX);
+    }, this.#options.silenceMsMax ?? PEER_SILENCE_TIMEOUT_MS);
   }
 
   #clearReceiptTimer(): void {
@@ -311,13 +312,13 @@ class OutgoingConnection {
     if (this.#isConnected) {
       this.#options.onDisconnect(this.#peer.id);
       const lastedMs = performance.now() - this.#connectedAt;
-      if (lastedMs >= STABLE_CONNECTION_MS) this.#backoffMs = BACKOFF_MS.first;
+      if (lastedMs >= STABLE_CONNECTION_MS) this.#backoffMs = RECONNECT_BACKOFF_MS.first;
     }
     this.#isConnected = false;
     if (this.#isClosed) return;
     // Jitter keeps nodes that lost the same peer from reconnecting in lockstep.
     const waitMs = this.#backoffMs * (0.5 + Math.random() / 2);
-    this.#backoffMs = Math.min(this.#backoffMs * 2, BACKOFF_MS.max);
+    this.#backoffMs = Math.min(this.#backoffMs * 2, RECONNECT_BACKOFF_MS.max);
     this.#timer = setTimeout(() => this.dial(), waitMs);
   }
 }

@@ -2,11 +2,11 @@ import type uPlot from 'uplot';
 import { colour } from './theme.ts';
 import { formatDuration } from '../../lib/duration.ts';
 
-const FONT = '12px system-ui, sans-serif';
+const AXIS_FONT = '12px system-ui, sans-serif';
 /** All charts use the same left margin, so that their time axes line up. */
-const LEFT = 62;
+const LEFT_MARGIN_PX = 62;
 
-const STEPS_S = [
+const TIME_TICK_STEPS_SECONDS = [
   ...[-5, -4, -3, -2, -1].flatMap((power) => [1, 2, 5].map((step) => step * 10 ** power)),
   1,
   2,
@@ -30,9 +30,9 @@ function formatTimeTick(seconds: number, step: number): string {
   return `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, '0')} h`;
 }
 
-export function axes(vertical: uPlot.Axis): uPlot.Axis[] {
+export function createChartAxes(vertical: uPlot.Axis): uPlot.Axis[] {
   const style = {
-    font: FONT,
+    font: AXIS_FONT,
     stroke: () => colour('faint'),
     grid: { stroke: () => colour('rule'), width: 1 },
     ticks: { stroke: () => colour('rule'), width: 1 },
@@ -41,15 +41,15 @@ export function axes(vertical: uPlot.Axis): uPlot.Axis[] {
     ...style,
     size: 30,
     space: 60,
-    incrs: STEPS_S,
+    incrs: TIME_TICK_STEPS_SECONDS,
     values: (_, splits, __, ___, step) => splits.map((split) => formatTimeTick(split, step)),
   };
-  return [time, { ...style, size: LEFT, ...vertical }];
+  return [time, { ...style, size: LEFT_MARGIN_PX, ...vertical }];
 }
 
 /** Returns the axes of a chart with a logarithmic duration scale. */
 export function logarithmicAxes(): uPlot.Axis[] {
-  return axes({
+  return createChartAxes({
     splits: (_, __, min, max) => logarithmicTicks(min, max),
     filter: (_, splits) => splits,
     grid: { stroke: () => colour('rule'), width: 1, filter: (_, splits) => splits },

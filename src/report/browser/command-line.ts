@@ -1,9 +1,9 @@
-import { button, h } from './dom.ts';
+import { createButton, h } from './dom.ts';
 
 /** Renders a command with a copy button, which only selects it without clipboard access. */
-export function commandLine(command: string): HTMLElement {
+export function renderCopyableCommand(command: string): HTMLElement {
   const code = h('code', {}, command);
-  const copy = button('Copy', `Copy the command: ${command.slice(0, 80)}`, () => {
+  const copy = createButton('Copy', `Copy the command: ${command.slice(0, 80)}`, () => {
     getSelection()?.selectAllChildren(code);
     navigator.clipboard?.writeText(command).then(
       () => {

@@ -6,14 +6,14 @@ export interface PageData {
   readonly title: string;
   /** The verdict headline, such as `NOT LINEARIZABLE`. */
   readonly headline: string;
-  readonly tone: Tone;
+  readonly tone: VerdictSeverity;
   readonly explanation: string;
   /** For a run in progress: the link that turns automatic reloading on or off. */
   readonly following?: { readonly text: string; readonly href: string };
   /** Lines that describe the run's setup and totals. */
   readonly facts: readonly string[];
   /** The standard questions about a violation, with answers; empty if the run has no violation. */
-  readonly answers: readonly Answer[];
+  readonly answers: readonly QuestionAndAnswer[];
   /** The isolation report. It is the only markup in the data and is already escaped. */
   readonly isolationHtml?: string;
   readonly violations: readonly Violation[];
@@ -25,32 +25,32 @@ export interface PageData {
   readonly staleReads: StaleReads | null;
   readonly tables: readonly Table[];
   readonly settings: readonly Setting[];
-  readonly commands: readonly Command[];
+  readonly commands: readonly SuggestedCommand[];
   readonly files: readonly string[];
 }
 
 export interface SideBySide {
   readonly title: string;
-  readonly runs: readonly SideRun[];
+  readonly runs: readonly SideBySideRun[];
   /** A table with one column per run. */
   readonly figures: Table;
   /** The settings that differ between the runs. */
   readonly settings: Table;
 }
 
-export interface SideRun {
+export interface SideBySideRun {
   readonly name: string;
   readonly href: string;
   readonly headline: string;
-  readonly tone: Tone;
+  readonly tone: VerdictSeverity;
   readonly facts: readonly string[];
   /** Times count from the run's first operation. */
   readonly charts: Charts | null;
 }
 
-export type Tone = 'good' | 'bad' | 'doubt';
+export type VerdictSeverity = 'good' | 'bad' | 'doubt';
 
-export interface Answer {
+export interface QuestionAndAnswer {
   readonly question: string;
   readonly answer: readonly string[];
   /** A link to a section with details, such as `#violations`. */
@@ -60,7 +60,7 @@ export interface Answer {
 
 export interface Finding {
   readonly title: string;
-  readonly tone: Tone;
+  readonly tone: VerdictSeverity;
   readonly lines: readonly string[];
 }
 
@@ -89,7 +89,7 @@ export interface Setting {
   readonly defaultValue?: string;
 }
 
-export interface Command {
+export interface SuggestedCommand {
   readonly about: string;
   readonly command: string;
 }
@@ -116,20 +116,20 @@ export interface Charts {
   readonly nodes: readonly string[];
   readonly faults: readonly PageFault[];
   /** The individual operations; null if there are too many. */
-  readonly points: Points | null;
+  readonly points: LatencyPoints | null;
   /** Operation counts by time and latency; null if `points` is set. */
-  readonly density: Density | null;
-  readonly throughput: Throughput;
+  readonly density: LatencyDensityGrid | null;
+  readonly throughput: ThroughputSeries;
   /** Null if the run has no statistics. */
-  readonly quantiles: Quantiles | null;
+  readonly quantiles: LatencyQuantileSeries | null;
   /** Null if no read was stale or staleness was not measured. */
-  readonly staleReads: StalePoints | null;
-  readonly lanes: readonly Lane[];
-  readonly unavailable: readonly Unavailable[];
+  readonly staleReads: StaleReadPoints | null;
+  readonly lanes: readonly NodeRoleTimeline[];
+  readonly unavailable: readonly OutageInterval[];
 }
 
 /** Parallel arrays with one entry per operation. `kind` is `3 * function + outcome`. */
-export interface Points {
+export interface LatencyPoints {
   /** The completion time, in microseconds. */
   readonly timeUs: readonly number[];
   readonly latencyUs: readonly number[];
@@ -139,7 +139,7 @@ export interface Points {
 }
 
 /** Parallel arrays with one entry per stale read. */
-export interface StalePoints {
+export interface StaleReadPoints {
   /** The invocation time, in microseconds. */
   readonly timeUs: readonly number[];
   /** The time since the first proof that the returned value was overwritten. */
@@ -153,7 +153,7 @@ export interface StalePoints {
 }
 
 /** Parallel arrays with one entry per non-empty bucket of time, latency and kind. */
-export interface Density {
+export interface LatencyDensityGrid {
   readonly widthNs: number;
   /** The number of rows per factor of ten in latency. Row 0 starts at one microsecond. */
   readonly rowsPerDecade: number;
@@ -163,7 +163,7 @@ export interface Density {
   readonly count: readonly number[];
 }
 
-export interface Throughput {
+export interface ThroughputSeries {
   readonly widthNs: number;
   /** The index of the first interval, counted from the start of the run. */
   readonly first: number;
@@ -172,14 +172,14 @@ export interface Throughput {
 }
 
 /** Latency quantiles of successful operations over time; null for intervals without any. */
-export interface Quantiles {
+export interface LatencyQuantileSeries {
   readonly timeNs: readonly number[];
   readonly p50Ns: readonly (number | null)[];
   readonly p99Ns: readonly (number | null)[];
 }
 
 /** The role and term that a node reported over time. */
-export interface Lane {
+export interface NodeRoleTimeline {
   readonly node: string;
   readonly intervals: readonly RoleInterval[];
   /** The times at which the node was first seen with a new pid. */
@@ -194,7 +194,7 @@ export interface RoleInterval {
   readonly term: number | null;
 }
 
-export interface Unavailable {
+export interface OutageInterval {
   readonly startNs: number;
   readonly endNs: number;
   readonly explanation: string;

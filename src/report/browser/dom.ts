@@ -7,7 +7,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): HTMLElementTagNameMap[K] {
-  return populate(document.createElement(tag), attributes, children);
+  return populateElement(document.createElement(tag), attributes, children);
 }
 
 export function s<K extends keyof SVGElementTagNameMap>(
@@ -15,14 +15,14 @@ export function s<K extends keyof SVGElementTagNameMap>(
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): SVGElementTagNameMap[K] {
-  return populate(
+  return populateElement(
     document.createElementNS('http://www.w3.org/2000/svg', tag),
     attributes,
     children,
   );
 }
 
-function populate<E extends Element>(
+function populateElement<E extends Element>(
   element: E,
   attributes: Attributes,
   children: readonly Child[],
@@ -34,7 +34,7 @@ function populate<E extends Element>(
   return element;
 }
 
-export function button(text: string, label: string, onClick: () => void): HTMLButtonElement {
+export function createButton(text: string, label: string, onClick: () => void): HTMLButtonElement {
   const element = h('button', { type: 'button', 'aria-label': label, title: label }, text);
   element.addEventListener('click', onClick);
   return element;

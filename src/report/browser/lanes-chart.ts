@@ -1,18 +1,18 @@
 import type uPlot from 'uplot';
 import { formatTimestamp } from '../../lib/duration.ts';
-import { axes } from './axes.ts';
+import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
-import type { Charts, Lane, RoleInterval } from './data.ts';
+import type { Charts, NodeRoleTimeline, RoleInterval } from './data.ts';
 import { h } from './dom.ts';
 import { colour } from './theme.ts';
 import { drawClipped } from './points.ts';
 
 const LANE_HEIGHT = 26;
 const AXIS_HEIGHT = 48;
-const FONT = 11;
+const FONT_SIZE_PX = 11;
 
 /** Draws one lane per node with its role, term and restarts over time. */
-export function lanesChart({ lanes, startNs, endNs }: Charts): TimeChart | undefined {
+export function createNodeRoleChart({ lanes, startNs, endNs }: Charts): TimeChart | undefined {
   if (lanes.length === 0) return undefined;
   const centres = lanes.map((_, i) => lanes.length - i - 0.5);
   return {
@@ -31,7 +31,7 @@ export function lanesChart({ lanes, startNs, endNs }: Charts): TimeChart | undef
     ],
     options: {
       scales: { y: { range: [0, lanes.length] } },
-      axes: axes({
+      axes: createChartAxes({
         splits: () => centres,
         values: () => lanes.map(({ node }) => node.slice(0, 8)),
         grid: { show: false },
@@ -40,27 +40,27 @@ export function lanesChart({ lanes, startNs, endNs }: Charts): TimeChart | undef
       series: [{}, { points: { show: false } }],
       hooks: { draw: [(plot) => drawClipped(plot, () => drawLanes(plot, lanes))] },
     },
-    onCursor: (plot) => describeCursor(plot, lanes),
+    onCursor: (plot) => describeRolesAtCursor(plot, lanes),
   };
 }
 
-function drawLanes(plot: uPlot, lanes: readonly Lane[]): void {
+function drawLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): void {
   const { ctx, bbox } = plot;
   const ratio = devicePixelRatio;
 
-  ctx.font = `${FONT * ratio}px system-ui, sans-serif`;
+  ctx.font = `${FONT_SIZE_PX * ratio}px system-ui, sans-serif`;
   ctx.textBaseline = 'middle';
   ctx.textAlign = 'left';
   const height = bbox.height / lanes.length;
   for (const [i, { intervals, restartsNs }] of lanes.entries()) {
     const middle = bbox.top + (i + 0.5) * height;
-    for (const interval of intervals) drawInterval(plot, interval, middle, height);
+    for (const interval of intervals) drawRoleInterval(plot, interval, middle, height);
     ctx.fillStyle = colour('text');
     for (const ns of restartsNs) ctx.fillText('↻', plot.valToPos(ns / 1e9, 'x', true), middle);
   }
 }
 
-function drawInterval(plot: uPlot, interval: RoleInterval, middle: number, lane: number): void {
+function drawRoleInterval(plot: uPlot, interval: RoleInterval, middle: number, lane: number): void {
   const { ctx, bbox } = plot;
   const { role, term, startNs, endNs } = interval;
   const from = Math.max(bbox.left, plot.valToPos(startNs / 1e9, 'x', true));
@@ -81,7 +81,7 @@ function drawInterval(plot: uPlot, interval: RoleInterval, middle: number, lane:
   if (shown !== undefined) ctx.fillText(shown, from + 4 * devicePixelRatio, middle);
 }
 
-function describeCursor(plot: uPlot, lanes: readonly Lane[]): string {
+function describeRolesAtCursor(plot: uPlot, lanes: readonly NodeRoleTimeline[]): string {
   const { left = -1 } = plot.cursor;
   if (left < 0) return '';
   const ns = plot.posToVal(left, 'x') * 1e9;

@@ -1,14 +1,14 @@
 import type uPlot from 'uplot';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
-import { type Charts, type Density, OUTCOMES, type Points } from './data.ts';
+import { type Charts, type LatencyDensityGrid, OUTCOMES, type LatencyPoints } from './data.ts';
 import { h } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
-import { addMark, markerSymbol } from './marks.ts';
+import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
 import { colour } from './theme.ts';
 
-const HEIGHT = 300;
+const CHART_HEIGHT_PX = 300;
 const OUTCOME_LABELS = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
 
 /** Draws latency over time on a logarithmic axis, as points or a density, with quantiles. */
@@ -19,7 +19,7 @@ export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart 
     points === null ? [] : functions.map((f, i) => h('span', {}, `${markerSymbol(i)} ${f}`));
   return {
     title: 'Latency',
-    height: HEIGHT,
+    height: CHART_HEIGHT_PX,
     legend: [
       ...OUTCOMES.map((outcome) => h('span', { class: `key ${outcome}` }, OUTCOME_LABELS[outcome])),
       ...shapes,
@@ -73,7 +73,7 @@ function latencyRange(all: readonly Charts[]): [number, number] {
   return [low / 1.3, high * 1.5];
 }
 
-function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: Points): void {
+function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: LatencyPoints): void {
   const r = (timeUs.length > 5_000 ? 1.6 : 2.4) * devicePixelRatio;
   const paths = new Map<number, Path2D>();
   for (const [i, us] of timeUs.entries()) {
@@ -83,7 +83,7 @@ function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: Points): void {
     const path = paths.get(of) ?? new Path2D();
     paths.set(of, path);
     const outcome = of % OUTCOMES.length;
-    addMark(path, Math.floor(of / OUTCOMES.length), [x, y, outcome === 0 ? r : r * 1.4]);
+    addMarkerToPath(path, Math.floor(of / OUTCOMES.length), [x, y, outcome === 0 ? r : r * 1.4]);
   }
   drawClipped(plot, () => {
     const { ctx } = plot;
@@ -96,7 +96,7 @@ function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: Points): void {
   });
 }
 
-function drawDensity(plot: uPlot, density: Density): void {
+function drawDensity(plot: uPlot, density: LatencyDensityGrid): void {
   const { widthNs, rowsPerDecade, time, row, kind, count } = density;
   const most = Math.log1p(count.reduce((a, b) => Math.max(a, b), 1));
   const latencyNs = (of: number): number => 1e3 * 10 ** (of / rowsPerDecade);
@@ -126,7 +126,11 @@ function describeQuantiles(plot: uPlot, all: Charts['quantiles']): string {
   return `${formatTimestamp(all?.timeNs[i] ?? 0, 0)}: p50 ${formatDuration(p50)}, p99 ${formatDuration(p99)}`;
 }
 
-function describeNearestPoint(plot: uPlot, points: Points, functions: readonly string[]): string {
+function describeNearestPoint(
+  plot: uPlot,
+  points: LatencyPoints,
+  functions: readonly string[],
+): string {
   const found = nearestPoint(plot, points.timeUs, points.latencyUs);
   if (found === undefined) return '';
   const kind = points.kind[found] ?? 0;

@@ -1,9 +1,14 @@
 import type { Charts, PageData, SideBySide } from './data.ts';
 import { h, section } from './dom.ts';
-import { answers, findings, header, isolation } from './overview.ts';
+import {
+  renderQuestionsSection,
+  renderFindingsSection,
+  renderHeader,
+  renderIsolationSection,
+} from './overview.ts';
 import { sideBySide } from './side-by-side.ts';
-import { renderCommands, settings, staleReads, tables } from './tables.ts';
-import { violations } from './violations.ts';
+import { renderCommands, renderSettings, renderStaleReads, renderTables } from './tables.ts';
+import { renderViolations } from './violations.ts';
 import { TimeAxis } from './time-axis.ts';
 
 const text = document.getElementById('data')?.textContent ?? '{}';
@@ -18,28 +23,28 @@ if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
 
 function renderRun(run: PageData): readonly HTMLElement[] {
   const parts = [
-    answers(run),
-    isolation(run),
-    violations(run),
-    findings(run),
-    ...timeCharts(run.charts),
-    staleReads(run),
-    ...tables(run),
-    settings(run),
+    renderQuestionsSection(run),
+    renderIsolationSection(run),
+    renderViolations(run),
+    renderFindingsSection(run),
+    ...renderTimeCharts(run.charts),
+    renderStaleReads(run),
+    ...renderTables(run),
+    renderSettings(run),
     renderCommands(run),
   ].filter((part) => part !== undefined);
   const links = parts.map((part) =>
     h('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
   );
   return [
-    header(run),
+    renderHeader(run),
     h('nav', { 'aria-label': 'Sections of this page' }, ...links),
     h('main', {}, ...parts),
   ];
 }
 
 /** Renders the charts of latency, throughput and node roles, and the list of faults. */
-function timeCharts(charts: Charts | null): readonly HTMLElement[] {
+function renderTimeCharts(charts: Charts | null): readonly HTMLElement[] {
   if (charts === null) return [];
   const time = new TimeAxis([{ charts }]);
   const missing = charts.unavailable.map(({ explanation }) => h('li', {}, explanation));

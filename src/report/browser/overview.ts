@@ -1,15 +1,30 @@
-import type { Answer, Finding, PageData, Tone } from './data.ts';
+import type { QuestionAndAnswer, Finding, PageData, VerdictSeverity } from './data.ts';
 import { h, section } from './dom.ts';
-import { commandLine } from './command-line.ts';
+import { renderCopyableCommand } from './command-line.ts';
 
 /** Each tone also has a symbol, for readers who cannot distinguish the colours. */
-export const SIGNS: Readonly<Record<Tone, string>> = { good: '✓', bad: '✕', doubt: '?' };
+export const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
+  good: '✓',
+  bad: '✕',
+  doubt: '?',
+};
 
-export function header({ headline, tone, explanation, facts, following }: PageData): HTMLElement {
+export function renderHeader({
+  headline,
+  tone,
+  explanation,
+  facts,
+  following,
+}: PageData): HTMLElement {
   return h(
     'header',
     { class: tone },
-    h('h1', {}, h('span', { class: 'sign', 'aria-hidden': 'true' }, SIGNS[tone]), headline),
+    h(
+      'h1',
+      {},
+      h('span', { class: 'sign', 'aria-hidden': 'true' }, SEVERITY_SYMBOLS[tone]),
+      headline,
+    ),
     h('p', { class: 'verdict' }, explanation),
     following === undefined
       ? undefined
@@ -19,36 +34,45 @@ export function header({ headline, tone, explanation, facts, following }: PageDa
 }
 
 /** Returns undefined if the run has no violation. */
-export function answers({ answers: all }: PageData): HTMLElement | undefined {
+export function renderQuestionsSection({ answers: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
-  const list = h('dl', { class: 'answers' }, ...all.flatMap(answerRow));
+  const list = h('dl', { class: 'answers' }, ...all.flatMap(renderAnswerRow));
   return section('answers', 'What went wrong', list);
 }
 
-function answerRow({ question, answer, more, command }: Answer): readonly HTMLElement[] {
+function renderAnswerRow({
+  question,
+  answer,
+  more,
+  command,
+}: QuestionAndAnswer): readonly HTMLElement[] {
   const lines = answer.map((line) => h('p', {}, line));
   if (more !== undefined) lines.at(-1)?.append(' ', h('a', { href: more.href }, more.text));
   return [
     h('dt', {}, question),
-    h('dd', {}, ...lines, command === undefined ? undefined : commandLine(command)),
+    h('dd', {}, ...lines, command === undefined ? undefined : renderCopyableCommand(command)),
   ];
 }
 
 /** Returns undefined unless the run was checked against an isolation level. */
-export function isolation({ isolationHtml }: PageData): HTMLElement | undefined {
+export function renderIsolationSection({ isolationHtml }: PageData): HTMLElement | undefined {
   if (isolationHtml === undefined) return undefined;
   const part = section('isolation', 'Isolation');
   part.insertAdjacentHTML('beforeend', isolationHtml);
   return part;
 }
 
-export function findings({ findings: all }: PageData): HTMLElement | undefined {
+export function renderFindingsSection({ findings: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
-  return section('findings', 'Sanity checks, thresholds and findings', ...all.map(findingBox));
+  return section(
+    'findings',
+    'Sanity checks, thresholds and findings',
+    ...all.map(renderFindingBox),
+  );
 }
 
-function findingBox({ title, tone, lines }: Finding): HTMLElement {
-  const sign = h('span', { class: 'sign', 'aria-hidden': 'true' }, SIGNS[tone]);
+function renderFindingBox({ title, tone, lines }: Finding): HTMLElement {
+  const sign = h('span', { class: 'sign', 'aria-hidden': 'true' }, SEVERITY_SYMBOLS[tone]);
   return h(
     'div',
     { class: `finding ${tone}` },

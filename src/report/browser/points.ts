@@ -1,7 +1,7 @@
 import type uPlot from 'uplot';
 
 /** The maximum distance between the cursor and a point, in pixels. */
-const NEAR = 12;
+const HOVER_RADIUS_PX = 12;
 
 export function drawClipped(plot: uPlot, draw: () => void): void {
   const { ctx, bbox } = plot;
@@ -21,11 +21,11 @@ export function nearestPoint(
 ): number | undefined {
   const { left = -1, top = -1 } = plot.cursor;
   if (left < 0 || top < 0) return undefined;
-  let best = NEAR ** 2;
+  let best = HOVER_RADIUS_PX ** 2;
   let found: number | undefined;
   for (const [i, us] of timeUs.entries()) {
     const x = plot.valToPos(us / 1e6, 'x') - left;
-    if (Math.abs(x) > NEAR) continue;
+    if (Math.abs(x) > HOVER_RADIUS_PX) continue;
     const y = plot.valToPos(Math.max(1, heightUs[i] ?? 1) * 1e3, 'y') - top;
     if (x * x + y * y < best) {
       best = x * x + y * y;

@@ -1,6 +1,6 @@
 import type { SideBySide } from './data.ts';
 import { h, section } from './dom.ts';
-import { SIGNS } from './overview.ts';
+import { SEVERITY_SYMBOLS } from './overview.ts';
 import { renderTable } from './tables.ts';
 import { type ChartedRun, TimeAxis } from './time-axis.ts';
 
@@ -10,7 +10,12 @@ export function sideBySide({ runs, figures, settings }: SideBySide): readonly HT
     h(
       'header',
       { class: tone },
-      h('h1', {}, h('span', { class: 'sign', 'aria-hidden': 'true' }, SIGNS[tone]), headline),
+      h(
+        'h1',
+        {},
+        h('span', { class: 'sign', 'aria-hidden': 'true' }, SEVERITY_SYMBOLS[tone]),
+        headline,
+      ),
       h('p', {}, h('a', { href }, name)),
       ...facts.map((fact) => h('p', { class: 'fact' }, fact)),
     ),

@@ -1,14 +1,14 @@
 import type uPlot from 'uplot';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
-import type { Charts, StalePoints } from './data.ts';
+import type { Charts, StaleReadPoints } from './data.ts';
 import { h } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
-import { addMark, markerSymbol } from './marks.ts';
+import { addMarkerToPath, markerSymbol } from './marks.ts';
 import { drawClipped, nearestPoint } from './points.ts';
 import { colour } from './theme.ts';
 
-const HEIGHT = 160;
+const CHART_HEIGHT_PX = 160;
 
 /** Draws the staleness of each stale read over time, with one marker shape per node. */
 export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | undefined {
@@ -20,7 +20,7 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
   );
   return {
     title: 'Staleness of reads',
-    height: HEIGHT,
+    height: CHART_HEIGHT_PX,
     legend: [
       ...nodes.map((node, i) => h('span', { class: 'stale' }, `${markerSymbol(i)} ${node}`)),
       ...(leftOut === 0 ? [] : [h('span', {}, `${leftOut} less stale reads are not drawn`)]),
@@ -37,12 +37,12 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
     },
     onCursor: (plot) => {
       const found = nearestPoint(plot, staleReads.timeUs, lateUs);
-      return found === undefined ? '' : describe(staleReads, found);
+      return found === undefined ? '' : describeStalePoint(staleReads, found);
     },
   };
 }
 
-function drawReads(plot: uPlot, reads: StalePoints): void {
+function drawReads(plot: uPlot, reads: StaleReadPoints): void {
   const marks = buildMarkers(plot, reads);
   drawClipped(plot, () => {
     const { ctx } = plot;
@@ -52,18 +52,21 @@ function drawReads(plot: uPlot, reads: StalePoints): void {
   });
 }
 
-function buildMarkers(plot: uPlot, { timeUs, lateUs, node }: StalePoints): Path2D {
+function buildMarkers(plot: uPlot, { timeUs, lateUs, node }: StaleReadPoints): Path2D {
   const path = new Path2D();
   const r = 3 * devicePixelRatio;
   for (const [i, us] of timeUs.entries()) {
     const x = plot.valToPos(us / 1e6, 'x', true);
     const y = plot.valToPos(Math.max(1, lateUs[i] ?? 1) * 1e3, 'y', true);
-    addMark(path, node[i] ?? 0, [x, y, r]);
+    addMarkerToPath(path, node[i] ?? 0, [x, y, r]);
   }
   return path;
 }
 
-function describe({ timeUs, lateUs, node, nodes, line }: StalePoints, i: number): string {
+function describeStalePoint(
+  { timeUs, lateUs, node, nodes, line }: StaleReadPoints,
+  i: number,
+): string {
   const late = formatDuration((lateUs[i] ?? 0) * 1e3);
   const at = formatTimestamp((timeUs[i] ?? 0) * 1e3);
   const who = nodes[node[i] ?? 0] ?? '?';

@@ -1,8 +1,8 @@
-import { commandLine } from './command-line.ts';
+import { renderCopyableCommand } from './command-line.ts';
 import type { PageData, Setting, Table } from './data.ts';
 import { h, section } from './dom.ts';
 
-export function tables({ tables: all }: PageData): readonly HTMLElement[] {
+export function renderTables({ tables: all }: PageData): readonly HTMLElement[] {
   return all.map(({ title, note, ...table }, i) =>
     section(
       i === 0 ? 'phases' : `table-${i}`,
@@ -14,7 +14,7 @@ export function tables({ tables: all }: PageData): readonly HTMLElement[] {
 }
 
 /** Returns undefined if staleness was not measured. */
-export function staleReads({ staleReads: staleness }: PageData): HTMLElement | undefined {
+export function renderStaleReads({ staleReads: staleness }: PageData): HTMLElement | undefined {
   if (staleness === null) return undefined;
   const { headline, table, properties, worst } = staleness;
   const list = (lines: readonly string[]): HTMLElement | undefined =>
@@ -43,7 +43,7 @@ export function renderTable(
   return h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label }, table);
 }
 
-export function settings({ settings: all }: PageData): HTMLElement | undefined {
+export function renderSettings({ settings: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
   const others = all.filter(({ defaultValue }) => defaultValue !== undefined);
   const unchanged = all.filter((setting) => setting.defaultValue === undefined);
@@ -71,7 +71,7 @@ export function settings({ settings: all }: PageData): HTMLElement | undefined {
 
 export function renderCommands({ commands, files }: PageData): HTMLElement {
   const list = commands.map(({ about, command }) =>
-    h('div', { class: 'again' }, h('p', {}, about), commandLine(command)),
+    h('div', { class: 'again' }, h('p', {}, about), renderCopyableCommand(command)),
   );
   const links = files.flatMap((file) => [h('a', { href: file }, file), ' ']);
   return section(

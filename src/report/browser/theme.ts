@@ -3,15 +3,17 @@ export function colour(name: string): string {
   return getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
 }
 
-const DARK = '(prefers-color-scheme: dark)';
+const DARK_MEDIA_QUERY = '(prefers-color-scheme: dark)';
 
 export function isDark(): boolean {
-  return matchMedia(DARK).matches && document.documentElement.dataset['theme'] !== 'light';
+  return (
+    matchMedia(DARK_MEDIA_QUERY).matches && document.documentElement.dataset['theme'] !== 'light'
+  );
 }
 
 /** Calls `redraw` when the colour scheme changes. Printing always uses the light scheme. */
 export function onThemeChange(redraw: () => void): void {
-  matchMedia(DARK).addEventListener('change', redraw);
+  matchMedia(DARK_MEDIA_QUERY).addEventListener('change', redraw);
   addEventListener('beforeprint', () => {
     document.documentElement.dataset['theme'] = 'light';
     redraw();

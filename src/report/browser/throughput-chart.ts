@@ -1,12 +1,12 @@
 import type uPlot from 'uplot';
-import { axes } from './axes.ts';
+import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
 import type { Charts } from './data.ts';
 import { h } from './dom.ts';
 import { colour } from './theme.ts';
 
-const HEIGHT = 180;
-const STRIP = 8;
+const CHART_HEIGHT_PX = 180;
+const OUTAGE_STRIP_HEIGHT_PX = 8;
 
 /** Draws operations per second by outcome, and marks the periods of unavailability. */
 export function throughputChart(charts: Charts, all: readonly Charts[]): TimeChart | undefined {
@@ -15,11 +15,11 @@ export function throughputChart(charts: Charts, all: readonly Charts[]): TimeCha
   if (counts.ok.length === 0) return undefined;
   const perSecond = (some: readonly number[]): number[] =>
     some.map((count) => count / (widthNs / 1e9));
-  const most = Math.max(...all.map(highest));
+  const most = Math.max(...all.map(peakThroughput));
   const data = [perSecond(counts.ok), perSecond(counts.fail), perSecond(counts.info)] as const;
   return {
     title: 'Throughput',
-    height: HEIGHT,
+    height: CHART_HEIGHT_PX,
     legend: [
       h('span', { class: 'key ok' }, '— ok'),
       h('span', { class: 'key fail' }, '- - failed'),
@@ -29,7 +29,7 @@ export function throughputChart(charts: Charts, all: readonly Charts[]): TimeCha
     data: [counts.ok.map((_, i) => ((first + i + 0.5) * widthNs) / 1e9), ...data],
     options: {
       scales: { y: { range: [0, Math.max(1, most * 1.1)] } },
-      axes: axes({ values: (_, splits) => splits.map((each) => `${each}/s`) }),
+      axes: createChartAxes({ values: (_, splits) => splits.map((each) => `${each}/s`) }),
       series: [
         {},
         { stroke: () => colour('ok'), width: 2, points: { show: false } },
@@ -48,7 +48,7 @@ export function throughputChart(charts: Charts, all: readonly Charts[]): TimeCha
 }
 
 /** Returns the highest rate of any interval, in operations per second. */
-function highest({ throughput: { widthNs, counts } }: Charts): number {
+function peakThroughput({ throughput: { widthNs, counts } }: Charts): number {
   const count = Object.values(counts)
     .flat()
     .reduce((a, b) => Math.max(a, b), 0);
@@ -57,7 +57,7 @@ function highest({ throughput: { widthNs, counts } }: Charts): number {
 
 function drawUnavailable(plot: uPlot, unavailable: Charts['unavailable']): void {
   const { ctx, bbox } = plot;
-  const height = STRIP * devicePixelRatio;
+  const height = OUTAGE_STRIP_HEIGHT_PX * devicePixelRatio;
   ctx.save();
   ctx.fillStyle = colour('none');
   for (const { startNs, endNs } of unavailable) {

@@ -1,14 +1,14 @@
 import type uPlot from 'uplot';
 import type { Charts, PageFault } from './data.ts';
-import { button, h } from './dom.ts';
-import { lanesChart } from './lanes-chart.ts';
+import { createButton, h } from './dom.ts';
+import { createNodeRoleChart } from './lanes-chart.ts';
 import { latencyChart } from './latency-chart.ts';
 import { staleChart } from './stale-chart.ts';
 import { isDark, onThemeChange } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
 
 const ROW_HEIGHT = 24;
-const LABEL_MIN = 26;
+const LABEL_WIDTH_PX_MIN = 26;
 
 /** One of the stacked charts. Its x axis is the time of the run in seconds. */
 export interface TimeChart {
@@ -31,13 +31,13 @@ interface ChartSlot {
   readonly chart: TimeChart;
   readonly faults: readonly PageFault[];
   /** Only the first chart of a run has the fault labels. */
-  readonly strip: FaultStrip | undefined;
+  readonly strip: FaultLabelRow | undefined;
   readonly box: HTMLElement;
   readonly reading: HTMLElement;
 }
 
 /** Charts are grouped by kind rather than by run, so that runs are easy to compare. */
-const KINDS = [latencyChart, staleChart, throughputChart, lanesChart] as const;
+const CHART_BUILDERS = [latencyChart, staleChart, throughputChart, createNodeRoleChart] as const;
 
 export class TimeAxis {
   readonly element: HTMLElement;
@@ -51,16 +51,16 @@ export class TimeAxis {
       Math.min(...all.map(({ startNs }) => startNs)) / 1e9,
       Math.max(...all.map(({ endNs }) => endNs)) / 1e9,
     ];
-    const strips = new Map(runs.map((run) => [run, new FaultStrip(run.charts.faults)]));
-    this.element = h('div', {}, this.#controls());
+    const strips = new Map(runs.map((run) => [run, new FaultLabelRow(run.charts.faults)]));
+    this.element = h('div', {}, this.#renderControls());
     const labelledRuns = new Set<ChartedRun>();
-    for (const kind of KINDS) {
+    for (const kind of CHART_BUILDERS) {
       for (const run of runs) {
         const chart = kind(run.charts, all);
         if (chart === undefined) continue;
         const strip = labelledRuns.has(run) ? undefined : strips.get(run);
         labelledRuns.add(run);
-        this.#add(run, chart, strip);
+        this.#addChart(run, chart, strip);
       }
     }
     onThemeChange(() => {
@@ -69,20 +69,24 @@ export class TimeAxis {
     });
   }
 
-  #controls(): HTMLElement {
+  #renderControls(): HTMLElement {
     return h(
       'div',
       { class: 'controls' },
-      button('‹', 'Earlier', () => this.#move(-0.5, 1)),
-      button('›', 'Later', () => this.#move(0.5, 1)),
-      button('−', 'Zoom out of the charts', () => this.#move(-0.5, 2)),
-      button('+', 'Zoom into the charts', () => this.#move(0.25, 0.5)),
-      button('whole run', 'Show the whole run', () => this.#set(...this.#whole)),
+      createButton('‹', 'Earlier', () => this.#panAndZoom(-0.5, 1)),
+      createButton('›', 'Later', () => this.#panAndZoom(0.5, 1)),
+      createButton('−', 'Zoom out of the charts', () => this.#panAndZoom(-0.5, 2)),
+      createButton('+', 'Zoom into the charts', () => this.#panAndZoom(0.25, 0.5)),
+      createButton('whole run', 'Show the whole run', () => this.#setTimeRange(...this.#whole)),
       h('span', { class: 'legend' }, 'or drag to select a time range; double-click to reset'),
     );
   }
 
-  #add({ name, charts }: ChartedRun, chart: TimeChart, strip: FaultStrip | undefined): void {
+  #addChart(
+    { name, charts }: ChartedRun,
+    chart: TimeChart,
+    strip: FaultLabelRow | undefined,
+  ): void {
     const title = name === undefined ? chart.title : `${chart.title}, ${name}`;
     const slot = {
       chart: { ...chart, title },
@@ -97,10 +101,10 @@ export class TimeAxis {
     if (name !== undefined && strip !== undefined) this.element.append(strip.element);
     this.element.append(slot.box, slot.reading);
     // The width is known only after the element is attached to the page.
-    requestAnimationFrame(() => this.#plot(slot));
+    requestAnimationFrame(() => this.#drawChart(slot));
   }
 
-  #plot({ chart, faults, strip, box, reading }: ChartSlot): void {
+  #drawChart({ chart, faults, strip, box, reading }: ChartSlot): void {
     const { options, data, height, title } = chart;
     const width = box.clientWidth;
     const plot = new uPlot(
@@ -119,7 +123,7 @@ export class TimeAxis {
               strip?.place(u);
             },
           ],
-          setScale: [(u: uPlot, key: string) => this.#follow(u, key)],
+          setScale: [(u: uPlot, key: string) => this.#syncTimeRange(u, key)],
           setCursor: [(u: uPlot) => (reading.textContent = chart.onCursor?.(u) ?? '')],
         },
       },
@@ -130,7 +134,7 @@ export class TimeAxis {
     plot.root.setAttribute('aria-label', `${title}, a chart over time`);
     this.#plots.push(plot);
     plot.setScale('x', { min: this.#whole[0], max: this.#whole[1] });
-    plot.over.addEventListener('dblclick', () => this.#set(...this.#whole));
+    plot.over.addEventListener('dblclick', () => this.#setTimeRange(...this.#whole));
     new ResizeObserver(() => {
       const { clientWidth } = box;
       if (clientWidth > 0 && clientWidth !== plot.width)
@@ -139,7 +143,7 @@ export class TimeAxis {
   }
 
   /** Applies the time range of one chart to all others. */
-  #follow(plot: uPlot, key: string): void {
+  #syncTimeRange(plot: uPlot, key: string): void {
     if (key !== 'x' || this.#isSetting) return;
     const { min, max } = plot.scales['x'] ?? {};
     if (min === undefined || max === undefined) return;
@@ -149,16 +153,16 @@ export class TimeAxis {
   }
 
   /** Shifts the range by the fraction `by` of its width, and scales it by `factor`. */
-  #move(by: number, factor: number): void {
+  #panAndZoom(by: number, factor: number): void {
     const { min = 0, max = 0 } = this.#plots[0]?.scales['x'] ?? {};
     const length = max - min;
     const [first, last] = this.#whole;
     const width = Math.min(last - first, length * factor);
     const from = Math.min(last - width, Math.max(first, min + by * length));
-    this.#set(from, from + width);
+    this.#setTimeRange(from, from + width);
   }
 
-  #set(min: number, max: number): void {
+  #setTimeRange(min: number, max: number): void {
     this.#plots[0]?.setScale('x', { min, max });
   }
 }
@@ -171,14 +175,14 @@ function drawFaults(plot: uPlot, faults: readonly PageFault[]): void {
     const to = Math.min(bbox.left + bbox.width, plot.valToPos(fault.healNs / 1e9, 'x', true));
     if (to <= from) continue;
     ctx.globalAlpha = 0.14;
-    ctx.fillStyle = FaultStrip.colourOf(fault);
+    ctx.fillStyle = FaultLabelRow.colourOf(fault);
     ctx.fillRect(from, bbox.top, to - from, bbox.height);
   }
   ctx.restore();
 }
 
 /** The row of fault labels above the charts. Each label links to the fault's details. */
-class FaultStrip {
+class FaultLabelRow {
   readonly element: HTMLElement;
   readonly #links: ReadonlyMap<PageFault, HTMLElement>;
 
@@ -205,7 +209,7 @@ class FaultStrip {
 
   colour(): void {
     for (const [fault, link] of this.#links) {
-      link.style.setProperty('--band', FaultStrip.colourOf(fault));
+      link.style.setProperty('--band', FaultLabelRow.colourOf(fault));
     }
   }
 
@@ -219,7 +223,7 @@ class FaultStrip {
       const to = Math.min(width, plot.valToPos(healNs / 1e9, 'x'));
       link.hidden = to <= 0 || from >= width;
       if (link.hidden) continue;
-      const size = Math.max(LABEL_MIN, to - from);
+      const size = Math.max(LABEL_WIDTH_PX_MIN, to - from);
       const free = rows.findIndex((end) => end <= from);
       const row = free < 0 ? rows.length : free;
       rows[row] = from + size;

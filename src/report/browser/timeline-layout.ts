@@ -1,15 +1,15 @@
 import type { PageOperation, Violation } from './data.ts';
 
 /** The width of one label character, in pixels. */
-const CHARACTER = 6.7;
-const LABEL_MAX = 34;
-const LANE_HIGH = 46;
-const LANE_LOW = 20;
-const TOP = 26;
-const LEFT = 10;
-const RIGHT = 60;
-const STEP_MIN = 1.5;
-const STEP_MAX = 24;
+const CHARACTER_WIDTH_PX = 6.7;
+const LABEL_LENGTH_MAX = 34;
+const TALL_LANE_HEIGHT_PX = 46;
+const SHORT_LANE_HEIGHT_PX = 20;
+const TOP_MARGIN_PX = 26;
+const LEFT_MARGIN_PX = 10;
+const RIGHT_MARGIN_PX = 60;
+const EVENT_SPACING_PX_MIN = 1.5;
+const EVENT_SPACING_PX_MAX = 24;
 
 export interface TimelineBar {
   readonly operation: PageOperation;
@@ -61,7 +61,8 @@ class Highlighter {
 
   label(operation: PageOperation): string {
     const { text } = operation;
-    const short = text.length <= LABEL_MAX ? text : `${text.slice(0, LABEL_MAX - 1)}…`;
+    const short =
+      text.length <= LABEL_LENGTH_MAX ? text : `${text.slice(0, LABEL_LENGTH_MAX - 1)}…`;
     return this.isCulprit(operation) ? `✕ ${short}` : short;
   }
 
@@ -77,15 +78,18 @@ class Highlighter {
 
   widthOf(operation: PageOperation): number {
     const longest = Math.max(this.label(operation).length, this.below(operation).length);
-    return longest * CHARACTER + 28;
+    return longest * CHARACTER_WIDTH_PX + 28;
   }
 }
 
 /** Returns the event spacing at which the timeline fits `width` pixels, if possible. */
-export function stepToFit(violation: Violation, width: number): number {
+export function fitEventSpacing(violation: Violation, width: number): number {
   const events = 2 * violation.operations.length;
   const availableWidth = width - layoutTimeline(violation, 0).width;
-  return Math.min(STEP_MAX, Math.max(STEP_MIN, availableWidth / Math.max(1, events)));
+  return Math.min(
+    EVENT_SPACING_PX_MAX,
+    Math.max(EVENT_SPACING_PX_MIN, availableWidth / Math.max(1, events)),
+  );
 }
 
 /**
@@ -100,13 +104,13 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
   const highlighter = new Highlighter(violation);
   const closings = findBarEnds(operations);
   const places = layoutEvents(violation, { highlighter, step, closings });
-  const last = Math.max(LEFT, ...places.values());
-  const width = last + RIGHT;
+  const last = Math.max(LEFT_MARGIN_PX, ...places.values());
+  const width = last + RIGHT_MARGIN_PX;
   const xs = [...places].toSorted(([a], [b]) => a - b);
   const xOf = (position: number): number =>
     places.get(position) ?? xs.find(([at]) => at >= position)?.[1] ?? width;
   const lanes = layoutLanes(operations, highlighter);
-  const bottom = Math.max(TOP, ...[...lanes.values()].map(({ y, height }) => y + height));
+  const bottom = Math.max(TOP_MARGIN_PX, ...[...lanes.values()].map(({ y, height }) => y + height));
   const bars = operations.map((operation): TimelineBar => {
     const lane = lanes.get(operation.client);
     const x = xOf(operation.begin);
@@ -116,12 +120,12 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
     const isNamed = highlighter.isNamed(operation);
     const place = order.indexOf(operation.line);
     const label = highlighter.label(operation);
-    const hasSpace = isNamed || end - x > label.length * CHARACTER + 24;
+    const hasSpace = isNamed || end - x > label.length * CHARACTER_WIDTH_PX + 24;
     return {
       operation,
       x,
       width: Math.max(3, end - x),
-      y: (lane?.y ?? 0) + (isNamed ? 3 : lane?.height === LANE_HIGH ? 6 : 2),
+      y: (lane?.y ?? 0) + (isNamed ? 3 : lane?.height === TALL_LANE_HEIGHT_PX ? 6 : 2),
       height: isNamed ? 22 : 15,
       label: hasSpace ? label : '',
       below: highlighter.below(operation),
@@ -151,10 +155,10 @@ function layoutLanes(
     name,
     isHigh: own.some((operation) => highlighter.isNamed(operation)),
   }));
-  let y = TOP;
+  let y = TOP_MARGIN_PX;
   const lanes = new Map<string, { y: number; height: number }>();
   for (const { name, isHigh } of clients.toSorted((a, b) => Number(b.isHigh) - Number(a.isHigh))) {
-    const height = isHigh ? LANE_HIGH : LANE_LOW;
+    const height = isHigh ? TALL_LANE_HEIGHT_PX : SHORT_LANE_HEIGHT_PX;
     lanes.set(name, { y, height });
     y += height;
   }
@@ -186,7 +190,7 @@ function layoutEvents(
   const ends = new Map([...closings].map(([operation, closing]) => [closing, operation]));
   const positions = [...new Set(operations.flatMap(({ begin, end }) => [begin, end ?? begin]))];
   const places = new Map<number, number>();
-  let x = LEFT;
+  let x = LEFT_MARGIN_PX;
   for (const [i, position] of positions.toSorted((a, b) => a - b).entries()) {
     if (i > 0) x += step;
     const ended = ends.get(position);

@@ -2,7 +2,7 @@ import type { PageOperation, Violation } from './data.ts';
 import { h, s } from './dom.ts';
 import { layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
 
-export function namesWidth({ operations }: Violation): number {
+export function laneLabelsWidth({ operations }: Violation): number {
   return Math.min(130, Math.max(...operations.map(({ client }) => client.length)) * 6.6 + 14);
 }
 
@@ -24,7 +24,7 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
   const width = Math.max(layout.width, availableWidth);
   const inTime = bars.toSorted((a, b) => a.operation.begin - b.operation.begin);
   const chosen = inTime.find(({ operation }) => operation.line === selected) ?? inTime[0];
-  const groups = new Map(inTime.map((bar) => [bar, barGroup(bar, bar === chosen)]));
+  const groups = new Map(inTime.map((bar) => [bar, drawOperationBar(bar, bar === chosen)]));
   const drawing = s(
     'svg',
     {
@@ -34,8 +34,8 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
       role: 'group',
       'aria-label': 'Operations; use the arrow keys to move between them',
     },
-    hatch(),
-    ...layout.faults.flatMap((fault) => faultBand(fault, height)),
+    hatchPattern(),
+    ...layout.faults.flatMap((fault) => drawFaultBand(fault, height)),
     ...lanes.map(({ y }) => s('line', { x1: 0, x2: width, y1: y, y2: y, class: 'rule' })),
     ...groups.values(),
   );
@@ -60,7 +60,7 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
       name,
     ),
   );
-  const sideWidth = namesWidth(violation);
+  const sideWidth = laneLabelsWidth(violation);
   const side = s(
     'svg',
     {
@@ -79,7 +79,7 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
   return h('div', { class: 'timeline' }, side, scroll);
 }
 
-function barGroup(bar: TimelineBar, isChosen: boolean): SVGGElement {
+function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
   const { operation, x, y, width, height, label, below, place, isCulprit, isNamed } = bar;
   const { outcome, text, client, line, isWeak } = operation;
   const kind = isCulprit ? 'culprit' : isWeak ? 'unneeded' : isNamed ? 'proof' : 'other';
@@ -103,7 +103,7 @@ function barGroup(bar: TimelineBar, isChosen: boolean): SVGGElement {
   );
 }
 
-function faultBand(
+function drawFaultBand(
   { name, victims, x, width }: TimelineLayout['faults'][number],
   height: number,
 ): readonly SVGElement[] {
@@ -116,7 +116,7 @@ function faultBand(
 }
 
 /** Returns the hatch pattern for operations with unknown outcome. */
-function hatch(): SVGElement {
+function hatchPattern(): SVGElement {
   const line = s('rect', { width: 2, height: 8, class: 'hatch' });
   const size = { width: 8, height: 8, patternUnits: 'userSpaceOnUse' };
   return s(

@@ -1,14 +1,14 @@
 import type { PageData, PageOperation, Violation } from './data.ts';
-import { button, h, section } from './dom.ts';
+import { createButton, h, section } from './dom.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
-import { drawTimeline, namesWidth } from './timeline.ts';
-import { stepToFit } from './timeline-layout.ts';
+import { drawTimeline, laneLabelsWidth } from './timeline.ts';
+import { fitEventSpacing } from './timeline-layout.ts';
 
 /** Each zoom level doubles the event spacing. */
-const ZOOM_MAX = 5;
+const ZOOM_LEVEL_MAX = 5;
 
 /** Renders the history around each failed key; undefined if no key failed. */
-export function violations({
+export function renderViolations({
   violations: all,
   violationsLeftOut,
 }: PageData): HTMLElement | undefined {
@@ -40,38 +40,38 @@ class ViolationView {
         h('option', { value: i }, `${i + 1} of ${all.length}: ${key.slice(0, 60)}`),
       );
     }
-    this.#choice.addEventListener('change', () => this.#show(Number(this.#choice.value)));
-    addEventListener('hashchange', () => this.#followAddress());
-    this.#show(0);
+    this.#choice.addEventListener('change', () => this.#showViolation(Number(this.#choice.value)));
+    addEventListener('hashchange', () => this.#followUrlFragment());
+    this.#showViolation(0);
     // The width is known only after the page is laid out.
     let width = 0;
     new ResizeObserver(() => {
       if (this.#drawing.clientWidth === width) return;
       const isFirst = width === 0;
       width = this.#drawing.clientWidth;
-      this.#draw();
-      this.#scrollToChosen();
-      if (isFirst) this.#followAddress();
+      this.#redrawTimeline();
+      this.#scrollToSelection();
+      if (isFirst) this.#followUrlFragment();
     }).observe(this.#drawing);
   }
 
   get parts(): readonly HTMLElement[] {
     const step = (by: number) => (): void =>
-      this.#show((this.#index + by + this.#all.length) % this.#all.length);
+      this.#showViolation((this.#index + by + this.#all.length) % this.#all.length);
     const zoom = (by: number) => (): void => {
-      this.#zoom = Math.min(ZOOM_MAX, Math.max(-2, this.#zoom + by));
-      this.#draw();
-      this.#scrollToChosen();
+      this.#zoom = Math.min(ZOOM_LEVEL_MAX, Math.max(-2, this.#zoom + by));
+      this.#redrawTimeline();
+      this.#scrollToSelection();
     };
     const controls = h(
       'div',
       { class: 'controls' },
-      button('‹ previous', 'Previous violation', step(-1)),
+      createButton('‹ previous', 'Previous violation', step(-1)),
       this.#choice,
-      button('next ›', 'Next violation', step(1)),
+      createButton('next ›', 'Next violation', step(1)),
       h('span', { class: 'space' }),
-      button('−', 'Zoom out of the timeline', zoom(-1)),
-      button('+', 'Zoom into the timeline', zoom(1)),
+      createButton('−', 'Zoom out of the timeline', zoom(-1)),
+      createButton('+', 'Zoom into the timeline', zoom(1)),
     );
     const legend = h(
       'p',
@@ -86,7 +86,7 @@ class ViolationView {
     return [controls, this.#explanation, this.#drawing, legend, this.#details, this.#notes];
   }
 
-  #show(index: number, line?: number): void {
+  #showViolation(index: number, line?: number): void {
     const violation = this.#all[index];
     if (violation === undefined) return;
     this.#index = index;
@@ -95,7 +95,7 @@ class ViolationView {
     this.#line = line ?? violation.culprit;
     const order = violation.order.map((each) => {
       const operation = violation.operations.find((one) => one.line === each);
-      return h('li', {}, operation === undefined ? '' : linkTo(operation));
+      return h('li', {}, operation === undefined ? '' : linkToOperation(operation));
     });
     this.#notes.replaceChildren(
       h('ul', {}, ...violation.notes.map((note) => h('li', {}, note))),
@@ -108,20 +108,20 @@ class ViolationView {
             h('ol', {}, ...order),
           ),
     );
-    this.#draw();
-    this.#scrollToChosen();
+    this.#redrawTimeline();
+    this.#scrollToSelection();
   }
 
-  #draw(): void {
+  #redrawTimeline(): void {
     const violation = this.#all[this.#index];
     if (violation === undefined) return;
-    const availableWidth = this.#drawing.clientWidth - namesWidth(violation) - 4;
+    const availableWidth = this.#drawing.clientWidth - laneLabelsWidth(violation) - 4;
     const drawing = drawTimeline({
       violation,
-      step: stepToFit(violation, availableWidth) * 2 ** this.#zoom,
+      step: fitEventSpacing(violation, availableWidth) * 2 ** this.#zoom,
       availableWidth,
       selected: this.#line,
-      onSelect: (operation) => this.#select(operation),
+      onSelect: (operation) => this.#selectOperation(operation),
     });
     const scrolled = this.#drawing.querySelector('.scroll')?.scrollLeft ?? 0;
     this.#drawing.replaceChildren(drawing);
@@ -131,17 +131,17 @@ class ViolationView {
     this.#details.replaceChildren(...(chosen === undefined ? [] : renderDetails(chosen)));
   }
 
-  #select(operation: PageOperation): void {
+  #selectOperation(operation: PageOperation): void {
     this.#line = operation.line;
-    this.#draw();
+    this.#redrawTimeline();
     this.#drawing.querySelector<SVGElement>('.chosen')?.focus({ preventScroll: true });
-    this.#scrollToChosen(false);
+    this.#scrollToSelection(false);
     // The URL then links to this operation and can be shared.
     if (operation.line > 0) history.replaceState(null, '', `#line-${operation.line}`);
   }
 
   /** @param isCentred - if false, scrolls only when the operation is out of view */
-  #scrollToChosen(isCentred: boolean = true): void {
+  #scrollToSelection(isCentred: boolean = true): void {
     const scroll = this.#drawing.querySelector('.scroll');
     const rect = this.#drawing.querySelector<SVGRectElement>('.chosen rect');
     if (scroll === null || rect === null) return;
@@ -152,19 +152,19 @@ class ViolationView {
   }
 
   /** Shows the operation that a URL fragment such as `#line-2627` names. */
-  #followAddress(): void {
+  #followUrlFragment(): void {
     const line = Number(/^#line-(\d+)$/.exec(location.hash)?.[1]);
     if (!Number.isInteger(line)) return;
     const has = ({ operations }: Violation): boolean => operations.some((one) => one.line === line);
     const here = this.#all[this.#index];
     const index = here !== undefined && has(here) ? this.#index : this.#all.findIndex(has);
-    if (index >= 0) this.#show(index, line);
+    if (index >= 0) this.#showViolation(index, line);
     else this.#details.textContent = `Line ${line} of history.jsonl is not in this page.`;
     this.#drawing.scrollIntoView({ block: 'center' });
   }
 }
 
-function linkTo({ line, text, client, node }: PageOperation): HTMLElement {
+function linkToOperation({ line, text, client, node }: PageOperation): HTMLElement {
   const label = `${text}, ${client} on ${node}`;
   return line > 0 ? h('a', { href: `#line-${line}` }, label) : h('span', {}, label);
 }

@@ -1,5 +1,10 @@
 import { plural } from '../../lib/text.ts';
-import { beginOf, endOf, formatTimestamps, buildTimeline } from './timeline.ts';
+import {
+  invokeTimestampOf,
+  returnTimestampOf,
+  formatTimestamps,
+  buildTimeline,
+} from './timeline.ts';
 import { describeActiveFault } from '../text/faults.ts';
 import { describeOperation, formatProcess } from '../../results/operation-text.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
@@ -14,8 +19,8 @@ import type {
   CounterexampleOperation,
 } from '../../results/verdict.ts';
 
-const ROWS_MAX = 24;
-const LAST_PLACED_MAX = 5;
+const SHOWN_OPERATIONS_MAX = 24;
+const LINEARIZED_TAIL_MAX = 5;
 
 export interface ExplainedFailure {
   readonly failure: ReportedFailure;
@@ -31,7 +36,7 @@ export interface ExplainDocumentOptions {
   readonly stem: string;
 }
 
-export interface ExplainFile {
+export interface ExplanationFile {
   readonly name: string;
   readonly text: string;
 }
@@ -43,25 +48,30 @@ export interface ExplainFile {
  *
  * @returns the Markdown file, followed by the images
  */
-export function explainDocument(options: ExplainDocumentOptions): readonly ExplainFile[] {
+export function renderExplanationFiles(
+  options: ExplainDocumentOptions,
+): readonly ExplanationFile[] {
   const { verdict, failures, plantedBug, stem } = options;
-  const pictures: ExplainFile[] = [];
+  const pictures: ExplanationFile[] = [];
   const lines = ['# Why this history is not linearizable', ''];
   if (plantedBug !== undefined)
     lines.push(`**${escapeMarkdown(describePlantedBug(plantedBug))}.**`, '');
-  lines.push(...counts(verdict));
+  lines.push(...formatVerdictCounts(verdict));
   for (const failure of failures) {
     const name = `${stem}-${pictures.length + 1}.svg`;
     const picture = renderImage(failure, plantedBug);
     if (picture !== undefined) pictures.push({ name, text: picture });
-    lines.push('', ...section(failure, verdict.model, picture === undefined ? undefined : name));
+    lines.push(
+      '',
+      ...renderFailureSection(failure, verdict.model, picture === undefined ? undefined : name),
+    );
   }
   const more = verdict.keys.invalid - failures.length;
   if (more > 0) lines.push('', `${plural(more, 'more key')} failed.`);
   return [{ name: `${stem}.md`, text: `${lines.join('\n')}\n` }, ...pictures];
 }
 
-function counts(verdict: JudgeVerdict): readonly string[] {
+function formatVerdictCounts(verdict: JudgeVerdict): readonly string[] {
   const { keys, stale } = verdict;
   const failed = `${keys.invalid} of ${plural(keys.total, 'key')}`;
   const lines = [
@@ -95,12 +105,12 @@ function selectDrawnOperations(
 ): readonly CounterexampleOperation[] | undefined {
   if (counterexample === null || counterexample === undefined) return undefined;
   const { operations } = counterexample;
-  if (operations.length <= ROWS_MAX) return operations;
+  if (operations.length <= SHOWN_OPERATIONS_MAX) return operations;
   const strong = operations.filter(({ isWeak }) => !isWeak);
-  return strong.slice(-ROWS_MAX);
+  return strong.slice(-SHOWN_OPERATIONS_MAX);
 }
 
-function section(
+function renderFailureSection(
   { failure, histories }: ExplainedFailure,
   model: string,
   picture: string | undefined,
@@ -119,7 +129,7 @@ function section(
     const timeline = buildTimeline(drawn, failure.couldNotPlace.id);
     if (picture !== undefined) lines.push('', `![Timeline](${picture})`);
     lines.push('', ...codeBlock(timelineText(timeline)));
-    lines.push('', ...rows(drawn, failure.couldNotPlace));
+    lines.push('', ...renderOperationRows(drawn, failure.couldNotPlace));
   }
   lines.push('', ...describeFailurePoint(failure));
   for (const fault of failure.duringFaults) {
@@ -170,12 +180,15 @@ function describeCounterexample(
   return [statements.filter((statement) => statement !== undefined).join(' ')];
 }
 
-function rows(
+function renderOperationRows(
   operations: readonly CounterexampleOperation[],
   culprit: ReportedOperation,
 ): readonly string[] {
   const instants = formatTimestamps(
-    operations.flatMap((each) => [beginOf(each), endOf(each) ?? beginOf(each)]),
+    operations.flatMap((each) => [
+      invokeTimestampOf(each),
+      returnTimestampOf(each) ?? invokeTimestampOf(each),
+    ]),
   );
   return markdownTable(
     ['operation', '#', 'process', 'node', 'from', 'to', 'line', 'role'],
@@ -186,17 +199,17 @@ function rows(
         description,
         String(i + 1),
         isOwn ? '' : processCell(operation),
-        isOwn ? '' : nodeOf(operation),
+        isOwn ? '' : formatNodeCell(operation),
         isOwn ? '' : (instants[2 * i] ?? ''),
         isOwn && invokeTime === null ? '' : end,
         isOwn ? '' : String(operation.line),
-        roleOf(operation, culprit),
+        describeOperationRole(operation, culprit),
       ];
     }),
   );
 }
 
-function roleOf(
+function describeOperationRole(
   { id, outcome, isWeak, isOwn }: CounterexampleOperation,
   culprit: ReportedOperation,
 ): string {
@@ -210,7 +223,7 @@ function processCell(operation: ReportedOperation): string {
   return formatProcess(operation).replace(/^process /, '');
 }
 
-function nodeOf({ node, servedBy }: ReportedOperation): string {
+function formatNodeCell({ node, servedBy }: ReportedOperation): string {
   if (servedBy === null || servedBy === node) return node ?? '';
   return `${node ?? ''} (served by ${servedBy})`;
 }
@@ -228,7 +241,7 @@ function describeFailurePoint(failure: ReportedFailure): readonly string[] {
     const rejected = stuck.rejection === null ? '' : `: ${escapeMarkdown(stuck.rejection)}`;
     lines.push(`- after a valid linearization of ${plural(stuck.placed, 'operation')}${rejected}`);
   }
-  const last = stuck.lastPlaced.slice(-LAST_PLACED_MAX);
+  const last = stuck.lastPlaced.slice(-LINEARIZED_TAIL_MAX);
   if (last.length > 0) {
     const items = last.map((each) => `- ${escapeMarkdown(describeOperation(each, instantForm))}`);
     lines.push('', 'That linearization ends with:', '', ...items);

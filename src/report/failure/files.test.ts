@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { judgeFile } from '../../analysis/judge/index.ts';
 import { HOSTILE_TEXT, sampleRun } from '../testing/sample-run.ts';
-import { explainFile, writeFailure } from './files.ts';
+import { explainHistoryFile, writeFailure } from './files.ts';
 
 test('failure/ contains the history of each failed key, which includes the faults and fails on its own', async () => {
   using run = await sampleRun({ isStale: true });
@@ -43,7 +43,10 @@ test('the explanation of a history file goes to the given directory, and its ima
   using run = await sampleRun({ isStale: true, key: HOSTILE_TEXT });
   const { verdict } = await judgeFile(run.paths.history);
   const directory = join(run.paths.root, 'here');
-  const written = await explainFile(run.paths.history, verdict, { directory, stem: 'explain' });
+  const written = await explainHistoryFile(run.paths.history, verdict, {
+    directory,
+    stem: 'explain',
+  });
   expect(written).toBe(join(directory, 'explain.md'));
   const text = readFileSync(written, 'utf8');
   expect(text).toContain('![Timeline](explain-1.svg)');

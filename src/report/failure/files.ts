@@ -4,7 +4,7 @@ import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
 import { streamHistoryEvents } from '../../analysis/histories/events.ts';
 import { type HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { STANDARD_INPUT } from '../../analysis/histories/source.ts';
-import { explainDocument, type ExplainedFailure } from '../index.ts';
+import { renderExplanationFiles, type ExplainedFailure } from '../index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LineWriter } from '../../results/line-writer.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
@@ -23,12 +23,12 @@ export interface ExplainOptions {
 }
 
 /** The maximum number of keys that are explained and whose histories are written. */
-const KEYS_MAX = 5;
+const EXPLAINED_KEYS_MAX = 5;
 /**
  * How much of a file is read again for the original events of its counterexamples. Later
  * counterexamples are written from the verdict, so that the time does not grow with the file.
  */
-const CHUNKS_MAX = 2;
+const REREAD_CHUNKS_MAX = 2;
 
 /**
  * Writes `failure/`: the explanation with its images, and for each failed key the minimal
@@ -50,7 +50,7 @@ export async function writeFailure(
       isolationMarkdown(verdict.transactions),
     );
   }
-  const failures = failuresInOrder(verdict).slice(0, KEYS_MAX);
+  const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
   const names = assignFileNames(failures.map(({ key }) => key));
   const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
   const files = (await writeHistories(paths, names, minimal, signal)) ? names : new Map();
@@ -64,7 +64,7 @@ export async function writeFailure(
  * @returns the path of the explanation
  * @throws UserError (`infrastructure`, GONG-E041)
  */
-export async function explainFile(
+export async function explainHistoryFile(
   history: string,
   verdict: JudgeVerdict,
   { directory, stem, reading, signal }: ExplainOptions,
@@ -75,7 +75,7 @@ export async function explainFile(
     await writeAtomically(file, isolationMarkdown(verdict.transactions));
     return file;
   }
-  const failures = failuresInOrder(verdict).slice(0, KEYS_MAX);
+  const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
   const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
   // A pipe cannot be read again, and the ids of a rearranged history are not positions in the file.
   if (history !== STANDARD_INPUT && verdict.isRearranged !== true) {
@@ -83,7 +83,7 @@ export async function explainFile(
     for await (const events of readEventChunks(history, reading)) {
       for (const event of events) for (const each of minimal) each.add(event);
       if (signal?.aborted === true) break;
-      if (++chunks === CHUNKS_MAX || minimal.every(({ isComplete }) => isComplete)) break;
+      if (++chunks === REREAD_CHUNKS_MAX || minimal.every(({ isComplete }) => isComplete)) break;
     }
   }
   await writeExplanation(directory, stem, { verdict, failures, minimal, files: new Map() });
@@ -122,7 +122,7 @@ async function writeExplanation(
     explained.push({ failure, histories });
   }
   const plantedBug = minimal[0]?.plantedBug;
-  const documents = explainDocument({ verdict, failures: explained, plantedBug, stem });
+  const documents = renderExplanationFiles({ verdict, failures: explained, plantedBug, stem });
   for (const { name, text } of documents) await writeAtomically(path.join(directory, name), text);
 }
 
@@ -201,7 +201,7 @@ function assignFileNames(keys: readonly (string | null)[]): ReadonlyMap<string |
   const names = new Map<string | null, string>();
   const taken = new Set<string>();
   for (const key of keys) {
-    const base = key === null ? 'history' : fileName(key);
+    const base = key === null ? 'history' : keyToFileName(key);
     let name = `${base}.jsonl`;
     for (let next = 2; taken.has(name); next++) name = `${base}-${next}.jsonl`;
     taken.add(name);
@@ -210,6 +210,6 @@ function assignFileNames(keys: readonly (string | null)[]): ReadonlyMap<string |
   return names;
 }
 
-function fileName(key: string): string {
+function keyToFileName(key: string): string {
   return key.replaceAll(/[^A-Za-z0-9._-]/g, '_').slice(0, 60);
 }

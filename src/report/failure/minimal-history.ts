@@ -3,7 +3,7 @@ import type { ReportedFailure, CounterexampleOperation } from '../../results/ver
 import { findPlantedBug } from '../../results/planted-bug.ts';
 
 /** A process id far above those of any real history. */
-const FRESH_PROCESS = 1_000_000_000;
+const UNUSED_PROCESS_ID = 1_000_000_000;
 
 /**
  * A counterexample as a history that can be checked by itself. Weak operations are invoked and never
@@ -39,7 +39,7 @@ export class MinimalHistory {
 
   get lines(): readonly string[] {
     const events = this.#parts.flatMap((part) => {
-      const process = this.#processOf(part);
+      const process = this.#assignProcessId(part);
       const isOriginal = this.isComplete && !part.isOwn;
       return toEvents(part).map((event) => ({
         ...((isOriginal ? this.#originals.get(event.index) : undefined) ?? event),
@@ -62,15 +62,15 @@ export class MinimalHistory {
    * Keeps the process where possible, because it may own a lock. An operation without a completion
    * retires its process, and the dequeues of one drain may overlap, so these may need a new one.
    */
-  #processOf(part: CounterexampleOperation): number {
+  #assignProcessId(part: CounterexampleOperation): number {
     const { id, process, returnIndex } = part;
     const conflicts = (other: CounterexampleOperation): boolean => {
       if (other === part || other.process !== process) return false;
       if (returnIndex === null) return id < (other.returnIndex ?? other.id);
       return other.returnIndex !== null && id < other.returnIndex && other.id < returnIndex;
     };
-    if (this.#parts.some(conflicts)) return FRESH_PROCESS + id;
-    return process < 0 ? 2 * FRESH_PROCESS + process : process;
+    if (this.#parts.some(conflicts)) return UNUSED_PROCESS_ID + id;
+    return process < 0 ? 2 * UNUSED_PROCESS_ID + process : process;
   }
 }
 

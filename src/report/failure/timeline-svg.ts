@@ -1,4 +1,10 @@
-import { formatTimestamps, labelOf, type Bar, type Timestamp, type Timeline } from './timeline.ts';
+import {
+  formatTimestamps,
+  formatBarLabel,
+  type OperationBar,
+  type Timestamp,
+  type Timeline,
+} from './timeline.ts';
 import { sanitizeLine, truncate } from '../markdown.ts';
 import { writeXml, type XmlElement } from '../xml.ts';
 
@@ -7,11 +13,11 @@ const LANE_HEIGHT = 44;
 const BAR_HEIGHT = 22;
 /** The width of one character at 12 px in the widest of the listed fonts. */
 const CHARACTER_WIDTH = 7.25;
-const GAP_MIN = 34;
+const EVENT_GAP_PX_MIN = 34;
 const AXIS_HEIGHT = 84;
 /** The space that the rotated timestamp of the last event needs. */
 const LAST_TIMESTAMP_WIDTH = 66;
-const LABEL_MAX = 40;
+const LABEL_LENGTH_MAX = 40;
 
 const COLOURS = {
   text: '#1f2328',
@@ -41,7 +47,7 @@ export function timelineSvg(timeline: Timeline, title: string): string {
     ...lanes.flatMap(({ bars }) =>
       bars
         .filter(({ end }) => end === undefined)
-        .map((bar) => (xs[bar.begin] ?? left) + widthOf(bar) - last),
+        .map((bar) => (xs[bar.begin] ?? left) + barLabelWidth(bar) - last),
     ),
   );
   const right = last + Math.max(24, openWidth);
@@ -64,24 +70,24 @@ export function timelineSvg(timeline: Timeline, title: string): string {
     },
     children: [
       { name: 'title', text: sanitizeLine(title) },
-      { name: 'defs', children: [hatch()] },
-      rectangle({ x: 0, y: 0, width, height, fill: '#ffffff' }),
-      text({ x: MARGIN, y: MARGIN + 10, fill: COLOURS.text, 'font-weight': 600 }, title),
-      ...xs.map((x) => rule(x, top, bottom)),
+      { name: 'defs', children: [hatchPattern()] },
+      svgRectangle({ x: 0, y: 0, width, height, fill: '#ffffff' }),
+      svgText({ x: MARGIN, y: MARGIN + 10, fill: COLOURS.text, 'font-weight': 600 }, title),
+      ...xs.map((x) => verticalLine(x, top, bottom)),
       ...lanes.flatMap((lane, i) => {
         const y = top + i * LANE_HEIGHT;
         return [
-          text({ x: MARGIN, y: y + 26, fill: COLOURS.faint }, lane.title),
+          svgText({ x: MARGIN, y: y + 26, fill: COLOURS.faint }, lane.title),
           ...lane.bars.flatMap((bar) => renderBar(bar, xs, y + 11, right)),
         ];
       }),
-      ...axis(timestamps, xs, bottom),
-      text({ x: MARGIN, y: height - 10, fill: COLOURS.faint, 'font-size': 11 }, legend),
+      ...renderTimeAxis(timestamps, xs, bottom),
+      svgText({ x: MARGIN, y: height - 10, fill: COLOURS.faint, 'font-size': 11 }, legend),
     ],
   });
 }
 
-function formatLegend(bars: readonly Bar[]): string {
+function formatLegend(bars: readonly OperationBar[]): string {
   const parts = ['events in order, not to scale'];
   if (bars.some(({ isCulprit }) => isCulprit)) parts.push('red: cannot be linearized');
   if (
@@ -101,22 +107,22 @@ function layoutEvents({ lanes, timestamps }: Timeline, left: number): readonly n
   for (let position = 0; position < timestamps.length; position++) {
     const before = xs.at(-1);
     const bar = ending.get(position);
-    const minX = bar === undefined ? 0 : (xs[bar.begin] ?? left) + widthOf(bar);
-    xs.push(Math.max(before === undefined ? left : before + GAP_MIN, minX));
+    const minX = bar === undefined ? 0 : (xs[bar.begin] ?? left) + barLabelWidth(bar);
+    xs.push(Math.max(before === undefined ? left : before + EVENT_GAP_PX_MIN, minX));
   }
   return xs;
 }
 
-function widthOf(bar: Bar): number {
+function barLabelWidth(bar: OperationBar): number {
   return Math.ceil(barLabel(bar).length * CHARACTER_WIDTH) + 16;
 }
 
-function barLabel(bar: Bar): string {
-  return truncate(sanitizeLine(labelOf(bar)), LABEL_MAX);
+function barLabel(bar: OperationBar): string {
+  return truncate(sanitizeLine(formatBarLabel(bar)), LABEL_LENGTH_MAX);
 }
 
 function renderBar(
-  bar: Bar,
+  bar: OperationBar,
   xs: readonly number[],
   y: number,
   right: number,
@@ -130,7 +136,7 @@ function renderBar(
       : { fill: bar.operation.isWeak ? '#ffffff' : COLOURS.strong, stroke: COLOURS.strongEdge };
   const open = { fill: 'url(#hatch)', stroke: COLOURS.openEdge, 'stroke-dasharray': '5 4' };
   return [
-    rectangle({
+    svgRectangle({
       x,
       y,
       width: end - x,
@@ -139,12 +145,12 @@ function renderBar(
       'stroke-width': bar.isCulprit ? 2 : 1,
       ...(bar.end === undefined ? open : colours),
     }),
-    text({ x: x + 8, y: y + 15, fill: COLOURS.text }, barLabel(bar)),
+    svgText({ x: x + 8, y: y + 15, fill: COLOURS.text }, barLabel(bar)),
   ];
 }
 
 /** Renders the timestamps below their events, rotated so that they do not overlap. */
-function axis(
+function renderTimeAxis(
   instants: readonly (Timestamp | undefined)[],
   xs: readonly number[],
   y: number,
@@ -153,11 +159,11 @@ function axis(
     const x = xs[i] ?? 0;
     const at = { x: x + 4, y: y + 12 };
     const transform = `rotate(35 ${at.x},${at.y})`;
-    return text({ ...at, transform, fill: COLOURS.faint, 'font-size': 10 }, instant);
+    return svgText({ ...at, transform, fill: COLOURS.faint, 'font-size': 10 }, instant);
   });
 }
 
-function hatch(): XmlElement {
+function hatchPattern(): XmlElement {
   return {
     name: 'pattern',
     attributes: {
@@ -168,23 +174,23 @@ function hatch(): XmlElement {
       patternTransform: 'rotate(45)',
     },
     children: [
-      rectangle({ x: 0, y: 0, width: 8, height: 8, fill: '#ffffff' }),
-      rectangle({ x: 0, y: 0, width: 2, height: 8, fill: '#e7ebef' }),
+      svgRectangle({ x: 0, y: 0, width: 8, height: 8, fill: '#ffffff' }),
+      svgRectangle({ x: 0, y: 0, width: 2, height: 8, fill: '#e7ebef' }),
     ],
   };
 }
 
-function rule(x: number, top: number, bottom: number): XmlElement {
+function verticalLine(x: number, top: number, bottom: number): XmlElement {
   return {
     name: 'line',
     attributes: { x1: x, y1: top, x2: x, y2: bottom + 4, stroke: COLOURS.rule },
   };
 }
 
-function rectangle(attributes: NonNullable<XmlElement['attributes']>): XmlElement {
+function svgRectangle(attributes: NonNullable<XmlElement['attributes']>): XmlElement {
   return { name: 'rect', attributes };
 }
 
-function text(attributes: NonNullable<XmlElement['attributes']>, content: string): XmlElement {
+function svgText(attributes: NonNullable<XmlElement['attributes']>, content: string): XmlElement {
   return { name: 'text', attributes, text: sanitizeLine(content) };
 }

@@ -3,7 +3,7 @@ import { formatTimestamp } from '../../lib/duration.ts';
 import { formatProcess } from '../../results/operation-text.ts';
 import type { ReportedOperation, CounterexampleOperation } from '../../results/verdict.ts';
 
-export interface Bar {
+export interface OperationBar {
   readonly operation: CounterexampleOperation;
   /** The operation's number in the table, from 1. */
   readonly number: number;
@@ -14,15 +14,15 @@ export interface Bar {
   readonly isCulprit: boolean;
 }
 
-export interface Lane {
+export interface ProcessLane {
   readonly title: string;
   /** The bars from left to right. They do not overlap. */
-  readonly bars: readonly Bar[];
+  readonly bars: readonly OperationBar[];
 }
 
 /** The layout that the text and SVG timelines share. */
 export interface Timeline {
-  readonly lanes: readonly Lane[];
+  readonly lanes: readonly ProcessLane[];
   /** The timestamp of each drawn event; undefined for synthetic events. */
   readonly timestamps: readonly (Timestamp | undefined)[];
 }
@@ -43,19 +43,19 @@ export function buildTimeline(
 ): Timeline {
   const events = operations
     .flatMap((operation, i) => {
-      const begin = { i, time: beginOf(operation), position: operation.id, isEnd: false };
+      const begin = { i, time: invokeTimestampOf(operation), position: operation.id, isEnd: false };
       const position = operation.returnIndex ?? operation.recordedReturnIndex ?? null;
       if (position === null) return [begin];
-      return [begin, { i, time: endOf(operation), position, isEnd: true }];
+      return [begin, { i, time: returnTimestampOf(operation), position, isEnd: true }];
     })
     .toSorted((a, b) => a.position - b.position);
   const begins = new Map<number, number>();
   const completes = new Map<number, number>();
   for (const [slot, { i, isEnd }] of events.entries()) (isEnd ? completes : begins).set(i, slot);
-  const lanes: { readonly title: string; readonly bars: Bar[] }[] = [];
+  const lanes: { readonly title: string; readonly bars: OperationBar[] }[] = [];
   for (const [i, operation] of operations.entries()) {
-    const title = laneOf(operation);
-    const bar: Bar = {
+    const title = laneTitleOf(operation);
+    const bar: OperationBar = {
       operation,
       number: i + 1,
       begin: begins.get(i) ?? 0,
@@ -74,21 +74,24 @@ export function buildTimeline(
   };
 }
 
-export function beginOf(operation: ReportedOperation): Timestamp {
+export function invokeTimestampOf(operation: ReportedOperation): Timestamp {
   return operation.invokeTime ?? `line ${operation.line}`;
 }
 
 /** Returns undefined if the operation never completed. */
-export function endOf({ returnTime, returnLine }: ReportedOperation): Timestamp | undefined {
+export function returnTimestampOf({
+  returnTime,
+  returnLine,
+}: ReportedOperation): Timestamp | undefined {
   return returnTime ?? (returnLine === undefined ? undefined : `line ${returnLine}`);
 }
 
-function laneOf(operation: CounterexampleOperation): string {
+function laneTitleOf(operation: CounterexampleOperation): string {
   return operation.isOwn ? 'before' : formatProcess(operation);
 }
 
 /** Returns the label of a bar: the call and its result, without the key that all bars share. */
-export function labelOf({ operation }: Bar): string {
+export function formatBarLabel({ operation }: OperationBar): string {
   const { description, key } = operation;
   return key === null ? description : description.replace(` of ${key}`, '');
 }

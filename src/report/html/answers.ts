@@ -1,15 +1,15 @@
-import type { Answer } from '../browser/data.ts';
+import type { QuestionAndAnswer } from '../browser/data.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { formatProcess } from '../../results/operation-text.ts';
 import {
-  type Culprit,
+  type ViolatingOperation,
   findCulprits,
   type JudgeVerdict,
   type ReportedOperation,
   type ReportedStaleRead,
   worstStaleRead,
 } from '../../results/verdict.ts';
-import { formatRunCommand, withoutFaults } from '../command-line.ts';
+import { formatRunCommand, withoutFaultFlags } from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
 import { describeActiveFault } from '../text/faults.ts';
 import { displayText } from './texts.ts';
@@ -21,17 +21,17 @@ const NODES_LISTED_MAX = 8;
  *
  * @param fateOfMissedWrite - whether other operations saw the write that the stalest read missed
  */
-export function buildAnswers(
+export function buildViolationAnswers(
   { verdict, manifest, faults }: RunRecord,
   fateOfMissedWrite: string | undefined,
-): readonly Answer[] {
+): readonly QuestionAndAnswer[] {
   if (verdict === undefined) return [];
   const all = findCulprits(verdict);
   const [first] = all;
   if (first === undefined) return [];
   const hadFaults = faults.some(({ outcome }) => outcome === 'injected');
   const stale = worstStaleRead(verdict, first.key);
-  const answers: Answer[] = [
+  const answers: QuestionAndAnswer[] = [
     describeViolation(first, stale, fateOfMissedWrite),
     { question: 'Which node served it?', answer: describeServers(first, all) },
     {
@@ -46,7 +46,7 @@ export function buildAnswers(
       answer: describeFaultDependence(all, verdict, hadFaults),
       ...(manifest === undefined || !hadFaults
         ? undefined
-        : { command: formatRunCommand(withoutFaults(manifest)) }),
+        : { command: formatRunCommand(withoutFaultFlags(manifest)) }),
     },
   ];
   if (manifest !== undefined) {
@@ -66,10 +66,10 @@ export function buildAnswers(
 }
 
 function describeViolation(
-  { operation, sentence }: Culprit,
+  { operation, sentence }: ViolatingOperation,
   stale: ReportedStaleRead | undefined,
   fate: string | undefined,
-): Answer {
+): QuestionAndAnswer {
   const more = { text: 'show in the timeline', href: `#line-${operation.line}` };
   if (stale === undefined) {
     return {
@@ -98,7 +98,10 @@ function describeWithLine(operation: ReportedOperation): string {
   return `${operation.description}, by ${formatProcess(operation)}${on}, line ${operation.line}`;
 }
 
-function describeServers(first: Culprit, all: readonly Culprit[]): readonly string[] {
+function describeServers(
+  first: ViolatingOperation,
+  all: readonly ViolatingOperation[],
+): readonly string[] {
   const { servedBy, node } = first.operation;
   const answer =
     servedBy !== null
@@ -115,7 +118,7 @@ function describeServers(first: Culprit, all: readonly Culprit[]): readonly stri
   return [answer, `The ${all.length} failed keys by node: ${listed.join(', ')}.`];
 }
 
-function describeActiveFaults({ faults, node }: Culprit): string {
+function describeActiveFaults({ faults, node }: ViolatingOperation): string {
   if (faults.length === 0) return 'No injected fault was active.';
   const isVictim = faults.some(({ victims }) => node !== null && victims.includes(node));
   const text = faults.map((fault) => describeActiveFault(fault)).join(' and ');
@@ -123,7 +126,7 @@ function describeActiveFaults({ faults, node }: Culprit): string {
 }
 
 function describeFaultDependence(
-  all: readonly Culprit[],
+  all: readonly ViolatingOperation[],
   { keys }: JudgeVerdict,
   hadFaults: boolean,
 ): readonly string[] {

@@ -2,17 +2,17 @@ import { existsSync } from 'node:fs';
 import { nemeses } from '../../../nemesis/index.ts';
 import type {
   Charts,
-  Lane,
+  NodeRoleTimeline,
   PageFault,
-  Quantiles,
+  LatencyQuantileSeries,
   RoleInterval,
-  Unavailable,
+  OutageInterval,
 } from '../browser/data.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import {
   decodeCounts,
   mergeCounts,
-  NO_COUNTS,
+  EMPTY_BUCKET_COUNTS,
   quantileNs,
 } from '../../analysis/statistics/interval-histogram.ts';
 import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
@@ -20,24 +20,24 @@ import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { RunRecord } from '../record.ts';
 import { describeFault, formatVictims } from '../text/faults.ts';
 import { type FaultSpan, formatFaultName } from './fault-spans.ts';
-import type { HistoryPass } from './history-pass.ts';
+import type { PageHistoryData } from './history-pass.ts';
 import { buildStalePoints } from './stale-reads.ts';
 import { displayText } from './texts.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
 
 /** The maximum number of role changes per node. An election loop would otherwise fill the page. */
 const INTERVALS_MAX = 1_000;
-const UNKNOWN_BAND = { light: '#57606a', dark: '#9da7b3' } as const;
-const FAULTS_MAX = 500;
+const UNKNOWN_FAULT_COLOURS = { light: '#57606a', dark: '#9da7b3' } as const;
+const CHARTED_FAULTS_MAX = 500;
 
 /** Builds the data of all charts; null if there is nothing to draw. */
 export async function buildCharts(
   record: RunRecord,
-  { cells, faults }: Pick<HistoryPass, 'cells' | 'faults'>,
+  { cells, faults }: Pick<PageHistoryData, 'cells' | 'faults'>,
   staleness: StalenessReport | undefined,
 ): Promise<Charts | null> {
   const { statistics, paths } = record;
-  const lanes = await readLanes(paths.cluster);
+  const lanes = await readRoleLanes(paths.cluster);
   if (cells.isEmpty && lanes.length === 0) return null;
   const drawn = cells.result();
   const { throughput } = drawn;
@@ -63,9 +63,9 @@ export async function buildCharts(
 }
 
 function toPageFaults({ faults }: RunRecord): readonly PageFault[] {
-  return faults.slice(0, FAULTS_MAX).flatMap((fault) => {
+  return faults.slice(0, CHARTED_FAULTS_MAX).flatMap((fault) => {
     if (fault.outcome !== 'injected') return [];
-    const { light, dark } = nemeses.get(fault.kind)?.band ?? UNKNOWN_BAND;
+    const { light, dark } = nemeses.get(fault.kind)?.band ?? UNKNOWN_FAULT_COLOURS;
     return {
       number: fault.fault + 1,
       name: displayText(`${fault.kind}:${fault.shape}`, 80),
@@ -81,7 +81,7 @@ function toPageFaults({ faults }: RunRecord): readonly PageFault[] {
 
 function spanToPageFault(span: FaultSpan, endNs: number): PageFault {
   const { fault = 0, kind, shape, victims, beginNs, endNs: healNs } = span;
-  const { light, dark } = nemeses.get(kind)?.band ?? UNKNOWN_BAND;
+  const { light, dark } = nemeses.get(kind)?.band ?? UNKNOWN_FAULT_COLOURS;
   const name = displayText(formatFaultName(kind, shape), 80);
   const until = healNs === null ? 'still active' : `until ${formatTimestamp(healNs)}`;
   return {
@@ -97,10 +97,12 @@ function spanToPageFault(span: FaultSpan, endNs: number): PageFault {
 }
 
 /** Computes quantiles over all operations by merging the per-function series. */
-function computeQuantiles({ series }: RunStatisticsSnapshot): Quantiles {
+function computeQuantiles({ series }: RunStatisticsSnapshot): LatencyQuantileSeries {
   const intervals = [...Map.groupBy(series.points, ({ startNs }) => startNs)];
   const latencies = intervals.map(([, points]) => ({
-    counts: points.map(({ histogram }) => decodeCounts(histogram)).reduce(mergeCounts, NO_COUNTS),
+    counts: points
+      .map(({ histogram }) => decodeCounts(histogram))
+      .reduce(mergeCounts, EMPTY_BUCKET_COUNTS),
     maxNs: Math.max(...points.map(({ maxNs }) => maxNs)),
   }));
   const quantiles = (quantile: number): readonly (number | null)[] =>
@@ -112,7 +114,7 @@ function computeQuantiles({ series }: RunStatisticsSnapshot): Quantiles {
   };
 }
 
-function listUnavailability(statistics: RunStatisticsSnapshot): readonly Unavailable[] {
+function listUnavailability(statistics: RunStatisticsSnapshot): readonly OutageInterval[] {
   // Runs of the first release did not record the windows.
   const windows = statistics.unavailabilityWindows?.all.windows ?? [];
   return windows.map(({ startNs, endNs, durationNs, fault }) => ({
@@ -126,7 +128,7 @@ function listUnavailability(statistics: RunStatisticsSnapshot): readonly Unavail
   }));
 }
 
-class NodeLane {
+class NodeRoleLane {
   readonly #intervals: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
   readonly #restartsNs: number[] = [];
   #pid: number | null = null;
@@ -152,20 +154,20 @@ class NodeLane {
     }
   }
 
-  lane(node: string): Lane {
+  lane(node: string): NodeRoleTimeline {
     const intervals: readonly RoleInterval[] = this.#intervals;
     return { node, intervals, restartsNs: this.#restartsNs.slice(0, INTERVALS_MAX) };
   }
 }
 
 /** Reads the role and term of each node over time. A corrupt log is read as far as possible. */
-async function readLanes(path: string): Promise<readonly Lane[]> {
-  const lanes = new Map<string, NodeLane>();
+async function readRoleLanes(path: string): Promise<readonly NodeRoleTimeline[]> {
+  const lanes = new Map<string, NodeRoleLane>();
   if (!existsSync(path)) return [];
   try {
     for await (const event of readClusterLog(path)) {
       if (event.type !== 'status' && event.type !== 'unreachable') continue;
-      const lane = lanes.get(event.node) ?? new NodeLane();
+      const lane = lanes.get(event.node) ?? new NodeRoleLane();
       lanes.set(event.node, lane);
       lane.add(event);
     }

@@ -4,21 +4,21 @@ import { summarizeCrashes } from '../node-exit.ts';
 import { reportExpectations } from '../known-failures.ts';
 import type { RunRecord } from '../record.ts';
 import { describeAnomaly } from '../text/anomalies.ts';
-import { describeThreshold, thresholdsOf } from '../thresholds.ts';
+import { describeThreshold, listThresholdResults } from '../thresholds.ts';
 import { displayText } from './texts.ts';
 import { keyName, listProblems } from '../text/run-details.ts';
 
-const LINES_MAX = 60;
+const FINDING_LINES_MAX = 60;
 
 /** Lists the results of a run other than the verdict, with problems first. */
 export function buildFindings(record: RunRecord): readonly Finding[] {
   const findings = [
-    anomalies(record),
-    crashes(record),
-    gates(record),
-    thresholds(record),
-    otherProblems(record),
-    knownFailures(record),
+    buildAnomalyFinding(record),
+    buildCrashFinding(record),
+    buildSanityFinding(record),
+    buildThresholdFinding(record),
+    buildProblemFinding(record),
+    knownFailureFinding(record),
     { title: 'Missing data', tone: 'doubt', lines: record.missing } as const,
   ];
   return findings
@@ -27,13 +27,13 @@ export function buildFindings(record: RunRecord): readonly Finding[] {
     .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
 }
 
-function anomalies({ outcome }: RunRecord): Finding {
+function buildAnomalyFinding({ outcome }: RunRecord): Finding {
   const found = outcome?.anomalies ?? [];
   const tone = found.every(({ excusedBy }) => excusedBy === 'expectation') ? 'doubt' : 'bad';
   return { title: 'Violations by kind', tone, lines: found.map(describeAnomaly) };
 }
 
-function crashes({ exits }: RunRecord): Finding {
+function buildCrashFinding({ exits }: RunRecord): Finding {
   const { listed: crashed, more } = summarizeCrashes(exits);
   const lines = crashed.flatMap(({ node, description, lastLines = [] }) => [
     `${description}${lastLines.length === 0 ? '' : `; last lines of logs/${node}.log:`}`,
@@ -43,7 +43,7 @@ function crashes({ exits }: RunRecord): Finding {
   return { title: 'Node crashes', tone: 'bad', lines };
 }
 
-function gates({ gateFailures, outcome }: RunRecord): Finding {
+function buildSanityFinding({ gateFailures, outcome }: RunRecord): Finding {
   const kept = outcome?.gatesKept ?? [];
   if (gateFailures.length === 0) {
     const lines = kept.length === 0 ? [] : [`${kept.length} passed: ${kept.join(', ')}`];
@@ -54,13 +54,13 @@ function gates({ gateFailures, outcome }: RunRecord): Finding {
   return { title: 'Sanity checks failed: this run proved nothing', tone: 'bad', lines };
 }
 
-function thresholds({ statistics }: RunRecord): Finding {
-  const results = thresholdsOf(statistics);
+function buildThresholdFinding({ statistics }: RunRecord): Finding {
+  const results = listThresholdResults(statistics);
   const tone = results.every(({ kept }) => kept) ? 'good' : 'bad';
   return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
 }
 
-function otherProblems(record: RunRecord): Finding {
+function buildProblemFinding(record: RunRecord): Finding {
   const lines = listProblems(record);
   for (const { key, reason } of record.verdict?.unknown ?? []) {
     lines.push(`${keyName(key && displayText(key))} was not decided (${reason})`);
@@ -68,14 +68,14 @@ function otherProblems(record: RunRecord): Finding {
   return { title: 'Other problems', tone: 'doubt', lines };
 }
 
-function knownFailures({ outcome }: RunRecord): Finding {
+function knownFailureFinding({ outcome }: RunRecord): Finding {
   const applied = outcome?.expectations ?? undefined;
   const lines = applied === undefined ? [] : reportExpectations(applied);
   return { title: 'Known failures', tone: 'doubt', lines };
 }
 
 function limitLines(lines: readonly string[]): readonly string[] {
-  const shown = lines.slice(0, LINES_MAX).map((line) => displayText(line, 1_000));
+  const shown = lines.slice(0, FINDING_LINES_MAX).map((line) => displayText(line, 1_000));
   const more = lines.length - shown.length;
   return more === 0 ? shown : [...shown, `… and ${more} more`];
 }

@@ -7,14 +7,14 @@ import { OperationBuckets } from './operation-buckets.ts';
 import { ViolationContext } from './violation-context.ts';
 
 /** The maximum number of failed keys on the page. `verdict.json` may list more. */
-const VIOLATIONS_MAX = 50;
+const SHOWN_VIOLATIONS_MAX = 50;
 /** The maximum number of surrounding operations, in total and per key. */
-const OTHERS_MAX = 6_000;
-const OTHERS_EACH_MAX = 200;
+const CONTEXT_OPERATIONS_MAX = 6_000;
+const CONTEXT_OPS_PER_KEY_MAX = 200;
 
-const CHUNK_BYTES = 1 << 18;
+const READ_CHUNK_BYTES = 1 << 18;
 
-export interface HistoryPass {
+export interface PageHistoryData {
   readonly cells: OperationBuckets;
   readonly violations: readonly Violation[];
   readonly faults: readonly FaultSpan[];
@@ -24,12 +24,16 @@ export interface HistoryPass {
 }
 
 /** Collects everything that the page needs in one pass over the history, with bounded memory. */
-export async function readForPage(
+export async function readHistoryForPage(
   history: string | undefined,
   verdict: JudgeVerdict | undefined,
-): Promise<HistoryPass> {
-  const failures = verdict === undefined ? [] : failuresInOrder(verdict).slice(0, VIOLATIONS_MAX);
-  const each = Math.min(OTHERS_EACH_MAX, Math.ceil(OTHERS_MAX / Math.max(1, failures.length)));
+): Promise<PageHistoryData> {
+  const failures =
+    verdict === undefined ? [] : failuresInOrder(verdict).slice(0, SHOWN_VIOLATIONS_MAX);
+  const each = Math.min(
+    CONTEXT_OPS_PER_KEY_MAX,
+    Math.ceil(CONTEXT_OPERATIONS_MAX / Math.max(1, failures.length)),
+  );
   const contexts = new Map(
     failures.map((failure) => [
       failure.key,
@@ -70,7 +74,7 @@ async function readEvents(
   add: (event: HistoryEvent) => void,
 ): Promise<string | undefined> {
   const reader = new JsonlReader();
-  for await (const chunk of createReadStream(history, { highWaterMark: CHUNK_BYTES })) {
+  for await (const chunk of createReadStream(history, { highWaterMark: READ_CHUNK_BYTES })) {
     const { events, error } = reader.push(chunk as Uint8Array);
     for (const event of events) add(event);
     if (error !== undefined) return `history.jsonl, line ${error.line}: ${error.message}`;

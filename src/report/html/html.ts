@@ -9,7 +9,7 @@ export class Html {
 
 type TemplateValue = Html | string | number | null | undefined | readonly TemplateValue[];
 
-const ENTITIES: Readonly<Record<string, string>> = {
+const HTML_ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
   '>': '&gt;',
@@ -26,5 +26,5 @@ function renderValue(part: TemplateValue): string {
   if (part === null || part === undefined) return '';
   if (part instanceof Html) return part.text;
   if (typeof part === 'object') return part.map(renderValue).join('');
-  return String(part).replaceAll(/[&<>"']/g, (character) => ENTITIES[character] ?? '');
+  return String(part).replaceAll(/[&<>"']/g, (character) => HTML_ENTITIES[character] ?? '');
 }

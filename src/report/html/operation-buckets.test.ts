@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../checker/index.ts';
-import { OperationBuckets, POINTS_MAX } from './operation-buckets.ts';
+import { OperationBuckets, SCATTER_POINTS_MAX } from './operation-buckets.ts';
 
 /** Counts sequential operations that start 100 ms apart and take 2 ms each. */
 function cellsOf(operations: number): OperationBuckets {
@@ -17,14 +17,14 @@ function cellsOf(operations: number): OperationBuckets {
 const sum = (counts: readonly number[]): number => counts.reduce((a, b) => a + b, 0);
 
 test('the latency chart switches from points to a density without losing operations', () => {
-  const few = cellsOf(POINTS_MAX).result();
+  const few = cellsOf(SCATTER_POINTS_MAX).result();
   expect(few.density).toBeNull();
-  expect(few.points?.timeUs).toHaveLength(POINTS_MAX);
-  const many = cellsOf(POINTS_MAX + 10).result();
+  expect(few.points?.timeUs).toHaveLength(SCATTER_POINTS_MAX);
+  const many = cellsOf(SCATTER_POINTS_MAX + 10).result();
   expect(many.points).toBeNull();
-  expect(sum(many.density?.count ?? [])).toBe(POINTS_MAX + 10);
-  expect(sum(many.throughput.counts.ok)).toBe((POINTS_MAX + 10) * 0.9);
-  expect(sum(many.throughput.counts.fail)).toBe((POINTS_MAX + 10) * 0.1);
+  expect(sum(many.density?.count ?? [])).toBe(SCATTER_POINTS_MAX + 10);
+  expect(sum(many.throughput.counts.ok)).toBe((SCATTER_POINTS_MAX + 10) * 0.9);
+  expect(sum(many.throughput.counts.fail)).toBe((SCATTER_POINTS_MAX + 10) * 0.1);
 });
 
 test('the chart data of a run of many hours stays bounded', () => {

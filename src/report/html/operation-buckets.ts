@@ -1,18 +1,23 @@
-import type { Charts, Density, Points, Throughput } from '../browser/data.ts';
+import type {
+  Charts,
+  LatencyDensityGrid,
+  LatencyPoints,
+  ThroughputSeries,
+} from '../browser/data.ts';
 import { OUTCOMES } from '../browser/data.ts';
 import type { HistoryEvent } from '../../../checker/index.ts';
 
 /** Above this number of operations, the page shows a density instead of individual points. */
-export const POINTS_MAX = 20_000;
+export const SCATTER_POINTS_MAX = 20_000;
 /** The maximum number of time intervals. Beyond it, adjacent intervals are merged. */
-const INTERVALS_MAX = 480;
-const FIRST_WIDTH_NS = 1_000_000;
+const TIME_BUCKETS_MAX = 480;
+const INITIAL_BUCKET_WIDTH_NS = 1_000_000;
 const ROWS_PER_DECADE = 10;
 /** The latency rows range from one microsecond to a thousand seconds. */
-const ROWS_MAX = 9 * ROWS_PER_DECADE;
+const LATENCY_ROWS_MAX = 9 * ROWS_PER_DECADE;
 /** The maximum number of distinct functions. Further functions are grouped together. */
-const FUNCTIONS_MAX = 12;
-const OTHERS = '(others)';
+const CHARTED_FUNCTIONS_MAX = 12;
+const OTHER_FUNCTIONS_LABEL = '(others)';
 
 /** Counts operations by time, latency and kind, with bounded memory. */
 export class OperationBuckets {
@@ -24,7 +29,7 @@ export class OperationBuckets {
     line: [] as number[],
   };
   #cells = new Map<number, number>();
-  #widthNs = FIRST_WIDTH_NS;
+  #widthNs = INITIAL_BUCKET_WIDTH_NS;
   #first: number | undefined;
   #last = 0;
   #total = 0;
@@ -32,9 +37,9 @@ export class OperationBuckets {
   add(invoke: HistoryEvent, completion: HistoryEvent): void {
     const outcome = OUTCOMES.findIndex((one) => one === completion.type);
     if (outcome < 0) return;
-    const kind = this.#functionOf(invoke.f) * OUTCOMES.length + outcome;
+    const kind = this.#functionIndexOf(invoke.f) * OUTCOMES.length + outcome;
     const latencyNs = Math.max(0, completion.time - (invoke.intended ?? invoke.time));
-    if (++this.#total <= POINTS_MAX) {
+    if (++this.#total <= SCATTER_POINTS_MAX) {
       this.#points.timeUs.push(Math.round(completion.time / 1e3));
       this.#points.latencyUs.push(Math.round(latencyNs / 1e3));
       this.#points.kind.push(kind);
@@ -43,11 +48,11 @@ export class OperationBuckets {
     let time = Math.floor(completion.time / this.#widthNs);
     this.#first = Math.min(this.#first ?? time, time);
     this.#last = Math.max(this.#last, time);
-    while (this.#last - this.#first >= INTERVALS_MAX) {
-      this.#widen();
+    while (this.#last - this.#first >= TIME_BUCKETS_MAX) {
+      this.#doubleBucketWidth();
       time = Math.floor(completion.time / this.#widthNs);
     }
-    const cell = packBucket(time, rowOf(latencyNs), kind);
+    const cell = packBucket(time, latencyRowOf(latencyNs), kind);
     this.#cells.set(cell, (this.#cells.get(cell) ?? 0) + 1);
   }
 
@@ -56,24 +61,25 @@ export class OperationBuckets {
   }
 
   result(): Pick<Charts, 'functions' | 'points' | 'density' | 'throughput'> {
-    const hasPoints = this.#total <= POINTS_MAX;
+    const hasPoints = this.#total <= SCATTER_POINTS_MAX;
     return {
       functions: this.#functions,
-      points: hasPoints ? (this.#points satisfies Points) : null,
-      density: hasPoints ? null : this.#density(),
-      throughput: this.#throughput(),
+      points: hasPoints ? (this.#points satisfies LatencyPoints) : null,
+      density: hasPoints ? null : this.#buildDensityGrid(),
+      throughput: this.#computeThroughput(),
     };
   }
 
-  #functionOf(f: string): number {
+  #functionIndexOf(f: string): number {
     const known = this.#functions.indexOf(f);
     if (known >= 0) return known;
-    const isLast = this.#functions.length >= FUNCTIONS_MAX - 1;
-    if (this.#functions.length < FUNCTIONS_MAX) this.#functions.push(isLast ? OTHERS : f);
+    const isLast = this.#functions.length >= CHARTED_FUNCTIONS_MAX - 1;
+    if (this.#functions.length < CHARTED_FUNCTIONS_MAX)
+      this.#functions.push(isLast ? OTHER_FUNCTIONS_LABEL : f);
     return this.#functions.length - 1;
   }
 
-  #widen(): void {
+  #doubleBucketWidth(): void {
     this.#widthNs *= 2;
     const cells = new Map<number, number>();
     for (const [cell, count] of this.#cells) {
@@ -86,7 +92,7 @@ export class OperationBuckets {
     this.#last = Math.floor(this.#last / 2);
   }
 
-  #density(): Density {
+  #buildDensityGrid(): LatencyDensityGrid {
     const cells = Array.from(this.#cells, ([cell, count]) => ({ ...unpackBucket(cell), count }));
     return {
       widthNs: this.#widthNs,
@@ -98,7 +104,7 @@ export class OperationBuckets {
     };
   }
 
-  #throughput(): Throughput {
+  #computeThroughput(): ThroughputSeries {
     const first = this.#first ?? 0;
     // Throughput uses wider intervals, which would otherwise hold too few operations.
     const step = 4;
@@ -116,22 +122,22 @@ export class OperationBuckets {
   }
 }
 
-const KINDS_MAX = FUNCTIONS_MAX * OUTCOMES.length;
+const OPERATION_KINDS_MAX = CHARTED_FUNCTIONS_MAX * OUTCOMES.length;
 
-function rowOf(latencyNs: number): number {
+function latencyRowOf(latencyNs: number): number {
   const row = Math.floor(Math.log10(Math.max(1, latencyNs / 1e3)) * ROWS_PER_DECADE);
-  return Math.min(ROWS_MAX - 1, row);
+  return Math.min(LATENCY_ROWS_MAX - 1, row);
 }
 
 function packBucket(time: number, row: number, kind: number): number {
-  return (time * ROWS_MAX + row) * KINDS_MAX + kind;
+  return (time * LATENCY_ROWS_MAX + row) * OPERATION_KINDS_MAX + kind;
 }
 
 function unpackBucket(cell: number): Readonly<Record<'time' | 'row' | 'kind', number>> {
-  const position = Math.floor(cell / KINDS_MAX);
+  const position = Math.floor(cell / OPERATION_KINDS_MAX);
   return {
-    time: Math.floor(position / ROWS_MAX),
-    row: position % ROWS_MAX,
-    kind: cell % KINDS_MAX,
+    time: Math.floor(position / LATENCY_ROWS_MAX),
+    row: position % LATENCY_ROWS_MAX,
+    kind: cell % OPERATION_KINDS_MAX,
   };
 }

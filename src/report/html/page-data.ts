@@ -1,17 +1,28 @@
 import { plural } from '../../lib/text.ts';
-import type { Command, PageData, Setting, Table, Tone } from '../browser/data.ts';
+import type {
+  SuggestedCommand,
+  PageData,
+  Setting,
+  Table,
+  VerdictSeverity,
+} from '../browser/data.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
 import { verdictHeadline } from '../../results/verdict-headline.ts';
-import { formatRunCommand, formatOption, withoutDefect, withoutFaults } from '../command-line.ts';
+import {
+  formatRunCommand,
+  formatOption,
+  withoutDefectFlag,
+  withoutFaultFlags,
+} from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
-import { measuredRun } from '../run-staleness.ts';
+import { cachedRunStaleness } from '../run-staleness.ts';
 import { describeStaleness } from '../text/staleness.ts';
-import { buildAnswers } from './answers.ts';
+import { buildViolationAnswers } from './answers.ts';
 import { buildCharts } from './charts.ts';
 import { buildFindings } from './findings.ts';
-import { readForPage } from './history-pass.ts';
+import { readHistoryForPage } from './history-pass.ts';
 import { buildStaleReads } from './stale-reads.ts';
 import { displayText } from './texts.ts';
 import { isolationHtml } from '../isolation/documents.ts';
@@ -20,8 +31,8 @@ import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { describeOutcome } from '../text/run-details.ts';
 
-const ROWS_MAX = 100;
-const PHASES = ['steady', 'fault', 'recovery'] as const;
+const TABLE_ROWS_MAX = 100;
+const RUN_PHASES = ['steady', 'fault', 'recovery'] as const;
 
 /** Builds the data of the report page. `problem` is set if the history is partly unreadable. */
 export async function buildPageData(
@@ -30,17 +41,17 @@ export async function buildPageData(
 ): Promise<{ readonly data: PageData; readonly problem: string | undefined }> {
   const { verdict, paths, historyBytes } = record;
   const history = historyBytes === undefined ? undefined : paths.history;
-  const pass = await readForPage(history, verdict);
+  const pass = await readHistoryForPage(history, verdict);
   const { violations, problem } = pass;
-  const { staleness } = await measuredRun(record);
+  const { staleness } = await cachedRunStaleness(record);
   const verdictText = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const data: PageData = {
     title: `${displayText(verdictText)}: Gong`,
     headline: displayText(verdictText),
-    tone: toneOf(record),
+    tone: verdictSeverityOf(record),
     explanation: describeVerdict(record),
     facts: describeRun(record),
-    answers: buildAnswers(record, pass.fateOfMissedWrite),
+    answers: buildViolationAnswers(record, pass.fateOfMissedWrite),
     ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
     violations,
     violationsLeftOut: (verdict?.keys.invalid ?? 0) - violations.length,
@@ -56,7 +67,7 @@ export async function buildPageData(
   return { data, problem };
 }
 
-function toneOf({ verdict, outcome }: RunRecord): Tone {
+function verdictSeverityOf({ verdict, outcome }: RunRecord): VerdictSeverity {
   if (verdict?.valid === false && outcome?.expectations?.excuses !== true) return 'bad';
   return outcome?.exit === 0 ? 'good' : outcome?.exit === 6 ? 'bad' : 'doubt';
 }
@@ -116,7 +127,7 @@ function buildTables({ statistics }: RunRecord, hasAges: boolean): readonly Tabl
     String(latency.count),
     perSecond.toFixed(1),
     ...[latency.p50Ns, latency.p99Ns, latency.maxNs].map(formatDuration),
-    ...PHASES.map((phase) => {
+    ...RUN_PHASES.map((phase) => {
       const own = statistics.phases.find(
         (row) => row.f === f && row.outcome === outcome && row.phase === phase,
       );
@@ -125,7 +136,7 @@ function buildTables({ statistics }: RunRecord, hasAges: boolean): readonly Tabl
       return `${formatDuration(p50Ns)}, ${formatDuration(p99Ns)} (${count})`;
     }),
   ]);
-  const phases = PHASES.map((phase) => `${phase}: p50, p99 (count)`);
+  const phases = RUN_PHASES.map((phase) => `${phase}: p50, p99 (count)`);
   const { steady, fault, recovery } = statistics.phaseNs;
   const note =
     `Time per phase: ${formatDuration(steady)} steady, ${formatDuration(fault)} fault, ` +
@@ -137,17 +148,17 @@ function buildTables({ statistics }: RunRecord, hasAges: boolean): readonly Tabl
     note: `${table.headline}.`,
   }));
   return [
-    { title: 'Phases', header: [...header, ...phases], rows: rows.slice(0, ROWS_MAX), note },
+    { title: 'Phases', header: [...header, ...phases], rows: rows.slice(0, TABLE_ROWS_MAX), note },
     ...stale,
   ];
 }
 
-function listCommands({ manifest, historyBytes, faults }: RunRecord): readonly Command[] {
-  const commands: Command[] = [];
+function listCommands({ manifest, historyBytes, faults }: RunRecord): readonly SuggestedCommand[] {
+  const commands: SuggestedCommand[] = [];
   if (manifest !== undefined) {
     commands.push({ about: 'with the same fault plan', command: formatRunCommand(manifest) });
     if (faults.length > 0) {
-      const { argv, seed } = withoutFaults(manifest);
+      const { argv, seed } = withoutFaultFlags(manifest);
       const same = { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed };
       const about =
         'with the same faults on the same nodes at the same times; DIR is this directory';
@@ -156,7 +167,7 @@ function listCommands({ manifest, historyBytes, faults }: RunRecord): readonly C
     }
     if (manifest.plantedBug !== undefined) {
       const about = 'without the planted bug';
-      commands.push({ about, command: formatRunCommand(withoutDefect(manifest)) });
+      commands.push({ about, command: formatRunCommand(withoutDefectFlag(manifest)) });
     }
   }
   if (historyBytes !== undefined) {
@@ -177,7 +188,7 @@ function listLinkedFiles({ verdict, historyBytes }: RunRecord): readonly string[
   ];
 }
 
-const SETTINGS_MAX = 300;
+const LISTED_SETTINGS_MAX = 300;
 
 /** The default value of each option, by its name in `manifest.json`. */
 export type DefaultSettings = Readonly<Record<string, Json>>;
@@ -195,7 +206,7 @@ function listSettings(
   });
   return settings
     .toSorted((a, b) => Number(b.defaultValue !== undefined) - Number(a.defaultValue !== undefined))
-    .slice(0, SETTINGS_MAX);
+    .slice(0, LISTED_SETTINGS_MAX);
 }
 
 /** Flattens the nested workload options to `workload.NAME`. */

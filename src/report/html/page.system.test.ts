@@ -2,13 +2,13 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { judgeRun } from '../../analysis/judge/isolation/judge.ts';
-import { formatJsonLines, recordPlanted } from '../../dev/testing/record-planted.ts';
+import { judgeRunIsolation } from '../../analysis/judge/isolation/judge.ts';
+import { formatJsonLines, recordPlantedBugHistory } from '../../dev/testing/record-planted.ts';
 import type { PageData } from '../browser/data.ts';
 import { present } from '../../dev/testing/present.ts';
 import { readRunRecord } from '../record.ts';
 import { openBrowser, openPage, type OpenPage } from '../../dev/testing/browser.ts';
-import { largeRun } from '../testing/large-run.ts';
+import { createLargeRun } from '../testing/large-run.ts';
 import { type SampleRun, sampleRun } from '../testing/sample-run.ts';
 import { reportPage } from './index.ts';
 import { sideBySidePage } from './side-by-side.ts';
@@ -61,13 +61,13 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
 
   test('a run with transactions draws its cycle, and shows markup in keys as text', async () => {
     using run = await sampleRun();
-    const events = await recordPlanted({ store: 'txn-g2-item', workload: 'write-skew' });
+    const events = await recordPlantedBugHistory({ store: 'txn-g2-item', workload: 'write-skew' });
     const { history: path, verdict } = run.paths;
     writeFileSync(
       path,
       formatJsonLines(events).replaceAll('"k', JSON.stringify(MARKUP).slice(0, -1)),
     );
-    const judged = await judgeRun(
+    const judged = await judgeRunIsolation(
       { path, model: 'list-append', by: 'dependencies', isolation: 'serializable' },
       { budgetNs: Infinity, memoryBytesMax: 1024 ** 3 },
     );
@@ -172,7 +172,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
 
   test('a million operations are drawn as a density in a file under 10 MB', async () => {
-    using run = await largeRun(1_000_000);
+    using run = await createLargeRun(1_000_000);
     await using opened = await shown(run);
     const { page, problems } = opened;
     expect(await page.locator('header').innerText()).toContain('989690 ok');
@@ -211,7 +211,7 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
   });
 
   test('the charts cover the whole of a 12-hour run', async () => {
-    using run = await largeRun(100_000, 12 * 3600e9);
+    using run = await createLargeRun(100_000, 12 * 3600e9);
     await using opened = await shown(run);
     const { page, problems } = opened;
     const { charts } = await page.evaluate<PageData>(

@@ -39,14 +39,14 @@ ${code === undefined ? '' : `<script>${code}</script>\n`}</body>
 }
 
 /** Returns the source expression that allows an inline script or style in a policy. */
-export function hashSource(text: string): string {
+export function cspHashSource(text: string): string {
   return `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 }
 
 /** The policy is not escaped, because `gong serve` copies it from the page into a header. */
 function embedStyle(css: string, code: string | undefined): string {
-  const scripts = code === undefined ? '' : `script-src ${hashSource(code)}; `;
-  const policy = `default-src 'none'; ${scripts}style-src ${hashSource(css)}; base-uri 'none'; form-action 'none'`;
+  const scripts = code === undefined ? '' : `script-src ${cspHashSource(code)}; `;
+  const policy = `default-src 'none'; ${scripts}style-src ${cspHashSource(css)}; base-uri 'none'; form-action 'none'`;
   return `<meta http-equiv="Content-Security-Policy" content="${policy}">\n<style>${css}</style>`;
 }
 

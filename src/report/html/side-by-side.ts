@@ -3,13 +3,13 @@ import {
   OUTCOMES,
   type PageData,
   type SideBySide,
-  type SideRun,
+  type SideBySideRun,
   type Table,
 } from '../browser/data.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import type { RunRecord } from '../record.ts';
-import { measuredRun } from '../run-staleness.ts';
+import { cachedRunStaleness } from '../run-staleness.ts';
 import { formatStaleShare } from '../text/stale-reads.ts';
 import { pageBundle } from './bundle.ts';
 import { pageDocument } from './shell.ts';
@@ -31,20 +31,20 @@ export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string>
   const functions = [...new Set(pages.flatMap(({ charts }) => charts?.functions ?? []))];
   const data: SideBySide = {
     title: `${names.join(' and ')}: Gong`,
-    runs: pages.map((page, i): SideRun => {
+    runs: pages.map((page, i): SideBySideRun => {
       const { headline, tone, facts, charts } = page;
       const [name = '', href = ''] = [names[i], runs[i]?.href];
       const drawn = charts && renumberFunctions(functions, shiftToFirstOperation(charts));
       return { name, href, headline, tone, facts, charts: drawn };
     }),
-    figures: sideTable('Statistics', names, figures),
+    figures: buildComparisonTable('Statistics', names, figures),
     settings: diffSettings(names, pages),
   };
   return pageDocument(data, await pageBundle());
 }
 
 /** Builds a table with one row for each name that occurs in any column. */
-function sideTable(
+function buildComparisonTable(
   title: string,
   names: readonly string[],
   columns: readonly ReadonlyMap<string, string>[],
@@ -61,7 +61,7 @@ function diffSettings(names: readonly string[], pages: readonly PageData[]): Tab
   const columns = pages.map(
     ({ settings }) => new Map(settings.map(({ name, value }) => [name, value])),
   );
-  const table = sideTable('Settings that differ', names, columns);
+  const table = buildComparisonTable('Settings that differ', names, columns);
   return { ...table, rows: table.rows.filter(([, ...values]) => new Set(values).size > 1) };
 }
 
@@ -84,7 +84,7 @@ async function collectStatistics(record: RunRecord): Promise<ReadonlyMap<string,
     figures.set('latency max', formatDuration(maxNs));
     figures.set('longest unavailability', formatDuration(unavailability.durationNs));
   }
-  const [all] = (await measuredRun(record)).staleness?.rows ?? [];
+  const [all] = (await cachedRunStaleness(record)).staleness?.rows ?? [];
   if (all !== undefined && all.reads > 0) figures.set('stale reads', formatStaleShare(all));
   return figures;
 }

@@ -1,10 +1,10 @@
-import type { StalePoints, StaleReads } from '../browser/data.ts';
+import type { StaleReadPoints, StaleReads } from '../browser/data.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { describeStaleReads, hasAnomalies } from '../text/stale-reads.ts';
 import { displayText } from './texts.ts';
 
 /** The maximum number of drawn points. More would only hide each other. */
-const POINTS_MAX = 5_000;
+const PLOTTED_READS_MAX = 5_000;
 
 export function buildStaleReads(report: StalenessReport): StaleReads {
   const { headline, header, rows, properties, worst } = describeStaleReads(report);
@@ -19,12 +19,12 @@ export function buildStaleReads(report: StalenessReport): StaleReads {
 }
 
 /** Builds the points of the staleness chart; null without stale reads or timestamps. */
-export function buildStalePoints({ stale }: StalenessReport): StalePoints | null {
+export function buildStalePoints({ stale }: StalenessReport): StaleReadPoints | null {
   const timed = stale.flatMap(({ atNs, lateNs, node, line }) =>
     atNs === null || lateNs === null ? [] : [{ atNs, lateNs, node: node ?? '?', line }],
   );
   if (timed.length === 0) return null;
-  const drawn = timed.toSorted((a, b) => b.lateNs - a.lateNs).slice(0, POINTS_MAX);
+  const drawn = timed.toSorted((a, b) => b.lateNs - a.lateNs).slice(0, PLOTTED_READS_MAX);
   const nodes = [...new Set(drawn.map(({ node }) => node))].toSorted((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );

@@ -1,5 +1,5 @@
 /** The style sheet of the run list, the file list and the nightly page. */
-export const STYLE = `
+export const STYLE_SHEET = `
 :root { color-scheme: light dark; --line: light-dark(#d4d4d8, #3f3f46); --soft: light-dark(#52525b, #a1a1aa); }
 body { font: 15px/1.5 system-ui, sans-serif; margin: 1.5rem auto; max-width: 90rem; padding: 0 1rem; }
 h1 { font-size: 1.3rem; }

@@ -2,10 +2,10 @@ import type { Json } from '../../../checker/index.ts';
 import { sanitizeLine, truncate } from '../markdown.ts';
 
 /** The maximum length of history text on the page. A value can be megabytes long. */
-const TEXT_MAX = 300;
+const TEXT_LENGTH_MAX = 300;
 
 /** Truncates untrusted text and reduces it to one printable line. */
-export function displayText(text: string, lengthMax: number = TEXT_MAX): string {
+export function displayText(text: string, lengthMax: number = TEXT_LENGTH_MAX): string {
   return sanitizeLine(truncate(text, lengthMax));
 }
 

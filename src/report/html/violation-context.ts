@@ -11,13 +11,13 @@ import type {
 import { formatBriefOperation, displayText } from './texts.ts';
 
 /** The number of operations shown after the last one that the verdict names. */
-const AFTER_MAX = 12;
+const TRAILING_OPERATIONS_MAX = 12;
 /** The maximum number of counterexample operations. A longer counterexample loses its start. */
-const PROOF_MAX = 200;
-const ORDER_MAX = 20;
+const COUNTEREXAMPLE_OPS_MAX = 200;
+const LINEARIZED_OPS_MAX = 20;
 
 /** The labels of the synthetic operation that summarizes the earlier history. */
-const SYNTHETIC = { client: 'before', node: 'synthetic' } as const;
+const SYNTHETIC_OP_LABELS = { client: 'before', node: 'synthetic' } as const;
 
 interface OperationEvents {
   readonly invoke: HistoryEvent;
@@ -53,18 +53,18 @@ export class ViolationContext {
       this.#pending.delete(process);
       if (events === undefined) return;
       events.completion = event;
-      if (type === 'ok') this.#noteFound(events.invoke, event);
+      if (type === 'ok') this.#recordWriteObserver(events.invoke, event);
       return;
     }
     const events: OperationEvents = { invoke: event, completion: undefined };
     this.#pending.set(process, events);
-    if (index > this.#lastNamed && ++this.#after > AFTER_MAX) return;
+    if (index > this.#lastNamed && ++this.#after > TRAILING_OPERATIONS_MAX) return;
     if (this.#named.has(index)) {
       this.#named.set(index, events);
       return;
     }
     this.#others.push(events);
-    if (this.#others.length > 2 * this.#othersMax + AFTER_MAX) {
+    if (this.#others.length > 2 * this.#othersMax + TRAILING_OPERATIONS_MAX) {
       this.#others = this.#others.slice(-this.#othersMax);
     }
   }
@@ -81,7 +81,7 @@ export class ViolationContext {
   }
 
   /** Records the first later read or successful compare-and-set that saw the missed write. */
-  #noteFound(invoke: HistoryEvent, { value, applied }: HistoryEvent): void {
+  #recordWriteObserver(invoke: HistoryEvent, { value, applied }: HistoryEvent): void {
     const worst = this.#stale;
     if (worst === undefined || this.#foundAgain !== undefined) return;
     const isSwap = invoke.f === 'cas' && Array.isArray(invoke.value) && applied !== false;
@@ -98,11 +98,13 @@ export class ViolationContext {
     const { failure } = this;
     const { key, couldNotPlace, stuck, counterexample } = failure;
     const proof = new Map(
-      (counterexample?.operations ?? []).slice(-PROOF_MAX).map((part) => [part.id, part]),
+      (counterexample?.operations ?? [])
+        .slice(-COUNTEREXAMPLE_OPS_MAX)
+        .map((part) => [part.id, part]),
     );
     const operations = new Map<number, PageOperation>();
-    for (const events of this.#others.slice(-this.#othersMax - AFTER_MAX)) {
-      operations.set(events.invoke.index, fromHistory(events));
+    for (const events of this.#others.slice(-this.#othersMax - TRAILING_OPERATIONS_MAX)) {
+      operations.set(events.invoke.index, operationFromHistory(events));
     }
     for (const operation of listNamedOperations(failure, this.#stale)) {
       const { id } = operation;
@@ -112,8 +114,8 @@ export class ViolationContext {
       const isWeak = part?.isWeak === true && id !== couldNotPlace.id;
       const isProof = part?.isWeak === false || id === couldNotPlace.id;
       const endNs = operation.returnTime ?? completion?.time ?? null;
-      const shown = { ...fromVerdict(operation), end, endNs, isProof, isWeak };
-      operations.set(id, part?.isOwn === true ? { ...shown, ...SYNTHETIC } : shown);
+      const shown = { ...operationFromVerdict(operation), end, endNs, isProof, isWeak };
+      operations.set(id, part?.isOwn === true ? { ...shown, ...SYNTHETIC_OP_LABELS } : shown);
     }
     const shown = [...operations.values()].toSorted((a, b) => a.begin - b.begin);
     const from = shown[0]?.begin ?? 0;
@@ -123,8 +125,8 @@ export class ViolationContext {
       explanation: displayText(failure.sentence, 1_000),
       notes: buildNotes(failure),
       operations: shown,
-      order: stuck.lastPlaced.slice(-ORDER_MAX).map(lineOf),
-      culprit: lineOf(couldNotPlace),
+      order: stuck.lastPlaced.slice(-LINEARIZED_OPS_MAX).map(historyLineOf),
+      culprit: historyLineOf(couldNotPlace),
       faults: faults.filter(({ begin, end }) => begin <= to && (end ?? Infinity) >= from),
     };
   }
@@ -137,24 +139,24 @@ function listNamedOperations(
 ): readonly ReportedOperation[] {
   return [
     ...(worst === undefined ? [] : [worst.overwrittenBy, worst.read]),
-    ...stuck.lastPlaced.slice(-ORDER_MAX),
+    ...stuck.lastPlaced.slice(-LINEARIZED_OPS_MAX),
     couldNotPlace,
-    ...(counterexample?.operations ?? []).slice(-PROOF_MAX),
+    ...(counterexample?.operations ?? []).slice(-COUNTEREXAMPLE_OPS_MAX),
   ];
 }
 
 /** Returns the history line of an operation, or a negative number for a synthetic operation. */
-function lineOf({ line, id }: ReportedOperation): number {
+function historyLineOf({ line, id }: ReportedOperation): number {
   return line > 0 ? line : -1 - Math.abs(id);
 }
 
-function fromVerdict(
+function operationFromVerdict(
   operation: ReportedOperation,
 ): Omit<PageOperation, 'end' | 'endNs' | 'isProof' | 'isWeak'> {
   const { id, key, description, node, servedBy, outcome, invokeTime } = operation;
   const isServedElsewhere = servedBy !== null && servedBy !== node;
   return {
-    line: lineOf(operation),
+    line: historyLineOf(operation),
     client: formatProcess(operation),
     text: displayText(key === null ? description : description.replace(` of ${key}`, '')),
     node: `${node ?? '?'}${isServedElsewhere ? ` → ${servedBy}` : ''}`,
@@ -164,7 +166,7 @@ function fromVerdict(
   };
 }
 
-function fromHistory({ invoke, completion }: OperationEvents): PageOperation {
+function operationFromHistory({ invoke, completion }: OperationEvents): PageOperation {
   const { index, process, f, value, node = '?', time } = invoke;
   const type = completion?.type ?? 'info';
   const outcome = type === 'ok' || type === 'fail' ? type : 'info';

@@ -7,7 +7,7 @@ import {
   formatTransactionCounts,
   formatTransactions,
   isolationHeadline,
-  LEGEND,
+  CYCLE_LEGEND_TEXT,
   summarizeIsolation,
 } from './wording.ts';
 import { writeElement, type XmlElement } from '../xml.ts';
@@ -19,7 +19,7 @@ export function isolationMarkdown(result: IsolationResult): string {
   const blocks = [
     [`# ${isolationHeadline(result)}: ${result.isolation}`],
     listed([formatTransactionCounts(result), ...summarizeIsolation(result)]),
-    result.anomalies.some(({ edges }) => edges.length > 0) ? [LEGEND] : [],
+    result.anomalies.some(({ edges }) => edges.length > 0) ? [CYCLE_LEGEND_TEXT] : [],
     ...result.anomalies.flatMap((anomaly) => [
       [`## ${formatAnomalyTitle(anomaly, result)}`],
       anomaly.edges.length === 0 ? [] : codeBlock(cycleText(anomaly.edges, PICTURE_WIDTH)),
@@ -43,28 +43,28 @@ export function isolationHtml(result: IsolationResult): string {
   const hasCycle = result.anomalies.some(({ edges }) => edges.length > 0);
   const children = [
     list([formatTransactionCounts(result), ...summarizeIsolation(result)]),
-    ...(hasCycle ? [withText('p', LEGEND, 'legend')] : []),
-    ...result.anomalies.map((anomaly) => example(anomaly, result)),
+    ...(hasCycle ? [textElement('p', CYCLE_LEGEND_TEXT, 'legend')] : []),
+    ...result.anomalies.map((anomaly) => renderAnomalyExample(anomaly, result)),
   ];
   return writeElement({ name: 'div', attributes: { class: 'isolation' }, children });
 }
 
-function example(anomaly: ReportedAnomaly, result: IsolationResult): XmlElement {
+function renderAnomalyExample(anomaly: ReportedAnomaly, result: IsolationResult): XmlElement {
   const { edges, isAllowed, reasons } = anomaly;
   const children = [
-    withText('h3', formatAnomalyTitle(anomaly, result)),
+    textElement('h3', formatAnomalyTitle(anomaly, result)),
     ...(edges.length === 0 ? [] : [cycleSvg(edges)]),
     list(explainEdges(anomaly)),
-    ...reasons.map((reason) => withText('p', reason)),
-    ...formatTransactions(anomaly).map((line) => withText('p', line, 'transaction')),
+    ...reasons.map((reason) => textElement('p', reason)),
+    ...formatTransactions(anomaly).map((line) => textElement('p', line, 'transaction')),
   ];
   return { name: 'article', attributes: { class: isAllowed ? 'doubt' : 'bad' }, children };
 }
 
 function list(lines: readonly string[]): XmlElement {
-  return { name: 'ul', children: lines.map((line) => withText('li', line)) };
+  return { name: 'ul', children: lines.map((line) => textElement('li', line)) };
 }
 
-function withText(name: string, text: string, className?: string): XmlElement {
+function textElement(name: string, text: string, className?: string): XmlElement {
   return { name, attributes: { class: className }, text: sanitizeLine(truncate(text, 2000)) };
 }

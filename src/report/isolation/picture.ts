@@ -55,11 +55,11 @@ export function cycleSvg(edges: readonly ReportedEdge[]): XmlElement {
     const arrow =
       i < stops.length - 1
         ? [
-            line(`M${x + RADIUS} ${TOP}H${x + PITCH - RADIUS - 2}m-8 -5l8 5l-8 5`),
+            svgPath(`M${x + RADIUS} ${TOP}H${x + PITCH - RADIUS - 2}m-8 -5l8 5l-8 5`),
             svgText(label, x + PITCH / 2, TOP - 8),
           ]
         : [
-            line(`M${x} ${TOP + RADIUS}V${BOTTOM}H${TOP}V${TOP + RADIUS + 2}m-5 8l5 -8l5 8`),
+            svgPath(`M${x} ${TOP + RADIUS}V${BOTTOM}H${TOP}V${TOP + RADIUS + 2}m-5 8l5 -8l5 8`),
             svgText(label, width / 2, BOTTOM - 8),
           ];
     const circle = { name: 'circle', attributes: { cx: x, cy: TOP, r: RADIUS, ...LINE_STYLE } };
@@ -79,7 +79,7 @@ export function cycleSvg(edges: readonly ReportedEdge[]): XmlElement {
 
 const LINE_STYLE = { fill: 'none', stroke: 'currentColor', 'stroke-width': 1.5 } as const;
 
-function line(d: string): XmlElement {
+function svgPath(d: string): XmlElement {
   return { name: 'path', attributes: { d, ...LINE_STYLE } };
 }
 

@@ -12,8 +12,8 @@ import {
 } from './wording.ts';
 
 /** All anomalies are named, but only this many are shown with an example. */
-const EXAMPLES_MAX = 3;
-const PICTURE_WIDTH = 76;
+const ANOMALY_EXAMPLES_MAX = 3;
+const DIAGRAM_WIDTH_COLUMNS = 76;
 
 export function isolationText(
   result: IsolationResult,
@@ -31,16 +31,16 @@ export function isolationText(
       ...notes.map((its) => `note: ${its}`),
     ]),
   ];
-  for (const anomaly of result.anomalies.slice(0, EXAMPLES_MAX)) {
+  for (const anomaly of result.anomalies.slice(0, ANOMALY_EXAMPLES_MAX)) {
     const evidence = [
-      ...indent(cycleText(anomaly.edges, PICTURE_WIDTH)),
+      ...indent(cycleText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS)),
       ...explainEdges(anomaly),
       ...anomaly.reasons,
       ...formatTransactions(anomaly),
     ];
     lines.push('', `${formatAnomalyTitle(anomaly, result)}:`, ...indent(evidence));
   }
-  const more = result.anomalies.length - EXAMPLES_MAX;
+  const more = result.anomalies.length - ANOMALY_EXAMPLES_MAX;
   if (more > 0) lines.push('', `… and ${more} more (gong check --explain shows all)`);
   // Keys and values come from the history and may contain line breaks.
   return `${lines.map(escapeToOneLine).join('\n')}\n`;

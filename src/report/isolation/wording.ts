@@ -4,7 +4,7 @@ import { ISOLATION_LEVELS } from '../../../checker/startup.ts';
 import type { UnknownReason } from '../../../checker/transactions/index.ts';
 
 /** Longer lists of explanations or transactions lose their middle. */
-const LINES_MAX = 12;
+const LIST_LINES_MAX = 12;
 
 export function isolationHeadline({ valid, completed }: IsolationResult): string {
   if (valid === 'unknown') return 'UNKNOWN';
@@ -27,12 +27,12 @@ export function summarizeIsolation(result: IsolationResult): readonly string[] {
   return lines;
 }
 
-const RAISE_BUDGET = 'Select one level with --isolation and raise --budget';
-const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
-  steps: `The search for a write order reached its step limit. ${RAISE_BUDGET}`,
-  stopped: `The budget ran out, or the check was interrupted. ${RAISE_BUDGET}`,
+const RAISE_BUDGET_HINT = 'Select one level with --isolation and raise --budget';
+const UNKNOWN_REASON_TEXTS: Readonly<Record<UnknownReason, string>> = {
+  steps: `The search for a write order reached its step limit. ${RAISE_BUDGET_HINT}`,
+  stopped: `The budget ran out, or the check was interrupted. ${RAISE_BUDGET_HINT}`,
   'no-real-time': 'The history has no invocations, so its real-time order is unknown',
-  memory: `The search for a write order ran out of memory. ${RAISE_BUDGET}`,
+  memory: `The search for a write order ran out of memory. ${RAISE_BUDGET_HINT}`,
 };
 
 function describeLevels({
@@ -46,7 +46,7 @@ function describeLevels({
   // Stored verdicts of earlier versions have no reasons.
   const byReason = Map.groupBy(open, (level) => unknownReasons?.[level] ?? 'steps');
   const undecided = [...byReason].map(
-    ([reason, some]) => `undecided: ${some.join(', ')}. ${UNKNOWN_REASONS[reason]}`,
+    ([reason, some]) => `undecided: ${some.join(', ')}. ${UNKNOWN_REASON_TEXTS[reason]}`,
   );
   if (open.includes('read-uncommitted')) return undecided;
   const satisfied = `strongest isolation level satisfied: ${strongest.join(' and ') || 'none'}`;
@@ -79,10 +79,10 @@ export function explainEdges({ sentences, omittedEdges }: ReportedAnomaly): read
 
 /** @param omitted - the number of lines that the result itself already omits */
 function elideMiddle(lines: readonly string[], omitted: number = 0): readonly string[] {
-  if (lines.length <= LINES_MAX) return lines;
-  const half = LINES_MAX / 2;
-  const inJson = omitted === 0 ? 'all' : `${lines.length - LINES_MAX} of them`;
-  const left = `… ${lines.length + omitted - LINES_MAX} more (--json has ${inJson})`;
+  if (lines.length <= LIST_LINES_MAX) return lines;
+  const half = LIST_LINES_MAX / 2;
+  const inJson = omitted === 0 ? 'all' : `${lines.length - LIST_LINES_MAX} of them`;
+  const left = `… ${lines.length + omitted - LIST_LINES_MAX} more (--json has ${inJson})`;
   return [...lines.slice(0, half), left, ...lines.slice(-half)];
 }
 
@@ -94,7 +94,7 @@ export const EDGE_NAMES: Readonly<Record<ReportedEdge['type'], string>> = {
   'real-time': 'real time',
 };
 
-export const LEGEND: string =
+export const CYCLE_LEGEND_TEXT: string =
   'An arrow means "must come before", so no order satisfies a cycle. ww: the second overwrote ' +
   'what the first wrote. wr: the second read what the first wrote. rw: the first did not see ' +
   'what the second wrote.';

@@ -3,7 +3,7 @@ import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
 import type { ListedRun } from '../index.ts';
 import { Html, html } from '../html/html.ts';
-import { type RunFilter, type RunPage, verdictOf } from './run-index.ts';
+import { type RunFilter, type RunListPage, verdictOf } from './run-index.ts';
 import { renderHtmlPage } from '../html/shell.ts';
 
 /** Each verdict has a symbol and a label, so that it never depends on colour alone. */
@@ -16,13 +16,13 @@ function verdictLabels(property = 'linearizable'): Record<ReturnType<typeof verd
   };
 }
 
-function page(title: string, body: Html): string {
+function renderPage(title: string, body: Html): string {
   return renderHtmlPage({ title, style: { href: '/style.css' }, body });
 }
 
 /** @param hasNightlyReports - true if the results directory contains nightly reports */
-export function runsPage(
-  found: RunPage,
+export function renderRunListPage(
+  found: RunListPage,
   filter: RunFilter,
   { size, hasNightlyReports }: { readonly size: number; readonly hasNightlyReports: boolean },
 ): string {
@@ -40,7 +40,7 @@ export function runsPage(
   );
   const shown =
     runs.length === 0 ? 'none' : `${filter.from + 1} to ${filter.from + runs.length}, newest first`;
-  return page(
+  return renderPage(
     'Gong: runs',
     html`<h1>Runs</h1>
       <form>
@@ -59,19 +59,19 @@ export function runsPage(
         ${total} runs in total; showing ${shown}.
         ${hasNightlyReports ? html`See also the <a href="/runs/nights/">nightly reports</a>.` : ''}
       </p>
-      ${renderTrend(runs)}
+      ${renderThroughputTrend(runs)}
       <form class="runs" action="/side-by-side">
         <table>
           <thead>
             <tr>
-              ${COLUMNS.map(({ title, isNumber }) => html`<th scope="col" class="${isNumber === true ? 'number' : ''}">${title}</th>`)}
+              ${RUN_TABLE_COLUMNS.map(({ title, isNumber }) => html`<th scope="col" class="${isNumber === true ? 'number' : ''}">${title}</th>`)}
             </tr>
           </thead>
           <tbody>
             ${runs.map(
               (run) =>
                 html`<tr>
-                  ${COLUMNS.map(({ cell }) => cell(run))}
+                  ${RUN_TABLE_COLUMNS.map(({ cell }) => cell(run))}
                 </tr>`,
             )}
           </tbody>
@@ -79,8 +79,8 @@ export function runsPage(
         <button>compare two selected runs</button>
       </form>
       <p>
-        ${filter.from === 0 ? '' : link(filter, filter.from - size, 'newer')}
-        ${hasMore ? link(filter, filter.from + size, 'older') : ''}
+        ${filter.from === 0 ? '' : paginationLink(filter, filter.from - size, 'newer')}
+        ${hasMore ? paginationLink(filter, filter.from + size, 'older') : ''}
       </p>`,
   );
 }
@@ -89,12 +89,12 @@ function verdictText(run: ListedRun): string {
   return verdictLabels(run.isolation)[verdictOf(run)];
 }
 
-function link({ verdict, text }: RunFilter, from: number, label: string): Html {
+function paginationLink({ verdict, text }: RunFilter, from: number, label: string): Html {
   const query = new URLSearchParams({ verdict, text, from: String(Math.max(0, from)) });
   return html`<a href="/?${query.toString()}">${label}</a>`;
 }
 
-interface Column {
+interface RunTableColumn {
   readonly title: string;
   readonly isNumber?: true;
   readonly cell: (run: ListedRun) => Html;
@@ -105,7 +105,7 @@ const numberCell = (text: string | null): Html => html`<td class="number">${text
 const durationCell = (ns: number | null): Html =>
   numberCell(ns === null ? null : formatDuration(ns));
 
-const COLUMNS: readonly Column[] = [
+const RUN_TABLE_COLUMNS: readonly RunTableColumn[] = [
   {
     title: '',
     cell: (run) =>
@@ -113,8 +113,8 @@ const COLUMNS: readonly Column[] = [
         <input
           type="checkbox"
           name="run"
-          value="${nameOf(run)}"
-          aria-label="${nameOf(run)}, side by side with another"
+          value="${runNameOf(run)}"
+          aria-label="${runNameOf(run)}, side by side with another"
         />
       </td>`,
   },
@@ -122,9 +122,9 @@ const COLUMNS: readonly Column[] = [
     title: 'run',
     cell: (run) =>
       html`<td class="name">
-        <a href="${addressOf(run)}report.html">${nameOf(run)}</a><br />
-        <a href="${addressOf(run)}">files</a>
-        <a href="${addressOf(run)}history.jsonl?download">history</a>
+        <a href="${runUrlOf(run)}report.html">${runNameOf(run)}</a><br />
+        <a href="${runUrlOf(run)}">files</a>
+        <a href="${runUrlOf(run)}history.jsonl?download">history</a>
       </td>`,
   },
   {
@@ -151,31 +151,35 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** Returns a name such as `nightly/20261221T141223Z-1`. */
-function nameOf({ directory }: ListedRun): string {
+function runNameOf({ directory }: ListedRun): string {
   return `${path.basename(path.dirname(directory))}/${path.basename(directory)}`;
 }
 
-function addressOf(run: ListedRun): string {
-  return `/runs/${nameOf(run).split('/').map(encodeURIComponent).join('/')}/`;
+function runUrlOf(run: ListedRun): string {
+  return `/runs/${runNameOf(run).split('/').map(encodeURIComponent).join('/')}/`;
 }
 
-const BAR = { width: 10, height: 60 } as const;
+const TREND_BAR_SIZE_PX = { width: 10, height: 60 } as const;
 
 /** Draws the throughput of the listed runs as a bar chart, oldest first. */
-function renderTrend(runs: readonly ListedRun[]): Html {
+function renderThroughputTrend(runs: readonly ListedRun[]): Html {
   const known = runs.filter(({ okPerSecond }) => okPerSecond !== null).toReversed();
   if (known.length < 2) return html``;
   const most = Math.max(...known.map(({ okPerSecond }) => okPerSecond ?? 0), 1);
   const bars = known.map((run, i) => {
-    const height = ((run.okPerSecond ?? 0) / most) * BAR.height;
+    const height = ((run.okPerSecond ?? 0) / most) * TREND_BAR_SIZE_PX.height;
     const isBad = run.valid === false;
-    const mark = isBad ? html`<text x="${i * BAR.width + 1}" y="${BAR.height + 12}">✗</text>` : '';
-    return html`<a href="${addressOf(run)}report.html" class="${isBad ? 'bad' : ''}">
-      <title>${nameOf(run)}: ${run.okPerSecond?.toFixed(0)} ok/s, ${verdictText(run)}</title>
+    const mark = isBad
+      ? html`<text x="${i * TREND_BAR_SIZE_PX.width + 1}" y="${TREND_BAR_SIZE_PX.height + 12}"
+          >✗</text
+        >`
+      : '';
+    return html`<a href="${runUrlOf(run)}report.html" class="${isBad ? 'bad' : ''}">
+      <title>${runNameOf(run)}: ${run.okPerSecond?.toFixed(0)} ok/s, ${verdictText(run)}</title>
       <rect
-        x="${i * BAR.width}"
-        y="${BAR.height - height}"
-        width="${BAR.width - 2}"
+        x="${i * TREND_BAR_SIZE_PX.width}"
+        y="${TREND_BAR_SIZE_PX.height - height}"
+        width="${TREND_BAR_SIZE_PX.width - 2}"
         height="${height}"
       />
       ${mark}
@@ -184,7 +188,7 @@ function renderTrend(runs: readonly ListedRun[]): Html {
   return html`<figure>
     <svg
       class="trend"
-      viewBox="0 0 ${known.length * BAR.width} ${BAR.height + 14}"
+      viewBox="0 0 ${known.length * TREND_BAR_SIZE_PX.width} ${TREND_BAR_SIZE_PX.height + 14}"
       role="img"
       aria-label="operations per second, the oldest run on the left"
     >
@@ -197,7 +201,7 @@ function renderTrend(runs: readonly ListedRun[]): Html {
 }
 
 /** Renders the file list of a directory. `address` is its URL path, with a trailing slash. */
-export function filesPage(
+export function renderFileListPage(
   address: string,
   files: readonly { readonly name: string; readonly bytes: number | undefined }[],
 ): string {
@@ -209,7 +213,7 @@ export function filesPage(
       <td class="number">${size}</td>
     </tr>`;
   });
-  return page(
+  return renderPage(
     `Gong: ${address}`,
     html`<h1>${address}</h1>
       <p><a href="/">all runs</a></p>

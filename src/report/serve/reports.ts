@@ -8,7 +8,7 @@ import {
 import { findFile } from './run-files.ts';
 
 /** A live page reloads at most this often, and rarely enough to use at most a fifth of one core. */
-const REFRESH_S_MIN = 2;
+const PAGE_REFRESH_S_MIN = 2;
 const REFRESH_TO_RENDER_RATIO = 5;
 
 export interface RenderedReport {
@@ -32,7 +32,7 @@ export async function makeReport(directory: string, isFollowed: boolean): Promis
   const { text } = await renderReportPage(record, {}, inProgressOverrides(idleTime, isFollowed));
   if (!isFollowed) return { text };
   const seconds = Math.ceil((REFRESH_TO_RENDER_RATIO * (performance.now() - beganMs)) / 1000);
-  return { text, refreshS: Math.max(REFRESH_S_MIN, seconds) };
+  return { text, refreshS: Math.max(PAGE_REFRESH_S_MIN, seconds) };
 }
 
 function inProgressOverrides(

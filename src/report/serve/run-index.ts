@@ -10,7 +10,7 @@ export interface RunFilter {
   readonly from: number;
 }
 
-export interface RunPage {
+export interface RunListPage {
   readonly runs: readonly ListedRun[];
   readonly hasMore: boolean;
   /** The number of all runs, whether they match or not. */
@@ -31,7 +31,7 @@ export class RunIndex {
     this.#resultsDir = resultsDir;
   }
 
-  async page({ verdict, text, from }: RunFilter, size: number): Promise<RunPage> {
+  async page({ verdict, text, from }: RunFilter, size: number): Promise<RunListPage> {
     const directories = await listRunDirectories(this.#resultsDir);
     const terms = text.toLowerCase().split(/\s+/);
     const matching: ListedRun[] = [];
@@ -41,7 +41,7 @@ export class RunIndex {
       i += READ_CONCURRENCY
     ) {
       const some = directories.slice(i, i + READ_CONCURRENCY);
-      const runs = await Promise.all(some.map((directory) => this.#read(directory)));
+      const runs = await Promise.all(some.map((directory) => this.#readCachedRun(directory)));
       matching.push(
         ...runs
           .filter((run) => run !== undefined)
@@ -59,12 +59,12 @@ export class RunIndex {
   async readAhead(signal: AbortSignal): Promise<void> {
     for (const directory of await listRunDirectories(this.#resultsDir)) {
       if (signal.aborted) return;
-      await this.#read(directory);
+      await this.#readCachedRun(directory);
     }
   }
 
   /** Returns undefined if the run was deleted in the meantime. */
-  async #read(directory: string): Promise<ListedRun | undefined> {
+  async #readCachedRun(directory: string): Promise<ListedRun | undefined> {
     // Reports are written as new files, so they change the directory's modification time.
     const changedMs = await stat(directory).then(
       ({ mtimeMs }) => mtimeMs,

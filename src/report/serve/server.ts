@@ -5,18 +5,18 @@ import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { filesPage, runsPage } from './pages.ts';
+import { renderFileListPage, renderRunListPage } from './pages.ts';
 import { makeReport, makeSideBySide } from './reports.ts';
 import { findFile, type FoundFile, contentType } from './run-files.ts';
 import { type RunFilter, RunIndex } from './run-index.ts';
-import { STYLE } from '../html/style.ts';
-import { hashSource } from '../html/shell.ts';
+import { STYLE_SHEET } from '../html/style.ts';
+import { cspHashSource } from '../html/shell.ts';
 
-const HOST = '127.0.0.1';
-const PAGE_SIZE = 100;
+const LISTEN_HOST = '127.0.0.1';
+const RUNS_PER_PAGE = 100;
 /** The policy of a page and the style of an image are searched for in this many leading bytes. */
-const HEAD_BYTES = 1 << 16;
-const DEFAULT_POLICY =
+const CSP_SCAN_BYTES = 1 << 16;
+const DEFAULT_CSP =
   "default-src 'none'; style-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
 
 export interface RunServer extends AsyncDisposable {
@@ -38,12 +38,12 @@ export async function serveRuns(resultsDir: string, port: number): Promise<RunSe
     handleRequest(site, request, response).catch((error: unknown) => {
       // A browser that disconnects during a download is not an error.
       if (response.headersSent) response.destroy();
-      else sendError(response, statusOf(error), errorMessage(error));
+      else sendError(response, httpStatusOf(error), errorMessage(error));
     });
   });
   const listening = Promise.withResolvers<void>();
   server.once('error', listening.reject);
-  server.listen(port, HOST, listening.resolve);
+  server.listen(port, LISTEN_HOST, listening.resolve);
   try {
     await listening.promise;
   } catch (cause) {
@@ -61,7 +61,7 @@ export async function serveRuns(resultsDir: string, port: number): Promise<RunSe
   const address = server.address();
   const actual = typeof address === 'object' && address !== null ? address.port : port;
   return {
-    url: `http://${HOST}:${actual}/`,
+    url: `http://${LISTEN_HOST}:${actual}/`,
     async [Symbol.asyncDispose]() {
       closing.abort();
       await reading;
@@ -74,24 +74,24 @@ export async function serveRuns(resultsDir: string, port: number): Promise<RunSe
 }
 
 /** A usage error means that the requested directory contains no run. */
-function statusOf(error: unknown): number {
+function httpStatusOf(error: unknown): number {
   return error instanceof UserError && error.kind === 'usage' ? 404 : 500;
 }
 
-interface Site {
+interface ServedResults {
   readonly resultsDir: string;
   readonly runs: RunIndex;
 }
 
 async function handleRequest(
-  site: Site,
+  site: ServedResults,
   request: http.IncomingMessage,
   response: http.ServerResponse,
 ): Promise<void> {
   response.setHeader('x-content-type-options', 'nosniff');
   response.setHeader('referrer-policy', 'no-referrer');
   response.setHeader('cross-origin-resource-policy', 'same-origin');
-  response.setHeader('content-security-policy', DEFAULT_POLICY);
+  response.setHeader('content-security-policy', DEFAULT_CSP);
   if (!isOwnHost(request)) return sendError(response, 403, 'invalid Host header');
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD');
@@ -100,7 +100,7 @@ async function handleRequest(
   // The path is split by hand, because `URL` would resolve `..` before it could be rejected.
   const [target = '/', query = ''] = (request.url ?? '/').split('?', 2);
   if (target === '/') return sendRuns(site, new URLSearchParams(query), response);
-  if (target === '/style.css') return send(response, 'text/css; charset=utf-8', STYLE);
+  if (target === '/style.css') return sendText(response, 'text/css; charset=utf-8', STYLE_SHEET);
   if (target === '/side-by-side') {
     return sendSideBySide(site, new URLSearchParams(query).getAll('run'), response);
   }
@@ -121,12 +121,12 @@ async function handleRequest(
 }
 
 function isOwnHost({ headers, socket }: http.IncomingMessage): boolean {
-  const names = [HOST, 'localhost'].map((name) => `${name}:${socket.localPort}`);
+  const names = [LISTEN_HOST, 'localhost'].map((name) => `${name}:${socket.localPort}`);
   return names.includes(headers.host ?? '');
 }
 
 async function sendRuns(
-  { resultsDir, runs }: Site,
+  { resultsDir, runs }: ServedResults,
   query: URLSearchParams,
   response: http.ServerResponse,
 ): Promise<void> {
@@ -136,23 +136,23 @@ async function sendRuns(
     text: query.get('text') ?? '',
     from: Number.isSafeInteger(from) && from > 0 ? from : 0,
   };
-  const found = await runs.page(filter, PAGE_SIZE);
+  const found = await runs.page(filter, RUNS_PER_PAGE);
   const hasNightlyReports = existsSync(path.join(resultsDir, 'nights'));
-  send(
+  sendText(
     response,
     'text/html; charset=utf-8',
-    runsPage(found, filter, { size: PAGE_SIZE, hasNightlyReports }),
+    renderRunListPage(found, filter, { size: RUNS_PER_PAGE, hasNightlyReports }),
   );
 }
 
 /** Sends a report with the content security policy that it declares. */
 function sendReport(text: string, response: http.ServerResponse): void {
-  response.setHeader('content-security-policy', declaredPolicy(text));
-  send(response, 'text/html; charset=utf-8', text);
+  response.setHeader('content-security-policy', readDeclaredCsp(text));
+  sendText(response, 'text/html; charset=utf-8', text);
 }
 
 async function sendSideBySide(
-  { resultsDir }: Site,
+  { resultsDir }: ServedResults,
   names: readonly string[],
   response: http.ServerResponse,
 ): Promise<void> {
@@ -176,7 +176,7 @@ async function sendDirectory(
     if (found === undefined) continue;
     files.push({ name, bytes: found.isDirectory ? undefined : found.bytes });
   }
-  send(response, 'text/html; charset=utf-8', filesPage(decodeURI(address), files));
+  sendText(response, 'text/html; charset=utf-8', renderFileListPage(decodeURI(address), files));
 }
 
 async function sendFile(
@@ -186,7 +186,7 @@ async function sendFile(
   response: http.ServerResponse,
 ): Promise<void> {
   const type = contentType(file);
-  response.setHeader('content-security-policy', await choosePolicy(file));
+  response.setHeader('content-security-policy', await chooseCspHeader(file));
   if (isDownload) {
     const run = path.basename(path.dirname(file));
     const name = encodeURIComponent(`${run}-${path.basename(file)}`);
@@ -203,28 +203,33 @@ async function sendFile(
  * Returns the content security policy for a file. A report declares its own scripts by hash, an SVG
  * image may use its inline styles, and all other files are sandboxed.
  */
-async function choosePolicy(file: string): Promise<string> {
+async function chooseCspHeader(file: string): Promise<string> {
   const extension = path.extname(file);
   if (extension !== '.html' && extension !== '.svg') return "default-src 'none'; sandbox";
   await using handle = await open(file);
-  const { buffer, bytesRead } = await handle.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
+  const { buffer, bytesRead } = await handle.read(
+    Buffer.alloc(CSP_SCAN_BYTES),
+    0,
+    CSP_SCAN_BYTES,
+    0,
+  );
   const head = buffer.toString('utf8', 0, bytesRead);
-  if (extension === '.html') return declaredPolicy(head);
+  if (extension === '.html') return readDeclaredCsp(head);
   const hashes = Array.from(head.matchAll(/<style>([^<]*)<\/style>/g), ([, style = '']) =>
-    hashSource(style),
+    cspHashSource(style),
   );
   return `default-src 'none'; style-src ${hashes.join(' ') || "'none'"}; sandbox`;
 }
 
 /** Returns the policy that a page declares, or a sandbox if it declares none or an unsafe one. */
-function declaredPolicy(text: string): string {
+function readDeclaredCsp(text: string): string {
   const own = /<meta http-equiv="Content-Security-Policy" content="([^"<>]*)"\s*\/?>/i.exec(
     text,
   )?.[1];
   return own === undefined || /unsafe|https?:|\*/.test(own) ? "default-src 'none'; sandbox" : own;
 }
 
-function send(response: http.ServerResponse, type: string, text: string): void {
+function sendText(response: http.ServerResponse, type: string, text: string): void {
   response.writeHead(200, {
     'content-type': type,
     'content-length': Buffer.byteLength(text),

@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { validateXML } from 'xmllint-wasm';
 
-const TESTDATA = join(import.meta.dirname, '../testdata');
-export const SCHEMAS: readonly string[] = ['jenkins-junit.xsd', 'junit-ant.xsd'];
+const TESTDATA_DIRECTORY = join(import.meta.dirname, '../testdata');
+export const SCHEMA_FILE_NAMES: readonly string[] = ['jenkins-junit.xsd', 'junit-ant.xsd'];
 
 export async function validateJunit(xml: string): Promise<readonly string[]> {
   const found: string[] = [];
-  for (const name of SCHEMAS) {
-    const schema = readFileSync(join(TESTDATA, name), 'utf8');
+  for (const name of SCHEMA_FILE_NAMES) {
+    const schema = readFileSync(join(TESTDATA_DIRECTORY, name), 'utf8');
     const { errors, valid } = await validateXML({
       xml: { fileName: 'junit.xml', contents: xml },
       schema: [schema],

@@ -4,10 +4,10 @@ import { writeJson } from '../../results/atomic-file.ts';
 import { type SampleRun, sampleRun } from './sample-run.ts';
 
 const LINES_AT_ONCE = 20_000;
-const CLIENTS = 50;
+const CLIENT_COUNT = 50;
 
 /** Creates the sample run with a generated history of the given size, and matching statistics. */
-export async function largeRun(operations: number, durationNs = 600e9): Promise<SampleRun> {
+export async function createLargeRun(operations: number, durationNs = 600e9): Promise<SampleRun> {
   const run = await sampleRun();
   const statistics = new RunStatistics({ startNs: 0 });
   const stepNs = durationNs / operations;
@@ -21,7 +21,7 @@ export async function largeRun(operations: number, durationNs = 600e9): Promise<
     const outcome = i % 97 === 0 ? 'fail' : 'ok';
     const intendedNs = Math.round(i * stepNs);
     const completedNs = intendedNs + latencyNs;
-    const client = `"process":${i % CLIENTS},"f":"${f}","key":"k${Math.floor(i / 200)}","node":"n1"`;
+    const client = `"process":${i % CLIENT_COUNT},"f":"${f}","key":"k${Math.floor(i / 200)}","node":"n1"`;
     lines.push(
       `{"index":${2 * i},"time":${intendedNs},"type":"invoke",${client},"value":${i}}\n`,
       `{"index":${2 * i + 1},"time":${completedNs},"type":"${outcome}",${client},"value":${i}}\n`,

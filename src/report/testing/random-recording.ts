@@ -12,8 +12,8 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 
 /** `run` is the format of `gong run`, and `intervals` has one row per operation in any order. */
-const STYLES = ['run', 'run', 'named', 'untimed', 'intervals'] as const;
-const NODES = ['n1', 'n2', 'n3'] as const;
+const HISTORY_FILE_STYLES = ['run', 'run', 'named', 'untimed', 'intervals'] as const;
+const NODE_NAMES = ['n1', 'n2', 'n3'] as const;
 const FAULT_KINDS = ['partition', 'kill', 'pause'] as const;
 
 /** Initial states that one operation produces, so that an explanation can name it. */
@@ -43,9 +43,9 @@ export interface RecordedPair {
 }
 
 /** A history file and the facts that it records. None of them come from Gong's readers. */
-export interface Recording {
+export interface RecordedHistory {
   readonly model: Model;
-  readonly style: (typeof STYLES)[number];
+  readonly style: (typeof HISTORY_FILE_STYLES)[number];
   readonly text: string;
   readonly reading: HistoryReadSettings;
   readonly events: readonly RecordedEvent[];
@@ -55,15 +55,15 @@ export interface Recording {
 
 type Random = () => number;
 
-function pick<T>(random: Random, from: readonly T[]): T {
+function pickRandom<T>(random: Random, from: readonly T[]): T {
   return defined(from[Math.floor(random() * from.length)], 'a non-empty list');
 }
 
 /** Generates a history with wrong results, unsuccessful operations and overlapping faults. */
-export function randomRecording(name: string, seed: number): Recording {
+export function randomRecording(name: string, seed: number): RecordedHistory {
   const model = defined(MODELS.get(name), 'a model');
   const random = mulberry32(seed ^ 0x5eed);
-  const style = pick(random, STYLES);
+  const style = pickRandom(random, HISTORY_FILE_STYLES);
   const served = assignNodes(generateCorruptedEvents(name, seed), random);
   let time = 0;
   const timed = (style === 'intervals' ? served : insertFaults(served, random)).map(
@@ -82,15 +82,15 @@ export function randomRecording(name: string, seed: number): Recording {
     ...(style === 'named' && { timeUnit: 'ns' }),
     ...(state !== undefined && { firstStates: { all: { type: 'known', state } } }),
   };
-  const { operations, faults } = pairUp(events);
+  const { operations, faults } = pairEvents(events);
   return { model, style, text, reading, events, operations, faults };
 }
 
 function assignNodes(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   return events.map((event) => {
-    const node = defined(NODES[Number(event.process) % NODES.length], 'a node');
+    const node = defined(NODE_NAMES[Number(event.process) % NODE_NAMES.length], 'a node');
     const isServed = event.type === 'ok' && random() < 0.7;
-    return { ...event, node, ...(isServed && { servedBy: pick(random, NODES) }) };
+    return { ...event, node, ...(isServed && { servedBy: pickRandom(random, NODE_NAMES) }) };
   });
 }
 
@@ -100,19 +100,19 @@ function insertFaults(events: readonly HistoryEvent[], random: Random): readonly
   const open = new Map<string, number>();
   return events.flatMap((event, at) => {
     if (random() > 0.25) return [event];
-    const f = pick(random, FAULT_KINDS);
+    const f = pickRandom(random, FAULT_KINDS);
     const healed = open.get(f);
     const number = isNumbered && { fault: healed ?? at };
     if (!open.delete(f)) open.set(f, at);
     const value =
       healed === undefined
-        ? { phase: 'start', ...number, victims: [pick(random, NODES)] }
+        ? { phase: 'start', ...number, victims: [pickRandom(random, NODE_NAMES)] }
         : { phase: 'heal', ...number };
     return [{ index: 0, time: 0, type: 'info', process: 'nemesis', f, value } as const, event];
   });
 }
 
-function writeEvent(recorded: RecordedEvent, style: Recording['style']): string {
+function writeEvent(recorded: RecordedEvent, style: RecordedHistory['style']): string {
   const { line: _line, ...event } = recorded;
   if (style === 'run') return writeJsonlLine(event);
   const { index: _index, time, ...untimed } = event;
@@ -123,8 +123,8 @@ function writeEvent(recorded: RecordedEvent, style: Recording['style']): string 
 function writeIntervals(
   events: readonly RecordedEvent[],
   random: Random,
-): Pick<Recording, 'text' | 'events'> {
-  const rows = pairUp(events)
+): Pick<RecordedHistory, 'text' | 'events'> {
+  const rows = pairEvents(events)
     .operations.map((operation) => ({ ...operation, rank: random() }))
     .toSorted((a, b) => a.rank - b.rank);
   const lines = rows.map(({ begin, end }) => {
@@ -142,7 +142,9 @@ function writeIntervals(
   };
 }
 
-function pairUp(events: readonly RecordedEvent[]): Pick<Recording, 'operations' | 'faults'> {
+function pairEvents(
+  events: readonly RecordedEvent[],
+): Pick<RecordedHistory, 'operations' | 'faults'> {
   const pairs = (
     isBegin: (event: RecordedEvent) => boolean,
     isEnd: (event: RecordedEvent, begin: RecordedEvent) => boolean,

@@ -7,23 +7,23 @@ import {
   victimsOf,
   type RecordedEvent,
   type RecordedPair,
-  type Recording,
+  type RecordedHistory,
 } from './random-recording.ts';
 
 /** The process that represents the initial state when explanations are checked. */
-const INITIAL_PROCESS = 9_999;
+const INITIAL_STATE_PROCESS = 9_999;
 
-function seconds(ns: number): string {
+function formatSeconds(ns: number): string {
   return `${(ns / SECOND).toFixed(3)} s`;
 }
 
 /** The oracle for statements about a recording. It shares no code with the reports. */
 export class RecordedFacts {
-  readonly recording: Recording;
+  readonly recording: RecordedHistory;
   readonly isTimed: boolean;
   readonly #spellings = new Map<string, Json>();
 
-  constructor(recording: Recording) {
+  constructor(recording: RecordedHistory) {
     this.recording = recording;
     this.isTimed = recording.style !== 'untimed';
   }
@@ -85,7 +85,7 @@ export class RecordedFacts {
   }
 
   moment({ time, line }: RecordedEvent): string {
-    return this.isTimed ? seconds(time) : `line ${line}`;
+    return this.isTimed ? formatSeconds(time) : `line ${line}`;
   }
 
   /** Returns the faults that were active between an operation's invocation and its response. */
@@ -116,16 +116,19 @@ export class RecordedFacts {
       .replaceAll('client-', 'process ')
       .replaceAll(/\b(in )?line (\d+)/g, (_, at: string | undefined, line: string) => {
         const { time } = defined(events[Number(line) - 1], `line ${line} exists`);
-        return `${at === undefined ? '' : 'at '}${seconds(time)}`;
+        return `${at === undefined ? '' : 'at '}${formatSeconds(time)}`;
       })
       // All events move by a second, so that the initial state has times before them.
-      .replaceAll(/\d+\.\d{3} s/g, (time) => seconds((Number.parseFloat(time) + 1) * SECOND))
-      .replaceAll(' (at the start of the history)', ` by process ${INITIAL_PROCESS} (0.000 s to 0.001 s)`)
+      .replaceAll(/\d+\.\d{3} s/g, (time) => formatSeconds((Number.parseFloat(time) + 1) * SECOND))
+      .replaceAll(
+        ' (at the start of the history)',
+        ` by process ${INITIAL_STATE_PROCESS} (0.000 s to 0.001 s)`,
+      )
       .replaceAll(
         /(?<=acknowledged|the last) at the start of the history/g,
-        ` at 0.001 s by process ${INITIAL_PROCESS}`,
+        ` at 0.001 s by process ${INITIAL_STATE_PROCESS}`,
       )
-      .replaceAll('at the start of the history', `by process ${INITIAL_PROCESS} at 0.000 s`);
+      .replaceAll('at the start of the history', `by process ${INITIAL_STATE_PROCESS} at 0.000 s`);
     const ofKey = events.filter((each) => each.process !== 'nemesis' && (each.key ?? null) === key);
     const moved = ofKey.map((event) => ({ ...event, time: event.time + SECOND }));
     verifyExplanation(standard, [...this.#initialEvents(), ...moved]);
@@ -138,7 +141,7 @@ export class RecordedFacts {
     if (initial?.type !== 'known') return [];
     const f = model.functions.find((each) => !['read', 'get'].includes(each));
     const [value = null]: readonly Json[] = f === 'acquire' ? [] : [initial.state].flat();
-    const event = { index: 0, process: INITIAL_PROCESS, f: defined(f, 'a mutation'), value };
+    const event = { index: 0, process: INITIAL_STATE_PROCESS, f: defined(f, 'a mutation'), value };
     return [
       { ...event, type: 'invoke', time: 0 },
       { ...event, type: 'ok', time: MILLISECOND },

@@ -56,7 +56,7 @@ export const MANIFEST: Manifest = {
   plan: [],
 };
 
-export const OUTCOME: RunOutcome = {
+export const SAMPLE_OUTCOME: RunOutcome = {
   exit: 0,
   interrupted: false,
   errors: [],
@@ -66,7 +66,7 @@ export const OUTCOME: RunOutcome = {
   expectations: null,
 };
 
-const FAULT: FaultRecord = {
+const SAMPLE_FAULT: FaultRecord = {
   fault: 0,
   kind: 'partition',
   shape: 'leader-minority',
@@ -163,7 +163,7 @@ function sampleStatistics(): RunStatisticsSnapshot {
   return statistics.snapshot(9e9);
 }
 
-export const STATISTICS: RunStatisticsSnapshot = sampleStatistics();
+export const SAMPLE_STATISTICS: RunStatisticsSnapshot = sampleStatistics();
 
 /** Creates a checked run directory like that of `gong run`. Disposal deletes it. */
 export async function sampleRun(options: SampleOptions = {}): Promise<SampleRun> {
@@ -176,14 +176,14 @@ export async function sampleRun(options: SampleOptions = {}): Promise<SampleRun>
   const { verdict } = await judgeFile(paths.history, { model: MANIFEST.model, now: () => 0 });
   await writeJson(paths.verdict, verdict);
   const { thresholds, gateFailures = [], outcome } = options;
-  await writeJson(paths.stats, { ...STATISTICS, ...(thresholds && { thresholds }) });
+  await writeJson(paths.stats, { ...SAMPLE_STATISTICS, ...(thresholds && { thresholds }) });
   using log = new ClusterLog(paths.cluster);
   log.append({ time: 1, type: 'stage', stage: 'up' });
-  log.append({ time: 9e9, type: 'fault', ...FAULT });
+  log.append({ time: 9e9, type: 'fault', ...SAMPLE_FAULT });
   for (const failure of gateFailures) log.append({ time: 9e9, type: 'gate', ...failure });
   if (!('outcome' in options) || outcome !== undefined) {
     const exit = verdict.valid === false ? 1 : 0;
-    log.append({ time: 1e10, type: 'outcome', ...OUTCOME, exit, ...outcome });
+    log.append({ time: 1e10, type: 'outcome', ...SAMPLE_OUTCOME, exit, ...outcome });
   }
   return { paths, [Symbol.dispose]: () => rmSync(base, { recursive: true, force: true }) };
 }

@@ -2,14 +2,14 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { FoundAnomaly } from '../../results/anomalies.ts';
 
 /** Formats a count such as `412 × stale-read`. */
-export function countAnomaly({ count, kind }: FoundAnomaly): string {
+export function formatAnomalyCount({ count, kind }: FoundAnomaly): string {
   return `${count} × ${kind}`;
 }
 
 /** Formats the count and kind, followed by the excuse or else by an example. */
 export function describeAnomaly(anomaly: FoundAnomaly): string {
   const { excusedBy, excuse = '', explanation } = anomaly;
-  const counted = countAnomaly(anomaly);
+  const counted = formatAnomalyCount(anomaly);
   if (excusedBy === null) return `${counted}: ${explanation}`;
   return `${counted}, ${excusedBy === 'promise' ? 'documented' : 'excused by --expect'}: ${excuse}`;
 }

@@ -1,5 +1,5 @@
 /** The name of each exit code. The names also appear in JSON output. */
-const EXIT_NAMES: Readonly<Record<number, string>> = {
+const EXIT_CODE_NAMES: Readonly<Record<number, string>> = {
   0: 'pass',
   1: 'violation',
   2: 'unknown',
@@ -15,5 +15,5 @@ const EXIT_NAMES: Readonly<Record<number, string>> = {
 };
 
 export function meaningOfExit(exit: number): string {
-  return EXIT_NAMES[exit] ?? `exit ${exit}`;
+  return EXIT_CODE_NAMES[exit] ?? `exit ${exit}`;
 }

@@ -1,20 +1,20 @@
 /** The terminal interface. `columns` can change at any time. */
-export interface Screen {
+export interface TerminalOutput {
   write(text: string): unknown;
   readonly columns?: number;
 }
 
 /** Returns true if lines can be redrawn in place: on a capable terminal, without `--json`. */
-export function isLive(
+export function canRedrawInPlace(
   stream: { readonly isTTY?: boolean | undefined },
   flags: { readonly json?: boolean | undefined } = {},
 ): boolean {
   return stream.isTTY === true && flags.json !== true && process.env['TERM'] !== 'dumb';
 }
 
-const COLUMNS_DEFAULT = 80;
+const DEFAULT_TERMINAL_WIDTH = 80;
 /** Moves to the first column and clears the rest of the screen. */
-const CLEAR_BELOW = '\r\u001B[J';
+const ANSI_CLEAR_BELOW = '\r\u001B[J';
 
 /**
  * A block of lines at the bottom of a terminal that is redrawn in place. The cursor stays visible
@@ -22,10 +22,10 @@ const CLEAR_BELOW = '\r\u001B[J';
  * stray output starts on its own line.
  */
 export class LiveBlock {
-  readonly #screen: Screen;
+  readonly #screen: TerminalOutput;
   #drawn: readonly string[] = [];
 
-  constructor(screen: Screen) {
+  constructor(screen: TerminalOutput) {
     this.#screen = screen;
   }
 
@@ -33,34 +33,34 @@ export class LiveBlock {
   draw(lines: readonly string[]): void {
     // The last column stays free, because a full line would leave the cursor's row ambiguous.
     const shown = lines.map((line) => fitToWidth(line, this.#columns - 1));
-    this.#screen.write(`${this.#clearing()}${shown.map((line) => `${line}\n`).join('')}`);
+    this.#screen.write(`${this.#ansiClearSequence()}${shown.map((line) => `${line}\n`).join('')}`);
     this.#drawn = shown;
   }
 
   /** Erases the block and prints text in its place. The next `draw` restores the block below it. */
   print(text: string): void {
-    this.#screen.write(`${this.#clearing()}${text}`);
+    this.#screen.write(`${this.#ansiClearSequence()}${text}`);
     this.#drawn = [];
   }
 
   erase(): void {
     if (this.#drawn.length === 0) return;
-    this.#screen.write(this.#clearing());
+    this.#screen.write(this.#ansiClearSequence());
     this.#drawn = [];
   }
 
   get #columns(): number {
-    return Math.max(2, this.#screen.columns ?? COLUMNS_DEFAULT);
+    return Math.max(2, this.#screen.columns ?? DEFAULT_TERMINAL_WIDTH);
   }
 
-  #clearing(): string {
+  #ansiClearSequence(): string {
     if (this.#drawn.length === 0) return '';
     // After the terminal is narrowed, a line can take several rows.
     const rows = this.#drawn.reduce(
       (sum, line) => sum + Math.max(1, Math.ceil(line.length / this.#columns)),
       0,
     );
-    return `\u001B[${rows}A${CLEAR_BELOW}`;
+    return `\u001B[${rows}A${ANSI_CLEAR_BELOW}`;
   }
 }
 

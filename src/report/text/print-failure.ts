@@ -6,23 +6,23 @@ import { failureMessage } from '../../lib/failure-message.ts';
  * A parent `gong` sets this environment variable to `1` to receive its child's errors as `RunError`
  * messages over IPC. `--json` is not enough, because a command that fails early prints no JSON.
  */
-export const SEND_ERRORS = 'GONG_SEND_ERRORS';
+export const SEND_ERRORS_ENV_VAR = 'GONG_SEND_ERRORS';
 
 /** Prints an error and forwards it to the parent process. `log` names the stack trace file. */
 export function printFailure(error: unknown, log?: string): void {
   process.stderr.write(failureMessage(error, log));
-  sendFailure(error);
+  sendErrorToParent(error);
 }
 
 /** Sends an error to the parent process if it set `GONG_SEND_ERRORS`. */
-export function sendFailure(error: unknown): void {
-  if (process.env[SEND_ERRORS] !== '1') return;
+export function sendErrorToParent(error: unknown): void {
+  if (process.env[SEND_ERRORS_ENV_VAR] !== '1') return;
   // The callback discards the error of a closed channel.
-  process.send?.(runError(error), undefined, undefined, () => {});
+  process.send?.(toRunError(error), undefined, undefined, () => {});
 }
 
 /** Converts an error to plain data for JSON output and parent processes. */
-export function runError(error: unknown): RunError {
+export function toRunError(error: unknown): RunError {
   if (error instanceof UserError) return { code: error.code, what: error.message, why: error.why };
   const what = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   return { code: 'GONG-E070', what, why: 'a bug in Gong' };

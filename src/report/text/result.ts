@@ -12,13 +12,13 @@ import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
 import { formatVictims } from './faults.ts';
 import { describeStatistics } from './statistics.ts';
-import { countUnsent, type LoadReport } from '../../analysis/statistics/load.ts';
+import { countUnsentOperations, type LoadReport } from '../../analysis/statistics/load.ts';
 
 /** Above this CPU share, the load generator is the bottleneck. */
 const CPU_SHARE_LIMIT = 0.9;
 const BUSY_SHARE_LIMIT = 0.9;
 /** A smaller shortfall counts as reaching the requested rate. */
-const SHORTFALL_SHARE = 0.01;
+const RATE_SHORTFALL_TOLERANCE = 0.01;
 const FAULTS_BEFORE_CRASH = 3;
 
 /** Formats the measurements and faults of a run. The verdict is printed separately. */
@@ -46,7 +46,7 @@ export function describeCaveats({ exits, faults, gateFailures, outcome }: RunFac
   );
   return (
     describeCrashes(exits) +
-    describeSchedule(exits, faults) +
+    describeFaultSchedule(exits, faults) +
     failed.join('') +
     describeKnownFailures(outcome?.expectations ?? undefined)
   );
@@ -68,7 +68,7 @@ function describeCrashes(exits: RunFacts['exits']): string {
 }
 
 /** Formats the last faults before the first crash, if any, and how to replay them. */
-function describeSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']): string {
+function describeFaultSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']): string {
   const crash = exits.find(hasCrashed);
   const before = faults
     .filter((fault) => fault.outcome === 'injected')
@@ -104,15 +104,15 @@ export function describeLoad(load: LoadReport): string[] {
   return [
     `load  ${perSecond(startedPerSecond)} started${late}; the generator used ` +
       `${formatPercent(generatorCpuShare, 0)} of a core`,
-    ...(isFallingShort(load) ? [describeShortfall(load)] : []),
+    ...(isBelowRequestedRate(load) ? [describeShortfall(load)] : []),
     ...(isSaturated
       ? ['  the load generator was the bottleneck: latencies include its own queueing']
       : []),
   ];
 }
 
-function isFallingShort(load: LoadReport): boolean {
-  return load.due !== null && countUnsent(load) > load.due * SHORTFALL_SHARE;
+function isBelowRequestedRate(load: LoadReport): boolean {
+  return load.due !== null && countUnsentOperations(load) > load.due * RATE_SHORTFALL_TOLERANCE;
 }
 
 function describeShortfall(load: LoadReport): string {

@@ -1,4 +1,4 @@
-import type { Culprit } from '../../results/verdict.ts';
+import type { ViolatingOperation } from '../../results/verdict.ts';
 import { describeExit, hasCrashed } from '../node-exit.ts';
 import type { RunFacts } from '../record.ts';
 import { meaningOfExit } from './exit.ts';
@@ -25,7 +25,11 @@ export function listProblems({ exits, outcome }: RunFacts): string[] {
 }
 
 /** Lists the operation, the node and the active faults of a violation. */
-export function describeViolationSite({ operation, node, faults }: Culprit): readonly string[] {
+export function describeViolationSite({
+  operation,
+  node,
+  faults,
+}: ViolatingOperation): readonly string[] {
   return [
     `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
     `node: ${node ?? 'unknown'}`,

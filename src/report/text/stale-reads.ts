@@ -2,10 +2,14 @@ import { plural } from '../../lib/text.ts';
 import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
 import { truncate } from '../markdown.ts';
 import type { LowerBound } from '../../analysis/staleness/delta.ts';
-import { GUARANTEES, type Guarantee, type Undecided } from '../../analysis/staleness/guarantees.ts';
+import {
+  SESSION_GUARANTEES,
+  type Guarantee,
+  type UndecidedGuaranteeReason,
+} from '../../analysis/staleness/guarantees.ts';
 import { findUnrefutedConsistency } from '../../analysis/staleness/unrefuted-consistency.ts';
 import type { ReportedStaleRead, StalenessReport } from '../../analysis/staleness/report.ts';
-import type { StaleRow } from '../../analysis/staleness/rows.ts';
+import type { NodeStalenessRow } from '../../analysis/staleness/rows.ts';
 
 export interface StaleReadsText {
   /** A summary such as `380 of 1673 reads were stale, 22.7 %: by up to 1.52 s`. */
@@ -19,7 +23,7 @@ export interface StaleReadsText {
   readonly worst: readonly string[];
 }
 
-const WORST_MAX = 5;
+const WORST_READS_SHOWN_MAX = 5;
 const DAY = 86_400 * SECOND;
 
 const GUARANTEE_NAMES: Readonly<Record<Guarantee, string>> = {
@@ -29,19 +33,19 @@ const GUARANTEE_NAMES: Readonly<Record<Guarantee, string>> = {
   writesFollowReads: 'writes follow reads',
 };
 
-const UNMEASURED = {
+const UNMEASURED_REASON_TEXTS = {
   repeated: 'their value was written more than once, so the write that they saw is ambiguous',
   'unknown-beginning': 'their value may predate the history',
   'depends-on-state': 'writes to their key depend on the previous value (append)',
 } as const;
 
-const UNDECIDED: Readonly<Record<Undecided, string>> = {
+const UNDECIDED_REASON_TEXTS: Readonly<Record<UndecidedGuaranteeReason, string>> = {
   'no-version-order': 'no write order explains the history',
   'unknown-initial-value': 'it depends on the unknown initial value',
   'search-limit': 'the search for a write order reached its limit',
 };
 
-const CORRUPT = {
+const CORRUPT_READ_TEXTS = {
   'never-written': 'was never written',
   'written-later': 'was written only later',
   'write-failed': 'was written only by a failed operation',
@@ -64,16 +68,17 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
         : [
             `CORRUPT: ${plural(corrupt.length, 'read')} returned a value that was never ` +
               `stored, which is not staleness; the first returned ${formatValue(first.value)}, which ` +
-              `${CORRUPT[first.why]} (line ${first.line})`,
+              `${CORRUPT_READ_TEXTS[first.why]} (line ${first.line})`,
           ]),
       ...unmeasured.map(
-        ({ why, reads }) => `${plural(reads, 'read')} not measured: ${UNMEASURED[why]}`,
+        ({ why, reads }) =>
+          `${plural(reads, 'read')} not measured: ${UNMEASURED_REASON_TEXTS[why]}`,
       ),
       ...(isMeasured || unmeasured.length > 0 || hasAnomalies(report)
         ? describeConsistency(report)
         : []),
     ],
-    worst: worst.slice(0, WORST_MAX).map(describeRead),
+    worst: worst.slice(0, WORST_READS_SHOWN_MAX).map(describeRead),
   };
 }
 
@@ -85,10 +90,10 @@ export function hasAnomalies({ k }: StalenessReport): boolean {
 /** Describes the Δ-atomicity, k-atomicity and session guarantees of the whole history. */
 function describeConsistency(report: StalenessReport): readonly string[] {
   return [
-    describeDelta(report.delta),
-    describeK(report.k),
-    ...GUARANTEES.map((each) => describeGuarantee(report, each)),
-    describePossible(report),
+    describeDeltaAtomicity(report.delta),
+    describeKAtomicity(report.k),
+    ...SESSION_GUARANTEES.map((each) => describeGuarantee(report, each)),
+    describePossibleModels(report),
   ];
 }
 
@@ -105,7 +110,7 @@ function formatHeadline({ rows, readMode }: StalenessReport): string {
   );
 }
 
-function formatRow(row: StaleRow): readonly string[] {
+function formatRow(row: NodeStalenessRow): readonly string[] {
   const { node, reads, stale, p50Ns, p99Ns, maxNs, versionsMax, worstAtNs } = row;
   return [
     node ?? 'all',
@@ -124,13 +129,16 @@ export function formatStaleness(ns: number): string {
 }
 
 /** Formats the share of stale reads. A nonzero share is never rounded to 0.0 %. */
-export function formatStaleShare({ stale, reads }: Pick<StaleRow, 'stale' | 'reads'>): string {
+export function formatStaleShare({
+  stale,
+  reads,
+}: Pick<NodeStalenessRow, 'stale' | 'reads'>): string {
   if (stale === 0) return '0 %';
   const percent = (100 * stale) / reads;
   return `${percent < 0.1 ? '<0.1' : percent.toFixed(1)} %`;
 }
 
-function describeDelta(delta: LowerBound | null): string {
+function describeDeltaAtomicity(delta: LowerBound | null): string {
   if (delta === null) return 'Δ-atomicity: unknown, because the history has no timestamps';
   if (delta.value === null)
     return (
@@ -146,7 +154,7 @@ function describeDelta(delta: LowerBound | null): string {
   return `Δ-atomicity: reads were at most ${formatStaleness(delta.value)} stale`;
 }
 
-function describeK({ value, isExact }: LowerBound): string {
+function describeKAtomicity({ value, isExact }: LowerBound): string {
   if (value === null) return 'k-atomicity: violated for every k';
   return isExact
     ? `k-atomicity: k = ${value}, each read returned ` +
@@ -157,7 +165,7 @@ function describeK({ value, isExact }: LowerBound): string {
 function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
   const { tested, broken, undecided } = guarantees[name];
   if (undecided !== null)
-    return `${GUARANTEE_NAMES[name]}: undecided, because ${UNDECIDED[undecided]}`;
+    return `${GUARANTEE_NAMES[name]}: undecided, because ${UNDECIDED_REASON_TEXTS[undecided]}`;
   if (broken > 0)
     return `${GUARANTEE_NAMES[name]}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
   return tested === 0
@@ -165,7 +173,7 @@ function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): st
     : `${GUARANTEE_NAMES[name]}: satisfied by ${plural(tested, 'operation')}`;
 }
 
-function describePossible(report: StalenessReport): string {
+function describePossibleModels(report: StalenessReport): string {
   const possible = findUnrefutedConsistency(report);
   if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
   if (possible.type === 'nothing')

@@ -2,7 +2,7 @@ import { plural } from '../../lib/text.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { describeStaleness } from '../index.ts';
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
-import { PHASES, type Phase } from '../../analysis/statistics/phase.ts';
+import { RUN_PHASES, type Phase } from '../../analysis/statistics/phase.ts';
 import type { FunctionSummary, RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
 import type {
   UnavailabilitySnapshot,
@@ -10,7 +10,7 @@ import type {
 } from '../../analysis/statistics/unavailability.ts';
 import { formatTable } from './table.ts';
 
-const WINDOWS_SHOWN = 3;
+const OUTAGES_SHOWN_MAX = 3;
 /** Write outages are listed separately if they exceed overall outages by this factor. */
 const MUTATION_OUTAGE_FACTOR = 1.1;
 
@@ -39,7 +39,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
 
 /** Formats the latencies of ok operations. Phases need a second table to fit 80 columns. */
 function latencyTable(statistics: RunStatisticsSnapshot): string[] {
-  const phases = statistics.faultStretches.length === 0 ? [] : PHASES;
+  const phases = statistics.faultStretches.length === 0 ? [] : RUN_PHASES;
   const rows = statistics.functions.map((of) => [
     of.f,
     of.okPerSecond < 10 ? of.okPerSecond.toFixed(1) : of.okPerSecond.toFixed(0),
@@ -91,11 +91,11 @@ function describeUnavailability(name: string, seen: UnavailabilitySnapshot): str
   const periods = `${plural(count, 'period')} of ${formatDuration(thresholdNs)} or more`;
   return [
     `${most}; ${periods}, ${formatDuration(totalNs)} in total`,
-    ...windows.slice(0, WINDOWS_SHOWN).map(describeWindow),
+    ...windows.slice(0, OUTAGES_SHOWN_MAX).map(describeOutageWindow),
   ];
 }
 
-function describeWindow({ startNs, endNs, durationNs, fault }: UnavailabilityWindow): string {
+function describeOutageWindow({ startNs, endNs, durationNs, fault }: UnavailabilityWindow): string {
   const when = `  ${formatDuration(durationNs)}  ${formatTimestamp(startNs)} to ${formatTimestamp(endNs)}`;
   if (fault === null) return `${when}, no fault nearby`;
   const name = `fault ${fault.fault + 1}, ${fault.name}`;

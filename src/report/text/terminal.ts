@@ -22,7 +22,7 @@ const LINE_STYLES: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])
 /** Wraps and colours text for a terminal. Other streams get the text unchanged. */
 export function formatForTerminal(text: string, stream: OutputStream): string {
   const isTerminal = stream.isTTY === true;
-  const lines = (isTerminal && !isUnicode() ? toAscii(text) : text).split('\n');
+  const lines = (isTerminal && !isUnicodeLocale() ? toAscii(text) : text).split('\n');
   const broken = isTerminal ? lines.flatMap((line) => wrapLine(line, stream.columns ?? 80)) : lines;
   return broken
     .map((line) => {
@@ -50,7 +50,7 @@ function toAscii(text: string): string {
 }
 
 /** Checks the locale, which is the first of these variables that is set (POSIX). */
-function isUnicode(): boolean {
+function isUnicodeLocale(): boolean {
   const { LC_ALL, LC_CTYPE, LANG } = process.env;
   const locale = [LC_ALL, LC_CTYPE, LANG].find((name) => name !== undefined && name !== '');
   return locale === undefined || /utf-?8/i.test(locale);

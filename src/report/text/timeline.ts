@@ -1,24 +1,34 @@
 import { sanitizeLine, truncate } from '../markdown.ts';
-import { labelOf, buildTimeline, type Bar, type Timeline } from '../failure/timeline.ts';
+import {
+  formatBarLabel,
+  buildTimeline,
+  type OperationBar,
+  type Timeline,
+} from '../failure/timeline.ts';
 import type { ReportedFailure } from '../../results/verdict.ts';
 
-const GAP = 3;
-const WIDTH_MAX = 118;
-const LABEL_MAX = 28;
-const DRAWN_MAX = 12;
+const EVENT_GAP_COLUMNS = 3;
+const TIMELINE_COLUMNS_MAX = 118;
+const LABEL_LENGTH_MAX = 28;
+const DRAWN_OPERATIONS_MAX = 12;
 
 /**
  * Draws a timeline as text: `|write 1|` for a completed operation, `(write 1)` if the proof does
  * not need its result, and `|write 1 ~~~>` if it never completed. Numbers replace labels that do
  * not fit.
  */
-export function timelineText(timeline: Timeline, widthMax: number = WIDTH_MAX): readonly string[] {
+export function timelineText(
+  timeline: Timeline,
+  widthMax: number = TIMELINE_COLUMNS_MAX,
+): readonly string[] {
   return drawWithLabels(timeline, widthMax) ?? drawWithNumbers(timeline);
 }
 
 /** @returns undefined if the labels make the timeline too wide */
 function drawWithLabels(timeline: Timeline, widthMax: number): readonly string[] | undefined {
-  const lines = drawLanes(timeline, (bar) => truncate(sanitizeLine(labelOf(bar)), LABEL_MAX));
+  const lines = drawLanes(timeline, (bar) =>
+    truncate(sanitizeLine(formatBarLabel(bar)), LABEL_LENGTH_MAX),
+  );
   return lines.some((line) => line.length > widthMax) ? undefined : lines;
 }
 
@@ -32,7 +42,7 @@ export function drawFailure(
   widthMax: number,
 ): readonly string[] {
   const operations = counterexample?.operations ?? [];
-  if (operations.length < 2 || operations.length > DRAWN_MAX) return [];
+  if (operations.length < 2 || operations.length > DRAWN_OPERATIONS_MAX) return [];
   const timeline = buildTimeline(operations, couldNotPlace.id);
   const labelled = drawWithLabels(timeline, widthMax);
   if (labelled !== undefined) return labelled;
@@ -41,13 +51,13 @@ export function drawFailure(
   const bars = timeline.lanes.flatMap((lane) => lane.bars);
   const names = bars
     .toSorted((a, b) => a.number - b.number)
-    .map((bar) => `#${bar.number} ${sanitizeLine(labelOf(bar))}`);
+    .map((bar) => `#${bar.number} ${sanitizeLine(formatBarLabel(bar))}`);
   return [...lines, names.join(', ')];
 }
 
 function drawLanes(
   { lanes, timestamps }: Timeline,
-  label: (bar: Bar) => string,
+  label: (bar: OperationBar) => string,
 ): readonly string[] {
   const columns = layoutColumns({ lanes, timestamps }, label);
   const width = (columns.at(-1) ?? 0) + 1;
@@ -77,12 +87,12 @@ function drawLanes(
 /** Returns the column of each event, so that every bar fits its label. */
 function layoutColumns(
   { lanes, timestamps }: Timeline,
-  label: (bar: Bar) => string,
+  label: (bar: OperationBar) => string,
 ): readonly number[] {
   const endingAt = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
   const columns: number[] = [];
   for (let position = 0; position < timestamps.length; position++) {
-    const before = position === 0 ? 0 : (columns[position - 1] ?? 0) + GAP;
+    const before = position === 0 ? 0 : (columns[position - 1] ?? 0) + EVENT_GAP_COLUMNS;
     const bar = endingAt.get(position);
     const space = bar === undefined ? 0 : (columns[bar.begin] ?? 0) + label(bar).length + 1;
     columns.push(Math.max(before, space));

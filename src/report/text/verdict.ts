@@ -23,20 +23,20 @@ import {
 import { isolationText } from '../isolation/text.ts';
 import { formatTable } from './table.ts';
 
-const NAMED_MAX = 4;
-const ELEMENT_MAX = 30;
+const EXAMPLE_ELEMENTS_MAX = 4;
+const ELEMENT_LENGTH_MAX = 30;
 /** The output fits one screen: the evidence for one key, and one line each for this many others. */
-const KEYS_MAX = 8;
-const EXPLANATION_MAX = 100;
-const CONCURRENT_MAX = 8;
-const COUNTEREXAMPLE_MAX = 12;
-const STALE_READS_MAX = 3;
+const LISTED_KEYS_MAX = 8;
+const EXPLANATION_LENGTH_MAX = 100;
+const CONCURRENT_OPS_SHOWN_MAX = 8;
+const COUNTEREXAMPLE_OPS_MAX = 12;
+const STALE_READS_SHOWN_MAX = 3;
 
 /** Draws a counterexample as lines of text, or returns no lines if a drawing would not help. */
-export type DrawFailure = (failure: ReportedFailure) => readonly string[];
+export type CounterexampleRenderer = (failure: ReportedFailure) => readonly string[];
 
 export interface ExplainOptions {
-  readonly draw?: DrawFailure;
+  readonly draw?: CounterexampleRenderer;
   /** Notes on how the history was read, and hints about flags that would change the verdict. */
   readonly notes?: readonly string[];
   readonly elements?: QueueElements | SetElements | undefined;
@@ -62,12 +62,12 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
   }
   if (first !== undefined) lines.push('', ...explainFailure(first, draw));
   if (others.length > 0) {
-    const shownKeys = others.slice(0, KEYS_MAX);
-    lines.push('', 'other failed keys:', ...keyTable(shownKeys));
+    const shownKeys = others.slice(0, LISTED_KEYS_MAX);
+    lines.push('', 'other failed keys:', ...formatFailedKeyTable(shownKeys));
     const more = verdict.keys.invalid - 1 - shownKeys.length;
     if (more > 0) lines.push(`  … and ${more} more`);
   }
-  if (verdict.unknown.length > 0) lines.push('', ...explainUnknown(verdict));
+  if (verdict.unknown.length > 0) lines.push('', ...explainUndecidedKeys(verdict));
   // Keys and reasons come from the history and may contain line breaks.
   return `${lines.map(escapeToOneLine).join('\n')}\n`;
 }
@@ -99,7 +99,7 @@ function formatCounts(verdict: JudgeVerdict): string {
 /** Explains one failed key with its counterexample, stale reads and active faults. */
 export function explainFailure(
   failure: ReportedFailure,
-  draw: DrawFailure = () => [],
+  draw: CounterexampleRenderer = () => [],
 ): readonly string[] {
   const { stuck, couldNotPlace, instantForm: form } = failure;
   const drawing = draw(failure);
@@ -130,15 +130,18 @@ export function explainFailure(
       ...last.map((each) => `    ${describeOperation(each, form)}`),
     );
   if (stuck.concurrent.length > 0) lines.push('  concurrent operations:');
-  for (const { operation, isPlaced, rejection } of stuck.concurrent.slice(0, CONCURRENT_MAX)) {
+  for (const { operation, isPlaced, rejection } of stuck.concurrent.slice(
+    0,
+    CONCURRENT_OPS_SHOWN_MAX,
+  )) {
     const why = isPlaced ? ' [linearized earlier]' : rejection === null ? '' : ` [${rejection}]`;
     lines.push(`    ${describeOperation(operation, form)}${why}`);
   }
-  const hidden = stuck.concurrent.length - CONCURRENT_MAX;
+  const hidden = stuck.concurrent.length - CONCURRENT_OPS_SHOWN_MAX;
   // The verdict holds a limited number of concurrent operations.
   if (hidden > 0) lines.push(`    … and at least ${hidden} more`);
   lines.push(
-    ...explainStale(failure),
+    ...explainStaleReads(failure),
     ...failure.duringFaults.map((fault) => explainFault(fault, couldNotPlace, form)),
   );
   return lines;
@@ -153,8 +156,8 @@ function explainCounterexample({
   const { isMinimal, before, operations } = counterexample;
   // When there are too many operations, show only those that the proof needs.
   const proof = operations.filter(({ isWeak }) => !isWeak);
-  const shownParts = (operations.length > COUNTEREXAMPLE_MAX ? proof : operations).slice(
-    -COUNTEREXAMPLE_MAX,
+  const shownParts = (operations.length > COUNTEREXAMPLE_OPS_MAX ? proof : operations).slice(
+    -COUNTEREXAMPLE_OPS_MAX,
   );
   const lines = shownParts.map((part) => {
     if (part.isOwn) return `    ${part.description} [summary of the earlier history]`;
@@ -175,18 +178,20 @@ function explainCounterexample({
 }
 
 /** Formats one line per key with the line and the explanation of its violation. */
-function keyTable(failures: readonly ReportedFailure[]): readonly string[] {
+function formatFailedKeyTable(failures: readonly ReportedFailure[]): readonly string[] {
   const rows = failures.map(({ key, sentence, couldNotPlace }) => {
     const what =
-      sentence.length > EXPLANATION_MAX ? `${sentence.slice(0, EXPLANATION_MAX - 1)}…` : sentence;
+      sentence.length > EXPLANATION_LENGTH_MAX
+        ? `${sentence.slice(0, EXPLANATION_LENGTH_MAX - 1)}…`
+        : sentence;
     return [key ?? '(no key)', `line ${couldNotPlace.line}: ${what}`];
   });
   return formatTable(rows, { indent: '  ' });
 }
 
-function explainStale(failure: ReportedFailure): readonly string[] {
+function explainStaleReads(failure: ReportedFailure): readonly string[] {
   if (failure.staleReadsTotal === 0) return [];
-  const shownReads = failure.staleReads.slice(0, STALE_READS_MAX).map((stale) => {
+  const shownReads = failure.staleReads.slice(0, STALE_READS_SHOWN_MAX).map((stale) => {
     const { staleByNs } = stale;
     const isLate = staleByNs !== null && staleByNs >= 0;
     const late = isLate ? `, ${formatDuration(staleByNs)} late` : '';
@@ -216,14 +221,14 @@ const UNDECIDED_REASONS: Readonly<Record<UndecidedReason, string>> = {
   witness: 'the linearization failed its replay, which is a bug in Gong',
 };
 
-const UNKNOWN_MAX = 5;
+const UNDECIDED_KEYS_SHOWN_MAX = 5;
 
-function explainUnknown(verdict: JudgeVerdict): readonly string[] {
+function explainUndecidedKeys(verdict: JudgeVerdict): readonly string[] {
   const reasons = Map.groupBy(verdict.unknown, ({ reason }) => reason);
   return [...reasons].flatMap(([reason, keys]) => {
-    const shownKeys = keys.slice(0, UNKNOWN_MAX);
+    const shownKeys = keys.slice(0, UNDECIDED_KEYS_SHOWN_MAX);
     const names = shownKeys.map(({ key }) => key ?? '(no key)').join(', ');
-    const more = keys.length > UNKNOWN_MAX ? `, … (${keys.length})` : '';
+    const more = keys.length > UNDECIDED_KEYS_SHOWN_MAX ? `, … (${keys.length})` : '';
     const progress = shownKeys.flatMap(({ key, engine, completionsProven, completions }) =>
       engine === null || ['witness', 'engine', 'clocks'].includes(reason)
         ? []
@@ -250,11 +255,11 @@ export function explainElements(elements: QueueElements | SetElements): readonly
     return [
       line([
         totals,
-        formatKind('lost', lost),
-        formatKind('duplicated', duplicated),
-        formatKind('unexpected', unexpected),
-        formatKind('recovered (enqueue outcome unknown)', recovered),
-        formatKind('not dequeued', left),
+        formatElementGroup('lost', lost),
+        formatElementGroup('duplicated', duplicated),
+        formatElementGroup('unexpected', unexpected),
+        formatElementGroup('recovered (enqueue outcome unknown)', recovered),
+        formatElementGroup('not dequeued', left),
       ]),
     ];
   }
@@ -264,10 +269,10 @@ export function explainElements(elements: QueueElements | SetElements): readonly
     line([
       totals,
       `${stable} stable`,
-      formatKind('lost', lost),
-      formatKind('unexpected', unexpected),
-      formatKind('stale', stale),
-      formatKind('never read', neverRead),
+      formatElementGroup('lost', lost),
+      formatElementGroup('unexpected', unexpected),
+      formatElementGroup('stale', stale),
+      formatElementGroup('never read', neverRead),
     ]),
     ...(isLate ? [`  time until stable in all reads: ${formatLatencies(stableLatency)}`] : []),
     ...(lostLatency === null ? [] : [`  time until lost: ${formatLatencies(lostLatency)}`]),
@@ -278,12 +283,13 @@ function line(parts: readonly string[]): string {
   return `  ${parts.filter((part) => part !== '').join(' · ')}`;
 }
 
-function formatKind(what: string, { count, first }: SomeElements): string {
+function formatElementGroup(what: string, { count, first }: SomeElements): string {
   if (count === 0) return '';
-  const texts = first.slice(0, NAMED_MAX).map(({ key, element }) => {
+  const texts = first.slice(0, EXAMPLE_ELEMENTS_MAX).map(({ key, element }) => {
     const text = JSON.stringify(element);
-    const short = text.length > ELEMENT_MAX ? `${text.slice(0, ELEMENT_MAX - 1)}…` : text;
-    return key === null ? short : `${short} of ${key.slice(0, ELEMENT_MAX)}`;
+    const short =
+      text.length > ELEMENT_LENGTH_MAX ? `${text.slice(0, ELEMENT_LENGTH_MAX - 1)}…` : text;
+    return key === null ? short : `${short} of ${key.slice(0, ELEMENT_LENGTH_MAX)}`;
   });
   return `${count} ${what}: ${texts.join(', ')}${count > texts.length ? ', …' : ''}`;
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { TIMED_OUT } from '../../raft/driver/pending.ts';
+import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import {
@@ -17,7 +17,7 @@ import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { encodeStamped } from '../../raft/kv/stamped-command.ts';
 import type { StoreResponse } from '../../raft/driver/requests.ts';
 import {
-  COVERAGE,
+  COVERAGE_COUNTERS,
   COVERAGE_NAMES,
   type CoverageName,
   makeCoverage,
@@ -376,7 +376,7 @@ test('coverage counts forwarded, timed-out and lost client requests', () => {
     type: 'command',
     command: { type: 'put', key: 'k', value: 'v' },
   } as const;
-  const late: StoreResponse = { type: 'refused', error: TIMED_OUT };
+  const late: StoreResponse = { type: 'refused', error: TIMEOUT_MESSAGE };
   coverage.submitted?.(incarnation, 1, write);
   coverage.answered?.(incarnation, 1, late);
   coverage.submitted?.({ node: n1, number: 1 }, 2, read);
@@ -486,8 +486,10 @@ test('coverage counts environment events by kind, and crashes also by port call'
 
 test('every disk counter and port call has a coverage counter with a description', () => {
   const calls = PORT_CALLS.map((call) => `crashed-at-${call}`);
-  expect(Object.keys(COVERAGE)).toEqual(expect.arrayContaining([...DISK_COUNTERS, ...calls]));
-  for (const { description } of Object.values(COVERAGE))
+  expect(Object.keys(COVERAGE_COUNTERS)).toEqual(
+    expect.arrayContaining([...DISK_COUNTERS, ...calls]),
+  );
+  for (const { description } of Object.values(COVERAGE_COUNTERS))
     expect(description).toMatch(/^[a-zA-Z].{10,}[^.]$/);
 });
 

@@ -2,26 +2,31 @@ import { assertNever, defined } from '../../lib/assert.ts';
 import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { NodeId, Entry } from '../../raft/core/types.ts';
-import { COVERAGE, COVERAGE_NAMES, type CoverageName } from './names.ts';
-import { countStep, type TrackedCluster, type TrackedNode } from './steps.ts';
+import { COVERAGE_COUNTERS, COVERAGE_NAMES, type CoverageName } from './names.ts';
+import { countStepEvents, type TrackedCluster, type TrackedNode } from './steps.ts';
 import {
-  countSnapshot,
+  countSnapshotEvent,
   countSnapshotStep,
   countSnapshotStop,
   type TrackedSnapshots,
 } from './snapshots.ts';
-import { TIMED_OUT } from '../../raft/driver/pending.ts';
+import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { Incarnation, SimObserver, StopReason } from '../observer.ts';
 import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { decodeStamped } from '../../raft/kv/stamped-command.ts';
 
-export { COVERAGE, COVERAGE_NAMES, type Counter, type CoverageName } from './names.ts';
+export {
+  COVERAGE_COUNTERS,
+  COVERAGE_NAMES,
+  type CounterDefinition,
+  type CoverageName,
+} from './names.ts';
 
-/** The value of each `COVERAGE` counter. */
+/** The value of each `COVERAGE_COUNTERS` counter. */
 export type Counts = Record<CoverageName, number>;
 
-export interface Coverage extends SimObserver {
+export interface CoverageObserver extends SimObserver {
   /** Returns a copy of the current counts. */
   counts(): Counts;
 }
@@ -42,7 +47,7 @@ export function addCounts(sum: Counts, counts: Counts): void {
  */
 export function findUncovered(counts: Counts, nodes: number = Infinity): readonly CoverageName[] {
   return COVERAGE_NAMES.filter((name) => {
-    const { nodes: nodesMin = 1 } = COVERAGE[name];
+    const { nodes: nodesMin = 1 } = COVERAGE_COUNTERS[name];
     return counts[name] === 0 && nodes >= nodesMin;
   });
 }
@@ -58,7 +63,7 @@ interface TrackedIncarnation extends TrackedNode {
 }
 
 /** Creates an observer that counts the environment events and Raft situations of a run. */
-export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Coverage {
+export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): CoverageObserver {
   const counts = zeroCounts();
   const incarnations = new Map(
     options.nodes.map((node): [NodeId, TrackedIncarnation] => [node, trackIncarnation(node)]),
@@ -75,7 +80,7 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
   return {
     counts: () => ({ ...counts }),
     snapshot({ node }, event) {
-      countSnapshot(counts, of(node).snapshots, event);
+      countSnapshotEvent(counts, of(node).snapshots, event);
     },
     started({ node, number }, { hardState, base, configuration, entries }, tornBytes) {
       const seen = of(node);
@@ -104,7 +109,7 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
     },
     stopped(incarnation, stop) {
       const seen = of(incarnation.node);
-      countStop(counts, seen, stop);
+      countNodeStop(counts, seen, stop);
       countSnapshotStop(counts, seen.snapshots);
       seen.isServing = false;
       counts['request-lost-with-node'] += seen.requests.size;
@@ -114,7 +119,7 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
     stepped({ node }, inputs, ready) {
       const seen = of(node);
       countSnapshotStep(counts, seen.snapshots, inputs, ready);
-      countStep(counts, cluster, seen, inputs, ready);
+      countStepEvents(counts, cluster, seen, inputs, ready);
     },
     written({ node }, file, _end, records) {
       const seen = of(node);
@@ -126,7 +131,7 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       const { index, term } = entry;
       if (applied !== undefined && index > lastApplied) {
         lastApplied = index;
-        countApplied(counts, entry, applied);
+        countAppliedEntry(counts, entry, applied);
       }
       const { proposals } = of(node);
       if (proposals.size === 0) return;
@@ -149,7 +154,7 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       const isForwarded = requests.get(request) === true;
       requests.delete(request);
       sessions.answered(node, request, answer);
-      if (answer.type !== 'ok' && answer.error === TIMED_OUT) {
+      if (answer.type !== 'ok' && answer.error === TIMEOUT_MESSAGE) {
         counts[isForwarded ? 'forwarded-answer-lost' : 'request-timed-out'] += 1;
       }
     },
@@ -187,7 +192,7 @@ function trackIncarnation(node: NodeId): TrackedIncarnation {
   };
 }
 
-function countStop(counts: Counts, { isServing }: TrackedIncarnation, stop: StopReason): void {
+function countNodeStop(counts: Counts, { isServing }: TrackedIncarnation, stop: StopReason): void {
   if (!isServing) counts['crashed-in-recovery'] += 1;
   switch (stop.type) {
     case 'killed':
@@ -208,7 +213,7 @@ function countStop(counts: Counts, { isServing }: TrackedIncarnation, stop: Stop
 }
 
 /** Counts the effects of an entry that is applied for the first time in the cluster. */
-function countApplied(
+function countAppliedEntry(
   counts: Counts,
   { data }: Entry,
   { result, isRepeated, expired }: ApplyOutcome,

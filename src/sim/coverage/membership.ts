@@ -5,7 +5,7 @@ import type { Counts } from './coverage.ts';
 import type { TrackedNode } from './steps.ts';
 
 /** Counts the membership events of a step. `seen` is the node's state before the step. */
-export function countMembership(
+export function countMembershipEvents(
   counts: Counts,
   seen: TrackedNode,
   inputs: readonly Input[],
@@ -18,8 +18,9 @@ export function countMembership(
   }
   const first = ready.entries[0];
   if (first !== undefined) countConfigurations(counts, seen, first.index, ready);
-  if (ready.role === 'leader') countLeader(counts, seen, ready);
-  else if (seen.role === 'leader' && hasLeft(seen, ready)) counts['leader-removed-itself'] += 1;
+  if (ready.role === 'leader') countLeaderEvents(counts, seen, ready);
+  else if (seen.role === 'leader' && isRemovedFromVoters(seen, ready))
+    counts['leader-removed-itself'] += 1;
   for (const change of ready.changes) {
     if (change.type === 'refused') {
       counts[change.why === 'behind' ? 'learner-given-up' : 'change-refused'] += 1;
@@ -30,7 +31,7 @@ export function countMembership(
 }
 
 /** Returns whether the node's configuration is committed and excludes the node as a voter. */
-export function hasLeft({ node }: TrackedNode, ready: Ready): boolean {
+export function isRemovedFromVoters({ node }: TrackedNode, ready: Ready): boolean {
   const { configuration, configurationIndex, commitIndex } = ready;
   return !isVoter(configuration, node) && configurationIndex <= commitIndex;
 }
@@ -77,7 +78,7 @@ function countConfigurations(
   }
 }
 
-function countLeader(counts: Counts, seen: TrackedNode, ready: Ready): void {
+function countLeaderEvents(counts: Counts, seen: TrackedNode, ready: Ready): void {
   const isElected = seen.role !== 'leader' || seen.term !== ready.term;
   if (isElected && isJoint(ready.configuration)) counts['elected-while-joint'] += 1;
   if (isElected && !isVoter(ready.configuration, seen.node))

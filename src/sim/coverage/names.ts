@@ -1,4 +1,4 @@
-export interface Counter {
+export interface CounterDefinition {
   /** A one-line description of the counted event. */
   readonly description: string;
   /** The smallest cluster in which the event can occur. Defaults to 1. */
@@ -6,7 +6,7 @@ export interface Counter {
 }
 
 /** Counters derived from the steps of the Raft core. */
-const STEPS = {
+const RAFT_STEP_COUNTERS = {
   'pre-vote-started': { description: 'a node started a pre-vote', nodes: 2 },
   'pre-vote-failed': { description: 'a pre-vote timed out and was repeated', nodes: 2 },
   'pre-vote-refused': { description: 'a node rejected a pre-vote', nodes: 2 },
@@ -127,7 +127,7 @@ const STEPS = {
 } as const;
 
 /** Counters for membership changes (Raft §6). */
-const MEMBERSHIP = {
+const MEMBERSHIP_COUNTERS = {
   'learner-added': { description: 'a leader added new members as learners' },
   'learner-caught-up': { description: 'learners caught up and entered a joint configuration' },
   'learner-given-up': { description: 'a change was aborted because learners lagged' },
@@ -175,7 +175,7 @@ const MEMBERSHIP = {
 } as const;
 
 /** Counters for client requests. */
-const REQUESTS = {
+const REQUEST_COUNTERS = {
   'request-forwarded': { description: 'a node forwarded a request to the leader', nodes: 2 },
   'request-without-leader': {
     description: 'a request arrived while no leader was known',
@@ -190,7 +190,7 @@ const REQUESTS = {
 } as const;
 
 /** Counters for applied entries. Each entry counts once per cluster. */
-const ENTRIES = {
+const APPLIED_ENTRY_COUNTERS = {
   'cas-not-applied': { description: 'a CAS did not find its expected value' },
   'session-opened': { description: 'a client opened a session' },
   'session-expired': { description: 'an idle session expired' },
@@ -206,7 +206,7 @@ const ENTRIES = {
 } as const;
 
 /** Counters for log writes, stops and starts. */
-const LIFECYCLE = {
+const LIFECYCLE_COUNTERS = {
   'group-commit': { description: 'one sync made the records of several steps durable' },
   'segment-rotated': { description: 'a log started a new segment' },
   restarted: { description: 'a node restarted' },
@@ -220,7 +220,7 @@ const LIFECYCLE = {
 } as const;
 
 /** Counters for taking, sending and installing snapshots. */
-const SNAPSHOTS = {
+const SNAPSHOT_COUNTERS = {
   'snapshot-taken': { description: 'a node wrote a snapshot of its state' },
   'snapshot-abandoned': { description: 'taking or receiving a snapshot was aborted' },
   'log-compacted': { description: 'a log was compacted after a snapshot' },
@@ -258,7 +258,7 @@ const SNAPSHOTS = {
 } as const;
 
 /** Counters for disk events. See `DISK_COUNTERS`. */
-const DISKS = {
+const DISK_EVENT_COUNTERS = {
   'torn-none': { description: 'a power failure lost an unsynced write' },
   'torn-prefix': { description: 'a power failure kept a prefix of an unsynced write' },
   'torn-whole': { description: 'an unsynced write survived a power failure' },
@@ -283,7 +283,7 @@ const DISKS = {
 } as const;
 
 /** Counters for network, clock and process events. */
-const MACHINES = {
+const MACHINE_EVENT_COUNTERS = {
   'connection-made': { description: 'a node connected to a peer', nodes: 2 },
   'connection-reset': { description: 'a connection was reset', nodes: 2 },
   'connection-half-open': {
@@ -316,7 +316,7 @@ const MACHINES = {
 } as const;
 
 /** One counter per port call, derived from the `call` of a `crashed-at-port` event. */
-const CRASHES = {
+const CRASH_POINT_COUNTERS = {
   'crashed-at-Disk.list': { description: 'a process died while it listed its files' },
   'crashed-at-Disk.read': { description: 'a process died while it read a file' },
   'crashed-at-Disk.append': { description: 'a process died in an append' },
@@ -331,29 +331,32 @@ const CRASHES = {
   'crashed-at-Disk.allocate': { description: 'a process died while it preallocated a segment' },
 } as const;
 
-export type EnvironmentEventKind = keyof typeof DISKS | keyof typeof MACHINES;
+export type EnvironmentEventKind =
+  keyof typeof DISK_EVENT_COUNTERS | keyof typeof MACHINE_EVENT_COUNTERS;
 
 export type CoverageName =
-  | keyof typeof STEPS
-  | keyof typeof MEMBERSHIP
-  | keyof typeof REQUESTS
-  | keyof typeof ENTRIES
-  | keyof typeof LIFECYCLE
-  | keyof typeof SNAPSHOTS
-  | keyof typeof CRASHES
+  | keyof typeof RAFT_STEP_COUNTERS
+  | keyof typeof MEMBERSHIP_COUNTERS
+  | keyof typeof REQUEST_COUNTERS
+  | keyof typeof APPLIED_ENTRY_COUNTERS
+  | keyof typeof LIFECYCLE_COUNTERS
+  | keyof typeof SNAPSHOT_COUNTERS
+  | keyof typeof CRASH_POINT_COUNTERS
   | EnvironmentEventKind;
 
 /** All counters that a large search must reach, by name. */
-export const COVERAGE: Readonly<Record<CoverageName, Counter>> = {
-  ...STEPS,
-  ...MEMBERSHIP,
-  ...REQUESTS,
-  ...ENTRIES,
-  ...LIFECYCLE,
-  ...SNAPSHOTS,
-  ...DISKS,
-  ...MACHINES,
-  ...CRASHES,
+export const COVERAGE_COUNTERS: Readonly<Record<CoverageName, CounterDefinition>> = {
+  ...RAFT_STEP_COUNTERS,
+  ...MEMBERSHIP_COUNTERS,
+  ...REQUEST_COUNTERS,
+  ...APPLIED_ENTRY_COUNTERS,
+  ...LIFECYCLE_COUNTERS,
+  ...SNAPSHOT_COUNTERS,
+  ...DISK_EVENT_COUNTERS,
+  ...MACHINE_EVENT_COUNTERS,
+  ...CRASH_POINT_COUNTERS,
 };
 
-export const COVERAGE_NAMES: readonly CoverageName[] = Object.keys(COVERAGE) as CoverageName[];
+export const COVERAGE_NAMES: readonly CoverageName[] = Object.keys(
+  COVERAGE_COUNTERS,
+) as CoverageName[];

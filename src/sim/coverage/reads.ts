@@ -47,7 +47,7 @@ export function countReadIndex(counts: Counts, inputs: readonly Input[], ready: 
 }
 
 /** Counts the outcomes and side effects of leadership transfers. */
-export function countTransfers(
+export function countLeaderTransfers(
   counts: Counts,
   seen: TrackedNode,
   inputs: readonly Input[],

@@ -12,7 +12,11 @@ export interface TrackedSnapshots {
   installing: number;
 }
 
-export function countSnapshot(counts: Counts, seen: TrackedSnapshots, event: SnapshotEvent): void {
+export function countSnapshotEvent(
+  counts: Counts,
+  seen: TrackedSnapshots,
+  event: SnapshotEvent,
+): void {
   switch (event.type) {
     case 'restored':
       if (event.last !== undefined) counts['snapshot-restored'] += 1;

@@ -9,9 +9,9 @@ import type {
   Role,
 } from '../../raft/core/types.ts';
 import { type Configuration, hasQuorum } from '../../raft/core/configuration.ts';
-import { countMembership, hasLeft } from './membership.ts';
+import { countMembershipEvents, isRemovedFromVoters } from './membership.ts';
 import type { Counts } from './coverage.ts';
-import { countReadIndex, countTransfers } from './reads.ts';
+import { countReadIndex, countLeaderTransfers } from './reads.ts';
 
 /** The state of a node that coverage tracks between steps. */
 export interface TrackedNode {
@@ -49,7 +49,7 @@ export interface TrackedCluster {
 }
 
 /** Counts the events of a step and updates the tracked state. */
-export function countStep(
+export function countStepEvents(
   counts: Counts,
   cluster: TrackedCluster,
   seen: TrackedNode,
@@ -72,9 +72,9 @@ export function countStep(
       counts['probe-after-disconnection'] += 1;
     }
   }
-  countMembership(counts, seen, inputs, ready);
+  countMembershipEvents(counts, seen, inputs, ready);
   if (ready.role !== seen.role || ready.term !== seen.term) {
-    countRole(counts, cluster, seen, ready);
+    countRoleChanges(counts, cluster, seen, ready);
   } else if (ready.role === 'pre-candidate' && requestsPreVotes(ready)) {
     counts['pre-vote-started'] += 1;
     counts['pre-vote-failed'] += 1;
@@ -83,7 +83,7 @@ export function countStep(
   const reads = countReadIndex(counts, inputs, ready);
   if (ready.role === 'leader') countReads(counts, seen, reads, round);
   else seen.waitingReads = 0;
-  countTransfers(counts, seen, inputs, ready);
+  countLeaderTransfers(counts, seen, inputs, ready);
   if (ready.messagesAfterSync.length > 0) countVotes(counts, seen, inputs, ready);
   if (ready.refused.length > 0) counts['proposal-refused'] += ready.refused.length;
   if (ready.refusedReads.length > 0) {
@@ -97,7 +97,7 @@ export function countStep(
     seen.terms[ready.logChange.base.index] = ready.logChange.base.term;
   }
   if (ready.entries.length > 0) countEntries(counts, cluster, seen, ready);
-  if (ready.committed.length > 0) countCommitted(counts, cluster, ready);
+  if (ready.committed.length > 0) countCommittedEntries(counts, cluster, ready);
   if (ready.hardState !== undefined) seen.votedFor = ready.hardState.votedFor;
   seen.role = ready.role;
   seen.term = ready.term;
@@ -125,7 +125,12 @@ function countAppend(
   return 1;
 }
 
-function countRole(counts: Counts, cluster: TrackedCluster, seen: TrackedNode, ready: Ready): void {
+function countRoleChanges(
+  counts: Counts,
+  cluster: TrackedCluster,
+  seen: TrackedNode,
+  ready: Ready,
+): void {
   const { node, role, term } = seen;
   const isNewTerm = ready.term > term;
   const { candidacies } = cluster;
@@ -147,7 +152,7 @@ function countRole(counts: Counts, cluster: TrackedCluster, seen: TrackedNode, r
     seen.unanswered.clear();
     seen.round = -1;
   }
-  if (role === 'leader' && ready.role !== 'leader' && !hasLeft(seen, ready)) {
+  if (role === 'leader' && ready.role !== 'leader' && !isRemovedFromVoters(seen, ready)) {
     counts[isNewTerm ? 'stepped-down-for-higher-term' : 'stepped-down-without-quorum'] += 1;
   }
   if (role === 'candidate' && ready.role !== 'leader') {
@@ -228,7 +233,9 @@ function countVotes(
       counts['pre-vote-refused'] += 1;
       if (request === undefined || request.term <= ready.term) continue;
       counts[
-        isBehind(request, seen) ? 'pre-vote-refused-older-log' : 'pre-vote-refused-disturbance'
+        isCandidateLogBehind(request, seen)
+          ? 'pre-vote-refused-older-log'
+          : 'pre-vote-refused-disturbance'
       ] += 1;
       continue;
     }
@@ -255,7 +262,7 @@ function findVoteRequest(
   return undefined;
 }
 
-function isBehind({ lastLog }: RequestVote, { terms }: TrackedNode): boolean {
+function isCandidateLogBehind({ lastLog }: RequestVote, { terms }: TrackedNode): boolean {
   const lastTerm = terms.at(-1) ?? 0;
   return lastLog.term === lastTerm ? lastLog.index < terms.length - 1 : lastLog.term < lastTerm;
 }
@@ -275,7 +282,7 @@ function countEntries(
   }
   for (const entry of entries) {
     terms[entry.index] = entry.term;
-    if (entry.term < term && isFigure8(cluster, seen, entry)) counts['figure-8'] += 1;
+    if (entry.term < term && isRaftFigure8Case(cluster, seen, entry)) counts['figure-8'] += 1;
   }
 }
 
@@ -283,7 +290,7 @@ function countEntries(
  * Returns whether this copy completes a majority for an entry that counting replicas must not
  * commit (Raft §5.4.2, Figure 8c).
  */
-function isFigure8(
+function isRaftFigure8Case(
   { nodes, committed }: TrackedCluster,
   { node, configuration }: TrackedNode,
   { index, term }: Entry,
@@ -295,7 +302,7 @@ function isFigure8(
   return isHeld() && !isHeld(node);
 }
 
-function countCommitted(
+function countCommittedEntries(
   counts: Counts,
   cluster: TrackedCluster,
   { committed, commitIndex, role, term }: Ready,

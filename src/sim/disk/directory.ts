@@ -3,7 +3,7 @@ import type { Random } from '../../lib/prng.ts';
 import type { NameChangeOutcome } from './events.ts';
 import { SimFile } from './file.ts';
 
-interface NameChange {
+interface DirectoryEntryChange {
   readonly sequence: number;
   readonly change: NameChangeOutcome['change'];
   readonly name: string;
@@ -17,7 +17,7 @@ interface NameChange {
 export class SimDirectory {
   #names = new Map<string, SimFile>();
   readonly #durable = new Map<string, SimFile>();
-  #dirty: NameChange[] = [];
+  #dirty: DirectoryEntryChange[] = [];
   #sequence = 0;
 
   /** Creates a directory in which the given files are durable. */
@@ -52,17 +52,17 @@ export class SimDirectory {
   }
 
   create(name: string, file: SimFile): void {
-    this.#change({ change: 'create', name, file });
+    this.#recordNameChange({ change: 'create', name, file });
   }
 
   /** Renames a file, replacing any file named `to`. */
   rename(from: string, to: string): void {
     const file = defined(this.#names.get(from), `file ${from} exists`);
-    this.#change({ change: 'rename', name: to, file, from });
+    this.#recordNameChange({ change: 'rename', name: to, file, from });
   }
 
   remove(name: string): void {
-    this.#change({ change: 'remove', name, file: undefined });
+    this.#recordNameChange({ change: 'remove', name, file: undefined });
   }
 
   /** Returns every file that is visible or could reappear after a crash, with one of its names. */
@@ -76,44 +76,51 @@ export class SimDirectory {
 
   /** Completes a sync of all changes up to `sequence`, and returns the affected names. */
   settle(sequence: number): readonly string[] {
-    const changes = this.#take(sequence);
-    for (const change of changes) apply(this.#durable, change);
+    const changes = this.#takeUnsyncedChanges(sequence);
+    for (const change of changes) applyNameChange(this.#durable, change);
     return changes.map(({ name }) => name);
   }
 
   /** Fails a sync: each change up to `sequence` randomly becomes durable or never does. */
   drop(sequence: number, random: Random): NameChangeOutcome[] {
-    return this.#take(sequence).map((change) => this.#decide(change, random));
+    return this.#takeUnsyncedChanges(sequence).map((change) =>
+      this.#decideCrashSurvival(change, random),
+    );
   }
 
   /** Simulates a power failure, which each unsynced change survives independently. */
   powerFailure(random: Random): NameChangeOutcome[] {
-    const fates = this.#take(Infinity).map((change) => this.#decide(change, random));
+    const fates = this.#takeUnsyncedChanges(Infinity).map((change) =>
+      this.#decideCrashSurvival(change, random),
+    );
     this.#names = new Map(this.#durable);
     return fates;
   }
 
-  #decide(change: NameChange, random: Random): NameChangeOutcome {
+  #decideCrashSurvival(change: DirectoryEntryChange, random: Random): NameChangeOutcome {
     const survived = random.integer(0, 1) === 1;
-    if (survived) apply(this.#durable, change);
+    if (survived) applyNameChange(this.#durable, change);
     return { change: change.change, name: change.name, survived };
   }
 
-  #change(what: Omit<NameChange, 'sequence'>): void {
+  #recordNameChange(what: Omit<DirectoryEntryChange, 'sequence'>): void {
     this.#sequence += 1;
     const change = { ...what, sequence: this.#sequence };
-    apply(this.#names, change);
+    applyNameChange(this.#names, change);
     this.#dirty.push(change);
   }
 
-  #take(sequence: number): NameChange[] {
+  #takeUnsyncedChanges(sequence: number): DirectoryEntryChange[] {
     const taken = this.#dirty.filter((change) => change.sequence <= sequence);
     this.#dirty = this.#dirty.filter((change) => change.sequence > sequence);
     return taken;
   }
 }
 
-function apply(names: Map<string, SimFile>, { name, file, from }: NameChange): void {
+function applyNameChange(
+  names: Map<string, SimFile>,
+  { name, file, from }: DirectoryEntryChange,
+): void {
   if (from !== undefined) names.delete(from);
   if (file === undefined) names.delete(name);
   else names.set(name, file);

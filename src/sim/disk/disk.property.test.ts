@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { assert, defined } from '../../lib/assert.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
-import type { TornReport, WriteOutcome } from './events.ts';
+import type { PowerLossReport, WriteOutcome } from './events.ts';
 import { DiskFixture } from '../testing/disk-fixture.ts';
 
 /**
@@ -45,7 +45,7 @@ class Model {
     for (const op of this.dirty.splice(0)) apply(this.durable, op);
   }
 
-  powerFailure(report: TornReport): void {
+  powerFailure(report: PowerLossReport): void {
     const files = new Set([...this.dirty.flatMap((op) => op.file ?? []), ...this.durable.values()]);
     for (const file of files) {
       const fates = report.writes.filter(({ name }) => file.names.includes(name));

@@ -2,12 +2,12 @@ import { defined } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
 import { SimDirectory } from './directory.ts';
-import type { DiskEvent, DiskObserver, DiskOperation, TornReport } from './events.ts';
+import type { DiskEvent, DiskObserver, DiskOperation, PowerLossReport } from './events.ts';
 import { SimFile } from './file.ts';
 import type { RangeNs } from '../profile.ts';
 
 /** The latencies of a healthy disk. */
-export interface DiskProfile {
+export interface DiskLatencyProfile {
   /** The latency of reads, listings, renames and removals. */
   readonly read: RangeNs;
   readonly sync: RangeNs;
@@ -16,7 +16,7 @@ export interface DiskProfile {
 }
 
 /** The simulation services that a disk uses. */
-export interface DiskPorts {
+export interface DiskDependencies {
   /** Returns the simulated time, which also labels the PRNG stream of a crash. */
   readonly now: () => number;
   readonly after: (ns: number, run: () => void) => void;
@@ -27,10 +27,10 @@ export interface DiskPorts {
 }
 
 /** The operations that have the latency of a sync. */
-const SYNCS: readonly DiskOperation[] = ['sync', 'sync-directory', 'allocate'];
+const SYNC_OPERATIONS: readonly DiskOperation[] = ['sync', 'sync-directory', 'allocate'];
 
 /** A pending disk call. It takes effect at its end or not at all. */
-interface Call {
+interface PendingDiskCall {
   readonly effect: () => unknown;
 }
 
@@ -44,15 +44,15 @@ interface Call {
  * the data and the next sync succeeds, as on Linux ("fsyncgate", Rebello et al., ATC 2020).
  */
 export class SimDisk {
-  readonly #ports: DiskPorts;
-  readonly #profile: DiskProfile;
+  readonly #ports: DiskDependencies;
+  readonly #profile: DiskLatencyProfile;
   readonly #latency: Random;
   readonly #slowness: Random;
   readonly #readErrorRandom: Random;
   #directory = new SimDirectory();
   /** Whether the directory is currently a copy of another node's. */
   isCopy = false;
-  readonly #calls = new Set<Call>();
+  readonly #calls = new Set<PendingDiskCall>();
   /** The latency that unsynced appends add to the next sync, by file. */
   readonly #writeDebtNs = new Map<string, number>();
   /** The number of the attached incarnation. Older handles have no effect. */
@@ -64,7 +64,7 @@ export class SimDisk {
   #fulls = 0;
   #freeBytes = Infinity;
 
-  constructor(ports: DiskPorts, profile: DiskProfile) {
+  constructor(ports: DiskDependencies, profile: DiskLatencyProfile) {
     this.#ports = ports;
     this.#profile = profile;
     this.#latency = ports.random.fork('latency');
@@ -90,7 +90,7 @@ export class SimDisk {
     };
     const begin = <T>(operation: DiskOperation, name: string, effect: () => T): Promise<T> =>
       isCalled(operation, name)
-        ? this.#begin(operation, name, effect, isAlive)
+        ? this.#startDiskCall(operation, name, effect, isAlive)
         : new Promise(() => {});
     return {
       list: () => begin('list', '', () => [...this.#directory.names.keys()]),
@@ -102,17 +102,17 @@ export class SimDisk {
       },
       allocate: (name, bytes) => {
         if (!isCalled('allocate', name)) return new Promise(() => {});
-        return this.#begin('allocate', name, this.#allocating(name, bytes), isAlive);
+        return this.#startDiskCall('allocate', name, this.#startAllocation(name, bytes), isAlive);
       },
       sync: (name) => {
         if (!isCalled('sync', name)) return new Promise(() => {});
-        return this.#begin('sync', name, this.#syncing(name), isAlive);
+        return this.#startDiskCall('sync', name, this.#startFileSync(name), isAlive);
       },
       rename: (from, to) => begin('rename', from, () => this.#rename(from, to)),
       remove: (name) => begin('remove', name, () => this.#remove(name)),
       syncDirectory: () => {
         if (!isCalled('sync-directory', '')) return new Promise(() => {});
-        return this.#begin('sync-directory', '', this.#syncingDirectory(), isAlive);
+        return this.#startDiskCall('sync-directory', '', this.#startDirectorySync(), isAlive);
       },
       detach: () => {
         if (isAlive()) this.#isAttached = false;
@@ -124,8 +124,8 @@ export class SimDisk {
   kill(): void {
     if (!this.#isAttached && this.#calls.size === 0) return;
     this.#isAttached = false;
-    const random = this.#forkForEvent('kill');
-    this.#finishCalls(random);
+    const random = this.#forkRandomForEvent('kill');
+    this.#resolvePendingCalls(random);
     for (const [name, file] of this.#directory.names) {
       const bytes = file.dirtyBytes;
       if (bytes > 0) this.#emit({ type: 'cache-kept', name, bytes });
@@ -136,10 +136,10 @@ export class SimDisk {
   }
 
   /** Simulates a power failure, whether or not a process is running. */
-  powerFailure(): TornReport {
+  powerFailure(): PowerLossReport {
     this.#isAttached = false;
-    const random = this.#forkForEvent('power failure');
-    this.#finishCalls(random);
+    const random = this.#forkRandomForEvent('power failure');
+    this.#resolvePendingCalls(random);
     const writes = [...this.#directory.files()].flatMap(([file, name]) =>
       file.powerFailure(name, random),
     );
@@ -242,14 +242,14 @@ export class SimDisk {
     this.#emit({ type: 'flipped', name, at });
   }
 
-  #begin<T>(
+  #startDiskCall<T>(
     operation: DiskOperation,
     name: string,
     effect: () => T,
     isAlive: () => boolean,
   ): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
-    const call: Call = { effect };
+    const call: PendingDiskCall = { effect };
     this.#calls.add(call);
     this.#ports.after(this.#latencyNs(operation, name), () => {
       // A crash has already decided the outcome of this call.
@@ -274,7 +274,7 @@ export class SimDisk {
 
   #latencyNs(operation: DiskOperation, name: string): number {
     const { read, sync } = this.#profile;
-    const isSync = SYNCS.includes(operation);
+    const isSync = SYNC_OPERATIONS.includes(operation);
     const range = isSync ? sync : read;
     let ns = this.#latency.integer(range.minNs, range.maxNs);
     for (const { addNs } of this.#slow) ns += this.#slowness.integer(addNs.minNs, addNs.maxNs);
@@ -285,11 +285,11 @@ export class SimDisk {
   }
 
   /** Returns a PRNG stream for one event, which removing other events does not affect. */
-  #forkForEvent(event: string): Random {
+  #forkRandomForEvent(event: string): Random {
     return this.#ports.random.fork(`${event} at ${this.#ports.now()}`);
   }
 
-  #finishCalls(random: Random): void {
+  #resolvePendingCalls(random: Random): void {
     const calls = [...this.#calls];
     this.#calls.clear();
     for (const { effect } of calls) {
@@ -303,7 +303,7 @@ export class SimDisk {
   }
 
   #read(name: string, from?: number, to?: number): Uint8Array {
-    const file = this.#file('read', name);
+    const file = this.#requireFile('read', name);
     for (const { probability } of this.#readErrors) {
       if (this.#readErrorRandom.float() < probability) throw new DiskError('EIO', 'read', name);
     }
@@ -312,7 +312,7 @@ export class SimDisk {
   }
 
   #append(name: string, bytes: Uint8Array): void {
-    const file = this.#open(name);
+    const file = this.#openOrCreateFile(name);
     // Overwriting preallocated zeros needs no free space.
     const overwritten = file.size - file.end;
     const fits = Math.min(bytes.length, this.#freeBytes + overwritten);
@@ -328,7 +328,7 @@ export class SimDisk {
     throw new DiskError('ENOSPC', 'append', name);
   }
 
-  #open(name: string): SimFile {
+  #openOrCreateFile(name: string): SimFile {
     let file = this.#directory.get(name);
     if (file === undefined) {
       file = new SimFile();
@@ -338,12 +338,12 @@ export class SimDisk {
   }
 
   /** Writes zeros, and returns the effect that syncs everything written so far. */
-  #allocating(name: string, bytes: number): () => void {
-    const file = this.#open(name);
+  #startAllocation(name: string, bytes: number): () => void {
+    const file = this.#openOrCreateFile(name);
     const fits = Math.min(bytes, this.#freeBytes);
     this.#freeBytes -= fits;
     file.allocate(fits);
-    const sync = this.#syncing(name);
+    const sync = this.#startFileSync(name);
     return () => {
       sync();
       if (fits < bytes) throw new DiskError('ENOSPC', 'allocate', name);
@@ -351,7 +351,7 @@ export class SimDisk {
   }
 
   /** Returns the effect of a sync, which covers only the data written before this call. */
-  #syncing(name: string): () => void {
+  #startFileSync(name: string): () => void {
     const file = this.#directory.get(name);
     const sequence = file?.sequence ?? 0;
     const fails = file !== undefined && this.#failingSyncs.shift() !== undefined;
@@ -361,19 +361,19 @@ export class SimDisk {
         file.settle(sequence);
         return this.#emitSynced(name);
       }
-      const random = this.#forkForEvent('failed sync');
+      const random = this.#forkRandomForEvent('failed sync');
       for (const fate of file.drop(sequence, name, random))
         this.#emit({ type: 'write-fate', fate });
       throw new DiskError('EIO', 'sync', name);
     };
   }
 
-  #syncingDirectory(): () => void {
+  #startDirectorySync(): () => void {
     const { sequence } = this.#directory;
     const fails = this.#failingSyncs.shift() !== undefined;
     return () => {
       if (fails) {
-        const fates = this.#directory.drop(sequence, this.#forkForEvent('failed sync'));
+        const fates = this.#directory.drop(sequence, this.#forkRandomForEvent('failed sync'));
         for (const fate of fates) this.#emit({ type: 'name-fate', fate });
         throw new DiskError('EIO', 'sync-directory', '');
       }
@@ -388,7 +388,7 @@ export class SimDisk {
   }
 
   #rename(from: string, to: string): void {
-    this.#file('rename', from);
+    this.#requireFile('rename', from);
     this.#freeBytes += this.#directory.get(to)?.size ?? 0;
     this.#directory.rename(from, to);
     this.#emitSynced(from);
@@ -396,12 +396,12 @@ export class SimDisk {
   }
 
   #remove(name: string): void {
-    this.#freeBytes += this.#file('remove', name).size;
+    this.#freeBytes += this.#requireFile('remove', name).size;
     this.#directory.remove(name);
     this.#emitSynced(name);
   }
 
-  #file(operation: DiskOperation, name: string): SimFile {
+  #requireFile(operation: DiskOperation, name: string): SimFile {
     const file = this.#directory.get(name);
     if (file === undefined) throw new DiskError('ENOENT', operation, name);
     return file;

@@ -8,7 +8,7 @@ export type DiskOperation =
  * missing sector keeps its old content, which is zeros in preallocated space and beyond the old
  * end.
  */
-export type TornShape = 'none' | 'prefix' | 'whole' | 'holes';
+export type TornWriteShape = 'none' | 'prefix' | 'whole' | 'holes';
 
 /** Whether an unsynced directory change survived a power failure. */
 export interface NameChangeOutcome {
@@ -23,11 +23,11 @@ export interface WriteOutcome {
   readonly name: string;
   /** The size of the write. */
   readonly bytes: number;
-  readonly shape: TornShape;
+  readonly shape: TornWriteShape;
 }
 
 /** The effect of a power failure. Both lists are empty if everything was synced. */
-export interface TornReport {
+export interface PowerLossReport {
   readonly writes: readonly WriteOutcome[];
   readonly names: readonly NameChangeOutcome[];
 }

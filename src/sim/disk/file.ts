@@ -1,13 +1,13 @@
 import type { Random } from '../../lib/prng.ts';
-import type { TornShape, WriteOutcome } from './events.ts';
+import type { TornWriteShape, WriteOutcome } from './events.ts';
 
 /** The unit that a disk writes atomically. */
 export const SECTOR_BYTES = 512;
 
-const SHAPES: readonly TornShape[] = ['none', 'prefix', 'whole', 'holes'];
+const TORN_WRITE_SHAPES: readonly TornWriteShape[] = ['none', 'prefix', 'whole', 'holes'];
 
 /** A write that is in the page cache but not known to be durable. */
-interface Write {
+interface UnsyncedWrite {
   readonly sequence: number;
   readonly at: number;
   readonly bytes: Uint8Array;
@@ -18,9 +18,9 @@ interface Write {
  * of a call is proportional to the bytes it moves.
  */
 export class SimFile {
-  readonly #cache = new GrowingBytes();
-  readonly #durable = new GrowingBytes();
-  #dirty: Write[] = [];
+  readonly #cache = new GrowableByteBuffer();
+  readonly #durable = new GrowableByteBuffer();
+  #dirty: UnsyncedWrite[] = [];
   #sequence = 0;
   /** The offset of the next append. Preallocated zeros may follow. */
   #end = 0;
@@ -63,12 +63,12 @@ export class SimFile {
     const at = this.#end;
     this.#end += bytes.length;
     this.#intact = Math.min(this.#intact, at);
-    this.#write(at, bytes);
+    this.#writeToCache(at, bytes);
   }
 
   /** Extends the file with zeros. */
   allocate(bytes: number): void {
-    this.#write(this.#cache.size, new Uint8Array(bytes));
+    this.#writeToCache(this.#cache.size, new Uint8Array(bytes));
   }
 
   /** Moves the append offset to the end of the file, as when a new process opens it. */
@@ -76,7 +76,7 @@ export class SimFile {
     this.#end = this.#cache.size;
   }
 
-  #write(at: number, bytes: Uint8Array): void {
+  #writeToCache(at: number, bytes: Uint8Array): void {
     if (bytes.length === 0) return;
     this.#cache.writeAt(at, bytes);
     this.#sequence += 1;
@@ -97,7 +97,7 @@ export class SimFile {
 
   /** Completes a sync of all writes up to `sequence`. */
   settle(sequence: number): void {
-    for (const { at, bytes } of this.#take(sequence)) this.#writeAt(at, bytes);
+    for (const { at, bytes } of this.#takeUnsyncedWrites(sequence)) this.#writeDurably(at, bytes);
   }
 
   /**
@@ -105,14 +105,18 @@ export class SimFile {
    * they were written, so no later sync writes them.
    */
   drop(sequence: number, name: string, random: Random): WriteOutcome[] {
-    const fates = this.#take(sequence).map((append) => this.#tear(append, name, random));
+    const fates = this.#takeUnsyncedWrites(sequence).map((append) =>
+      this.#tearWrite(append, name, random),
+    );
     this.#hasDroppedData ||= fates.some(({ shape }) => shape !== 'whole');
     return fates;
   }
 
   /** Discards the cache and tears each unsynced write at random. */
   powerFailure(name: string, random: Random): WriteOutcome[] {
-    const fates = this.#take(Infinity).map((append) => this.#tear(append, name, random));
+    const fates = this.#takeUnsyncedWrites(Infinity).map((append) =>
+      this.#tearWrite(append, name, random),
+    );
     this.#dropCache();
     return fates;
   }
@@ -135,38 +139,38 @@ export class SimFile {
     this.#hasDroppedData = false;
   }
 
-  #take(sequence: number): Write[] {
+  #takeUnsyncedWrites(sequence: number): UnsyncedWrite[] {
     const end = this.#dirty.findIndex((append) => append.sequence > sequence);
     const taken = end < 0 ? this.#dirty : this.#dirty.slice(0, end);
     this.#dirty = end < 0 ? [] : this.#dirty.slice(end);
     return taken;
   }
 
-  #writeAt(at: number, bytes: Uint8Array): void {
+  #writeDurably(at: number, bytes: Uint8Array): void {
     this.#durable.writeAt(at, bytes);
     if (this.#intact === at) this.#intact += bytes.length;
   }
 
-  #tear({ at, bytes }: Write, name: string, random: Random): WriteOutcome {
+  #tearWrite({ at, bytes }: UnsyncedWrite, name: string, random: Random): WriteOutcome {
     const shape = this.#tearAppend(at, bytes, random);
-    if (shape === 'whole') this.#writeAt(at, bytes);
+    if (shape === 'whole') this.#writeDurably(at, bytes);
     return { name, bytes: bytes.length, shape };
   }
 
   /** Picks how a write tears and stores the surviving part, unless the whole write survives. */
-  #tearAppend(at: number, bytes: Uint8Array, random: Random): TornShape {
-    const shape = random.pick(SHAPES);
+  #tearAppend(at: number, bytes: Uint8Array, random: Random): TornWriteShape {
+    const shape = random.pick(TORN_WRITE_SHAPES);
     if (shape === 'prefix') {
       const kept = random.integer(0, bytes.length - 1);
       if (kept === 0) return 'none';
-      this.#writeAt(at, bytes.subarray(0, kept));
+      this.#writeDurably(at, bytes.subarray(0, kept));
     }
-    if (shape === 'holes') this.#writeSectors(at, bytes, random);
+    if (shape === 'holes') this.#writePartialSectors(at, bytes, random);
     return shape;
   }
 
   /** Stores a write with at least one sector missing. The file size is still updated. */
-  #writeSectors(at: number, bytes: Uint8Array, random: Random): void {
+  #writePartialSectors(at: number, bytes: Uint8Array, random: Random): void {
     const first = Math.floor(at / SECTOR_BYTES);
     const last = Math.floor((at + bytes.length - 1) / SECTOR_BYTES);
     const missing = random.integer(first, last);
@@ -181,7 +185,7 @@ export class SimFile {
 }
 
 /** A byte buffer with amortized appends. */
-class GrowingBytes {
+class GrowableByteBuffer {
   #buffer = new Uint8Array(0);
   #size = 0;
 

@@ -24,7 +24,7 @@ export interface FlippedBit {
  */
 export function flipBits(disk: SimDisk, random: Random, count: number): readonly FlippedBit[] {
   const batches = random
-    .shuffle(findDamageableBatches(disk.durableFiles(isSegment) ?? []))
+    .shuffle(findDamageableBatches(disk.durableFiles(isWalSegment) ?? []))
     .slice(0, count);
   return batches.map(({ file, at, end }) => {
     const offset = random.integer(at, end - 1);
@@ -33,7 +33,7 @@ export function flipBits(disk: SimDisk, random: Random, count: number): readonly
   });
 }
 
-export function isSegment(name: string): boolean {
+export function isWalSegment(name: string): boolean {
   return parseSegmentName(name) !== undefined;
 }
 

@@ -12,7 +12,7 @@ export interface CrashPoint {
 }
 
 /** Counts a node's port calls towards its armed crash points. */
-export class CrashPoints {
+export class CrashPointTracker {
   readonly #left = new Map<CrashPoint, number>();
 
   /** Arms a crash point and returns a function that disarms it. */

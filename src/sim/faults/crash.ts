@@ -1,6 +1,6 @@
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import { type CrashMoment, type PortCall, RECOVERY_CALLS } from '../node-ports.ts';
+import { type CrashMoment, type PortCall, RECOVERY_IO_CALLS } from '../node-ports.ts';
 import type { SimNode } from '../node.ts';
 import { type Victims, chooseVictims, toDisposable } from './victims.ts';
 
@@ -28,13 +28,13 @@ export async function injectCrashFault(
   random: Random,
 ): Promise<AsyncDisposable> {
   const ends = chooseVictims(cluster, fault.victims, random).map((victim) =>
-    crash(cluster, cluster.node(victim), fault, random.fork(victim)),
+    armNodeCrashes(cluster, cluster.node(victim), fault, random.fork(victim)),
   );
   return toDisposable(ends);
 }
 
 /** Arms the crashes of one node and returns a function that ends the fault. */
-function crash(
+function armNodeCrashes(
   cluster: SimCluster,
   node: SimNode,
   { how, call, nth, moment, again }: CrashFault,
@@ -58,7 +58,7 @@ function crash(
     });
   };
   arm(nth);
-  if (call !== 'any' && RECOVERY_CALLS.includes(call)) {
+  if (call !== 'any' && RECOVERY_IO_CALLS.includes(call)) {
     node.stop({ type: how === 'kill' ? 'killed' : 'power-failure' });
     node.start();
   }

@@ -11,7 +11,7 @@ import { nodeId } from '../../raft/core/types.ts';
 export interface DiskFault {
   readonly type: 'disk';
   readonly victims: Victims;
-  readonly trouble: DiskTrouble;
+  readonly trouble: DiskFaultMode;
 }
 
 /**
@@ -19,9 +19,9 @@ export interface DiskFault {
  * snapshot replaces the damaged one. `read` corrupts the snapshot that a victim is about to read
  * for sending.
  */
-export type FlipTime = 'now' | 'restart' | 'read';
+export type SnapshotCorruptionTime = 'now' | 'restart' | 'read';
 
-export type DiskTrouble =
+export type DiskFaultMode =
   /** Every call takes `addNs` longer. */
   | { readonly type: 'slow'; readonly addNs: RangeNs }
   /** Only `freeBytes` more bytes fit on the disk. */
@@ -41,7 +41,7 @@ export type DiskTrouble =
    */
   | {
       readonly type: 'snapshot-flip';
-      readonly when: FlipTime;
+      readonly when: SnapshotCorruptionTime;
     };
 
 export async function injectDiskFault(
@@ -59,7 +59,7 @@ export async function injectDiskFault(
 function startDiskFault(
   cluster: SimCluster,
   node: SimNode,
-  trouble: DiskTrouble,
+  trouble: DiskFaultMode,
   random: Random,
 ): () => void {
   const { disk } = node;
@@ -77,7 +77,7 @@ function startDiskFault(
       return () => {};
     case 'snapshot-flip':
       if (trouble.when !== 'read') {
-        flipSnapshot(cluster, node, { when: trouble.when }, random);
+        corruptSnapshot(cluster, node, { when: trouble.when }, random);
         return () => {};
       }
       return flipWhenRead(cluster, node, random);
@@ -100,16 +100,16 @@ function flipWalBits(
 function flipWhenRead(cluster: SimCluster, node: SimNode, random: Random): () => void {
   const stop = cluster.onSnapshotRead((reader, file) => {
     if (reader !== node.node) return;
-    if (flipSnapshot(cluster, node, { when: 'read', file }, random)) stop();
+    if (corruptSnapshot(cluster, node, { when: 'read', file }, random)) stop();
   });
   return stop;
 }
 
 /** Returns false if there is no snapshot or the cluster cannot tolerate more damage. */
-function flipSnapshot(
+function corruptSnapshot(
   cluster: SimCluster,
   node: SimNode,
-  { when, file }: { readonly when: FlipTime; readonly file?: string },
+  { when, file }: { readonly when: SnapshotCorruptionTime; readonly file?: string },
   random: Random,
 ): boolean {
   if (!cluster.mayDamage(node.node) || !flipSnapshotBit(node.disk, random, file)) return false;

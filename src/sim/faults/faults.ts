@@ -31,7 +31,7 @@ import { nodeId } from '../../raft/core/types.ts';
 export type { CrashFault } from './crash.ts';
 export type { MembershipGoal, MembershipFault } from './membership.ts';
 export type { MuteLeaderFault } from './mute-leader.ts';
-export type { LinkChoice } from './network.ts';
+export type { LinkSelector } from './network.ts';
 export type { Victims } from './victims.ts';
 export type { SnapshotSenderFault, YoungLeaderFault } from './young-leader.ts';
 
@@ -53,7 +53,7 @@ export type SimFault =
   | YoungVoterFault
   | SnapshotSenderFault
   | MuteLeaderFault
-  | TransferFault
+  | LeaderTransferFault
   | MembershipFault;
 
 /** Makes node clocks drift or jump. The clocks stay monotonic. */
@@ -148,13 +148,17 @@ function injectPowerFault(
 }
 
 /** Sends a leadership transfer request to a random node (thesis §3.10). */
-export interface TransferFault {
+export interface LeaderTransferFault {
   readonly type: 'transfer';
   /** The first of these nodes is the target. If omitted, the leader chooses. */
   readonly to?: Victims;
 }
 
-function injectTransferFault(cluster: SimCluster, { to }: TransferFault, random: Random): void {
+function injectTransferFault(
+  cluster: SimCluster,
+  { to }: LeaderTransferFault,
+  random: Random,
+): void {
   const [target] = to === undefined ? [] : chooseVictims(cluster, to, random);
   const request = {
     type: 'transfer',

@@ -3,7 +3,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { batchAt } from '../../raft/driver/wal-segments.ts';
 import { injectFault } from './faults.ts';
-import { Forger } from './forged-values.ts';
+import { WalPayloadForger } from './forged-values.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
 /** Returns the salts of the valid WAL batches embedded in an encoded value. */
@@ -13,7 +13,7 @@ function saltsIn(value: string): readonly number[] {
 }
 
 test('forged values contain valid WAL batches, both unsalted and with a guessable salt', () => {
-  const forger = new Forger();
+  const forger = new WalPayloadForger();
   const salts = Array.from({ length: 20 }, (_, i) => saltsIn(forger.value(makeRandom(i))));
   expect(salts.every((found) => found.length > 0)).toBe(true);
   expect(new Set(salts.flat())).toEqual(new Set([0, 1]));

@@ -1,5 +1,5 @@
 import type { Random } from '../../lib/prng.ts';
-import { encodeBatch, type Seal } from '../../raft/driver/wal-segments.ts';
+import { encodeBatch, type BatchMetadata } from '../../raft/driver/wal-segments.ts';
 import type { SimCluster } from '../cluster.ts';
 
 /** The salt that an attacker would guess first. */
@@ -9,10 +9,10 @@ const GUESSED_SALT = 1;
  * Generates adversarial values that contain valid WAL batches with high batch numbers. If the write
  * of such a value is torn, recovery must not mistake the remains for real batches.
  */
-export class Forger {
+export class WalPayloadForger {
   readonly #batches: readonly string[] = [
-    forgedBatch(() => undefined),
-    forgedBatch((number) => ({ salt: GUESSED_SALT, synced: number })),
+    forgeWalBatch(() => undefined),
+    forgeWalBatch((number) => ({ salt: GUESSED_SALT, synced: number })),
   ];
 
   /** Returns a value with a batch in each of several sectors, so some survive a torn write. */
@@ -26,7 +26,7 @@ export class Forger {
 }
 
 /** Searches for an all-ASCII batch, which survives UTF-8. One in several hundred qualifies. */
-function forgedBatch(sealOf: (number: number) => Seal | undefined): string {
+function forgeWalBatch(sealOf: (number: number) => BatchMetadata | undefined): string {
   for (let low = 1; ; low++) {
     const ascii = (low & 0x7f) + ((low >> 7) & 0x7f) * 2 ** 8 + (low >> 14) * 2 ** 16;
     const number = 0x7f * 2 ** 32 + ascii;
@@ -44,18 +44,22 @@ export interface ForgedValuesFault {
   readonly bytesMin?: number;
 }
 
-const KV = { model: 'kv', inSessions: false };
+const KV_CLIENT_OPTIONS = { model: 'kv', inSessions: false };
 
 export function injectForgedValuesFault(
   cluster: SimCluster,
   { everyNs, bytesMin }: ForgedValuesFault,
   random: Random,
 ): AsyncDisposable {
-  const forger = new Forger();
+  const forger = new WalPayloadForger();
   const ended = new AbortController();
   const write = async (): Promise<void> => {
     while (!ended.signal.aborted) {
-      const client = cluster.connect(random.pick(cluster.nodes), `forger/${random.float()}`, KV);
+      const client = cluster.connect(
+        random.pick(cluster.nodes),
+        `forger/${random.float()}`,
+        KV_CLIENT_OPTIONS,
+      );
       const put = { f: 'put', key: 'forged', value: forger.value(random, bytesMin) };
       await client.invoke(put, cluster.profile.node.requestTimeoutNs);
       await cluster.sleep(random.integer(1, 2 * everyNs));

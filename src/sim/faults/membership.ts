@@ -29,9 +29,9 @@ export interface MembershipFault {
 }
 
 /** The delay between attempts. */
-const RETRY_NS = { minNs: 20 * MILLISECOND, maxNs: 400 * MILLISECOND };
+const RETRY_DELAY_RANGE_NS = { minNs: 20 * MILLISECOND, maxNs: 400 * MILLISECOND };
 /** The undo continues after the fault has ended, so its attempts need a limit. */
-const ATTEMPTS_MAX = 200;
+const CHANGE_ATTEMPTS_MAX = 200;
 
 export function injectMembershipFault(
   cluster: SimCluster,
@@ -128,11 +128,11 @@ async function requestChange(
   isOver: () => boolean,
 ): Promise<void> {
   const { requestTimeoutNs } = cluster.profile.node;
-  for (let attempt = 0; attempt < ATTEMPTS_MAX && !isOver(); attempt++) {
+  for (let attempt = 0; attempt < CHANGE_ATTEMPTS_MAX && !isOver(); attempt++) {
     const via = random.pick(cluster.nodes);
     const deadlineNs = random.integer(requestTimeoutNs, 8 * requestTimeoutNs);
     const reply = await cluster.changeMembers(via, voters, { deadlineNs, random });
     if (reply.type === 'ok') return;
-    await cluster.sleep(random.integer(RETRY_NS.minNs, RETRY_NS.maxNs));
+    await cluster.sleep(random.integer(RETRY_DELAY_RANGE_NS.minNs, RETRY_DELAY_RANGE_NS.maxNs));
   }
 }

@@ -6,25 +6,25 @@ import type { MessageFault } from '../network/message-faults.ts';
 import { type Victims, chooseVictims, toDisposable } from './victims.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import { type Message, nodeId, type Term, term } from '../../raft/core/types.ts';
-import { NUMBER_MAX } from '../../raft/driver/peer-check.ts';
+import { TERM_OR_INDEX_MAX } from '../../raft/driver/peer-check.ts';
 import { encodePeerMessage } from '../../raft/driver/peer-message.ts';
 
 /** Disturbs links until the fault ends. */
 export interface NetworkFault {
   readonly type: 'network';
-  readonly links: LinkChoice;
-  readonly trouble: LinkTrouble;
+  readonly links: LinkSelector;
+  readonly trouble: LinkFaultMode;
 }
 
 /** A selection of directed links. */
-export type LinkChoice =
+export type LinkSelector =
   /** The outgoing links, incoming links or both of the given nodes. */
   | { readonly of: Victims; readonly direction: 'sent' | 'received' | 'both' }
   /** Up to `count` random links. */
   | { readonly count: number };
 
 /** The ways in which a link can be disturbed. */
-export type LinkTrouble =
+export type LinkFaultMode =
   /** Messages are randomly lost, duplicated or delayed. */
   | ({ readonly type: 'messages' } & MessageFault)
   /** The link is cut, and messages in flight are held. */
@@ -59,7 +59,7 @@ export async function injectNetworkFault(
 }
 
 /** Returns the selected links in node order. */
-function selectLinks(cluster: SimCluster, choice: LinkChoice, random: Random): readonly Link[] {
+function selectLinks(cluster: SimCluster, choice: LinkSelector, random: Random): readonly Link[] {
   const { nodes } = cluster;
   const all = nodes.flatMap((from) =>
     nodes.filter((to) => to !== from).map((to) => ({ from, to })),
@@ -88,7 +88,13 @@ export interface AbsurdTermFault {
 }
 
 /** Terms around the largest one that a node accepts, and up to the largest safe integer. */
-const TERMS = [2 ** 40, NUMBER_MAX - 1, NUMBER_MAX, NUMBER_MAX + 1, Number.MAX_SAFE_INTEGER];
+const EXTREME_RAFT_TERMS = [
+  2 ** 40,
+  TERM_OR_INDEX_MAX - 1,
+  TERM_OR_INDEX_MAX,
+  TERM_OR_INDEX_MAX + 1,
+  Number.MAX_SAFE_INTEGER,
+];
 
 export function injectAbsurdTermFault(
   cluster: SimCluster,
@@ -98,7 +104,7 @@ export function injectAbsurdTermFault(
   const [victim] = chooseVictims(cluster, victims, random);
   const others = cluster.nodes.filter((node) => node !== victim);
   if (victim === undefined || others.length === 0) return;
-  const message = random.pick(rejectionMessages(term(random.pick(TERMS))));
+  const message = random.pick(rejectionMessages(term(random.pick(EXTREME_RAFT_TERMS))));
   const from = nodeId(random.pick(others));
   cluster.network.hasInvalidMessages = true;
   cluster.node(victim).receive(from, encodePeerMessage({ type: 'raft', message }));

@@ -4,7 +4,7 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { injectFault } from './faults.ts';
-import { PROFILE, smallCluster } from '../testing/small-cluster.ts';
+import { SMALL_SEGMENT_PROFILE, smallCluster } from '../testing/small-cluster.ts';
 
 const fault = {
   type: 'young-leader',
@@ -58,7 +58,7 @@ test('the young-voter fault crashes voters after they send a vote and restarts t
 
 test('the snapshot-sender fault crashes a node while it sends snapshot chunks', async () => {
   const snapshots = { threshold: 10, trailing: 0, chunkBytes: 64, windowBytes: 64 };
-  const node = { ...PROFILE.node, snapshots };
+  const node = { ...SMALL_SEGMENT_PROFILE.node, snapshots };
   const { cluster, play, pass, count } = smallCluster({ profile: { node } });
   await pass(2 * SECOND);
   const leader = defined(cluster.leader, 'elected');

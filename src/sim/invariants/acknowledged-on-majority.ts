@@ -84,7 +84,7 @@ export function makeAcknowledgedOnMajority(
       // A disk that holds the newest acknowledged entry also holds the earlier ones.
       const newest = committed.at(acknowledgedIndex);
       if (from > acknowledgedIndex || newest === undefined || isOnMajority(newest)) return;
-      const lost = firstLost(committed, from, isOnMajority) ?? newest;
+      const lost = findFirstLostEntry(committed, from, isOnMajority) ?? newest;
       const explanation =
         `${node} replaced its log from index ${from}, and the acknowledged ${formatPosition(lost)} is ` +
         `now ${describeHolders(lost)}`;
@@ -101,7 +101,7 @@ export function makeAcknowledgedOnMajority(
   };
 }
 
-function firstLost(
+function findFirstLostEntry(
   committed: CommittedEntries,
   from: number,
   isOnMajority: (position: LogPosition) => boolean,

@@ -3,7 +3,7 @@ import type { Entry } from '../../raft/core/types.ts';
 import {
   entry,
   hard,
-  heartbeat,
+  heartbeatInput,
   logOf,
   members,
   ScriptedCluster,
@@ -111,7 +111,9 @@ test('a commit in a joint configuration needs a majority of disks in both halves
 
 test('a leader elected with the votes of non-voters violates elected-by-quorum (§5.2, §6)', () => {
   const cluster = ledByThree();
-  cluster.step('n1', { role: 'follower', term: 2, hard: hard(2) }, [heartbeat('n4', 2)]).sync('n1');
+  cluster
+    .step('n1', { role: 'follower', term: 2, hard: hard(2) }, [heartbeatInput('n4', 2)])
+    .sync('n1');
   cluster.step('n2', { role: 'candidate', term: 3, hard: hard(3, 'n2') }).sync('n2');
   cluster.write('n4', { hardState: hard(3, 'n2') }).sync('n4');
   cluster.write('n5', { hardState: hard(3, 'n2') }).sync('n5');

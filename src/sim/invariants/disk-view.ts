@@ -5,21 +5,21 @@ import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configurat
 import { LogView } from './log-view.ts';
 
 /** A WAL batch that has been written but not synced. */
-interface Batch {
+interface UnsyncedWalBatch {
   readonly file: string;
   readonly end: number;
   readonly records: readonly WalRecords[];
 }
 
-const FRESH: HardState = { term: term(0), votedFor: undefined };
+const INITIAL_HARD_STATE: HardState = { term: term(0), votedFor: undefined };
 
 /**
  * The durable state of a node's disk, derived from its writes and the disk's sync events rather
  * than from what the node believes. Torn or dropped writes become known when the node restarts and
  * reports what it recovered.
  */
-export class DiskView {
-  hard: HardState = FRESH;
+export class DurableDiskState {
+  hard: HardState = INITIAL_HARD_STATE;
   readonly log: LogView;
   /** Whether the disk records that its node is no longer a newcomer and may vote. */
   isSettled = false;
@@ -29,7 +29,7 @@ export class DiskView {
   /** Whether the page cache was lost, so that recovery reads only durable data. */
   isCacheLost = false;
   /** The unsynced batches in write order, which is also recovery order. */
-  #unsynced: Batch[] = [];
+  #unsynced: UnsyncedWalBatch[] = [];
   /** The records passed to the WAL but not written yet. The next batch takes all of them. */
   #handed: WalRecords[] = [];
   /** The last reported batch. `#isMoreSynced` is set if its file was synced beyond its end. */
@@ -51,7 +51,7 @@ export class DiskView {
   }
 
   written(file: string, end: number, records: readonly WalRecords[]): void {
-    if (this.#handed.length > 0) this.#handed.splice(0, records.filter(isOfStep).length);
+    if (this.#handed.length > 0) this.#handed.splice(0, records.filter(isRaftStepRecord).length);
     this.#written.add(file);
     this.#last = { file, end };
     this.#isMoreSynced = false;
@@ -73,7 +73,7 @@ export class DiskView {
       // batch.
       if (batch === undefined || batch.file !== file || batch.end > bytes) return replaced;
       this.#unsynced.shift();
-      replaced = Math.min(replaced, replay(this, batch));
+      replaced = Math.min(replaced, replayWalBatch(this, batch));
     }
   }
 
@@ -126,13 +126,14 @@ export class DiskView {
     const candidates = [...this.#unsynced, ...unreported];
     for (let kept = candidates.length; kept >= 0; kept--) {
       const expected = { hard: this.hard, log: kept === 0 ? this.log : this.log.copy() };
-      for (const batch of candidates.slice(0, kept)) replay(expected, batch);
-      const isJoined = !isSame(expected, restored);
-      if (isJoined && !isSame(alignWithSnapshot(expected, restored), restored)) continue;
+      for (const batch of candidates.slice(0, kept)) replayWalBatch(expected, batch);
+      const isJoined = !matchesRestoredState(expected, restored);
+      if (isJoined && !matchesRestoredState(alignWithSnapshot(expected, restored), restored))
+        continue;
       const isUnreportedSynced = this.#isMoreSynced && kept > this.#unsynced.length;
       this.#unsynced = candidates.slice(0, kept);
       this.#handed = [];
-      if (isUnreportedSynced || this.#renewed.size > 0) this.#settle();
+      if (isUnreportedSynced || this.#renewed.size > 0) this.#markRecoveredDurable();
       // The node is about to record that its log starts after the snapshot.
       const { base, configuration } = restored;
       if (isJoined) this.#handed = [{ base, isReplaced: true, configuration }];
@@ -142,8 +143,8 @@ export class DiskView {
   }
 
   /** Marks the recovered batches as durable, since recovery synced or copied them. */
-  #settle(): void {
-    for (const batch of this.#unsynced) replay(this, batch);
+  #markRecoveredDurable(): void {
+    for (const batch of this.#unsynced) replayWalBatch(this, batch);
     this.#unsynced = [];
     for (const file of this.#renewed) this.#written.add(file);
     this.#renewed.clear();
@@ -161,13 +162,13 @@ export class DiskView {
 }
 
 /** Returns whether the records come from a step, unlike settings and the newcomer flag. */
-function isOfStep({ hardState, base, entries = [] }: WalRecords): boolean {
+function isRaftStepRecord({ hardState, base, entries = [] }: WalRecords): boolean {
   return hardState !== undefined || base !== undefined || entries.length > 0;
 }
 
-function replay(
+function replayWalBatch(
   contents: { hard: HardState; readonly log: LogView; isSettled?: boolean },
-  batch: Batch,
+  batch: UnsyncedWalBatch,
 ): number {
   let replaced = Infinity;
   for (const records of batch.records) {
@@ -198,7 +199,7 @@ function alignWithSnapshot(
   return { hard: isLater ? { term: snapshot.term, votedFor: undefined } : hard, log: behind };
 }
 
-function isSame(
+function matchesRestoredState(
   { hard, log }: { readonly hard: HardState; readonly log: LogView },
   { hardState, base, entries }: RestoredState,
 ): boolean {

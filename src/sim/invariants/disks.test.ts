@@ -3,13 +3,13 @@ import { InvariantError } from '../../lib/assert.ts';
 import { type Input, nodeId } from '../../raft/core/types.ts';
 import { DiskError } from '../disk/disk.ts';
 import {
-  acknowledgement,
+  appendAckInput,
   entry,
   hard,
-  heartbeat,
+  heartbeatInput,
   logOf,
   ScriptedCluster,
-  vote,
+  grantedVoteInput,
   voteRequest,
 } from './testing/scripted-cluster.ts';
 
@@ -120,7 +120,7 @@ test('a vote that arrives before it is durable violates vote-kept (§5.2, Figure
     term: 2,
     hard: hard(2, 'n1'),
   });
-  cluster.step('n2', { term: 2, hard: hard(2, 'n1') }).step('n1', {}, [vote('n2', 2)]);
+  cluster.step('n2', { term: 2, hard: hard(2, 'n1') }).step('n1', {}, [grantedVoteInput('n2', 2)]);
   expect(cluster.broken).toBe(
     'vote-kept: n1 received the vote of n2 in term 2, but the disk of n2 holds term 0 with a ' +
       'vote for nobody',
@@ -160,7 +160,7 @@ test.each([
     const cluster = new ScriptedCluster(3).elect('n1', 1).step('n1', { entries: [entry(2, 1)] });
     cluster.step('n2', { term: 1, hard: hard(1, 'n1'), entries: isSynced ? entries : logOf(1, 1) });
     if (isSynced) cluster.sync('n2');
-    expect(cluster.step('n1', {}, [acknowledgement('n2', 1, index)]).broken).toBe(
+    expect(cluster.step('n1', {}, [appendAckInput('n2', 1, index)]).broken).toBe(
       'acknowledgement-on-disk: n2 acknowledged index 2 to n1, leader of term 1, which holds ' +
         `entry 2 of term 1 there, but the disk of n2 ${what}`,
     );
@@ -170,10 +170,10 @@ test.each([
 test('a late acknowledgement is not checked once the leader or the follower is in a later term (§5.3)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1);
   cluster.replicate(['n2'], { term: 1, hard: hard(1, 'n1'), entries: logOf(1) });
-  cluster.step('n1', {}, [acknowledgement('n2', 1, 1)]);
+  cluster.step('n1', {}, [appendAckInput('n2', 1, 1)]);
   cluster.replicate(['n2'], { term: 3, hard: hard(3), entries: [entry(1, 3)] });
-  cluster.step('n1', {}, [acknowledgement('n2', 1, 1)]);
-  cluster.elect('n1', 4).step('n1', {}, [acknowledgement('n2', 3, 7)]);
+  cluster.step('n1', {}, [appendAckInput('n2', 1, 1)]);
+  cluster.elect('n1', 4).step('n1', {}, [appendAckInput('n2', 3, 7)]);
   expect(cluster.broken).toBeUndefined();
 });
 
@@ -217,7 +217,7 @@ test('a late vote from a voter that has moved to a later term is no violation (�
   cluster
     .step('n2', { term: 3, hard: hard(3, 'n3') })
     .sync('n2')
-    .step('n1', {}, [vote('n2', 2)]);
+    .step('n1', {}, [grantedVoteInput('n2', 2)]);
   expect(cluster.broken).toBeUndefined();
 });
 
@@ -376,7 +376,7 @@ const readInput: Input = { type: 'read', id: 5 };
 test('confirming a read after reaching only a minority violates read-confirmed (§6.4)', () => {
   const cluster = new ScriptedCluster(3)
     .elect('n1', 1)
-    .step('n2', { term: 1 }, [heartbeat('n1', 1)]);
+    .step('n2', { term: 1 }, [heartbeatInput('n1', 1)]);
   cluster.step('n1', {}, [readInput]);
   expect(cluster.step('n1', { reads: [5] }).broken).toBe(
     'read-confirmed: n1 confirmed a linearizable read as leader of term 1, but only n1 (of 3 ' +
@@ -386,15 +386,15 @@ test('confirming a read after reaching only a minority violates read-confirmed (
 
 test('a majority that heard the leader confirms a read even if it then moves to a later term (§6.4)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1).step('n1', {}, [readInput]);
-  cluster.step('n2', { term: 2 }, [heartbeat('n1', 1)]);
-  cluster.step('n2', {}, [heartbeat('n3', 2)]).step('n1', { reads: [5] });
+  cluster.step('n2', { term: 2 }, [heartbeatInput('n1', 1)]);
+  cluster.step('n2', {}, [heartbeatInput('n3', 2)]).step('n1', { reads: [5] });
   expect(cluster.broken).toBeUndefined();
 });
 
 test('heartbeats from before a restart do not confirm a new read with the same id (§6.4)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1).step('n1', {}, [readInput]);
   cluster
-    .step('n2', { term: 1 }, [heartbeat('n1', 1)])
+    .step('n2', { term: 1 }, [heartbeatInput('n1', 1)])
     .stop('n1')
     .start('n1');
   cluster

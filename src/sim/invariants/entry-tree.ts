@@ -1,13 +1,13 @@
 import type { Entry, LogPosition, NodeId } from '../../raft/core/types.ts';
 
 /** An entry that some node has appended. */
-export interface KnownEntry {
+export interface AppendedLogEntry {
   readonly entry: Entry;
   readonly previousTerm: number;
   /** The first node that was seen to append the entry. */
   readonly node: NodeId;
   /** The next entry with the same index and a different term. */
-  readonly next: KnownEntry | undefined;
+  readonly next: AppendedLogEntry | undefined;
 }
 
 /**
@@ -15,17 +15,17 @@ export interface KnownEntry {
  * predecessor, all logs are branches of one tree and a position identifies the entire log up to it.
  * By induction, that is the log matching property (§5.3).
  */
-export class EntryTree {
-  #known: (KnownEntry | undefined)[] = [];
+export class AppendedEntryIndex {
+  #known: (AppendedLogEntry | undefined)[] = [];
 
-  at({ index, term }: LogPosition): KnownEntry | undefined {
+  at({ index, term }: LogPosition): AppendedLogEntry | undefined {
     let known = this.#known[index];
     while (known !== undefined && known.entry.term !== term) known = known.next;
     return known;
   }
 
   /** Records an entry. Returns the entry previously recorded at its position, if any. */
-  learn(node: NodeId, entry: Entry, previousTerm: number): KnownEntry | undefined {
+  learn(node: NodeId, entry: Entry, previousTerm: number): AppendedLogEntry | undefined {
     const known = this.at(entry);
     if (known === undefined) {
       this.#known[entry.index] = { entry, previousTerm, node, next: this.#known[entry.index] };
@@ -35,7 +35,7 @@ export class EntryTree {
 
   /** Forgets the node's own entries after `aboveTerm`, which no node has any more. */
   forget(node: NodeId, aboveTerm: number): void {
-    const prune = (known: KnownEntry | undefined): KnownEntry | undefined => {
+    const prune = (known: AppendedLogEntry | undefined): AppendedLogEntry | undefined => {
       if (known === undefined) return undefined;
       const next = prune(known.next);
       if (known.node === node && known.entry.term > aboveTerm) return next;

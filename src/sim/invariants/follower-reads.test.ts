@@ -7,7 +7,7 @@ import {
   nodeId,
   term,
 } from '../../raft/core/types.ts';
-import { heartbeat, ScriptedCluster } from './testing/scripted-cluster.ts';
+import { heartbeatInput, ScriptedCluster } from './testing/scripted-cluster.ts';
 
 const read: Input = { type: 'read', id: 5 };
 const to = (node: string, message: Message): Envelope => ({ to: nodeId(node), message });
@@ -24,12 +24,12 @@ const readIndexResponse = (ask: number, lease = false): Message => {
 /** Creates five nodes led by n1, where n2 has requested a read index for a pending read. */
 function withPendingRead(): ScriptedCluster {
   const cluster = new ScriptedCluster(5).elect('n1', 1);
-  cluster.step('n2', { term: 1 }, [heartbeat('n1', 1)]);
+  cluster.step('n2', { term: 1 }, [heartbeatInput('n1', 1)]);
   return cluster.step('n2', { messages: [to('n1', readIndexRequest(1))] }, [read]);
 }
 
 test('granting a read index before reaching a majority violates read-confirmed (thesis §6.4)', () => {
-  const cluster = withPendingRead().step('n3', { term: 1 }, [heartbeat('n1', 1)]);
+  const cluster = withPendingRead().step('n3', { term: 1 }, [heartbeatInput('n1', 1)]);
   expect(cluster.step('n1', { messages: [to('n2', readIndexResponse(1))] }).broken).toBe(
     'read-confirmed: n1 confirmed a linearizable read of n2 as leader of term 1, but only n1, ' +
       'n3 (of 5 voters) heard from it after the read arrived',
@@ -38,7 +38,7 @@ test('granting a read index before reaching a majority violates read-confirmed (
 
 test('heartbeats that reach a majority after a read index request confirm the read (thesis §6.4)', () => {
   const cluster = withPendingRead();
-  for (const node of ['n3', 'n4']) cluster.step(node, { term: 1 }, [heartbeat('n1', 1)]);
+  for (const node of ['n3', 'n4']) cluster.step(node, { term: 1 }, [heartbeatInput('n1', 1)]);
   cluster.step('n1', { messages: [to('n2', readIndexResponse(1))] });
   cluster.step('n2', { reads: [5] }, [from('n1', readIndexResponse(1))]);
   expect(cluster.broken).toBeUndefined();

@@ -29,7 +29,7 @@ import {
 } from './configuration-changes.ts';
 import { CommittedEntries, checkApply, checkCommit } from './state-machine-safety.ts';
 import { makeElectionSafety, checkLeaderAppendOnly, makeLeaseExclusive } from './leadership.ts';
-import { EntryTree } from './entry-tree.ts';
+import { AppendedEntryIndex } from './entry-tree.ts';
 import { makeLeaderCompleteness } from './leader-completeness.ts';
 import { checkLogBounded } from './log-bounded.ts';
 import { checkLogMatching, checkRestoredLogMatching } from './log-matching.ts';
@@ -37,7 +37,11 @@ import { checkNodeStop, checkRecovery, CopiedDirectories } from './recovery.ts';
 import { NodeView } from './node-view.ts';
 import { makeReadConfirmed } from './read-confirmed.ts';
 import { makeReadReflectsAcknowledged } from './reads.ts';
-import { makeReport, type InvariantPorts, type ReportViolation } from './report.ts';
+import {
+  makeViolationReporter,
+  type InvariantDependencies,
+  type ReportViolation,
+} from './report.ts';
 import { makeStateMachineInvariants } from './state-machine.ts';
 import { makeSnapshotSafety } from './snapshots.ts';
 import {
@@ -47,7 +51,7 @@ import {
   checkVoteOnDisk,
 } from './votes.ts';
 
-export interface Invariants extends SimObserver {
+export interface InvariantChecker extends SimObserver {
   /** The first violation, if any. */
   readonly broken: Violation | undefined;
 }
@@ -61,14 +65,14 @@ export interface Invariants extends SimObserver {
  * @param options.logBytesMax - the limit on a node's in-memory log; unbounded by default
  */
 export function makeInvariants(options: {
-  readonly sim: InvariantPorts;
+  readonly sim: InvariantDependencies;
   readonly nodes: readonly NodeId[];
   readonly initial?: Configuration | undefined;
   readonly logBytesMax?: number;
-}): Invariants {
+}): InvariantChecker {
   const { initial = makeConfiguration(options.nodes), logBytesMax = Infinity } = options;
   let broken: Violation | undefined;
-  const report = makeReport(options.sim, (violation) => {
+  const report = makeViolationReporter(options.sim, (violation) => {
     broken = violation;
   });
   const views = options.nodes.map(
@@ -77,7 +81,7 @@ export function makeInvariants(options: {
   const byNode = new Map(views.map((view) => [view.node, view]));
   const of = (node: NodeId): NodeView =>
     defined(byNode.get(node), () => 'the node is in the cluster');
-  const tree = new EntryTree();
+  const tree = new AppendedEntryIndex();
   const committed = new CommittedEntries();
   const elections = makeElectionSafety(report);
   const completeness = makeLeaderCompleteness(report, tree, views);
@@ -115,7 +119,7 @@ export function makeInvariants(options: {
     checkOneChangeAtATime(report, view, ready);
     checkRemovedLeaderStepsDown(report, view, ready);
     const { last, configuration } = view.log;
-    if (ready.logChange !== undefined) changeLog(view, ready.logChange);
+    if (ready.logChange !== undefined) applyLogChange(view, ready.logChange);
     if (ready.entries.length > 0) checkLogMatching(report, tree, view, ready.entries);
     checkLogBounded(report, view, logBytesMax);
     if (ready.write !== undefined || ready.hardState !== undefined || ready.logChange) {
@@ -228,7 +232,7 @@ export function makeInvariants(options: {
   };
 }
 
-function changeLog({ log }: NodeView, { type, base, configuration }: LogChange): void {
+function applyLogChange({ log }: NodeView, { type, base, configuration }: LogChange): void {
   if (type === 'replaced') log.reset(base, [], configuration);
   else log.compact(base);
 }

@@ -1,7 +1,7 @@
 import { hasQuorum, isVoter } from '../../raft/core/configuration.ts';
 import type { LogPosition, NodeId } from '../../raft/core/types.ts';
 import { wouldVoteFor } from './votes.ts';
-import type { EntryTree } from './entry-tree.ts';
+import type { AppendedEntryIndex } from './entry-tree.ts';
 import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
@@ -20,7 +20,7 @@ interface Leadership {
  */
 export function makeLeaderCompleteness(
   report: ReportViolation,
-  tree: EntryTree,
+  tree: AppendedEntryIndex,
   views: readonly NodeView[],
 ): {
   elected(view: NodeView): void;

@@ -6,14 +6,14 @@ import type { ReportViolation } from './report.ts';
  * The allowed multiple of the configured log size: four times while a snapshot is sent, so that the
  * receiver can continue after it, plus the growth until the next snapshot.
  */
-const SIZE_FACTOR = 6;
+const LOG_SIZE_FACTOR_MAX = 6;
 /** The allowance for entries that arrive while a snapshot is written. */
-const ALLOWED_BYTES = 1024 * 1024;
+const LOG_SLACK_BYTES = 1024 * 1024;
 
 /** Returns the byte limit of an in-memory log, or Infinity if only entries are limited. */
 export function logBytesMax(settings: SnapshotSettings | undefined): number {
   const { thresholdBytes = Infinity, trailingBytes = Infinity } = settings ?? {};
-  return SIZE_FACTOR * (thresholdBytes + trailingBytes) + ALLOWED_BYTES;
+  return LOG_SIZE_FACTOR_MAX * (thresholdBytes + trailingBytes) + LOG_SLACK_BYTES;
 }
 
 /**

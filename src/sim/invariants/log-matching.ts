@@ -1,6 +1,6 @@
 import type { RestoredState } from '../../raft/core/core.ts';
 import type { Entry } from '../../raft/core/types.ts';
-import type { EntryTree, KnownEntry } from './entry-tree.ts';
+import type { AppendedEntryIndex, AppendedLogEntry } from './entry-tree.ts';
 import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
@@ -14,7 +14,7 @@ import type { ReportViolation } from './report.ts';
  */
 export function checkLogMatching(
   report: ReportViolation,
-  tree: EntryTree,
+  tree: AppendedEntryIndex,
   view: NodeView,
   entries: readonly Entry[],
 ): void {
@@ -35,7 +35,7 @@ export function checkLogMatching(
 /** Checks log matching for a log that a node recovered from disk. */
 export function checkRestoredLogMatching(
   report: ReportViolation,
-  tree: EntryTree,
+  tree: AppendedEntryIndex,
   view: NodeView,
   { base, entries }: RestoredState,
 ): void {
@@ -52,7 +52,7 @@ function checkSameEntry(
   { node }: NodeView,
   entry: Entry,
   previousTerm: number,
-  known: KnownEntry,
+  known: AppendedLogEntry,
 ): void {
   const nodes = node === known.node ? [node] : [known.node, node];
   if (previousTerm !== known.previousTerm) {

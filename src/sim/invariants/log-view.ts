@@ -5,7 +5,7 @@ import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import { type Entry, type LogPosition, type Term } from '../../raft/core/types.ts';
 
 /** A configuration and the index at which it takes effect. */
-export interface ConfigurationAt {
+export interface IndexedConfiguration {
   readonly index: number;
   readonly configuration: Configuration;
 }
@@ -20,7 +20,7 @@ export class LogView {
    * The configurations by ascending index, starting with the one at the base. They are tracked
    * independently of the Raft core.
    */
-  #configurations: ConfigurationAt[];
+  #configurations: IndexedConfiguration[];
 
   /** @param first - the configuration before the first entry */
   constructor(first: Configuration = NO_CONFIGURATION) {
@@ -47,7 +47,7 @@ export class LogView {
 
   /** Returns the data size of the entries up to `index`, in linear time. */
   bytesUpTo(index: number): number {
-    return bytesOf(this.#entries.slice(0, Math.max(0, index - this.#base.index)));
+    return totalEntryBytes(this.#entries.slice(0, Math.max(0, index - this.#base.index)));
   }
 
   at(index: number): Entry | undefined {
@@ -74,7 +74,7 @@ export class LogView {
   }
 
   /** Returns the last configuration at or before `index`. */
-  configurationAt(index: number): ConfigurationAt {
+  configurationAt(index: number): IndexedConfiguration {
     const found = this.#configurations.findLast((one) => one.index <= index);
     return defined(found ?? this.#configurations[0], 'a log always has a configuration');
   }
@@ -97,7 +97,7 @@ export class LogView {
       ...this.#configurations.filter(({ index }) => index > base.index),
     ];
     const count = base.index - this.#base.index;
-    this.#bytes -= bytesOf(this.#entries.slice(0, count));
+    this.#bytes -= totalEntryBytes(this.#entries.slice(0, count));
     this.#entries = this.#entries.slice(count);
     this.#base = base;
   }
@@ -113,7 +113,7 @@ export class LogView {
     // Entries before the base are in a snapshot.
     if (at < 0) return true;
     if (at < this.#entries.length) {
-      this.#bytes -= bytesOf(this.#entries.slice(at));
+      this.#bytes -= totalEntryBytes(this.#entries.slice(at));
       this.#entries.length = at;
       while ((this.#configurations.at(-1)?.index ?? 0) >= entry.index) this.#configurations.pop();
     }
@@ -136,7 +136,7 @@ export class LogView {
   }
 }
 
-function bytesOf(entries: readonly Entry[]): number {
+function totalEntryBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, { data }) => sum + data.length, 0);
 }
 

@@ -2,18 +2,18 @@ import type { RestoredState } from '../../raft/core/core.ts';
 import type { LogPosition, NodeId, Role } from '../../raft/core/types.ts';
 import type { Incarnation } from '../observer.ts';
 import type { Configuration } from '../../raft/core/configuration.ts';
-import { DiskView } from './disk-view.ts';
+import { DurableDiskState } from './disk-view.ts';
 import { LogView } from './log-view.ts';
 
 /** An observer's model of one node: its current incarnation and its disk. */
 export class NodeView {
   readonly node: NodeId;
-  disk: DiskView;
+  disk: DurableDiskState;
   /**
    * The disks that the node lost. Their entries and votes still count until a leader has brought
    * the node up to date, because it cannot vote until then.
    */
-  #lost: readonly DiskView[] = [];
+  #lost: readonly DurableDiskState[] = [];
   /** The log as the Raft core holds it in memory. */
   readonly log: LogView;
   incarnation = 0;
@@ -28,14 +28,14 @@ export class NodeView {
   constructor(node: NodeId, first: Configuration) {
     this.node = node;
     this.#first = first;
-    this.disk = new DiskView(first);
+    this.disk = new DurableDiskState(first);
     this.log = new LogView(first);
   }
 
   /** Records that the node lost its directory. */
   loseDirectory(): void {
     this.#lost = [...this.#lost, this.disk];
-    this.disk = new DiskView(this.#first);
+    this.disk = new DurableDiskState(this.#first);
   }
 
   get hasLostDirectory(): boolean {

@@ -1,5 +1,5 @@
 import type { NodeId } from '../../raft/core/types.ts';
-import type { StoreResponse, Request, ServedBy } from '../../raft/driver/requests.ts';
+import type { StoreResponse, Request, ServingNodeInfo } from '../../raft/driver/requests.ts';
 import type { NodeView } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
@@ -80,7 +80,7 @@ function checkReadIsFresh(
   report: ReportViolation,
   node: NodeId,
   { acknowledgedIndex, acknowledgedBy, electedTerm, elected }: LinearizableRead,
-  { appliedIndex, servedBy, term }: ServedBy,
+  { appliedIndex, servedBy, term }: ServingNodeInfo,
 ): void {
   const nodes = node === servedBy ? [node] : [servedBy, node];
   if (appliedIndex < acknowledgedIndex) {

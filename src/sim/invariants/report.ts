@@ -185,7 +185,7 @@ export type ReportViolation = (
 ) => void;
 
 /** The simulation services that invariants use. */
-export interface InvariantPorts {
+export interface InvariantDependencies {
   /** Returns the simulated time in nanoseconds. */
   now(): number;
   /** Ends the run after the current event. */
@@ -193,8 +193,8 @@ export interface InvariantPorts {
 }
 
 /** Creates a reporter that ends the run at the first violation and ignores its consequences. */
-export function makeReport(
-  sim: InvariantPorts,
+export function makeViolationReporter(
+  sim: InvariantDependencies,
   onBroken: (violation: Violation) => void,
 ): ReportViolation {
   let hasBroken = false;

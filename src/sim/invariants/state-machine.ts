@@ -1,19 +1,19 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Entry, NodeId } from '../../raft/core/types.ts';
-import type { StoreResponse, Request, SessionNumber } from '../../raft/driver/requests.ts';
+import type { StoreResponse, Request, SessionSequenceNumber } from '../../raft/driver/requests.ts';
 import type { Result } from '../../raft/kv/result.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
-import { decodeStamped, type StampedCommand } from '../../raft/kv/stamped-command.ts';
+import { decodeStamped, type TimestampedCommand } from '../../raft/kv/stamped-command.ts';
 import type { ReportViolation } from './report.ts';
 
 /** The first application of an entry in the cluster. */
-interface FirstApplication {
+interface FirstApplyRecord {
   readonly node: NodeId;
   readonly applied: ApplyOutcome;
 }
 
 /** The index, node and result of a session write that took effect. */
-interface SessionEffect {
+interface AppliedSessionWrite {
   readonly index: number;
   readonly node: NodeId;
   readonly result: Result;
@@ -31,10 +31,10 @@ export function makeStateMachineInvariants(report: ReportViolation): {
   /** Discards the pending requests of a stopped node. */
   stopped(node: NodeId): void;
 } {
-  const firsts = new Map<number, FirstApplication>();
-  const effects = new Map<string, SessionEffect>();
-  const locks = makeLocks(report);
-  const pending = new Map<NodeId, Map<number, SessionNumber>>();
+  const firsts = new Map<number, FirstApplyRecord>();
+  const effects = new Map<string, AppliedSessionWrite>();
+  const locks = makeLockTracker(report);
+  const pending = new Map<NodeId, Map<number, SessionSequenceNumber>>();
   return {
     applied(node, entry, applied) {
       const first = firsts.get(entry.index);
@@ -46,7 +46,7 @@ export function makeStateMachineInvariants(report: ReportViolation): {
     },
     submitted(node, request, what) {
       if (what.type !== 'command' || what.session === undefined) return;
-      const open = pending.get(node) ?? new Map<number, SessionNumber>();
+      const open = pending.get(node) ?? new Map<number, SessionSequenceNumber>();
       pending.set(node, open.set(request, what.session));
     },
     answered(node, request, answer) {
@@ -57,7 +57,7 @@ export function makeStateMachineInvariants(report: ReportViolation): {
       // number.
       if (answer.type === 'refused' && answer.reason !== 'conflict') return;
       const effect = effects.get(formatSessionWrite(session));
-      const reported = resultOf(answer);
+      const reported = resultOfResponse(answer);
       if (effect !== undefined && formatResult(effect.result) === formatResult(reported)) return;
       const explanation =
         `${node} responded ${formatResult(reported)} to ${formatSessionWrite(session)}, which ` +
@@ -75,8 +75,8 @@ export function makeStateMachineInvariants(report: ReportViolation): {
 function checkSameResult(
   report: ReportViolation,
   index: number,
-  first: FirstApplication,
-  second: FirstApplication,
+  first: FirstApplyRecord,
+  second: FirstApplyRecord,
 ): void {
   const [before, now] = [first.applied, second.applied];
   const isSame =
@@ -91,7 +91,7 @@ function checkSameResult(
 
 function checkAppliedOnce(
   report: ReportViolation,
-  effects: Map<string, SessionEffect>,
+  effects: Map<string, AppliedSessionWrite>,
   {
     node,
     entry: { index, client },
@@ -121,8 +121,8 @@ function checkAppliedOnce(
 }
 
 /** Tracks the lock holders from applied entries and checks the fencing tokens. */
-function makeLocks(report: ReportViolation): {
-  applied(node: NodeId, applied: ApplyOutcome, stamped: StampedCommand): void;
+function makeLockTracker(report: ReportViolation): {
+  applied(node: NodeId, applied: ApplyOutcome, stamped: TimestampedCommand): void;
 } {
   const held = new Map<string, { readonly token: number; readonly untilMs: number }>();
   let [nowMs, greatest] = [0, -1];
@@ -179,12 +179,15 @@ function makeLocks(report: ReportViolation): {
   };
 }
 
-function formatSessionWrite({ id, sequence }: Pick<SessionNumber, 'id' | 'sequence'>): string {
+function formatSessionWrite({
+  id,
+  sequence,
+}: Pick<SessionSequenceNumber, 'id' | 'sequence'>): string {
   return `write ${sequence} of session ${id}`;
 }
 
 /** Converts a response into the state machine result that it reports. */
-function resultOf(answer: Exclude<StoreResponse, { readonly type: 'unknown' }>): Result {
+function resultOfResponse(answer: Exclude<StoreResponse, { readonly type: 'unknown' }>): Result {
   if (answer.type === 'ok') return { type: 'done', applied: answer.applied, value: answer.value };
   const { error, reason = 'conflict' } = answer;
   return { type: 'refused', reason, error };

@@ -6,10 +6,10 @@ import { type SimObserver, combineObservers } from '../observer.ts';
 import { toWalRecords, makeInvariants } from './invariants.ts';
 import { checkNodeStop, checkRecovery, CopiedDirectories } from './recovery.ts';
 import { NodeView } from './node-view.ts';
-import { makeReport, type InvariantPorts } from './report.ts';
+import { makeViolationReporter, type InvariantDependencies } from './report.ts';
 
 /** The disk events that mean that written data was lost. */
-const LOSSES: ReadonlySet<EnvironmentEventKind> = new Set<EnvironmentEventKind>([
+const DATA_LOSS_EVENT_KINDS: ReadonlySet<EnvironmentEventKind> = new Set<EnvironmentEventKind>([
   'torn-none',
   'torn-prefix',
   'torn-holes',
@@ -19,7 +19,7 @@ const LOSSES: ReadonlySet<EnvironmentEventKind> = new Set<EnvironmentEventKind>(
 ]);
 
 interface InvariantOptions {
-  readonly sim: InvariantPorts;
+  readonly sim: InvariantDependencies;
   readonly nodes: readonly NodeId[];
   readonly initial: Configuration;
   readonly logBytesMax?: number;
@@ -48,7 +48,7 @@ export function makeInvariantsUntilLoss(
       conditional.synced(incarnation.node, file, end);
     },
     happened(what) {
-      if (LOSSES.has(what.kind)) {
+      if (DATA_LOSS_EVENT_KINDS.has(what.kind)) {
         hasLost = true;
         untilLoss.length = 0;
       }
@@ -60,7 +60,7 @@ export function makeInvariantsUntilLoss(
 
 /** Checks that every node restarts and recovers what was synced, even after data loss. */
 function makeRecoveryInvariants({ sim, nodes, initial }: InvariantOptions): SimObserver {
-  const report = makeReport(sim, () => {});
+  const report = makeViolationReporter(sim, () => {});
   const damaged = new Set<NodeId>();
   const copied = new CopiedDirectories();
   const views = new Map(

@@ -33,8 +33,8 @@ interface TrackedNode {
 }
 
 /** The activity window and the sampling interval, as fractions of the election timeout. */
-const ACTIVE_FRACTION = 1 / 2;
-const SAMPLE_FRACTION = 1 / 8;
+const ACTIVITY_WINDOW_FRACTION = 1 / 2;
+const SAMPLE_INTERVAL_FRACTION = 1 / 8;
 
 /**
  * Collects availability statistics. A leader is active while a quorum, including itself, has
@@ -65,8 +65,8 @@ export function watchLiveness(options: {
   );
   const of = (node: NodeId): TrackedNode =>
     defined(seenNodes.get(node), 'the node is in the cluster');
-  const sampleEveryNs = Math.max(1, Math.floor(electionTimeoutNsMin * SAMPLE_FRACTION));
-  const heardNsMax = electionTimeoutNsMin * ACTIVE_FRACTION;
+  const sampleEveryNs = Math.max(1, Math.floor(electionTimeoutNsMin * SAMPLE_INTERVAL_FRACTION));
+  const heardNsMax = electionTimeoutNsMin * ACTIVITY_WINDOW_FRACTION;
   const open = new Map<NodeId, Set<number>>(nodes.map((node) => [node, new Set()]));
   const figures = {
     requests: 0,
@@ -88,7 +88,7 @@ export function watchLiveness(options: {
   /** Samples whether a leader is active, and updates the longest leaderless time. */
   const sample = (nowNs: number): void => {
     nextSampleNs = nowNs + sampleEveryNs;
-    if (leader !== undefined && leader.isUp && isHeard(leader, nowNs - heardNsMax)) {
+    if (leader !== undefined && leader.isUp && hasRecentQuorumContact(leader, nowNs - heardNsMax)) {
       ledNs = nowNs;
       leaderlessSinceNs = nowNs;
       wasConnected = true;
@@ -155,7 +155,10 @@ export function watchLiveness(options: {
 }
 
 /** Returns whether a quorum has responded to the leader since `sinceNs`. */
-function isHeard({ node, heardNs, configuration }: TrackedNode, sinceNs: number): boolean {
+function hasRecentQuorumContact(
+  { node, heardNs, configuration }: TrackedNode,
+  sinceNs: number,
+): boolean {
   return hasQuorum(
     configuration,
     (voter) => voter === node || (heardNs.get(voter) ?? -Infinity) >= sinceNs,

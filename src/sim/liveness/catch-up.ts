@@ -1,9 +1,9 @@
 import { nodeId as name, type NodeId as Name } from '../../contracts/names.ts';
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
-import { TIMED_OUT } from '../../raft/driver/pending.ts';
+import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { SimCluster } from '../cluster.ts';
 import {
-  followedLeader,
+  findQuorumLeader,
   livenessBounds,
   failWithViolation,
   checkLiveness,
@@ -13,9 +13,9 @@ import {
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
-/** Under `WRITERS` clients, a log of at most this many entries is compacted every round trip. */
+/** Under `WRITER_CLIENT_COUNT` clients, a log of at most this many entries is compacted every round trip. */
 const RETAINED_ENTRIES_MAX = 30;
-const WRITERS = 2 * RETAINED_ENTRIES_MAX;
+const WRITER_CLIENT_COUNT = 2 * RETAINED_ENTRIES_MAX;
 
 /**
  * Checks that a restarted follower receives a snapshot even while the log is compacted faster than
@@ -28,7 +28,7 @@ export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promis
   const { threshold, trailing } = profile.node.snapshots ?? { threshold: Infinity, trailing: 0 };
   if (threshold + trailing > RETAINED_ENTRIES_MAX) return;
   await checkLiveness(sim, cluster);
-  const leader = followedLeader(cluster);
+  const leader = findQuorumLeader(cluster);
   const behind = nodes.find(
     (node) =>
       configuration.voters.includes(nodeId(node)) &&
@@ -41,14 +41,16 @@ export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promis
   const had = cluster.node(behind).status()?.log.lastIndex ?? 0;
   cluster.node(behind).stop({ type: 'killed' });
   const work = { isOver: false };
-  const writers = Array.from({ length: WRITERS }, (_, i) => write(sim, cluster, i, work));
+  const writers = Array.from({ length: WRITER_CLIENT_COUNT }, (_, i) =>
+    runWriterClient(sim, cluster, i, work),
+  );
   const untilNs = sim.now() + 4 * profile.node.electionTimeout.maxNs;
   const isGone = (): boolean => (cluster.node(leader).status()?.log.firstIndex ?? 0) > had + 1;
   while (!isGone() && sim.now() < untilNs) await sim.sleep(profile.latency.maxNs);
   cluster.node(behind).start();
   if (isGone()) {
-    const reading = read(sim, cluster, behind, work);
-    await watch(sim, cluster, { leader, behind });
+    const reading = readFromLaggingNode(sim, cluster, behind, work);
+    await watchFollowerCatchUp(sim, cluster, { leader, behind });
     work.isOver = true;
     await reading;
   }
@@ -60,7 +62,7 @@ interface StopFlag {
   readonly isOver: boolean;
 }
 
-async function write(
+async function runWriterClient(
   sim: Simulation,
   cluster: SimCluster,
   writer: number,
@@ -87,7 +89,7 @@ export function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number
   return livenessBounds({ profile, nodes, entries: 0 }).leaderNs + 3 * chunks * chunkNs;
 }
 
-async function watch(
+async function watchFollowerCatchUp(
   sim: Simulation,
   cluster: SimCluster,
   { leader, behind }: { readonly leader: NodeId; readonly behind: Name },
@@ -120,7 +122,12 @@ async function watch(
  * Reads repeatedly from a node that is receiving a snapshot. Each read may need two read index
  * requests and a quorum round, so the check is skipped if requests time out sooner.
  */
-async function read(sim: Simulation, cluster: SimCluster, at: Name, work: StopFlag): Promise<void> {
+async function readFromLaggingNode(
+  sim: Simulation,
+  cluster: SimCluster,
+  at: Name,
+  work: StopFlag,
+): Promise<void> {
   const { latency, node } = cluster.profile;
   const boundNs = 2 * node.heartbeatIntervalNs + 12 * latency.maxNs;
   if (node.requestTimeoutNs < boundNs) return;
@@ -132,7 +139,7 @@ async function read(sim: Simulation, cluster: SimCluster, at: Name, work: StopFl
     const pending = { isAnswered: false };
     const request = { type: 'read', key: 'liveness', consistency: 'linearizable' } as const;
     cluster.node(at).submit(request, (reply) => {
-      pending.isAnswered = reply.type !== 'refused' || reply.error !== TIMED_OUT;
+      pending.isAnswered = reply.type !== 'refused' || reply.error !== TIMEOUT_MESSAGE;
     });
     while (!pending.isAnswered && isReceiving() && sim.now() - sentNs <= boundNs) {
       await sim.sleep(latency.maxNs);

@@ -25,7 +25,7 @@ const MISSED_BY_CHANCE = 1e-9;
  * The minimum probability that an election round succeeds. Even if timers differ by less than the
  * message latency, the arrival order of messages breaks ties.
  */
-const CHANCE_MIN = 0.05;
+const ELECTION_SUCCESS_ODDS_MIN = 0.05;
 /** The most WAL batches per log entry, including those of elections. */
 const BATCHES_PER_ENTRY = 3;
 
@@ -52,9 +52,12 @@ export function livenessBounds(options: {
   const { electionTimeout, nextElectionTimeout = electionTimeout } = node;
   const { maxNs } = electionTimeout;
   const roundNs = maxNs / slowest + 2 * tripNs + 2 * syncNs;
-  const spreadNs = Math.max(1, Math.min(spreadOf(electionTimeout), spreadOf(nextElectionTimeout)));
+  const spreadNs = Math.max(
+    1,
+    Math.min(rangeWidthNs(electionTimeout), rangeWidthNs(nextElectionTimeout)),
+  );
   const beaten = Math.max(0, 1 - (tripNs + syncNs) / spreadNs) ** Math.max(0, nodes - 1);
-  const chance = Math.min(1 - MISSED_BY_CHANCE, Math.max(CHANCE_MIN, beaten));
+  const chance = Math.min(1 - MISSED_BY_CHANCE, Math.max(ELECTION_SUCCESS_ODDS_MIN, beaten));
   const rounds = Math.ceil(Math.log(MISSED_BY_CHANCE) / Math.log(1 - chance));
   const catchUpNs = (entries + 100) * (tripNs + syncNs);
   const requestNs = 2 * clientLatency.maxNs + node.requestTimeoutNs / slowest + tripNs;
@@ -65,7 +68,7 @@ export function livenessBounds(options: {
   };
 }
 
-function spreadOf({ minNs, maxNs }: RangeNs): number {
+function rangeWidthNs({ minNs, maxNs }: RangeNs): number {
   return maxNs - minNs;
 }
 
@@ -96,10 +99,10 @@ export async function checkLiveness(
   const leaderNs = await pollUntil(
     sim,
     bounds.leaderNs,
-    async () => followedLeader(cluster) !== undefined,
+    async () => findQuorumLeader(cluster) !== undefined,
   );
   if (leaderNs === undefined)
-    return failWithViolation(sim, leaderViolation(cluster, healedNs, bounds.leaderNs));
+    return failWithViolation(sim, noLeaderViolation(cluster, healedNs, bounds.leaderNs));
   const deadlineNs = 2 * profile.clientLatency.maxNs + 2 * profile.node.requestTimeoutNs;
   let attempts = 0;
   const progressNs = await pollUntil(sim, bounds.progressNs, async () => {
@@ -114,7 +117,7 @@ export async function checkLiveness(
   if (progressNs === undefined) {
     return failWithViolation(
       sim,
-      progressViolation(cluster, { attempts, healedNs, atNs: sim.now() }, bounds.progressNs),
+      noProgressViolation(cluster, { attempts, healedNs, atNs: sim.now() }, bounds.progressNs),
     );
   }
   return { bounds, leaderNs, progressNs };
@@ -148,7 +151,7 @@ export function isQuorumConnected(cluster: SimCluster): boolean {
 }
 
 /** Returns the leader of the highest term if a quorum of its configuration follows it. */
-export function followedLeader(cluster: SimCluster): NodeId | undefined {
+export function findQuorumLeader(cluster: SimCluster): NodeId | undefined {
   const statuses = cluster.statuses();
   const { leader } = cluster;
   const led = statuses.find(({ id }) => id === leader);
@@ -162,7 +165,7 @@ export function failWithViolation(sim: Simulation, violation: Violation): undefi
   sim.fail(new ViolationError(violation));
 }
 
-function leaderViolation(cluster: SimCluster, healedNs: number, boundNs: number): Violation {
+function noLeaderViolation(cluster: SimCluster, healedNs: number, boundNs: number): Violation {
   return {
     invariant: 'liveness-leader',
     section: 'Raft §5.2, §5.6; thesis §9.6',
@@ -170,11 +173,11 @@ function leaderViolation(cluster: SimCluster, healedNs: number, boundNs: number)
       `no leader had a quorum of followers within ${formatSeconds(boundNs)} after the last heal ` +
       `(${describeNodes(cluster)})`,
     atNs: healedNs + boundNs,
-    nodes: ids(cluster.nodes),
+    nodes: toNodeIds(cluster.nodes),
   };
 }
 
-function progressViolation(
+function noProgressViolation(
   cluster: SimCluster,
   when: { readonly attempts: number; readonly healedNs: number; readonly atNs: number },
   boundNs: number,
@@ -189,11 +192,11 @@ function progressViolation(
       `acknowledged within ${formatSeconds(boundNs)}, ${formatSeconds(atNs - healedNs)} after the last ` +
       `heal (${describeNodes(cluster)})`,
     atNs,
-    nodes: ids(cluster.nodes),
+    nodes: toNodeIds(cluster.nodes),
   };
 }
 
-function ids(names: readonly Name[]): readonly NodeId[] {
+function toNodeIds(names: readonly Name[]): readonly NodeId[] {
   return names.map((name) => nodeId(name));
 }
 

@@ -2,7 +2,7 @@ import type { NodeId as Name } from '../../contracts/names.ts';
 import { isJoint } from '../../raft/core/configuration.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
-import { followedLeader, checkLiveness } from './liveness.ts';
+import { findQuorumLeader, checkLiveness } from './liveness.ts';
 import type { Simulation } from '../simulation.ts';
 
 /**
@@ -14,7 +14,7 @@ export async function checkLivenessDuringChange(
   sim: Simulation,
   cluster: SimCluster,
 ): Promise<void> {
-  const leader = followedLeader(cluster);
+  const leader = findQuorumLeader(cluster);
   const { configuration, damaged } = cluster;
   if (leader === undefined || isJoint(configuration)) return;
   const { voters } = configuration;

@@ -4,7 +4,7 @@ import { allVoters } from '../../raft/core/configuration.ts';
 import type { Rules } from '../../raft/core/rules.ts';
 import { logIndex } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
-import { followedLeader } from './liveness.ts';
+import { findQuorumLeader } from './liveness.ts';
 import type { Simulation } from '../simulation.ts';
 import {
   guaranteesStableLeader,
@@ -44,7 +44,7 @@ test('a leader that steps down without cause violates liveness-steady', async ()
   const mustStepDown: Rules['mustStepDown'] = ({ nowNs, quorumHeardNs }) =>
     nowNs - quorumHeardNs >= 8 * MILLISECOND;
   const checking = runCheck({ mustStepDown }, async (sim, cluster) => {
-    while (followedLeader(cluster) === undefined) await sim.sleep(MILLISECOND);
+    while (findQuorumLeader(cluster) === undefined) await sim.sleep(MILLISECOND);
     await forSeconds(sim, cluster);
   });
   await expect(checking).rejects.toMatchObject({ violation: { invariant: 'liveness-steady' } });

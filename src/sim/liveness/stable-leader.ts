@@ -1,7 +1,7 @@
 import { defined } from '../../lib/assert.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
-import { followedLeader, failWithViolation, checkLiveness, describeNodes } from './liveness.ts';
+import { findQuorumLeader, failWithViolation, checkLiveness, describeNodes } from './liveness.ts';
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
@@ -35,12 +35,12 @@ export async function checkStableLeader(
   cluster: SimCluster,
   forNs: number,
 ): Promise<void> {
-  const before = leadershipOf(cluster);
+  const before = currentLeaderAndTerm(cluster);
   const { configuration } = cluster;
   await sim.sleep(forNs);
   if (before === undefined || !guaranteesStableLeader(cluster.profile)) return;
   if (cluster.configuration !== configuration || configuration.outgoing.length > 0) return;
-  const after = leadershipOf(cluster);
+  const after = currentLeaderAndTerm(cluster);
   if (after?.term === before.term) return;
   const now = after === undefined ? 'there is no leader' : `${after.node} leads term ${after.term}`;
   failWithViolation(sim, {
@@ -54,10 +54,10 @@ export async function checkStableLeader(
   });
 }
 
-function leadershipOf(
+function currentLeaderAndTerm(
   cluster: SimCluster,
 ): { readonly node: NodeId; readonly term: number } | undefined {
-  const node = followedLeader(cluster);
+  const node = findQuorumLeader(cluster);
   if (node === undefined) return undefined;
   const { term } = defined(cluster.node(node).status(), 'the leader is running');
   return { node, term };
@@ -68,7 +68,7 @@ export async function checkLivenessWithoutLeader(
   sim: Simulation,
   cluster: SimCluster,
 ): Promise<void> {
-  const leader = followedLeader(cluster);
+  const leader = findQuorumLeader(cluster);
   if (leader === undefined || !cluster.hasQuorumWithout([...cluster.impairedNodes, leader])) return;
   cluster.node(leader).stop({ type: 'killed' });
   await checkLiveness(sim, cluster);

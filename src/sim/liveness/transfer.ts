@@ -4,16 +4,16 @@ import { SECOND } from '../../lib/duration.ts';
 import { isJoint } from '../../raft/core/configuration.ts';
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
-import { followedLeader, failWithViolation, describeNodes } from './liveness.ts';
+import { findQuorumLeader, failWithViolation, describeNodes } from './liveness.ts';
 import { hasHealthyMajority } from '../faults/membership.ts';
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import { guaranteesStableLeader } from './stable-leader.ts';
 
 /** Enough writers that some entry is always unreplicated. */
-const WRITERS = 12;
+const WRITER_CLIENT_COUNT = 12;
 /** A transfer that has not started within this many election timeouts counts as rejected. */
-const ELECTIONS_MAX = 4;
+const START_ELECTION_TIMEOUTS = 4;
 
 /**
  * Returns how long the cluster may be leaderless when a leader leaves: one election timeout. A
@@ -45,40 +45,42 @@ export async function checkLeadershipTransfer(sim: Simulation, cluster: SimClust
   const boundNs = transferBoundNs(profile);
   if (boundNs === undefined || !guaranteesStableLeader(profile)) return;
   const work = { isOver: false };
-  const writers = Array.from({ length: WRITERS }, (_, i) => write(sim, cluster, i, work));
+  const writers = Array.from({ length: WRITER_CLIENT_COUNT }, (_, i) =>
+    runWriterClient(sim, cluster, i, work),
+  );
   for (const handOver of [transfer, leave]) {
     await sim.sleep(profile.node.electionTimeout.maxNs);
-    const leader = followedLeader(cluster);
+    const leader = findQuorumLeader(cluster);
     if (leader === undefined || !handOver(sim, cluster, leader)) continue;
-    const untilNs = sim.now() + ELECTIONS_MAX * profile.node.electionTimeout.maxNs;
-    await watch(sim, cluster, { leader, boundNs, untilNs });
+    const untilNs = sim.now() + START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
+    await watchLeaderTransfer(sim, cluster, { leader, boundNs, untilNs });
   }
   work.isOver = true;
   await Promise.all(writers);
 }
 
 /** Makes the leader give up its leadership. Returns false if that is not possible now. */
-type HandOver = (sim: Simulation, cluster: SimCluster, leader: NodeId) => boolean;
+type LeaderStepDownAction = (sim: Simulation, cluster: SimCluster, leader: NodeId) => boolean;
 
-const transfer: HandOver = (_, cluster, leader) => {
+const transfer: LeaderStepDownAction = (_, cluster, leader) => {
   cluster.node(leader).submit({ type: 'transfer', to: undefined }, () => {});
   return true;
 };
 
-const leave: HandOver = (sim, cluster, leader) => {
+const leave: LeaderStepDownAction = (sim, cluster, leader) => {
   const { configuration, nodes, profile } = cluster;
   const staying = nodes.filter(
     (node) => configuration.voters.includes(nodeId(node)) && String(node) !== leader,
   );
   const areUp = staying.every((node) => cluster.node(node).isServing);
   if (isJoint(configuration) || !areUp || !hasHealthyMajority(cluster, staying)) return false;
-  const deadlineNs = ELECTIONS_MAX * profile.node.electionTimeout.maxNs;
+  const deadlineNs = START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
   const random = sim.random('hand over');
   void cluster.changeMembers(name(leader), staying, { deadlineNs, random });
   return true;
 };
 
-async function write(
+async function runWriterClient(
   sim: Simulation,
   cluster: SimCluster,
   writer: number,
@@ -99,7 +101,7 @@ async function write(
   }
 }
 
-async function watch(
+async function watchLeaderTransfer(
   sim: Simulation,
   cluster: SimCluster,
   {

@@ -8,7 +8,7 @@ export interface ConnectionOptions {
   readonly enter: (crossing: Packet) => void;
   readonly deliver: (bytes: Uint8Array) => void;
   /** Called when a message arrives for a connection that the receiver does not know. */
-  readonly refused: (message: Message) => void;
+  readonly refused: (message: InFlightMessage) => void;
   readonly happened: (kind: MessageEventKind, message: Uint8Array) => void;
   /** Called when the sender is gone and no message is left in flight. */
   readonly isOver: (connection: SimConnection) => void;
@@ -58,12 +58,12 @@ export class SimConnection {
   /** @param lateNs - an extra delay that lets later messages overtake; undefined keeps the order */
   send(bytes: Uint8Array, lateNs: number | undefined): void {
     this.#sent += 1;
-    this.#launch(new Message(this, bytes, this.#sent, lateNs));
+    this.#transmitMessage(new InFlightMessage(this, bytes, this.#sent, lateNs));
   }
 
   /** Sends a duplicate of the last message. */
   sendCopy(bytes: Uint8Array, lateNs: number): void {
-    this.#launch(new Message(this, bytes, this.#sent, lateNs));
+    this.#transmitMessage(new InFlightMessage(this, bytes, this.#sent, lateNs));
   }
 
   /**
@@ -82,7 +82,7 @@ export class SimConnection {
     return this.#lastNs;
   }
 
-  arrive(message: Message): boolean {
+  arrive(message: InFlightMessage): boolean {
     const { bytes, number } = message;
     const isTaken = this.isReceiving && !message.isAbandoned;
     if (isTaken) {
@@ -95,19 +95,19 @@ export class SimConnection {
       this.#options.happened('message-dropped', bytes);
       if (!this.isBroken) this.#options.refused(message);
     }
-    this.#ended();
+    this.#onMessageFinished();
     return isTaken;
   }
 
   /** Holds a message at a cut link. It is dropped if the sender has no power to retransmit it. */
-  hold(message: Message): boolean {
+  hold(message: InFlightMessage): boolean {
     const { bytes } = message;
     if (this.#sender !== 'off') {
       this.#options.happened('message-held', bytes);
       return true;
     }
     this.#options.happened('message-dropped', bytes);
-    this.#ended();
+    this.#onMessageFinished();
     return false;
   }
 
@@ -115,19 +115,19 @@ export class SimConnection {
     return this.#sender === 'off';
   }
 
-  #launch(message: Message): void {
+  #transmitMessage(message: InFlightMessage): void {
     this.#underWay += 1;
     this.#unacknowledgedBytes += message.size;
     this.#options.enter(message);
   }
 
-  #ended(): void {
+  #onMessageFinished(): void {
     this.#underWay -= 1;
     if (this.#underWay === 0 && this.#sender !== 'up') this.#options.isOver(this);
   }
 }
 
-export class Message implements Packet {
+export class InFlightMessage implements Packet {
   readonly connection: SimConnection;
   readonly bytes: Uint8Array;
   /** The sequence number on the connection, starting at 1. */

@@ -27,7 +27,7 @@ interface DelayedPacket {
  * then travels, and is held at the far end while the link is cut. Thus nothing crosses a cut, not
  * even packets already in flight.
  */
-export class LinkGate {
+export class LinkTrafficShaper {
   readonly #sim: Simulation;
   readonly #random: Random;
   /** The number of active cuts. */
@@ -66,10 +66,15 @@ export class LinkGate {
   }
 
   enter(packet: Packet): void {
-    if (this.#delay === undefined && this.#waiting.length === 0) this.#setOut(packet, false);
+    if (this.#delay === undefined && this.#waiting.length === 0)
+      this.#scheduleArrival(packet, false);
     else {
-      this.#waiting.push({ packet, dueNs: this.#dueNs(), isDelayed: this.#delay !== undefined });
-      this.#pump();
+      this.#waiting.push({
+        packet,
+        dueNs: this.#releaseTimeNs(),
+        isDelayed: this.#delay !== undefined,
+      });
+      this.#releaseDuePackets();
     }
   }
 
@@ -89,19 +94,19 @@ export class LinkGate {
     beforeRelease();
     const held = this.#held;
     this.#held = [];
-    for (const { packet, isDelayed } of held) this.#pass(packet, isDelayed);
+    for (const { packet, isDelayed } of held) this.#deliverPacket(packet, isDelayed);
   }
 
   /** @param delay - identified by object identity */
   slow(delay: LinkDelay): void {
     this.#delays.add(delay);
-    this.#delay = longest(this.#delays);
+    this.#delay = longestDelay(this.#delays);
   }
 
   /** Removes a delay. Waiting packets are then due no later than a newly sent one. */
   removeDelay(delay: LinkDelay): void {
     this.#delays.delete(delay);
-    this.#delay = longest(this.#delays);
+    this.#delay = longestDelay(this.#delays);
     const { delayNs, jitterNs } = this.#delay ?? { delayNs: 0, jitterNs: 0 };
     const latestNs = this.#sim.now() + delayNs + jitterNs;
     for (const waiting of this.#waiting) {
@@ -109,10 +114,10 @@ export class LinkGate {
       waiting.dueNs = latestNs;
       waiting.isDelayed = this.#delay !== undefined;
     }
-    this.#pump();
+    this.#releaseDuePackets();
   }
 
-  #dueNs(): number {
+  #releaseTimeNs(): number {
     const nowNs = this.#sim.now();
     if (this.#delay === undefined) return nowNs;
     const { delayNs, jitterNs } = this.#delay;
@@ -120,12 +125,12 @@ export class LinkGate {
   }
 
   /** Releases the waiting packets that are due, in order. */
-  #pump(): void {
+  #releaseDuePackets(): void {
     const nowNs = this.#sim.now();
     let gone = 0;
     for (const { packet, dueNs, isDelayed } of this.#waiting) {
       if (dueNs > nowNs) break;
-      this.#setOut(packet, isDelayed);
+      this.#scheduleArrival(packet, isDelayed);
       gone += 1;
     }
     if (gone > 0) this.#waiting = this.#waiting.slice(gone);
@@ -135,26 +140,26 @@ export class LinkGate {
     this.#pumpsAtNs = atNs;
     this.#sim.at(atNs, () => {
       if (this.#pumpsAtNs === atNs) this.#pumpsAtNs = Infinity;
-      this.#pump();
+      this.#releaseDuePackets();
     });
   }
 
-  #setOut(packet: Packet, isDelayed: boolean): void {
+  #scheduleArrival(packet: Packet, isDelayed: boolean): void {
     this.#sim.at(packet.arrivalNs(), () => {
-      if (this.isOpen) return this.#pass(packet, isDelayed);
+      if (this.isOpen) return this.#deliverPacket(packet, isDelayed);
       if (!packet.hold()) return;
       this.#counters.heldBytes += packet.size;
       this.#held.push({ packet, isDelayed });
     });
   }
 
-  #pass(packet: Packet, isDelayed: boolean): void {
+  #deliverPacket(packet: Packet, isDelayed: boolean): void {
     if (!packet.arrive()) return;
     this.#counters.forwardedBytes += packet.size;
     if (isDelayed) this.#counters.delayedBytes += packet.size;
   }
 }
 
-function longest(delays: Iterable<LinkDelay>): LinkDelay | undefined {
+function longestDelay(delays: Iterable<LinkDelay>): LinkDelay | undefined {
   return [...delays].toSorted((a, b) => b.delayNs - a.delayNs || b.jitterNs - a.jitterNs)[0];
 }

@@ -4,14 +4,14 @@ import type { Random } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { EnvironmentEventKind } from '../coverage/names.ts';
 import { SimConnection, ControlPacket } from './connection.ts';
-import { LinkGate } from './link-gate.ts';
-import { MessageFaults } from './message-faults.ts';
+import { LinkTrafficShaper } from './link-gate.ts';
+import { ActiveMessageFaults } from './message-faults.ts';
 import type { EnvironmentEvent } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** These timings match the real transport. */
-const BACKOFF_NS = { first: 20 * MILLISECOND, max: 500 * MILLISECOND };
+const RECONNECT_BACKOFF_NS = { first: 20 * MILLISECOND, max: 500 * MILLISECOND };
 const STABLE_CONNECTION_NS = SECOND;
 const DIAL_TIMEOUT_NS = SECOND;
 const STALL_TIMEOUT_NS = 5 * SECOND;
@@ -19,7 +19,7 @@ const STALL_TIMEOUT_NS = 5 * SECOND;
 const RETRANSMIT_NS_MAX = SECOND;
 /** The longest time until a healed link has a working connection again. */
 export const RECONNECT_NS_MAX: number =
-  STALL_TIMEOUT_NS + RETRANSMIT_NS_MAX + DIAL_TIMEOUT_NS + 2 * BACKOFF_NS.max;
+  STALL_TIMEOUT_NS + RETRANSMIT_NS_MAX + DIAL_TIMEOUT_NS + 2 * RECONNECT_BACKOFF_NS.max;
 
 /** The network's interface to a node. */
 export interface Endpoint {
@@ -50,8 +50,8 @@ export interface LinkOptions {
  * transport. The link also carries the packets still in flight on earlier connections.
  */
 export class Link {
-  readonly gate: LinkGate;
-  readonly troubles: MessageFaults = new MessageFaults();
+  readonly gate: LinkTrafficShaper;
+  readonly troubles: ActiveMessageFaults = new ActiveMessageFaults();
   readonly #options: LinkOptions;
   readonly #latency: Random;
   readonly #dials: Random;
@@ -62,13 +62,13 @@ export class Link {
   #connectedAtNs = 0;
   /** The number of the current dial. Packets and timers of earlier dials are ignored. */
   #dial = 0;
-  #backoffNs = BACKOFF_NS.first;
+  #backoffNs = RECONNECT_BACKOFF_NS.first;
 
   constructor(options: LinkOptions) {
     this.#options = options;
     this.#latency = options.random.fork('latency');
     this.#dials = options.random.fork('dials');
-    this.gate = new LinkGate(options.sim, options.random.fork('jitter'));
+    this.gate = new LinkTrafficShaper(options.sim, options.random.fork('jitter'));
   }
 
   get from(): NodeId {
@@ -89,7 +89,7 @@ export class Link {
 
   /** Starts dialling. */
   open(): void {
-    this.#backoffNs = BACKOFF_NS.first;
+    this.#backoffNs = RECONNECT_BACKOFF_NS.first;
     this.#dialNow();
   }
 
@@ -107,7 +107,7 @@ export class Link {
     for (const connection of this.#connections) {
       if (!connection.isReceiving) continue;
       connection.isReceiving = false;
-      if (isOff) this.#emit('connection-half-open', this.from, `to ${this.to}`);
+      if (isOff) this.#emitNetworkEvent('connection-half-open', this.from, `to ${this.to}`);
       else this.#sendReset(connection);
     }
   }
@@ -127,7 +127,7 @@ export class Link {
     if (connection === undefined) return false;
     const { sim, bufferBytes } = this.#options;
     if (connection.stalledForNs(sim.now(), bufferBytes) >= STALL_TIMEOUT_NS) {
-      this.#giveUp(connection);
+      this.#closeStalledConnection(connection);
       return false;
     }
     const fate = this.troubles.drawOutcome(bytes[0] === 0);
@@ -148,7 +148,7 @@ export class Link {
     let count = 0;
     for (const connection of this.#connections) {
       if (this.gate.isOpen) {
-        this.#end(connection);
+        this.#resetConnection(connection);
         count += 1;
       } else connection.endsAtHeal = true;
     }
@@ -158,12 +158,12 @@ export class Link {
   /** Removes one cut. */
   heal(): void {
     this.gate.heal(() => {
-      for (const one of this.#connections) if (one.endsAtHeal) this.#end(one);
+      for (const one of this.#connections) if (one.endsAtHeal) this.#resetConnection(one);
     });
   }
 
   /** Draws the arrival time of a packet that is sent now. */
-  #flightNs(): number {
+  #drawArrivalTimeNs(): number {
     const { minNs, maxNs } = this.#options.latency;
     return this.#options.sim.now() + this.#latency.integer(minNs, maxNs);
   }
@@ -174,23 +174,23 @@ export class Link {
     const dial = this.#dial;
     sim.after(DIAL_TIMEOUT_NS, () => {
       if (dial !== this.#dial || this.#outgoing !== undefined) return;
-      this.#emit('dial-timed-out', this.from, `to ${this.to}`);
-      this.#dialFailed(dial);
+      this.#emitNetworkEvent('dial-timed-out', this.from, `to ${this.to}`);
+      this.#onDialFailed(dial);
     });
-    this.#sendControl(() => {
+    this.#sendControlPacket(() => {
       // The receiver has no power, or the sender has abandoned this dial.
       if (to.state === 'off' || dial !== this.#dial) return;
-      if (to.state === 'down') return this.#sendControl(() => this.#dialFailed(dial));
-      const connection = this.#accept();
-      this.#sendControl(() => this.#established(dial, connection));
+      if (to.state === 'down') return this.#sendControlPacket(() => this.#onDialFailed(dial));
+      const connection = this.#acceptConnection();
+      this.#sendControlPacket(() => this.#onConnected(dial, connection));
     });
   }
 
-  #accept(): SimConnection {
+  #acceptConnection(): SimConnection {
     const { sim, from, to } = this.#options;
     const connection = new SimConnection({
       sim,
-      flightNs: () => this.#flightNs(),
+      flightNs: () => this.#drawArrivalTimeNs(),
       enter: (message) => this.gate.enter(message),
       deliver: (bytes) => to.receive(from.node, bytes),
       refused: (message) => {
@@ -203,32 +203,32 @@ export class Link {
     return connection;
   }
 
-  #established(dial: number, connection: SimConnection): void {
+  #onConnected(dial: number, connection: SimConnection): void {
     if (dial !== this.#dial) {
       // The sender died or abandoned this dial.
       connection.isBroken = true;
       this.#connections.delete(connection);
       return;
     }
-    if (connection.isBroken) return this.#dialFailed(dial);
+    if (connection.isBroken) return this.#onDialFailed(dial);
     this.#outgoing = connection;
     this.#connectedAtNs = this.#options.sim.now();
     this.gate.count('connections');
-    this.#emit('connection-made', this.from, `to ${this.to}`);
+    this.#emitNetworkEvent('connection-made', this.from, `to ${this.to}`);
   }
 
-  #dialFailed(dial: number): void {
+  #onDialFailed(dial: number): void {
     if (dial !== this.#dial) return;
     this.#dial += 1;
-    this.#dialLater();
+    this.#scheduleRedial();
   }
 
   /** Redials after a half-random backoff, so that nodes do not redial in lockstep. */
-  #dialLater(): void {
+  #scheduleRedial(): void {
     const { sim, from } = this.#options;
     const dial = this.#dial;
     const waitNs = this.#dials.integer(Math.floor(this.#backoffNs / 2), this.#backoffNs);
-    this.#backoffNs = Math.min(2 * this.#backoffNs, BACKOFF_NS.max);
+    this.#backoffNs = Math.min(2 * this.#backoffNs, RECONNECT_BACKOFF_NS.max);
     sim.after(waitNs, () =>
       from.whenRunning(() => {
         if (dial === this.#dial && this.#outgoing === undefined) this.#dialNow();
@@ -240,28 +240,28 @@ export class Link {
   #sendReset(connection: SimConnection): void {
     if (connection.isResetUnderWay) return;
     connection.isResetUnderWay = true;
-    this.#sendControl(() => this.#lost(connection));
+    this.#sendControlPacket(() => this.#onConnectionLost(connection));
   }
 
   /** Closes a stalled connection at the sender, dropping its undelivered messages. */
-  #giveUp(connection: SimConnection): void {
+  #closeStalledConnection(connection: SimConnection): void {
     if (connection.isGivenUp) return;
     connection.isGivenUp = true;
     connection.isReceiving = false;
-    this.#emit('connection-stalled', this.from, `to ${this.to}`);
+    this.#emitNetworkEvent('connection-stalled', this.from, `to ${this.to}`);
     // A socket reports the error in a separate event, not within the send call.
-    this.#options.sim.after(0, () => this.#lost(connection));
+    this.#options.sim.after(0, () => this.#onConnectionLost(connection));
   }
 
-  #end(connection: SimConnection): void {
+  #resetConnection(connection: SimConnection): void {
     connection.isReceiving = false;
     this.gate.count('resets');
-    this.#emit('connection-reset', this.from, `to ${this.to}`);
-    this.#lost(connection);
+    this.#emitNetworkEvent('connection-reset', this.from, `to ${this.to}`);
+    this.#onConnectionLost(connection);
   }
 
   /** Notifies `from` that the connection has ended. */
-  #lost(connection: SimConnection): void {
+  #onConnectionLost(connection: SimConnection): void {
     const { from, sim } = this.#options;
     if (connection.isBroken) return;
     connection.isBroken = true;
@@ -273,20 +273,20 @@ export class Link {
     const lastedNs = sim.now() - this.#connectedAtNs;
     from.whenRunning(() => {
       from.disconnected(this.to);
-      if (lastedNs >= STABLE_CONNECTION_NS) this.#backoffNs = BACKOFF_NS.first;
-      if (dial === this.#dial) this.#dialLater();
+      if (lastedNs >= STABLE_CONNECTION_NS) this.#backoffNs = RECONNECT_BACKOFF_NS.first;
+      if (dial === this.#dial) this.#scheduleRedial();
     });
   }
 
-  #sendControl(arrive: () => void): void {
-    this.gate.enter(new ControlPacket(() => this.#flightNs(), arrive));
+  #sendControlPacket(arrive: () => void): void {
+    this.gate.enter(new ControlPacket(() => this.#drawArrivalTimeNs(), arrive));
   }
 
   #emitMessageEvent(kind: EnvironmentEventKind, message: Uint8Array): void {
     this.#options.happened({ kind, node: this.to, detail: `from ${this.from}`, message });
   }
 
-  #emit(kind: EnvironmentEventKind, node: NodeId, detail: string): void {
+  #emitNetworkEvent(kind: EnvironmentEventKind, node: NodeId, detail: string): void {
     this.#options.happened({ kind, node, detail });
   }
 }

@@ -23,10 +23,10 @@ export interface MessageOutcome {
   readonly lateNs: number | undefined;
 }
 
-const DELIVERED: MessageOutcome = { isLost: false, copyLateNs: undefined, lateNs: undefined };
+const NORMAL_DELIVERY: MessageOutcome = { isLost: false, copyLateNs: undefined, lateNs: undefined };
 
 /** The active message faults of one link, each with its own PRNG stream. */
-export class MessageFaults {
+export class ActiveMessageFaults {
   readonly #troubles = new Map<MessageFault, Random>();
 
   /** Adds a fault and returns a function that removes it. */
@@ -37,8 +37,8 @@ export class MessageFaults {
   }
 
   drawOutcome(mayArriveTwice: boolean): MessageOutcome {
-    if (this.#troubles.size === 0) return DELIVERED;
-    let fate = DELIVERED;
+    if (this.#troubles.size === 0) return NORMAL_DELIVERY;
+    let fate = NORMAL_DELIVERY;
     for (const [{ lossRate, duplicateRate, reorderRate, lateNsMax }, random] of this.#troubles) {
       // Draw the same count of numbers for every message, whatever the outcome.
       const isLost = random.float() < lossRate;

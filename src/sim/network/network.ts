@@ -10,7 +10,7 @@ import type { Simulation } from '../simulation.ts';
 import type { Link as Name } from '../../contracts/names.ts';
 
 /** The default send buffer size. */
-const BUFFER_BYTES = 64 * 1024;
+const SEND_BUFFER_BYTES = 64 * 1024;
 
 export interface SimNetworkOptions {
   readonly sim: Simulation;
@@ -47,7 +47,7 @@ export class SimNetwork {
 
   /** Called when a node has finished recovery and starts dialling its peers. */
   joined(node: NodeId): void {
-    for (const link of this.#from(node).values()) link.open();
+    for (const link of this.#outgoingLinks(node).values()) link.open();
   }
 
   /** Called when a node's process starts listening. */
@@ -65,7 +65,7 @@ export class SimNetwork {
 
   /** Returns false if the message was certainly not sent. */
   send(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
-    return this.#from(from).get(to)?.send(bytes) ?? false;
+    return this.#outgoingLinks(from).get(to)?.send(bytes) ?? false;
   }
 
   /**
@@ -82,7 +82,7 @@ export class SimNetwork {
   }
 
   link(from: string, to: string): Link {
-    return defined(this.#from(from).get(to), () => `link ${from} > ${to} exists`);
+    return defined(this.#outgoingLinks(from).get(to), () => `link ${from} > ${to} exists`);
   }
 
   links(): readonly Link[] {
@@ -90,13 +90,13 @@ export class SimNetwork {
   }
 
   #addLink(from: Endpoint, to: Endpoint): void {
-    const { sim, latency, bufferBytes = BUFFER_BYTES, happened } = this.#options;
+    const { sim, latency, bufferBytes = SEND_BUFFER_BYTES, happened } = this.#options;
     const random = sim.random(`network/${from.node}>${to.node}`);
     const link = new Link({ sim, latency, bufferBytes, random, from, to, happened });
-    this.#from(from.node).set(to.node, link);
+    this.#outgoingLinks(from.node).set(to.node, link);
   }
 
-  #from(node: string): Map<string, Link> {
+  #outgoingLinks(node: string): Map<string, Link> {
     return defined(this.#links.get(node), () => `node ${node} exists`);
   }
 }

@@ -7,20 +7,20 @@ import { closedLoop, openLoop, type Pace } from '../../harness/interpreter/pace.
 import type { ClientPorts } from '../../harness/interpreter/ports.ts';
 import { defined } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
-import type { ClientKind } from '../client.ts';
+import type { ClientBehaviour } from '../client.ts';
 import type { SimCluster } from '../cluster.ts';
 import type { Simulation } from '../simulation.ts';
 import type { ScenarioLoad, ScheduledOperation } from './scenario.ts';
 import { LogicalClient } from '../../harness/interpreter/logical-client.ts';
 
 /** The running clients of a simulation. */
-export interface Clients {
+export interface RunningClients {
   /** Resolves to the first unused process id once all clients have stopped. */
   readonly working: Promise<number>;
   readonly finalReads: () => readonly Invocation[];
 }
 
-export function kindOfClients(load: ScenarioLoad): ClientKind {
+export function clientOptionsFor(load: ScenarioLoad): ClientBehaviour {
   const { model, inSessions = false } = workloadOf(load);
   const { leaseShare = 0 } = load;
   return { model, inSessions, leaseShare };
@@ -39,11 +39,11 @@ export function startClients(
     readonly ports: ClientPorts;
     readonly ended: AbortSignal;
   },
-): Clients {
+): RunningClients {
   const { sim, cluster, ports, ended } = options;
   const workload = workloadOf(load);
   if (load.operations !== undefined) {
-    const kind = kindOfClients(load);
+    const kind = clientOptionsFor(load);
     const connect = (node: NodeId, atNs: number): Client =>
       cluster.connect(node, `at/${atNs}`, kind);
     return performScript(load.operations, {
@@ -66,7 +66,7 @@ export function startClients(
   const working = interpret({
     ...ports,
     generator,
-    pace: makePace(sim, load),
+    pace: makeRequestPacer(sim, load),
     nodes: cluster.nodes,
     concurrency: load.concurrency,
     signal: ended,
@@ -74,13 +74,15 @@ export function startClients(
   return { working, finalReads: () => generator.finalReads() };
 }
 
-function makePace(sim: Simulation, { ratePerSecond, thinkNs = 0 }: ScenarioLoad): Pace {
+function makeRequestPacer(sim: Simulation, { ratePerSecond, thinkNs = 0 }: ScenarioLoad): Pace {
   if (ratePerSecond !== null) return openLoop(sim, ratePerSecond);
-  return thinkNs === 0 ? closedLoop() : thinkingLoop(sim, thinkNs, sim.random('thinking'));
+  return thinkNs === 0
+    ? closedLoop()
+    : closedLoopWithThinkTime(sim, thinkNs, sim.random('thinking'));
 }
 
 /** Returns a closed-loop pace with a random think time of up to twice `meanNs`. */
-function thinkingLoop(sim: Simulation, meanNs: number, random: Random): Pace {
+function closedLoopWithThinkTime(sim: Simulation, meanNs: number, random: Random): Pace {
   return {
     ...closedLoop(),
     async turn(signal) {
@@ -104,7 +106,10 @@ interface ScriptOptions extends Omit<ClientPorts, 'connect'> {
 }
 
 /** Runs each operation on its own client, so that removing one shifts none of the others. */
-function performScript(operations: readonly ScheduledOperation[], options: ScriptOptions): Clients {
+function performScript(
+  operations: readonly ScheduledOperation[],
+  options: ScriptOptions,
+): RunningClients {
   const working = Promise.all(
     operations.map((operation, process) => perform(operation, process, options)),
   );

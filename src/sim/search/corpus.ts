@@ -25,7 +25,7 @@ export interface CorpusEntry {
   readonly scenario: Scenario;
 }
 
-const DIRECTORY = fileURLToPath(new URL('./corpus/', import.meta.url));
+const CORPUS_DIRECTORY = fileURLToPath(new URL('./corpus/', import.meta.url));
 
 const entrySchema = z.strictObject({
   schema: z.literal(1),
@@ -50,7 +50,7 @@ const entrySchema = z.strictObject({
  *
  * @throws UserError (`usage`, GONG-E157) if an entry is malformed
  */
-export function readCorpus(directory: string = DIRECTORY): readonly CorpusEntry[] {
+export function readCorpus(directory: string = CORPUS_DIRECTORY): readonly CorpusEntry[] {
   const files = readdirSync(directory).filter((file) => file.endsWith('.json'));
   return files.toSorted().map((file) => {
     const { schema: _, ...read } = readJsonFile(join(directory, file), entrySchema);

@@ -23,7 +23,7 @@ export function weighted<T>(random: Random, choices: readonly (readonly [number,
 }
 
 /** Draws a range that starts within the bounds and ends at most `spread` times higher. */
-export function rangeNs(
+export function drawRangeNs(
   random: Random,
   { minNs, maxNs, spread }: RangeNs & { readonly spread: number },
 ): RangeNs {

@@ -9,15 +9,15 @@ import type { SimCluster } from '../cluster.ts';
 import { injectFault, type Victims } from '../faults/faults.ts';
 import type { SimObserver } from '../observer.ts';
 import type { Simulation } from '../simulation.ts';
-import type { FaultKind, PinnedFault, ScheduledFault } from './scenario.ts';
+import type { FaultKind, FaultWithFixedVictims, ScheduledFault } from './scenario.ts';
 
 /** Called when a nemesis fault starts, with its resolved victims. */
-export type OnInjected = (fault: ScheduledFault, resolved: ResolvedFault) => void;
+export type FaultInjectedCallback = (fault: ScheduledFault, resolved: ResolvedFault) => void;
 
 interface FaultRunOptions {
   readonly ended: AbortSignal;
   readonly observer: Required<SimObserver>;
-  readonly onInjected: OnInjected;
+  readonly onInjected: FaultInjectedCallback;
 }
 
 /**
@@ -47,7 +47,7 @@ export async function runFault(
     onInjected(fault, resolved);
   };
   const random = makeRandom(fault.seed);
-  const injected = await inject({ sim, cluster, random, onResolved }, fault.what);
+  const injected = await injectScheduledFault({ sim, cluster, random, onResolved }, fault.what);
   inForce.use(injected);
   await sim.sleep(fault.durationNs, ended);
 }
@@ -131,7 +131,7 @@ interface InjectionContext {
   readonly onResolved: (resolved: ResolvedFault) => void;
 }
 
-async function inject(
+async function injectScheduledFault(
   { sim, cluster, random, onResolved }: InjectionContext,
   what: FaultKind,
 ): Promise<AsyncDisposable | undefined> {
@@ -139,7 +139,9 @@ async function inject(
     case 'nemesis': {
       const nemesis = defined(nemeses.get(what.kind), `nemesis ${what.kind} exists`);
       const resolved =
-        what.pinned === undefined ? resolve(cluster, what, random) : resolvedFault(what.pinned);
+        what.pinned === undefined
+          ? resolveFaultVictims(cluster, what, random)
+          : resolvePinnedFault(what.pinned);
       if (resolved === undefined || !namesExistingNodes(cluster.nodes, what.kind, resolved)) {
         return undefined;
       }
@@ -172,14 +174,14 @@ export function namesExistingNodes(
 }
 
 /** Chooses the victims. Returns undefined without a needed leader or enough voters. */
-function resolve(
+function resolveFaultVictims(
   cluster: SimCluster,
   what: { readonly kind: string; readonly shape: string },
   random: Random,
 ): ResolvedFault | undefined {
   const { nodes, configuration, membership } = cluster;
   const voters = nodes.filter((node) => configuration.voters.some((id) => id === String(node)));
-  const shape = findShape(what);
+  const shape = findNemesisShape(what);
   const { nodesMin, sparesMin = 0 } = shape;
   const { first } = membership;
   if (voters.length < nodesMin || nodes.length - first.length < sparesMin) return undefined;
@@ -187,12 +189,12 @@ function resolve(
 }
 
 /** Converts fixed victims into a resolved fault that is independent of the leader. */
-export function resolvedFault({ victims, value }: PinnedFault): ResolvedFault {
+export function resolvePinnedFault({ victims, value }: FaultWithFixedVictims): ResolvedFault {
   return { victims: victims.map(name), leader: undefined, value };
 }
 
 /** @throws InvariantError if the shape does not exist; files are validated when they are read */
-export function findShape({ kind, shape }: { kind: string; shape: string }): NemesisShape {
+export function findNemesisShape({ kind, shape }: { kind: string; shape: string }): NemesisShape {
   const nemesis = defined(nemeses.get(kind), `nemesis ${kind} exists`);
   const found = nemesis.shapes.find((one) => one.shape === shape);
   return defined(found, `${kind} has a shape ${shape}`);

@@ -21,7 +21,16 @@ export class MemoryHistory implements OperationRecorder {
     const { process, node, invocation } = operation;
     const { f, key, value } = invocation;
     const index = this.events.length;
-    this.events.push({ index, time, type: 'invoke', process, f, ...keyed(key), value, node });
+    this.events.push({
+      index,
+      time,
+      type: 'invoke',
+      process,
+      f,
+      ...optionalKeyField(key),
+      value,
+      node,
+    });
     return { ...operation, intendedNs: operation.intendedNs ?? time, invokedNs: time };
   }
 
@@ -34,7 +43,7 @@ export class MemoryHistory implements OperationRecorder {
       type,
       process,
       f,
-      ...keyed(key),
+      ...optionalKeyField(key),
       value: requested,
       node,
       ...rest,
@@ -42,6 +51,6 @@ export class MemoryHistory implements OperationRecorder {
   }
 }
 
-function keyed(key: string | undefined): { readonly key?: string } {
+function optionalKeyField(key: string | undefined): { readonly key?: string } {
   return key === undefined ? {} : { key };
 }

@@ -11,7 +11,7 @@ import type { Constraints } from './swarm/swarm.ts';
  */
 export function plantDefect(name: string | undefined): Pick<ScenarioOptions, 'rules' | 'planted'> {
   if (name === undefined) return {};
-  const defect = defectOf(name);
+  const defect = requireDefect(name);
   const { rules, stateRules } = rulesWithDefect(defect);
   const { disk, network } = defect;
   return {
@@ -35,13 +35,13 @@ export function constrainForDefect(
   constraints: Constraints = {},
 ): Constraints {
   if (name === undefined) return constraints;
-  const { sought = {} } = defectOf(name);
+  const { sought = {} } = requireDefect(name);
   const isLeft = Object.keys(sought).every(
     (key) => constraints[key as keyof Constraints] === undefined,
   );
   return isLeft ? { ...constraints, ...sought } : constraints;
 }
 
-function defectOf(name: string): Defect {
+function requireDefect(name: string): Defect {
   return defined(DEFECTS.get(name), `defect ${name} exists`);
 }

@@ -1,29 +1,29 @@
 // The worker thread that runs seeds. A simulated run is independent of the thread that runs it.
 import { Host } from '../../lib/threads/host.ts';
 import { plantDefect } from './planted.ts';
-import type { SeedThread } from './pool.ts';
+import type { SeedWorkerProtocol } from './pool.ts';
 import { summarizeRun, runSeed } from './run-seed.ts';
 
 /** The interval between progress reports. */
-const REPORT_MS = 200;
+const PROGRESS_INTERVAL_MS = 200;
 const NS_PER_US = 1000;
 
-const host = new Host<SeedThread>();
+const host = new Host<SeedWorkerProtocol>();
 host.serve(async ({ seed, constraints, defect }) => {
-  const before = cpuNs();
+  const before = threadCpuTimeNs();
   let reportedMs = performance.now();
   const onProgress = (simulatedNs: number): void => {
     const nowMs = performance.now();
-    if (nowMs - reportedMs < REPORT_MS) return;
+    if (nowMs - reportedMs < PROGRESS_INTERVAL_MS) return;
     reportedMs = nowMs;
     host.report(simulatedNs);
   };
   const run = await runSeed(seed, constraints, { ...plantDefect(defect), onProgress });
-  return summarizeRun(seed, run, cpuNs() - before);
+  return summarizeRun(seed, run, threadCpuTimeNs() - before);
 });
 
 /** Returns the CPU time of this thread only. */
-function cpuNs(): number {
+function threadCpuTimeNs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) * NS_PER_US;
 }

@@ -6,7 +6,7 @@ import type { SeedOutcome } from './run-seed.ts';
 import type { Constraints } from './swarm/swarm.ts';
 
 /** The protocol of a worker thread that runs a seed and returns its outcome. */
-export interface SeedThread extends ThreadProtocol {
+export interface SeedWorkerProtocol extends ThreadProtocol {
   readonly question: {
     readonly seed: string;
     readonly constraints: Constraints;
@@ -18,7 +18,7 @@ export interface SeedThread extends ThreadProtocol {
   readonly progress: number;
 }
 
-const PROGRAM = new URL('./pool-thread.ts', import.meta.url);
+const WORKER_SCRIPT_URL = new URL('./pool-thread.ts', import.meta.url);
 /** The heap limit of a worker. A run holds its history, logs and disks in memory. */
 const HEAP_MEBIBYTES_MAX = 1024;
 /** The silence after which a worker counts as stuck. It should report every 200 ms. */
@@ -40,12 +40,12 @@ export interface SeedWorkerOptions {
 export class SeedWorker implements AsyncDisposable {
   readonly #options: SeedWorkerOptions;
   readonly #patienceNs: number;
-  readonly #thread: Thread<SeedThread>;
+  readonly #thread: Thread<SeedWorkerProtocol>;
 
   constructor(options: SeedWorkerOptions) {
     this.#options = options;
     this.#patienceNs = options.patienceNs ?? STUCK_TIMEOUT_NS;
-    this.#thread = new Thread(options.program ?? PROGRAM, {
+    this.#thread = new Thread(options.program ?? WORKER_SCRIPT_URL, {
       name: 'simulate',
       heapMebibytesMax: HEAP_MEBIBYTES_MAX,
       onProgress: (simulatedNs) => {

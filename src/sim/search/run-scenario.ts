@@ -25,14 +25,14 @@ import { type SimObserver, combineObservers } from '../observer.ts';
 import { Simulation } from '../simulation.ts';
 import { type Violation, ViolationError } from '../violation.ts';
 import { checkLivenessBetweenFaults } from './between-faults.ts';
-import { startClients, kindOfClients } from './clients.ts';
+import { startClients, clientOptionsFor } from './clients.ts';
 import { healAll, runFault } from './faults.ts';
 import { MemoryHistory } from './memory-history.ts';
 import { nodesOf, type Scenario, type ScheduledFault } from './scenario.ts';
 import { decideHistory, type HistoryVerdict } from './verdict.ts';
 
 /** The invariant id reported for a non-linearizable client history. */
-export const LINEARIZABILITY = 'linearizability';
+export const LINEARIZABILITY_INVARIANT = 'linearizability';
 
 /** How long a cluster may take to elect its first leader, in maximum election timeouts. */
 const FIRST_ELECTION_TIMEOUTS = 20;
@@ -174,7 +174,7 @@ function linearizabilityViolation(
   if (verdict?.illegal === undefined) return undefined;
   const { key, sentence } = verdict.illegal;
   return {
-    invariant: LINEARIZABILITY,
+    invariant: LINEARIZABILITY_INVARIANT,
     section: 'Herlihy & Wing 1990',
     sentence: `the history of key ${key} is not linearizable: ${sentence}`,
     atNs,
@@ -217,7 +217,7 @@ async function driveScenario(context: RunContext): Promise<void> {
   const limitNs = FIRST_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
   while (cluster.leader === undefined && sim.now() < limitNs) await sim.sleep(50 * MILLISECOND);
   began.atNs = sim.now();
-  const kind = kindOfClients(load);
+  const kind = clientOptionsFor(load);
   const ports = {
     clock: sim,
     recorder: history,

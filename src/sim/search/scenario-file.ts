@@ -3,11 +3,11 @@ import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { readTextFile } from '../../results/text-file.ts';
 import type { Scenario } from './scenario.ts';
-import { SCENARIO_SCHEMA, scenarioSchema } from './scenario-schema.ts';
+import { SCENARIO_SCHEMA_VERSION, scenarioSchema } from './scenario-schema.ts';
 
 /** Returns the file form of a scenario: its JSON with the format version. */
 export function scenarioJson(scenario: Scenario): Readonly<Record<string, unknown>> {
-  return { schema: SCENARIO_SCHEMA, ...scenario };
+  return { schema: SCENARIO_SCHEMA_VERSION, ...scenario };
 }
 
 /** @throws UserError (`usage`, GONG-E157) if the file is missing or invalid */
@@ -17,7 +17,7 @@ export function readScenarioFile(file: string): Scenario {
 
 /** Validates a scenario that was derived from `file`. @throws UserError (`usage`, GONG-E157) */
 export function validateScenario(file: string, scenario: Scenario): Scenario {
-  return validate(file, JSON.parse(JSON.stringify(scenarioJson(scenario))), scenarioSchema);
+  return parseWithSchema(file, JSON.parse(JSON.stringify(scenarioJson(scenario))), scenarioSchema);
 }
 
 /** @throws UserError (`usage`, GONG-E157), which names the path of the first invalid field */
@@ -27,23 +27,32 @@ export function readJsonFile<T>(file: string, schema: z.ZodType<T>): T {
     value = JSON.parse(readTextFile(file));
   } catch (cause) {
     throw cause instanceof Error && 'code' in cause && cause.code === 'EISDIR'
-      ? invalid(file, 'it is a directory', cause, 'pass its shrunk.json or schedule.json')
-      : invalid(file, errorMessage(cause), cause);
+      ? invalidScenarioError(
+          file,
+          'it is a directory',
+          cause,
+          'pass its shrunk.json or schedule.json',
+        )
+      : invalidScenarioError(file, errorMessage(cause), cause);
   }
-  return validate(file, value, schema);
+  return parseWithSchema(file, value, schema);
 }
 
-function validate<T>(file: string, value: unknown, schema: z.ZodType<T>): T {
+function parseWithSchema<T>(file: string, value: unknown, schema: z.ZodType<T>): T {
   const result = schema.safeParse(value);
   if (result.success) return result.data;
-  const { path, message } = firstProblem(result.error.issues);
+  const { path, message } = firstSchemaIssue(result.error.issues);
   const found = path.reduce<unknown>((parent, key) => Reflect.get(Object(parent), key), value);
   const shown = typeof found === 'object' ? '' : ` (found ${JSON.stringify(found)?.slice(0, 60)})`;
   const why = found === undefined ? 'the field is missing' : message + shown;
-  throw invalid(path.length === 0 ? file : `${file}, ${z.core.toDotPath(path)}`, why, result.error);
+  throw invalidScenarioError(
+    path.length === 0 ? file : `${file}, ${z.core.toDotPath(path)}`,
+    why,
+    result.error,
+  );
 }
 
-function firstProblem([issue]: readonly z.core.$ZodIssue[]): {
+function firstSchemaIssue([issue]: readonly z.core.$ZodIssue[]): {
   path: PropertyKey[];
   message: string;
 } {
@@ -56,11 +65,11 @@ function firstProblem([issue]: readonly z.core.$ZodIssue[]): {
   const alternatives = issue?.code === 'invalid_union' ? issue.errors : [];
   const [closest] = alternatives.toSorted((a, b) => a.length - b.length || depth(b) - depth(a));
   if (closest === undefined) return { path, message };
-  const inner = firstProblem(closest);
+  const inner = firstSchemaIssue(closest);
   return { path: [...path, ...inner.path], message: inner.message };
 }
 
-function invalid(
+function invalidScenarioError(
   location: string,
   why: string,
   cause: unknown,

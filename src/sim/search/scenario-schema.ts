@@ -5,12 +5,12 @@ import { plural } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { SimFault } from '../faults/faults.ts';
 import { PORT_CALLS } from '../node-ports.ts';
-import { namesExistingNodes, resolvedFault } from './faults.ts';
+import { namesExistingNodes, resolvePinnedFault } from './faults.ts';
 import { type FaultKind, nodesOf, type Scenario } from './scenario.ts';
 import { SIMULATED_WORKLOADS } from './workloads.ts';
 
 /** The version of the scenario file format. */
-export const SCENARIO_SCHEMA = 1;
+export const SCENARIO_SCHEMA_VERSION = 1;
 const NODES_MAX = 7;
 /** One week. A longer duration was probably written in the wrong unit. */
 const DURATION_NS_MAX = 7 * 24 * 3600 * 1e9;
@@ -189,7 +189,10 @@ const fault = object({
 
 /** Validates the parsed JSON of a scenario file. */
 export const scenarioSchema: z.ZodType<Scenario> = object({
-  schema: z.literal(SCENARIO_SCHEMA, `this version of Gong reads schema ${SCENARIO_SCHEMA}`),
+  schema: z.literal(
+    SCENARIO_SCHEMA_VERSION,
+    `this version of Gong reads schema ${SCENARIO_SCHEMA_VERSION}`,
+  ),
   seed: z.string(),
   nodes: integer(1, NODES_MAX),
   spares: integer(0, NODES_MAX).exactOptional(),
@@ -211,15 +214,15 @@ export const scenarioSchema: z.ZodType<Scenario> = object({
   return scenario;
 });
 
-type Problem = readonly [message: string, ...path: string[]] | undefined;
+type ValidationProblem = readonly [message: string, ...path: string[]] | undefined;
 
 /** Checks a well-formed fault against the rest of its scenario. */
-function findFaultProblem(scenario: Scenario, what: FaultKind): Problem {
+function findFaultProblem(scenario: Scenario, what: FaultKind): ValidationProblem {
   if (what.type === 'sim') {
     const isJump = what.fault.type === 'clock' && what.fault.change.type === 'jump';
     return isJump && scenario.profile.clockBoundPpm !== undefined
       ? ['clocks cannot jump if profile.clockBoundPpm is set']
-      : findUnknownNode(scenario, namedNodes(what.fault), 'fault');
+      : findUnknownNode(scenario, nodesNamedByFault(what.fault), 'fault');
   }
   const { kind, pinned } = what;
   const nemesis = nemeses.get(kind);
@@ -233,7 +236,7 @@ function findFaultProblem(scenario: Scenario, what: FaultKind): Problem {
   if (nodes.length < nodesMin) return [`${needs} ${nodesMin} nodes, but there are ${nodes.length}`];
   if ((scenario.spares ?? 0) < sparesMin) return [`${needs} ${plural(sparesMin, 'spare node')}`];
   if (pinned === undefined) return undefined;
-  const resolved = resolvedFault(pinned);
+  const resolved = resolvePinnedFault(pinned);
   try {
     nemesis.links?.(resolved);
     nemesis.check?.(resolved);
@@ -246,12 +249,16 @@ function findFaultProblem(scenario: Scenario, what: FaultKind): Problem {
     : ['the value names a node that is not in the scenario', 'pinned', 'value'];
 }
 
-function findUnknownNode(scenario: Scenario, names: readonly string[], ...path: string[]): Problem {
+function findUnknownNode(
+  scenario: Scenario,
+  names: readonly string[],
+  ...path: string[]
+): ValidationProblem {
   const unknown = names.find((name) => !nodesOf(scenario).includes(name));
   return unknown === undefined ? undefined : [`there is no node ${unknown}`, ...path];
 }
 
-function namedNodes(fault: SimFault): readonly string[] {
+function nodesNamedByFault(fault: SimFault): readonly string[] {
   if (fault.type === 'membership') return fault.aim.type === 'set' ? fault.aim.voters : [];
   const links = 'links' in fault && 'of' in fault.links ? fault.links.of : undefined;
   const selected = 'victims' in fault ? fault.victims : 'to' in fault ? fault.to : links;

@@ -18,13 +18,13 @@ export type FaultKind =
       readonly kind: string;
       readonly shape: string;
       /** Fixed victims. If absent, the shape chooses the victims at injection. */
-      readonly pinned?: PinnedFault;
+      readonly pinned?: FaultWithFixedVictims;
     }
   /** A simulator-only fault. */
   | { readonly type: 'sim'; readonly fault: SimFault };
 
 /** The fixed victims and value of a nemesis fault, as its shape once resolved them. */
-export interface PinnedFault {
+export interface FaultWithFixedVictims {
   readonly victims: readonly string[];
   readonly value: Json;
 }

@@ -75,7 +75,7 @@ export interface SearchResult {
 export async function searchSeeds(options: SearchOptions): Promise<SearchResult> {
   const began = performance.now();
   const wallNs = (): number => Math.round((performance.now() - began) * MILLISECOND);
-  const search = new Search(options, wallNs);
+  const search = new SeedSearch(options, wallNs);
   await using workers = new AsyncDisposableStack();
   const threads = Math.max(1, options.threads ?? availableParallelism());
   const working = Array.from({ length: threads }, async (_, number) => {
@@ -99,7 +99,7 @@ interface FinishedSeed {
 }
 
 /** The shared state of a search, which hands out seeds to the workers. */
-class Search {
+class SeedSearch {
   readonly #options: SearchOptions;
   readonly #wallNs: () => number;
   readonly #seeds: Iterator<string>;
@@ -129,7 +129,7 @@ class Search {
 
   async work(number: number, worker: SeedWorker): Promise<void> {
     for (;;) {
-      const seed = this.#next();
+      const seed = this.#nextSeed();
       if (seed === undefined) return;
       const index = this.#taken++;
       this.#running.set(number, { index, simulatedNs: 0 });
@@ -139,13 +139,13 @@ class Search {
         if (outcome.violation !== undefined) this.#failed = Math.min(this.#failed, index);
       } catch (error) {
         // The error comes from terminating the threads after the search ended.
-        if (this.#options.signal?.aborted === true || this.#isSettled()) return;
+        if (this.#options.signal?.aborted === true || this.#isFirstFailureFinal()) return;
         if (index < this.#failed) this.#error = { index, error };
         this.#failed = Math.min(this.#failed, index);
       }
       this.#running.delete(number);
       this.#reportProgress();
-      if (this.#isSettled()) this.#over.resolve();
+      if (this.#isFirstFailureFinal()) this.#over.resolve();
     }
   }
 
@@ -201,7 +201,7 @@ class Search {
     };
   }
 
-  #next(): string | undefined {
+  #nextSeed(): string | undefined {
     const { budgetNs = Infinity, signal } = this.#options;
     if (signal?.aborted === true || this.#failed < Infinity) return undefined;
     if (this.#wallNs() >= budgetNs) return undefined;
@@ -210,7 +210,7 @@ class Search {
   }
 
   /** Returns whether a seed has failed and all earlier seeds have finished. */
-  #isSettled(): boolean {
+  #isFirstFailureFinal(): boolean {
     if (this.#failed === Infinity) return false;
     return this.#running.values().every(({ index }) => index > this.#failed);
   }

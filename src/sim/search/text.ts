@@ -34,13 +34,14 @@ export interface FailureReport {
   readonly history: string | null;
 }
 
-type RunName = { readonly seed: string } | { readonly schedule: string };
+type SeedOrSchedule = { readonly seed: string } | { readonly schedule: string };
 
-const nameOf = (name: RunName): string => ('seed' in name ? `seed ${name.seed}` : name.schedule);
+const nameOf = (name: SeedOrSchedule): string =>
+  'seed' in name ? `seed ${name.seed}` : name.schedule;
 
 /** Formats the summary of a single run. */
 export function describeRun(
-  name: RunName,
+  name: SeedOrSchedule,
   scenario: Scenario,
   run: ScenarioResult,
   traceFile: string | undefined,
@@ -63,7 +64,7 @@ export function describeRun(
 }
 
 /** Formats the summary of a single run that a signal interrupted. */
-export function describeInterrupted(name: RunName): string {
+export function describeInterrupted(name: SeedOrSchedule): string {
   return `${nameOf(name)}  NOTHING PROVED  the run was interrupted\n`;
 }
 
@@ -100,13 +101,14 @@ function describeSize({ nodes, faults, operations, events, simulatedNs }: Schedu
 }
 
 /** The most counter names to print. The JSON output lists all of them. */
-const NAMES_MAX = 8;
+const COUNTER_NAMES_SHOWN_MAX = 8;
 
 function describeCoverage({ coverage }: SearchResult, zero: readonly string[]): string {
   const counters = Object.keys(coverage).length;
   if (zero.length === 0) return `coverage  all ${counters} counters were reached`;
-  const more = zero.length - NAMES_MAX;
-  const names = zero.slice(0, NAMES_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const more = zero.length - COUNTER_NAMES_SHOWN_MAX;
+  const names =
+    zero.slice(0, COUNTER_NAMES_SHOWN_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '');
   return `coverage  ${counters - zero.length} of ${counters} counters were reached; missing: ${names}`;
 }
 
@@ -197,7 +199,7 @@ export function defectRow(
 }
 
 /** Formats a size as `2 faults, 5 operations, 318 events`. */
-function sizeText({ faults, operations, events }: ScheduleSize): string {
+function formatScheduleSize({ faults, operations, events }: ScheduleSize): string {
   return [plural(faults, 'fault'), plural(operations, 'operation'), plural(events, 'event')].join(
     ', ',
   );
@@ -214,7 +216,7 @@ export function defectsTable(found: readonly DefectRow[]): string {
       String(one.seeds),
       formatDuration(one.simulatedNs),
       formatDuration(one.wallNs),
-      one.after === null ? '-' : sizeText(one.after),
+      one.after === null ? '-' : formatScheduleSize(one.after),
       one.source,
     ]),
   ];
@@ -271,7 +273,7 @@ export function searchJson(
 }
 
 /** Returns the JSON output for a failed corpus scenario, in which case no seed has run. */
-export function corpusJson(
+export function corpusFailureJson(
   report: FailureReport,
 ): Pick<SearchJson, 'schema' | 'seeds' | 'failure'> {
   return { schema: 1, seeds: 0, failure: failureJson(report, null) };
@@ -298,24 +300,24 @@ export interface RunJson {
 
 /** Returns the JSON output for an interrupted single run. */
 export function interruptedJson(
-  name: RunName,
+  name: SeedOrSchedule,
 ): Pick<RunJson, 'schema' | 'seed' | 'schedule' | 'valid' | 'interrupted' | 'failure'> {
-  const { seed, schedule } = namesOf(name);
+  const { seed, schedule } = seedAndScheduleFields(name);
   return { schema: 1, seed, schedule, valid: null, interrupted: true, failure: null };
 }
 
-function namesOf(name: RunName): Pick<RunJson, 'seed' | 'schedule'> {
+function seedAndScheduleFields(name: SeedOrSchedule): Pick<RunJson, 'seed' | 'schedule'> {
   return 'seed' in name
     ? { seed: name.seed, schedule: null }
     : { seed: null, schedule: name.schedule };
 }
 
 export function runJson(
-  name: RunName,
+  name: SeedOrSchedule,
   run: ScenarioResult,
   report: FailureReport | undefined,
 ): RunJson {
-  const { seed, schedule } = namesOf(name);
+  const { seed, schedule } = seedAndScheduleFields(name);
   const completed = run.history.filter(({ type }) => type === 'ok').length;
   return {
     schema: 1,

@@ -45,7 +45,7 @@ export function decideHistory(
   const undecided: string[] = [];
   let illegal: HistoryVerdict['illegal'];
   for (const keyHistory of partitions) {
-    const verdict = decide(keyHistory, model, deadlineChecksMax);
+    const verdict = checkKeyWithinBudget(keyHistory, model, deadlineChecksMax);
     if (verdict.valid === 'unknown') undecided.push(verdict.key ?? '');
     if (verdict.valid !== false) continue;
     illegal = verdict;
@@ -60,7 +60,7 @@ export function decideHistory(
   };
 }
 
-function decide(
+function checkKeyWithinBudget(
   history: readonly Operation[],
   name: string,
   deadlineChecksMax: number,

@@ -1,8 +1,8 @@
-import { SimDisk, type DiskProfile } from '../disk/disk.ts';
+import { SimDisk, type DiskLatencyProfile } from '../disk/disk.ts';
 import type { DiskEvent } from '../disk/events.ts';
 import { Simulation } from '../simulation.ts';
 
-const PROFILE: DiskProfile = {
+const TEST_DISK_LATENCIES: DiskLatencyProfile = {
   read: { minNs: 10, maxNs: 100 },
   sync: { minNs: 1000, maxNs: 9000 },
   write: { minNs: 0, maxNs: 50 },
@@ -29,7 +29,7 @@ export class DiskFixture {
           this.tap(event);
         },
       },
-      PROFILE,
+      TEST_DISK_LATENCIES,
     );
   }
 

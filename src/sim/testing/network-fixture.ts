@@ -8,7 +8,7 @@ import { Simulation } from '../simulation.ts';
 
 export const LATENCY: RangeNs = { minNs: MILLISECOND, maxNs: 5 * MILLISECOND };
 
-export interface Received {
+export interface ReceivedMessage {
   readonly from: NodeId;
   readonly to: NodeId;
   /** The payload of the message. */
@@ -20,7 +20,7 @@ export interface Received {
 export class NetworkFixture {
   readonly sim: Simulation;
   readonly network: SimNetwork;
-  readonly received: Received[] = [];
+  readonly received: ReceivedMessage[] = [];
   readonly disconnected: { readonly node: NodeId; readonly peer: NodeId; readonly atNs: number }[] =
     [];
   readonly happened: EnvironmentEvent[] = [];
@@ -34,7 +34,7 @@ export class NetworkFixture {
       bufferBytes: options.bufferBytes,
       happened: (what) => void this.happened.push(what),
     });
-    for (let i = 1; i <= size; i++) this.network.join(this.#endpoint(nodeId(`n${i}`)));
+    for (let i = 1; i <= size; i++) this.network.join(this.#makeEndpoint(nodeId(`n${i}`)));
     for (let i = 1; i <= size; i++) this.start(`n${i}`);
   }
 
@@ -71,7 +71,7 @@ export class NetworkFixture {
     return this.happened.filter((what) => what.kind === kind).length;
   }
 
-  #endpoint(node: NodeId): Endpoint {
+  #makeEndpoint(node: NodeId): Endpoint {
     const stateOf = () => this.#states.get(node) ?? 'down';
     return {
       node,

@@ -7,7 +7,7 @@ import { Simulation } from '../simulation.ts';
 import { TEST_PROFILE } from './test-profile.ts';
 
 /** A test profile with small segments, so that the WAL rotates often. */
-export const PROFILE: SimProfile = {
+export const SMALL_SEGMENT_PROFILE: SimProfile = {
   ...TEST_PROFILE,
   node: { ...TEST_PROFILE.node, segmentBytesMax: 4096 },
 };
@@ -43,7 +43,7 @@ export function smallCluster(
   const cluster = new SimCluster(sim, {
     size,
     spares,
-    profile: { ...PROFILE, ...profile },
+    profile: { ...SMALL_SEGMENT_PROFILE, ...profile },
     rules: { ...PAPER_RULES, ...rules },
     planted: wrapDisk === undefined ? {} : { wrapDisk },
     observers: [...observers, { happened: (what) => void happened.push(what) }],

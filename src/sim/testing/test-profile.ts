@@ -1,19 +1,19 @@
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RangeNs, SimProfile } from '../profile.ts';
 
-function ms(min: number, max: number): RangeNs {
+function rangeFromMs(min: number, max: number): RangeNs {
   return { minNs: min * MILLISECOND, maxNs: max * MILLISECOND };
 }
 
 /** Healthy machines on a LAN with short timeouts, for tests that do not depend on the profile. */
 export const TEST_PROFILE: SimProfile = {
-  disk: { read: ms(0, 1), sync: ms(1, 5) },
-  latency: ms(1, 5),
-  clientLatency: ms(1, 2),
+  disk: { read: rangeFromMs(0, 1), sync: rangeFromMs(1, 5) },
+  latency: rangeFromMs(1, 5),
+  clientLatency: rangeFromMs(1, 2),
   turnNs: 20_000,
-  restartNs: ms(100, 1000),
+  restartNs: rangeFromMs(100, 1000),
   node: {
-    electionTimeout: ms(150, 300),
+    electionTimeout: rangeFromMs(150, 300),
     heartbeatIntervalNs: 50 * MILLISECOND,
     maxEntriesPerAppend: 16,
     maxBytesPerAppend: 65_536,
@@ -24,4 +24,4 @@ export const TEST_PROFILE: SimProfile = {
 };
 
 /** The default test profile with faster restarts. */
-export const QUICK_RESTARTS: SimProfile = { ...TEST_PROFILE, restartNs: ms(100, 300) };
+export const QUICK_RESTARTS: SimProfile = { ...TEST_PROFILE, restartNs: rangeFromMs(100, 300) };

@@ -10,22 +10,22 @@ import { flipBits } from '../disk/flip.ts';
 import { DiskError } from '../disk/disk.ts';
 import { DiskFixture } from './disk-fixture.ts';
 
-const IDENTITY = { clusterId: 'c', node: nodeId('n1') };
-const EMPTY: RestoredState = {
+const WAL_NODE_IDENTITY = { clusterId: 'c', node: nodeId('n1') };
+const EMPTY_WAL_STATE: RestoredState = {
   hardState: { term: term(0), votedFor: undefined },
   base: { index: logIndex(0), term: term(0) },
   entries: [],
 };
 
 /** The point at which an incarnation crashes. */
-type Crash =
+type CrashTrigger =
   | { readonly at: 'call'; count: number }
   | { readonly at: 'synced'; count: number }
   | { readonly at: 'time'; readonly ns: number }
   | { readonly at: 'end' };
 
 /** Thrown if the WAL lost durable data or recovered data that was never written. */
-export class WalBroken extends Error {
+export class WalDurabilityError extends Error {
   override readonly name = 'WalBroken';
 }
 
@@ -39,12 +39,12 @@ export class WalCrashTester {
   readonly counts: Map<string, number> = new Map();
   readonly #random: Random;
   readonly #segmentBytesMax: number;
-  #states: RestoredState[] = [EMPTY];
+  #states: RestoredState[] = [EMPTY_WAL_STATE];
   #durable = 0;
   #incarnation = 0;
   #isDown = true;
   #crashed = Promise.withResolvers<void>();
-  #crash: Crash = { at: 'end' };
+  #crash: CrashTrigger = { at: 'end' };
   /** The current stage of the process, for counting where it crashes. */
   #stage: 'recovery' | 'work' = 'recovery';
   #lastCall = '';
@@ -55,20 +55,20 @@ export class WalCrashTester {
     this.lone = new DiskFixture(seed);
     this.#random = makeRandom(`lives/${seed}`);
     this.#segmentBytesMax = this.#random.pick([60, 200, 600, 2000]);
-    this.lone.tap = (event) => this.#see(event);
+    this.lone.tap = (event) => this.#onDiskEvent(event);
   }
 
   async run(incarnations: number): Promise<void> {
-    for (let i = 0; i < incarnations; i++) await this.#live();
+    for (let i = 0; i < incarnations; i++) await this.#runUntilCrash();
   }
 
   /** Recovers without faults and checks that the result includes everything durable. */
   async reopen(): Promise<RestoredState> {
     this.#incarnation += 1;
     this.#crash = { at: 'end' };
-    const { restored } = await this.lone.drive(() => this.#open());
-    this.#check(restored);
-    this.#end('power failure');
+    const { restored } = await this.lone.drive(() => this.#openWal());
+    this.#checkRestoredState(restored);
+    this.#crashProcess('power failure');
     return restored;
   }
 
@@ -81,8 +81,8 @@ export class WalCrashTester {
     this.#incarnation += 1;
     this.#crash = { at: 'end' };
     const isFlipped = await this.lone.drive(async () => {
-      const { wal, restored } = await this.#open();
-      this.#check(restored);
+      const { wal, restored } = await this.#openWal();
+      this.#checkRestoredState(restored);
       this.#stage = 'work';
       const persistSome = async (): Promise<void> => {
         for (let i = this.#random.integer(0, 4); i > 0; i--) {
@@ -95,7 +95,7 @@ export class WalCrashTester {
       await persistSome();
       return flipped.length > 0;
     });
-    this.#end();
+    this.#crashProcess();
     return isFlipped;
   }
 
@@ -112,19 +112,19 @@ export class WalCrashTester {
     });
   }
 
-  #open(onFailure: (error: unknown) => void = () => {}): ReturnType<typeof Wal.open> {
+  #openWal(onFailure: (error: unknown) => void = () => {}): ReturnType<typeof Wal.open> {
     this.#isDown = false;
     return Wal.open(this.lone.disk.attach(), {
-      identity: IDENTITY,
+      identity: WAL_NODE_IDENTITY,
       fsync: 'always',
       salt: 7,
       segmentBytesMax: this.#segmentBytesMax,
       onFailure,
-      onRemoved: () => this.#count('segment removed'),
+      onRemoved: () => this.#incrementCounter('segment removed'),
     });
   }
 
-  async #live(): Promise<void> {
+  async #runUntilCrash(): Promise<void> {
     const random = this.#random;
     this.#incarnation += 1;
     this.#stage = 'recovery';
@@ -133,28 +133,28 @@ export class WalCrashTester {
     const faults = this.#drawFaults();
     for (const { name, bytes } of this.lone.disk.durableFiles() ?? []) {
       const isSegment = parseSegmentName(name) !== undefined;
-      if (isSegment && bytes.length === 0) this.#count('empty segment found');
+      if (isSegment && bytes.length === 0) this.#incrementCounter('empty segment found');
     }
     const ended = Promise.withResolvers<void>();
     const crashed = this.#crashed.promise;
     if (this.#crash.at === 'time') {
       const incarnation = this.#incarnation;
       this.lone.sim.after(this.#crash.ns, () => {
-        if (incarnation === this.#incarnation && !this.#isDown) this.#end();
+        if (incarnation === this.#incarnation && !this.#isDown) this.#crashProcess();
       });
     }
     const fail = (error: unknown): void => {
       if (!(error instanceof DiskError) || faults.length === 0) ended.reject(error);
       else if (this.#isDown) ended.resolve();
       else {
-        this.#count(`failed in ${this.#stage}`);
+        this.#incrementCounter(`failed in ${this.#stage}`);
         ended.resolve();
       }
     };
     const work = async (): Promise<void> => {
-      const { wal, restored, tornBytes } = await this.#open(fail);
-      if (tornBytes > 0) this.#count('torn bytes found');
-      this.#check(restored);
+      const { wal, restored, tornBytes } = await this.#openWal(fail);
+      if (tornBytes > 0) this.#incrementCounter('torn bytes found');
+      this.#checkRestoredState(restored);
       this.#stage = 'work';
       const incarnation = this.#incarnation;
       const isAlive = (): boolean => this.#incarnation === incarnation && !this.#isDown;
@@ -167,17 +167,17 @@ export class WalCrashTester {
     };
     work().catch(fail);
     await this.lone.drive(() => Promise.race([ended.promise, crashed]));
-    if (!this.#isDown) this.#end();
+    if (!this.#isDown) this.#crashProcess();
     for (const heal of faults) heal();
     if (random.integer(0, 3) === 0) {
-      this.#count('power failure while down');
+      this.#incrementCounter('power failure while down');
       this.lone.disk.powerFailure();
     }
   }
 
-  #drawCrash(): Crash {
+  #drawCrash(): CrashTrigger {
     const integer = (from: number, to: number): number => this.#random.integer(from, to);
-    const crashes: Crash[] = [
+    const crashes: CrashTrigger[] = [
       { at: 'call', count: integer(1, 14) },
       { at: 'call', count: integer(1, 60) },
       { at: 'synced', count: integer(1, 12) },
@@ -211,14 +211,17 @@ export class WalCrashTester {
 
   #persist(wal: Wal): void {
     const records = this.#drawRecords(defined(this.#states.at(-1), 'there is always a state'));
-    this.#states.push(after(defined(this.#states.at(-1), 'there is always a state'), records));
+    this.#states.push(
+      stateAfterRecords(defined(this.#states.at(-1), 'there is always a state'), records),
+    );
     const number = this.#states.length - 1;
     const { base } = records;
     const isRemoved = base !== undefined && this.#random.integer(0, 3) > 0;
     wal.persist(records, () => {
-      if (this.#isDown) throw new WalBroken('the WAL reported durability to a dead process');
+      if (this.#isDown)
+        throw new WalDurabilityError('the WAL reported durability to a dead process');
       if (number !== this.#durable + 1)
-        throw new WalBroken('the WAL reported durability out of order');
+        throw new WalDurabilityError('the WAL reported durability out of order');
       this.#durable = number;
       if (isRemoved) wal.removeUpTo(base.index);
     });
@@ -228,7 +231,7 @@ export class WalCrashTester {
     const random = this.#random;
     const last = base.index + entries.length;
     const at = random.integer(0, 3) > 0 ? last + 1 : random.integer(base.index + 1, last + 1);
-    if (at <= last) this.#count('conflict');
+    if (at <= last) this.#incrementCounter('conflict');
     const added: Entry[] = Array.from({ length: random.integer(0, 3) }, (_, i) => ({
       index: logIndex(at + i),
       term: term(this.#incarnation),
@@ -258,32 +261,32 @@ export class WalCrashTester {
     return Uint8Array.from({ length: size }, () => this.#random.integer(0, 255));
   }
 
-  #check(restored: RestoredState): void {
+  #checkRestoredState(restored: RestoredState): void {
     for (let k = this.#states.length - 1; k >= this.#durable; k--) {
       if (!isDeepStrictEqual(this.#states[k], restored)) continue;
       this.#states = this.#states.slice(0, k + 1);
-      if (k > this.#durable) this.#count('found more than was acknowledged');
+      if (k > this.#durable) this.#incrementCounter('found more than was acknowledged');
       this.#durable = k;
       return;
     }
     const k = this.#states.findIndex((state) => isDeepStrictEqual(state, restored));
-    throw new WalBroken(
+    throw new WalDurabilityError(
       k >= 0
         ? `incarnation ${this.#incarnation} recovered ${k} of ${this.#durable} durable writes`
         : `incarnation ${this.#incarnation} recovered a log that was never written`,
     );
   }
 
-  #see(event: DiskEvent): void {
+  #onDiskEvent(event: DiskEvent): void {
     const counter = diskCounterOf(event);
-    if (counter !== undefined) this.#count(counter);
+    if (counter !== undefined) this.#incrementCounter(counter);
     if (event.type === 'name-fate') {
-      this.#count(`${event.fate.change} ${event.fate.survived ? 'kept' : 'lost'}`);
+      this.#incrementCounter(`${event.fate.change} ${event.fate.survived ? 'kept' : 'lost'}`);
     }
     if (this.#isDown) return;
     if (event.type === 'call') {
       const isNew = event.operation === 'append' && !this.#names.has(event.name);
-      if (isNew && this.#stage === 'work') this.#count('segment begun');
+      if (isNew && this.#stage === 'work') this.#incrementCounter('segment begun');
       this.#names.add(event.name);
       this.#lastCall = `${event.operation} ${event.name.replace(/\d+/, 'N')}`.trim();
     }
@@ -293,27 +296,33 @@ export class WalCrashTester {
       (crash.at === 'synced' && (event.type === 'synced' || event.type === 'directory-synced'));
     if (!isCounted) return;
     crash.count -= 1;
-    if (crash.count === 0) this.#end();
+    if (crash.count === 0) this.#crashProcess();
   }
 
-  #end(how: 'kill' | 'power failure' = this.#random.pick(['kill', 'power failure'])): void {
+  #crashProcess(
+    how: 'kill' | 'power failure' = this.#random.pick(['kill', 'power failure']),
+  ): void {
     this.#isDown = true;
-    this.#count(`${how} in ${this.#stage}`);
-    this.#count(`ended at ${this.#lastCall}`);
-    if (this.lone.disk.durableFiles() === undefined) this.#count(`unsynced names at ${how}`);
+    this.#incrementCounter(`${how} in ${this.#stage}`);
+    this.#incrementCounter(`ended at ${this.#lastCall}`);
+    if (this.lone.disk.durableFiles() === undefined)
+      this.#incrementCounter(`unsynced names at ${how}`);
     if (how === 'kill') this.lone.disk.kill();
     else this.lone.disk.powerFailure();
     this.#crashed.resolve();
     this.lone.sim.settles();
   }
 
-  #count(what: string): void {
+  #incrementCounter(what: string): void {
     this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
   }
 }
 
 /** Returns the log content after persisting `records`. */
-function after({ hardState, base, entries }: RestoredState, records: WalRecords): RestoredState {
+function stateAfterRecords(
+  { hardState, base, entries }: RestoredState,
+  records: WalRecords,
+): RestoredState {
   const start = records.base ?? base;
   let kept = records.isReplaced ? [] : entries.filter((entry) => entry.index > start.index);
   const [first] = records.entries ?? [];
@@ -326,7 +335,7 @@ function after({ hardState, base, entries }: RestoredState, records: WalRecords)
 }
 
 /** Returns whether recovery rejects the disk as damaged. */
-export async function isRefused(incarnations: WalCrashTester): Promise<boolean> {
+export async function isRecoveryRejected(incarnations: WalCrashTester): Promise<boolean> {
   try {
     await incarnations.reopen();
     return false;

@@ -39,10 +39,10 @@ export function formatLane({ role, term, commitIndex, lastIndex }: TracedNodeSta
 /** Describes the effects of a step, except for heartbeat traffic, and updates `known`. */
 export function describeEffects(node: NodeId, known: TracedNodeState, ready: Ready): string[] {
   const descriptions = [
-    ...roleEffects(node, known, ready),
-    ...logEffects(known, ready),
-    ...messageEffects(known, ready),
-    ...clientEffects(ready),
+    ...describeRoleChanges(node, known, ready),
+    ...describeLogChanges(known, ready),
+    ...describeMessageEffects(known, ready),
+    ...describeClientEffects(ready),
   ];
   known.role = ready.role;
   known.term = ready.term;
@@ -53,7 +53,7 @@ export function describeEffects(node: NodeId, known: TracedNodeState, ready: Rea
   return descriptions;
 }
 
-function roleEffects(
+function describeRoleChanges(
   node: NodeId,
   known: TracedNodeState,
   { role, term, leader, hardState }: Ready,
@@ -84,7 +84,7 @@ function roleEffects(
   return descriptions;
 }
 
-function logEffects(
+function describeLogChanges(
   known: TracedNodeState,
   { entries, committed, role, logChange }: Ready,
 ): string[] {
@@ -108,7 +108,7 @@ function logEffects(
   return descriptions;
 }
 
-function messageEffects(known: TracedNodeState, ready: Ready): string[] {
+function describeMessageEffects(known: TracedNodeState, ready: Ready): string[] {
   const descriptions: string[] = [];
   const requested = { vote: [] as NodeId[], preVote: [] as NodeId[] };
   if (ready.term !== known.term) known.acknowledged = 0;
@@ -163,7 +163,13 @@ function messageEffects(known: TracedNodeState, ready: Ready): string[] {
   return descriptions;
 }
 
-function clientEffects({ reads, refused, refusedReads, changes, transfers }: Ready): string[] {
+function describeClientEffects({
+  reads,
+  refused,
+  refusedReads,
+  changes,
+  transfers,
+}: Ready): string[] {
   const descriptions = reads.map(({ readIndex, leaseEndNs }) => {
     return `may read at ${readIndex}${leaseEndNs === undefined ? '' : ' by its lease'}`;
   });
@@ -177,14 +183,14 @@ function clientEffects({ reads, refused, refusedReads, changes, transfers }: Rea
 }
 
 /** Returns whether the `story` level shows this input even if it had no effect. */
-export function isShownInStory(input: Input, known: TracedNodeState): boolean {
+export function isShownInBriefTrace(input: Input, known: TracedNodeState): boolean {
   if (input.type !== 'message') return false;
   const { message } = input;
   switch (message.type) {
     case 'request-vote':
       return true;
     case 'vote-response':
-      return message.term > known.term || isAwaited(message, known);
+      return message.term > known.term || isForCurrentElection(message, known);
     case 'append-entries':
       return message.entries.length > 0 || message.term !== known.term;
     case 'append-response':
@@ -202,16 +208,16 @@ export function isShownInStory(input: Input, known: TracedNodeState): boolean {
 }
 
 /** Returns whether the response belongs to the node's current election. */
-function isAwaited({ preVote }: VoteResponse, { role }: TracedNodeState): boolean {
+function isForCurrentElection({ preVote }: VoteResponse, { role }: TracedNodeState): boolean {
   return role === (preVote ? 'pre-candidate' : 'candidate');
 }
 
 /** Returns whether the input caused the step's effects. Other inputs are omitted. */
-export function isCause(input: Input, known: TracedNodeState, ready: Ready): boolean {
+export function didInputCauseEffects(input: Input, known: TracedNodeState, ready: Ready): boolean {
   if (input.type === 'propose') return ready.accepted.length === 0;
   if (input.type !== 'message') return false;
   const { message } = input;
-  if (message.type === 'vote-response') return isShownInStory(input, known);
+  if (message.type === 'vote-response') return isShownInBriefTrace(input, known);
   if (message.type !== 'append-response' || !message.result.success) return true;
   // Show only the acknowledgements that advanced the commit index or confirmed a read.
   if (ready.reads.length > 0) return true;
@@ -219,7 +225,7 @@ export function isCause(input: Input, known: TracedNodeState, ready: Ready): boo
 }
 
 /** Describes the messages that a step sends, grouping equal messages to several nodes. */
-export function describeSent(envelopes: readonly Envelope[]): string[] {
+export function describeSentMessages(envelopes: readonly Envelope[]): string[] {
   const groups = new Map<string, NodeId[]>();
   for (const { to, message } of envelopes) {
     const text = format.message(message);

@@ -7,14 +7,14 @@ import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import type { EnvironmentEvent, Incarnation, SimObserver, StopReason } from '../observer.ts';
-import { Lanes } from './lanes.ts';
+import { TraceLaneLayout } from './lanes.ts';
 import {
   formatLane,
   describeEffects,
-  isCause,
-  isShownInStory,
+  didInputCauseEffects,
+  isShownInBriefTrace,
   type TracedNodeState,
-  describeSent,
+  describeSentMessages,
   mergeWrites,
 } from './step.ts';
 import * as format from './format.ts';
@@ -40,7 +40,7 @@ export interface TraceOptions {
 }
 
 /** The events that the `story` level omits as frequent or evident from their effects. */
-const OMITTED_IN_STORY: ReadonlySet<string> = new Set([
+const FULL_TRACE_ONLY_EVENTS: ReadonlySet<string> = new Set([
   'connection-made',
   'connection-half-open',
   'connection-reset',
@@ -55,7 +55,7 @@ const OMITTED_IN_STORY: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns whether the message is a heartbeat or an append response. */
-function isRoutine(message: Uint8Array | undefined): boolean {
+function isHeartbeatTraffic(message: Uint8Array | undefined): boolean {
   if (message === undefined) return false;
   const { type, ...rest } = decodePeerMessage(message);
   if (type !== 'raft' || !('message' in rest)) return false;
@@ -66,15 +66,15 @@ function isRoutine(message: Uint8Array | undefined): boolean {
 }
 
 /** Records that were written to a file but are not durable yet. */
-interface Unsynced {
+interface UnsyncedWalRecords {
   readonly file: string;
   readonly end: number;
   readonly records: readonly WalRecords[];
 }
 
-interface Lane {
+interface NodeLaneState {
   known: TracedNodeState;
-  unsynced: Unsynced[];
+  unsynced: UnsyncedWalRecords[];
   /** Whether each pending request is a read, by request id. */
   readonly isRead: Map<number, boolean>;
 }
@@ -85,15 +85,15 @@ interface Lane {
  */
 export class Trace implements SimObserver {
   readonly #options: TraceOptions;
-  readonly #lanes: Lanes;
-  readonly #nodes = new Map<NodeId, Lane>();
+  readonly #lanes: TraceLaneLayout;
+  readonly #nodes = new Map<NodeId, NodeLaneState>();
   readonly #isFull: boolean;
 
   constructor(options: TraceOptions) {
     const { nodes, level, sink } = options;
     this.#options = options;
     this.#isFull = level === 'full';
-    this.#lanes = new Lanes(nodes);
+    this.#lanes = new TraceLaneLayout(nodes);
     sink(`gong-trace ${TRACE_VERSION} ${level} ${nodes.join(' ')}`);
     sink(this.#lanes.header());
   }
@@ -126,7 +126,7 @@ export class Trace implements SimObserver {
 
   stopped({ node }: Incarnation, what: StopReason): void {
     const lane = this.#nodes.get(node);
-    const lost = lane === undefined ? [] : this.#unsynced(lane);
+    const lost = lane === undefined ? [] : this.#summarizeUnsynced(lane);
     this.#nodes.delete(node);
     this.#lanes.set(node, 'down');
     const notes = lost.length === 0 ? [] : [`(not synced: ${lost.join(', ')})`];
@@ -137,12 +137,17 @@ export class Trace implements SimObserver {
     const lane = this.#nodes.get(node);
     if (lane === undefined) return;
     const { known } = lane;
-    const came = inputs.filter((one) => this.#isFull || isShownInStory(one, known));
-    const causes = this.#isFull ? came : inputs.filter((one) => isCause(one, known, ready));
+    const came = inputs.filter((one) => this.#isFull || isShownInBriefTrace(one, known));
+    const causes = this.#isFull
+      ? came
+      : inputs.filter((one) => didInputCauseEffects(one, known, ready));
     const did = describeEffects(node, known, ready);
     if (came.length === 0 && did.length === 0) return;
     if (this.#isFull)
-      did.push(...describeSent(ready.messages), ...describeSent(ready.messagesAfterSync));
+      did.push(
+        ...describeSentMessages(ready.messages),
+        ...describeSentMessages(ready.messagesAfterSync),
+      );
     const arrow = causes.length > 0 && did.length > 0 ? ['=>'] : [];
     this.#write(node, [...formatList(causes.map(format.input)), ...arrow, ...formatList(did)]);
   }
@@ -199,7 +204,7 @@ export class Trace implements SimObserver {
   }
 
   happened({ kind, node, detail, message }: EnvironmentEvent): void {
-    if (!this.#isFull && (OMITTED_IN_STORY.has(kind) || isRoutine(message))) return;
+    if (!this.#isFull && (FULL_TRACE_ONLY_EVENTS.has(kind) || isHeartbeatTraffic(message))) return;
     const text = kind.replaceAll('-', ' ');
     const label = kind.startsWith('fault-') ? text.toUpperCase() : text;
     const details = [detail, message && format.peerMessage(message)].filter(
@@ -218,7 +223,7 @@ export class Trace implements SimObserver {
     this.#write(undefined, [`VIOLATION of ${invariant} (${section}):`, sentence]);
   }
 
-  #unsynced({ unsynced }: Lane): string[] {
+  #summarizeUnsynced({ unsynced }: NodeLaneState): string[] {
     return summarizeRecords(unsynced.flatMap(({ records }) => records));
   }
 

@@ -75,7 +75,7 @@ export class ConsulApi {
     // An empty 404 means a missing key. A proxy's 404 for an unknown path has a body.
     if (status === 404 && request.method === 'GET' && body === '') return result;
     const error = `${status} ${body.trim().slice(0, 200)}`;
-    return { type: isDefinite(body) ? 'refused' : 'unknown', error };
+    return { type: isDefiniteFailure(body) ? 'refused' : 'unknown', error };
   }
 }
 
@@ -119,15 +119,15 @@ const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The prefix that a server adds to an error from the leader. */
-const FORWARDED_PREFIX = 'rpc error making call: ';
+const FORWARDED_ERROR_PREFIX = 'rpc error making call: ';
 /** The server had no connection to the leader, so it could not forward the request. */
 const NOT_FORWARDED_PREFIX = 'rpc error getting client: ';
 
 /** Returns whether this error proves that the request did not take effect. */
-function isDefinite(text: string): boolean {
+function isDefiniteFailure(text: string): boolean {
   const own = text.trim();
   if (own.startsWith(NOT_FORWARDED_PREFIX)) return true;
   return DEFINITE_ERRORS.has(
-    own.startsWith(FORWARDED_PREFIX) ? own.slice(FORWARDED_PREFIX.length) : own,
+    own.startsWith(FORWARDED_ERROR_PREFIX) ? own.slice(FORWARDED_ERROR_PREFIX.length) : own,
   );
 }

@@ -9,10 +9,10 @@ import { ConsulLocks } from './locks.ts';
 
 type CasCommand = Extract<Extract<Call, { type: 'command' }>['command'], { type: 'cas' }>;
 
-export const MODELS: readonly string[] = ['register', 'cas-register', 'lease-lock'];
-const TARGET = { target: 'consul', code: 'GONG-E404', models: MODELS };
+export const SUPPORTED_MODELS: readonly string[] = ['register', 'cas-register', 'lease-lock'];
+const TARGET_ERROR_CONTEXT = { target: 'consul', code: 'GONG-E404', models: SUPPORTED_MODELS };
 
-const CONFLICT: AttemptOutcome = {
+const CAS_CONFLICT_OUTCOME: AttemptOutcome = {
   type: 'refused',
   error: 'another client changed the key after it was read',
 };
@@ -35,7 +35,8 @@ export function connectTo(
     async invoke(invocation, deadlineNs) {
       const call = toStoreCall(model, invocation);
       const attempted = call && requests.attempt(call, performance.now() + deadlineNs / 1e6);
-      if (attempted === undefined) throw unsupportedOperationError(invocation, model, TARGET);
+      if (attempted === undefined)
+        throw unsupportedOperationError(invocation, model, TARGET_ERROR_CONTEXT);
       return outcomeToCompletion(model, invocation, await attempted);
     },
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
@@ -59,8 +60,9 @@ class ConsulOperations {
   attempt(call: Call, endMs: number): Promise<AttemptOutcome> | undefined {
     if (call.type === 'read') return call.of === 'value' ? this.#read(call.key, endMs) : undefined;
     const { command } = call;
-    if (command.type === 'put') return this.#change(putRequest(command.key, command.value), endMs);
-    if (command.type === 'delete') return this.#change(deleteRequest(command.key), endMs);
+    if (command.type === 'put')
+      return this.#sendWrite(putRequest(command.key, command.value), endMs);
+    if (command.type === 'delete') return this.#sendWrite(deleteRequest(command.key), endMs);
     if (command.type === 'acquire' || command.type === 'renew' || command.type === 'release') {
       return this.#locks.attempt(command, endMs);
     }
@@ -76,7 +78,7 @@ class ConsulOperations {
   }
 
   /** Sends an unconditional write. */
-  async #change(request: HttpRequest, endMs: number): Promise<AttemptOutcome> {
+  async #sendWrite(request: HttpRequest, endMs: number): Promise<AttemptOutcome> {
     const response = await this.#api.send(request, endMs);
     if (response.type !== 'answer') return response;
     if (response.body.trim() === 'true') return okResult(true);
@@ -94,27 +96,29 @@ class ConsulOperations {
       return { type: 'refused', error: `read before compare-and-set failed: ${read.error}` };
     if (read.value !== from) return okResult(false);
     if (to === null)
-      return from === null ? okResult(true) : this.#deleteVersion(key, read.modifyIndex, endMs);
+      return from === null ? okResult(true) : this.#deleteIfUnchanged(key, read.modifyIndex, endMs);
     const request = putRequest(key, to);
     const path = `${request.path}?cas=${read.modifyIndex}`;
     const response = await this.#api.send({ ...request, path }, endMs);
     if (response.type !== 'answer') return response;
     if (response.body.trim() === 'true') return okResult(true);
-    return response.body.trim() === 'false' ? CONFLICT : unexpectedResponse(response.body);
+    return response.body.trim() === 'false'
+      ? CAS_CONFLICT_OUTCOME
+      : unexpectedResponse(response.body);
   }
 
   /**
    * `DELETE ?cas=` also returns true when the key is already gone (`kvsDeleteCASTxn`), so two clients could
    * both delete one version. `check-index` fails for a missing key.
    */
-  async #deleteVersion(Key: string, Index: number, endMs: number): Promise<AttemptOutcome> {
+  async #deleteIfUnchanged(Key: string, Index: number, endMs: number): Promise<AttemptOutcome> {
     const operations = [
       { Verb: 'check-index', Key, Index },
       { Verb: 'delete', Key },
     ];
     const result = await this.#api.transact(operations, endMs);
     if (result.type === 'committed') return okResult(true);
-    return result.type === 'rolled-back' ? CONFLICT : result;
+    return result.type === 'rolled-back' ? CAS_CONFLICT_OUTCOME : result;
   }
 }
 

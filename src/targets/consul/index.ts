@@ -10,18 +10,18 @@ import { SECOND } from '../../lib/duration.ts';
 import { Connection } from '../http/connection.ts';
 import { requireProgram } from '../install/find.ts';
 import { tryParseJson } from '../responses.ts';
-import { connectTo, MODELS } from './client.ts';
-import { consulInContainer, consulNode, hasGrpcTlsPort } from './launch.ts';
-import { SESSION_SECONDS_MIN } from './locks.ts';
+import { connectTo, SUPPORTED_MODELS } from './client.ts';
+import { consulContainerSpec, consulLaunchSpec, hasGrpcTlsPort } from './launch.ts';
+import { SESSION_TTL_SECONDS_MIN } from './locks.ts';
 import { consulSettings } from './settings.ts';
 
-const WRAPPER = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
+const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** Creates the target for Consul's key-value store, which uses the HTTP API. */
 export function makeConsulTarget(): Target & LaunchableTarget {
   const prober = new Prober();
   let hasGrpcTls: boolean | undefined;
-  let sessionSecondsMin: number = SESSION_SECONDS_MIN.default;
+  let sessionSecondsMin: number = SESSION_TTL_SECONDS_MIN.default;
   return {
     name: 'consul',
     readModes: ['default', 'consistent', 'stale'],
@@ -29,19 +29,23 @@ export function makeConsulTarget(): Target & LaunchableTarget {
     hasLeader: true,
     // The read mode applies to registers only.
     promises: ({ readMode, model = 'register' }) =>
-      promises(model.endsWith('register') ? readMode : 'consistent'),
-    fatalPatterns: FATAL_PATTERNS,
+      promisedConsistency(model.endsWith('register') ? readMode : 'consistent'),
+    fatalPatterns: FATAL_LOG_PATTERNS,
     launch(request) {
-      sessionSecondsMin = SESSION_SECONDS_MIN.launched;
+      sessionSecondsMin = SESSION_TTL_SECONDS_MIN.launched;
       const program = requireProgram('consul', request.version);
       hasGrpcTls ??= hasGrpcTlsPort(program);
-      return consulNode(request, { program, hasGrpcTls, wrapper: [process.execPath, WRAPPER] });
+      return consulLaunchSpec(request, {
+        program,
+        hasGrpcTls,
+        wrapper: [process.execPath, WRAPPER_PATH],
+      });
     },
     container: {
       image: 'consul',
       launch(request) {
-        sessionSecondsMin = SESSION_SECONDS_MIN.launched;
-        return consulInContainer(request);
+        sessionSecondsMin = SESSION_TTL_SECONDS_MIN.launched;
+        return consulContainerSpec(request);
       },
     },
     resolveSettings: consulSettings.resolve,
@@ -54,16 +58,22 @@ export function makeConsulTarget(): Target & LaunchableTarget {
 }
 
 /** Matches Go crashes, and panics in request handlers, which the process survives. */
-const FATAL_PATTERNS = [/^(panic|fatal error): /, /\bhttp: panic serving /];
+const FATAL_LOG_PATTERNS = [/^(panic|fatal error): /, /\bhttp: panic serving /];
 
 /** Returns the guarantee that Consul's documentation gives for a consistency mode. */
-function promises(readMode: string): ConsistencyPromise {
-  if (readMode === 'consistent') return { consistency: 'linearizable', models: MODELS };
+function promisedConsistency(readMode: string): ConsistencyPromise {
+  if (readMode === 'consistent') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
   const needsOldLeader = readMode === 'default';
   const note = needsOldLeader
     ? 'a deposed leader serves reads until its lease expires'
     : 'any server serves reads from its local state, without contacting the others';
-  return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note, needsOldLeader };
+  return {
+    consistency: 'weaker',
+    models: SUPPORTED_MODELS,
+    allows: ['stale-read'],
+    note,
+    needsOldLeader,
+  };
 }
 
 const ROLES: Readonly<Record<string, Role>> = {
@@ -73,7 +83,7 @@ const ROLES: Readonly<Record<string, Role>> = {
 };
 
 /** The fields of `/v1/agent/self` that the probe reads. Other servers may omit any of them. */
-interface AgentSelf {
+interface AgentSelfResponse {
   readonly Config?: { readonly NodeName?: string; readonly Version?: string };
   readonly Member?: { readonly Addr?: string; readonly Tags?: { readonly port?: string } };
   readonly Stats?: {
@@ -101,11 +111,12 @@ export class Prober {
     await using first = new Connection(url);
     await using second = new Connection(url);
     const leaderAddress = getJson(second, '/v1/status/leader', timeoutNs);
-    const self = (await getJson(first, '/v1/agent/self', timeoutNs)) as AgentSelf | undefined;
+    const self = (await getJson(first, '/v1/agent/self', timeoutNs)) as
+      AgentSelfResponse | undefined;
     return this.#fromAgent(url, self) ?? this.#fromLeaderAddress(url, await leaderAddress);
   }
 
-  #fromAgent(url: string, self: AgentSelf | undefined): NodeStatus | undefined {
+  #fromAgent(url: string, self: AgentSelfResponse | undefined): NodeStatus | undefined {
     const id = self?.Config?.NodeName;
     const raft = self?.Stats?.raft;
     const role = ROLES[raft?.['state'] ?? ''];

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { makeConsulTarget } from './index.ts';
-import { consulNode, type ConsulLaunch } from './launch.ts';
+import { consulLaunchSpec, type ConsulLaunch } from './launch.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const REQUEST: LaunchRequest = {
@@ -20,7 +20,7 @@ const REQUEST: LaunchRequest = {
   settings: {},
 };
 const launch = (request: LaunchRequest) =>
-  consulNode(request, {
+  consulLaunchSpec(request, {
     program: { file: '/bin/consul', env: {}, isFetched: false },
     wrapper: ['node', 'wrapper.ts'],
   });

@@ -1,17 +1,17 @@
 import { spawnSync } from 'node:child_process';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import type { FoundProgram } from '../install/find.ts';
-import { planAddresses, directAddress, type RelayPlan } from '../relay/announced.ts';
+import { planAddresses, unproxiedPeerAddress, type RelayConfig } from '../relay/announced.ts';
 import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
-import { SESSION_SECONDS_MIN } from './locks.ts';
+import { SESSION_TTL_SECONDS_MIN } from './locks.ts';
 import { consulSettings } from './settings.ts';
 
 const VERSION_TIMEOUT_MS = 30_000;
 
 /** The argument of `wrapper.ts`. */
 export interface ConsulLaunch extends WrappedProgram {
-  readonly relay: RelayPlan;
+  readonly relay: RelayConfig;
 }
 
 export interface ConsulNodeOptions {
@@ -29,7 +29,7 @@ export interface ConsulNodeOptions {
  *
  * @throws UserError for invalid settings
  */
-export function consulNode(
+export function consulLaunchSpec(
   request: LaunchRequest,
   { program, wrapper, hasGrpcTls = false }: ConsulNodeOptions,
 ): LaunchSpec {
@@ -40,8 +40,8 @@ export function consulNode(
   const versionArgs = hasGrpcTls ? ['-hcl=ports { grpc_tls = -1 }'] : [];
   if (addresses === undefined) {
     // With direct links there is no relay, and each node has its own port.
-    const own = directAddress(peerPort);
-    const others = peers.map(({ port }) => gossipAddress(directAddress(port)));
+    const own = unproxiedPeerAddress(peerPort);
+    const others = peers.map(({ port }) => gossipAddress(unproxiedPeerAddress(port)));
     const args = buildArgs(request, { listens: own.host, announced: own, others });
     return { command, args: [...args, ...versionArgs], env };
   }
@@ -59,7 +59,7 @@ export function consulNode(
 }
 
 /** In a container each node has its own address, and the cluster filters its packets. */
-export function consulInContainer(request: LaunchRequest): LaunchSpec {
+export function consulContainerSpec(request: LaunchRequest): LaunchSpec {
   const { host, peerPort: port, peers } = request;
   const addresses = { listens: host, announced: { host, port }, others: peers.map(gossipAddress) };
   return { command: 'consul', args: buildArgs(request, addresses), env: {} };
@@ -85,7 +85,7 @@ function gossipAddress({ host, port }: TcpAddress): string {
   return `${host}:${gossipPort(port)}`;
 }
 
-interface Addresses {
+interface ConsulNodeAddresses {
   readonly listens: string;
   readonly announced: TcpAddress;
   /** The gossip addresses of the other nodes. */
@@ -94,7 +94,7 @@ interface Addresses {
 
 function buildArgs(
   { node, dataDir, host, clientPort, initial, settings }: LaunchRequest,
-  { listens, announced, others }: Addresses,
+  { listens, announced, others }: ConsulNodeAddresses,
 ): readonly string[] {
   const { raftMultiplier } = consulSettings.parse(settings);
   const { port } = announced;
@@ -123,7 +123,7 @@ function buildArgs(
     // All clients connect from one address. The default limit is 200 connections; 0 means no limit.
     '-hcl=limits { http_max_conns_per_client = 0 }',
     // Let locks expire within a short run.
-    `-hcl=session_ttl_min = "${SESSION_SECONDS_MIN.launched}s"`,
+    `-hcl=session_ttl_min = "${SESSION_TTL_SECONDS_MIN.launched}s"`,
     // Do not contact HashiCorp's update service.
     '-hcl=disable_update_check = true',
   ];

@@ -1,6 +1,6 @@
 import type { Call } from '../../raft/client/calls.ts';
 import type { AttemptOutcome } from '../../raft/client/session-client.ts';
-import { EXPIRY_MS_MAX } from '../../raft/kv/limits.ts';
+import { TTL_MS_MAX } from '../../raft/kv/limits.ts';
 import { tryParseJson } from '../responses.ts';
 import { type ConsulApi, okResult, keyPath, unexpectedResponse } from './api.ts';
 
@@ -8,14 +8,14 @@ type Command = Extract<Call, { type: 'command' }>['command'];
 type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
 
 /** Consul rejects sessions with a shorter TTL, unless `session_ttl_min` is set. */
-export const SESSION_SECONDS_MIN = { default: 10, launched: 1 } as const;
+export const SESSION_TTL_SECONDS_MIN = { default: 10, launched: 1 } as const;
 
 /**
  * The catalog node that owns all sessions. Consul invalidates a session when its node is deregistered, which
  * happens to an agent's node when the agent leaves or is reaped. No agent runs this node and it has no
  * `serfHealth` check, so Consul never deregisters it (`reconcileReaped` in `agent/consul/leader.go`).
  */
-const SESSION_NODE = { Node: 'gong-sessions', Address: '127.0.0.1' };
+const SESSION_OWNER_NODE = { Node: 'gong-sessions', Address: '127.0.0.1' };
 
 /**
  * Implements locks with one session per acquire. The fencing token is the key's `LockIndex`, which
@@ -62,29 +62,29 @@ export class ConsulLocks {
       return { type: 'ok', value: token, applied: true, served: {} };
     }
     if (result.type !== 'rolled-back') return result;
-    await this.#destroy(session, endMs);
+    await this.#destroySession(session, endMs);
     // Other errors, such as an expired session, reveal nothing about the lock.
     const { error } = result;
     return error.endsWith('lock is already held') ? okResult(false) : { type: 'refused', error };
   }
 
-  /** Creates a session, registering `SESSION_NODE` in the catalog first if it is missing. */
+  /** Creates a session, registering `SESSION_OWNER_NODE` in the catalog first if it is missing. */
   async #createSession(ttlMs: number, endMs: number): ReturnType<ConsulApi['send']> {
     const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
     const session = {
       Name: 'gong',
-      Node: SESSION_NODE.Node,
+      Node: SESSION_OWNER_NODE.Node,
       // The default check is `serfHealth`, which only an agent's node has.
       Checks: [],
       NodeChecks: [],
       // During a lock delay, Consul would reject a lock that is free.
       LockDelay: '0s',
-      ...(ttlMs >= EXPIRY_MS_MAX ? {} : { TTL: `${seconds}s` }),
+      ...(ttlMs >= TTL_MS_MAX ? {} : { TTL: `${seconds}s` }),
     };
     const created = await this.#put('/v1/session/create', endMs, session);
     if (created.type === 'answer' || !/missing node registration/i.test(created.error))
       return created;
-    const registered = await this.#put('/v1/catalog/register', endMs, SESSION_NODE);
+    const registered = await this.#put('/v1/catalog/register', endMs, SESSION_OWNER_NODE);
     if (registered.type !== 'answer') return registered;
     return this.#put('/v1/session/create', endMs, session);
   }
@@ -96,7 +96,7 @@ export class ConsulLocks {
       tryParseJson(response.body) as readonly { readonly TTL?: unknown }[] | undefined
     )?.[0]?.TTL;
     if (typeof ttl !== 'string') return unexpectedResponse(response.body);
-    if ((ttl === '') === ttlMs >= EXPIRY_MS_MAX) return okResult(true);
+    if ((ttl === '') === ttlMs >= TTL_MS_MAX) return okResult(true);
     // The lock is unchanged.
     return { type: 'refused', error: 'a renewal cannot change whether a session expires' };
   }
@@ -109,12 +109,12 @@ export class ConsulLocks {
     if (response.type !== 'answer') return response;
     const isReleased = tryParseJson(response.body);
     if (typeof isReleased !== 'boolean') return unexpectedResponse(response.body);
-    if (isReleased) await this.#destroy(session, endMs);
+    if (isReleased) await this.#destroySession(session, endMs);
     return okResult(isReleased);
   }
 
   /** Removes a session that holds no lock, so the outcome does not matter. */
-  async #destroy(session: string, endMs: number): Promise<void> {
+  async #destroySession(session: string, endMs: number): Promise<void> {
     await this.#put(`/v1/session/destroy/${encodeURIComponent(session)}`, endMs);
   }
 

@@ -5,7 +5,7 @@ import { UserError } from '../../lib/user-error.ts';
 import type { EtcdSettings } from './settings.ts';
 
 /** etcdctl's variable for the password. Settings cannot hold it, as they are saved with the run. */
-const PASSWORD_VARIABLE = 'ETCDCTL_PASSWORD';
+const PASSWORD_ENV_VAR = 'ETCDCTL_PASSWORD';
 
 export interface User {
   readonly name: string;
@@ -46,24 +46,23 @@ function readUser({ user: name, passwordFile }: EtcdSettings): User | undefined 
     throw accessError(
       'etcd.passwordFile requires etcd.user',
       'a password needs a user name',
-      CREDENTIALS_FIX,
+      CREDENTIALS_HINT,
     );
   }
   const password =
     passwordFile === ''
-      ? (process.env[PASSWORD_VARIABLE] ?? '')
+      ? (process.env[PASSWORD_ENV_VAR] ?? '')
       : readFile('etcd.passwordFile', passwordFile)
           .toString()
           .replace(/\r?\n$/, '');
   if (password !== '') return { name, password };
-  const where =
-    passwordFile === '' ? `${PASSWORD_VARIABLE} is not set` : `${passwordFile} is empty`;
-  throw accessError(`no password was given for etcd.user=${name}`, where, CREDENTIALS_FIX);
+  const where = passwordFile === '' ? `${PASSWORD_ENV_VAR} is not set` : `${passwordFile} is empty`;
+  throw accessError(`no password was given for etcd.user=${name}`, where, CREDENTIALS_HINT);
 }
 
-const CREDENTIALS_FIX =
+const CREDENTIALS_HINT =
   'pass --set etcd.user=NAME, with the password in the environment variable ' +
-  `${PASSWORD_VARIABLE} or in --set etcd.passwordFile=FILE`;
+  `${PASSWORD_ENV_VAR} or in --set etcd.passwordFile=FILE`;
 
 function readTls({ cert, key, cacert }: EtcdSettings): tls.SecureContext | undefined {
   if (cert === '' && key === '' && cacert === '') return undefined;
@@ -110,7 +109,7 @@ export function explainAccessError(
   error: string,
   { user, tls }: EtcdCredentials,
 ): UserError | undefined {
-  const found = ACCESS_ERRORS.find(({ pattern }) => pattern.test(error));
+  const found = ACCESS_ERROR_PATTERNS.find(({ pattern }) => pattern.test(error));
   if (found === undefined) return undefined;
   const client = user === undefined ? 'an anonymous client' : `etcd.user=${user.name}`;
   const what = `${url} denied access to ${tls === undefined ? client : `${client} with this TLS configuration`}`;
@@ -118,16 +117,16 @@ export function explainAccessError(
 }
 
 /** Patterns for the error messages of etcd, Go's TLS library and Node's TLS library. */
-const ACCESS_ERRORS: readonly {
+const ACCESS_ERROR_PATTERNS: readonly {
   readonly pattern: RegExp;
   readonly why: string;
   readonly fix: string;
 }[] = [
-  { pattern: /user name is empty/, why: 'the cluster requires a user', fix: CREDENTIALS_FIX },
+  { pattern: /user name is empty/, why: 'the cluster requires a user', fix: CREDENTIALS_HINT },
   {
     pattern: /authentication failed|user name not found/,
     why: 'the user name or password is wrong',
-    fix: `correct etcd.user, or the password in ${PASSWORD_VARIABLE} or etcd.passwordFile`,
+    fix: `correct etcd.user, or the password in ${PASSWORD_ENV_VAR} or etcd.passwordFile`,
   },
   {
     pattern: /permission denied/,

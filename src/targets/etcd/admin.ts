@@ -5,7 +5,7 @@ import { assertNever } from '../../lib/assert.ts';
 import { Gateway, type GatewayResult, asRecords } from './gateway.ts';
 import type { LaunchedNodes } from './launched-nodes.ts';
 import type { MemberNames } from './members.ts';
-import { type Invitation, JOIN_PATH } from './standby.ts';
+import { type JoinInvitation, JOIN_PATH } from './standby.ts';
 
 /** Implements membership changes and leadership transfers for etcd. */
 export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<TargetAdmin> {
@@ -24,7 +24,7 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
       const members = await listMembers(gateway, nodes, timeoutNs);
       if (members === undefined)
         return { type: 'refused', error: 'the node did not return the member list' };
-      const step = nextStep(members, voters);
+      const step = nextMembershipStep(members, voters);
       switch (step.type) {
         case 'add': {
           const peerURLs = [nodes.peerUrlOf(step.name)];
@@ -32,7 +32,7 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
           return partialOutcome(added, `${step.name} was added but has not started`);
         }
         case 'invite':
-          return await invite(step.member, members, { nodes, timeoutNs });
+          return await inviteStandbyNode(step.member, members, { nodes, timeoutNs });
         case 'remove': {
           const { id: ID, name } = step.member;
           const removed = await gateway.send('/v3/cluster/member/remove', { ID }, timeoutNs);
@@ -89,7 +89,7 @@ type MembershipStep =
   | { readonly type: 'none' };
 
 /** Handles unstarted members first, as they count for quorum. Adds members before removing any. */
-function nextStep(members: readonly Member[], voters: readonly string[]): MembershipStep {
+function nextMembershipStep(members: readonly Member[], voters: readonly string[]): MembershipStep {
   const waiting = members.find(({ hasStarted }) => !hasStarted);
   if (waiting !== undefined) {
     return { type: voters.includes(waiting.name) ? 'invite' : 'remove', member: waiting };
@@ -100,7 +100,7 @@ function nextStep(members: readonly Member[], voters: readonly string[]): Member
   return surplus === undefined ? { type: 'none' } : { type: 'remove', member: surplus };
 }
 
-async function invite(
+async function inviteStandbyNode(
   { id, name }: Member,
   members: readonly Member[],
   { nodes, timeoutNs }: { readonly nodes: LaunchedNodes; readonly timeoutNs: number },
@@ -108,7 +108,7 @@ async function invite(
   const url = nodes.standbyUrlOf(name);
   if (url === undefined)
     return { type: 'unknown', error: `${name} was added but is not in standby` };
-  const invitation: Invitation = {
+  const invitation: JoinInvitation = {
     id,
     members: members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
   };

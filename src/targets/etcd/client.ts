@@ -23,7 +23,7 @@ export function connectTo(
   const gateway = new Gateway(url, access);
   const watching = new WatcherPool(url, gateway, access);
   const isSerializable = readMode === 'serializable';
-  const served = (response: JsonFields): Served => servedBy(response, names);
+  const served = (response: JsonFields): Served => parseRespondingNode(response, names);
   if (model === 'kubernetes') {
     return new KubernetesClient({ url, access, gateway, isSerializable, served });
   }
@@ -31,8 +31,8 @@ export function connectTo(
     async invoke(invocation, deadlineNs) {
       const { f, key = '' } = invocation;
       if (f === 'watch') return watching.watch(key, { isSerializable, deadlineNs, served });
-      const request = requireRequest(model, invocation, isSerializable);
-      const outcome = await attempt(gateway, request, deadlineNs, served);
+      const request = requireGatewayRequest(model, invocation, isSerializable);
+      const outcome = await attemptGatewayRequest(gateway, request, deadlineNs, served);
       return outcomeToCompletion(model, invocation, outcome);
     },
     async [Symbol.asyncDispose]() {
@@ -42,7 +42,7 @@ export function connectTo(
 }
 
 /** @throws UserError (`usage`, GONG-E228) */
-function requireRequest(
+function requireGatewayRequest(
   model: string,
   invocation: Invocation,
   isSerializable: boolean,
@@ -57,7 +57,7 @@ function requireRequest(
   });
 }
 
-async function attempt(
+async function attemptGatewayRequest(
   gateway: Gateway,
   request: GatewayRequest,
   deadlineNs: number,
@@ -90,7 +90,7 @@ async function attempt(
 }
 
 /** Reads the responding node, its term and the store's revision from a response header. */
-function servedBy(response: JsonFields, names: MemberNames): Served {
+function parseRespondingNode(response: JsonFields, names: MemberNames): Served {
   const header = headerOf(response);
   const name = names.nameOf(header['member_id']);
   const term = asNumber(header['raft_term']);

@@ -77,7 +77,7 @@ export class Gateway implements AsyncDisposable {
     const text = response['message'] ?? response['error'];
     const error = `${result.status} ${JSON.stringify(text ?? null)}`;
     // The next request logs in again.
-    if (isTokenLost(text)) this.#access.tokens.delete(this.#url);
+    if (isAuthTokenInvalid(text)) this.#access.tokens.delete(this.#url);
     return { type: isDefinite(text) ? 'refused' : 'unknown', error };
   }
 
@@ -166,6 +166,6 @@ const TOKEN_LOST_ERRORS: ReadonlySet<unknown> = new Set([
   OLD_AUTH_REVISION_ERROR,
 ]);
 
-function isTokenLost(error: unknown): boolean {
+function isAuthTokenInvalid(error: unknown): boolean {
   return TOKEN_LOST_ERRORS.has(error);
 }

@@ -21,12 +21,12 @@ import {
 import { etcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
 import { Gateway, type GatewayFailure, type GatewayResult, asNumber, toBase64 } from './gateway.ts';
-import { etcdNode, requireEtcd } from './launch.ts';
+import { etcdLaunchSpec, requireEtcd } from './launch.ts';
 import { LaunchedNodes } from './launched-nodes.ts';
 import { headerOf, MemberNames } from './members.ts';
 import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS, toGatewayRequest } from './requests.ts';
 import { parseSettings, resolveSettings } from './settings.ts';
-import { STANDBY_FIELD } from './standby.ts';
+import { STANDBY_STATUS_FIELD } from './standby.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -34,7 +34,7 @@ const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
  * Log lines that count as a crash under any fault. A plain `panic:` is excluded, because a removed
  * member may panic while exiting (etcd#21966). Other panics are reported as process exits.
  */
-const FATAL_PATTERNS: readonly RegExp[] = [
+const FATAL_LOG_PATTERNS: readonly RegExp[] = [
   // A Go runtime error, for example after concurrent writes to a map.
   /^fatal error: /,
   // Raft has lost entries that it had acknowledged.
@@ -60,12 +60,13 @@ export function makeEtcdTarget(): EtcdTarget {
     readModes: ['linearizable', 'serializable'],
     functions: SUPPORTED_FUNCTIONS,
     hasLeader: true,
-    fatalPatterns: FATAL_PATTERNS,
+    fatalPatterns: FATAL_LOG_PATTERNS,
     // The read mode also applies to read-only transactions, but not to lock operations.
-    promises: ({ readMode, model }) => promises(model === 'lease-lock' ? 'linearizable' : readMode),
+    promises: ({ readMode, model }) =>
+      promisedConsistency(model === 'lease-lock' ? 'linearizable' : readMode),
     launch(request) {
       const found = requireEtcd(request.version);
-      const spec = etcdNode(request, { nodes, wrapper: [process.execPath, WRAPPER_PATH] });
+      const spec = etcdLaunchSpec(request, { nodes, wrapper: [process.execPath, WRAPPER_PATH] });
       return { ...spec, env: { ...spec.env, ...found } };
     },
     versions: {
@@ -74,7 +75,8 @@ export function makeEtcdTarget(): EtcdTarget {
     },
     container: {
       image: (settings) => `etcd:${parseSettings(settings).containerVersion}`,
-      launch: (request) => etcdNode(request, { nodes, wrapper: ['node', '/gong/etcd-keeper.mjs'] }),
+      launch: (request) =>
+        etcdLaunchSpec(request, { nodes, wrapper: ['node', '/gong/etcd-keeper.mjs'] }),
     },
     resolveSettings(settings) {
       // Store the credentials now, because clients and probes do not receive settings.
@@ -83,7 +85,8 @@ export function makeEtcdTarget(): EtcdTarget {
     },
     // A follower's randomized timeout is at most twice the configured value.
     electionTimeoutNsMax: (settings) => 2 * parseSettings(settings).electionTimeoutNs,
-    probe: (url, timeoutNs) => probe(url, timeoutNs, { names, nodes, access, admitted }),
+    probe: (url, timeoutNs) =>
+      probeMemberStatus(url, timeoutNs, { names, nodes, access, admitted }),
     admin: etcdAdmin(names, nodes),
     connect: (url, options) => connectTo(url, options, { names, access }),
     requests: {
@@ -125,7 +128,7 @@ const GONG_KEY_RANGE = {
   serializable: true,
 };
 
-function promises(readMode: string): ConsistencyPromise {
+function promisedConsistency(readMode: string): ConsistencyPromise {
   if (readMode !== 'serializable') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
   return {
     consistency: 'weaker',
@@ -149,7 +152,7 @@ interface ProbeContext {
  * @throws UserError (`usage`, GONG-E229) when an existing cluster's node rejects the credentials
  *   and has never accepted them, because no operation could succeed
  */
-async function probe(
+async function probeMemberStatus(
   url: string,
   timeoutNs: number,
   { names, nodes, access, admitted }: ProbeContext,
@@ -172,7 +175,7 @@ async function probe(
     if (read.type === 'answer') admitted.add(url);
   }
   const { response: response } = result;
-  const { [STANDBY_FIELD]: name } = response;
+  const { [STANDBY_STATUS_FIELD]: name } = response;
   if (typeof name === 'string') {
     nodes.recordStandby(name, url);
     return { id: name, role: 'follower', term: 0 };

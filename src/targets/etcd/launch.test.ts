@@ -3,12 +3,12 @@ import { nodeId } from '../../contracts/names.ts';
 import type { LaunchRequest } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeEtcdTarget } from './index.ts';
-import { etcdNode } from './launch.ts';
+import { etcdLaunchSpec } from './launch.ts';
 import { LaunchedNodes } from './launched-nodes.ts';
 
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [LaunchRequest['node'], LaunchRequest['node']];
 const nodeOf = (request: LaunchRequest) =>
-  etcdNode(request, { nodes: new LaunchedNodes(), wrapper: ['node', 'wrapper.ts'] });
+  etcdLaunchSpec(request, { nodes: new LaunchedNodes(), wrapper: ['node', 'wrapper.ts'] });
 const REQUEST: LaunchRequest = {
   node: n1,
   clusterId: 'c',

@@ -5,7 +5,7 @@ import { UserError } from '../../lib/user-error.ts';
 import { findInCatalog } from '../install/catalog.ts';
 import { findProgram } from '../install/find.ts';
 import type { LaunchedNodes } from './launched-nodes.ts';
-import { ACCESS_SETTINGS, parseSettings } from './settings.ts';
+import { AUTH_SETTING_NAMES, parseSettings } from './settings.ts';
 import type { EtcdLaunch } from './standby.ts';
 
 export interface EtcdNodeOptions {
@@ -20,7 +20,10 @@ export interface EtcdNodeOptions {
  *
  * @throws UserError for invalid settings
  */
-export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodeOptions): LaunchSpec {
+export function etcdLaunchSpec(
+  request: LaunchRequest,
+  { nodes, wrapper }: EtcdNodeOptions,
+): LaunchSpec {
   const { node, clusterId, dataDir, host, clientPort, peerPort, peers, initial, common } = request;
   const config = parseSettings(request.settings);
   rejectCredentialSettings(request.settings);
@@ -70,7 +73,7 @@ export function etcdNode(request: LaunchRequest, { nodes, wrapper }: EtcdNodeOpt
 
 /** Rejects credential settings (GONG-E229), because launched nodes have no authentication. */
 function rejectCredentialSettings(settings: LaunchRequest['settings']): void {
-  const name = ACCESS_SETTINGS.find((one) => (settings[one] ?? '') !== '');
+  const name = AUTH_SETTING_NAMES.find((one) => (settings[one] ?? '') !== '');
   if (name === undefined) return;
   throw new UserError({
     kind: 'usage',

@@ -1,11 +1,11 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Call, CallResponse } from '../../raft/client/calls.ts';
-import { EXPIRY_MS_MAX } from '../../raft/kv/limits.ts';
+import { TTL_MS_MAX } from '../../raft/kv/limits.ts';
 import { type JsonFields, asFields, fromBase64, asNumber, asRecords, toBase64 } from './gateway.ts';
 import { headerOf } from './members.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
-type Operation = Extract<Command, { type: 'txn' }>['success'][number];
+type TxnOperation = Extract<Command, { type: 'txn' }>['success'][number];
 
 /** Models whose transactions read and write several keys, without conditions. */
 const TRANSACTION_MODELS: readonly string[] = ['list-append', 'rw-transactions'];
@@ -85,7 +85,7 @@ export function toGatewayRequest(
     parseResponse: ({ kvs }) => {
       const [found] = asRecords(kvs);
       if (model === 'counter') return { value: String(counterValue(found)), applied: true };
-      return { value: valueOf(found), applied: true };
+      return { value: decodeStoredValue(found), applied: true };
     },
   };
 }
@@ -104,24 +104,27 @@ function commandRequest(
 ): GatewayRequest | undefined {
   switch (command.type) {
     case 'put':
-      return plainRequest('/v3/kv/put', put(command.key, command.value));
+      return requestWithoutResult('/v3/kv/put', putOperation(command.key, command.value));
     case 'delete':
-      return plainRequest('/v3/kv/deleterange', { key: toBase64(command.key) });
+      return requestWithoutResult('/v3/kv/deleterange', { key: toBase64(command.key) });
     case 'cas': {
       const { key, from, to } = command;
-      const change = to === null ? deletion(key) : { request_put: put(key, to) };
+      const change = to === null ? deleteOperation(key) : { request_put: putOperation(key, to) };
       return txnRequest([compareValue(key, from)], [change]);
     }
     case 'incr':
-      return model === 'counter' ? increment(command.key, command.by) : undefined;
+      return model === 'counter' ? incrementRequest(command.key, command.by) : undefined;
     case 'set-add':
       // Adding the same element again is idempotent.
-      return plainRequest('/v3/kv/put', put(`${command.key}/${command.element}`, command.element));
+      return requestWithoutResult(
+        '/v3/kv/put',
+        putOperation(`${command.key}/${command.element}`, command.element),
+      );
     case 'append':
       // Each element gets a unique key, and its revision determines its position.
-      return plainRequest(
+      return requestWithoutResult(
         '/v3/kv/put',
-        put(`${command.key}/${crypto.randomUUID()}`, command.value),
+        putOperation(`${command.key}/${crypto.randomUUID()}`, command.value),
       );
     case 'txn': {
       const { compares, success } = command;
@@ -136,7 +139,7 @@ function commandRequest(
         ),
         parseResponse: ({ succeeded, responses }) => ({
           value: asRecords(responses).map(({ response_range: range }) =>
-            valueOf(asRecords(asFields(range)?.['kvs'])[0]),
+            decodeStoredValue(asRecords(asFields(range)?.['kvs'])[0]),
           ),
           applied: succeeded === true,
         }),
@@ -153,10 +156,13 @@ function commandRequest(
       };
     case 'renew': {
       const { key, token, ttlMs } = command;
-      return putLockRequest(key, { is: isCreatedAt(key, token), ttlMs });
+      return putLockRequest(key, { is: compareCreateRevision(key, token), ttlMs });
     }
     case 'release':
-      return txnRequest([isCreatedAt(command.key, command.token)], [deletion(command.key)]);
+      return txnRequest(
+        [compareCreateRevision(command.key, command.token)],
+        [deleteOperation(command.key)],
+      );
     // etcd cannot find and delete the first key of a range in one request, and has no sessions.
     case 'dequeue':
     case 'enqueue':
@@ -170,7 +176,7 @@ function commandRequest(
   }
 }
 
-function plainRequest(path: string, body: object): GatewayRequest {
+function requestWithoutResult(path: string, body: object): GatewayRequest {
   return { path, body: () => body, parseResponse: () => ({ value: null, applied: true }) };
 }
 
@@ -183,12 +189,12 @@ function txnRequest(compare: readonly object[], success: readonly object[]): Gat
   };
 }
 
-function put(key: string, value: string, lease?: string): object {
+function putOperation(key: string, value: string, lease?: string): object {
   const pair = { key: toBase64(key), value: toBase64(value) };
   return lease === undefined ? pair : { ...pair, lease };
 }
 
-function deletion(key: string): object {
+function deleteOperation(key: string): object {
   return { request_delete_range: { key: toBase64(key) } };
 }
 
@@ -202,15 +208,15 @@ function compareAbsent(key: string): object {
   return { key: toBase64(key), target: 'VERSION', result: 'EQUAL', version: '0' };
 }
 
-function isCreatedAt(key: string, revision: number): object {
+function compareCreateRevision(key: string, revision: number): object {
   const create_revision = String(revision);
   return { key: toBase64(key), target: 'CREATE', result: 'EQUAL', create_revision };
 }
 
-function toTxnOperation(operation: Operation, isSerializable: boolean): object {
+function toTxnOperation(operation: TxnOperation, isSerializable: boolean): object {
   const { type, key } = operation;
-  if (type === 'delete') return deletion(key);
-  if (type === 'put') return { request_put: put(key, operation.value) };
+  if (type === 'delete') return deleteOperation(key);
+  if (type === 'put') return { request_put: putOperation(key, operation.value) };
   return {
     request_range: { key: toBase64(key), ...(isSerializable ? { serializable: true } : {}) },
   };
@@ -224,12 +230,15 @@ function putLockRequest(
   key: string,
   { is, ttlMs }: { readonly is: object; readonly ttlMs: number },
 ): GatewayRequest {
-  const neverExpires = ttlMs >= EXPIRY_MS_MAX;
+  const neverExpires = ttlMs >= TTL_MS_MAX;
   return {
     ...txnRequest([], []),
     // Lease TTLs are whole seconds, and etcd may extend them.
     ...(neverExpires ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
-    body: (lease) => ({ compare: [is], success: [{ request_put: put(key, 'held', lease) }] }),
+    body: (lease) => ({
+      compare: [is],
+      success: [{ request_put: putOperation(key, 'held', lease) }],
+    }),
   };
 }
 
@@ -237,8 +246,11 @@ function putLockRequest(
  * Increments a counter whose steps are all equal: the value is the step and the version is the
  * number of increments. A different step is rejected and changes nothing.
  */
-function increment(key: string, by: number): GatewayRequest {
-  const count = [{ request_put: put(key, String(by)) }, { request_range: { key: toBase64(key) } }];
+function incrementRequest(key: string, by: number): GatewayRequest {
+  const count = [
+    { request_put: putOperation(key, String(by)) },
+    { request_range: { key: toBase64(key) } },
+  ];
   const first = { compare: [compareAbsent(key)], success: count };
   return {
     path: '/v3/kv/txn',
@@ -261,7 +273,7 @@ function counterValue(found: JsonFields | undefined): number {
   return found === undefined ? 0 : Number(fromBase64(found['value'])) * asNumber(found['version']);
 }
 
-function valueOf(found: JsonFields | undefined): string | null {
+function decodeStoredValue(found: JsonFields | undefined): string | null {
   return found === undefined ? null : fromBase64(found['value']);
 }
 
@@ -274,7 +286,7 @@ function valueOf(found: JsonFields | undefined): string | null {
  */
 function transactionRequest(
   model: string,
-  operations: readonly Operation[],
+  operations: readonly TxnOperation[],
   { isSerializable }: { readonly isSerializable: boolean },
 ): GatewayRequest {
   const success = operations.map((operation, i) => {
@@ -295,7 +307,7 @@ function transactionRequest(
     body: () => ({ success }),
     parseResponse: ({ responses }) => ({
       value: asRecords(responses).map((response) => {
-        const values = valuesInOrder(response);
+        const values = valuesInRevisionOrder(response);
         return model === 'list-append' ? values.join('') : (values.at(-1) ?? null);
       }),
       applied: true,
@@ -304,7 +316,7 @@ function transactionRequest(
 }
 
 /** etcd returns keys sorted by name, and this stable sort keeps that order within a revision. */
-function valuesInOrder({ response_range: range }: JsonFields): readonly string[] {
+function valuesInRevisionOrder({ response_range: range }: JsonFields): readonly string[] {
   return asRecords(asFields(range)?.['kvs'])
     .toSorted((a, b) => asNumber(a['mod_revision']) - asNumber(b['mod_revision']))
     .map(({ value }) => fromBase64(value));

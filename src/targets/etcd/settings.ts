@@ -3,8 +3,8 @@ import {
   duration,
   type Form,
   integer,
-  oneOf,
-  size,
+  choiceParser,
+  byteSizeParser,
   TRUE_OR_FALSE,
 } from '../../lib/setting-forms.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -27,20 +27,26 @@ export interface EtcdSettings {
   readonly cacert: string;
 }
 
-const STRING: Form<string> = { form: 'a string', parse: (text) => text };
+const STRING_PARSER: Form<string> = { form: 'a string', parse: (text) => text };
 
-const ACCESS = {
-  user: { type: STRING, default: '', help: 'the user name for authentication' },
-  passwordFile: { type: STRING, default: '', help: 'a file that overrides ETCDCTL_PASSWORD' },
-  cert: { type: STRING, default: '', help: 'the client certificate file' },
-  key: { type: STRING, default: '', help: 'the private key file of the client certificate' },
-  cacert: { type: STRING, default: '', help: "the CA file for the nodes' certificates" },
+const AUTH_SETTING_DEFINITIONS = {
+  user: { type: STRING_PARSER, default: '', help: 'the user name for authentication' },
+  passwordFile: {
+    type: STRING_PARSER,
+    default: '',
+    help: 'a file that overrides ETCDCTL_PASSWORD',
+  },
+  cert: { type: STRING_PARSER, default: '', help: 'the client certificate file' },
+  key: { type: STRING_PARSER, default: '', help: 'the private key file of the client certificate' },
+  cacert: { type: STRING_PARSER, default: '', help: "the CA file for the nodes' certificates" },
 };
 
 /** The names of the authentication and TLS settings, which apply only to an existing cluster. */
-export const ACCESS_SETTINGS: readonly string[] = Object.keys(ACCESS).map((name) => `etcd.${name}`);
+export const AUTH_SETTING_NAMES: readonly string[] = Object.keys(AUTH_SETTING_DEFINITIONS).map(
+  (name) => `etcd.${name}`,
+);
 
-const DEFINITIONS = {
+const SETTING_DEFINITIONS = {
   heartbeatIntervalNs: {
     name: 'heartbeatInterval',
     type: duration('1ms', '10s'),
@@ -65,19 +71,19 @@ const DEFINITIONS = {
   },
   quotaBytes: {
     name: 'quota',
-    type: size('1MiB', '64GiB'),
+    type: byteSizeParser('1MiB', '64GiB'),
     default: '8GiB',
     help: "the database size at which writes are rejected; etcd's own default is 2 GiB",
   },
   containerVersion: {
-    type: oneOf(['3.4', '3.5']),
+    type: choiceParser(['3.4', '3.5']),
     default: '3.5',
     help: 'the release for containers; local clusters use the installed release',
   },
-  ...ACCESS,
+  ...AUTH_SETTING_DEFINITIONS,
 };
 
-const parser = defineSettings<EtcdSettings>('etcd', 'GONG-E227', DEFINITIONS, {
+const parser = defineSettings<EtcdSettings>('etcd', 'GONG-E227', SETTING_DEFINITIONS, {
   unknownCode: 'GONG-E226',
 });
 

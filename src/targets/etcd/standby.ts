@@ -18,7 +18,7 @@ export interface EtcdLaunch {
 }
 
 /** Notifies a standby node that it was added to the cluster and should start etcd. */
-export interface Invitation {
+export interface JoinInvitation {
   /** The new member's id, in decimal. */
   readonly id: string;
   /** The `--initial-cluster` value, including the new member. */
@@ -28,15 +28,15 @@ export interface Invitation {
 /** The route on which a standby node receives its invitation. */
 export const JOIN_PATH = '/gong/join';
 /** The status field in which a standby node reports its name. */
-export const STANDBY_FIELD = 'standsBy';
+export const STANDBY_STATUS_FIELD = 'standsBy';
 /** A standby node's error for all other requests. */
 export const NOT_A_MEMBER_ERROR = 'gong: this node is no member';
 
-const REQUEST_MS_MAX = 2_000;
+const REQUEST_TIMEOUT_MS = 2_000;
 
 /** Serves etcd's client port without performing any request, until the node is invited. */
-export async function waitForInvitation(node: EtcdLaunch): Promise<Invitation> {
-  const invited = Promise.withResolvers<Invitation>();
+export async function waitForInvitation(node: EtcdLaunch): Promise<JoinInvitation> {
+  const invited = Promise.withResolvers<JoinInvitation>();
   const server = createServer((request, response) => {
     const responded = handleRequest(node, request).then(({ status, body, invitation }) => {
       response.writeHead(status, { 'content-type': 'application/json' });
@@ -61,17 +61,17 @@ interface StandbyResponse {
   readonly status: number;
   readonly body: object;
   /** The invitation that this response accepts. */
-  readonly invitation?: Invitation;
+  readonly invitation?: JoinInvitation;
 }
 
 async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promise<StandbyResponse> {
   const message = await text(request);
   if (request.url === '/v3/maintenance/status') {
-    return { status: 200, body: { header: {}, [STANDBY_FIELD]: node.name } };
+    return { status: 200, body: { header: {}, [STANDBY_STATUS_FIELD]: node.name } };
   }
   if (request.url !== JOIN_PATH)
     return { status: 503, body: { error: NOT_A_MEMBER_ERROR, message: NOT_A_MEMBER_ERROR } };
-  const invitation = JSON.parse(message) as Invitation;
+  const invitation = JSON.parse(message) as JoinInvitation;
   const unaware = await findUnawareMembers(node, invitation);
   if (unaware.length === 0) return { status: 200, body: {}, invitation };
   const error = `these members do not know the new member yet: ${unaware.join(', ')}`;
@@ -85,7 +85,7 @@ async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promis
  */
 async function findUnawareMembers(
   { name, peers }: EtcdLaunch,
-  { id, members }: Invitation,
+  { id, members }: JoinInvitation,
 ): Promise<readonly string[]> {
   const others = members.split(',').flatMap((member) => {
     const [other = ''] = member.split('=');
@@ -95,7 +95,7 @@ async function findUnawareMembers(
     others.map(async (other) => {
       try {
         const message = get(`${peers[other]}/members`, {
-          signal: AbortSignal.timeout(REQUEST_MS_MAX),
+          signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
         });
         // Errors after the response has started are reported by the response stream.
         message.on('error', () => {});

@@ -45,11 +45,11 @@ export class Watcher implements AsyncDisposable {
     const leftNs = (): number => Math.max(0, (endMs - performance.now()) * 1e6);
     for (;;) {
       if (this.#isCompacted) {
-        const error = await this.#readCompacted(leftNs());
+        const error = await this.#readCompactedKeys(leftNs());
         if (error !== undefined) return error;
       }
       if (this.#lastRevision >= revision) return this.#events;
-      const events = await this.#next(revision, leftNs());
+      const events = await this.#awaitEventsOnce(revision, leftNs());
       if (typeof events !== 'string' || !this.#isCompacted) return events;
     }
   }
@@ -66,7 +66,7 @@ export class Watcher implements AsyncDisposable {
   }
 
   /** Reads the keys of compacted revisions. Returns an error message on failure. */
-  async #readCompacted(deadlineNs: number): Promise<string | undefined> {
+  async #readCompactedKeys(deadlineNs: number): Promise<string | undefined> {
     const to = this.#firstRevision - 1;
     const revisions = { min_mod_revision: this.#lastRevision + 1, max_mod_revision: to };
     const body = { ...this.#range, ...revisions, sort_order: 'ASCEND', sort_target: 'MOD' };
@@ -75,13 +75,16 @@ export class Watcher implements AsyncDisposable {
     if (found.type !== 'answer') {
       return `events before revision ${to + 1} were compacted, and reading their keys failed: ${found.error}`;
     }
-    for (const pair of asRecords(found.response['kvs'])) this.#record(pair);
+    for (const pair of asRecords(found.response['kvs'])) this.#recordPutEvent(pair);
     this.#lastRevision = to;
     return undefined;
   }
 
   /** Like `until`, but does not reconnect. */
-  async #next(revision: number, deadlineNs: number): Promise<readonly PutEvent[] | string> {
+  async #awaitEventsOnce(
+    revision: number,
+    deadlineNs: number,
+  ): Promise<readonly PutEvent[] | string> {
     const { promise, resolve } = Promise.withResolvers<readonly PutEvent[] | string>();
     const timer = setTimeout(
       () => resolve(`timed out waiting for an event of revision ${revision}`),
@@ -91,7 +94,7 @@ export class Watcher implements AsyncDisposable {
       if (this.#lastRevision >= revision) resolve(this.#events);
       else if (ended !== undefined) resolve(ended);
     };
-    if (this.#connection === undefined) this.#open();
+    if (this.#connection === undefined) this.#openWatchStream();
     try {
       return await promise;
     } finally {
@@ -100,7 +103,7 @@ export class Watcher implements AsyncDisposable {
     }
   }
 
-  #open(): void {
+  #openWatchStream(): void {
     const connection = new Connection(this.#url, this.#access.tls);
     this.#connection = connection;
     const request = { ...this.#range, start_revision: String(this.#lastRevision + 1) };
@@ -123,12 +126,12 @@ export class Watcher implements AsyncDisposable {
     for (const event of asRecords(result['events'])) {
       // Proto3 omits the type of a put event, because its value is 0.
       if (event['type'] !== undefined && event['type'] !== 'PUT') continue;
-      this.#record(asFields(event['kv']) ?? {});
+      this.#recordPutEvent(asFields(event['kv']) ?? {});
     }
     this.#listener?.();
   }
 
-  #record(pair: JsonFields): void {
+  #recordPutEvent(pair: JsonFields): void {
     const revision = asNumber(pair['mod_revision']);
     this.#events.push({ revision, value: fromBase64(pair['value']) });
     this.#lastRevision = Math.max(this.#lastRevision, revision);

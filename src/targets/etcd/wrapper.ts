@@ -20,16 +20,16 @@ let etcd: ChildProcess | undefined;
 let isEnding = false;
 
 /** Forwards the signal to etcd. The wrapper exits once etcd has exited. */
-function end(signal: NodeJS.Signals): void {
+function forwardStopSignal(signal: NodeJS.Signals): void {
   isEnding = true;
   if (etcd === undefined) process.exit(0);
   etcd.kill(signal);
 }
-process.on('SIGTERM', () => end('SIGTERM'));
-process.stdin.on('close', () => end('SIGKILL'));
+process.on('SIGTERM', () => forwardStopSignal('SIGTERM'));
+process.stdin.on('close', () => forwardStopSignal('SIGKILL'));
 process.stdin.resume();
 
-function hasJoined(): boolean {
+function hasJoinedCluster(): boolean {
   return existsSync(path.join(memberDir, 'wal'));
 }
 
@@ -40,7 +40,7 @@ interface StartOptions {
 
 /** Returns etcd's initial-cluster flags, waiting for an invitation if the node is not a member. */
 async function waitForStartOptions(): Promise<StartOptions> {
-  if (hasJoined()) return { flags: [], isInvited: false };
+  if (hasJoinedCluster()) return { flags: [], isInvited: false };
   const isFounder = node.founders !== null && !existsSync(formerMemberDir);
   const members = isFounder ? node.founders : (await waitForInvitation(node)).members;
   const state = isFounder ? 'new' : 'existing';
@@ -67,7 +67,7 @@ for (;;) {
   const { flags, isInvited } = await waitForStartOptions();
   const isRemoved = await runEtcd(flags);
   if (isEnding) process.exit(0);
-  const isJoinRejected = isInvited && !hasJoined();
+  const isJoinRejected = isInvited && !hasJoinedCluster();
   if (!isRemoved && !isJoinRejected) {
     const { signalCode = null, exitCode = null } = etcd ?? {};
     if (signalCode !== null) process.kill(process.pid, signalCode);

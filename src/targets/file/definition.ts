@@ -4,29 +4,29 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { NodeRole } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
 
-const SEE_DOCS = 'see docs/guides/own-store.md';
+const SEE_DOCS_HINT = 'see docs/guides/own-store.md';
 
 /** Returns the error for a target member that is missing or has the wrong type. */
-function badMember(file: string, member: string, why: string): UserError {
+function invalidPropertyError(file: string, member: string, why: string): UserError {
   return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} ${why}`,
     why: 'Gong cannot use the target without a valid value',
-    fix: `correct the member in the target file; ${SEE_DOCS}`,
+    fix: `correct the member in the target file; ${SEE_DOCS_HINT}`,
   });
 }
 
 /** Returns the error for an unknown target member, which would otherwise be ignored silently. */
-function unknownMember(file: string, member: string, known: readonly string[]): UserError {
+function unknownPropertyError(file: string, member: string, known: readonly string[]): UserError {
   return usageError({
     code: 'GONG-E143',
     what: `${file}: target.${member} is not a known member`,
     why: `the known members are ${known.join(', ')}; a misspelled one would be ignored silently`,
-    fix: `correct the name, or declare it outside the target object; ${SEE_DOCS}`,
+    fix: `correct the name, or declare it outside the target object; ${SEE_DOCS_HINT}`,
   });
 }
 
-type MemberType =
+type PropertyType =
   | 'string'
   | 'function'
   | 'boolean'
@@ -36,9 +36,9 @@ type MemberType =
   | 'object of functions';
 
 /** The members of a target definition, with their types and whether they are optional. */
-const MEMBERS: readonly (readonly [
+const DEFINITION_PROPERTIES: readonly (readonly [
   member: keyof TargetDefinition,
-  kind: MemberType,
+  kind: PropertyType,
   isOptional: boolean,
 ])[] = [
   ['name', 'string', true],
@@ -57,7 +57,7 @@ const MEMBERS: readonly (readonly [
   ['admin', 'object of functions', true],
 ];
 
-const ADMIN_MEMBERS: readonly string[] = [
+const ADMIN_METHOD_NAMES: readonly string[] = [
   'members',
   'changeMembers',
   'transferLeadership',
@@ -68,79 +68,81 @@ const ADMIN_MEMBERS: readonly string[] = [
  *
  * @throws UserError (`usage`, GONG-E143) that names the file and the member
  */
-export function asDefinition(file: string, exported: unknown): TargetDefinition {
+export function validateTargetDefinition(file: string, exported: unknown): TargetDefinition {
   if (typeof exported !== 'object' || exported === null) {
     throw usageError({
       code: 'GONG-E143',
       what: `${file}: the target is ${exported === null ? 'null' : `a ${typeof exported}`}, not an object`,
       why: 'a target must be an object with functions, promises, probe and connect',
-      fix: `export an object: export const target = { … }; ${SEE_DOCS}`,
+      fix: `export an object: export const target = { … }; ${SEE_DOCS_HINT}`,
     });
   }
-  for (const [member, kind, isOptional] of MEMBERS) {
+  for (const [member, kind, isOptional] of DEFINITION_PROPERTIES) {
     const value: unknown = Reflect.get(exported, member);
     if (value === undefined && isOptional) continue;
-    if (value === undefined) throw badMember(file, member, `is missing (expected type: ${kind})`);
-    if (!isOfKind(value, kind))
-      throw badMember(file, member, `has the wrong type (expected: ${kind})`);
+    if (value === undefined)
+      throw invalidPropertyError(file, member, `is missing (expected type: ${kind})`);
+    if (!hasPropertyType(value, kind))
+      throw invalidPropertyError(file, member, `has the wrong type (expected: ${kind})`);
   }
-  const known = MEMBERS.map(([member]): string => member);
+  const known = DEFINITION_PROPERTIES.map(([member]): string => member);
   const unknown = Object.keys(exported).filter((name) => !known.includes(name));
-  if (unknown[0] !== undefined && isLiteral(exported)) {
-    throw unknownMember(file, unknown[0], known);
+  if (unknown[0] !== undefined && isPlainObject(exported)) {
+    throw unknownPropertyError(file, unknown[0], known);
   }
   const definition = exported as TargetDefinition;
   const unknownName = Object.keys(definition.admin ?? {}).find(
-    (name) => !ADMIN_MEMBERS.includes(name),
+    (name) => !ADMIN_METHOD_NAMES.includes(name),
   );
-  if (unknownName !== undefined) throw unknownMember(file, `admin.${unknownName}`, ADMIN_MEMBERS);
+  if (unknownName !== undefined)
+    throw unknownPropertyError(file, `admin.${unknownName}`, ADMIN_METHOD_NAMES);
   if (definition.roles !== undefined) checkRoles(file, definition.roles);
   return definition;
 }
 
-const ROLE_MEMBERS: readonly string[] = [
+const ROLE_PROPERTY_NAMES: readonly string[] = [
   'name',
   'nodes',
   'servesClients',
 ] satisfies (keyof NodeRole)[];
 
 function checkRoles(file: string, list: readonly unknown[]): void {
-  const roles = list.map((role, i) => asRole(file, `roles[${i}]`, role));
+  const roles = list.map((role, i) => validateRole(file, `roles[${i}]`, role));
   if (new Set(roles.map(({ name }) => name)).size < roles.length) {
-    throw badMember(file, 'roles', 'contains a duplicate name');
+    throw invalidPropertyError(file, 'roles', 'contains a duplicate name');
   }
   if (roles.filter(({ nodes }) => nodes === undefined).length !== 1) {
-    throw badMember(
+    throw invalidPropertyError(
       file,
       'roles',
       'must have exactly one role without a nodes count, which gets the remaining nodes',
     );
   }
   if (roles.every(({ servesClients }) => servesClients === false)) {
-    throw badMember(file, 'roles', 'has no role that serves clients');
+    throw invalidPropertyError(file, 'roles', 'has no role that serves clients');
   }
 }
 
-function asRole(file: string, member: string, role: unknown): Record<string, unknown> {
-  if (!isRecord(role) || !isOfKind(role['name'], 'string')) {
-    throw badMember(file, member, 'must be an object with a name');
+function validateRole(file: string, member: string, role: unknown): Record<string, unknown> {
+  if (!isRecord(role) || !hasPropertyType(role['name'], 'string')) {
+    throw invalidPropertyError(file, member, 'must be an object with a name');
   }
-  const unknownName = Object.keys(role).find((name) => !ROLE_MEMBERS.includes(name));
+  const unknownName = Object.keys(role).find((name) => !ROLE_PROPERTY_NAMES.includes(name));
   if (unknownName !== undefined)
-    throw unknownMember(file, `${member}.${unknownName}`, ROLE_MEMBERS);
+    throw unknownPropertyError(file, `${member}.${unknownName}`, ROLE_PROPERTY_NAMES);
   const { nodes = 1, servesClients = true } = role;
   if (!Number.isInteger(nodes) || Number(nodes) < 1) {
-    throw badMember(file, `${member}.nodes`, 'must be a positive integer');
+    throw invalidPropertyError(file, `${member}.nodes`, 'must be a positive integer');
   }
   if (typeof servesClients === 'boolean') return role;
-  throw badMember(file, `${member}.servesClients`, 'must be a boolean');
+  throw invalidPropertyError(file, `${member}.servesClients`, 'must be a boolean');
 }
 
-function isLiteral(value: object): boolean {
+function isPlainObject(value: object): boolean {
   return Object.getPrototypeOf(value) === Object.prototype;
 }
 
-function isOfKind(value: unknown, kind: MemberType): boolean {
+function hasPropertyType(value: unknown, kind: PropertyType): boolean {
   switch (kind) {
     case 'string':
       return typeof value === 'string' && value !== '';
@@ -154,10 +156,14 @@ function isOfKind(value: unknown, kind: MemberType): boolean {
       return Array.isArray(value) && value.every((one) => one instanceof RegExp);
     case 'list of strings':
       return (
-        Array.isArray(value) && value.length > 0 && value.every((one) => isOfKind(one, 'string'))
+        Array.isArray(value) &&
+        value.length > 0 &&
+        value.every((one) => hasPropertyType(one, 'string'))
       );
     case 'object of functions':
-      return isRecord(value) && Object.values(value).every((one) => isOfKind(one, 'function'));
+      return (
+        isRecord(value) && Object.values(value).every((one) => hasPropertyType(one, 'function'))
+      );
     default:
       return false;
   }
@@ -167,8 +173,8 @@ function isOfKind(value: unknown, kind: MemberType): boolean {
 export function asConsistencyPromise(value: unknown): ConsistencyPromise | undefined {
   if (!isRecord(value)) return undefined;
   const { consistency, note, models } = value;
-  if (models !== undefined && !isOfKind(models, 'list of strings')) return undefined;
-  const isWeaker = consistency === 'weaker' && isOfKind(note, 'string');
+  if (models !== undefined && !hasPropertyType(models, 'list of strings')) return undefined;
+  const isWeaker = consistency === 'weaker' && hasPropertyType(note, 'string');
   return consistency === 'linearizable' || isWeaker ? (value as ConsistencyPromise) : undefined;
 }
 
@@ -188,8 +194,8 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
     if (unknown !== undefined)
       return `${label}.${unknown} is not a known member (allows, note, faults)`;
     if (!areAnomalyKinds(kinds)) return `${label}.allows ${MUST_BE_KINDS}`;
-    if (!isOfKind(note, 'string')) return `${label}.note must be a string`;
-    if (faults !== undefined && !isOfKind(faults, 'list of strings')) {
+    if (!hasPropertyType(note, 'string')) return `${label}.note must be a string`;
+    if (faults !== undefined && !hasPropertyType(faults, 'list of strings')) {
       return `${label}.faults must be an array of fault kinds, such as ['kill']`;
     }
   }

@@ -1,5 +1,5 @@
 /** The maximum length of an error in a history, because a store may respond with a whole page. */
-const TEXT_MAX = 300;
+const ERROR_LENGTH_MAX = 300;
 
 /** Formats any thrown value as one line of bounded length. Never throws. */
 export function formatError(error: unknown): string {
@@ -11,10 +11,10 @@ export function formatError(error: unknown): string {
   }
 }
 
-/** Returns the first non-empty line, truncated to `TEXT_MAX`. */
+/** Returns the first non-empty line, truncated to `ERROR_LENGTH_MAX`. */
 export function firstLine(text: string): string {
   const [line = ''] = text.trimStart().split('\n', 1);
-  return line.length > TEXT_MAX ? `${line.slice(0, TEXT_MAX)}…` : line;
+  return line.length > ERROR_LENGTH_MAX ? `${line.slice(0, ERROR_LENGTH_MAX)}…` : line;
 }
 
 /** Formats any value for a message. Never throws. */

@@ -3,7 +3,7 @@ import { nodeId } from '../../contracts/names.ts';
 import type { TargetAdmin } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { NeverSentError } from '../http/http-client.ts';
-import { asDefinition } from './definition.ts';
+import { validateTargetDefinition } from './definition.ts';
 import { guardAdmin } from './guarded-target.ts';
 import { UserCode } from './user-code.ts';
 
@@ -77,7 +77,8 @@ test("a target file's admin object may contain only known functions", () => {
     probe: async () => ({}),
     connect: () => ({}),
   };
-  const read = (admin: unknown) => () => asDefinition('./mine.ts', { ...target, admin });
+  const read = (admin: unknown) => () =>
+    validateTargetDefinition('./mine.ts', { ...target, admin });
   expect(read({ members: () => undefined })).not.toThrow();
   expect(read({ members: 'n1' })).toThrow('target.admin has the wrong type');
   expect(read({ member: () => undefined })).toThrow('target.admin.member');

@@ -3,18 +3,18 @@ import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { ClientDefinition } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { parseServed } from '../responses.ts';
+import { parseRespondingNode } from '../responses.ts';
 import { isRecord } from './definition.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { UserCodeTimeoutError, type UserCode } from './user-code.ts';
-import { readValue, sameJson, type WrittenTypes } from './values.ts';
+import { asJsonValue, sameJson, type WrittenTypeTracker } from './values.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
 
 type Json = Invocation['value'];
 
 /** How far a client may overrun its deadline before it is abandoned. */
-const GRACE_MS = 500;
-const CLOSE_LIMIT_MS = 1_000;
+const DEADLINE_GRACE_MS = 500;
+const CLOSE_TIMEOUT_MS = 1_000;
 
 /** Operations whose result value must equal the invoked value. */
 const WRITE_FUNCTIONS = ['write', 'put', 'delete', 'cas'];
@@ -25,7 +25,7 @@ const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
 export class GuardedClient implements Client {
   readonly #code: UserCode;
   readonly #connect: () => ClientDefinition | Promise<ClientDefinition>;
-  readonly #written: WrittenTypes;
+  readonly #written: WrittenTypeTracker;
   readonly #model: string;
   #client: ClientDefinition | undefined;
 
@@ -33,7 +33,7 @@ export class GuardedClient implements Client {
   constructor(
     code: UserCode,
     connect: () => ClientDefinition | Promise<ClientDefinition>,
-    written: WrittenTypes,
+    written: WrittenTypeTracker,
     model: string,
   ) {
     this.#code = code;
@@ -50,7 +50,7 @@ export class GuardedClient implements Client {
     this.#code.throwUncaught();
     const endMs = performance.now() + deadlineNs / MILLISECOND;
     if (this.#client === undefined) {
-      const refused = await this.#open(endMs);
+      const refused = await this.#openConnection(endMs);
       if (refused !== undefined) return refused;
     }
     const client = this.#client;
@@ -61,7 +61,7 @@ export class GuardedClient implements Client {
     let response: unknown;
     this.#written.record(invocation.value);
     try {
-      response = await this.#code.within(leftMs + GRACE_MS, () =>
+      response = await this.#code.within(leftMs + DEADLINE_GRACE_MS, () =>
         client.invoke(invocation, leftMs * MILLISECOND),
       );
     } catch (error) {
@@ -78,7 +78,7 @@ export class GuardedClient implements Client {
       // Yield to the event loop, or a client that never waits would starve all others.
       if (!hasTurned()) await immediate();
     }
-    return this.#completion(invocation, response);
+    return this.#validateCompletion(invocation, response);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -86,14 +86,14 @@ export class GuardedClient implements Client {
     this.#client = undefined;
     if (client === undefined) return;
     try {
-      await this.#code.within(CLOSE_LIMIT_MS, () => close(client));
+      await this.#code.within(CLOSE_TIMEOUT_MS, () => close(client));
     } catch {
       // Errors from closing an abandoned connection do not matter.
     }
   }
 
   /** Connects, or returns a `fail` completion, because nothing was sent without a connection. */
-  async #open(endMs: number): Promise<Completion | undefined> {
+  async #openConnection(endMs: number): Promise<Completion | undefined> {
     let opening: unknown;
     try {
       opening = this.#code.run(this.#connect);
@@ -102,10 +102,10 @@ export class GuardedClient implements Client {
     }
     let client: unknown;
     try {
-      const limitMs = endMs - performance.now() + GRACE_MS;
+      const limitMs = endMs - performance.now() + DEADLINE_GRACE_MS;
       client = await this.#code.within(limitMs, () => opening);
     } catch (error) {
-      if (error instanceof UserCodeTimeoutError) closeLater(this.#code, opening);
+      if (error instanceof UserCodeTimeoutError) closeLateConnection(this.#code, opening);
       return { type: 'fail', error: `connection failed: ${formatError(error)}` };
     }
     if (!isClient(client)) throw this.#connectError('returned a value without an invoke function');
@@ -113,16 +113,16 @@ export class GuardedClient implements Client {
     return undefined;
   }
 
-  #completion(invocation: Invocation, response: unknown): Completion {
+  #validateCompletion(invocation: Invocation, response: unknown): Completion {
     const bad = (why: string): UserError => this.#invalidResultError(invocation, why, response);
     if (!isRecord(response)) throw bad('must be an object with a type');
-    const served = parseServed(response);
+    const served = parseRespondingNode(response);
     const { type, error } = response;
     if (type === 'fail' || type === 'info') {
       return { type, error: formatError(error), ...served };
     }
     if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
-    const value = this.#value(invocation, response, bad);
+    const value = this.#validateResultValue(invocation, response, bad);
     // The transaction's condition did not hold.
     if (invocation.f === 'txn' && response['applied'] === false) {
       return isMultiKeyTransaction(invocation)
@@ -141,7 +141,7 @@ export class GuardedClient implements Client {
     return { type, value, ...(applied ? {} : { applied }), ...served };
   }
 
-  #value(
+  #validateResultValue(
     { f, value: invoked }: Invocation,
     response: Record<string, unknown>,
     bad: (why: string) => UserError,
@@ -151,7 +151,7 @@ export class GuardedClient implements Client {
       throw bad(`must have the value passed to ${f}, or no value`);
     }
     if (response['value'] === undefined && invoked !== null) return invoked;
-    const value = readValue(response['value']);
+    const value = asJsonValue(response['value']);
     if (value === undefined) throw bad('must have a JSON value; use null for an absent key');
     const unexpectedType = this.#written.findUnwrittenType(value);
     if (unexpectedType !== undefined) {
@@ -211,7 +211,7 @@ async function close(client: ClientDefinition): Promise<void> {
 }
 
 /** Closes a connection that is established after its timeout. */
-function closeLater(code: UserCode, opening: unknown): void {
+function closeLateConnection(code: UserCode, opening: unknown): void {
   void code
     .run(async () => {
       const client: unknown = await opening;

@@ -28,7 +28,7 @@ import { formatError, firstLine, formatValue } from './error-text.ts';
 import { GuardedClient } from './guarded-client.ts';
 import { resolveLaunchPaths } from './launch-paths.ts';
 import { UserCodeTimeoutError, type UserCode } from './user-code.ts';
-import { WrittenTypes } from './values.ts';
+import { WrittenTypeTracker } from './values.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -43,7 +43,7 @@ export function guardTarget(
   setup: { readonly code: UserCode; readonly name: string },
 ): Target {
   const { code } = setup;
-  const written = new WrittenTypes();
+  const written = new WrittenTypeTracker();
   const hasLeader = definition.hasLeader ?? false;
   const searchDirs = { workingDir: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
   const missing = new Set<string>();
@@ -63,11 +63,14 @@ export function guardTarget(
     hasLeader,
     roles,
     answersAlone,
-    promises: (context) => callPromises(definition, code, context),
+    promises: (context) => readPromisedConsistency(definition, code, context),
     resolveSettings: (settings) => resolveSettings(definition, code, settings),
     ...(definition.launch !== undefined && {
       launch(request: LaunchRequest) {
-        const found = resolveLaunchPaths(launch(definition, code, withRoles(request)), searchDirs);
+        const found = resolveLaunchPaths(
+          readLaunchSpec(definition, code, withRoles(request)),
+          searchDirs,
+        );
         for (const one of found.missing) missing.add(one);
         return found.spec;
       },
@@ -76,10 +79,10 @@ export function guardTarget(
       fatalPatterns: [...(definition.fatalPatterns ?? [])],
     }),
     ...(definition.electionTimeoutNsMax !== undefined && {
-      electionTimeoutNsMax: (settings: Settings) => readTimeout(definition, code, settings),
+      electionTimeoutNsMax: (settings: Settings) => readElectionTimeout(definition, code, settings),
     }),
     probe: (url, timeoutNs) =>
-      probe({ definition, code, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
+      probeNodeStatus({ definition, code, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
     connect: (url: string, options: ConnectOptions): Client =>
       new GuardedClient(code, () => definition.connect(url, options), written, options.model),
     ...(definition.admin === undefined ? {} : { admin: guardAdmin(definition.admin, code) }),
@@ -106,7 +109,7 @@ function targetError(code: UserCode, what: string, cause?: unknown): UserError {
   });
 }
 
-function callPromises(
+function readPromisedConsistency(
   definition: TargetDefinition,
   code: UserCode,
   context: PromiseContext,
@@ -159,7 +162,11 @@ function resolveSettings(
   throw targetError(code, 'resolveSettings must return an object of strings');
 }
 
-function launch(definition: TargetDefinition, code: UserCode, request: LaunchRequest): LaunchSpec {
+function readLaunchSpec(
+  definition: TargetDefinition,
+  code: UserCode,
+  request: LaunchRequest,
+): LaunchSpec {
   const spec: unknown = callTarget(code, 'launch', () => definition.launch?.(request));
   if (!isRecord(spec)) throw targetError(code, 'launch must return an object with a command');
   const { command, args = [], env = {}, cwd } = spec;
@@ -177,7 +184,11 @@ function launch(definition: TargetDefinition, code: UserCode, request: LaunchReq
   return { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
 }
 
-function readTimeout(definition: TargetDefinition, code: UserCode, settings: Settings): number {
+function readElectionTimeout(
+  definition: TargetDefinition,
+  code: UserCode,
+  settings: Settings,
+): number {
   const ns: unknown = callTarget(code, 'electionTimeoutNsMax', () =>
     definition.electionTimeoutNsMax?.(settings),
   );
@@ -186,7 +197,7 @@ function readTimeout(definition: TargetDefinition, code: UserCode, settings: Set
 }
 
 /** @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file */
-async function probe(
+async function probeNodeStatus(
   setup: {
     readonly definition: TargetDefinition;
     readonly code: UserCode;
@@ -216,13 +227,13 @@ async function probe(
     return {
       failure:
         `the probe returned ${firstLine(formatValue(status))}, but with hasLeader it must return a ` +
-        `role (${ROLES.join(', ')}) and a term (a number)`,
+        `role (${RAFT_ROLES.join(', ')}) and a term (a number)`,
     };
   }
   return read;
 }
 
-const ROLES = ['leader', 'follower', 'candidate', 'pre-candidate'] as const;
+const RAFT_ROLES = ['leader', 'follower', 'candidate', 'pre-candidate'] as const;
 
 /** Treats fields of the wrong type as absent. */
 function parseStatus(status: Record<string, unknown>): NodeStatus {
@@ -236,7 +247,7 @@ function parseStatus(status: Record<string, unknown>): NodeStatus {
   };
   return {
     id: text('id'),
-    role: ROLES.find((role) => role === status['role']),
+    role: RAFT_ROLES.find((role) => role === status['role']),
     term: number('term'),
     leader: text('leader'),
     commitIndex: number('commitIndex'),
@@ -255,17 +266,22 @@ export function guardAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
     code.within(timeoutNs / MILLISECOND + GRACE_MS, act);
   const guarded: Required<TargetAdmin> = {
     members: (url, timeoutNs) =>
-      within(timeoutNs, () => admin.members?.(url, timeoutNs)).then(toMembers, () => undefined),
+      within(timeoutNs, () => admin.members?.(url, timeoutNs)).then(
+        parseClusterMembers,
+        () => undefined,
+      ),
     changeMembers: (url, voters, timeoutNs) =>
-      toOutcome(() => within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs))),
+      toAdminOutcome(() =>
+        within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs)),
+      ),
     transferLeadership: (url, to, timeoutNs) =>
-      toOutcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
+      toAdminOutcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
   };
   const entries = Object.entries(guarded);
   return Object.fromEntries(entries.filter(([name]) => Reflect.get(admin, name) !== undefined));
 }
 
-async function toOutcome(request: () => Promise<unknown>): Promise<AdminOutcome> {
+async function toAdminOutcome(request: () => Promise<unknown>): Promise<AdminOutcome> {
   let returned: unknown;
   try {
     returned = await request();
@@ -285,7 +301,7 @@ async function toOutcome(request: () => Promise<unknown>): Promise<AdminOutcome>
 }
 
 /** Returns undefined for an invalid result. `outgoing` and `learners` are optional. */
-function toMembers(returned: unknown): Members | undefined {
+function parseClusterMembers(returned: unknown): Members | undefined {
   if (!isRecord(returned)) return undefined;
   const { voters, outgoing = [], learners = [] } = returned;
   return parseMembers({ voters, outgoing, learners });

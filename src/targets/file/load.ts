@@ -4,16 +4,18 @@ import type { Target } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
-import { asDefinition, isRecord } from './definition.ts';
+import { validateTargetDefinition, isRecord } from './definition.ts';
 import { formatError } from './error-text.ts';
 import { guardTarget } from './guarded-target.ts';
 import { UserCodeTimeoutError, UserCode } from './user-code.ts';
 
-const LOAD_LIMIT_MS = 10_000;
-const KIT_URL = new URL('../kit.ts', import.meta.url).href;
+const IMPORT_TIMEOUT_MS = 10_000;
+const TARGET_API_MODULE_URL = new URL('../kit.ts', import.meta.url).href;
 
 /** Resolves `gong/target` to this installation of Gong, wherever the target file is. */
-const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([['gong/target', KIT_URL]]);
+const MODULE_ALIASES: ReadonlyMap<string, string> = new Map([
+  ['gong/target', TARGET_API_MODULE_URL],
+]);
 
 /** Returns whether a `--target` value is a file path instead of a built-in target's name. */
 export function isTargetFile(specifier: string): boolean {
@@ -45,18 +47,18 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
   const code = new UserCode(specifier);
   let loaded: LoadedModule;
   try {
-    loaded = await code.within(LOAD_LIMIT_MS, async () => loadModule(file, PROVIDED_MODULES));
+    loaded = await code.within(IMPORT_TIMEOUT_MS, async () => loadModule(file, MODULE_ALIASES));
   } catch (error) {
     const why =
       error instanceof UserCodeTimeoutError
-        ? `loading did not finish within ${LOAD_LIMIT_MS / 1000} s; the module is waiting for something`
+        ? `loading did not finish within ${IMPORT_TIMEOUT_MS / 1000} s; the module is waiting for something`
         : formatWithLine(error, file);
     throw loadError(specifier, why, 'correct the file or its imports', error);
   }
   code.throwUncaught();
   const exported = 'target' in loaded ? loaded['target'] : defaultExport(loaded);
   if (exported === undefined) throw noTargetError(specifier, Object.keys(loaded));
-  const definition = asDefinition(specifier, exported);
+  const definition = validateTargetDefinition(specifier, exported);
   const name = path.basename(file).replace(/\.[a-z]+$/i, '');
   return { target: guardTarget(definition, { code, name }), code };
 }

@@ -4,17 +4,17 @@ import type { Invocation } from '../../contracts/client.ts';
 type Json = Invocation['value'];
 
 /** This exceeds the nesting depth of any workload value, and stops at cycles. */
-const DEPTH_MAX = 100;
+const JSON_NESTING_DEPTH_MAX = 100;
 
 /** Returns the value if it survives a JSON round trip unchanged, and otherwise undefined. */
-export function readValue(value: unknown, depth = 0): Json | undefined {
+export function asJsonValue(value: unknown, depth = 0): Json | undefined {
   return isJson(value, depth) ? value : undefined;
 }
 
 function isJson(value: unknown, depth: number): value is Json {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return true;
   if (typeof value === 'number') return Number.isFinite(value);
-  if (typeof value !== 'object' || depth >= DEPTH_MAX) return false;
+  if (typeof value !== 'object' || depth >= JSON_NESTING_DEPTH_MAX) return false;
   if (Array.isArray(value)) return value.every((one) => isJson(one, depth + 1));
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== null) return false;
@@ -32,24 +32,24 @@ type TypeName = 'number' | 'string' | 'boolean';
  * otherwise cause a false violation. Lists and objects are ignored, because a workload may add
  * single elements and read them as a list.
  */
-export class WrittenTypes {
+export class WrittenTypeTracker {
   readonly #seen = new Set<TypeName>();
 
   /** Records the type of an invoked value, or of its elements, such as the pair of a `cas`. */
   record(value: Json): void {
     if (Array.isArray(value)) for (const one of value) this.record(one);
-    const type = typeOf(value);
+    const type = primitiveTypeOf(value);
     if (type !== undefined) this.#seen.add(type);
   }
 
   /** Returns the value's type if values were written, but none of this type. */
   findUnwrittenType(value: Json): TypeName | undefined {
-    const type = typeOf(value);
+    const type = primitiveTypeOf(value);
     return this.#seen.size === 0 || type === undefined || this.#seen.has(type) ? undefined : type;
   }
 }
 
-function typeOf(value: Json): TypeName | undefined {
+function primitiveTypeOf(value: Json): TypeName | undefined {
   if (typeof value === 'string') return 'string';
   if (typeof value === 'number') return 'number';
   return typeof value === 'boolean' ? 'boolean' : undefined;

@@ -8,7 +8,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 /** The result of one HTTP exchange, for a client that never retries. */
-export type Exchange =
+export type HttpExchangeResult =
   | { readonly type: 'answer'; readonly status: number; readonly body: string }
   /** No byte of the request was sent, and none will be. */
   | { readonly type: 'never-sent'; readonly error: string }
@@ -18,7 +18,7 @@ export type Exchange =
 /** Far larger than any value. It keeps an endless response from exhausting memory. */
 const BODY_BYTES_MAX = 16 * 2 ** 20;
 /** Matches characters that would end the path or the request line. */
-const NOT_IN_PATH = /[^\x21-\x7e]/;
+const INVALID_PATH_CHARS = /[^\x21-\x7e]/;
 
 type Parser = InstanceType<typeof HTTPParser>;
 
@@ -28,7 +28,7 @@ export type ChunkHandler = (chunk: Uint8Array) => void;
 interface PendingRequest {
   readonly text: string;
   readonly onData: ChunkHandler | undefined;
-  readonly resolve: (exchange: Exchange) => void;
+  readonly resolve: (exchange: HttpExchangeResult) => void;
   readonly timer: NodeJS.Timeout | undefined;
   isSent: boolean;
   status: number;
@@ -71,9 +71,13 @@ export class Connection implements AsyncDisposable {
    * @param deadlineNs - the timeout, relative to now; Infinity for a streaming response
    * @param onData - receives the body in chunks, in which case the returned body is empty
    */
-  exchange(request: HttpRequest, deadlineNs: number, onData?: ChunkHandler): Promise<Exchange> {
+  exchange(
+    request: HttpRequest,
+    deadlineNs: number,
+    onData?: ChunkHandler,
+  ): Promise<HttpExchangeResult> {
     assert(this.#pending === undefined, 'a connection has one request at a time');
-    const { promise, resolve } = Promise.withResolvers<Exchange>();
+    const { promise, resolve } = Promise.withResolvers<HttpExchangeResult>();
     let text: string;
     try {
       text = this.#serialize(request);
@@ -81,7 +85,7 @@ export class Connection implements AsyncDisposable {
       resolve({ type: 'never-sent', error: String(error) });
       return promise;
     }
-    const late = (): void => this.#fail('no answer in time');
+    const late = (): void => this.#failPendingRequest('no answer in time');
     const timer = deadlineNs === Infinity ? undefined : setTimeout(late, deadlineNs / MILLISECOND);
     this.#pending = {
       text,
@@ -93,7 +97,7 @@ export class Connection implements AsyncDisposable {
       bytes: 0,
       chunks: [],
     };
-    if (this.#socket === undefined) this.#socket = this.#open();
+    if (this.#socket === undefined) this.#socket = this.#openSocket();
     else this.#send(this.#socket);
     return promise;
   }
@@ -101,13 +105,13 @@ export class Connection implements AsyncDisposable {
   /** Closes the socket, which ends any pending request, and resolves once it is closed. */
   async [Symbol.asyncDispose](): Promise<void> {
     const socket = this.#socket;
-    this.#fail('the client closed the connection');
+    this.#failPendingRequest('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
 
   #serialize({ method, path, headers, body }: HttpRequest): string {
-    if (!path.startsWith('/') || NOT_IN_PATH.test(path)) {
+    if (!path.startsWith('/') || INVALID_PATH_CHARS.test(path)) {
       throw new TypeError(`${JSON.stringify(path)} is not a valid HTTP path`);
     }
     const head = `${method} ${path}${this.#versionAndHost}${headers === undefined ? '' : formatHeaders(headers)}`;
@@ -117,7 +121,7 @@ export class Connection implements AsyncDisposable {
     return `${head}${type}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
   }
 
-  #open(): net.Socket {
+  #openSocket(): net.Socket {
     const { protocol, hostname, port } = this.#url;
     const host = hostname.replace(/^\[|\]$/g, '');
     const isSecure = protocol === 'https:';
@@ -135,21 +139,22 @@ export class Connection implements AsyncDisposable {
     socket.on('data', (chunk: Buffer) => {
       if (!isCurrent()) return;
       // Unsolicited data must not be taken for the response to the next request.
-      if (this.#pending === undefined) return this.#fail('unsolicited response');
+      if (this.#pending === undefined) return this.#failPendingRequest('unsolicited response');
       const parsed = parser.execute(chunk);
       if (parsed instanceof Error && isCurrent())
-        this.#fail(`invalid HTTP response: ${parsed.message}`);
+        this.#failPendingRequest(`invalid HTTP response: ${parsed.message}`);
     });
     socket.on('end', () => {
       // A response without a length ends when the connection closes.
       if (isCurrent()) parser.finish();
-      if (isCurrent()) this.#fail('the server closed the connection', { isClosedByServer: true });
+      if (isCurrent())
+        this.#failPendingRequest('the server closed the connection', { isClosedByServer: true });
     });
     socket.on('error', (error) => {
-      if (isCurrent()) this.#fail(describeSocketError(error));
+      if (isCurrent()) this.#failPendingRequest(describeSocketError(error));
     });
     socket.on('close', () => {
-      if (isCurrent()) this.#fail('the connection was closed');
+      if (isCurrent()) this.#failPendingRequest('the connection was closed');
     });
     return socket;
   }
@@ -159,7 +164,8 @@ export class Connection implements AsyncDisposable {
     let keepsAlive = false;
     parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive }) => {
       if (this.#socket !== socket) return;
-      if (this.#pending === undefined) return this.#fail('second response to one request');
+      if (this.#pending === undefined)
+        return this.#failPendingRequest('second response to one request');
       this.#pending.status = statusCode;
       keepsAlive = shouldKeepAlive;
     };
@@ -173,7 +179,11 @@ export class Connection implements AsyncDisposable {
       if (!keepsAlive) this.#closeSocket();
       const [only = Buffer.alloc(0)] = pending.chunks;
       const body = pending.chunks.length > 1 ? Buffer.concat(pending.chunks) : only;
-      this.#end({ type: 'answer', status: pending.status, body: body.toString('utf8') });
+      this.#settlePendingRequest({
+        type: 'answer',
+        status: pending.status,
+        body: body.toString('utf8'),
+      });
     };
     return parser;
   }
@@ -194,13 +204,13 @@ export class Connection implements AsyncDisposable {
     if (pending.onData !== undefined) return pending.onData(chunk);
     pending.bytes += chunk.length;
     if (pending.bytes <= BODY_BYTES_MAX) pending.chunks.push(chunk);
-    else this.#fail(`response larger than ${BODY_BYTES_MAX / 2 ** 20} MiB`);
+    else this.#failPendingRequest(`response larger than ${BODY_BYTES_MAX / 2 ** 20} MiB`);
   }
 
-  #fail(error: string, cause?: { readonly isClosedByServer: true }): void {
+  #failPendingRequest(error: string, cause?: { readonly isClosedByServer: true }): void {
     this.#closeSocket();
     if (this.#pending === undefined) return;
-    this.#end(
+    this.#settlePendingRequest(
       this.#pending.isSent
         ? { type: 'maybe-sent', error, ...cause }
         : { type: 'never-sent', error },
@@ -212,7 +222,7 @@ export class Connection implements AsyncDisposable {
     this.#socket = undefined;
   }
 
-  #end(exchange: Exchange): void {
+  #settlePendingRequest(exchange: HttpExchangeResult): void {
     const pending = this.#pending;
     this.#pending = undefined;
     clearTimeout(pending?.timer);

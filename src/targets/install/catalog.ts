@@ -20,9 +20,9 @@ export interface Program {
 }
 
 /** Matches library packages, except large ones that none of these servers loads. */
-const LIBRARIES = /^(?!lib(llvm|z3|perl|db5|pam)|.*-perl$)z?lib/;
+const LIBRARY_PACKAGE_PATTERN = /^(?!lib(llvm|z3|perl|db5|pam)|.*-perl$)z?lib/;
 
-const JAVA: Program = {
+const JAVA_PROGRAM: Program = {
   target: 'java',
   version: '17',
   command: 'java',
@@ -31,47 +31,47 @@ const JAVA: Program = {
   suite: 'bookworm',
 };
 
-const ETCD = { target: 'etcd', command: 'etcd', packages: ['etcd-server'] };
-const NATS = {
+const ETCD_PROGRAM = { target: 'etcd', command: 'etcd', packages: ['etcd-server'] };
+const NATS_PROGRAM = {
   target: 'nats',
   command: 'nats-server',
   folder: 'usr/*bin',
   packages: ['nats-server'],
 };
-const REDIS = {
+const REDIS_PROGRAM = {
   target: 'redis',
   command: 'redis-server',
   packages: ['redis-server', 'redis-tools'],
-  dependencies: LIBRARIES,
+  dependencies: LIBRARY_PACKAGE_PATTERN,
 };
-const ZOOKEEPER = {
+const ZOOKEEPER_PROGRAM = {
   target: 'zookeeper',
   command: 'zkServer.sh',
   folder: 'usr/share/zookeeper/bin',
   isOnlyFetched: true,
   packages: ['zookeeper'],
   dependencies: /^lib.*-(java|jni)$/,
-  runtime: JAVA,
+  runtime: JAVA_PROGRAM,
 };
 
 /** The first entry of each target is its default version. */
-const CATALOG: readonly Program[] = [
-  { ...ETCD, version: '3.5', suite: 'trixie' },
-  { ...ETCD, version: '3.4', suite: 'bookworm' },
+const PROGRAM_CATALOG: readonly Program[] = [
+  { ...ETCD_PROGRAM, version: '3.5', suite: 'trixie' },
+  { ...ETCD_PROGRAM, version: '3.4', suite: 'bookworm' },
   // Later Debian releases do not package Consul.
   { target: 'consul', version: '1.8', command: 'consul', packages: ['consul'], suite: 'bullseye' },
-  { ...ZOOKEEPER, version: '3.8', suite: 'bookworm' },
-  { ...ZOOKEEPER, version: '3.9', suite: 'trixie' },
-  { ...NATS, version: '2.10', suite: 'trixie' },
-  { ...NATS, version: '2.9', suite: 'bookworm' },
-  { ...REDIS, version: '7.0', suite: 'bookworm' },
-  { ...REDIS, version: '8.0', suite: 'trixie' },
+  { ...ZOOKEEPER_PROGRAM, version: '3.8', suite: 'bookworm' },
+  { ...ZOOKEEPER_PROGRAM, version: '3.9', suite: 'trixie' },
+  { ...NATS_PROGRAM, version: '2.10', suite: 'trixie' },
+  { ...NATS_PROGRAM, version: '2.9', suite: 'bookworm' },
+  { ...REDIS_PROGRAM, version: '7.0', suite: 'bookworm' },
+  { ...REDIS_PROGRAM, version: '8.0', suite: 'trixie' },
   {
     target: 'valkey',
     version: '8.1',
     command: 'valkey-server',
     packages: ['valkey-server', 'valkey-tools'],
-    dependencies: LIBRARIES,
+    dependencies: LIBRARY_PACKAGE_PATTERN,
     suite: 'trixie',
   },
   {
@@ -80,7 +80,7 @@ const CATALOG: readonly Program[] = [
     command: 'postgres',
     folder: 'usr/lib/postgresql/15/bin',
     packages: ['postgresql-15', 'postgresql-client-15'],
-    dependencies: LIBRARIES,
+    dependencies: LIBRARY_PACKAGE_PATTERN,
     suite: 'bookworm',
   },
   {
@@ -96,7 +96,7 @@ const CATALOG: readonly Program[] = [
       'postgresql-15',
       'postgresql-client-15',
     ],
-    dependencies: new RegExp(`^python3|${LIBRARIES.source}`),
+    dependencies: new RegExp(`^python3|${LIBRARY_PACKAGE_PATTERN.source}`),
     suite: 'bookworm',
   },
   {
@@ -114,19 +114,22 @@ const CATALOG: readonly Program[] = [
       'rsync',
       'lsof',
     ],
-    dependencies: LIBRARIES,
+    dependencies: LIBRARY_PACKAGE_PATTERN,
     suite: 'bookworm',
   },
 ];
 
 /** The default version of each program, by target name. */
-export const PROGRAMS: ReadonlyMap<string, Program> = new Map(
-  CATALOG.filter((one) => one === findInCatalog(one.target)).map((one) => [one.target, one]),
+export const DEFAULT_PROGRAMS: ReadonlyMap<string, Program> = new Map(
+  PROGRAM_CATALOG.filter((one) => one === findInCatalog(one.target)).map((one) => [
+    one.target,
+    one,
+  ]),
 );
 
 /** Returns the versions of a target's program that can be fetched, oldest first. */
 export function listVersions(target: string): readonly string[] {
-  return CATALOG.filter((one) => one.target === target)
+  return PROGRAM_CATALOG.filter((one) => one.target === target)
     .map(({ version }) => version)
     .toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 }
@@ -135,7 +138,7 @@ export function listVersions(target: string): readonly string[] {
 export function findInCatalog(target: string, version?: string): Program | undefined {
   // Redlock is a client library whose nodes are Redis servers.
   const name = target === 'redlock' ? 'redis' : target;
-  const all = CATALOG.filter((one) => one.target === name);
+  const all = PROGRAM_CATALOG.filter((one) => one.target === name);
   if (version === undefined) return all[0];
   const found = all.find((one) => one.version === version);
   return found === undefined ? undefined : { ...found, isOnlyFetched: true };

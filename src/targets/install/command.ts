@@ -11,7 +11,7 @@ const DEFAULT_PATH = '/usr/bin:/bin';
  *
  * @throws UserError (`infrastructure`, GONG-E035) when there is none
  */
-export function requireCommand({ command, cwd = '.', env }: LaunchSpec): string {
+export function resolveExecutablePath({ command, cwd = '.', env }: LaunchSpec): string {
   const isPath = command.includes(path.sep);
   const searched = env['PATH'] ?? process.env['PATH'] ?? DEFAULT_PATH;
   const folders = isPath ? [''] : searched.split(path.delimiter);

@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { bundle } from '../../clusters/docker/images/bundle.ts';
+import { bundleProgram } from '../../clusters/docker/images/bundle.ts';
 import { runCommand } from '../../clusters/docker/images/command.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { FetchOptions } from './fetch.ts';
-import { programsCache } from './find.ts';
+import { programsCacheDirectory } from './find.ts';
 
 /**
  * Bundles one of Gong's programs from a Git commit into the user's cache, using the currently
@@ -19,8 +19,12 @@ export async function buildProgramAtCommit(
   { entry, commit }: { readonly entry: string; readonly commit: string },
   { signal, onProgress }: FetchOptions = {},
 ): Promise<string> {
-  const { root, source, hash } = await locate(entry, commit);
-  const built = path.join(programsCache(), `commit-${hash}`, `${source.replaceAll('/', '-')}.mjs`);
+  const { root, source, hash } = await locateInGitClone(entry, commit);
+  const built = path.join(
+    programsCacheDirectory(),
+    `commit-${hash}`,
+    `${source.replaceAll('/', '-')}.mjs`,
+  );
   if (existsSync(built)) return built;
   onProgress?.(`building ${source} of commit ${commit}`);
   await mkdir(path.dirname(built), { recursive: true });
@@ -31,7 +35,7 @@ export async function buildProgramAtCommit(
     await runCommand('tar', ['-xf', archive, '-C', scratch], signal);
     await symlink(path.join(root, 'node_modules'), path.join(scratch, 'node_modules'));
     const unfinished = path.join(scratch, 'built.mjs');
-    await writeFile(unfinished, await bundle(pathToFileURL(path.join(scratch, source))));
+    await writeFile(unfinished, await bundleProgram(pathToFileURL(path.join(scratch, source))));
     await rename(unfinished, built);
     return built;
   } finally {
@@ -40,7 +44,7 @@ export async function buildProgramAtCommit(
 }
 
 /** Finds the clone's root, the program's path in it, and the commit's full hash. */
-async function locate(entry: string, commit: string) {
+async function locateInGitClone(entry: string, commit: string) {
   const git = async (why: string, ...args: readonly string[]): Promise<string> => {
     try {
       return (await runCommand('git', ['-C', path.dirname(entry), ...args])).trim();

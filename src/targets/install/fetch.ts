@@ -47,14 +47,14 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
   await mkdir(path.dirname(to), { recursive: true });
   const scratch = await mkdtemp(`${to}-`);
   try {
-    await download(program, scratch, options);
+    await downloadPackages(program, scratch, options);
     const root = path.join(scratch, 'root');
     for await (const file of glob(path.join(scratch, 'packages/*.deb'))) {
       await runCommand('dpkg-deb', ['--extract', file, root], options.signal);
     }
     const file = findExecutableIn(root, program);
     if (file === undefined) throw new Error(`the packages do not contain ${program.command}`);
-    await relocate(root, file);
+    await relocatePackages(root, file);
     // Another process may have fetched the program meanwhile, and may be running it.
     if (findProgram(program) === undefined) {
       await rm(to, { recursive: true, force: true });
@@ -70,7 +70,7 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
 }
 
 /** Tries the machine's own mirror, then Debian's archive. */
-async function download(
+async function downloadPackages(
   program: Program,
   scratch: string,
   { signal, onProgress }: FetchOptions,
@@ -150,7 +150,7 @@ function fetchError({ target, packages, suite }: Program, cause: unknown): UserE
  *
  * @param file - the executable's path, relative to `root`
  */
-export async function relocate(root: string, file: string): Promise<void> {
+export async function relocatePackages(root: string, file: string): Promise<void> {
   await makeLinksRelative(root);
   const [loader] = globSync('{usr/,}lib/*/ld-linux*.so.*', { cwd: root });
   if (loader !== undefined) await writeLauncher({ root, file, loader });

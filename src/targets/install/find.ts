@@ -21,19 +21,19 @@ export interface FoundProgram {
 export const LAUNCHERS_DIRECTORY = 'launchers';
 
 /** Returns the directory of all programs that Gong has fetched or built. */
-export function programsCache(): string {
+export function programsCacheDirectory(): string {
   const cache = process.env['XDG_CACHE_HOME'] ?? '';
   return path.join(cache === '' ? path.join(homedir(), '.cache') : cache, 'gong', 'programs');
 }
 
 /** Returns the root directory into which a program's packages are unpacked. */
 export function unpackDirectory({ target, suite }: Program): string {
-  return path.join(programsCache(), `${target}-${suite}`);
+  return path.join(programsCacheDirectory(), `${target}-${suite}`);
 }
 
 /** Searches PATH and then the cache. Returns undefined if the program or its runtime is missing. */
 export function findProgram(program: Program): FoundProgram | undefined {
-  const found = findInstalled(program) ?? findFetched(program);
+  const found = findInstalled(program) ?? findCachedProgram(program);
   if (found === undefined || program.runtime === undefined) return found;
   const runtime = findProgram(program.runtime);
   return runtime === undefined ? undefined : { ...found, runtime };
@@ -46,7 +46,7 @@ function findInstalled({ command, isOnlyFetched }: Program): FoundProgram | unde
   return file === undefined ? undefined : { file, env: {}, isFetched: false };
 }
 
-function findFetched(program: Program): FoundProgram | undefined {
+function findCachedProgram(program: Program): FoundProgram | undefined {
   const root = unpackDirectory(program);
   const file = findExecutableIn(root, program);
   if (file === undefined) return undefined;

@@ -1,7 +1,7 @@
 import type { LaunchRequest } from '../../contracts/target.ts';
-import { planAddresses, directAddress } from '../relay/announced.ts';
+import { planAddresses, unproxiedPeerAddress } from '../relay/announced.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
-import type { GaleraMember, RelayPlan } from './relay.ts';
+import type { GaleraMember, RelayConfig } from './relay.ts';
 
 /** The additional configuration of a node in a Galera cluster. */
 export interface GaleraNode {
@@ -9,11 +9,11 @@ export interface GaleraNode {
   /** True for the node that bootstraps the cluster. The others copy their data from it. */
   readonly isFounder: boolean;
   /** Undefined when nodes connect to each other directly. */
-  readonly relay: RelayPlan | undefined;
+  readonly relay: RelayConfig | undefined;
 }
 
 /** Shorter than Galera's defaults, so that the cluster reacts within a fault of a few seconds. */
-const TIMEOUTS = [
+const GALERA_TIMEOUT_OPTIONS = [
   'evs.keepalive_period=PT0.3S',
   'evs.inactive_check_period=PT0.2S',
   'evs.suspect_timeout=PT2S',
@@ -36,7 +36,7 @@ export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
     'gcache.size=32M',
     // A node that starts during a fault waits for the others.
     'pc.wait_prim_timeout=PT1H',
-    ...TIMEOUTS,
+    ...GALERA_TIMEOUT_OPTIONS,
   ];
   const args = [
     '--wsrep-on=ON',
@@ -57,7 +57,7 @@ export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
 interface GaleraAddresses {
   readonly listens: TcpAddress;
   readonly others: readonly TcpAddress[];
-  readonly relay: RelayPlan | undefined;
+  readonly relay: RelayConfig | undefined;
 }
 
 /** Gives each node its own loopback addresses, so that it can use three of the cluster's ports. */
@@ -65,8 +65,8 @@ function assignAddresses(request: LaunchRequest): GaleraAddresses {
   const { node, common, peerPort, peers } = request;
   const addresses = planAddresses(request);
   if (addresses === undefined) {
-    const others = peers.map(({ port }) => directAddress(port));
-    return { listens: directAddress(peerPort), others, relay: undefined };
+    const others = peers.map(({ port }) => unproxiedPeerAddress(port));
+    return { listens: unproxiedPeerAddress(peerPort), others, relay: undefined };
   }
   const { announcedAddress, sourceAddress, planFor } = addresses;
   const memberOf = (name: string): GaleraMember => ({

@@ -5,22 +5,27 @@ import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
 import type { SqlSettings } from '../sql/settings.ts';
 import {
   AFTER_LOST_COMMITS,
-  CRASH_FAULTS,
+  CRASH_FAULT_KINDS,
   type Deployment,
   type DocumentedGuarantee,
   sqlTarget,
 } from '../sql/target.ts';
 import type { Query } from '../sql/wire.ts';
-import { mariadbNode } from './launch.ts';
-import { isEnabled, prepareMariadbSession, prepareSession, queryIfKnown } from './session.ts';
+import { mariadbLaunchSpec } from './launch.ts';
+import {
+  isVariableEnabled,
+  prepareMariadbSession,
+  prepareSession,
+  queryIfKnown,
+} from './session.ts';
 import { MYSQL_WIRE } from './wire.ts';
 
 /** See `SYNCED_BINLOG` in `launch.ts`. */
-const EARLY_VISIBILITY: Weakness = {
+const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
   // If the undone write overlapped the previous one, the history cannot show which read was wrong.
   allows: ['dirty-read', 'stale-or-lost'],
   note: 'without a synced binary log, InnoDB makes a commit visible before it is durable, and a crash may undo it',
-  faults: CRASH_FAULTS,
+  faults: CRASH_FAULT_KINDS,
 };
 
 /** Creates the MariaDB target: one server, or a multi-primary Galera cluster. */
@@ -32,12 +37,12 @@ export function makeMariadbTarget(): Target {
     levels: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
     choices: { snapshotIsolation: ['false', 'true'] },
     readModes: ['sync-wait', 'local'],
-    documented: guarantee,
+    documented: documentedGuarantee,
     prepare: prepareMariadbSession,
     // The packager's name follows the version: `10.11.18-MariaDB-0+deb12u1`.
     readVersion: async (query) => (await readVersion(query))?.replace(/-MariaDB.*/, ''),
     readSettings,
-    launch: mariadbNode,
+    launch: mariadbLaunchSpec,
     remarks: (config, { nodes, isLaunched }) =>
       nodes === 1 ? [] : galeraWarnings(config, isLaunched),
     fatalPatterns: [
@@ -85,7 +90,7 @@ async function readSettings(
   _: SqlSettings,
   { snapshotIsolation: requested }: ServerSettings,
 ): Promise<ServerSettings> {
-  const hasSnapshotIsolation = await isEnabled(query, 'innodb_snapshot_isolation');
+  const hasSnapshotIsolation = await isVariableEnabled(query, 'innodb_snapshot_isolation');
   if (requested === 'true' && hasSnapshotIsolation === undefined) {
     throw usageError({
       code: 'GONG-E572',
@@ -96,23 +101,23 @@ async function readSettings(
   }
   const read = async (name: string): Promise<string> =>
     (await queryIfKnown(query, `SELECT @@${name}`)) ?? '';
-  const hasBinlog = (await isEnabled(query, 'log_bin')) === true;
+  const hasBinlog = (await isVariableEnabled(query, 'log_bin')) === true;
   return {
     snapshotIsolation: requested ?? String(hasSnapshotIsolation === true),
-    galera: String((await isEnabled(query, 'wsrep_on')) === true),
+    galera: String((await isVariableEnabled(query, 'wsrep_on')) === true),
     syncedBinlog: String(hasBinlog && (await read('sync_binlog')) === '1'),
     innodb_flush_log_at_trx_commit: await read('innodb_flush_log_at_trx_commit'),
   };
 }
 
-function guarantee(
+function documentedGuarantee(
   config: SqlSettings,
   { nodes, readMode, servers }: Deployment,
 ): DocumentedGuarantee {
   const isOwnCluster = nodes > 1 && servers['syncedBinlog'] === undefined;
   // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.
   const weaknesses = isOwnCluster
-    ? [{ ...EARLY_VISIBILITY, faults: ['kill:all'] }]
+    ? [{ ...UNSYNCED_COMMIT_WEAKNESS, faults: ['kill:all'] }]
     : crashWeaknesses(servers);
   const single = { ...singleServerGuarantee(config), weaknesses };
   // A single endpoint may be one node of a cluster, or a load balancer.
@@ -145,9 +150,9 @@ function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
   );
   if (unsynced !== undefined) {
     const note = `with innodb_flush_log_at_trx_commit=${unsynced} a crash may lose the latest commits`;
-    return [{ allows: AFTER_LOST_COMMITS, note, faults: CRASH_FAULTS }];
+    return [{ allows: AFTER_LOST_COMMITS, note, faults: CRASH_FAULT_KINDS }];
   }
-  return isOnAnyServer(servers, 'syncedBinlog', 'false') ? [EARLY_VISIBILITY] : [];
+  return isOnAnyServer(servers, 'syncedBinlog', 'false') ? [UNSYNCED_COMMIT_WEAKNESS] : [];
 }
 
 function galeraWarnings({ isolation }: SqlSettings, isLaunched: boolean): readonly string[] {

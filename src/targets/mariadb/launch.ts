@@ -2,7 +2,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
-import { requireServer } from '../sql/program.ts';
+import { requireServerProgram } from '../sql/program.ts';
 import { galeraNode, type GaleraNode } from './galera.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
@@ -12,7 +12,7 @@ const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
  * (`commit_in_memory`, MySQL bug 74303), so a kill can undo a write that a client has read. With a
  * binary log, the commit is durable first.
  */
-const SYNCED_BINLOG = [
+const SYNC_BINLOG_FLAGS = [
   '--log-bin=binlog',
   '--sync-binlog=1',
   '--binlog-format=ROW',
@@ -36,8 +36,8 @@ export interface MariadbLaunch {
 }
 
 /** Returns a node's command. Two or more nodes form a Galera cluster. */
-export function mariadbNode(request: LaunchRequest): LaunchSpec {
-  const { file: command, env, root } = requireServer('mariadb', request.version);
+export function mariadbLaunchSpec(request: LaunchRequest): LaunchSpec {
+  const { file: command, env, root } = requireServerProgram('mariadb', request.version);
   const base = path.join(defined(root, 'MariaDB is always fetched'), 'usr');
   const home = path.resolve(request.dataDir);
   const args = [
@@ -59,7 +59,7 @@ export function mariadbNode(request: LaunchRequest): LaunchSpec {
     '--log-warnings=1',
     '--innodb-flush-log-at-trx-commit=1',
     '--innodb-log-file-size=16M',
-    ...(request.peers.length === 0 ? SYNCED_BINLOG : []),
+    ...(request.peers.length === 0 ? SYNC_BINLOG_FLAGS : []),
   ];
   const galera = request.peers.length === 0 ? undefined : galeraNode(request, base);
   const launch: MariadbLaunch = { command, env, base, home, args, galera };

@@ -14,7 +14,7 @@ export interface GaleraMember {
   readonly proxyHost: string;
 }
 
-export interface RelayPlan {
+export interface RelayConfig {
   readonly own: GaleraMember;
   readonly others: readonly GaleraMember[];
   /** The port that all member addresses use. */
@@ -30,21 +30,24 @@ export interface RelayPlan {
  * directed. So each direction's bytes pass through that direction's link, whose far end echoes
  * them, before they are forwarded.
  */
-export async function startRelay(plan: RelayPlan): Promise<void> {
-  await listen(plan.behindLinks, (socket) => forward(socket, socket));
+export async function startRelay(plan: RelayConfig): Promise<void> {
+  await listen(plan.behindLinks, (socket) => pipeSockets(socket, socket));
   await listen({ host: plan.own.announced, port: plan.port }, (socket) => {
-    route(plan, socket).catch(() => socket.destroy());
+    routeConnection(plan, socket).catch(() => socket.destroy());
   });
 }
 
-async function route({ own, others, port, proxy }: RelayPlan, socket: Socket): Promise<void> {
+async function routeConnection(
+  { own, others, port, proxy }: RelayConfig,
+  socket: Socket,
+): Promise<void> {
   const caller = others.find(({ listens }) => listens === socket.remoteAddress);
   if (caller === undefined)
     throw new Error(`${socket.remoteAddress} is not the address of another node`);
   const inward = await connectThroughLink({ proxy, proxyHost: own.proxyHost }, caller.name);
-  forward(socket, inward);
+  pipeSockets(socket, inward);
   const outward = await connectThroughLink({ proxy, proxyHost: caller.proxyHost }, own.name);
-  forward(outward, socket);
+  pipeSockets(outward, socket);
   // Galera takes a connection's source as the caller's address and advertises it to others.
   const server = connect({
     host: own.listens,
@@ -52,12 +55,12 @@ async function route({ own, others, port, proxy }: RelayPlan, socket: Socket): P
     localAddress: caller.announced,
     noDelay: true,
   });
-  forward(inward, server);
-  forward(server, outward);
+  pipeSockets(inward, server);
+  pipeSockets(server, outward);
 }
 
 /** Forwards a broken socket as a FIN, which a cut link holds back like data. */
-function forward(from: Socket, to: Socket): void {
+function pipeSockets(from: Socket, to: Socket): void {
   for (const socket of [from, to]) socket.on('error', () => socket.destroy());
   from.pipe(to);
   from.on('close', () => to.end());

@@ -3,8 +3,8 @@ import type { SqlSettings } from '../sql/settings.ts';
 import { type Query, levelToSql } from '../sql/wire.ts';
 import { MYSQL_WIRE } from './wire.ts';
 
-const UNKNOWN_VARIABLE = '1193';
-const DEADLOCK = '1213';
+const UNKNOWN_VARIABLE_ERRNO = '1193';
+const DEADLOCK_ERRNO = '1213';
 
 /** Reads, updates, deletes and inserts first wait for everything that the cluster has committed. */
 const SYNC_WAIT_ALL = 7;
@@ -33,7 +33,7 @@ export async function prepareMariadbSession(
     await query('SET SESSION innodb_snapshot_isolation = ON');
   else await queryIfKnown(query, 'SET SESSION innodb_snapshot_isolation = OFF');
   await queryIfKnown(query, 'SET SESSION wsrep_sync_wait = 0, wsrep_retry_autocommit = 0');
-  const mayBeGalera = endpoints > 1 || (await isEnabled(query, 'wsrep_on')) === true;
+  const mayBeGalera = endpoints > 1 || (await isVariableEnabled(query, 'wsrep_on')) === true;
   const syncWait = readMode === 'local' ? SYNC_WAIT_WRITES : SYNC_WAIT_ALL;
   const check = mayBeGalera ? checkGaleraRollback(await readViewId(query), syncWait) : undefined;
   await setSyncWait(query, syncWait);
@@ -50,7 +50,7 @@ export async function prepareMariadbSession(
  */
 function checkGaleraRollback(viewId: string | undefined, syncWait: number): RollbackCheck {
   return async (error, query) => {
-    if (MYSQL_WIRE.classifyError(error)?.code !== DEADLOCK) return true;
+    if (MYSQL_WIRE.classifyError(error)?.code !== DEADLOCK_ERRNO) return true;
     if (viewId === undefined) return false;
     if (syncWait === SYNC_WAIT_ALL) return (await readViewId(query)) === viewId;
     await setSyncWait(query, SYNC_WAIT_ALL);
@@ -75,7 +75,10 @@ async function setSyncWait(query: Query, syncWait: number): Promise<void> {
 }
 
 /** Reads a boolean variable; undefined when the server does not have it. */
-export async function isEnabled(query: Query, variable: string): Promise<boolean | undefined> {
+export async function isVariableEnabled(
+  query: Query,
+  variable: string,
+): Promise<boolean | undefined> {
   const value = await queryIfKnown(query, `SELECT @@${variable}`);
   return value === undefined ? undefined : value === '1' || value === 'ON';
 }
@@ -85,7 +88,7 @@ export async function queryIfKnown(query: Query, sql: string): Promise<string | 
   try {
     return (await query(sql)).value;
   } catch (error) {
-    if (MYSQL_WIRE.classifyError(error)?.code !== UNKNOWN_VARIABLE) throw error;
+    if (MYSQL_WIRE.classifyError(error)?.code !== UNKNOWN_VARIABLE_ERRNO) throw error;
     return undefined;
   }
 }

@@ -1,5 +1,5 @@
 import type { createConnection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
+import { type ErrorKind, type LoginFunction, KV_TABLE_NAME, type Wire } from '../sql/wire.ts';
 
 /**
  * Error numbers that prove that a statement had no effect (MariaDB and TiDB error references).
@@ -25,17 +25,17 @@ const ERROR_KINDS: ReadonlyMap<number, ErrorKind> = new Map([
   [1698, 'denied'], // The user cannot log in by password.
 ]);
 
-const INSERT = `INSERT INTO ${TABLE} (k, v) VALUES (?, ?) ON DUPLICATE KEY UPDATE v =`;
+const UPSERT_SQL_PREFIX = `INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?) ON DUPLICATE KEY UPDATE v =`;
 
-let driver: Promise<LogIn> | undefined;
+let driver: Promise<LoginFunction> | undefined;
 
 /** The MySQL wire protocol, which MariaDB and TiDB use. */
 export const MYSQL_WIRE: Wire = {
   passwordVariable: 'MYSQL_PWD',
   // The columns are binary, because text comparisons would ignore case.
-  createTable: `CREATE TABLE IF NOT EXISTS ${TABLE} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
-  upsert: `${INSERT} VALUES(v)`,
-  append: `${INSERT} CONCAT(v, VALUES(v))`,
+  createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
+  upsert: `${UPSERT_SQL_PREFIX} VALUES(v)`,
+  append: `${UPSERT_SQL_PREFIX} CONCAT(v, VALUES(v))`,
   loadDriver: () =>
     (driver ??= import('mysql2/promise').then((mysql) => createLogIn(mysql.createConnection))),
   classifyError(error) {
@@ -47,7 +47,7 @@ export const MYSQL_WIRE: Wire = {
   },
 };
 
-function createLogIn(connect: typeof createConnection): LogIn {
+function createLogIn(connect: typeof createConnection): LoginFunction {
   return async (socket, { hasTls, ...to }) => {
     socket.connect(to.port, to.host);
     // SAFETY: for an IP address mysql2 gives Node no name to verify. Node then takes the socket's `_host`, which it

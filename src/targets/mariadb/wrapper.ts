@@ -13,22 +13,27 @@ const { command, env, base, home, args, galera } = JSON.parse(
 ) as MariadbLaunch;
 const data = path.join(home, 'data');
 const wrappers = path.join(home, 'bin');
-const PATH = [path.join(base, 'bin'), process.env['PATH']].join(path.delimiter);
+const EXECUTABLE_SEARCH_PATH = [path.join(base, 'bin'), process.env['PATH']].join(path.delimiter);
 const steps = new ProgramRunner({
   cwd: home,
-  env: { ...process.env, ...env, PATH, GONG_RSYNC: path.join(base, 'bin/rsync') },
+  env: {
+    ...process.env,
+    ...env,
+    PATH: EXECUTABLE_SEARCH_PATH,
+    GONG_RSYNC: path.join(base, 'bin/rsync'),
+  },
   stopSignal: 'SIGTERM',
 });
 const serverArgs = [...args, `--datadir=${data}`, ...(galera?.args ?? [])];
 
 if (!existsSync(data)) {
   if (galera?.isFounder === false) mkdirSync(data);
-  else await install();
+  else await initializeDatabase();
 }
-process.exit(await (galera === undefined ? steps.run(command, serverArgs) : runInCluster(galera)));
+process.exit(await (galera === undefined ? steps.run(command, serverArgs) : runGaleraNode(galera)));
 
 /** Creates the system tables and one user with access to one database. Root cannot use TCP. */
-async function install(): Promise<void> {
+async function initializeDatabase(): Promise<void> {
   // Use a draft directory, so that a node that is killed meanwhile starts over.
   const draft = path.join(home, 'draft');
   rmSync(draft, { recursive: true, force: true });
@@ -52,17 +57,17 @@ async function install(): Promise<void> {
   renameSync(draft, data);
 }
 
-async function runInCluster({ isFounder, relay }: GaleraNode): Promise<number> {
+async function runGaleraNode({ isFounder, relay }: GaleraNode): Promise<number> {
   if (relay !== undefined) await startRelay(relay);
-  if (process.getuid?.() === 0) wrapRsync();
+  if (process.getuid?.() === 0) writeRsyncWrapper();
   const isNew = !existsSync(path.join(data, 'grastate.dat'));
   // SAFETY: only the very first start bootstraps a cluster. A second bootstrap would split it.
-  const start = isNew && isFounder ? ['--wsrep-new-cluster'] : await recoverPosition();
+  const start = isNew && isFounder ? ['--wsrep-new-cluster'] : await recoverGaleraPosition();
   return steps.run(command, [...serverArgs, ...start]);
 }
 
 /** Recovers InnoDB's last transaction position, as MariaDB's service does before each start. */
-async function recoverPosition(): Promise<readonly string[]> {
+async function recoverGaleraPosition(): Promise<readonly string[]> {
   if (!existsSync(path.join(data, 'ibdata1'))) return [];
   const log = path.join(home, 'recovery.log');
   writeFileSync(log, '');
@@ -74,7 +79,7 @@ async function recoverPosition(): Promise<readonly string[]> {
 }
 
 /** An rsync daemon started by root switches to the user nobody, who cannot write the data. */
-function wrapRsync(): void {
+function writeRsyncWrapper(): void {
   const lines = [
     '#!/bin/sh',
     '[ "$1" = --daemon ] && set -- "$@" --dparam=uid=0 --dparam=gid=0',

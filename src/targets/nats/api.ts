@@ -4,7 +4,7 @@ import { StepError } from '../stepwise/client.ts';
 import type { SendRequest, Request } from './connection.ts';
 
 /** The response fields that Gong reads. */
-export interface Reply {
+export interface JetStreamReply {
   readonly error?: { readonly err_code?: number; readonly description?: string };
   readonly seq?: number;
   readonly success?: boolean;
@@ -40,7 +40,7 @@ const DEFINITE_ERRORS: ReadonlySet<number | undefined> = new Set([
 ]);
 
 /** @throws StepError when there is no response, or it is not a JSON object */
-export async function requestApi(send: SendRequest, request: Request): Promise<Reply> {
+export async function requestApi(send: SendRequest, request: Request): Promise<JetStreamReply> {
   const text = (await send(request)).string();
   const reply = tryParseJson(text);
   if (typeof reply === 'object' && reply !== null) return reply;
@@ -50,7 +50,7 @@ export async function requestApi(send: SendRequest, request: Request): Promise<R
 }
 
 /** Classifies a response that lacks the expected result as `fail` or `info`. */
-export function toStepError({ isChange }: Request, { error }: Reply): StepError {
+export function toStepError({ isChange }: Request, { error }: JetStreamReply): StepError {
   const outcome = isChange && !DEFINITE_ERRORS.has(error?.err_code) ? 'info' : 'fail';
   const text =
     typeof error?.description === 'string' ? error.description : 'the response contains no result';

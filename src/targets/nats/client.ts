@@ -1,25 +1,30 @@
 import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import type { AttemptOutcome } from '../../raft/client/session-client.ts';
-import { okResult, NOT_APPLIED, StepError, stepwiseClient } from '../stepwise/client.ts';
+import {
+  okResult,
+  NOT_APPLIED_OUTCOME,
+  StepError,
+  createMultiRequestClient,
+} from '../stepwise/client.ts';
 import {
   getFromLeader,
   publish,
   type StoredMessage,
   requestApi,
   toStepError,
-  type Reply,
+  type JetStreamReply,
 } from './api.ts';
 import { type SendRequest, Connection } from './connection.ts';
-import { BUCKET, subjectOf, QUEUES } from './streams.ts';
+import { KV_BUCKET_STREAM, subjectOf, QUEUE_STREAM } from './streams.ts';
 
 export const MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
 
 /** Creates a client of one server, which routes requests to the stream. */
 export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
   const connection = new Connection(url);
-  const read = readMode === 'direct' ? readDirect : readFromLeader;
-  return stepwiseClient({
+  const read = readMode === 'direct' ? readFromAnyReplica : readFromLeader;
+  return createMultiRequestClient({
     target: 'nats',
     model,
     models: MODELS,
@@ -44,8 +49,8 @@ async function readFromLeader(send: SendRequest, key: string): Promise<AttemptOu
 }
 
 /** Reads from any replica. The response does not identify the replica. */
-async function readDirect(send: SendRequest, key: string): Promise<AttemptOutcome> {
-  const subject = `$JS.API.DIRECT.GET.${BUCKET.name}.${subjectOf(BUCKET, key)}`;
+async function readFromAnyReplica(send: SendRequest, key: string): Promise<AttemptOutcome> {
+  const subject = `$JS.API.DIRECT.GET.${KV_BUCKET_STREAM.name}.${subjectOf(KV_BUCKET_STREAM, key)}`;
   const response = await send({ subject, isChange: false });
   const { headers } = response;
   if (headers?.code === 404) return okResult(null);
@@ -64,7 +69,7 @@ async function write(
     ...(value === null && { 'KV-Operation': 'DEL' }),
     ...(revision !== undefined && { 'Nats-Expected-Last-Subject-Sequence': String(revision) }),
   };
-  await publish(send, { subject: subjectOf(BUCKET, key), body: value ?? '', headers });
+  await publish(send, { subject: subjectOf(KV_BUCKET_STREAM, key), body: value ?? '', headers });
   return okResult();
 }
 
@@ -85,7 +90,7 @@ async function compareAndSet(
   if (value === from) return write(send, key, to, revision);
   try {
     await write(send, key, value, revision);
-    return NOT_APPLIED;
+    return NOT_APPLIED_OUTCOME;
   } catch (error) {
     // The value stays the same whether or not this update is applied.
     throw error instanceof StepError ? new StepError('fail', error.message) : error;
@@ -93,7 +98,9 @@ async function compareAndSet(
 }
 
 function getLastMessage(send: SendRequest, key: string): Promise<StoredMessage | undefined> {
-  return getFromLeader(send, BUCKET.name, { last_by_subj: subjectOf(BUCKET, key) });
+  return getFromLeader(send, KV_BUCKET_STREAM.name, {
+    last_by_subj: subjectOf(KV_BUCKET_STREAM, key),
+  });
 }
 
 /** A deletion marker has an empty body, whereas JSON values are never empty. */
@@ -105,21 +112,21 @@ function valueOf(text: string = ''): string | null {
 // Consumers are unsuitable: they deliver at least once, and the queue model forbids duplicates.
 
 const SEQUENCE_NOT_FOUND = 10_043;
-const DELETE_FAILED = 10_057;
+const DELETE_FAILED_ERROR_CODE = 10_057;
 
 async function enqueue(send: SendRequest, key: string, element: string): Promise<AttemptOutcome> {
-  await publish(send, { subject: subjectOf(QUEUES, key), body: element });
+  await publish(send, { subject: subjectOf(QUEUE_STREAM, key), body: element });
   return okResult();
 }
 
 /** Tries the next message if another client was faster, until the operation's deadline. */
 async function dequeue(send: SendRequest, key: string): Promise<AttemptOutcome> {
-  const subject = subjectOf(QUEUES, key);
+  const subject = subjectOf(QUEUE_STREAM, key);
   for (let seq = 1; ;) {
-    const oldest = await getFromLeader(send, QUEUES.name, { next_by_subj: subject, seq });
+    const oldest = await getFromLeader(send, QUEUE_STREAM.name, { next_by_subj: subject, seq });
     if (oldest === undefined) return okResult(null);
     const request = {
-      subject: `$JS.API.STREAM.MSG.DELETE.${QUEUES.name}`,
+      subject: `$JS.API.STREAM.MSG.DELETE.${QUEUE_STREAM.name}`,
       body: JSON.stringify({ seq: oldest.sequence, no_erase: true }),
       isChange: true,
     };
@@ -131,7 +138,7 @@ async function dequeue(send: SendRequest, key: string): Promise<AttemptOutcome> 
 }
 
 /** Either error means that the leader found no message, so this request deleted nothing. */
-function wasAlreadyDeleted({ error }: Reply): boolean {
+function wasAlreadyDeleted({ error }: JetStreamReply): boolean {
   if (error?.err_code === SEQUENCE_NOT_FOUND) return true;
-  return error?.err_code === DELETE_FAILED && error.description === 'no message found';
+  return error?.err_code === DELETE_FAILED_ERROR_CODE && error.description === 'no message found';
 }

@@ -12,7 +12,7 @@ import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
 import { connectTo, MODELS } from './client.ts';
 import { StreamProbe } from './probe.ts';
-import { BUCKET, QUEUES } from './streams.ts';
+import { KV_BUCKET_STREAM, QUEUE_STREAM } from './streams.ts';
 
 const unknownFix = (): string => 'remove --set; to enable direct get, pass --read-mode direct';
 
@@ -27,25 +27,25 @@ export function makeNatsTarget(): Target & LaunchableTarget {
     nodesDefault: () => 3,
     versions: debianVersions('nats'),
     fatalPatterns: [/^panic: /, /^fatal error: /, /\[FTL\]/],
-    promises,
+    promises: promisedConsistency,
     launch(request) {
       // A launch means a new cluster, which has no streams yet.
       streams = new StreamProbe();
-      return natsNode(request, requireProgram('nats', request.version));
+      return natsLaunchSpec(request, requireProgram('nats', request.version));
     },
     resolveSettings: defineSettings('nats', 'GONG-E440', {}, { unknownFix }).resolve,
     // The server's election timeout is fixed at four to nine seconds.
     electionTimeoutNsMax: () => 9 * SECOND,
     probe: (url, timeoutNs) => streams.probe(url, timeoutNs),
     connect(url, options) {
-      streams.watched = options.model === 'queue' ? QUEUES : BUCKET;
+      streams.watched = options.model === 'queue' ? QUEUE_STREAM : KV_BUCKET_STREAM;
       return connectTo(url, options);
     },
   };
 }
 
 /** NATS orders all writes through Raft, but serves reads without contacting a quorum. */
-function promises({ readMode, model }: PromiseContext): ConsistencyPromise {
+function promisedConsistency({ readMode, model }: PromiseContext): ConsistencyPromise {
   if (model === 'queue') {
     const note = 'the leader reports an empty queue without contacting a quorum';
     const weaknesses = [{ allows: ['stale-read'], note }] as const;
@@ -62,7 +62,7 @@ function promises({ readMode, model }: PromiseContext): ConsistencyPromise {
 const UNUSED_ADDRESS = '127.0.0.2';
 
 /** Returns the command of one server with JetStream enabled. */
-function natsNode(request: LaunchRequest, { file, env }: FoundProgram): LaunchSpec {
+function natsLaunchSpec(request: LaunchRequest, { file, env }: FoundProgram): LaunchSpec {
   const { node, dataDir, host, clientPort, peers } = request;
   const args = [
     '--jetstream',

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { present } from '../../dev/testing/present.ts';
-import { checkQueue, checkRegister, eventually, ThreeNodes } from '../testing/three-nodes.ts';
+import { checkQueue, checkRegister, eventually, ThreeNodeCluster } from '../testing/three-nodes.ts';
 import { makeNatsTarget } from './index.ts';
 
 describe.runIf(await present('nats'))('a NATS cluster of three servers', () => {
-  const servers = new ThreeNodes(makeNatsTarget());
+  const servers = new ThreeNodeCluster(makeNatsTarget());
   beforeAll(() => servers.start());
   afterAll(() => servers[Symbol.asyncDispose]());
 

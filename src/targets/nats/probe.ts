@@ -2,28 +2,28 @@ import type { ServerInfo } from '@nats-io/transport-node';
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { StepError } from '../stepwise/client.ts';
-import { requestApi, toStepError, type Reply } from './api.ts';
+import { requestApi, toStepError, type JetStreamReply } from './api.ts';
 import { type SendRequest, Connection, type Request } from './connection.ts';
-import { BUCKET, configOf, QUEUES, type Stream } from './streams.ts';
+import { KV_BUCKET_STREAM, streamConfigJson, QUEUE_STREAM, type Stream } from './streams.ts';
 
 const STREAM_NOT_FOUND = 10_059;
 /** The maximum number of replicas that NATS allows. */
 const REPLICAS_MAX = 5;
 /** A replica counts as disconnected after three missed heartbeats. */
-const SILENCE_NS_MAX = 3 * SECOND;
+const REPLICA_SILENCE_NS_MAX = 3 * SECOND;
 /** The time allowed for a stream creation before another probe retries it. */
-const CREATION_PAUSE_MS = 1_000;
+const STREAM_CREATE_RETRY_MS = 1_000;
 
 /** Creates a cluster's streams, and reports the leader of the stream that clients use. */
 export class StreamProbe {
   /** The stream whose leader is reported. Each stream has its own leader. */
-  watched: Stream = BUCKET;
-  readonly #terms = new InferredTerms();
+  watched: Stream = KV_BUCKET_STREAM;
+  readonly #terms = new InferredRaftTerms();
   readonly #urls = new Set<string>();
   /** Streams that have had a leader. Recreating a lost stream would hide the loss. */
   readonly #seen = new Set<Stream>();
   readonly #createdAtMs = new Map<Stream, number>();
-  #creationError: NonNullable<Reply['error']> | undefined;
+  #creationError: NonNullable<JetStreamReply['error']> | undefined;
 
   /** A server counts as serving when the stream's leader responds through it. */
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
@@ -32,27 +32,27 @@ export class StreamProbe {
     await using connection = new Connection(url);
     const send: SendRequest = (request) => connection.send(request, endMs);
     try {
-      for (const stream of [BUCKET, QUEUES]) {
-        if (!this.#seen.has(stream)) await this.#prepare(send, stream);
+      for (const stream of [KV_BUCKET_STREAM, QUEUE_STREAM]) {
+        if (!this.#seen.has(stream)) await this.#ensureStreamExists(send, stream);
       }
       const reply = await requestApi(send, streamInfoRequest(this.watched));
       requireLeader(this.watched, reply);
       const { server } = connection;
       return server === undefined
         ? { failure: 'the connection was lost' }
-        : this.#status(server, reply);
+        : this.#toNodeStatus(server, reply);
     } catch (error) {
       if (error instanceof StepError) return { failure: `JetStream: ${error.message}` };
       throw error;
     }
   }
 
-  async #prepare(send: SendRequest, stream: Stream): Promise<void> {
+  async #ensureStreamExists(send: SendRequest, stream: Stream): Promise<void> {
     let reply = await requestApi(send, streamInfoRequest(stream));
     const waitedMs = performance.now() - (this.#createdAtMs.get(stream) ?? -Infinity);
-    if (reply.error?.err_code === STREAM_NOT_FOUND && waitedMs > CREATION_PAUSE_MS) {
+    if (reply.error?.err_code === STREAM_NOT_FOUND && waitedMs > STREAM_CREATE_RETRY_MS) {
       this.#createdAtMs.set(stream, performance.now());
-      const body = configOf(stream, Math.min(this.#urls.size, REPLICAS_MAX));
+      const body = streamConfigJson(stream, Math.min(this.#urls.size, REPLICAS_MAX));
       const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
       reply = await requestApi(send, { subject, body, isChange: false });
       this.#creationError = reply.error;
@@ -64,13 +64,13 @@ export class StreamProbe {
     this.#seen.add(stream);
   }
 
-  #status(
+  #toNodeStatus(
     { server_name: server, version }: ServerInfo,
-    { cluster }: Reply,
+    { cluster }: JetStreamReply,
   ): NodeStatus | ProbeFailure {
     const leader = cluster?.leader ?? server;
     const silenceNs = cluster?.replicas?.find(({ name }) => name === server)?.active;
-    if (silenceNs !== undefined && (silenceNs === 0 || silenceNs > SILENCE_NS_MAX)) {
+    if (silenceNs !== undefined && (silenceNs === 0 || silenceNs > REPLICA_SILENCE_NS_MAX)) {
       return { failure: `the stream's leader ${leader} has lost contact with this replica` };
     }
     const role = leader === server ? 'leader' : 'follower';
@@ -82,7 +82,7 @@ function streamInfoRequest({ name }: Stream): Request {
   return { subject: `$JS.API.STREAM.INFO.${name}`, isChange: false };
 }
 
-function requireLeader(stream: Stream, reply: Reply): void {
+function requireLeader(stream: Stream, reply: JetStreamReply): void {
   if (reply.error !== undefined || reply.state === undefined)
     throw toStepError(streamInfoRequest(stream), reply);
   // A standalone server reports no leader.
@@ -92,7 +92,7 @@ function requireLeader(stream: Stream, reply: Reply): void {
 }
 
 /** Numbers a stream's leaders in the order observed, because NATS does not expose Raft terms. */
-export class InferredTerms {
+export class InferredRaftTerms {
   readonly #byLeader = new Map<string, number>();
   readonly #byServer = new Map<string, number>();
   #highest = 0;

@@ -6,7 +6,7 @@ export interface Stream {
 }
 
 /** The key-value bucket `gong`, as NATS's own clients create it. Source: NATS ADR-8. */
-export const BUCKET: Stream = {
+export const KV_BUCKET_STREAM: Stream = {
   name: 'KV_gong',
   prefix: '$KV.gong',
   options: {
@@ -18,7 +18,7 @@ export const BUCKET: Stream = {
   },
 };
 
-export const QUEUES: Stream = { name: 'gong-queues', prefix: 'gong.queues', options: {} };
+export const QUEUE_STREAM: Stream = { name: 'gong-queues', prefix: 'gong.queues', options: {} };
 
 /** Escapes a key into one subject token, because dots, wildcards and spaces are special. */
 export function subjectOf({ prefix }: Stream, key: string): string {
@@ -27,7 +27,7 @@ export function subjectOf({ prefix }: Stream, key: string): string {
 }
 
 /** Returns the body of the request that creates a stream. */
-export function configOf({ name, prefix, options }: Stream, replicas: number): string {
+export function streamConfigJson({ name, prefix, options }: Stream, replicas: number): string {
   const subjects = [`${prefix}.>`];
   return JSON.stringify({ name, subjects, storage: 'file', num_replicas: replicas, ...options });
 }

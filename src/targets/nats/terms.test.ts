@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { InferredTerms } from './probe.ts';
+import { InferredRaftTerms } from './probe.ts';
 
 /** Each report is two letters: a server, and the leader that the server reports. */
 function termsOf(...reports: readonly string[]): number[] {
-  const terms = new InferredTerms();
+  const terms = new InferredRaftTerms();
   return reports.map((report) =>
     terms.observe({ server: report.charAt(0), leader: report.charAt(1) }),
   );

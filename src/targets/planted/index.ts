@@ -5,7 +5,7 @@ import { Connection } from '../http/connection.ts';
 import { connectTo } from '../raft/client.ts';
 import type { PlantedStore } from './stores.ts';
 
-const PROGRAM = fileURLToPath(new URL('./main.ts', import.meta.url));
+const SERVER_SCRIPT_PATH = fileURLToPath(new URL('./main.ts', import.meta.url));
 
 /** Wraps a store with a planted bug as a single-process target that uses the Raft node's client. */
 export function makePlantedTarget({ name, promises }: PlantedStore): Target {
@@ -21,7 +21,7 @@ export function makePlantedTarget({ name, promises }: PlantedStore): Target {
     }),
     launch: ({ clientPort }) => ({
       command: process.execPath,
-      args: [PROGRAM, name, String(clientPort)],
+      args: [SERVER_SCRIPT_PATH, name, String(clientPort)],
       env: {},
     }),
     resolveSettings(settings) {

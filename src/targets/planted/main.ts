@@ -5,16 +5,18 @@ import { setTimeout } from 'node:timers/promises';
 import { defined } from '../../lib/assert.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import type { Transaction } from '../../raft/kv/transaction.ts';
-import { type Session, Store } from './store.ts';
+import { type Session, TransactionalStore } from './store.ts';
 import { PLANTED_STORES } from './stores.ts';
 
 const [name = '', port] = process.argv.slice(2);
 const { rules, source } = defined(PLANTED_STORES.get(name), `${name} is a known planted store`);
 const random = makeRandom(name);
-const store = new Store(rules, random, () => setTimeout(random.integer(1, 3)));
+const store = new TransactionalStore(rules, random, () => setTimeout(random.integer(1, 3)));
 const sessions = new WeakMap<object, Session>();
 
-async function handle(request: IncomingMessage): Promise<readonly [status: number, body: object]> {
+async function handleRequest(
+  request: IncomingMessage,
+): Promise<readonly [status: number, body: object]> {
   if (request.url !== '/txn') return [request.url === '/status' ? 200 : 404, {}];
   const session = sessions.get(request.socket) ?? { revision: 0 };
   sessions.set(request.socket, session);
@@ -28,7 +30,7 @@ async function handle(request: IncomingMessage): Promise<readonly [status: numbe
 
 // A session lasts as long as its connection, so idle connections stay open.
 createServer({ keepAliveTimeout: 0 }, (request, response) => {
-  void handle(request).then(([status, body]) => {
+  void handleRequest(request).then(([status, body]) => {
     response.statusCode = status;
     return response.end(JSON.stringify(body));
   });

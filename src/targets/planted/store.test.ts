@@ -7,17 +7,19 @@ import {
 } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { PLANTED_STORES } from './stores.ts';
-import { formatJsonLines, recordPlanted } from '../../dev/testing/record-planted.ts';
+import { formatJsonLines, recordPlantedBugHistory } from '../../dev/testing/record-planted.ts';
 
 const WORKLOADS = ['list-append', 'rw-transactions', 'long-fork', 'write-skew'];
 const BUGGY_STORES = [...PLANTED_STORES.values()].filter(({ anomaly }) => anomaly !== undefined);
 
 async function runAndCheck(
-  run: Parameters<typeof recordPlanted>[0],
+  run: Parameters<typeof recordPlantedBugHistory>[0],
   level: IsolationLevel,
 ): Promise<IsolationResult> {
   const reader = new TransactionReader();
-  expect(reader.push(Buffer.from(formatJsonLines(await recordPlanted(run))))).toBeUndefined();
+  expect(
+    reader.push(Buffer.from(formatJsonLines(await recordPlantedBugHistory(run)))),
+  ).toBeUndefined();
   const read = reader.finish();
   assert(read.ok, 'the history is complete');
   const result = judgeIsolation(read.history, level);

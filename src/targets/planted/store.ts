@@ -7,9 +7,9 @@ import { applyOperation } from '../../raft/kv/values.ts';
 import type { ConcurrencyRules } from './rules.ts';
 
 /** The number of revisions by which a replica lags. */
-const REPLICA_LAG = 5;
+const REPLICA_LAG_REVISIONS = 5;
 /** The probability of an abort or a repeated append, if the rules enable them. */
-const MISBEHAVIOUR_PROBABILITY = 0.2;
+const BUG_TRIGGER_PROBABILITY = 0.2;
 
 /** The state of one client connection. */
 export interface Session {
@@ -20,9 +20,9 @@ export interface Session {
 /** A transaction in progress. */
 interface TxnState {
   /** Returns the version of a key that the transaction reads. */
-  readonly view: (key: string) => Version;
+  readonly view: (key: string) => VersionedValue;
   /** The first version of each key that the transaction read. */
-  readonly seen: Map<string, Version>;
+  readonly seen: Map<string, VersionedValue>;
   /** The last and the first value that the transaction wrote to each key. */
   readonly written: Map<string, Value>;
   readonly firstWritten: Map<string, Value>;
@@ -32,7 +32,7 @@ interface TxnState {
  * An in-memory store whose transactions interleave step by step. Results are never faked: anomalies
  * arise from the rules and the interleaving.
  */
-export class Store {
+export class TransactionalStore {
   readonly #rules: ConcurrencyRules;
   readonly #random: Random;
   readonly #pause: () => Promise<unknown>;
@@ -51,9 +51,9 @@ export class Store {
   /** @returns undefined when the transaction aborted */
   async transact(transaction: Transaction, session: Session): Promise<CallResponse | undefined> {
     const { compares, success } = transaction;
-    using _locks = await this.#lock(success);
+    using _locks = await this.#acquireLocks(success);
     const isReadOnly = success.every(({ type }) => type === 'get');
-    const view = this.#viewOf(isReadOnly ? this.#rules.replica : 'none', session);
+    const view = this.#makeReadView(isReadOnly ? this.#rules.replica : 'none', session);
     const attempt: TxnState = {
       view,
       seen: new Map(),
@@ -80,7 +80,7 @@ export class Store {
   }
 
   /** Requests all locks at once, so transactions cannot deadlock. */
-  async #lock(operations: readonly Operation[]): Promise<Disposable> {
+  async #acquireLocks(operations: readonly Operation[]): Promise<Disposable> {
     const used = operations.map(({ key }) => key);
     const written = operations.flatMap(({ type, key }) => (type === 'get' ? [] : [key]));
     const keys = { none: [], used, written }[this.#rules.locks];
@@ -91,16 +91,16 @@ export class Store {
     return { [Symbol.dispose]: resolve };
   }
 
-  #viewOf(replica: ConcurrencyRules['replica'], session: Session): TxnState['view'] {
+  #makeReadView(replica: ConcurrencyRules['replica'], session: Session): TxnState['view'] {
     const versions = this.#versions;
     const { revision } = versions;
     switch (replica) {
       case 'none':
         return (key) => versions.at(key, this.#rules.reads === 'snapshot' ? revision : Infinity);
       case 'lagging':
-        return (key) => versions.at(key, revision - REPLICA_LAG);
+        return (key) => versions.at(key, revision - REPLICA_LAG_REVISIONS);
       case 'lagging-in-session':
-        session.revision = Math.max(session.revision, revision - REPLICA_LAG);
+        session.revision = Math.max(session.revision, revision - REPLICA_LAG_REVISIONS);
         return (key) => versions.at(key, session.revision);
       case 'first-writes':
         return (key) => this.#cache.at(key, revision);
@@ -109,7 +109,9 @@ export class Store {
         return (key) =>
           versions.at(
             key,
-            key.charCodeAt(key.length - 1) % 2 === site ? revision : revision - REPLICA_LAG,
+            key.charCodeAt(key.length - 1) % 2 === site
+              ? revision
+              : revision - REPLICA_LAG_REVISIONS,
           );
       }
       default:
@@ -131,7 +133,7 @@ export class Store {
     let value = this.#read(attempt, key, true);
     const register = { read: () => value, write: (_: string, next: Value) => (value = next) };
     applyOperation(register, operation);
-    if (this.#rules.repeatsAppends && this.#shouldMisbehave()) applyOperation(register, operation);
+    if (this.#rules.repeatsAppends && this.#shouldTriggerBug()) applyOperation(register, operation);
     if (!attempt.written.has(key)) attempt.firstWritten.set(key, value);
     attempt.written.set(key, value);
     if (this.#rules.writes === 'in-place') this.#versions.install([[key, value]]);
@@ -140,7 +142,7 @@ export class Store {
   #commit({ seen, written, firstWritten }: TxnState): boolean {
     const { aborts, validates, writes } = this.#rules;
     const overwritten = [...seen].filter(([key]) => written.has(key));
-    if (aborts !== 'never' && this.#shouldMisbehave()) {
+    if (aborts !== 'never' && this.#shouldTriggerBug()) {
       if (aborts === 'with-rollback') {
         this.#versions.install(overwritten.map(([key, { value }]) => [key, value]));
       }
@@ -153,28 +155,30 @@ export class Store {
     return true;
   }
 
-  #shouldMisbehave(): boolean {
-    return this.#random.float() < MISBEHAVIOUR_PROBABILITY;
+  #shouldTriggerBug(): boolean {
+    return this.#random.float() < BUG_TRIGGER_PROBABILITY;
   }
 }
 
-interface Version {
+interface VersionedValue {
   readonly value: Value;
   /** The revision that wrote this value. */
   readonly revision: number;
 }
 
-const ABSENT: Version = { value: null, revision: 0 };
+const ABSENT_KEY_VERSION: VersionedValue = { value: null, revision: 0 };
 
 /** A multi-version store of every value that each key has had. */
 class VersionStore {
-  readonly #byKey = new Map<string, Version[]>();
+  readonly #byKey = new Map<string, VersionedValue[]>();
   /** The newest revision, which each `install` increments. */
   revision = 0;
 
   /** Returns a key's version at a revision, by default the newest. */
-  at(key: string, revision: number = Infinity): Version {
-    return this.#byKey.get(key)?.findLast((item) => item.revision <= revision) ?? ABSENT;
+  at(key: string, revision: number = Infinity): VersionedValue {
+    return (
+      this.#byKey.get(key)?.findLast((item) => item.revision <= revision) ?? ABSENT_KEY_VERSION
+    );
   }
 
   /** Makes these values visible atomically, as a new revision. */

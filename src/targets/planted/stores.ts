@@ -15,14 +15,14 @@ export interface PlantedStore {
   readonly rules: ConcurrencyRules;
 }
 
-const IN_PLACE: ConcurrencyRules = {
+const IN_PLACE_WRITE_RULES: ConcurrencyRules = {
   ...CORRECT_RULES,
   reads: 'newest',
   writes: 'in-place',
   validates: 'none',
 };
 
-const STORES: readonly PlantedStore[] = [
+const PLANTED_STORE_LIST: readonly PlantedStore[] = [
   {
     name: 'txn-g0',
     anomaly: 'G0',
@@ -30,7 +30,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: 'writes of two transactions in opposite orders on two keys',
     source: 'a store that writes in place, without locks',
-    rules: IN_PLACE,
+    rules: IN_PLACE_WRITE_RULES,
   },
   {
     name: 'txn-g1a',
@@ -39,7 +39,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'long-fork',
     clientSees: 'a write of a transaction that was later rolled back',
     source: 'a store whose reads ignore the locks of transactions that may abort',
-    rules: { ...IN_PLACE, locks: 'written', aborts: 'with-rollback' },
+    rules: { ...IN_PLACE_WRITE_RULES, locks: 'written', aborts: 'with-rollback' },
   },
   {
     name: 'txn-g1b',
@@ -57,7 +57,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: "two transactions that each read the other's write",
     source: 'a store that locks keys for writes but not for reads',
-    rules: { ...IN_PLACE, locks: 'written' },
+    rules: { ...IN_PLACE_WRITE_RULES, locks: 'written' },
   },
   {
     name: 'txn-g-single',
@@ -102,7 +102,7 @@ const STORES: readonly PlantedStore[] = [
     workload: 'list-append',
     clientSees: 'committed appends on top of aborted ones',
     source: 'a store that does not roll back',
-    rules: { ...IN_PLACE, locks: 'used', aborts: 'without-rollback' },
+    rules: { ...IN_PLACE_WRITE_RULES, locks: 'used', aborts: 'without-rollback' },
   },
   {
     name: 'txn-internal',
@@ -161,5 +161,5 @@ const STORES: readonly PlantedStore[] = [
 ];
 
 export const PLANTED_STORES: ReadonlyMap<string, PlantedStore> = new Map(
-  STORES.map((store) => [store.name, store]),
+  PLANTED_STORE_LIST.map((store) => [store.name, store]),
 );

@@ -5,14 +5,19 @@ import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
 import type { SqlSettings } from '../sql/settings.ts';
 import {
   AFTER_LOST_COMMITS,
-  CRASH_FAULTS,
+  CRASH_FAULT_KINDS,
   type DocumentedGuarantee,
   type SqlSystem,
   sqlTarget,
 } from '../sql/target.ts';
-import { type Query, type SqlLevel } from '../sql/wire.ts';
-import { COCKROACH_LEVELS, requireLevel, setLevel, YUGABYTE_LEVELS } from './isolation.ts';
-import { containerNode, localNode } from './launch.ts';
+import { type Query, type SqlIsolationLevel } from '../sql/wire.ts';
+import {
+  COCKROACH_LEVEL_LOOKUP,
+  requireLevel,
+  setLevel,
+  YUGABYTE_LEVEL_LOOKUP,
+} from './isolation.ts';
+import { containerLaunchSpec, localLaunchSpec } from './launch.ts';
 import { isYugabyteOutcomeUnknown, POSTGRES_WIRE } from './wire.ts';
 
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
@@ -29,12 +34,12 @@ export const POSTGRES_DEFAULTS: Pick<
 };
 
 /** A primary exposes commits in the order they leave its process array; a standby, in WAL order. */
-const COMMIT_ORDER: Weakness = {
+const STANDBY_ORDER_WEAKNESS: Weakness = {
   allows: ['long-fork'],
   note: 'a standby may expose concurrent commits in a different order than the primary',
 };
 
-export const FATAL_PATTERNS: readonly RegExp[] = [/\bPANIC: /, /^TRAP: /];
+export const FATAL_LOG_PATTERNS: readonly RegExp[] = [/\bPANIC: /, /^TRAP: /];
 
 /** Creates the PostgreSQL target: one primary without failover, plus hot standbys. */
 export function makePostgresTarget(): Target {
@@ -47,16 +52,16 @@ export function makePostgresTarget(): Target {
       const weaknesses = durabilityWeaknesses(deployment.servers);
       return deployment.nodes === 1
         ? { ...POSTGRES_DEFAULTS.documented(config, deployment), weaknesses }
-        : { ...guaranteeWithStandbys(config), weaknesses: [COMMIT_ORDER, ...weaknesses] };
+        : { ...guaranteeWithStandbys(config), weaknesses: [STANDBY_ORDER_WEAKNESS, ...weaknesses] };
     },
     prepare: async (query, { isolation }) =>
       setLevel(query, (await isStandby(query)) ? levelOnStandby(isolation) : isolation),
-    readSettings: readDurability,
+    readSettings: readDurabilitySettings,
     answersAlone: ({ replication }) => replication === 'async',
     isStandby,
-    launch: localNode,
-    launchInContainer: containerNode,
-    fatalPatterns: FATAL_PATTERNS,
+    launch: localLaunchSpec,
+    launchInContainer: containerLaunchSpec,
+    fatalPatterns: FATAL_LOG_PATTERNS,
   });
 }
 
@@ -72,7 +77,7 @@ export function makeCockroachTarget(): Target {
       return /^CockroachDB \S+ v(\S+)/.exec(value ?? '')?.[1] ?? value;
     },
     async readSettings(query, { isolation }) {
-      await requireLevel(query, isolation, COCKROACH_LEVELS);
+      await requireLevel(query, isolation, COCKROACH_LEVEL_LOOKUP);
       return {};
     },
   });
@@ -89,19 +94,19 @@ export function makeYugabyteTarget(): Target {
       return async (error) => !isYugabyteOutcomeUnknown(error);
     },
     async readSettings(query, { isolation }) {
-      await requireLevel(query, isolation, YUGABYTE_LEVELS);
+      await requireLevel(query, isolation, YUGABYTE_LEVEL_LOOKUP);
       return {};
     },
   });
 }
 
 /** Repeatable read is snapshot isolation (PostgreSQL's manual, §13.2.2), also in CockroachDB and YugabyteDB. */
-function toIsolationLevel(level: SqlLevel): IsolationLevel {
+function toIsolationLevel(level: SqlIsolationLevel): IsolationLevel {
   return level === 'repeatable-read' ? 'snapshot-isolation' : level;
 }
 
 /** A hot standby refuses serializable transactions (PostgreSQL's manual, "Hot Standby", "Caveats"). */
-function levelOnStandby(level: SqlLevel): SqlLevel {
+function levelOnStandby(level: SqlIsolationLevel): SqlIsolationLevel {
   return level === 'serializable' ? 'repeatable-read' : level;
 }
 
@@ -121,7 +126,7 @@ function guaranteeWithStandbys(config: SqlSettings): DocumentedGuarantee {
 const DURABILITY_SETTINGS = ['fsync', 'synchronous_commit'];
 
 /** Reads the settings that decide whether a commit survives a crash. */
-export async function readDurability(query: Query): Promise<ServerSettings> {
+export async function readDurabilitySettings(query: Query): Promise<ServerSettings> {
   const settings: Record<string, string> = {};
   for (const name of DURABILITY_SETTINGS)
     settings[name] = (await query(`SHOW ${name}`)).value ?? '';
@@ -133,7 +138,7 @@ export function durabilityWeaknesses(servers: ServerSettings): readonly Weakness
   return DURABILITY_SETTINGS.filter((name) => isOnAnyServer(servers, name, 'off')).map((name) => ({
     allows: AFTER_LOST_COMMITS,
     note: `with ${name}=off a crash loses the latest commits`,
-    faults: CRASH_FAULTS,
+    faults: CRASH_FAULT_KINDS,
   }));
 }
 

@@ -1,20 +1,20 @@
 import { usageError } from '../../lib/failure-message.ts';
-import { type Query, levelToSql, type SqlLevel } from '../sql/wire.ts';
+import { type Query, levelToSql, type SqlIsolationLevel } from '../sql/wire.ts';
 import { POSTGRES_WIRE } from './wire.ts';
 
 /** Describes how to read the effective isolation level of a system that may substitute another. */
-export interface LevelSource {
+export interface IsolationLevelLookup {
   /** Gong uses the first query that the server knows. */
   readonly queries: readonly string[];
   /** How an administrator enables a level that is off by default. */
-  readonly remedies: Partial<Record<SqlLevel, string>>;
+  readonly remedies: Partial<Record<SqlIsolationLevel, string>>;
 }
 
-const SHOW_LEVEL = 'SHOW transaction_isolation';
+const SHOW_ISOLATION_SQL = 'SHOW transaction_isolation';
 
 /** CockroachDB runs a disabled level as serializable. */
-export const COCKROACH_LEVELS: LevelSource = {
-  queries: [SHOW_LEVEL],
+export const COCKROACH_LEVEL_LOOKUP: IsolationLevelLookup = {
+  queries: [SHOW_ISOLATION_SQL],
   remedies: {
     'read-committed': 'run SET CLUSTER SETTING sql.txn.read_committed_isolation.enabled = true',
     'repeatable-read': 'run SET CLUSTER SETTING sql.txn.repeatable_read_isolation.enabled = true',
@@ -22,12 +22,12 @@ export const COCKROACH_LEVELS: LevelSource = {
 };
 
 /** YugabyteDB runs read committed as repeatable read unless it is enabled. */
-export const YUGABYTE_LEVELS: LevelSource = {
+export const YUGABYTE_LEVEL_LOOKUP: IsolationLevelLookup = {
   queries: [
     'SELECT yb_get_effective_transaction_isolation_level()',
     'SHOW yb_effective_transaction_isolation_level',
     // This repeats the requested level, but old versions have nothing better.
-    SHOW_LEVEL,
+    SHOW_ISOLATION_SQL,
   ],
   remedies: {
     'read-committed': 'start each yb-tserver with --yb_enable_read_committed_isolation=true',
@@ -35,17 +35,17 @@ export const YUGABYTE_LEVELS: LevelSource = {
 };
 
 /** SQLSTATEs for an unknown function and an unknown setting. */
-const UNDEFINED_NAME: ReadonlySet<string> = new Set(['42883', '42704']);
+const UNDEFINED_NAME_SQLSTATES: ReadonlySet<string> = new Set(['42883', '42704']);
 
-export async function setLevel(query: Query, level: SqlLevel): Promise<undefined> {
+export async function setLevel(query: Query, level: SqlIsolationLevel): Promise<undefined> {
   await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`);
 }
 
 /** @throws UserError (`usage`, GONG-E570) when the server would run transactions at another level */
 export async function requireLevel(
   query: Query,
-  requested: SqlLevel,
-  { queries, remedies }: LevelSource,
+  requested: SqlIsolationLevel,
+  { queries, remedies }: IsolationLevelLookup,
 ): Promise<void> {
   await setLevel(query, requested);
   const effective = await readLevel(query, queries);
@@ -66,7 +66,8 @@ async function readLevel(query: Query, queries: readonly string[]): Promise<stri
     try {
       return (await query(sql)).value?.toLowerCase().replace(' ', '-');
     } catch (error) {
-      if (!UNDEFINED_NAME.has(POSTGRES_WIRE.classifyError(error)?.code ?? '')) throw error;
+      if (!UNDEFINED_NAME_SQLSTATES.has(POSTGRES_WIRE.classifyError(error)?.code ?? ''))
+        throw error;
     } finally {
       await query('ROLLBACK');
     }

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
-import { requireServer } from '../sql/program.ts';
+import { requireServerProgram } from '../sql/program.ts';
 import { DEFAULT_LOGIN_NAME, type SqlSettings } from '../sql/settings.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
@@ -52,9 +52,9 @@ export interface PostgresLaunch {
 }
 
 /** Returns the command of a node on this machine. */
-export function localNode(request: LaunchRequest, config: SqlSettings): LaunchSpec {
-  const node = describeNode(request, config);
-  const { file, env, root } = requireServer('postgres', request.version);
+export function localLaunchSpec(request: LaunchRequest, config: SqlSettings): LaunchSpec {
+  const node = buildNodeConfig(request, config);
+  const { file, env, root } = requireServerProgram('postgres', request.version);
   // PATH often has links to only some of the programs.
   const folder = path.dirname(root === undefined ? realpathSync(file) : file);
   const launch: PostgresLaunch = { ...node, programs: { folder, env, root }, user: 'nobody' };
@@ -68,13 +68,17 @@ export function localNode(request: LaunchRequest, config: SqlSettings): LaunchSp
 }
 
 /** Returns the command of a node in the `postgres` image. */
-export function containerNode(request: LaunchRequest, config: SqlSettings): LaunchSpec {
+export function containerLaunchSpec(request: LaunchRequest, config: SqlSettings): LaunchSpec {
   const programs = { folder: '', env: {} };
-  const launch: PostgresLaunch = { ...describeNode(request, config), programs, user: 'postgres' };
+  const launch: PostgresLaunch = {
+    ...buildNodeConfig(request, config),
+    programs,
+    user: 'postgres',
+  };
   return { command: 'node', args: ['/gong/postgres-keeper.mjs', JSON.stringify(launch)], env: {} };
 }
 
-function describeNode(
+function buildNodeConfig(
   request: LaunchRequest,
   config: SqlSettings,
 ): Omit<PostgresLaunch, 'programs' | 'user'> {
@@ -91,7 +95,7 @@ function describeNode(
     wal_retrieve_retry_interval: '200ms',
     hot_standby_feedback: 'on',
     ...(primary === undefined
-      ? commitOptions(config['replication'], initial.length - 1)
+      ? synchronousCommitOptions(config['replication'], initial.length - 1)
       : { primary_conninfo: primary }),
   };
   return {
@@ -104,7 +108,7 @@ function describeNode(
 }
 
 /** A synchronous commit waits for every standby, since clients read from every standby. */
-function commitOptions(
+function synchronousCommitOptions(
   replication: string | undefined,
   standbys: number,
 ): Readonly<Record<string, string>> {

@@ -14,7 +14,7 @@ import type { ProgramRunnerOptions } from '../sql/steps.ts';
 import type { PostgresPrograms } from './launch.ts';
 
 /** The id of the user nobody on Linux. */
-const NOBODY = 65_534;
+const NOBODY_USER_ID = 65_534;
 
 /** The process options for PostgreSQL's programs, and the paths that their user can access. */
 export interface UserAccess {
@@ -36,7 +36,7 @@ export async function prepareUserAccess(
   if (process.getuid?.() !== 0) return { programs, home, options: {} };
   const accounts = readFileSync('/etc/passwd', 'utf8').split('\n');
   const fields = accounts.find((line) => line.startsWith(`${user}:`))?.split(':');
-  const [uid, gid] = [Number(fields?.[2] ?? NOBODY), Number(fields?.[3] ?? NOBODY)];
+  const [uid, gid] = [Number(fields?.[2] ?? NOBODY_USER_ID), Number(fields?.[3] ?? NOBODY_USER_ID)];
   const descriptors = [openSync(home, 'r')];
   chownSync(home, uid, gid);
   return {

@@ -1,5 +1,5 @@
 import type { Client } from 'pg';
-import { type ErrorKind, type LogIn, TABLE, type Wire } from '../sql/wire.ts';
+import { type ErrorKind, type LoginFunction, KV_TABLE_NAME, type Wire } from '../sql/wire.ts';
 
 /**
  * SQLSTATEs that prove that a statement had no effect (PostgreSQL's manual, appendix A).
@@ -22,21 +22,23 @@ const ERROR_KINDS: ReadonlyMap<string, ErrorKind> = new Map([
   ['42501', 'denied'], // The user lacks a privilege.
 ]);
 
-const INSERT = `INSERT INTO ${TABLE} (k, v) VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v =`;
+const UPSERT_SQL_PREFIX = `INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?) ON CONFLICT (k) DO UPDATE SET v =`;
 
-const NO_PASSWORD = new Error('the server requires a password, but PGPASSWORD is not set');
+const MISSING_PASSWORD_ERROR = new Error(
+  'the server requires a password, but PGPASSWORD is not set',
+);
 
-let driver: Promise<LogIn> | undefined;
+let driver: Promise<LoginFunction> | undefined;
 
 /** The PostgreSQL wire protocol, which CockroachDB and YugabyteDB also use. */
 export const POSTGRES_WIRE: Wire = {
   passwordVariable: 'PGPASSWORD',
-  createTable: `CREATE TABLE IF NOT EXISTS ${TABLE} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
-  upsert: `${INSERT} excluded.v`,
-  append: `${INSERT} ${TABLE}.v || excluded.v`,
+  createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
+  upsert: `${UPSERT_SQL_PREFIX} excluded.v`,
+  append: `${UPSERT_SQL_PREFIX} ${KV_TABLE_NAME}.v || excluded.v`,
   loadDriver: () => (driver ??= import('pg').then((pg) => createLogIn(pg.Client))),
   classifyError(error) {
-    if (error === NO_PASSWORD) return { code: '28P01', kind: 'denied' };
+    if (error === MISSING_PASSWORD_ERROR) return { code: '28P01', kind: 'denied' };
     // Socket errors also have a code, but no severity.
     if (!(error instanceof Error && 'severity' in error && 'code' in error)) return undefined;
     const code = String(error.code);
@@ -57,12 +59,13 @@ export function isYugabyteOutcomeUnknown(error: unknown): boolean {
   return /expired|unknown transaction/i.test(`${error.message} ${detail}`);
 }
 
-function createLogIn(Driver: typeof Client): LogIn {
+function createLogIn(Driver: typeof Client): LoginFunction {
   return async (socket, { hasTls, password, ...to }) => {
     const client = new Driver({
       ...to,
       // The driver calls this on demand, and then does not look for a password elsewhere.
-      password: () => (password === '' ? Promise.reject(NO_PASSWORD) : Promise.resolve(password)),
+      password: () =>
+        password === '' ? Promise.reject(MISSING_PASSWORD_ERROR) : Promise.resolve(password),
       ssl: hasTls,
       application_name: 'gong',
       stream: () => socket,

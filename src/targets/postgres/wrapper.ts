@@ -32,7 +32,7 @@ await relay(launch.behindLinks, () => open(launch.server));
 if (!existsSync(data)) {
   // Use a draft directory, so that a node that is killed meanwhile starts over.
   rmSync(draft, { recursive: true, force: true });
-  await (launch.primary === undefined ? createPrimary() : copyPrimary(launch.primary));
+  await (launch.primary === undefined ? createPrimary() : takeBaseBackup(launch.primary));
   renameSync(draft, data);
 }
 // The previous server has exited, but its pid may now belong to a zombie or another process.
@@ -60,7 +60,7 @@ async function createPrimary(): Promise<void> {
 }
 
 /** Takes a base backup of the primary, retrying until the primary is up. */
-async function copyPrimary(primary: string): Promise<void> {
+async function takeBaseBackup(primary: string): Promise<void> {
   const args = [...inDraft, '--dbname', primary, '--checkpoint=fast', '--no-password'];
   while ((await steps.run(program('pg_basebackup'), args)) !== 0) await sleep(300);
   writeFileSync(path.join(draft, 'standby.signal'), '');

@@ -9,17 +9,17 @@ import {
   type CallResponse,
 } from '../../raft/client/calls.ts';
 import {
-  type Attempt,
+  type SingleRequestSender,
   type AttemptOutcome,
   outcomeToCompletion,
   SessionClient,
 } from '../../raft/client/session-client.ts';
-import { Connection, type Exchange } from '../http/connection.ts';
-import { parseJsonObject, parseServed } from '../responses.ts';
+import { Connection, type HttpExchangeResult } from '../http/connection.ts';
+import { parseJsonObject, parseRespondingNode } from '../responses.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { toHttpRequest } from './requests.ts';
 
-const CLOCK: Clock = {
+const REAL_TIME_CLOCK: Clock = {
   now: () => performance.now() * 1e6,
   sleep: (ns) => setTimeout(ns / 1e6),
 };
@@ -27,19 +27,19 @@ const CLOCK: Clock = {
 /** Creates a client of one node of the reference store. */
 export function connectTo(url: string, { readMode, model, inSessions }: ConnectOptions): Client {
   const connection = new Connection(url);
-  const attempt: Attempt = async (call, stamp, deadlineNs) =>
-    toAttempted(
+  const attempt: SingleRequestSender = async (call, stamp, deadlineNs) =>
+    toAttemptOutcome(
       call,
       await connection.exchange(toHttpRequest(call, { readMode, stamp }), deadlineNs),
     );
   const close = (): Promise<void> => connection[Symbol.asyncDispose]();
   if (inSessions) {
-    const call = (invocation: Invocation): Call => requireCall(model, invocation);
-    return new SessionClient({ model, toCall: call, attempt, clock: CLOCK, close });
+    const call = (invocation: Invocation): Call => requireStoreCall(model, invocation);
+    return new SessionClient({ model, toCall: call, attempt, clock: REAL_TIME_CLOCK, close });
   }
   return {
     async invoke(invocation, deadlineNs): Promise<Completion> {
-      const ended = await attempt(requireCall(model, invocation), undefined, deadlineNs);
+      const ended = await attempt(requireStoreCall(model, invocation), undefined, deadlineNs);
       return outcomeToCompletion(model, invocation, ended);
     },
     [Symbol.asyncDispose]: close,
@@ -47,7 +47,7 @@ export function connectTo(url: string, { readMode, model, inSessions }: ConnectO
 }
 
 /** @throws UserError (`usage`, GONG-E054) */
-function requireCall(model: string, invocation: Invocation): Call {
+function requireStoreCall(model: string, invocation: Invocation): Call {
   const call = toStoreCall(model, invocation);
   if (call !== undefined) return call;
   throw unsupportedOperationError(invocation, model, {
@@ -57,7 +57,7 @@ function requireCall(model: string, invocation: Invocation): Call {
   });
 }
 
-function toAttempted(call: Call, result: Exchange): AttemptOutcome {
+function toAttemptOutcome(call: Call, result: HttpExchangeResult): AttemptOutcome {
   if (result.type === 'never-sent') return { type: 'refused', error: result.error };
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
   const response = parseJsonObject(result.body);
@@ -88,7 +88,7 @@ function parseSuccess(call: Call, response: Readonly<Record<string, unknown>>): 
     return { type: 'unknown', error: 'the response has no "applied" field' };
   }
   if (value === undefined) return { type: 'unknown', error: 'the response has no "value" field' };
-  const served = parseServed(response);
+  const served = parseRespondingNode(response);
   // Any JSON value is passed on, because the checker validates it.
   return { type: 'ok', value: value as CallResponse['value'], applied: applied !== false, served };
 }

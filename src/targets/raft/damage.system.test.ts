@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { withDamage } from '../../clusters/damage.ts';
+import { withDataCorruption } from '../../clusters/damage.ts';
 import { launchDockerCluster } from '../../clusters/docker/launch.ts';
 import { hasEngine } from '../../dev/testing/local-engine.ts';
 import { launchLocalCluster } from '../../clusters/local/launch.ts';
@@ -43,7 +43,7 @@ async function launch(isInContainers: boolean) {
     : await launchLocalCluster({ ...options, target, dataDir: join(directory, 'data') });
   onTestFinished(() => launched[Symbol.asyncDispose]());
   const { signal } = new AbortController();
-  const cluster = withDamage(launched, { target, clock: systemClock(), signal });
+  const cluster = withDataCorruption(launched, { target, clock: systemClock(), signal });
   const exits: UnexpectedExit[] = [];
   cluster.onUnexpectedExit((exit) => exits.push(exit));
   for (let value = 1; value <= 150; value++) await write(cluster, value);

@@ -1,5 +1,5 @@
 import type { DataFile } from '../../contracts/cluster.ts';
-import type { Damage, DamageKind, StoredFiles } from '../../contracts/target.ts';
+import type { DataFileDamage, DamageKind, StoredFiles } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { parseSnapshotName } from '../../raft/driver/snapshot-format.ts';
 import { batchAt, parseSegmentName } from '../../raft/driver/wal-segments.ts';
@@ -7,7 +7,7 @@ import { batchAt, parseSegmentName } from '../../raft/driver/wal-segments.ts';
 /** This many bytes contain a segment's first two batches, unless they are very large. */
 const SEGMENT_PREFIX_BYTES = 64 * 1024;
 
-interface Segment {
+interface WalSegmentFile {
   readonly path: string;
   readonly first: number;
 }
@@ -19,10 +19,10 @@ interface Segment {
  * SAFETY: a batch is written only after the previous one is synced. So the damaged batch was
  * acknowledged, and the node must not mistake it for a torn tail of the log.
  */
-export async function chooseDamage(
+export async function chooseFileCorruption(
   kind: DamageKind,
   files: StoredFiles,
-): Promise<Damage | undefined> {
+): Promise<DataFileDamage | undefined> {
   const all = await files.list();
   switch (kind) {
     case 'bit-flip':
@@ -40,7 +40,7 @@ export async function chooseDamage(
 }
 
 /** Returns the WAL segments, newest first. */
-function listSegments(files: readonly DataFile[]): readonly Segment[] {
+function listSegments(files: readonly DataFile[]): readonly WalSegmentFile[] {
   return files
     .flatMap(({ path }) => {
       const first = parseSegmentName(path);
@@ -50,9 +50,9 @@ function listSegments(files: readonly DataFile[]): readonly Segment[] {
 }
 
 async function chooseBatchByte(
-  segments: readonly Segment[],
+  segments: readonly WalSegmentFile[],
   files: StoredFiles,
-): Promise<Damage | undefined> {
+): Promise<DataFileDamage | undefined> {
   for (const { path, first } of segments) {
     const bytes = await files.read(path, 0, SEGMENT_PREFIX_BYTES);
     const batch = batchAt(bytes, 0);
@@ -64,7 +64,7 @@ async function chooseBatchByte(
   return undefined;
 }
 
-function chooseSnapshotByte(files: readonly DataFile[]): Damage | undefined {
+function chooseSnapshotByte(files: readonly DataFile[]): DataFileDamage | undefined {
   const [newest] = files
     .flatMap(({ path, bytes }) => {
       const index = parseSnapshotName(path)?.index;

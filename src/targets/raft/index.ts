@@ -8,7 +8,7 @@ import type {
   NodeStatus,
   Role,
   Target,
-  TargetRequests,
+  TargetRequestBuilder,
   TargetVersions,
   HttpRequest,
   TargetAdmin,
@@ -17,22 +17,22 @@ import {
   parseNodeSettings,
   settingWarnings,
   resolveSettings,
-  RUNTIME_FLAGS,
+  NODEJS_RUNTIME_FLAGS,
 } from '../../raft/node/config.ts';
 import {
   toStoreCall,
   SUPPORTED_FUNCTIONS,
-  hasReads,
+  modelHasReads,
   SUPPORTED_MODELS,
 } from '../../raft/client/calls.ts';
-import { Connection, type Exchange } from '../http/connection.ts';
+import { Connection, type HttpExchangeResult } from '../http/connection.ts';
 import { parseJsonObject, parseMembers } from '../responses.ts';
 import { connectTo } from './client.ts';
-import { chooseDamage } from './damage.ts';
+import { chooseFileCorruption } from './damage.ts';
 import { readMetric } from '../http/metrics.ts';
 import { toHttpRequest } from './requests.ts';
 
-const PRODUCTION_ENTRY = fileURLToPath(new URL('../../raft/node/main.ts', import.meta.url));
+const NODE_ENTRY_POINT_PATH = fileURLToPath(new URL('../../raft/node/main.ts', import.meta.url));
 
 /** The version name of this installation's node. Any other version name is a commit. */
 const CURRENT_VERSION = 'current';
@@ -49,7 +49,7 @@ export interface RaftTarget extends Target {
  * @param extraArgs - extra arguments that precede the standard ones
  */
 export function makeRaftTarget(
-  entry: string = PRODUCTION_ENTRY,
+  entry: string = NODE_ENTRY_POINT_PATH,
   extraArgs: readonly string[] = [],
 ): RaftTarget {
   /** The bundled node program of each requested commit. */
@@ -68,32 +68,32 @@ export function makeRaftTarget(
     hasLeader: true,
     hasSessions: true,
     promises: ({ readMode, model = 'register' }) =>
-      promises(hasReads(model) ? readMode : 'linearizable'),
+      promisedConsistency(modelHasReads(model) ? readMode : 'linearizable'),
     launch: (request) => ({
       command: process.execPath,
       args: [
-        ...RUNTIME_FLAGS,
+        ...NODEJS_RUNTIME_FLAGS,
         built.get(request.version) ?? entry,
         ...extraArgs,
         ...buildArgs(request),
       ],
       env: {},
     }),
-    ...(entry === PRODUCTION_ENTRY ? { container: CONTAINER_LAUNCH, versions } : {}),
+    ...(entry === NODE_ENTRY_POINT_PATH ? { container: CONTAINER_LAUNCH, versions } : {}),
     resolveSettings,
     settingWarnings: (settings) => settingWarnings(parseNodeSettings(settings)),
     electionTimeoutNsMax: (settings) => parseNodeSettings(settings).electionTimeout.maxNs,
-    probe,
+    probe: probeNodeStatus,
     serverVersion,
     admin: raftAdmin,
-    damage: chooseDamage,
+    damage: chooseFileCorruption,
     connect: connectTo,
     requests: { buildRequest },
     logSyncs: (url, timeoutNs) => readMetric(url, 'gong_raft_fsync_seconds_count', timeoutNs),
   };
 }
 
-const buildRequest: TargetRequests['buildRequest'] = (invocation, { readMode, model }) => {
+const buildRequest: TargetRequestBuilder['buildRequest'] = (invocation, { readMode, model }) => {
   const call = toStoreCall(model, invocation);
   return call === undefined ? undefined : toHttpRequest(call, { readMode, stamp: undefined });
 };
@@ -105,7 +105,7 @@ const CONTAINER_LAUNCH: ContainerLaunch = {
   launch: (request) => ({
     command: 'node',
     // `--insecure` is safe, because only the nodes and this machine are on the cluster's network.
-    args: [...RUNTIME_FLAGS, '/gong/raft.mjs', ...buildArgs(request), '--insecure'],
+    args: [...NODEJS_RUNTIME_FLAGS, '/gong/raft.mjs', ...buildArgs(request), '--insecure'],
     env: {},
   }),
 };
@@ -140,7 +140,7 @@ function membershipFlags({ node, peers, initial }: LaunchRequest): readonly stri
   return [initial.includes(node) ? `--initial=${initial.join(',')}` : '--join'];
 }
 
-function promises(readMode: string): ConsistencyPromise {
+function promisedConsistency(readMode: string): ConsistencyPromise {
   // Lease reads are linearizable too, as long as clock drift stays within raft.leaseDrift.
   if (readMode !== 'stale') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
   return {
@@ -151,7 +151,7 @@ function promises(readMode: string): ConsistencyPromise {
   };
 }
 
-const ROLES: readonly Role[] = ['leader', 'follower', 'candidate', 'pre-candidate'];
+const RAFT_ROLES: readonly Role[] = ['leader', 'follower', 'candidate', 'pre-candidate'];
 
 /** Returns the body of `GET /status`, or an empty object if the response is not a JSON object. */
 async function requestStatus(url: string, timeoutNs: number): Promise<Record<string, unknown>> {
@@ -166,10 +166,10 @@ async function serverVersion(url: string, timeoutNs: number): Promise<string | u
   return typeof version === 'string' ? version : undefined;
 }
 
-async function probe(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
+async function probeNodeStatus(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
   const status = await requestStatus(url, timeoutNs);
   const { id, leader, pid, term, commitIndex, lastApplied } = status;
-  const role = ROLES.find((known) => known === status['role']);
+  const role = RAFT_ROLES.find((known) => known === status['role']);
   if (role === undefined || typeof id !== 'string' || typeof term !== 'number') return undefined;
   if (typeof commitIndex !== 'number' || typeof lastApplied !== 'number') return undefined;
   return {
@@ -214,7 +214,11 @@ async function postAdminRequest(
   return { type: response?.['definite'] === true ? 'refused' : 'unknown', error };
 }
 
-async function sendOnce(url: string, request: HttpRequest, timeoutNs: number): Promise<Exchange> {
+async function sendOnce(
+  url: string,
+  request: HttpRequest,
+  timeoutNs: number,
+): Promise<HttpExchangeResult> {
   await using connection = new Connection(url);
   return await connection.exchange(request, timeoutNs);
 }

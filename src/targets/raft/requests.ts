@@ -1,7 +1,7 @@
 import type { HttpRequest } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
 import type { Call } from '../../raft/client/calls.ts';
-import type { SessionStamp } from '../../raft/client/session-client.ts';
+import type { SessionWriteId } from '../../raft/client/session-client.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 
@@ -11,7 +11,7 @@ const READ_ROUTES = { value: 'kv', set: 'set', queue: 'queue', lock: 'lock' } as
 /** Converts a call to a request of the node's HTTP API. */
 export function toHttpRequest(
   call: Call,
-  { readMode, stamp }: { readonly readMode: string; readonly stamp: SessionStamp | undefined },
+  { readMode, stamp }: { readonly readMode: string; readonly stamp: SessionWriteId | undefined },
 ): HttpRequest {
   if (call.type === 'read') {
     const path = `/${READ_ROUTES[call.of]}/${encodeURIComponent(call.key)}?consistency=${readMode}`;
@@ -35,35 +35,35 @@ function commandRequest(command: Command): HttpRequest {
     case 'delete':
       return { method: 'DELETE', path: keyPath('kv', command.key) };
     case 'cas':
-      return post(keyPath('kv', command.key, 'cas'), { from: command.from, to: command.to });
+      return postRequest(keyPath('kv', command.key, 'cas'), { from: command.from, to: command.to });
     case 'incr':
-      return post(keyPath('kv', command.key, 'incr'), { by: command.by });
+      return postRequest(keyPath('kv', command.key, 'incr'), { by: command.by });
     case 'append':
-      return post(keyPath('kv', command.key, 'append'), { value: command.value });
+      return postRequest(keyPath('kv', command.key, 'append'), { value: command.value });
     case 'txn': {
       const { compares, success, failure } = command;
-      return post('/txn', { compares, success, failure });
+      return postRequest('/txn', { compares, success, failure });
     }
     case 'set-add':
-      return post(keyPath('set', command.key), { add: command.element });
+      return postRequest(keyPath('set', command.key), { add: command.element });
     case 'set-remove':
-      return post(keyPath('set', command.key), { remove: command.element });
+      return postRequest(keyPath('set', command.key), { remove: command.element });
     case 'enqueue':
-      return post(keyPath('queue', command.key, 'enqueue'), { value: command.element });
+      return postRequest(keyPath('queue', command.key, 'enqueue'), { value: command.element });
     case 'dequeue':
       return { method: 'POST', path: keyPath('queue', command.key, 'dequeue') };
     case 'acquire':
-      return post(keyPath('lock', command.key, 'acquire'), {
+      return postRequest(keyPath('lock', command.key, 'acquire'), {
         owner: command.owner,
         ttlMs: command.ttlMs,
       });
     case 'renew':
-      return post(keyPath('lock', command.key, 'renew'), {
+      return postRequest(keyPath('lock', command.key, 'renew'), {
         token: command.token,
         ttlMs: command.ttlMs,
       });
     case 'release':
-      return post(keyPath('lock', command.key, 'release'), { token: command.token });
+      return postRequest(keyPath('lock', command.key, 'release'), { token: command.token });
     case 'open-session':
       return { method: 'POST', path: '/sessions' };
     case 'keep-session':
@@ -79,6 +79,6 @@ function keyPath(route: string, key: string, change?: string): string {
   return `/${route}/${encodeURIComponent(key)}${change === undefined ? '' : `/${change}`}`;
 }
 
-function post(path: string, fields: object): HttpRequest {
+function postRequest(path: string, fields: object): HttpRequest {
   return { method: 'POST', path, body: JSON.stringify(fields) };
 }

@@ -3,13 +3,13 @@ import type { ConnectOptions } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
-import type { Exchange } from '../tcp/connection.ts';
+import type { RequestResult } from '../tcp/connection.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
-import { toRedisCommand, MODELS } from './commands.ts';
-import { Connection, countdown } from './connection.ts';
+import { toRedisCommand, SUPPORTED_MODELS } from './commands.ts';
+import { Connection, startSharedTimeout } from './connection.ts';
 import { isErrorReply, type Reply } from './reply.ts';
 
-const TARGET = { target: 'redis', code: 'GONG-E405', models: MODELS };
+const TARGET_ERROR_CONTEXT = { target: 'redis', code: 'GONG-E405', models: SUPPORTED_MODELS };
 
 /** Creates a client of one server. Each write waits for `wait` replicas to confirm it. */
 export function connectTo(
@@ -20,13 +20,16 @@ export function connectTo(
   const connection = new Connection(url);
   return {
     async invoke(invocation, deadlineNs) {
-      const call = MODELS.includes(model) ? toStoreCall(model, invocation) : undefined;
+      const call = SUPPORTED_MODELS.includes(model) ? toStoreCall(model, invocation) : undefined;
       const command = call === undefined ? undefined : toRedisCommand(call, readMode);
       if (call === undefined || command === undefined)
-        throw unsupportedOperationError(invocation, model, TARGET);
+        throw unsupportedOperationError(invocation, model, TARGET_ERROR_CONTEXT);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
-      const leftNs = countdown(deadlineNs);
-      const attempted = toAttempted(await connection.exchange(command, deadlineNs), isCompared);
+      const leftNs = startSharedTimeout(deadlineNs);
+      const attempted = toAttemptOutcome(
+        await connection.exchange(command, deadlineNs),
+        isCompared,
+      );
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
         const error = await waitForReplicas(connection, wait, leftNs());
         // The primary has applied the write, but a failover may lose it.
@@ -55,13 +58,13 @@ async function waitForReplicas(
 }
 
 /** @param isCompared - whether the reply is the result of a compare-and-set */
-function toAttempted(exchange: Exchange<Reply>, isCompared: boolean): AttemptOutcome {
+function toAttemptOutcome(exchange: RequestResult<Reply>, isCompared: boolean): AttemptOutcome {
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
   const { reply } = exchange;
   if (isErrorReply(reply)) {
     const { refusal: error } = reply;
-    return { type: isDefinite(error) ? 'refused' : 'unknown', error };
+    return { type: isDefiniteFailure(error) ? 'refused' : 'unknown', error };
   }
   // No command of this client returns an array.
   if (typeof reply === 'object' && reply !== null)
@@ -84,6 +87,6 @@ const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Returns whether this error proves that the command had no effect. */
-function isDefinite(refusal: string): boolean {
+function isDefiniteFailure(refusal: string): boolean {
   return DEFINITE_ERRORS.has(refusal.split(' ')[0] ?? '');
 }

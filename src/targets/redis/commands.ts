@@ -2,7 +2,7 @@ import { assertNever } from '../../lib/assert.ts';
 import type { Call } from '../../raft/client/calls.ts';
 
 /** The models in which each operation is a single Redis command. */
-export const MODELS: readonly string[] = [
+export const SUPPORTED_MODELS: readonly string[] = [
   'register',
   'cas-register',
   'counter',
@@ -10,7 +10,7 @@ export const MODELS: readonly string[] = [
   'queue',
 ];
 
-export const FUNCTIONS: readonly string[] = [
+export const SUPPORTED_FUNCTIONS: readonly string[] = [
   'read',
   'write',
   'cas',

@@ -1,9 +1,9 @@
 import { MILLISECOND } from '../../lib/duration.ts';
-import { type Exchange, FramedConnection } from '../tcp/connection.ts';
+import { type RequestResult, FramedConnection } from '../tcp/connection.ts';
 import { encodeCommand, readReply, type Reply } from './reply.ts';
 
 /** Starts a timeout that several commands share. The result returns the remaining nanoseconds. */
-export function countdown(limitNs: number): () => number {
+export function startSharedTimeout(limitNs: number): () => number {
   const startedMs = performance.now();
   return () => Math.max(0, limitNs - (performance.now() - startedMs) * MILLISECOND);
 }
@@ -16,7 +16,7 @@ export class Connection extends FramedConnection<Reply> {
   }
 
   /** Sends one command without retrying. Never rejects. @param deadlineNs - relative to now */
-  exchange(args: readonly string[], deadlineNs: number): Promise<Exchange<Reply>> {
+  exchange(args: readonly string[], deadlineNs: number): Promise<RequestResult<Reply>> {
     return this.send(encodeCommand(args), deadlineNs);
   }
 }

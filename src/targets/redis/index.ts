@@ -6,18 +6,18 @@ import type {
 } from '../../contracts/target.ts';
 import { debianVersions } from '../install/versions.ts';
 import { connectTo } from './client.ts';
-import { FUNCTIONS } from './commands.ts';
+import { SUPPORTED_FUNCTIONS } from './commands.ts';
 import {
   announcedAddress,
-  FATAL_PATTERNS,
+  FATAL_LOG_PATTERNS,
   CONTAINER_OPTIONS,
   localOptions,
-  redisNode,
+  redisLaunchSpec,
   type RedisNodeOptions,
 } from './launch.ts';
-import { Prober } from './probe.ts';
-import { promises } from './promises.ts';
-import { electionTimeoutNsMax, rolesOf } from './sentinel.ts';
+import { RedisStatusProber } from './probe.ts';
+import { promisedConsistency } from './promises.ts';
+import { electionTimeoutNsMax, nodeRolesFor } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
 import { redisSettings, type Settings } from './settings.ts';
 
@@ -28,27 +28,27 @@ export function makeRedisTarget(
 ): Target & LaunchableTarget {
   const config = redisSettings(flavor).parse(runSettings);
   const hasFailover = config.sentinels > 0;
-  const prober = new Prober();
+  const prober = new RedisStatusProber();
   const launch = (request: LaunchRequest, setup: RedisNodeOptions): LaunchSpec => {
     if (hasFailover) prober.add(request.node, announcedAddress(request, request.node));
-    return redisNode(request, setup, flavor);
+    return redisLaunchSpec(request, setup, flavor);
   };
   return {
     name: flavor,
     readModes: ['any', 'primary'],
-    functions: FUNCTIONS,
+    functions: SUPPORTED_FUNCTIONS,
     hasLeader: hasFailover,
-    roles: rolesOf(config),
+    roles: nodeRolesFor(config),
     answersAlone: true,
     onlyFollowersDial: true,
-    fatalPatterns: FATAL_PATTERNS,
+    fatalPatterns: FATAL_LOG_PATTERNS,
     needsLeader: (f, readMode) => f !== 'read' || readMode === 'primary',
     configured: (settings) => makeRedisTarget(flavor, settings),
     nodesDefault(settings) {
       const { sentinels } = redisSettings(flavor).parse(settings);
       return flavor === 'redis' && sentinels === 0 ? 5 : 3 + sentinels;
     },
-    promises: (context) => promises(flavor, context),
+    promises: (context) => promisedConsistency(flavor, context),
     readServerSettings: (request) => readServerSettings(flavor, request),
     launch: (request) => launch(request, localOptions(flavor, request)),
     ...(flavor === 'redis' && {

@@ -4,17 +4,22 @@ import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
-import { planAddresses, type RelayPlan } from '../relay/announced.ts';
+import { planAddresses, type RelayConfig } from '../relay/announced.ts';
 import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
 import { roleNames } from '../roles.ts';
-import { rolesOf, sentinelConfig, SHORTEN_TIMERS_COMMAND, formatHostPort } from './sentinel.ts';
-import { type Flavor, redisSettings, type RedisSettings } from './settings.ts';
+import {
+  nodeRolesFor,
+  sentinelConfig,
+  SHORTEN_TIMERS_COMMAND,
+  formatHostPort,
+} from './sentinel.ts';
+import { type RedisVariant, redisSettings, type RedisSettings } from './settings.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** A server logs these lines only on a failed assertion or a panic. */
-export const FATAL_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];
+export const FATAL_LOG_PATTERNS: readonly RegExp[] = [/=== ASSERTION FAILED/, /Guru Meditation/];
 
 /** The argument of `wrapper.ts`. */
 export interface RedisLaunch extends WrappedProgram {
@@ -23,7 +28,7 @@ export interface RedisLaunch extends WrappedProgram {
   /** The address at which connections arrive from a link, since Redis has no separate peer port. */
   readonly behindLinks: TcpAddress;
   /** Needed when nodes on one machine advertise their addresses to each other. */
-  readonly relay?: RelayPlan | undefined;
+  readonly relay?: RelayConfig | undefined;
   /** Written only at the first start, because Redis records failovers in this file. */
   readonly config?: { readonly file: string; readonly lines: readonly string[] };
   /** A command to send after every start. */
@@ -55,24 +60,24 @@ export function localOptions(program: string, { version }: LaunchRequest): Redis
  *
  * @throws UserError (`usage`) when the settings are invalid or need more nodes
  */
-export function redisNode(
+export function redisLaunchSpec(
   request: LaunchRequest,
   { program, wrapper, args = [] }: RedisNodeOptions,
-  flavor: Flavor = 'redis',
+  flavor: RedisVariant = 'redis',
 ): LaunchSpec {
   const { dataDir, host, clientPort, peerPort, initial, settings } = request;
   const parsed = redisSettings(flavor).parse(settings);
   requireReplicas(flavor, parsed, initial.length);
   const own =
     parsed.sentinels > 0
-      ? withFailover(request, parsed)
+      ? sentinelLaunchOptions(request, parsed)
       : { args: [...serverArgs(parsed), ...(flavor === 'redlock' ? [] : replicaArgs(request))] };
   const launch: RedisLaunch = {
     ...own,
     command: program.file,
     args: [
       ...own.args,
-      ...flags({ bind: host, port: clientPort, dir: path.resolve(dataDir) }),
+      ...toCommandLineFlags({ bind: host, port: clientPort, dir: path.resolve(dataDir) }),
       ...args,
     ],
     env: program.env,
@@ -91,12 +96,12 @@ export function announcedAddress(request: LaunchRequest, node: string): TcpAddre
   );
 }
 
-function withFailover(
+function sentinelLaunchOptions(
   request: LaunchRequest,
   parsed: RedisSettings,
 ): Pick<RedisLaunch, 'args' | 'relay' | 'config' | 'setup'> {
   const { node, initial, dataDir, host, clientPort } = request;
-  const roles = roleNames(rolesOf(parsed), request);
+  const roles = roleNames(nodeRolesFor(parsed), request);
   const addresses = planAddresses(request);
   const relay = addresses?.planFor({ host, port: clientPort });
   const source =
@@ -106,7 +111,10 @@ function withFailover(
   const primary = announcedAddress(request, defined(initial[0], 'a cluster has at least one node'));
   if (roles[node] === 'server') {
     const lines = node === initial[0] ? [] : [`replicaof ${formatHostPort(primary)}`];
-    const announce = flags({ 'replica-announce-ip': own.host, 'replica-announce-port': own.port });
+    const announce = toCommandLineFlags({
+      'replica-announce-ip': own.host,
+      'replica-announce-port': own.port,
+    });
     const args = [file, ...serverArgs(parsed), ...announce, ...source];
     return { args, relay, config: { file, lines } };
   }
@@ -126,7 +134,7 @@ function replicaArgs({ peers, initial }: LaunchRequest): readonly string[] {
 }
 
 function serverArgs({ fsync, minReplicas }: RedisSettings): readonly string[] {
-  return flags({
+  return toCommandLineFlags({
     save: '',
     appendonly: fsync === 'never' ? 'no' : 'yes',
     ...(fsync === 'never' ? {} : { appendfsync: fsync }),
@@ -136,12 +144,12 @@ function serverArgs({ fsync, minReplicas }: RedisSettings): readonly string[] {
   });
 }
 
-function flags(values: Readonly<Record<string, string | number>>): readonly string[] {
+function toCommandLineFlags(values: Readonly<Record<string, string | number>>): readonly string[] {
   return Object.entries(values).flatMap(([name, value]) => [`--${name}`, String(value)]);
 }
 
 function requireReplicas(
-  flavor: Flavor,
+  flavor: RedisVariant,
   { sentinels, wait, minReplicas }: RedisSettings,
   nodes: number,
 ): void {

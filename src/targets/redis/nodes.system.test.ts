@@ -8,7 +8,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { present } from '../../dev/testing/present.ts';
 import { connectTo } from './client.ts';
 import { makeRedisTarget } from './index.ts';
-import { startCluster, untilServing, WAIT } from './testing/cluster.ts';
+import { startCluster, waitUntilServing, WAIT_FOR_OPTIONS } from './testing/cluster.ts';
 
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
@@ -72,7 +72,10 @@ describe.runIf(await present('redis')).each(flavors)('a %s primary with one repl
   test('a partitioned replica serves stale data and catches up after the heal', async () => {
     const read = () => invoke(replica, ['read', null], 'cas-register', 'any');
     expect(await invoke(primary, ['write', 1])).toMatchObject({ type: 'ok' });
-    await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 1 }), WAIT);
+    await vi.waitFor(
+      async () => expect(await read()).toMatchObject({ value: 1 }),
+      WAIT_FOR_OPTIONS,
+    );
     {
       const links = defined(cluster.links, 'the cluster has link proxies');
       await using _cut = await links.cut([
@@ -82,7 +85,10 @@ describe.runIf(await present('redis')).each(flavors)('a %s primary with one repl
       expect(await invoke(primary, ['write', 2])).toMatchObject({ type: 'ok' });
       expect(await read()).toMatchObject({ value: 1 });
     }
-    await vi.waitFor(async () => expect(await read()).toMatchObject({ value: 2 }), WAIT);
+    await vi.waitFor(
+      async () => expect(await read()).toMatchObject({ value: 2 }),
+      WAIT_FOR_OPTIONS,
+    );
   });
 
   test('a killed primary retains all acknowledged writes', async () => {
@@ -91,7 +97,7 @@ describe.runIf(await present('redis')).each(flavors)('a %s primary with one repl
     await processes.kill(primary);
     expect(await invoke(primary, ['read', null])).toMatchObject({ type: 'fail' });
     await processes.start(primary);
-    await untilServing(target, cluster);
+    await waitUntilServing(target, cluster);
     expect(await invoke(primary, ['read', null])).toMatchObject({ type: 'ok', value: 3 });
   });
 });

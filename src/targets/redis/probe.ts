@@ -1,10 +1,10 @@
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
-import { Connection, countdown } from './connection.ts';
+import { Connection, startSharedTimeout } from './connection.ts';
 import { isErrorReply, type Reply } from './reply.ts';
-import { PRIMARY_GROUP, formatHostPort } from './sentinel.ts';
+import { SENTINEL_MASTER_NAME, formatHostPort } from './sentinel.ts';
 
-type Fields = ReadonlyMap<string, string>;
+type ReplyFields = ReadonlyMap<string, string>;
 /** Sends a command and returns its reply, or null if there is none. */
 type SendCommand = (...items: readonly string[]) => Promise<Reply>;
 
@@ -12,7 +12,7 @@ type SendCommand = (...items: readonly string[]) => Promise<Reply>;
  * Probes the nodes of one cluster. Redis has no terms, but Sentinels number their failovers. A
  * server's term is the last epoch in which a Sentinel reported it, or its primary, as the primary.
  */
-export class Prober {
+export class RedisStatusProber {
   /** Node names by advertised address. Empty without Sentinels. */
   readonly #names = new Map<string, string>();
   /** The last epoch in which each node was the primary. */
@@ -25,7 +25,7 @@ export class Prober {
 
   async probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure | undefined> {
     await using connection = new Connection(url);
-    const leftNs = countdown(timeoutNs);
+    const leftNs = startSharedTimeout(timeoutNs);
     const send: SendCommand = async (...items) => {
       const result = await connection.exchange(items, leftNs());
       return result.type === 'reply' ? result.reply : null;
@@ -48,7 +48,7 @@ export class Prober {
     );
   }
 
-  async #serverStatus(info: Fields, send: SendCommand): Promise<NodeStatus | undefined> {
+  async #serverStatus(info: ReplyFields, send: SendCommand): Promise<NodeStatus | undefined> {
     const isPrimary = info.get('role') === 'master';
     const isLinked = info.get('master_link_status') === 'up';
     // A replica's offset is 1 until it first syncs, and until then it has nothing to serve.
@@ -56,20 +56,20 @@ export class Prober {
     if (!isPrimary && !isLinked && !hasData) return undefined;
     if (this.#names.size === 0) return { role: isPrimary ? 'leader' : 'follower', term: 0 };
     if (!isPrimary) {
-      const leader = this.#nodeAt(info, 'master_host', 'master_port');
+      const leader = this.#nodeNameAtAddress(info, 'master_host', 'master_port');
       const term = this.#epochs.get(leader) ?? 0;
       return { role: 'follower', term, leader: isLinked ? leader : undefined };
     }
     const config = parseFields(await send('CONFIG', 'GET', 'replica-announce-*'));
-    const leader = this.#nodeAt(config, 'replica-announce-ip', 'replica-announce-port');
+    const leader = this.#nodeNameAtAddress(config, 'replica-announce-ip', 'replica-announce-port');
     if (leader === undefined) return undefined;
     const term = this.#epochs.get(leader);
     return term === undefined ? { role: 'candidate', term: 0 } : { role: 'leader', term, leader };
   }
 
   async #sentinelStatus(send: SendCommand): Promise<NodeStatus | undefined> {
-    const primary = parseFields(await send('SENTINEL', 'MASTER', PRIMARY_GROUP));
-    const leader = this.#nodeAt(primary, 'ip', 'port');
+    const primary = parseFields(await send('SENTINEL', 'MASTER', SENTINEL_MASTER_NAME));
+    const leader = this.#nodeNameAtAddress(primary, 'ip', 'port');
     if (leader === undefined) return undefined;
     const term = Number(primary.get('config-epoch'));
     const flags = primary.get('flags') ?? '';
@@ -80,13 +80,13 @@ export class Prober {
     return { role: 'follower', term, leader: flags === 'master' ? leader : undefined };
   }
 
-  #nodeAt(fields: Fields, host: string, port: string): string | undefined {
+  #nodeNameAtAddress(fields: ReplyFields, host: string, port: string): string | undefined {
     return this.#names.get(`${fields.get(host)} ${fields.get(port)}`);
   }
 }
 
 /** Parses a reply of alternating names and values. */
-export function parseFields(reply: Reply): Fields {
+export function parseFields(reply: Reply): ReplyFields {
   const items = Array.isArray(reply) ? reply.map(String) : [];
   return new Map(items.flatMap((name, i) => (i % 2 === 0 ? [[name, items[i + 1] ?? '']] : [])));
 }

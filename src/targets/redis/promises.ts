@@ -1,18 +1,24 @@
 import type { AnomalyKind, Weakness } from '../../contracts/anomaly.ts';
 import type { ConsistencyPromise, PromiseContext } from '../../contracts/target.ts';
-import { hasReads } from '../../raft/client/calls.ts';
-import { MODELS } from './commands.ts';
-import { type Flavor, redisSettings } from './settings.ts';
+import { modelHasReads } from '../../raft/client/calls.ts';
+import { SUPPORTED_MODELS } from './commands.ts';
+import { type RedisVariant, redisSettings } from './settings.ts';
 
 /** The kinds of fault that can restart a server. */
-const RESTART_FAULTS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
+const RESTART_FAULT_KINDS = ['kill', 'power', 'rolling', 'memory', 'disk', 'exec'];
 
 /** Sources: the pages on replication, persistence and Sentinel in Redis's documentation. */
-export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPromise {
+export function promisedConsistency(
+  flavor: RedisVariant,
+  context: PromiseContext,
+): ConsistencyPromise {
   const { readMode, settings, serverSettings, model = 'register' } = context;
   const { sentinels, wait } = redisSettings(flavor).parse(settings);
   // A write may be read before it is lost. An element whose removal is lost is delivered again.
-  const loss: readonly AnomalyKind[] = ['lost-write', hasReads(model) ? 'dirty-read' : 'duplicate'];
+  const loss: readonly AnomalyKind[] = [
+    'lost-write',
+    modelHasReads(model) ? 'dirty-read' : 'duplicate',
+  ];
   const weaknesses = [
     ...restartWeaknesses(flavor, context, loss, 'a primary that restarts may lose writes'),
   ];
@@ -23,8 +29,8 @@ export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPr
         : 'a deposed primary may still serve clients, and WAIT only makes lost writes less likely';
     weaknesses.push({ allows: [...loss, 'stale-read'], note });
   }
-  const common = { models: MODELS, ...(weaknesses.length > 0 && { weaknesses }) };
-  if (readMode === 'any' && hasReads(model)) {
+  const common = { models: SUPPORTED_MODELS, ...(weaknesses.length > 0 && { weaknesses }) };
+  if (readMode === 'any' && modelHasReads(model)) {
     const note = 'a replica serves reads from the data that it has received so far';
     return { ...common, consistency: 'weaker', allows: ['stale-read'], note };
   }
@@ -41,14 +47,14 @@ export function promises(flavor: Flavor, context: PromiseContext): ConsistencyPr
  * @param consequence - a clause that describes the effect of a restart
  */
 export function restartWeaknesses(
-  flavor: Flavor,
+  flavor: RedisVariant,
   { settings, serverSettings }: PromiseContext,
   allows: readonly AnomalyKind[],
   consequence: string,
 ): readonly Weakness[] {
   if (serverSettings === undefined) {
     const isSynced = redisSettings(flavor).parse(settings).fsync === 'always';
-    return isSynced ? [] : [{ allows, note: consequence, faults: RESTART_FAULTS }];
+    return isSynced ? [] : [{ allows, note: consequence, faults: RESTART_FAULT_KINDS }];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];
   // External servers may also restart without an injected fault.

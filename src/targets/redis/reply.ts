@@ -12,10 +12,10 @@ export function isErrorReply(reply: Reply): reply is ErrorReply {
   return typeof reply === 'object' && reply !== null && 'refusal' in reply;
 }
 
-type ReadReply = Frame<Reply> | 'malformed' | undefined;
+type ParsedReplyFrame = Frame<Reply> | 'malformed' | undefined;
 
 /** Parses one reply from the start of the buffer. Returns undefined while it is incomplete. */
-export function readReply(from: Buffer): ReadReply {
+export function readReply(from: Buffer): ParsedReplyFrame {
   const end = from.indexOf('\r\n');
   if (end < 0) return undefined;
   const line = from.toString('utf8', 1, end);
@@ -30,14 +30,14 @@ export function readReply(from: Buffer): ReadReply {
     case '$':
       return readBulkString(from, line, bytes);
     case '*':
-      return readList(from, line, bytes);
+      return parseArrayReply(from, line, bytes);
     default:
       return 'malformed';
   }
 }
 
 /** Parses a bulk string. A length of -1 means null. */
-function readBulkString(from: Buffer, length: string, start: number): ReadReply {
+function readBulkString(from: Buffer, length: string, start: number): ParsedReplyFrame {
   if (length === '-1') return { reply: null, bytes: start };
   if (!/^\d+$/.test(length)) return 'malformed';
   const end = start + Number(length);
@@ -46,7 +46,7 @@ function readBulkString(from: Buffer, length: string, start: number): ReadReply 
 }
 
 /** Parses a flat array. No command used here returns nested arrays. */
-function readList(from: Buffer, length: string, start: number): ReadReply {
+function parseArrayReply(from: Buffer, length: string, start: number): ParsedReplyFrame {
   if (!/^\d+$/.test(length)) return 'malformed';
   const reply: Reply[] = [];
   let bytes = start;

@@ -5,7 +5,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { present } from '../../dev/testing/present.ts';
 import { connectTo } from './client.ts';
 import { makeRedisTarget } from './index.ts';
-import { startCluster, untilServing, WAIT } from './testing/cluster.ts';
+import { startCluster, waitUntilServing, WAIT_FOR_OPTIONS } from './testing/cluster.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
 
@@ -34,7 +34,7 @@ test.runIf(await present('redis'))(
         const { term } = all[at] as { readonly term: number };
         for (const one of all) expect(one).toMatchObject({ leader, term });
         return { leader, term };
-      }, WAIT);
+      }, WAIT_FOR_OPTIONS);
 
     const { leader: old, term } = await waitForAgreedLeader(cluster.nodes);
     const others = cluster.nodes.filter((node) => node !== old);
@@ -55,7 +55,7 @@ test.runIf(await present('redis'))(
     await cluster.processes.kill(old);
     await using _cut = await cluster.links.cut(others.map((from) => ({ from, to: old })));
     await cluster.processes.start(old);
-    await untilServing(target, cluster);
+    await waitUntilServing(target, cluster);
     expect(await invoke(old, 'write', 3)).toMatchObject({ type: 'fail' });
   },
 );

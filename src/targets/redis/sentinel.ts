@@ -5,7 +5,7 @@ import type { TcpAddress } from '../relay/tcp.ts';
 import type { RedisSettings } from './settings.ts';
 
 /** The Sentinels' name for the monitored primary and its replicas. */
-export const PRIMARY_GROUP = 'gong';
+export const SENTINEL_MASTER_NAME = 'gong';
 
 /**
  * Shortens Sentinel timers (in ms) that have no setting. By default, a Sentinel is idle for 30 s
@@ -18,7 +18,7 @@ export const SHORTEN_TIMERS_COMMAND: readonly string[] =
 /** A failed failover, for example after a split vote, is retried after twice this time. */
 const FAILOVER_TIMEOUT_NS = 2 * SECOND;
 
-export function rolesOf({ sentinels }: RedisSettings): readonly NodeRole[] | undefined {
+export function nodeRolesFor({ sentinels }: RedisSettings): readonly NodeRole[] | undefined {
   if (sentinels === 0) return undefined;
   return [{ name: 'server' }, { name: 'sentinel', nodes: sentinels, servesClients: false }];
 }
@@ -45,12 +45,12 @@ export function sentinelConfig(
     `myid ${sentinelId(own)}`,
     `announce-ip ${own.host}`,
     `announce-port ${own.port}`,
-    `monitor ${PRIMARY_GROUP} ${formatHostPort(primary)} ${Math.floor(sentinels / 2) + 1}`,
-    `down-after-milliseconds ${PRIMARY_GROUP} ${Math.round(downAfterNs / MILLISECOND)}`,
-    `failover-timeout ${PRIMARY_GROUP} ${FAILOVER_TIMEOUT_NS / MILLISECOND}`,
-    ...replicas.map((one) => `known-replica ${PRIMARY_GROUP} ${formatHostPort(one)}`),
+    `monitor ${SENTINEL_MASTER_NAME} ${formatHostPort(primary)} ${Math.floor(sentinels / 2) + 1}`,
+    `down-after-milliseconds ${SENTINEL_MASTER_NAME} ${Math.round(downAfterNs / MILLISECOND)}`,
+    `failover-timeout ${SENTINEL_MASTER_NAME} ${FAILOVER_TIMEOUT_NS / MILLISECOND}`,
+    ...replicas.map((one) => `known-replica ${SENTINEL_MASTER_NAME} ${formatHostPort(one)}`),
     ...otherSentinels.map(
-      (one) => `known-sentinel ${PRIMARY_GROUP} ${formatHostPort(one)} ${sentinelId(one)}`,
+      (one) => `known-sentinel ${SENTINEL_MASTER_NAME} ${formatHostPort(one)} ${sentinelId(one)}`,
     ),
   ].map((line) => `sentinel ${line}`);
 }

@@ -1,13 +1,13 @@
 import type { ServerSettingsRequest } from '../../contracts/target.ts';
-import { Connection, countdown } from './connection.ts';
+import { Connection, startSharedTimeout } from './connection.ts';
 import { parseFields } from './probe.ts';
 import type { Reply } from './reply.ts';
-import type { Flavor, RedisSettings, Settings } from './settings.ts';
+import type { RedisVariant, RedisSettings, Settings } from './settings.ts';
 
-type Fsync = RedisSettings['fsync'];
+type FsyncPolicy = RedisSettings['fsync'];
 
 /** From the least to the most durable. */
-const FSYNC_LEVELS: readonly Fsync[] = ['never', 'everysec', 'always'];
+const FSYNC_LEVELS: readonly FsyncPolicy[] = ['never', 'everysec', 'always'];
 
 /** Every Sentinel subscribes to this channel on each server that it monitors. */
 const SENTINEL_CHANNEL = '__sentinel__:hello';
@@ -20,10 +20,10 @@ const SENTINEL_CHANNEL = '__sentinel__:hello';
  * @throws Error when a server does not respond
  */
 export async function readServerSettings(
-  flavor: Flavor,
+  flavor: RedisVariant,
   { endpoints, explicitSettings, timeoutNs }: ServerSettingsRequest,
 ): Promise<Settings> {
-  const servers = await Promise.all(endpoints.map((url) => readServer(url, timeoutNs)));
+  const servers = await Promise.all(endpoints.map((url) => readServerConfig(url, timeoutNs)));
   const levels = servers.map(
     ({ fsync }) => fsync ?? explicitSettings[`${flavor}.fsync`] ?? 'never',
   );
@@ -33,12 +33,12 @@ export async function readServerSettings(
   };
 }
 
-async function readServer(
+async function readServerConfig(
   url: string,
   timeoutNs: number,
-): Promise<{ readonly fsync: Fsync | undefined; readonly hasSentinels: boolean }> {
+): Promise<{ readonly fsync: FsyncPolicy | undefined; readonly hasSentinels: boolean }> {
   await using connection = new Connection(url);
-  const leftNs = countdown(timeoutNs);
+  const leftNs = startSharedTimeout(timeoutNs);
   const request = async (...args: readonly string[]): Promise<Reply> => {
     const result = await connection.exchange(args, leftNs());
     if (result.type === 'reply') return result.reply;
@@ -49,7 +49,7 @@ async function readServer(
   return { fsync: parseFsync(config), hasSentinels: Number(subscribers.get(SENTINEL_CHANNEL)) > 0 };
 }
 
-function parseFsync(config: ReadonlyMap<string, string>): Fsync | undefined {
+function parseFsync(config: ReadonlyMap<string, string>): FsyncPolicy | undefined {
   if (!config.has('appendonly')) return undefined;
   if (config.get('appendonly') !== 'yes') return 'never';
   return FSYNC_LEVELS.find((level) => level === config.get('appendfsync')) ?? 'never';

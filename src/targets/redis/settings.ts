@@ -1,8 +1,8 @@
-import { duration, integer, oneOf } from '../../lib/setting-forms.ts';
+import { duration, integer, choiceParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type RawSettings, type SettingsParser } from '../define-settings.ts';
 
 /** The target's name, which is also the prefix of its settings. */
-export type Flavor = 'redis' | 'valkey' | 'redlock';
+export type RedisVariant = 'redis' | 'valkey' | 'redlock';
 export type Settings = RawSettings;
 
 export interface RedisSettings {
@@ -15,14 +15,14 @@ export interface RedisSettings {
   readonly downAfterNs: number;
 }
 
-const FSYNC = {
-  type: oneOf(['always', 'everysec', 'never']),
+const FSYNC_SETTING = {
+  type: choiceParser(['always', 'everysec', 'never']),
   default: 'always',
   help: 'when writes are flushed to disk',
 };
 
-const DEFINITIONS = {
-  fsync: FSYNC,
+const SETTING_DEFINITIONS = {
+  fsync: FSYNC_SETTING,
   sentinels: { type: integer(0, 7), default: '0', help: 'the number of Sentinel nodes' },
   wait: { type: integer(0, 14), default: '0', help: 'the replicas that must confirm a write' },
   minReplicas: { type: integer(0, 14), default: '0', help: 'the replicas that a primary requires' },
@@ -34,10 +34,10 @@ const DEFINITIONS = {
   },
 };
 
-export function redisSettings(flavor: Flavor): SettingsParser<RedisSettings> {
-  const all = defineSettings<RedisSettings>(flavor, 'GONG-E406', DEFINITIONS);
+export function redisSettings(flavor: RedisVariant): SettingsParser<RedisSettings> {
+  const all = defineSettings<RedisSettings>(flavor, 'GONG-E406', SETTING_DEFINITIONS);
   if (flavor !== 'redlock') return all;
   // Redlock servers have no replicas, so only `fsync` can be set.
-  const { parse, resolve } = defineSettings(flavor, 'GONG-E406', { fsync: FSYNC });
+  const { parse, resolve } = defineSettings(flavor, 'GONG-E406', { fsync: FSYNC_SETTING });
   return { parse: (settings) => ({ ...all.parse({}), ...parse(settings) }), resolve };
 }

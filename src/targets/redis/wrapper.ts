@@ -19,10 +19,10 @@ if (config !== undefined && !existsSync(config.file)) {
 }
 if (launch.relay === undefined) await relay(launch.behindLinks, () => open(server));
 else await startRelay(launch.relay);
-await Promise.all([runAndExit(launch), sendSetup()]);
+await Promise.all([runAndExit(launch), sendSetupCommand()]);
 
 /** Sends the setup command, retrying until the server listens. */
-async function sendSetup(): Promise<void> {
+async function sendSetupCommand(): Promise<void> {
   if (setup === undefined) return;
   await using connection = new Connection(`redis://${server.host}:${server.port}`);
   for (;;) {

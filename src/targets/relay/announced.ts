@@ -4,7 +4,7 @@ import type { LaunchRequest } from '../../contracts/target.ts';
 import { open, type TcpAddress, relay } from './tcp.ts';
 
 /** The configuration of a relay that routes a node's incoming peer traffic through the links. */
-export interface RelayPlan {
+export interface RelayConfig {
   readonly node: string;
   /** The address on which this node's server listens. */
   readonly server: TcpAddress;
@@ -21,13 +21,13 @@ export interface RelayPlan {
 }
 
 /** The loopback addresses of a cluster whose nodes advertise their addresses to each other. */
-export interface Addresses {
+export interface ClusterAddresses {
   /** Returns the address to which other nodes connect. */
   readonly announcedAddress: (node: string) => TcpAddress;
   /** Returns the source address that a node must use. */
   readonly sourceAddress: (node: string) => string;
   /** Returns the relay configuration of the launched node, given its server's address. */
-  readonly planFor: (server: TcpAddress) => RelayPlan;
+  readonly planFor: (server: TcpAddress) => RelayConfig;
 }
 
 /**
@@ -42,17 +42,17 @@ export function planAddresses({
   common,
   host,
   peerPort,
-}: LaunchRequest): Addresses | undefined {
+}: LaunchRequest): ClusterAddresses | undefined {
   if (common === undefined) return undefined;
   const names = Object.keys(common.hosts);
   const proxy = new URL(common.proxy);
   const port = Number(proxy.port);
   const announcedAddress = (name: string) => ({
-    host: addressAt(port, 1 + names.indexOf(name)),
+    host: loopbackHostForPort(port, 1 + names.indexOf(name)),
     port,
   });
-  const sourceAddress = (name: string) => addressAt(port, 128 + names.indexOf(name));
-  const planFor = (server: TcpAddress): RelayPlan => ({
+  const sourceAddress = (name: string) => loopbackHostForPort(port, 128 + names.indexOf(name));
+  const planFor = (server: TcpAddress): RelayConfig => ({
     node,
     server,
     announced: announcedAddress(node),
@@ -65,18 +65,18 @@ export function planAddresses({
 }
 
 /** Derives a loopback address from a port that the cluster owns. Linux routes all of 127/8. */
-export function addressAt(port: number, last: number): string {
+export function loopbackHostForPort(port: number, last: number): string {
   return `127.${64 + (port >> 9)}.${(port >> 1) & 255}.${last}`;
 }
 
 /** Returns a unique loopback address for a peer port, in a cluster without link proxies. */
-export function directAddress(peerPort: number): TcpAddress {
+export function unproxiedPeerAddress(peerPort: number): TcpAddress {
   // Adjacent ports differ only in the last byte of the address.
-  return { host: addressAt(peerPort, 1 + (peerPort % 2)), port: peerPort };
+  return { host: loopbackHostForPort(peerPort, 1 + (peerPort % 2)), port: peerPort };
 }
 
 /** Listens on the advertised address instead of the server. Rejects when a port is in use. */
-export async function startRelay(plan: RelayPlan): Promise<void> {
+export async function startRelay(plan: RelayConfig): Promise<void> {
   await relay(plan.announced, async (socket) => {
     const caller = plan.callers[socket.remoteAddress ?? ''];
     if (caller === undefined)
@@ -88,16 +88,16 @@ export async function startRelay(plan: RelayPlan): Promise<void> {
 
 /** Connects through a link, as a SOCKS5 client with a user name (RFC 1928, RFC 1929). */
 export async function connectThroughLink(
-  { proxy, proxyHost }: Pick<RelayPlan, 'proxy' | 'proxyHost'>,
+  { proxy, proxyHost }: Pick<RelayConfig, 'proxy' | 'proxyHost'>,
   caller: string,
 ): Promise<Socket> {
   const socket = await open(proxy);
   try {
     const user = Buffer.from(caller);
-    await exchange(socket, [5, 1, 2], 2);
-    await exchange(socket, [1, user.length, ...user, 1, 0x67], 2);
+    await sendAndReadBytes(socket, [5, 1, 2], 2);
+    await sendAndReadBytes(socket, [1, user.length, ...user, 1, 0x67], 2);
     const host = proxyHost.split('.').map(Number);
-    const response = await exchange(socket, [5, 1, 0, 1, ...host, 0, 1], 10);
+    const response = await sendAndReadBytes(socket, [5, 1, 0, 1, ...host, 0, 1], 10);
     if (response[1] !== 0)
       throw new Error(`the SOCKS proxy refused the connection with code ${response[1]}`);
     return socket;
@@ -107,7 +107,11 @@ export async function connectThroughLink(
   }
 }
 
-async function exchange(socket: Socket, bytes: readonly number[], length: number): Promise<Buffer> {
+async function sendAndReadBytes(
+  socket: Socket,
+  bytes: readonly number[],
+  length: number,
+): Promise<Buffer> {
   socket.write(Buffer.from(bytes));
   for (;;) {
     const response: unknown = socket.read(length);

@@ -1,6 +1,6 @@
 import type { Client, Completion } from '../../contracts/client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import { type Operation, toSqlOperation } from './operations.ts';
+import { type SqlOperation, toSqlOperation } from './operations.ts';
 import { Table } from './table.ts';
 import type { Query, Wire } from './wire.ts';
 
@@ -27,7 +27,11 @@ export function connectTo(options: ClientOptions, model: string): Client {
   const isRolledBack: RollbackCheck = async (error, query) => (await check?.(error, query)) ?? true;
   return {
     async invoke(invocation, deadlineNs) {
-      const attempt = new Attempt(options.wire, toSqlOperation(model, invocation), isRolledBack);
+      const attempt = new OperationProgress(
+        options.wire,
+        toSqlOperation(model, invocation),
+        isRolledBack,
+      );
       try {
         return await connection.within(deadlineNs, (query) =>
           invocation.f === 'txn'
@@ -47,16 +51,16 @@ export function connectTo(options: ClientOptions, model: string): Client {
 }
 
 /** Tracks the progress of one operation, to classify an error as `fail` or `info`. */
-class Attempt {
+class OperationProgress {
   /** True while the server may still have the transaction open. */
   isOpen = false;
   /** True from the moment that the commit is sent until a rollback is proven. */
   #mayHaveCommitted = false;
   readonly #wire: Wire;
-  readonly #operation: Operation;
+  readonly #operation: SqlOperation;
   readonly #isRolledBack: RollbackCheck;
 
-  constructor(wire: Wire, operation: Operation, isRolledBack: RollbackCheck) {
+  constructor(wire: Wire, operation: SqlOperation, isRolledBack: RollbackCheck) {
     this.#wire = wire;
     this.#operation = operation;
     this.#isRolledBack = isRolledBack;
@@ -67,7 +71,7 @@ class Attempt {
     try {
       return await this.#operation(new Table(this.#wire, query));
     } catch (error) {
-      if (this.#isAbort(error)) await this.#confirmRollback(error, query);
+      if (this.#isAbortError(error)) await this.#confirmRollback(error, query);
       throw error;
     }
   }
@@ -82,7 +86,7 @@ class Attempt {
       await query('COMMIT');
       return completion;
     } catch (error) {
-      if (this.#isAbort(error)) {
+      if (this.#isAbortError(error)) {
         await this.#confirmRollback(error, query);
         this.isOpen = await query('ROLLBACK').then(
           () => false,
@@ -103,7 +107,7 @@ class Attempt {
     this.#mayHaveCommitted &&= !(await this.#isRolledBack(error, query).catch(() => false));
   }
 
-  #isAbort(error: unknown): boolean {
+  #isAbortError(error: unknown): boolean {
     return (this.#wire.classifyError(error)?.kind ?? 'other') !== 'other';
   }
 }

@@ -1,18 +1,18 @@
 import { Socket } from 'node:net';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { errorMessage } from '../../lib/text.ts';
-import type { LogIn, Login, Query, Wire } from './wire.ts';
+import type { LoginFunction, LoginCredentials, Query, Wire } from './wire.ts';
 
 export interface ConnectionOptions {
   readonly url: string;
   readonly portDefault: number;
   readonly wire: Wire;
-  readonly login: Login;
+  readonly login: LoginCredentials;
   /** Sets up each new session. */
   readonly prepare?: (query: Query) => Promise<void>;
 }
 
-type Session = Awaited<ReturnType<LogIn>>;
+type Session = Awaited<ReturnType<LoginFunction>>;
 
 /** A lazily opened connection to one server. It never retries a statement. */
 export class Connection implements Disposable {
@@ -35,7 +35,7 @@ export class Connection implements Disposable {
     try {
       if (this.#session === undefined || this.#socket?.writable !== true) {
         this.drop();
-        this.#session = await Promise.race([this.#open(logIn), late.promise]);
+        this.#session = await Promise.race([this.#openSession(logIn), late.promise]);
       }
       return await Promise.race([work(this.#session.query), late.promise]);
     } catch (error) {
@@ -60,7 +60,7 @@ export class Connection implements Disposable {
     this.drop();
   }
 
-  async #open(logIn: LogIn): Promise<Session> {
+  async #openSession(logIn: LoginFunction): Promise<Session> {
     const { url, portDefault, login, prepare } = this.#options;
     const { hostname, port } = new URL(url);
     // The driver reports socket errors through the affected statement.

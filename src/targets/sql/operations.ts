@@ -7,22 +7,25 @@ import type { Table } from './table.ts';
 const REGISTER_MODELS = ['register', 'cas-register'];
 
 /** The micro-operations that a transaction may contain, by model. */
-const MICRO_OPERATIONS: ReadonlyMap<string, readonly string[]> = new Map([
+const MICRO_OPS_BY_MODEL: ReadonlyMap<string, readonly string[]> = new Map([
   ['txn-kv', ['if', 'read', 'write', 'delete']],
   ['list-append', ['r', 'append']],
   ['rw-transactions', ['r', 'w']],
 ]);
 
-export const FUNCTIONS: readonly string[] = ['read', 'write', 'cas', 'txn'];
-export const MODELS: readonly string[] = [...REGISTER_MODELS, ...MICRO_OPERATIONS.keys()];
+export const SUPPORTED_FUNCTIONS: readonly string[] = ['read', 'write', 'cas', 'txn'];
+export const SUPPORTED_MODELS: readonly string[] = [
+  ...REGISTER_MODELS,
+  ...MICRO_OPS_BY_MODEL.keys(),
+];
 
 type MicroOperation = readonly [word: string, key: string | number, value: Json];
 
 /** Runs the statements of an operation, without BEGIN and COMMIT. */
-export type Operation = (table: Table) => Promise<Completion>;
+export type SqlOperation = (table: Table) => Promise<Completion>;
 
 /** @throws UserError (`usage`, GONG-E465) for an operation that SQL targets do not support */
-export function toSqlOperation(model: string, invocation: Invocation): Operation {
+export function toSqlOperation(model: string, invocation: Invocation): SqlOperation {
   const operation = REGISTER_MODELS.includes(model)
     ? registerOperation(invocation)
     : txnOperation(model, invocation);
@@ -30,11 +33,11 @@ export function toSqlOperation(model: string, invocation: Invocation): Operation
   throw unsupportedOperationError(invocation, model, {
     target: 'SQL',
     code: 'GONG-E465',
-    models: MODELS,
+    models: SUPPORTED_MODELS,
   });
 }
 
-function registerOperation({ f, key = '', value }: Invocation): Operation | undefined {
+function registerOperation({ f, key = '', value }: Invocation): SqlOperation | undefined {
   if (f === 'read') return async (table) => ({ type: 'ok', value: await table.read(key) });
   if (f === 'write') {
     return async (table) => {
@@ -51,10 +54,13 @@ function registerOperation({ f, key = '', value }: Invocation): Operation | unde
 }
 
 /** Reads take no explicit locks, so that only the isolation level protects the transaction. */
-function txnOperation(model: string, { f, key: group, value }: Invocation): Operation | undefined {
+function txnOperation(
+  model: string,
+  { f, key: group, value }: Invocation,
+): SqlOperation | undefined {
   if (f !== 'txn' || !Array.isArray(value)) return undefined;
   const microOps = value as readonly MicroOperation[];
-  if (!microOps.every(([type]) => MICRO_OPERATIONS.get(model)?.includes(type) === true))
+  if (!microOps.every(([type]) => MICRO_OPS_BY_MODEL.get(model)?.includes(type) === true))
     return undefined;
   return async (table) => {
     const done: MicroOperation[] = [];

@@ -7,7 +7,7 @@ import { type FoundProgram, LAUNCHERS_DIRECTORY, requireProgram } from '../insta
  *
  * @throws UserError (`infrastructure`): GONG-E402 if it is missing, GONG-E468 if they cannot
  */
-export function requireServer(target: string, version: string | undefined): FoundProgram {
+export function requireServerProgram(target: string, version: string | undefined): FoundProgram {
   const program = requireProgram(target, version);
   const { file, root } = program;
   if (root === undefined || path.dirname(file) !== path.join(root, LAUNCHERS_DIRECTORY))

@@ -11,7 +11,7 @@ export type ServerSettings = Readonly<Record<string, string>>;
  *
  * @throws UserError (`usage`, GONG-E467) when the server denies the login; otherwise an error that names the server
  */
-export async function inspectServer<T>(
+export async function withServerSession<T>(
   target: string,
   options: ConnectionOptions & { readonly timeoutNs: number },
   work: (query: Query) => Promise<T>,
@@ -24,7 +24,7 @@ export async function inspectServer<T>(
     if (cause instanceof UserError) throw cause;
     const why = describeError(wire, cause);
     if (wire.classifyError(cause)?.kind === 'denied')
-      throw loginDenied({ name: target, wire }, url, why);
+      throw loginDeniedError({ name: target, wire }, url, why);
     throw new Error(`${url}: ${why}`, { cause });
   }
 }
@@ -71,7 +71,7 @@ export function isOnAnyServer(servers: ServerSettings, name: string, value: stri
   return servers[name]?.split(',').includes(value) === true;
 }
 
-export function loginDenied(
+export function loginDeniedError(
   { name, wire }: { readonly name: string; readonly wire: Wire },
   url: string,
   why: string,

@@ -1,7 +1,7 @@
 import { usageError } from '../../lib/failure-message.ts';
-import { type Form, oneOf } from '../../lib/setting-forms.ts';
+import { type Form, choiceParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
-import type { SqlLevel, Wire } from './wire.ts';
+import type { SqlIsolationLevel, Wire } from './wire.ts';
 
 /** The user and database name on servers that Gong starts, and the default for other servers. */
 export const DEFAULT_LOGIN_NAME = 'gong';
@@ -11,20 +11,20 @@ export interface SqlSettingsSpec {
   readonly name: string;
   readonly wire: Wire;
   /** The supported isolation levels, from the weakest to the strongest, which is the default. */
-  readonly levels: readonly SqlLevel[];
+  readonly levels: readonly SqlIsolationLevel[];
   /** Additional settings and their allowed values, with the default first. */
   readonly choices?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** Validated settings, by name without the target's prefix. */
 export type SqlSettings = Readonly<Record<string, string>> & {
-  readonly isolation: SqlLevel;
+  readonly isolation: SqlIsolationLevel;
   readonly user: string;
   readonly database: string;
   readonly tls: string;
 };
 
-const IDENTIFIER: Form<string> = {
+const IDENTIFIER_PARSER: Form<string> = {
   form: 'a name without a colon or control characters',
   parse: (text) => (/^[^:\p{Cc}]+$/u.test(text) ? text : undefined),
 };
@@ -38,15 +38,23 @@ export function sqlSettings({
   const extra = Object.entries(choices).map(([key, values]) => {
     return [
       key,
-      { type: oneOf(values), default: values[0] ?? '', help: `an option of ${name}` },
+      { type: choiceParser(values), default: values[0] ?? '', help: `an option of ${name}` },
     ] as const;
   });
   const definitions = {
-    isolation: { type: oneOf(levels), default: levels.at(-1) ?? '', help: 'the isolation level' },
+    isolation: {
+      type: choiceParser(levels),
+      default: levels.at(-1) ?? '',
+      help: 'the isolation level',
+    },
     ...Object.fromEntries(extra),
-    user: { type: IDENTIFIER, default: DEFAULT_LOGIN_NAME, help: 'the database user' },
-    database: { type: IDENTIFIER, default: DEFAULT_LOGIN_NAME, help: 'the database name' },
-    tls: { type: oneOf(['false', 'true']), default: 'false', help: 'whether clients use TLS' },
+    user: { type: IDENTIFIER_PARSER, default: DEFAULT_LOGIN_NAME, help: 'the database user' },
+    database: { type: IDENTIFIER_PARSER, default: DEFAULT_LOGIN_NAME, help: 'the database name' },
+    tls: {
+      type: choiceParser(['false', 'true']),
+      default: 'false',
+      help: 'whether clients use TLS',
+    },
   };
   const passwordFix = `put the password in the environment variable ${wire.passwordVariable}; settings are saved with the run`;
   return defineSettings<SqlSettings>(name, 'GONG-E466', definitions, {

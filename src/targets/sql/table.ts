@@ -1,6 +1,6 @@
 import type { Json } from '../../../checker/index.ts';
 import { tryParseJson } from '../responses.ts';
-import { type Query, TABLE, type Wire } from './wire.ts';
+import { type Query, KV_TABLE_NAME, type Wire } from './wire.ts';
 
 /** Gong's table as a key-value store. Each method is one statement; null stands for an absent key. */
 export class Table {
@@ -13,12 +13,12 @@ export class Table {
   }
 
   async read(key: string): Promise<Json> {
-    return parseValue((await this.#text(key)) ?? 'null');
+    return parseValue((await this.#readValueText(key)) ?? 'null');
   }
 
   /** A list is stored with a comma before each element. */
   async readList(key: string): Promise<Json> {
-    return parseValue(`[${((await this.#text(key)) ?? '').replace(/^,/, '')}]`);
+    return parseValue(`[${((await this.#readValueText(key)) ?? '').replace(/^,/, '')}]`);
   }
 
   async append(key: string, element: Json): Promise<void> {
@@ -26,7 +26,7 @@ export class Table {
   }
 
   async write(key: string, value: Json): Promise<void> {
-    if (value === null) await this.#query(`DELETE FROM ${TABLE} WHERE k = ?`, [key]);
+    if (value === null) await this.#query(`DELETE FROM ${KV_TABLE_NAME} WHERE k = ?`, [key]);
     else await this.#query(this.#wire.upsert, [key, JSON.stringify(value)]);
   }
 
@@ -35,8 +35,8 @@ export class Table {
     if (from === null) return to === null ? (await this.read(key)) === null : this.#insert(key, to);
     const expected = [key, JSON.stringify(from)];
     const { matched } = await (to === null
-      ? this.#query(`DELETE FROM ${TABLE} WHERE k = ? AND v = ?`, expected)
-      : this.#query(`UPDATE ${TABLE} SET v = ? WHERE k = ? AND v = ?`, [
+      ? this.#query(`DELETE FROM ${KV_TABLE_NAME} WHERE k = ? AND v = ?`, expected)
+      : this.#query(`UPDATE ${KV_TABLE_NAME} SET v = ? WHERE k = ? AND v = ?`, [
           JSON.stringify(to),
           ...expected,
         ]));
@@ -45,7 +45,10 @@ export class Table {
 
   async #insert(key: string, value: Json): Promise<boolean> {
     try {
-      await this.#query(`INSERT INTO ${TABLE} (k, v) VALUES (?, ?)`, [key, JSON.stringify(value)]);
+      await this.#query(`INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?)`, [
+        key,
+        JSON.stringify(value),
+      ]);
       return true;
     } catch (error) {
       if (this.#wire.classifyError(error)?.kind === 'duplicate') return false;
@@ -53,8 +56,8 @@ export class Table {
     }
   }
 
-  async #text(key: string): Promise<string | undefined> {
-    return (await this.#query(`SELECT v FROM ${TABLE} WHERE k = ?`, [key])).value;
+  async #readValueText(key: string): Promise<string | undefined> {
+    return (await this.#query(`SELECT v FROM ${KV_TABLE_NAME} WHERE k = ?`, [key])).value;
   }
 }
 

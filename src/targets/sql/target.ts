@@ -13,10 +13,10 @@ import { SECOND } from '../../lib/duration.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { connectTo, type RollbackCheck } from './client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import { FUNCTIONS, MODELS } from './operations.ts';
+import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS } from './operations.ts';
 import {
-  inspectServer,
-  loginDenied,
+  withServerSession,
+  loginDeniedError,
   mergeServerSettings,
   type ServerSettings,
   stripPrefix,
@@ -30,7 +30,7 @@ import {
 import { Table } from './table.ts';
 import type { Query } from './wire.ts';
 
-type Launch = (request: LaunchRequest, config: SqlSettings) => LaunchSpec;
+type LaunchSpecBuilder = (request: LaunchRequest, config: SqlSettings) => LaunchSpec;
 
 /** The guarantee that a system's documentation gives for its settings. */
 export interface DocumentedGuarantee {
@@ -59,7 +59,7 @@ export const AFTER_LOST_COMMITS: readonly AnomalyKind[] = [
 ];
 
 /** The faults that can crash a server or its machine. */
-export const CRASH_FAULTS: readonly string[] = ['kill', 'power', 'memory', 'exec'];
+export const CRASH_FAULT_KINDS: readonly string[] = ['kill', 'power', 'memory', 'exec'];
 
 /** The definition of one SQL database system. */
 export interface SqlSystem extends SqlSettingsSpec {
@@ -97,8 +97,8 @@ export interface SqlSystem extends SqlSettingsSpec {
     timeoutNs(config: SqlSettings): number;
   };
   /** Undefined for a system that can be tested only through `--endpoints`. */
-  readonly launch?: Launch;
-  readonly launchInContainer?: Launch;
+  readonly launch?: LaunchSpecBuilder;
+  readonly launchInContainer?: LaunchSpecBuilder;
   readonly fatalPatterns?: readonly RegExp[];
   /** See `Target.remarks`. */
   remarks?(
@@ -124,7 +124,7 @@ export function sqlTarget(
     const password = isLaunched ? '' : (process.env[wire.passwordVariable] ?? '');
     return { url, portDefault, wire, login: { user, database, password, hasTls: tls === 'true' } };
   };
-  const withParsedSettings = (how: Launch) => (request: LaunchRequest) => {
+  const withParsedSettings = (how: LaunchSpecBuilder) => (request: LaunchRequest) => {
     const launchConfig = sqlSettings(system).parse(request.settings);
     requireDefaultLogin(name, launchConfig);
     return how(request, launchConfig);
@@ -132,7 +132,7 @@ export function sqlTarget(
   return {
     name,
     readModes: system.readModes ?? ['default'],
-    functions: FUNCTIONS,
+    functions: SUPPORTED_FUNCTIONS,
     isolation: { setting: `${name}.isolation`, levels: system.levels },
     ...leadershipOptions(system),
     // Nodes copy their data from each other, one at a time.
@@ -141,7 +141,7 @@ export function sqlTarget(
     onlyFollowersDial: system.isStandby !== undefined,
     fatalPatterns: system.fatalPatterns ?? [],
     settingWarnings: (_, nodes = 1) => system.remarks?.(config, { nodes, isLaunched }) ?? [],
-    promises: (context) => buildPromise(system, context),
+    promises: (context) => promisedConsistency(system, context),
     ...(launch && { launch: withParsedSettings(launch) }),
     ...(launchInContainer && {
       container: { image: name, switchesUser: true, launch: withParsedSettings(launchInContainer) },
@@ -157,12 +157,13 @@ export function sqlTarget(
       } catch (error) {
         const failure = describeError(wire, error);
         const isDenied = wire.classifyError(error)?.kind === 'denied';
-        if (isDenied && !isLaunched && !admitted.has(url)) throw loginDenied(system, url, failure);
+        if (isDenied && !isLaunched && !admitted.has(url))
+          throw loginDeniedError(system, url, failure);
         return { failure };
       }
     },
     serverVersion: (url, timeoutNs) =>
-      inspectServer(name, { ...connectionOptions(url), timeoutNs }, (query) =>
+      withServerSession(name, { ...connectionOptions(url), timeoutNs }, (query) =>
         system.readVersion(query),
       ),
     ...(system.readSettings && {
@@ -170,7 +171,9 @@ export function sqlTarget(
         const read = async (query: Query): Promise<ServerSettings> =>
           (await system.readSettings?.(query, config, stripPrefix(name, explicitSettings))) ?? {};
         const servers = await Promise.all(
-          urls.map((url) => inspectServer(name, { ...connectionOptions(url), timeoutNs }, read)),
+          urls.map((url) =>
+            withServerSession(name, { ...connectionOptions(url), timeoutNs }, read),
+          ),
         );
         return mergeServerSettings(name, servers, Object.keys(config));
       },
@@ -194,7 +197,7 @@ function leadershipOptions(system: SqlSystem): Partial<Target> {
   };
 }
 
-function buildPromise(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
+function promisedConsistency(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
   const { settings, readMode, model, nodes = 1, serverSettings = {} } = context;
   const deployment = { nodes, readMode, model, servers: stripPrefix(system.name, serverSettings) };
   const documented = system.documented(sqlSettings(system).parse(settings), deployment);
@@ -207,7 +210,11 @@ function buildPromise(system: SqlSystem, context: PromiseContext): ConsistencyPr
       note: `${isolation} allows results that match no serial order`,
     });
   }
-  const common = { models: MODELS, isolation, ...(weaknesses.length > 0 && { weaknesses }) };
+  const common = {
+    models: SUPPORTED_MODELS,
+    isolation,
+    ...(weaknesses.length > 0 && { weaknesses }),
+  };
   return weaker === undefined
     ? { consistency: 'linearizable', ...common }
     : { consistency: 'weaker', ...weaker, ...common };

@@ -1,16 +1,17 @@
 import type { Socket } from 'node:net';
 
 /** The one table that Gong creates and uses: a text `v` for each key `k`. */
-export const TABLE = 'gong_kv';
+export const KV_TABLE_NAME = 'gong_kv';
 
-export type SqlLevel = 'read-uncommitted' | 'read-committed' | 'repeatable-read' | 'serializable';
+export type SqlIsolationLevel =
+  'read-uncommitted' | 'read-committed' | 'repeatable-read' | 'serializable';
 
 /** Returns a level's SQL name, such as `READ COMMITTED`. */
-export function levelToSql(level: SqlLevel): string {
+export function levelToSql(level: SqlIsolationLevel): string {
   return level.replace('-', ' ').toUpperCase();
 }
 
-export interface Login {
+export interface LoginCredentials {
   readonly user: string;
   readonly database: string;
   readonly password: string;
@@ -28,9 +29,9 @@ export interface QueryResult {
 export type Query = (sql: string, parameters?: readonly string[]) => Promise<QueryResult>;
 
 /** Logs in over a socket that is not connected yet. The caller owns the socket, and closes it. */
-export type LogIn = (
+export type LoginFunction = (
   socket: Socket,
-  to: Login & { readonly host: string; readonly port: number },
+  to: LoginCredentials & { readonly host: string; readonly port: number },
 ) => Promise<{ readonly query: Query; readonly logOut: () => void }>;
 
 /**
@@ -48,7 +49,7 @@ export interface Wire {
   readonly upsert: string;
   /** A statement that inserts a key and value, or appends to the value. */
   readonly append: string;
-  loadDriver(): Promise<LogIn>;
+  loadDriver(): Promise<LoginFunction>;
   /** Classifies a server error. Returns undefined for other errors, such as socket errors. */
   classifyError(error: unknown): { readonly code: string; readonly kind: ErrorKind } | undefined;
 }

@@ -21,9 +21,14 @@ export function okResult(value: string | number | null = null): AttemptOutcome {
 }
 
 /** The result of an operation whose condition did not hold. */
-export const NOT_APPLIED: AttemptOutcome = { type: 'ok', value: null, applied: false, served: {} };
+export const NOT_APPLIED_OUTCOME: AttemptOutcome = {
+  type: 'ok',
+  value: null,
+  applied: false,
+  served: {},
+};
 
-export interface StepwiseOptions {
+export interface MultiRequestClientOptions {
   readonly target: string;
   readonly model: string;
   /** The models that the target supports. */
@@ -39,7 +44,7 @@ export interface StepwiseOptions {
 }
 
 /** Creates a client whose operations take several requests, at most one with a visible effect. */
-export function stepwiseClient(options: StepwiseOptions): Client {
+export function createMultiRequestClient(options: MultiRequestClientOptions): Client {
   const { target, model, models, connection, perform } = options;
   return {
     async invoke(invocation, deadlineNs) {

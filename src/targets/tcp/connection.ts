@@ -4,7 +4,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
 
 /** The result of one request. */
-export type Exchange<Reply> =
+export type RequestResult<Reply> =
   | { readonly type: 'reply'; readonly reply: Reply }
   /** No byte of the request was sent, and none will be. */
   | { readonly type: 'never-sent'; readonly error: string }
@@ -30,7 +30,7 @@ export interface Protocol<Reply> {
 
 interface PendingRequest<Reply> {
   readonly request: string | Uint8Array;
-  readonly resolve: (exchange: Exchange<Reply>) => void;
+  readonly resolve: (exchange: RequestResult<Reply>) => void;
   readonly timer: NodeJS.Timeout;
   isSent: boolean;
 }
@@ -55,37 +55,46 @@ export class FramedConnection<Reply> implements AsyncDisposable {
   }
 
   /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
-  send(request: string | Uint8Array, deadlineNs: number): Promise<Exchange<Reply>> {
+  send(request: string | Uint8Array, deadlineNs: number): Promise<RequestResult<Reply>> {
     assert(this.#pending === undefined, 'a connection has one request at a time');
-    const { promise, resolve } = Promise.withResolvers<Exchange<Reply>>();
-    const timer = setTimeout(() => this.#fail('no answer in time'), deadlineNs / MILLISECOND);
+    const { promise, resolve } = Promise.withResolvers<RequestResult<Reply>>();
+    const timer = setTimeout(
+      () => this.#failPendingRequest('no answer in time'),
+      deadlineNs / MILLISECOND,
+    );
     this.#pending = { request, resolve, timer, isSent: false };
-    if (this.#socket === undefined) this.#socket = this.#open();
-    else this.#write();
+    if (this.#socket === undefined) this.#socket = this.#openSocket();
+    else this.#writePendingRequest();
     return promise;
   }
 
   /** Closes the socket, which ends any pending request. */
   async [Symbol.asyncDispose](): Promise<void> {
     const socket = this.#socket;
-    this.#fail('the client closed the connection');
+    this.#failPendingRequest('the client closed the connection');
     if (socket === undefined || socket.closed) return;
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
 
-  #open(): Socket {
+  #openSocket(): Socket {
     const socket = connect({ ...this.#address, noDelay: true });
     this.#received = Buffer.alloc(0);
     // Ignore events from a socket that has been discarded.
     const isCurrent = (): boolean => this.#socket === socket;
-    socket.once('connect', () => isCurrent() && this.#write());
+    socket.once('connect', () => isCurrent() && this.#writePendingRequest());
     socket.on('data', (chunk: Buffer) => isCurrent() && this.#receive(chunk));
-    socket.on('error', (error) => isCurrent() && this.#fail(error.message || error.name));
-    socket.on('close', () => isCurrent() && this.#fail('the server closed the connection'));
+    socket.on(
+      'error',
+      (error) => isCurrent() && this.#failPendingRequest(error.message || error.name),
+    );
+    socket.on(
+      'close',
+      () => isCurrent() && this.#failPendingRequest('the server closed the connection'),
+    );
     return socket;
   }
 
-  #write(): void {
+  #writePendingRequest(): void {
     if (this.#pending === undefined) return;
     // From here on, any failure leaves the outcome unknown.
     this.#pending.isSent = true;
@@ -93,25 +102,26 @@ export class FramedConnection<Reply> implements AsyncDisposable {
   }
 
   #receive(chunk: Buffer): void {
-    if (this.#pending === undefined) return this.#fail('unsolicited response');
+    if (this.#pending === undefined) return this.#failPendingRequest('unsolicited response');
     this.#received = Buffer.concat([this.#received, chunk]);
     const frame = this.#protocol.read(this.#received);
     if (frame === undefined) return;
-    if (frame === 'malformed') return this.#fail(`invalid ${this.#protocol.name} response`);
+    if (frame === 'malformed')
+      return this.#failPendingRequest(`invalid ${this.#protocol.name} response`);
     const isAll = frame.bytes === this.#received.length;
     this.#received = Buffer.alloc(0);
-    if (!isAll) return this.#fail('second response to one request');
-    this.#end({ type: 'reply', reply: frame.reply });
+    if (!isAll) return this.#failPendingRequest('second response to one request');
+    this.#settlePendingRequest({ type: 'reply', reply: frame.reply });
   }
 
-  #fail(error: string): void {
+  #failPendingRequest(error: string): void {
     this.#socket?.destroy();
     this.#socket = undefined;
     if (this.#pending === undefined) return;
-    this.#end({ type: this.#pending.isSent ? 'maybe-sent' : 'never-sent', error });
+    this.#settlePendingRequest({ type: this.#pending.isSent ? 'maybe-sent' : 'never-sent', error });
   }
 
-  #end(exchange: Exchange<Reply>): void {
+  #settlePendingRequest(exchange: RequestResult<Reply>): void {
     const pending = this.#pending;
     this.#pending = undefined;
     clearTimeout(pending?.timer);

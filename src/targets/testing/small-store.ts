@@ -18,7 +18,7 @@ export interface PlantedFaults {
 }
 
 /** The store's own request counts, for comparison with a history. */
-export interface StoreCounts {
+export interface StoreRequestCounts {
   readonly reads: number;
   readonly writes: number;
   readonly cas: number;
@@ -26,7 +26,7 @@ export interface StoreCounts {
 
 export interface SmallStore extends AsyncDisposable {
   readonly url: string;
-  readonly counts: () => StoreCounts;
+  readonly counts: () => StoreRequestCounts;
 }
 
 /**
@@ -82,19 +82,19 @@ class Store {
         return;
       }
       const act = (): void => {
-        const result = this.#answer(request, Buffer.concat(chunks).toString('utf8'));
+        const result = this.#handleRequest(request, Buffer.concat(chunks).toString('utf8'));
         response.writeHead(result.status, { 'content-type': 'text/plain' });
         if (this.#operations >= dieAfter) {
           response.write('', () => process.exit(1));
         } else response.end(result.body ?? '');
       };
-      const waitMs = this.#stallLeftMs() + (this.#planted.serviceMs ?? 0);
+      const waitMs = this.#remainingStallMs() + (this.#planted.serviceMs ?? 0);
       if (waitMs === 0) act();
       else setTimeout(act, waitMs);
     });
   }
 
-  #answer(request: IncomingMessage, body: string): { status: number; body?: string } {
+  #handleRequest(request: IncomingMessage, body: string): { status: number; body?: string } {
     const [, route, key = '', verb] = (request.url ?? '').split('/');
     if (route === 'health') return { status: 200, body: JSON.stringify(this.counts) };
     if (route !== 'kv' || key === '') return { status: 400 };
@@ -106,7 +106,7 @@ class Store {
     }
     if (request.method === 'PUT') {
       this.counts.writes++;
-      if (!this.#isLost()) this.#values.set(key, body);
+      if (!this.#shouldDropWrite()) this.#values.set(key, body);
       return { status: 204 };
     }
     if (request.method !== 'POST' || verb !== 'cas') return { status: 400 };
@@ -117,12 +117,12 @@ class Store {
     return { status: 200, body: JSON.stringify({ applied }) };
   }
 
-  #isLost(): boolean {
+  #shouldDropWrite(): boolean {
     const { loseEvery } = this.#planted;
     return loseEvery !== undefined && this.counts.writes % loseEvery === 0;
   }
 
-  #stallLeftMs(): number {
+  #remainingStallMs(): number {
     const { stall } = this.#planted;
     if (stall === undefined) return 0;
     const phaseMs = (performance.now() - this.#startedMs) % stall.everyMs;

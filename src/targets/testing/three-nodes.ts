@@ -17,10 +17,10 @@ export function eventually<T>(check: () => Promise<T>): Promise<T> {
 }
 
 /** Performs one operation on a key through a new client. */
-export type Operate = (node: NodeId, f: string, value?: Json) => Promise<Completion>;
+export type OperationRunner = (node: NodeId, f: string, value?: Json) => Promise<Completion>;
 
 /** A test cluster of three real nodes of a target that has a leader. */
-export class ThreeNodes implements AsyncDisposable {
+export class ThreeNodeCluster implements AsyncDisposable {
   readonly #target: Target & LaunchableTarget;
   readonly #closing = new AsyncDisposableStack();
   #started: Cluster | undefined;
@@ -67,7 +67,7 @@ export class ThreeNodes implements AsyncDisposable {
     return `../a b.*>ä${this.#keys++}`;
   }
 
-  on(key: string, model: string, readMode: string): Operate {
+  on(key: string, model: string, readMode: string): OperationRunner {
     return async (node, f, value = null) => {
       const options = { readMode, model, inSessions: false };
       await using client = this.#target.connect(this.#cluster.url(node), options);
@@ -118,7 +118,7 @@ export class ThreeNodes implements AsyncDisposable {
   }
 }
 
-export function checkRegister(nodes: ThreeNodes, readMode: string): Promise<void> {
+export function checkRegister(nodes: ThreeNodeCluster, readMode: string): Promise<void> {
   return nodes.onNewKey({ model: 'cas-register', readMode }, async (operate) => {
     expect(await operate('read')).toEqual({ type: 'ok', value: null });
     expect(await operate('cas', [null, 1])).toEqual({ type: 'ok', value: [null, 1] });
@@ -131,7 +131,7 @@ export function checkRegister(nodes: ThreeNodes, readMode: string): Promise<void
   });
 }
 
-export function checkQueue(nodes: ThreeNodes, readMode: string): Promise<void> {
+export function checkQueue(nodes: ThreeNodeCluster, readMode: string): Promise<void> {
   return nodes.onNewKey({ model: 'queue', readMode }, async (operate) => {
     expect(await operate('dequeue')).toEqual({ type: 'ok', value: null });
     for (const element of [0, 1, 2]) await operate('enqueue', element);

@@ -4,7 +4,7 @@ import type { Json } from '../../../checker/index.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { startScriptedRawServer } from '../testing/raw-server.ts';
 import { makeZooKeeperTarget } from './index.ts';
-import { type Field, encodePacket } from './jute.ts';
+import { type JuteField, encodePacket } from './jute.ts';
 
 type ScriptedResponse = (socket: Socket) => void;
 
@@ -15,7 +15,7 @@ const STAT = [0n, 0n, 0n, 0n, 7, 0, 0, 0n, 0, 0, 0n];
 const WRITTEN = encodePacket([1, 0n, 0, ...STAT]);
 
 const send =
-  (...fields: readonly Field[]): ScriptedResponse =>
+  (...fields: readonly JuteField[]): ScriptedResponse =>
   (socket) =>
     socket.write(encodePacket(fields));
 const SESSION = send(0, 30_000, 1n, 'password');

@@ -2,52 +2,61 @@ import type { Client } from '../../contracts/client.ts';
 import type { ConnectOptions } from '../../contracts/target.ts';
 import type { Call } from '../../raft/client/calls.ts';
 import type { AttemptOutcome } from '../../raft/client/session-client.ts';
-import { stepwiseClient, okResult, NOT_APPLIED } from '../stepwise/client.ts';
+import { createMultiRequestClient, okResult, NOT_APPLIED_OUTCOME } from '../stepwise/client.ts';
 import {
-  EMPTY_WRITE,
-  SYNC,
+  NO_OP_WRITE_REQUEST,
+  SYNC_REQUEST,
   ANY_VERSION,
   getData,
   type Request,
   setData,
-  type Versioned,
-  create,
+  type VersionedContent,
+  createZnodeRequest,
   getChildren,
-  remove,
-  multi,
+  deleteZnodeRequest,
+  multiRequest,
 } from './requests.ts';
-import { type SendRequest, Session, requireValue, type Result } from './session.ts';
+import { type SendRequest, Session, requireValue, type ValueOrConflict } from './session.ts';
 
-export const MODELS: readonly string[] = ['register', 'cas-register', 'queue', 'lease-lock'];
+export const SUPPORTED_MODELS: readonly string[] = [
+  'register',
+  'cas-register',
+  'queue',
+  'lease-lock',
+];
 
 /** The barrier request of each read mode, with the default mode first. */
-export const BARRIERS: ReadonlyMap<string, Barrier> = new Map([
-  ['sync', SYNC],
+export const BARRIER_BY_READ_MODE: ReadonlyMap<string, ReadBarrier> = new Map([
+  ['sync', SYNC_REQUEST],
   ['local', undefined],
-  ['quorum', EMPTY_WRITE],
+  ['quorum', NO_OP_WRITE_REQUEST],
 ]);
 
 export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
   const session = new Session(url);
-  return stepwiseClient({
+  return createMultiRequestClient({
     target: 'zookeeper',
     model,
-    models: MODELS,
+    models: SUPPORTED_MODELS,
     connection: session,
     perform: (call, endMs) =>
-      perform((request) => session.send(request, endMs), call, BARRIERS.get(readMode)),
+      performOperation(
+        (request) => session.send(request, endMs),
+        call,
+        BARRIER_BY_READ_MODE.get(readMode),
+      ),
   });
 }
 
-function perform(
+function performOperation(
   send: SendRequest,
   call: Call,
-  barrier: Barrier,
+  barrier: ReadBarrier,
 ): Promise<AttemptOutcome> | undefined {
-  if (call.type === 'read') return read(send, pathOf(call.key), barrier);
+  if (call.type === 'read') return read(send, znodePathOf(call.key), barrier);
   const { command } = call;
   if (!('key' in command)) return undefined;
-  const path = pathOf(command.key);
+  const path = znodePathOf(command.key);
   if (command.type === 'put') return write(send, path, command.value);
   if (command.type === 'delete') return write(send, path, null);
   if (command.type === 'cas') return compareAndSet(send, path, command);
@@ -61,9 +70,13 @@ function perform(
 // A register is the data of one znode. Empty data means an absent key.
 
 /** A request that is sent before a read to bring the server up to date. */
-type Barrier = Request<null> | undefined;
+type ReadBarrier = Request<null> | undefined;
 
-async function read(send: SendRequest, path: string, barrier: Barrier): Promise<AttemptOutcome> {
+async function read(
+  send: SendRequest,
+  path: string,
+  barrier: ReadBarrier,
+): Promise<AttemptOutcome> {
   return okResult((await readVersioned(send, path, barrier)).content);
 }
 
@@ -84,15 +97,15 @@ async function compareAndSet(
   { from, to }: { readonly from: string | null; readonly to: string | null },
 ): Promise<AttemptOutcome> {
   // A mismatch is recorded as an observation, so it must not be stale in any read mode.
-  const { content, version } = await readVersioned(send, path, EMPTY_WRITE);
-  return content === from ? write(send, path, to, version) : NOT_APPLIED;
+  const { content, version } = await readVersioned(send, path, NO_OP_WRITE_REQUEST);
+  return content === from ? write(send, path, to, version) : NOT_APPLIED_OUTCOME;
 }
 
 async function readVersioned(
   send: SendRequest,
   path: string,
-  barrier: Barrier,
-): Promise<Versioned<string | null>> {
+  barrier: ReadBarrier,
+): Promise<VersionedContent<string | null>> {
   if (barrier !== undefined) requireValue(await send(barrier));
   const result = await send(getData(path));
   // A znode has version 0 from its creation until its first write.
@@ -105,14 +118,18 @@ async function readVersioned(
 
 async function enqueue(send: SendRequest, path: string, element: string): Promise<AttemptOutcome> {
   requireValue(
-    await sendCreatingNode(send, path, create(`${path}/element-`, element, 'sequential')),
+    await sendCreatingNode(
+      send,
+      path,
+      createZnodeRequest(`${path}/element-`, element, 'sequential'),
+    ),
   );
   return okResult();
 }
 
 /** The client that deletes a child has dequeued it. Children are tried from oldest to newest. */
 async function dequeue(send: SendRequest, path: string): Promise<AttemptOutcome> {
-  requireValue(await send(EMPTY_WRITE));
+  requireValue(await send(NO_OP_WRITE_REQUEST));
   const listed = await send(getChildren(path));
   const names = listed === 'NoNode' ? [] : requireValue(listed).content;
   if (names.length === 0) return okResult(null);
@@ -120,7 +137,7 @@ async function dequeue(send: SendRequest, path: string): Promise<AttemptOutcome>
     const element = await send(getData(`${path}/${name}`));
     if (element === 'NoNode') continue;
     const { content } = requireValue(element);
-    const removed = await send(remove(`${path}/${name}`, ANY_VERSION));
+    const removed = await send(deleteZnodeRequest(`${path}/${name}`, ANY_VERSION));
     if (removed === 'NoNode') continue;
     requireValue(removed);
     return okResult(content);
@@ -133,11 +150,11 @@ async function dequeue(send: SendRequest, path: string): Promise<AttemptOutcome>
 // fencing token, and its data is the lease's end time. The child is not ephemeral, because in the
 // workload a lock outlives the connection of the client that acquired it.
 
-const HOLDER_PREFIX = 'holder-';
+const HOLDER_ZNODE_PREFIX = 'holder-';
 const SEQUENCE_DIGITS = 10;
 
 async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<AttemptOutcome> {
-  requireValue(await send(EMPTY_WRITE));
+  requireValue(await send(NO_OP_WRITE_REQUEST));
   // Each grant increments the lock znode's version, so only one of two racing clients wins.
   const { content: holders, version } = requireValue(
     await sendCreatingNode(send, path, getChildren(path)),
@@ -146,16 +163,20 @@ async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<
   for (const name of holders) {
     const found = await send(getData(`${path}/${name}`));
     // The lock was held a moment ago, during this operation.
-    if (found === 'NoNode') return NOT_APPLIED;
+    if (found === 'NoNode') return NOT_APPLIED_OUTCOME;
     const lease = requireValue(found);
-    if (Number(lease.content) > Date.now()) return NOT_APPLIED;
+    if (Number(lease.content) > Date.now()) return NOT_APPLIED_OUTCOME;
     // A concurrent renewal changes this version, so the holder retains the lock.
-    guards.push(remove(`${path}/${name}`, lease.version));
+    guards.push(deleteZnodeRequest(`${path}/${name}`, lease.version));
   }
-  const grant = create(`${path}/${HOLDER_PREFIX}`, leaseEnd(ttlMs), 'sequential');
-  const granted = await send(multi(guards, grant));
+  const grant = createZnodeRequest(
+    `${path}/${HOLDER_ZNODE_PREFIX}`,
+    formatLeaseExpiry(ttlMs),
+    'sequential',
+  );
+  const granted = await send(multiRequest(guards, grant));
   // Another client acquired or renewed the lock meanwhile, so it was held during this operation.
-  if (granted === 'BadVersion') return NOT_APPLIED;
+  if (granted === 'BadVersion') return NOT_APPLIED_OUTCOME;
   return okResult(Number(requireValue(granted).slice(-SEQUENCE_DIGITS)));
 }
 
@@ -164,31 +185,33 @@ async function renew(
   path: string,
   { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
 ): Promise<AttemptOutcome> {
-  return ifHeld(await send(setData(holderPath(path, token), leaseEnd(ttlMs), ANY_VERSION)));
+  return okIfLockHeld(
+    await send(setData(holderPath(path, token), formatLeaseExpiry(ttlMs), ANY_VERSION)),
+  );
 }
 
 async function release(send: SendRequest, path: string, token: number): Promise<AttemptOutcome> {
-  return ifHeld(await send(remove(holderPath(path, token), ANY_VERSION)));
+  return okIfLockHeld(await send(deleteZnodeRequest(holderPath(path, token), ANY_VERSION)));
 }
 
-function ifHeld(result: Result<unknown>): AttemptOutcome {
-  if (result === 'NoNode') return NOT_APPLIED;
+function okIfLockHeld(result: ValueOrConflict<unknown>): AttemptOutcome {
+  if (result === 'NoNode') return NOT_APPLIED_OUTCOME;
   requireValue(result);
   return okResult();
 }
 
 function holderPath(path: string, token: number): string {
-  return `${path}/${HOLDER_PREFIX}${String(token).padStart(SEQUENCE_DIGITS, '0')}`;
+  return `${path}/${HOLDER_ZNODE_PREFIX}${String(token).padStart(SEQUENCE_DIGITS, '0')}`;
 }
 
-function leaseEnd(ttlMs: number): string {
+function formatLeaseExpiry(ttlMs: number): string {
   return String(Date.now() + ttlMs);
 }
 
 const ROOT = '/gong';
 
 /** Returns a key's znode path. The prefix keeps keys such as `..` from being read as paths. */
-function pathOf(key: string): string {
+function znodePathOf(key: string): string {
   return `${ROOT}/key-${encodeURIComponent(key)}`;
 }
 
@@ -203,10 +226,11 @@ async function sendCreatingNode<T>(
   send: SendRequest,
   path: string,
   request: Request<T>,
-): Promise<Result<T>> {
+): Promise<ValueOrConflict<T>> {
   const result = await send(request);
   if (result !== 'NoNode') return result;
-  const createEmpty = (at: string) => send({ ...create(at, '', 'persistent'), isChange: false });
+  const createEmpty = (at: string) =>
+    send({ ...createZnodeRequest(at, '', 'persistent'), isChange: false });
   if ((await createEmpty(path)) === 'NoNode') {
     await createEmpty(ROOT);
     await createEmpty(path);

@@ -11,12 +11,12 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
 import { messageOf } from '../stepwise/client.ts';
-import { BARRIERS, connectTo, MODELS } from './client.ts';
+import { BARRIER_BY_READ_MODE, connectTo, SUPPORTED_MODELS } from './client.ts';
 import { zooKeeperNode } from './launch.ts';
-import { EMPTY_WRITE } from './requests.ts';
+import { NO_OP_WRITE_REQUEST } from './requests.ts';
 import { Session } from './session.ts';
-import { INIT_LIMIT, resolveSettings, SYNC_LIMIT, tickTimeMs } from './settings.ts';
-import { Wire } from './wire.ts';
+import { INIT_LIMIT_TICKS, resolveSettings, SYNC_LIMIT_TICKS, tickTimeMs } from './settings.ts';
+import { ServerSocket } from './wire.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -24,7 +24,7 @@ const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 export function makeZooKeeperTarget(): Target & LaunchableTarget {
   return {
     name: 'zookeeper',
-    readModes: [...BARRIERS.keys()],
+    readModes: [...BARRIER_BY_READ_MODE.keys()],
     functions: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'acquire', 'renew', 'release'],
     hasLeader: true,
     nodesDefault: () => 3,
@@ -36,7 +36,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     ],
     // The read mode applies to registers only.
     promises: ({ readMode, model = 'register' }) =>
-      promises(model.endsWith('register') ? readMode : 'quorum'),
+      promisedConsistency(model.endsWith('register') ? readMode : 'quorum'),
     launch(request) {
       const launch = zooKeeperNode(request, requireProgram('zookeeper', request.version));
       return { command: process.execPath, args: [WRAPPER_PATH, JSON.stringify(launch)], env: {} };
@@ -44,20 +44,26 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     resolveSettings,
     // Followers must detect the failure, elect a new leader and join it.
     electionTimeoutNsMax: (settings) =>
-      (SYNC_LIMIT + INIT_LIMIT) * tickTimeMs(settings) * MILLISECOND,
+      (SYNC_LIMIT_TICKS + INIT_LIMIT_TICKS) * tickTimeMs(settings) * MILLISECOND,
     probe,
     connect: connectTo,
   };
 }
 
 /** Source: "Consistency Guarantees" in ZooKeeper Internals. */
-function promises(readMode: string): ConsistencyPromise {
-  if (readMode === 'quorum') return { consistency: 'linearizable', models: MODELS };
+function promisedConsistency(readMode: string): ConsistencyPromise {
+  if (readMode === 'quorum') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
   const needsOldLeader = readMode === 'sync';
   const note = needsOldLeader
     ? 'sync does not contact a quorum, so a deposed leader may return stale data'
     : 'a server serves reads from its own copy, which may be stale';
-  return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note, needsOldLeader };
+  return {
+    consistency: 'weaker',
+    models: SUPPORTED_MODELS,
+    allows: ['stale-read'],
+    note,
+    needsOldLeader,
+  };
 }
 
 const ROLES: ReadonlyMap<string, Role> = new Map<string, Role>([
@@ -73,7 +79,7 @@ const ROLES: ReadonlyMap<string, Role> = new Map<string, Role>([
  */
 async function probe(url: string, timeoutNs: number): Promise<NodeStatus | ProbeFailure> {
   const endMs = performance.now() + timeoutNs / MILLISECOND;
-  using wire = new Wire(url);
+  using wire = new ServerSocket(url);
   wire.send('srvr');
   const text = await wire.text(endMs).catch(messageOf);
   const role = ROLES.get(/^Mode: (\S+)$/m.exec(text)?.[1] ?? '');
@@ -82,14 +88,14 @@ async function probe(url: string, timeoutNs: number): Promise<NodeStatus | Probe
     return { failure: text.trim().split('\n', 1)[0]?.slice(0, 200) || 'no response to srvr' };
   }
   const zxid = BigInt(hex);
-  if (role === 'leader' && BigInt.asUintN(32, zxid) === 0n) await beginEpoch(url, endMs);
+  if (role === 'leader' && BigInt.asUintN(32, zxid) === 0n) await commitFirstTxnOfEpoch(url, endMs);
   const version = /^Zookeeper version: ([\d.]+)/m.exec(text)?.[1];
   return { role, term: Number(zxid >> 32n), version };
 }
 
 /** Followers report a new epoch only after its first transaction, so an idle cluster needs one. */
-async function beginEpoch(url: string, endMs: number): Promise<void> {
+async function commitFirstTxnOfEpoch(url: string, endMs: number): Promise<void> {
   await using session = new Session(url);
   // If this fails, the next probe tries again.
-  await session.send(EMPTY_WRITE, endMs).catch(() => {});
+  await session.send(NO_OP_WRITE_REQUEST, endMs).catch(() => {});
 }

@@ -1,19 +1,19 @@
 /** Jute, ZooKeeper's record encoding: big-endian numbers, and length-prefixed strings and lists. */
 
 /** A number is a 32-bit integer, a bigint a 64-bit integer, and a string a text or buffer. */
-export type Field = number | bigint | boolean | string;
+export type JuteField = number | bigint | boolean | string;
 
 /** Encodes fields as one length-prefixed packet. */
-export function encodePacket(fields: readonly Field[]): Buffer {
-  return withLength(Buffer.concat(fields.map(encodeField)));
+export function encodePacket(fields: readonly JuteField[]): Buffer {
+  return withLengthPrefix(Buffer.concat(fields.map(encodeField)));
 }
 
-function withLength(bytes: Buffer): Buffer {
+function withLengthPrefix(bytes: Buffer): Buffer {
   return Buffer.concat([encodeField(bytes.length), bytes]);
 }
 
-export function encodeField(field: Field): Buffer {
-  if (typeof field === 'string') return withLength(Buffer.from(field));
+export function encodeField(field: JuteField): Buffer {
+  if (typeof field === 'string') return withLengthPrefix(Buffer.from(field));
   if (typeof field === 'boolean') return Buffer.of(Number(field));
   const bytes = Buffer.alloc(typeof field === 'bigint' ? 8 : 4);
   if (typeof field === 'bigint') bytes.writeBigInt64BE(field);
@@ -22,7 +22,7 @@ export function encodeField(field: Field): Buffer {
 }
 
 /** Reads the fields of a packet in order. Every method throws a RangeError when the packet is too short. */
-export class Reader {
+export class PacketReader {
   #rest: Buffer;
 
   constructor(packet: Buffer) {

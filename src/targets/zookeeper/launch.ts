@@ -4,9 +4,9 @@ import type { LaunchRequest } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import type { FoundProgram } from '../install/find.ts';
 import type { WrappedProgram } from '../relay/run-and-exit.ts';
-import { type RelayPlan, type ServerPorts } from './relay.ts';
+import { type RelayConfig, type ServerPorts } from './relay.ts';
 import { SESSION_TIMEOUT_MS } from './session.ts';
-import { INIT_LIMIT, SYNC_LIMIT, tickTimeMs } from './settings.ts';
+import { INIT_LIMIT_TICKS, SYNC_LIMIT_TICKS, tickTimeMs } from './settings.ts';
 
 /** The argument of `wrapper.ts`. */
 export interface ZooKeeperLaunch extends WrappedProgram {
@@ -15,10 +15,10 @@ export interface ZooKeeperLaunch extends WrappedProgram {
   /** The lines of each configuration file, by file name. */
   readonly files: Readonly<Record<string, readonly string[]>>;
   /** Undefined when nodes connect to each other directly. */
-  readonly relay: RelayPlan | undefined;
+  readonly relay: RelayConfig | undefined;
 }
 
-const JARS = [
+const CLASSPATH_JAR_NAMES = [
   'zookeeper',
   'zookeeper-jute',
   'slf4j-api',
@@ -63,14 +63,16 @@ export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): Zo
   const java = defined(program.runtime, 'ZooKeeper comes with Java');
   const idOf = (name: NodeId): number => initial.indexOf(name) + 1;
   const isDirect = common === undefined;
-  const server = addressAt(peerPort, idOf(node));
+  const server = loopbackHostForPort(peerPort, idOf(node));
   const peers = request.peers.map(({ id, ...link }) => ({
     name: id,
     id: idOf(id),
-    host: addressAt(isDirect ? link.port : peerPort, idOf(id)),
+    host: loopbackHostForPort(isDirect ? link.port : peerPort, idOf(id)),
     link,
   }));
-  const classPath = JARS.map((jar) => join(root, 'usr/share/java', `${jar}.jar`)).join(delimiter);
+  const classPath = CLASSPATH_JAR_NAMES.map((jar) =>
+    join(root, 'usr/share/java', `${jar}.jar`),
+  ).join(delimiter);
   const main = 'org.apache.zookeeper.server.quorum.QuorumPeerMain';
   return {
     command: resolve(java.file),
@@ -89,7 +91,7 @@ export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): Zo
 }
 
 /** Derives a loopback address from a port that the node owns. Linux routes all of 127.0.0.0/8. */
-export function addressAt(port: number, id: number): string {
+export function loopbackHostForPort(port: number, id: number): string {
   return `127.${128 + (port >> 8)}.${port & 255}.${id}`;
 }
 
@@ -113,8 +115,8 @@ function buildConfig(request: LaunchRequest): readonly string[] {
     `clientPortAddress=${host}`,
     `clientPort=${clientPort}`,
     `tickTime=${tickMs}`,
-    `initLimit=${INIT_LIMIT}`,
-    `syncLimit=${SYNC_LIMIT}`,
+    `initLimit=${INIT_LIMIT_TICKS}`,
+    `syncLimit=${SYNC_LIMIT_TICKS}`,
     `maxSessionTimeout=${SESSION_TIMEOUT_MS}`,
     // Remove the per-address connection limit, because all clients share one address.
     'maxClientCnxns=0',
@@ -123,7 +125,7 @@ function buildConfig(request: LaunchRequest): readonly string[] {
     // The unit is KiB. By default, every log file takes 64 MiB.
     'preAllocSize=1024',
     // By default, a server without a leader waits up to a minute between notifications.
-    `fastleader.maxNotificationInterval=${SYNC_LIMIT * tickMs}`,
+    `fastleader.maxNotificationInterval=${SYNC_LIMIT_TICKS * tickMs}`,
     ...initial.map((name, i) => {
       const { quorum, election } = serverPorts(request, name);
       return `server.${i + 1}=${name}:${quorum}:${election}`;

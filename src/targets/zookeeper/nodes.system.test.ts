@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Completion } from '../../contracts/client.ts';
 import { present } from '../../dev/testing/present.ts';
-import { checkQueue, checkRegister, eventually, ThreeNodes } from '../testing/three-nodes.ts';
+import { checkQueue, checkRegister, eventually, ThreeNodeCluster } from '../testing/three-nodes.ts';
 import { makeZooKeeperTarget } from './index.ts';
 
 const LOCK = { model: 'lease-lock', readMode: 'sync' };
@@ -9,7 +9,7 @@ const isGranted = (one: Completion): boolean => one.type === 'ok' && one.applied
 const tokenOf = (one?: Completion): number => (one?.type === 'ok' ? Number(one.value) : NaN);
 
 describe.runIf(await present('zookeeper'))('a ZooKeeper cluster of three servers', () => {
-  const nodes = new ThreeNodes(makeZooKeeperTarget());
+  const nodes = new ThreeNodeCluster(makeZooKeeperTarget());
   beforeAll(() => nodes.start());
   afterAll(() => nodes[Symbol.asyncDispose]());
 

@@ -4,19 +4,19 @@ import { buffer } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { claimPorts } from '../../clusters/local/ports.ts';
 import { open } from '../relay/tcp.ts';
-import { encodeField, type Field } from './jute.ts';
-import { addressAt } from './launch.ts';
+import { encodeField, type JuteField } from './jute.ts';
+import { loopbackHostForPort } from './launch.ts';
 import { type ServerPorts, startRelay } from './relay.ts';
 
-const bytes = (fields: readonly Field[]): Buffer => Buffer.concat(fields.map(encodeField));
+const bytes = (fields: readonly JuteField[]): Buffer => Buffer.concat(fields.map(encodeField));
 
 /** Sends fields through a relay whose link loops back, and returns what the server receives. */
-async function relayed(kind: keyof ServerPorts, fields: readonly Field[]) {
+async function relayed(kind: keyof ServerPorts, fields: readonly JuteField[]) {
   await using closing = new AsyncDisposableStack();
   const [own = 0, quorum = 0, election = 0] = closing.use(await claimPorts(3)).ports;
   const ports = { quorum, election };
   const port = ports[kind];
-  const [server, peer] = [addressAt(own, 1), addressAt(own, 2)];
+  const [server, peer] = [loopbackHostForPort(own, 1), loopbackHostForPort(own, 2)];
   const link = { host: '127.0.0.1', port: own };
   const accepted = Promise.withResolvers<Socket>();
   await once(closing.use(createServer(accepted.resolve)).listen(port, server), 'listening');

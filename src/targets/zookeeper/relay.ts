@@ -10,7 +10,7 @@ export interface ServerPorts {
 }
 
 /** The configuration of a relay that carries quorum and election traffic over one link. */
-export interface RelayPlan {
+export interface RelayConfig {
   /** The address that this node's server listens on. */
   readonly server: string;
   /** The ports are the same for all servers, since each has its own address. */
@@ -28,12 +28,12 @@ export interface RelayPlan {
 /** An election connection starts with a negative protocol version, a follower's with a small packet type. */
 const ELECTION_FIRST_BYTE = 0xff;
 /** The length of the protocol version and the caller's id. A follower's first packet is longer. */
-const GREETING_BYTES = 16;
-const LEADER_DIALS_MAX = 40;
+const ELECTION_HEADER_BYTES = 16;
+const LEADER_CONNECT_TRIES_MAX = 40;
 const LEADER_DIAL_PAUSE_MS = 50;
 
 /** Rejects when a port is in use. */
-export function startRelay(plan: RelayPlan): Promise<Server[]> {
+export function startRelay(plan: RelayConfig): Promise<Server[]> {
   const outgoing = plan.peers.flatMap(({ host, link }) =>
     [plan.ports.quorum, plan.ports.election].map((port) =>
       relay({ host, port }, (socket) => {
@@ -47,10 +47,10 @@ export function startRelay(plan: RelayPlan): Promise<Server[]> {
 }
 
 /** Connects to the quorum or election port, depending on the connection's first bytes. */
-async function dialServer(socket: Socket, { server, ports, peers }: RelayPlan): Promise<Socket> {
-  const start = await readExactly(socket, GREETING_BYTES);
+async function dialServer(socket: Socket, { server, ports, peers }: RelayConfig): Promise<Socket> {
+  const start = await readExactly(socket, ELECTION_HEADER_BYTES);
   if (start[0] !== ELECTION_FIRST_BYTE) {
-    return sendPrefix(await openLeader({ host: server, port: ports.quorum }), start);
+    return writeInitialBytes(await connectToLeader({ host: server, port: ports.quorum }), start);
   }
   // Rewrite the greeting's address: the server connects back to it, and must use the link.
   await readExactly(socket, (await readExactly(socket, 4)).readUInt32BE());
@@ -58,10 +58,10 @@ async function dialServer(socket: Socket, { server, ports, peers }: RelayPlan): 
   if (caller === undefined) throw new Error('the caller is not a cluster member');
   const address = encodeField(`${caller.host}:${ports.election}`);
   const election = await open({ host: server, port: ports.election });
-  return sendPrefix(election, Buffer.concat([start, address]));
+  return writeInitialBytes(election, Buffer.concat([start, address]));
 }
 
-function sendPrefix(socket: Socket, bytes: Buffer): Socket {
+function writeInitialBytes(socket: Socket, bytes: Buffer): Socket {
   socket.write(bytes);
   return socket;
 }
@@ -86,12 +86,12 @@ function readExactly(socket: Socket, count: number): Promise<Buffer> {
  * A leader opens its port only after the election, and followers retry refused connections. A link
  * never refuses, so the relay retries on their behalf.
  */
-async function openLeader(address: TcpAddress): Promise<Socket> {
+async function connectToLeader(address: TcpAddress): Promise<Socket> {
   for (let dials = 1; ; dials++) {
     try {
       return await open(address);
     } catch (error) {
-      if (dials === LEADER_DIALS_MAX) throw error;
+      if (dials === LEADER_CONNECT_TRIES_MAX) throw error;
       await sleep(LEADER_DIAL_PAUSE_MS);
     }
   }

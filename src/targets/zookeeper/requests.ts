@@ -1,19 +1,19 @@
 /** The requests that Gong sends. Sources: `zookeeper.jute` and `ZooDefs.OpCode` of ZooKeeper 3.8. */
-import type { Field, Reader } from './jute.ts';
+import type { JuteField, PacketReader } from './jute.ts';
 
 export interface Request<T> {
   readonly opCode: number;
-  readonly fields: readonly Field[];
+  readonly fields: readonly JuteField[];
   /** False if the request has no effect visible in a history. A lost response is then `fail`. */
   readonly isChange: boolean;
   /** Parses the body of a response whose header has no error. */
-  readonly read: (reader: Reader) => ParsedResponse<T>;
+  readonly read: (reader: PacketReader) => ParsedResponse<T>;
 }
 
 export type ParsedResponse<T> = { readonly value: T } | { readonly code: number };
 
 /** A znode's data or children, with the version of its data. */
-export interface Versioned<T> {
+export interface VersionedContent<T> {
   readonly content: T;
   readonly version: number;
 }
@@ -23,10 +23,10 @@ export const ANY_VERSION = -1;
 const OPEN_ACL = [1, 31, 'world', 'anyone'];
 const CREATE_FLAGS = { persistent: 0, sequential: 2 };
 const NO_WATCH = false;
-const NOTHING = { value: null };
+const EMPTY_RESPONSE = { value: null };
 
 /** The response is the path of the new znode. */
-export function create(
+export function createZnodeRequest(
   path: string,
   data: string,
   mode: 'persistent' | 'sequential',
@@ -35,28 +35,32 @@ export function create(
   return { opCode: 1, fields, isChange: true, read: (reader) => ({ value: reader.text() }) };
 }
 
-export function remove(path: string, version: number): Request<null> {
-  return { opCode: 2, fields: [path, version], isChange: true, read: () => NOTHING };
+export function deleteZnodeRequest(path: string, version: number): Request<null> {
+  return { opCode: 2, fields: [path, version], isChange: true, read: () => EMPTY_RESPONSE };
 }
 
-export function getData(path: string): Request<Versioned<string>> {
-  const read = (reader: Reader) => withStat(reader.text(), reader);
+export function getData(path: string): Request<VersionedContent<string>> {
+  const read = (reader: PacketReader) => attachStatVersion(reader.text(), reader);
   return { opCode: 4, fields: [path, NO_WATCH], isChange: false, read };
 }
 
-export function setData(path: string, data: string, version: number): Request<Versioned<null>> {
-  const read = (reader: Reader) => withStat(null, reader);
+export function setData(
+  path: string,
+  data: string,
+  version: number,
+): Request<VersionedContent<null>> {
+  const read = (reader: PacketReader) => attachStatVersion(null, reader);
   return { opCode: 5, fields: [path, data, version], isChange: true, read };
 }
 
 /** The result is the sorted list of child names. */
-export function getChildren(path: string): Request<Versioned<readonly string[]>> {
-  const read = (reader: Reader) => withStat(reader.texts().toSorted(), reader);
+export function getChildren(path: string): Request<VersionedContent<readonly string[]>> {
+  const read = (reader: PacketReader) => attachStatVersion(reader.texts().toSorted(), reader);
   return { opCode: 12, fields: [path, NO_WATCH], isChange: false, read };
 }
 
 /** Runs requests atomically. The result is that of the last one, or the code of the failed one. */
-export function multi<T>(before: readonly Request<unknown>[], last: Request<T>): Request<T> {
+export function multiRequest<T>(before: readonly Request<unknown>[], last: Request<T>): Request<T> {
   const requests = [...before, last];
   const fields = requests.flatMap((request) => [request.opCode, false, -1, ...request.fields]);
   return {
@@ -72,24 +76,30 @@ export function multi<T>(before: readonly Request<unknown>[], last: Request<T>):
   };
 }
 
-function readMultiResult<T>(request: Request<T>, reader: Reader): ParsedResponse<T> {
+function readMultiResult<T>(request: Request<T>, reader: PacketReader): ParsedResponse<T> {
   const opCode = reader.bytes(9).readInt32BE();
   return opCode === request.opCode ? request.read(reader) : { code: reader.int() };
 }
 
 /** A Stat record has 68 bytes. The version follows two transaction ids and two times. */
-function withStat<T>(content: T, reader: Reader): ParsedResponse<Versioned<T>> {
+function attachStatVersion<T>(
+  content: T,
+  reader: PacketReader,
+): ParsedResponse<VersionedContent<T>> {
   return { value: { content, version: reader.bytes(68).readInt32BE(32) } };
 }
 
-function withoutResult(opCode: number, fields: readonly Field[]): Request<null> {
-  return { opCode, fields, isChange: false, read: () => NOTHING };
+function requestWithoutResult(opCode: number, fields: readonly JuteField[]): Request<null> {
+  return { opCode, fields, isChange: false, read: () => EMPTY_RESPONSE };
 }
 
 /** Waits until the server has caught up with its leader. The leader does not contact a quorum. */
-export const SYNC: Request<null> = withoutResult(9, ['/']);
+export const SYNC_REQUEST: Request<null> = requestWithoutResult(9, ['/']);
 
 /** A transaction that only checks that the root exists. A quorum must commit it like any write. */
-export const EMPTY_WRITE: Request<null> = multi([], withoutResult(13, ['/', ANY_VERSION]));
+export const NO_OP_WRITE_REQUEST: Request<null> = multiRequest(
+  [],
+  requestWithoutResult(13, ['/', ANY_VERSION]),
+);
 
-export const CLOSE_SESSION: Request<null> = withoutResult(-11, []);
+export const CLOSE_SESSION_REQUEST: Request<null> = requestWithoutResult(-11, []);

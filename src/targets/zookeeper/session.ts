@@ -1,23 +1,23 @@
 import { messageOf, StepError } from '../stepwise/client.ts';
-import { encodePacket, Reader } from './jute.ts';
-import { type ParsedResponse, CLOSE_SESSION, type Request } from './requests.ts';
-import { Wire } from './wire.ts';
+import { encodePacket, PacketReader } from './jute.ts';
+import { type ParsedResponse, CLOSE_SESSION_REQUEST, type Request } from './requests.ts';
+import { ServerSocket } from './wire.ts';
 
 /** The client sends no pings. When an idle session expires, the next request opens a new one. */
 export const SESSION_TIMEOUT_MS = 30_000;
 
 /** The fields are: protocol version, last zxid, timeout, session id, password and read-only. */
-const NEW_SESSION = encodePacket([0, 0n, SESSION_TIMEOUT_MS, 0n, '\0'.repeat(16), false]);
+const NEW_SESSION_PACKET = encodePacket([0, 0n, SESSION_TIMEOUT_MS, 0n, '\0'.repeat(16), false]);
 
-export type Result<T> = { readonly value: T } | Conflict;
+export type ValueOrConflict<T> = { readonly value: T } | ZnodeConflict;
 
 /** Sends one request within its operation's deadline. */
-export type SendRequest = <T>(request: Request<T>) => Promise<Result<T>>;
+export type SendRequest = <T>(request: Request<T>) => Promise<ValueOrConflict<T>>;
 
 /** A lazily opened session with one server. It sends one request at a time and never retries. */
 export class Session implements AsyncDisposable {
   readonly #url: string;
-  #wire: Wire | undefined;
+  #wire: ServerSocket | undefined;
   #xid = 0;
   #isIdle = false;
   #isDisposed = false;
@@ -27,20 +27,20 @@ export class Session implements AsyncDisposable {
   }
 
   /** @throws StepError for anything but a result or a conflict */
-  async send<T>(request: Request<T>, endMs: number): Promise<Result<T>> {
+  async send<T>(request: Request<T>, endMs: number): Promise<ValueOrConflict<T>> {
     this.#isIdle = false;
-    const wire = this.#wire?.isOpen === true ? this.#wire : await this.#open(endMs);
+    const wire = this.#wire?.isOpen === true ? this.#wire : await this.#openSession(endMs);
     if (performance.now() >= endMs) throw new StepError('fail', 'timed out before sending');
     const unanswered = request.isChange ? 'info' : 'fail';
-    const response = await this.#exchange(wire, request, endMs).catch((error: unknown) => {
+    const response = await this.#sendAndReceive(wire, request, endMs).catch((error: unknown) => {
       wire[Symbol.dispose]();
       throw new StepError(unanswered, messageOf(error));
     });
     this.#isIdle = true;
     if ('value' in response) return response;
-    const conflict = CONFLICTS.get(response.code);
+    const conflict = CONFLICT_BY_ERROR_CODE.get(response.code);
     if (conflict !== undefined) return conflict;
-    if (isDefinite(response.code)) throw new StepError('fail', errorName(response.code));
+    if (isDefiniteFailure(response.code)) throw new StepError('fail', errorName(response.code));
     wire[Symbol.dispose]();
     throw new StepError(unanswered, errorName(response.code));
   }
@@ -48,19 +48,19 @@ export class Session implements AsyncDisposable {
   /** Does not wait for the server, because an unclosed session expires anyway. */
   [Symbol.asyncDispose](): Promise<void> {
     this.#isDisposed = true;
-    if (this.#isIdle && this.#wire?.isOpen === true) this.#send(this.#wire, CLOSE_SESSION);
+    if (this.#isIdle && this.#wire?.isOpen === true) this.#send(this.#wire, CLOSE_SESSION_REQUEST);
     this.#wire?.[Symbol.dispose]();
     return Promise.resolve();
   }
 
   /** No request is sent before the session is granted, so every failure here is definite. */
-  async #open(endMs: number): Promise<Wire> {
+  async #openSession(endMs: number): Promise<ServerSocket> {
     if (this.#isDisposed) throw new StepError('fail', 'the client is closed');
-    const wire = new Wire(this.#url);
+    const wire = new ServerSocket(this.#url);
     this.#wire = wire;
     this.#xid = 0;
     try {
-      wire.send(NEW_SESSION);
+      wire.send(NEW_SESSION_PACKET);
       const grantedTimeoutMs = (await wire.packet(endMs)).readInt32BE(4);
       if (grantedTimeoutMs <= 0) throw new Error('the server rejected the session');
       return wire;
@@ -70,9 +70,13 @@ export class Session implements AsyncDisposable {
     }
   }
 
-  async #exchange<T>(wire: Wire, request: Request<T>, endMs: number): Promise<ParsedResponse<T>> {
+  async #sendAndReceive<T>(
+    wire: ServerSocket,
+    request: Request<T>,
+    endMs: number,
+  ): Promise<ParsedResponse<T>> {
     this.#send(wire, request);
-    const reader = new Reader(await wire.packet(endMs));
+    const reader = new PacketReader(await wire.packet(endMs));
     if (reader.int() !== this.#xid) throw new Error('the response belongs to another request');
     // Skip the server's last transaction id.
     reader.bytes(8);
@@ -80,13 +84,13 @@ export class Session implements AsyncDisposable {
     return code === 0 ? request.read(reader) : { code };
   }
 
-  #send(wire: Wire, { opCode, fields }: Request<unknown>): void {
+  #send(wire: ServerSocket, { opCode, fields }: Request<unknown>): void {
     wire.send(encodePacket([++this.#xid, opCode, ...fields]));
   }
 }
 
 /** @throws StepError (`fail`) for a conflict, because the request changed nothing */
-export function requireValue<T>(result: Result<T>): T {
+export function requireValue<T>(result: ValueOrConflict<T>): T {
   if (typeof result !== 'string') return result.value;
   throw new StepError('fail', `another client changed the znode first: ${result}`);
 }
@@ -94,9 +98,9 @@ export function requireValue<T>(result: Result<T>): T {
 /** ZooKeeper's error codes. Source: `KeeperException.Code` of ZooKeeper 3.8. */
 
 /** The leader found that the request conflicts with the tree, and committed this error instead. */
-type Conflict = 'NoNode' | 'BadVersion' | 'NodeExists';
+type ZnodeConflict = 'NoNode' | 'BadVersion' | 'NodeExists';
 
-const CONFLICTS: ReadonlyMap<number, Conflict> = new Map<number, Conflict>([
+const CONFLICT_BY_ERROR_CODE: ReadonlyMap<number, ZnodeConflict> = new Map<number, ZnodeConflict>([
   [-101, 'NoNode'],
   [-103, 'BadVersion'],
   [-110, 'NodeExists'],
@@ -127,7 +131,7 @@ const INDEFINITE_ERRORS: ReadonlyMap<number, string> = new Map([
   [-118, 'SessionMoved'],
 ]);
 
-function isDefinite(code: number): boolean {
+function isDefiniteFailure(code: number): boolean {
   return DEFINITE_ERRORS.has(code);
 }
 

@@ -3,9 +3,9 @@ import { duration } from '../../lib/setting-forms.ts';
 import { defineSettings, type RawSettings } from '../define-settings.ts';
 
 /** The leader and a follower disconnect after this many ticks without a message. */
-export const SYNC_LIMIT = 5;
+export const SYNC_LIMIT_TICKS = 5;
 /** A follower has this many ticks to join a new leader. */
-export const INIT_LIMIT = 10;
+export const INIT_LIMIT_TICKS = 10;
 
 const { parse } = defineSettings('zookeeper', 'GONG-E431', {
   tickTime: { type: duration('50ms', '10s'), default: '400ms', help: 'the unit of all timeouts' },

@@ -5,7 +5,7 @@ const CLIENT_PORT = 2181;
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A socket to one server. Deadlines are `performance.now()` times. */
-export class Wire implements Disposable {
+export class ServerSocket implements Disposable {
   readonly #socket: Socket;
   #received: Buffer = Buffer.alloc(0);
   /** The reason that the socket is closed. */
@@ -40,10 +40,10 @@ export class Wire implements Disposable {
 
   /** Returns the next packet without its length prefix. Rejects on timeout or disconnect. */
   async packet(endMs: number): Promise<Buffer> {
-    await this.#until(() => this.#received.length >= 4, endMs);
+    await this.#waitUntil(() => this.#received.length >= 4, endMs);
     const end = 4 + this.#received.readUInt32BE();
     if (end > RESPONSE_BYTES_MAX) throw new Error('the response is not from ZooKeeper');
-    await this.#until(() => this.#received.length >= end, endMs);
+    await this.#waitUntil(() => this.#received.length >= end, endMs);
     const packet = this.#received.subarray(4, end);
     this.#received = this.#received.subarray(end);
     return packet;
@@ -51,7 +51,7 @@ export class Wire implements Disposable {
 
   /** Returns everything that the server sends before it closes the connection. */
   async text(endMs: number): Promise<string> {
-    await this.#until(() => this.#hasEnded, endMs);
+    await this.#waitUntil(() => this.#hasEnded, endMs);
     return this.#received.toString();
   }
 
@@ -59,7 +59,7 @@ export class Wire implements Disposable {
     this.#close('the client closed the connection');
   }
 
-  async #until(holds: () => boolean, endMs: number): Promise<void> {
+  async #waitUntil(holds: () => boolean, endMs: number): Promise<void> {
     const leftMs = Math.max(0, endMs - performance.now());
     using _timer = setTimeout(() => this.#close('no answer in time'), leftMs);
     while (!holds()) {

@@ -4,7 +4,7 @@ import { assert, assertNever } from '../../../src/lib/assert.ts';
 import { makeRandom, type Random } from '../../../src/lib/prng.ts';
 
 /** A completed operation. */
-export interface DrivenOperation {
+export interface SimulatedOperation {
   readonly client: number;
   readonly process: number;
   readonly invocation: Invocation;
@@ -13,7 +13,7 @@ export interface DrivenOperation {
   readonly type: Completion['type'];
 }
 
-export interface DriveOptions {
+export interface SourceDriverOptions {
   readonly clients: number;
   readonly seed: string;
   /** The limit on drawn operations, for endless sources. */
@@ -21,59 +21,62 @@ export interface DriveOptions {
   readonly outcome?: (invocation: Invocation, random: Random) => Completion['type'];
 }
 
-export interface Trace {
+export interface OperationTrace {
   /** The operations in invocation order. */
-  readonly operations: readonly DrivenOperation[];
+  readonly operations: readonly SimulatedOperation[];
   /** Whether the source reported that it is exhausted. */
   readonly isExhausted: boolean;
 }
 
-type State =
+type ClientState =
   | { readonly type: 'free' }
-  | { readonly type: 'busy'; readonly operation: DrivenOperation }
+  | { readonly type: 'busy'; readonly operation: SimulatedOperation }
   | { readonly type: 'waiting'; readonly untilNs: number; readonly orCompletion: boolean };
 
-const FREE: State = { type: 'free' };
+const IDLE_CLIENT_STATE: ClientState = { type: 'free' };
 
 /** Runs a source in simulated time with clients whose operations take 1 to 20 ns. */
-export function drive(source: OperationSource, options: DriveOptions): Trace {
+export function simulateSource(
+  source: OperationSource,
+  options: SourceDriverOptions,
+): OperationTrace {
   return new SourceDriver(source, options).run();
 }
 
 class SourceDriver {
   readonly #source: OperationSource;
-  readonly #options: DriveOptions;
+  readonly #options: SourceDriverOptions;
   readonly #random: Random;
-  readonly #states: State[];
+  readonly #states: ClientState[];
   readonly #processes: number[];
-  readonly #operations: DrivenOperation[] = [];
+  readonly #operations: SimulatedOperation[] = [];
   #nowNs = 0;
 
-  constructor(source: OperationSource, options: DriveOptions) {
+  constructor(source: OperationSource, options: SourceDriverOptions) {
     this.#source = source;
     this.#options = options;
     this.#random = makeRandom(`drive ${options.seed}`);
-    this.#states = Array.from({ length: options.clients }, () => FREE);
+    this.#states = Array.from({ length: options.clients }, () => IDLE_CLIENT_STATE);
     this.#processes = this.#states.map((_, client) => client);
   }
 
-  run(): Trace {
+  run(): OperationTrace {
     const { max = 10_000 } = this.#options;
     for (let silent = 0; this.#operations.length < max;) {
       const before = this.#operations.length;
       if (this.#pollClients() === 'done')
         return { operations: this.#operations, isExhausted: true };
-      const nextNs = Math.min(...this.#states.map(wakesNs));
+      const nextNs = Math.min(...this.#states.map(nextWakeTimeNs));
       if (nextNs < Infinity) {
         this.#nowNs = nextNs;
-        this.#complete();
+        this.#completeDueOperations();
         silent = 0;
         continue;
       }
       // One client's draw may unblock another client, so poll again, but only a few times.
       silent = this.#operations.length > before ? 0 : silent + 1;
       assert(silent < 4, 'deadlock: every client waits and no operation is pending');
-      for (const client of this.#states.keys()) this.#states[client] = FREE;
+      for (const client of this.#states.keys()) this.#states[client] = IDLE_CLIENT_STATE;
     }
     return { operations: this.#operations, isExhausted: false };
   }
@@ -86,15 +89,15 @@ class SourceDriver {
       const request = { process: this.#processes[client] ?? -1, client, nowNs: this.#nowNs };
       const draw = this.#source.next(request);
       if (draw.type === 'done') return 'done';
-      this.#states[client] = this.#stateAfter(draw, request);
+      this.#states[client] = this.#clientStateAfterDraw(draw, request);
     }
     return 'polled';
   }
 
-  #stateAfter(
+  #clientStateAfterDraw(
     draw: Exclude<Draw, { type: 'done' }>,
     { process, client, nowNs }: DrawRequest,
-  ): State {
+  ): ClientState {
     if (draw.type === 'wait') {
       assert(draw.untilNs > nowNs, 'a wait ends in the future');
       assert(draw.untilNs < Infinity || draw.orCompletion, 'a wait can end');
@@ -109,7 +112,7 @@ class SourceDriver {
     return { type: 'busy', operation };
   }
 
-  #complete(): void {
+  #completeDueOperations(): void {
     let hasCompleted = false;
     for (const [client, state] of this.#states.entries()) {
       if (state.type !== 'busy' || state.operation.endedNs > this.#nowNs) continue;
@@ -118,19 +121,19 @@ class SourceDriver {
         type === 'ok' ? { type, value: invocation.value } : { type, error: 'planted' };
       this.#source.completed?.(process, invocation, completion);
       if (type === 'info') this.#processes[client] = process + this.#options.clients;
-      this.#states[client] = FREE;
+      this.#states[client] = IDLE_CLIENT_STATE;
       hasCompleted = true;
     }
     for (const [client, state] of this.#states.entries()) {
       if (state.type !== 'waiting') continue;
       if (state.untilNs <= this.#nowNs || (hasCompleted && state.orCompletion)) {
-        this.#states[client] = FREE;
+        this.#states[client] = IDLE_CLIENT_STATE;
       }
     }
   }
 }
 
-function wakesNs(state: State): number {
+function nextWakeTimeNs(state: ClientState): number {
   switch (state.type) {
     case 'free':
       return Infinity;

@@ -4,7 +4,11 @@ import type { Random } from '../../../src/lib/prng.ts';
 import { DONE, WAIT_FOR_COMPLETION } from '../base.ts';
 
 /** Spaces operations by a random time from 0 to twice `meanNs`. */
-export function stagger(meanNs: number, source: OperationSource, random: Random): OperationSource {
+export function staggerOperations(
+  meanNs: number,
+  source: OperationSource,
+  random: Random,
+): OperationSource {
   let untilNs = -Infinity;
   return {
     next(request) {
@@ -16,7 +20,7 @@ export function stagger(meanNs: number, source: OperationSource, random: Random)
 }
 
 /** Runs the sources in order, each after all operations of the previous one have completed. */
-export function phases(...sources: OperationSource[]): OperationSource {
+export function runSourcesInSequence(...sources: OperationSource[]): OperationSource {
   let pending = 0;
   return {
     next(request) {
@@ -36,7 +40,7 @@ export function phases(...sources: OperationSource[]): OperationSource {
 }
 
 /** Draws from `source` until an operation succeeds. */
-export function untilOk(source: OperationSource): OperationSource {
+export function repeatUntilOk(source: OperationSource): OperationSource {
   let isOk = false;
   return {
     next: (request) => (isOk ? DONE : source.next(request)),

@@ -13,23 +13,23 @@ import { listOf } from '../../../../checker/internal.ts';
 import { workloads } from '../../../../workloads/index.ts';
 import type { Completion, Invocation } from '../../../contracts/client.ts';
 import { nodeId } from '../../../contracts/names.ts';
-import { FinishedKeys } from '../../../harness/finished-keys.ts';
+import { FinishedKeyTracker } from '../../../harness/finished-keys.ts';
 import { readFromEveryNode } from '../../../harness/interpreter/final-reads.ts';
 import { interpret } from '../../../harness/interpreter/interpreter.ts';
 import { closedLoop } from '../../../harness/interpreter/pace.ts';
-import { LossCheck } from '../../../harness/loss-check.ts';
+import { LostWriteCheck } from '../../../harness/loss-check.ts';
 import { HistoryRecorder } from '../../../harness/recorder.ts';
 import { SimulatedClock } from '../../../harness/testing/simulated-clock.ts';
 import { assert, defined } from '../../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
-import { classifyKeys } from '../classify.ts';
+import { classifyInvalidKeys } from '../classify.ts';
 import { isRead, type SearchLimits } from '../relaxation.ts';
 import type { Violation } from '../violation.ts';
 
 /** The bugs of the simulated store. Rates are probabilities per operation. */
-export interface StoreFlaws {
+export interface SimulatedStoreBugs {
   /** A read, even a final one, returns an earlier state. */
   readonly staleRate?: number;
   /** The client gets no response, whether or not the operation took effect. */
@@ -57,23 +57,27 @@ export interface SimulatedRun {
   readonly released: readonly string[];
 }
 
-const NODES = ['n1', 'n2'].map(nodeId);
+const SIMULATED_NODE_IDS = ['n1', 'n2'].map(nodeId);
 const NEVER_WRITTEN_VALUE = 987_654;
 /** The clock stands still, so no search depends on the speed of the machine. */
-export const NO_LIMITS: SearchLimits = { now: () => 0, leftNs: Infinity, memoryBytesMax: 2 ** 28 };
+export const UNLIMITED_SEARCH: SearchLimits = {
+  now: () => 0,
+  leftNs: Infinity,
+  memoryBytesMax: 2 ** 28,
+};
 
 /** Runs a workload and the final reads against a flawed store, in simulated time. */
 export async function simulateRun(options: {
   readonly seed: string;
   readonly workload: string;
-  readonly flaws: StoreFlaws;
+  readonly flaws: SimulatedStoreBugs;
   readonly durationNs?: number;
 }): Promise<SimulatedRun> {
   const { flaws, durationNs = SECOND } = options;
   const workload = defined(workloads.get(options.workload), 'a workload');
   const clock = new SimulatedClock();
   const random = makeRandom(options.seed);
-  const store = new Store(modelNamed(workload.model), flaws, random.fork('store'));
+  const store = new SimulatedStore(modelNamed(workload.model), flaws, random.fork('store'));
   const network = random.fork('network');
   const travel = (): Promise<void> => clock.sleep(network.integer(1, 10) * MILLISECOND);
   const events: HistoryEvent[] = [];
@@ -84,14 +88,14 @@ export async function simulateRun(options: {
     .map(({ fromNs, untilNs }) => {
       return { fault: 0, name: 'partition', beganNs: fromNs, healedNs: untilNs };
     });
-  const losses = new LossCheck({
+  const losses = new LostWriteCheck({
     workload,
     hasFaults: faults.length > 0,
     nowNs: () => clock.now(),
     faults: () => faults.filter(({ beganNs }) => beganNs <= clock.now()),
     release: (key) => void released.push(key),
   });
-  const { generator } = new FinishedKeys(
+  const { generator } = new FinishedKeyTracker(
     workload.generator({ keyOps: 20, concurrency: 4, values: undefined }, random.fork('load')),
     (key) => losses.finish(key),
   );
@@ -110,7 +114,7 @@ export async function simulateRun(options: {
   };
   const ports = {
     clock,
-    nodes: NODES,
+    nodes: SIMULATED_NODE_IDS,
     recorder: new HistoryRecorder({
       // As on a real clock, no two events have the same time.
       clock: { now: () => clock.now() + events.length, sleep: (ns) => clock.sleep(ns) },
@@ -132,7 +136,7 @@ export async function simulateRun(options: {
     finalReadsNs = clock.now();
     losses.beginFinalReads();
     const invocations = generator.finalReads();
-    plannedReads = invocations.length * NODES.length;
+    plannedReads = invocations.length * SIMULATED_NODE_IDS.length;
     await readFromEveryNode({ ...ports, invocations, firstProcess });
     await losses.performExtraReads({ ...ports, convergeNs: 3 * SECOND });
   };
@@ -145,18 +149,18 @@ export async function classifyEvents(
   model: string,
   events: readonly HistoryEvent[],
   run: { readonly finalReadsNs?: number; readonly hasWeakReads?: boolean } = {},
-  limits: SearchLimits = NO_LIMITS,
+  limits: SearchLimits = UNLIMITED_SEARCH,
 ): Promise<readonly Violation[]> {
   const paired = pair(events);
   assert(paired.ok, 'the events are a history');
   const { operations, refused } = paired.history;
-  const budget = { ...NO_LIMITS, deadlineNs: Infinity };
+  const budget = { ...UNLIMITED_SEARCH, deadlineNs: Infinity };
   const { keys } = checkHistory(operations, modelNamed(model), budget);
   const invalid = keys.filter(({ valid }) => valid === false).length;
   const stale = { total: 0, worst: null };
   const verdict = { model, keys: { invalid }, failures: [], unknown: [], stale };
   const { finalReadsNs = Infinity, hasWeakReads = false } = run;
-  return classifyKeys(
+  return classifyInvalidKeys(
     columnsOf(operations, refused),
     verdict as unknown as JudgeVerdict,
     { finalReadsNs, hasWeakReads },
@@ -169,17 +173,17 @@ function modelNamed(name: string): Model {
 }
 
 /** A simulated store that retains every version of each key and applies the model's steps. */
-class Store {
+class SimulatedStore {
   readonly dropped: Invocation[] = [];
   readonly #model: Model;
-  readonly #flaws: StoreFlaws;
+  readonly #flaws: SimulatedStoreBugs;
   readonly #random: Random;
   readonly #states = new Map<string | undefined, Json[]>();
   /** The write time of each version after the initial state. */
   readonly #times = new Map<string | undefined, number[]>();
   #reads = 0;
 
-  constructor(model: Model, flaws: StoreFlaws, random: Random) {
+  constructor(model: Model, flaws: SimulatedStoreBugs, random: Random) {
     this.#model = model;
     this.#flaws = flaws;
     this.#random = random;
@@ -196,10 +200,10 @@ class Store {
     if (isRead({ f, input })) {
       const visible = states[times.findLastIndex((ns) => ns <= nowNs - lagNs) + 1] ?? null;
       const seen = this.#random.float() < staleRate ? this.#random.pick(states) : visible;
-      const value = respond(invocation, seen);
-      return { type: 'ok', value: ++this.#reads === inventsAt ? corrupt(f, value) : value };
+      const value = computeResponse(invocation, seen);
+      return { type: 'ok', value: ++this.#reads === inventsAt ? corruptResult(f, value) : value };
     }
-    const value = respond(invocation, state);
+    const value = computeResponse(invocation, state);
     const operation = { f, input, output: value, outcome: 'ok', applied: true } as Operation;
     const next = this.#model.step(state, operation);
     if (next === REJECTED) return { type: 'ok', value: input, applied: false };
@@ -213,7 +217,7 @@ class Store {
   }
 }
 
-function respond({ f, value }: Invocation, state: Json): Json {
+function computeResponse({ f, value }: Invocation, state: Json): Json {
   if (f === 'incr') return Number(state) + Number(value);
   if (f === 'dequeue') return listOf(state)[0] ?? null;
   if (f !== 'txn') return isRead({ f, input: value }) ? state : value;
@@ -225,7 +229,7 @@ function respond({ f, value }: Invocation, state: Json): Json {
   });
 }
 
-function corrupt(f: string, value: Json): Json {
+function corruptResult(f: string, value: Json): Json {
   if (f === 'txn') return listOf(value).map((step) => listOf(step).with(2, NEVER_WRITTEN_VALUE));
   return Array.isArray(value) ? [...listOf(value), NEVER_WRITTEN_VALUE] : NEVER_WRITTEN_VALUE;
 }

@@ -12,7 +12,7 @@ export interface Step {
 }
 
 /** Builds the events of a sequential history. The final reads begin at the marker `final`. */
-export function toEvents(steps: readonly (Step | 'final')[]): {
+export function buildSequentialHistory(steps: readonly (Step | 'final')[]): {
   readonly events: readonly HistoryEvent[];
   readonly finalReadsNs: number;
 } {

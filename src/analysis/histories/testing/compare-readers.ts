@@ -7,21 +7,26 @@ import {
   type TransactionHistory,
   transactionsOf,
 } from '../../../../checker/index.ts';
-import { Sessions } from '../../../../checker/sessions.ts';
+import { SessionAssigner } from '../../../../checker/sessions.ts';
 import { canonicalJson } from '../../../../checker/history/json.ts';
 import { ABORTED } from '../../../../checker/transactions/history.ts';
 import { FastTransactionReader } from '../../../../checker/transactions/index.ts';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { type ByteSource, streamSource } from '../byte-source.ts';
-import { type ReadHistory, type HistoryReadSettings, readInput, decodeHead } from '../read.ts';
+import { type ByteSource, byteSourceFromStream } from '../byte-source.ts';
+import {
+  type ReadHistory,
+  type HistoryReadSettings,
+  readHistoryWithFallback,
+  decodeHead,
+} from '../read.ts';
 import { generateRecording, type Recording } from './generate-recording.ts';
 import { serializeRecording, type SerializedHistory } from './serialize.ts';
 
 /** The code path that a test case took, so that callers can assert coverage of all paths. */
 export type ReaderPath = 'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
 
-const INFERRING: HistoryReadSettings = { isIndependent: 'auto', isTransactional: 'auto' };
+const AUTO_READ_SETTINGS: HistoryReadSettings = { isIndependent: 'auto', isTransactional: 'auto' };
 /** The bytes used to corrupt a text: all are significant in JSON or EDN. */
 const CORRUPTING_BYTES = new TextEncoder().encode('{}[]():"\\ \n,09-.e#;_');
 
@@ -37,7 +42,7 @@ async function compareReaders(seed: string): Promise<ReaderPath> {
   try {
     return recording.kind.endsWith('transactions')
       ? await compareTransactions(recording, serialized, bytes, random)
-      : await compareObjects(recording, serialized, bytes);
+      : await compareReadOperations(recording, serialized, bytes);
   } catch (cause) {
     const text = new TextDecoder().decode(bytes).replace(/ {100,}/, ' ');
     throw new Error(`the readers disagree with seed ${seed}:\n${text}\n${String(cause)}`, {
@@ -46,10 +51,13 @@ async function compareReaders(seed: string): Promise<ReaderPath> {
   }
 }
 
-async function read(bytes: Uint8Array, reading: HistoryReadSettings): Promise<ReadHistory> {
+async function readHistoryBytes(
+  bytes: Uint8Array,
+  reading: HistoryReadSettings,
+): Promise<ReadHistory> {
   const source = (): Promise<ByteSource> =>
-    streamSource(Readable.from([Buffer.from(bytes)]), bytes.length);
-  return readInput({ path: 'history', head: decodeHead(bytes), source }, { reading });
+    byteSourceFromStream(Readable.from([Buffer.from(bytes)]), bytes.length);
+  return readHistoryWithFallback({ path: 'history', head: decodeHead(bytes), source }, { reading });
 }
 
 /** Disables all fast paths by setting an empty field mapping. */
@@ -57,7 +65,7 @@ function disableFastPaths(reading: HistoryReadSettings): HistoryReadSettings {
   return { ...reading, mapping: {} };
 }
 
-async function compareObjects(
+async function compareReadOperations(
   { operations }: Recording,
   serialized: SerializedHistory,
   bytes: Uint8Array,
@@ -67,11 +75,14 @@ async function compareObjects(
     ({ f, key }) => f === 'read' || (f === 'cas' && !Array.isArray(key)),
   );
   const reading: HistoryReadSettings = {
-    ...INFERRING,
+    ...AUTO_READ_SETTINGS,
     ...(serialized.format === 'edn' && { nil: 'absent' }),
     ...(serialized.hasPairs && !showsKeys && { isIndependent: true }),
   };
-  const [fast, slow] = [await read(bytes, reading), await read(bytes, disableFastPaths(reading))];
+  const [fast, slow] = [
+    await readHistoryBytes(bytes, reading),
+    await readHistoryBytes(bytes, disableFastPaths(reading)),
+  ];
   const viewOf = ({ columns, lines, failed }: ReadHistory) => ({
     failed,
     operations: new Table(columns)
@@ -80,7 +91,7 @@ async function compareObjects(
   });
   deepStrictEqual(viewOf(fast), viewOf(slow));
   const happened = operations.filter(({ outcome }) => outcome !== 'fail');
-  const sessions = new Sessions(fast.columns);
+  const sessions = new SessionAssigner(fast.columns);
   const keyNumbers = (keys: readonly (Json | undefined)[]): readonly number[] =>
     keys.map((key) =>
       keys.findIndex((its) => canonicalJson(its ?? null) === canonicalJson(key ?? null)),
@@ -124,12 +135,19 @@ async function compareTransactions(
     const offsets = [...bytes.keys()].filter((at) => bytes[at] !== 0x20 || bytes[at + 1] !== 0x20);
     bytes[random.pick(offsets)] = random.pick([...CORRUPTING_BYTES]);
   }
-  const fast = readFast(bytes, random);
+  const fast = readWithFastReader(bytes, random);
   if (isDamaged && fast === undefined) return 'damaged, declined';
-  const reading: HistoryReadSettings = { ...INFERRING, nil: 'absent', isTransactional: true };
-  const slow = transactionsIn(await read(bytes, disableFastPaths(reading)));
-  deepStrictEqual(viewOf(transactionsIn(await read(bytes, reading))), viewOf(slow));
-  if (fast !== undefined) deepStrictEqual(viewOf(fast), viewOf(slow));
+  const reading: HistoryReadSettings = {
+    ...AUTO_READ_SETTINGS,
+    nil: 'absent',
+    isTransactional: true,
+  };
+  const slow = extractTransactions(await readHistoryBytes(bytes, disableFastPaths(reading)));
+  deepStrictEqual(
+    toComparableView(extractTransactions(await readHistoryBytes(bytes, reading))),
+    toComparableView(slow),
+  );
+  if (fast !== undefined) deepStrictEqual(toComparableView(fast), toComparableView(slow));
   if (isDamaged) return 'damaged, fast';
   const stepsOf = (history: TransactionHistory, rows: readonly number[]): readonly string[] =>
     rows.map((row) => describeTransaction(history, row).replace(/^line \d+, /, ''));
@@ -140,12 +158,12 @@ async function compareTransactions(
   const failed = operations.filter(({ outcome }) => outcome === 'fail');
   deepStrictEqual(
     stepsOf(slow, rows),
-    happened.map((its) => describeExpected(its, serialized)),
+    happened.map((its) => describeExpectedTxn(its, serialized)),
   );
   // The position of an aborted transaction has no meaning.
   deepStrictEqual(
     stepsOf(slow, aborted).toSorted(),
-    failed.map((its) => describeExpected(its, serialized)).toSorted(),
+    failed.map((its) => describeExpectedTxn(its, serialized)).toSorted(),
   );
   deepStrictEqual(
     rows.map((a) => rows.map((b) => (slow.complete[a] as number) < (slow.invoke[b] as number))),
@@ -154,14 +172,14 @@ async function compareTransactions(
   return fast === undefined ? 'declined' : 'fast';
 }
 
-function readFast(bytes: Uint8Array, random: Random): TransactionHistory | undefined {
+function readWithFastReader(bytes: Uint8Array, random: Random): TransactionHistory | undefined {
   const reader = new FastTransactionReader();
   const cut = random.integer(0, bytes.length);
   const isAccepted = reader.push(bytes.subarray(0, cut)) && reader.push(bytes.subarray(cut));
   return isAccepted ? reader.finish() : undefined;
 }
 
-function transactionsIn(history: ReadHistory): TransactionHistory {
+function extractTransactions(history: ReadHistory): TransactionHistory {
   const transactions = transactionsOf(history);
   if (!('message' in transactions)) return transactions;
   const what = `${transactions.line}: ${transactions.message}`;
@@ -169,7 +187,7 @@ function transactionsIn(history: ReadHistory): TransactionHistory {
 }
 
 /** Returns a comparable view of each transaction: its description, session and real-time order. */
-function viewOf(history: TransactionHistory) {
+function toComparableView(history: TransactionHistory) {
   const { size, invoke, complete, process } = history;
   const rows = Array.from({ length: size }, (_, row) => row);
   return rows.map((row) => ({
@@ -179,7 +197,7 @@ function viewOf(history: TransactionHistory) {
   }));
 }
 
-function describeExpected(
+function describeExpectedTxn(
   { client, outcome, input, output }: Recording['operations'][number],
   serialized: SerializedHistory,
 ): string {
@@ -202,7 +220,7 @@ function describeExpected(
 }
 
 /** Runs `count` random cases and returns how many took each code path. */
-export async function compareMany(
+export async function compareReadersOnSeeds(
   seed: string,
   count: number,
 ): Promise<Readonly<Record<ReaderPath, number>>> {

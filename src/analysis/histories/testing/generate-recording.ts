@@ -1,8 +1,13 @@
 import type { Json } from '../../../../checker/index.ts';
 import type { Random } from '../../../lib/prng.ts';
 
-export const KINDS = ['registers', 'lists', 'list transactions', 'register transactions'] as const;
-export type Kind = (typeof KINDS)[number];
+export const RECORDING_KINDS = [
+  'registers',
+  'lists',
+  'list transactions',
+  'register transactions',
+] as const;
+export type RecordingKind = (typeof RECORDING_KINDS)[number];
 
 /** An operation of a generated history. No two events have the same timestamp. */
 export interface RecordedOperation {
@@ -18,12 +23,12 @@ export interface RecordedOperation {
 
 /** Generated operations in invocation order. They need not be linearizable. */
 export interface Recording {
-  readonly kind: Kind;
+  readonly kind: RecordingKind;
   readonly operations: readonly RecordedOperation[];
 }
 
 const SIMPLE_KEYS: readonly Json[] = ['x', 'y', 0, 7, 'k-1'];
-const ODD_KEYS: readonly Json[] = [
+const EDGE_CASE_KEYS: readonly Json[] = [
   '7',
   ['users', 7],
   { id: 1, table: 't' },
@@ -34,9 +39,9 @@ const ODD_KEYS: readonly Json[] = [
 ];
 
 export function generateRecording(random: Random): Recording {
-  const kind = random.pick(KINDS);
+  const kind = random.pick(RECORDING_KINDS);
   const isOdd = random.float() < 0.4;
-  const keys = isOdd ? [...SIMPLE_KEYS, ...ODD_KEYS] : SIMPLE_KEYS;
+  const keys = isOdd ? [...SIMPLE_KEYS, ...EDGE_CASE_KEYS] : SIMPLE_KEYS;
   let count = 0;
   const fresh = (): Json => {
     const n = ++count;
@@ -78,9 +83,9 @@ export function generateRecording(random: Random): Recording {
     const start = after(free[client] ?? 0);
     const end = after(start);
     free[client] = end;
-    return { client, start, end, outcome: random.pick(OUTCOMES), ...call() };
+    return { client, start, end, outcome: random.pick(WEIGHTED_OUTCOMES), ...call() };
   });
   return { kind, operations: operations.toSorted((a, b) => a.start - b.start) };
 }
 
-const OUTCOMES = ['ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const;
+const WEIGHTED_OUTCOMES = ['ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const;

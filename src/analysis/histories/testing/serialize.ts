@@ -12,9 +12,10 @@ export interface SerializedHistory {
   readonly nameOf: (client: number) => string;
 }
 
-type Field = 'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value' | 'output' | 'error';
+type EventFieldName =
+  'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value' | 'output' | 'error';
 
-const ALIASES: Readonly<Partial<Record<Field, readonly string[]>>> = {
+const FIELD_NAME_ALIASES: Readonly<Partial<Record<EventFieldName, readonly string[]>>> = {
   time: ['timestamp', 'ts', 'Time'],
   type: ['Type', 'phase'],
   process: ['client', 'thread', 'Process', 'client_id'],
@@ -28,7 +29,7 @@ const ALIASES: Readonly<Partial<Record<Field, readonly string[]>>> = {
  * The general reader infers field names from this many characters; only later lines use a fast
  * path.
  */
-const LEARNING_WINDOW = 1 << 15;
+const FIELD_INFERENCE_CHARS = 1 << 15;
 
 export function serializeRecording(
   { kind, operations }: Recording,
@@ -46,8 +47,8 @@ export function serializeRecording(
   const hasPairs = !isOfTransactions && !hasOutput && format !== 'csv' && chance(0.25);
   const hasNames = chance(oddity);
   const nameOf = (client: number): string => (hasNames ? `c${client}` : String(client));
-  const names = new Map<Field, string>();
-  const fields = random.shuffle<Field>([
+  const names = new Map<EventFieldName, string>();
+  const fields = random.shuffle<EventFieldName>([
     'type',
     'process',
     'f',
@@ -60,7 +61,7 @@ export function serializeRecording(
   ]);
   for (const field of fields) {
     const isAliased = format !== 'edn' && chance(oddity);
-    names.set(field, isAliased ? random.pick(ALIASES[field] ?? [field]) : field);
+    names.set(field, isAliased ? random.pick(FIELD_NAME_ALIASES[field] ?? [field]) : field);
   }
   const timeOf = random.pick<(time: number) => string>([
     String,
@@ -80,7 +81,7 @@ export function serializeRecording(
   const lines = events.map(({ operation, time, type }, index) => {
     const isResult = type === 'ok';
     const value = isResult && !hasOutput ? operation.output : operation.input;
-    const cells: Partial<Record<Field, string>> = {
+    const cells: Partial<Record<EventFieldName, string>> = {
       index: String(index),
       time: timeOf(time),
       type: writer.word(type),
@@ -101,7 +102,7 @@ export function serializeRecording(
   });
   const padAt = chance(0.7) ? random.integer(1, 3) : -1;
   const spaced = lines.flatMap((line, i) => [
-    ...(i === padAt ? [' '.repeat(LEARNING_WINDOW)] : []),
+    ...(i === padAt ? [' '.repeat(FIELD_INFERENCE_CHARS)] : []),
     ...(chance(0.05) ? [random.pick(['', '  ', '\t'])] : []),
     line,
   ]);
@@ -120,7 +121,7 @@ function keyText({ key }: RecordedOperation, format: SerializedHistory['format']
   return format === 'edn' ? key : `k${JSON.stringify(key).replaceAll(/\W/g, '_')}`;
 }
 
-function formatCsvCell(field: Field, json = ''): string {
+function formatCsvCell(field: EventFieldName, json = ''): string {
   const isWord = field !== 'value' && field !== 'output' && /^"[\w-]*"$/.test(json);
   if (isWord) return json.slice(1, -1);
   return /^[\w.-]*$/.test(json) ? json : `"${json.replaceAll('"', '""')}"`;
@@ -145,29 +146,32 @@ class ValueWriter {
   }
 
   member(name: string, value: string): string {
-    return this.#isEdn ? `:${name} ${value}` : `"${name}"${this.#pick(':', ': ', ' :\t')}${value}`;
+    return this.#isEdn
+      ? `:${name} ${value}`
+      : `"${name}"${this.#pickNotation(':', ': ', ' :\t')}${value}`;
   }
 
   join(parts: readonly string[]): string {
-    return parts.join(this.#pick(this.#separator, this.#isEdn ? ' ,\t' : '\t, '));
+    return parts.join(this.#pickNotation(this.#separator, this.#isEdn ? ' ,\t' : '\t, '));
   }
 
   write(value: Json): string {
     if (value === null) return this.#isEdn ? 'nil' : 'null';
     if (typeof value === 'boolean') return String(value);
-    if (typeof value === 'number') return this.#number(value);
-    if (typeof value === 'string') return this.#string(value);
+    if (typeof value === 'number') return this.#formatNumber(value);
+    if (typeof value === 'string') return this.#formatString(value);
     if (Array.isArray(value)) {
       const inner = this.join(value.map((element: Json) => this.write(element)));
-      return this.#pick(`[${inner}]`, this.#isEdn ? `(${inner})` : `[ ${inner} ]`);
+      return this.#pickNotation(`[${inner}]`, this.#isEdn ? `(${inner})` : `[ ${inner} ]`);
     }
     const members = Object.entries(value).map(([name, its]) => this.member(name, this.write(its)));
     return `{${this.join(this.#random.shuffle(members))}}`;
   }
 
-  #number(value: number): string {
-    if (!Number.isInteger(value)) return this.#pick(String(value), `${value}0`, `${10 * value}e-1`);
-    return this.#pick(
+  #formatNumber(value: number): string {
+    if (!Number.isInteger(value))
+      return this.#pickNotation(String(value), `${value}0`, `${10 * value}e-1`);
+    return this.#pickNotation(
       String(value),
       `${value}.0`,
       `${value}e0`,
@@ -175,15 +179,15 @@ class ValueWriter {
     );
   }
 
-  #string(value: string): string {
+  #formatString(value: string): string {
     const quoted = JSON.stringify(value);
     const escaped = `"\\u${value.charCodeAt(0).toString(16).padStart(4, '0')}${JSON.stringify(value.slice(1)).slice(1)}`;
     const isKeyword = this.#isEdn && /^[a-z][\w-]*$/.test(value);
-    return this.#pick(isKeyword ? `:${value}` : quoted, quoted, escaped);
+    return this.#pickNotation(isKeyword ? `:${value}` : quoted, quoted, escaped);
   }
 
   /** Returns the default notation or, with probability `oddity`, an alternative. */
-  #pick(standard: string, ...others: readonly string[]): string {
+  #pickNotation(standard: string, ...others: readonly string[]): string {
     return this.#random.float() < this.#oddity ? this.#random.pick(others) : standard;
   }
 }

@@ -1,9 +1,9 @@
 import { assert } from '../../../lib/assert.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { IsolationInterpretation } from '../../../results/interpretation.ts';
-import { BUDGET_NS, MEMORY_BYTES_MAX } from '../analysis-budget.ts';
+import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX } from '../analysis-budget.ts';
 import type { AnalysisRequest, ModelAnalysis } from '../analysis.ts';
-import { judgeRun } from './judge.ts';
+import { judgeRunIsolation } from './judge.ts';
 import { makeIsolationTask } from './verdict.ts';
 
 /**
@@ -17,7 +17,7 @@ export async function analyzeRun(
   request: AnalysisRequest,
 ): Promise<ModelAnalysis> {
   const { name, paths, run, reading, signal } = request;
-  const { budgetNs = BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX } = request;
+  const { budgetNs = DEFAULT_TIME_BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX } = request;
   const given = {
     '--engine': request.engine !== undefined,
     '--merge': request.isMerged === true,
@@ -38,6 +38,6 @@ export async function analyzeRun(
   const [path] = paths;
   assert(path !== undefined && run !== undefined, 'a run has a history');
   const task = makeIsolationTask(path, run.model, interpretation);
-  const verdict = await judgeRun(task, { budgetNs, memoryBytesMax, signal });
+  const verdict = await judgeRunIsolation(task, { budgetNs, memoryBytesMax, signal });
   return { type: 'model', interpretation, verdict, remarks: [] };
 }

@@ -1,16 +1,16 @@
 import type { IsolationResult } from '../../../../checker/index.ts';
 import { withoutNilReads } from '../../../../checker/transactions/index.ts';
-import type { ReadTransactions } from '../../histories/transactions.ts';
+import type { TransactionReadResult } from '../../histories/transactions.ts';
 import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
-import { AnalysisBudget, ReadingStopped } from '../analysis-budget.ts';
+import { AnalysisBudget, ReadAbortedError } from '../analysis-budget.ts';
 import type { AnalysisRequest, IsolationAnalysis, ModelAnalysis } from '../analysis.ts';
 import type { LoadedTransactions } from './load.ts';
 import { decideLevels } from './decide.ts';
 
 /** The time limit for optional work after the verdict is known, within the overall budget. */
-const EXTRA_NS_MAX = 5 * SECOND;
+const POST_VERDICT_NS_MAX = 5 * SECOND;
 
 export async function analyzeTransactions(
   loaded: LoadedTransactions,
@@ -20,7 +20,7 @@ export async function analyzeTransactions(
   const { interpretation } = loaded;
   const { name, isVerified, clockErrorNs = 0 } = request;
   const begin = allowance.now();
-  const judge = async (read: ReadTransactions): Promise<IsolationAnalysis> => {
+  const judge = async (read: TransactionReadResult): Promise<IsolationAnalysis> => {
     const { isolation } = interpretation;
     const { result, verifyNs } = await decideLevels(
       name,
@@ -67,7 +67,7 @@ export async function analyzeTransactions(
 }
 
 function makeExtraBudget({ leftNs, memoryBytesMax, signal, now }: AnalysisBudget): AnalysisBudget {
-  const budgetNs = Math.min(leftNs, EXTRA_NS_MAX);
+  const budgetNs = Math.min(leftNs, POST_VERDICT_NS_MAX);
   return new AnalysisBudget({ budgetNs, memoryBytesMax, signal, now, freeReadNs: 0 });
 }
 
@@ -115,7 +115,7 @@ async function checkWithModel(
     return await analyzeOperations(operations, request, makeExtraBudget(allowance));
   } catch (error) {
     // The model accepts fewer transaction notations than the isolation checker.
-    if (error instanceof ReadingStopped || error instanceof UserError) return undefined;
+    if (error instanceof ReadAbortedError || error instanceof UserError) return undefined;
     throw error;
   }
 }

@@ -5,7 +5,7 @@ import type {
   IsolationResult,
   Json,
 } from '../../../../checker/index.ts';
-import { recordPlanted } from '../../../dev/testing/record-planted.ts';
+import { recordPlantedBugHistory } from '../../../dev/testing/record-planted.ts';
 import { BalanceCheck } from './balances.ts';
 
 function checkBalances(events: readonly HistoryEvent[], level: IsolationLevel): IsolationResult {
@@ -26,7 +26,7 @@ test.each([
 ] as const)(
   'the bank workload on store %s satisfies %s: %s, with the anomalies %j',
   async (store, level, valid, names) => {
-    const result = checkBalances(await recordPlanted({ store, workload: 'bank' }), level);
+    const result = checkBalances(await recordPlantedBugHistory({ store, workload: 'bank' }), level);
     expect(result.anomalies.map(({ name }) => name)).toEqual(names);
     expect(result).toMatchObject({ valid, strongest: [] });
     expect(Object.values(result.levels)).not.toContain(true);

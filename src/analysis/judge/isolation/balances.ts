@@ -9,14 +9,14 @@ import { type FoundAnomalies, resultFromAnomalies } from './verdict.ts';
 type BalanceStep = readonly [word: string, account: string, balance: Json];
 
 /** The weakest levels that forbid each anomaly, the worst anomaly first. */
-const VIOLATED_LEVELS = {
+const LEVELS_BROKEN_BY_ANOMALY = {
   'unwritten-balance': ['read-uncommitted'],
   G1a: ['read-committed'],
   'wrong-total': ['snapshot-isolation', 'repeatable-read'],
   'lost-update': ['snapshot-isolation', 'repeatable-read'],
 } as const satisfies Record<string, readonly IsolationLevel[]>;
 
-const CAVEAT =
+const BALANCES_ONLY_CAVEAT =
   'only balances were checked; they can refute an isolation level, but proving one requires the list-append workload';
 
 /** The uses of one balance value in one account. Several transactions may write the same value. */
@@ -54,17 +54,17 @@ export class BalanceCheck {
 
   add(event: HistoryEvent): void {
     if (event.process === 'nemesis') return;
-    if (event.type === 'invoke') return this.#begin(event);
+    if (event.type === 'invoke') return this.#recordInvocation(event);
     const invoke = this.#pending.get(event.process);
     this.#pending.delete(event.process);
     if (invoke === undefined || event.type === 'info') return;
     this.#counts.crashed--;
     const isAborted = event.type === 'fail' || event.applied === false;
     this.#counts[isAborted ? 'failed' : 'completed']++;
-    if (isAborted) return this.#abort(invoke);
-    this.#read({ ...invoke, value: event.value });
-    for (const part of selectSteps(invoke, 'if')) {
-      if (part[2] !== null) this.#observe(invoke, part)?.replacers.push(invoke);
+    if (isAborted) return this.#recordAbort(invoke);
+    this.#checkBalanceReads({ ...invoke, value: event.value });
+    for (const part of selectBalanceSteps(invoke, 'if')) {
+      if (part[2] !== null) this.#recordObservedBalance(invoke, part)?.replacers.push(invoke);
       else {
         const account = describeAccount(invoke, part);
         if (this.#openers.get(account)?.push(invoke) === undefined)
@@ -78,30 +78,32 @@ export class BalanceCheck {
     for (const [balance, { writers, reader, aborted, replacers }] of this.#written) {
       if (writers > 0 && replacers.length > writers) {
         const explanation = `${replacers.length} transfers each read ${balance} and overwrote it, but only ${writers} wrote that balance`;
-        this.#note('lost-update', explanation, replacers);
+        this.#recordAnomaly('lost-update', explanation, replacers);
       }
       if (writers > 0 || reader === undefined || aborted === undefined) continue;
       const explanation = `T1 read ${balance}, which only aborted transactions wrote, such as T2`;
-      this.#note('G1a', explanation, [reader, aborted]);
+      this.#recordAnomaly('G1a', explanation, [reader, aborted]);
     }
     for (const [account, openers] of this.#openers) {
       if (openers.length < 2) continue;
       const explanation = `${openers.length} transactions each found ${account} absent and opened it`;
-      this.#note('lost-update', explanation, openers);
+      this.#recordAnomaly('lost-update', explanation, openers);
     }
-    const anomalies = Object.keys(VIOLATED_LEVELS).flatMap((name) => this.#found.get(name) ?? []);
+    const anomalies = Object.keys(LEVELS_BROKEN_BY_ANOMALY).flatMap(
+      (name) => this.#found.get(name) ?? [],
+    );
     const result = {
       ...resultFromAnomalies({ ...this.#counts, anomalies }, isolation),
-      caveat: CAVEAT,
+      caveat: BALANCES_ONLY_CAVEAT,
     };
     return { ...result, valid: result.valid !== false };
   }
 
-  #begin(invoke: HistoryEvent): void {
+  #recordInvocation(invoke: HistoryEvent): void {
     this.#pending.set(invoke.process, invoke);
     this.#counts.crashed++;
-    const writes = selectSteps(invoke, 'write');
-    const isOpening = selectSteps(invoke, 'if').some(([, , balance]) => balance === null);
+    const writes = selectBalanceSteps(invoke, 'write');
+    const isOpening = selectBalanceSteps(invoke, 'if').some(([, , balance]) => balance === null);
     if (isOpening) this.#totals.set(invoke.key, sumBalances(writes));
     for (const part of writes) {
       const written = this.#written.get(describeBalance(invoke, part)) ?? {
@@ -113,50 +115,52 @@ export class BalanceCheck {
     }
   }
 
-  #abort(invoke: HistoryEvent): void {
-    for (const part of selectSteps(invoke, 'write')) {
+  #recordAbort(invoke: HistoryEvent): void {
+    for (const part of selectBalanceSteps(invoke, 'write')) {
       const written = this.#written.get(describeBalance(invoke, part));
       if (written !== undefined && --written.writers === 0) written.aborted = invoke;
     }
   }
 
-  #read(reader: HistoryEvent): void {
-    const reads = selectSteps(reader, 'read');
+  #checkBalanceReads(reader: HistoryEvent): void {
+    const reads = selectBalanceSteps(reader, 'read');
     const open = reads.filter(([, , balance]) => balance !== null);
     if (open.length === 0) return;
-    for (const part of open) this.#observe(reader, part);
+    for (const part of open) this.#recordObservedBalance(reader, part);
     const total = this.#totals.get(reader.key);
     if (total === undefined || (sumBalances(open) === total && open.length === reads.length))
       return;
     const explanation =
       `T1 found ${sumBalances(open)} in ${open.length} accounts of bank ${reader.key}, ` +
       `which was opened with ${total} in ${reads.length} accounts`;
-    this.#note('wrong-total', explanation, [reader]);
+    this.#recordAnomaly('wrong-total', explanation, [reader]);
   }
 
   /** Records that a committed transaction found a balance. */
-  #observe(reader: HistoryEvent, part: BalanceStep): WrittenBalance | undefined {
+  #recordObservedBalance(reader: HistoryEvent, part: BalanceStep): WrittenBalance | undefined {
     const balance = describeBalance(reader, part);
     const written = this.#written.get(balance);
     if (written !== undefined) written.reader ??= reader;
     else
-      this.#note('unwritten-balance', `T1 read ${balance}, which no transaction had written`, [
-        reader,
-      ]);
+      this.#recordAnomaly(
+        'unwritten-balance',
+        `T1 read ${balance}, which no transaction had written`,
+        [reader],
+      );
     return written;
   }
 
-  #note(
-    name: keyof typeof VIOLATED_LEVELS,
+  #recordAnomaly(
+    name: keyof typeof LEVELS_BROKEN_BY_ANOMALY,
     explanation: string,
     events: readonly HistoryEvent[],
   ): void {
     const known = this.#found.get(name) ?? {
       name,
       knownAs: null,
-      breaks: VIOLATED_LEVELS[name],
-      transactions: events.map(describe),
-      lines: events.map(lineOf),
+      breaks: LEVELS_BROKEN_BY_ANOMALY[name],
+      transactions: events.map(describeTransaction),
+      lines: events.map(eventLineNumber),
       sentences: [explanation],
       reasons: [],
       edges: [],
@@ -166,7 +170,7 @@ export class BalanceCheck {
   }
 }
 
-function selectSteps({ value }: HistoryEvent, stepType?: string): readonly BalanceStep[] {
+function selectBalanceSteps({ value }: HistoryEvent, stepType?: string): readonly BalanceStep[] {
   const parts = Array.isArray(value) ? (value as readonly BalanceStep[]) : [];
   return parts.filter((part) => stepType === undefined || part[0] === stepType);
 }
@@ -183,13 +187,13 @@ function describeBalance(event: HistoryEvent, part: BalanceStep): string {
   return `${JSON.stringify(part[2])} in ${describeAccount(event, part)}`;
 }
 
-function lineOf({ index }: HistoryEvent): number {
+function eventLineNumber({ index }: HistoryEvent): number {
   return index + 1;
 }
 
-function describe(event: HistoryEvent): string {
-  const parts = selectSteps(event).map(
+function describeTransaction(event: HistoryEvent): string {
+  const parts = selectBalanceSteps(event).map(
     ([stepType, name, its]) => `${stepType} ${name} ${JSON.stringify(its)}`,
   );
-  return `line ${lineOf(event)}, process ${event.process}: ${parts.join(', ')}`;
+  return `line ${eventLineNumber(event)}, process ${event.process}: ${parts.join(', ')}`;
 }

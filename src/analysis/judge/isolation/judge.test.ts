@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { SECOND } from '../../../lib/duration.ts';
-import { formatJsonLines, recordPlanted } from '../../../dev/testing/record-planted.ts';
-import { judgeRun } from './judge.ts';
+import { formatJsonLines, recordPlantedBugHistory } from '../../../dev/testing/record-planted.ts';
+import { judgeRunIsolation } from './judge.ts';
 import { IsolationJudge } from './running-judge.ts';
 import type { IsolationTask } from './verdict.ts';
 
@@ -17,29 +17,32 @@ async function taskOf(store: string, length = Infinity): Promise<IsolationTask> 
   const path = join(directory, `${store}.jsonl`);
   writeFileSync(
     path,
-    formatJsonLines(await recordPlanted({ store, workload: 'write-skew' })).slice(0, length),
+    formatJsonLines(await recordPlantedBugHistory({ store, workload: 'write-skew' })).slice(
+      0,
+      length,
+    ),
   );
   return { path, model: 'list-append', by: 'dependencies', isolation: 'serializable' };
 }
 
 test('a correct history that is truncated in the middle of transactions is valid', async () => {
-  const verdict = await judgeRun(await taskOf('txn-none', 30_001), BUDGET);
+  const verdict = await judgeRunIsolation(await taskOf('txn-none', 30_001), BUDGET);
   expect(verdict).toMatchObject({ valid: true, torn: true });
   expect(verdict.crashed).toBeGreaterThan(0);
 });
 
 test('a history that exceeds the memory budget is unknown unless its prefix has a violation', async () => {
   const small = { ...BUDGET, memoryBytesMax: 1024 };
-  expect(await judgeRun(await taskOf('txn-none'), small)).toMatchObject({
+  expect(await judgeRunIsolation(await taskOf('txn-none'), small)).toMatchObject({
     valid: 'unknown',
     unknown: [{ reason: 'memory' }],
     transactions: { strongest: [] },
   });
-  expect((await judgeRun(await taskOf('txn-g2-item'), small)).valid).toBe(false);
+  expect((await judgeRunIsolation(await taskOf('txn-g2-item'), small)).valid).toBe(false);
 });
 
 test('an interrupted isolation check returns an unknown verdict', async () => {
-  const verdict = await judgeRun(await taskOf('txn-none'), {
+  const verdict = await judgeRunIsolation(await taskOf('txn-none'), {
     ...BUDGET,
     signal: AbortSignal.abort(),
   });

@@ -4,12 +4,12 @@ import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { type ThreadProtocol, Thread, ThreadLostError } from '../../../lib/threads/thread.ts';
 import { type TransactionCounts, type IsolationTask, partialVerdict } from './verdict.ts';
 
-const PROGRAM = new URL('./thread.ts', import.meta.url);
+const ISOLATION_THREAD_URL = new URL('./thread.ts', import.meta.url);
 const MEBIBYTE = 1024 ** 2;
 /** The minimum heap that the thread needs to start. */
 const HEAP_MEBIBYTES_MIN = 128;
 /** The thread is terminated if it overruns its budget by this much. */
-const GRACE_NS = 10 * SECOND;
+const BUDGET_OVERRUN_NS_MAX = 10 * SECOND;
 
 export interface IsolationBudget {
   readonly budgetNs: number;
@@ -31,18 +31,18 @@ export interface IsolationThread extends ThreadProtocol {
  *
  * @throws UserError if the file is unreadable or does not contain transactions
  */
-export async function judgeRun(
+export async function judgeRunIsolation(
   task: IsolationTask,
   { signal, ...budget }: IsolationBudget,
 ): Promise<JudgeVerdict> {
   const begin = performance.now();
   let counts: TransactionCounts = { completed: 0, crashed: 0, failed: 0 };
-  await using thread: Thread<IsolationThread> = new Thread(PROGRAM, {
+  await using thread: Thread<IsolationThread> = new Thread(ISOLATION_THREAD_URL, {
     name: 'isolation',
     heapMebibytesMax: Math.max(HEAP_MEBIBYTES_MIN, Math.ceil(budget.memoryBytesMax / MEBIBYTE)),
     onProgress(read) {
       counts = read;
-      thread.setResponseTimeout(budget.budgetNs + GRACE_NS);
+      thread.setResponseTimeout(budget.budgetNs + BUDGET_OVERRUN_NS_MAX);
     },
   });
   using _listening = signal && addAbortListener(signal, () => void thread[Symbol.asyncDispose]());

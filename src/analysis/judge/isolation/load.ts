@@ -3,7 +3,7 @@ import type { MergedHistory } from '../../histories/merged.ts';
 import type { HistoryReadSettings, InitialStates } from '../../histories/read.ts';
 import {
   notTransactionsError,
-  type ReadTransactions,
+  type TransactionReadResult,
   convertToTransactions,
 } from '../../histories/transactions.ts';
 import { UserError } from '../../../lib/user-error.ts';
@@ -11,22 +11,22 @@ import type { IsolationInterpretation } from '../../../results/interpretation.ts
 import { STRICT_SERIALIZABLE } from '../interpretation.ts';
 import {
   type LoadedOperations,
-  loadForModel,
+  loadOperationsForModel,
   type LoadRequest,
   noRealTimeError,
   makeReadOptions,
 } from '../load-operations.ts';
 import type { HistoryFiles } from '../history-files.ts';
-import { inferZeroMeaning, needsModel } from './shape.ts';
+import { inferZeroMeaning, needsMultiRegisterModel } from './shape.ts';
 import type { Json } from '../../../../checker/index.ts';
-import { CellStates, noteUnusedKeys } from '../cell-states.ts';
+import { InitialCellStates, noteUnusedKeys } from '../cell-states.ts';
 
 /** A transaction history that is ready for isolation checking. */
 export interface LoadedTransactions {
   readonly type: 'transactions';
   readonly interpretation: IsolationInterpretation;
-  readonly read: ReadTransactions;
-  withSlack(slackNs: number): Promise<ReadTransactions>;
+  readonly read: TransactionReadResult;
+  withSlack(slackNs: number): Promise<TransactionReadResult>;
   /** Whether the file format treats a nil read as "unknown value", unlike the isolation checker. */
   overridesNil(): Promise<boolean>;
   /** Loads the same history as operations of the model `multi-register`. */
@@ -64,27 +64,30 @@ export async function loadTransactions(
   if (read === undefined) {
     const merged = await logs.read(await byElle());
     if (!isRequired && merged.shape?.isTransactional !== true)
-      return loadForModel(logs, request, byModel);
+      return loadOperationsForModel(logs, request, byModel);
     const converted = await convert(merged, 0);
     if ('message' in converted) {
       if (isRequired || converted.hasLists) throw notTransactionsError(name, converted);
       // Other steps, such as comparisons, may belong to a model like `txn-kv`.
-      return loadForModel(logs, request, { ...byModel, isTransactional: false });
+      return loadOperationsForModel(logs, request, { ...byModel, isTransactional: false });
     }
     [read, hasEventKeys] = [converted, merged.hasKeys];
   }
   const { history } = read;
   if (!isRequired && history.hasRegisters === true) {
     const hasModelFlag = engine !== undefined || reading.nil === 'unknown';
-    if (hasModelFlag || guard(() => needsModel(name, history, { reading, hasEventKeys }))) {
+    if (
+      hasModelFlag ||
+      guard(() => needsMultiRegisterModel(name, history, { reading, hasEventKeys }))
+    ) {
       const isZeroValue =
         inferZeroMeaning(history) === 'value' && !(await logs.isNilUnknown(reading));
-      return loadForModel(logs, request, byModel, { isZeroValue });
+      return loadOperationsForModel(logs, request, byModel, { isZeroValue });
     }
   }
   return {
     type: 'transactions',
-    interpretation: interpret(request, read, isRequired),
+    interpretation: chooseIsolationCheck(request, read, isRequired),
     read: withInitialState(read, reading.firstStates, hasEventKeys),
     async withSlack(slackNs) {
       const apart = await convert(await logs.read(await byElle()), slackNs);
@@ -92,21 +95,22 @@ export async function loadTransactions(
       return withInitialState(apart, reading.firstStates, hasEventKeys);
     },
     overridesNil: () => logs.isNilUnknown(reading),
-    asOperations: async () => loadForModel(logs, request, await byElle(), { isZeroValue: true }),
+    asOperations: async () =>
+      loadOperationsForModel(logs, request, await byElle(), { isZeroValue: true }),
   };
 }
 
 /** Determines the isolation check. Throws GONG-E391 or GONG-E392 if the flags do not apply. */
-function interpret(
+function chooseIsolationCheck(
   request: LoadRequest,
-  { history }: ReadTransactions,
+  { history }: TransactionReadResult,
   isRequired: boolean,
 ): IsolationInterpretation {
   const { name, choice, engine } = request;
   const { isolation = STRICT_SERIALIZABLE } = choice;
   const objects = history.hasRegisters === true ? 'registers' : 'lists';
-  if (engine !== undefined) throw notApplicable('--engine', name);
-  if (request.reading.nil === 'unknown') throw notApplicable('--nil unknown', name);
+  if (engine !== undefined) throw inapplicableFlagError('--engine', name);
+  if (request.reading.nil === 'unknown') throw inapplicableFlagError('--nil unknown', name);
   if (history.appended.length > 0 && (choice.objects ?? objects) !== objects) {
     throw new UserError({
       kind: 'usage',
@@ -129,7 +133,7 @@ function interpret(
   };
 }
 
-function notApplicable(flag: string, name: string): UserError {
+function inapplicableFlagError(flag: string, name: string): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E392',
@@ -146,14 +150,14 @@ function notApplicable(flag: string, name: string): UserError {
  * @throws UserError GONG-E276 if the initial state of a list is not an array
  */
 function withInitialState(
-  read: ReadTransactions,
+  read: TransactionReadResult,
   states: InitialStates | undefined,
   hasEventKeys: boolean,
-): ReadTransactions {
+): TransactionReadResult {
   if (states === undefined) return read;
   const { history } = read;
   const { values, hasRegisters = false } = history;
-  const cells = new CellStates(states);
+  const cells = new InitialCellStates(states);
   const initial = new Map<number, readonly number[] | 'unknown'>();
   for (let key = 0; key < history.keys; key++) {
     const name = history.keyAt(key);

@@ -5,12 +5,12 @@ import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import type { Violation } from '../live-judge.ts';
-import { type IsolationBudget, judgeRun } from './judge.ts';
+import { type IsolationBudget, judgeRunIsolation } from './judge.ts';
 import { type FoundAnomalies, type IsolationTask, partialVerdict } from './verdict.ts';
 
 /** The pause between live checks, as a multiple of the duration of the last check. */
-const PAUSE_FACTOR = 3;
-const PAUSE_NS_MIN = 2 * SECOND;
+const PAUSE_TO_CHECK_RATIO = 3;
+const CHECK_PAUSE_NS_MIN = 2 * SECOND;
 /**
  * A live check's budget is a constant plus this multiple of the read time, which grows with the
  * history.
@@ -46,7 +46,7 @@ export class IsolationJudge implements AsyncDisposable {
   constructor(task: IsolationTask, options: IsolationJudgeOptions) {
     this.#task = task;
     if (!options.isWatching) return;
-    this.#watching = this.#watch(options).catch((error: unknown) => {
+    this.#watching = this.#checkPeriodically(options).catch((error: unknown) => {
       if (this.#ended.signal.aborted) return;
       options.note(
         `live checking failed, so transactions are checked only at the end of the run: ${String(error)}`,
@@ -60,7 +60,7 @@ export class IsolationJudge implements AsyncDisposable {
    */
   async verdict(budget: IsolationBudget): Promise<JudgeVerdict> {
     await this[Symbol.asyncDispose]();
-    const verdict = await judgeRun(this.#task, budget);
+    const verdict = await judgeRunIsolation(this.#task, budget);
     if (this.#seen === undefined || verdict.valid === false) return verdict;
     assert(
       verdict.valid === 'unknown',
@@ -76,17 +76,20 @@ export class IsolationJudge implements AsyncDisposable {
     await this.#watching;
   }
 
-  async #watch({ now, memoryBytesMax }: IsolationJudgeOptions): Promise<void> {
+  async #checkPeriodically({ now, memoryBytesMax }: IsolationJudgeOptions): Promise<void> {
     const { signal } = this.#ended;
     const limits = { freeReadNs: Infinity, memoryBytesMax, signal };
     let budgetNs = LIVE_CHECK_BUDGET_NS;
-    for (let restNs = PAUSE_NS_MIN; this.violation === undefined;) {
+    for (let restNs = CHECK_PAUSE_NS_MIN; this.violation === undefined;) {
       await setTimeout(restNs / MILLISECOND, undefined, { signal });
       if (!existsSync(this.#task.path)) continue;
       const time = now();
-      const verdict = await judgeRun(this.#task, { ...limits, budgetNs });
+      const verdict = await judgeRunIsolation(this.#task, { ...limits, budgetNs });
       budgetNs = LIVE_CHECK_BUDGET_NS + LIVE_CHECK_READ_FACTOR * verdict.readNs;
-      restNs = Math.max(PAUSE_NS_MIN, PAUSE_FACTOR * (verdict.readNs + verdict.elapsedNs));
+      restNs = Math.max(
+        CHECK_PAUSE_NS_MIN,
+        PAUSE_TO_CHECK_RATIO * (verdict.readNs + verdict.elapsedNs),
+      );
       const sentence = formatWorstAnomaly(verdict.transactions);
       if (sentence === undefined) continue;
       this.#seen = verdict.transactions;

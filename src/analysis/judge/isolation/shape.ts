@@ -17,9 +17,9 @@ import { UserError } from '../../../lib/user-error.ts';
  * - `unstated`: every 0 that is read was written, and no read returned nil.
  * - `mixed`: there is evidence for both `absent` and `value`.
  */
-export type ZeroMeaning = 'absent' | 'value' | 'unstated' | 'mixed';
+export type ZeroReadMeaning = 'absent' | 'value' | 'unstated' | 'mixed';
 
-export function inferZeroMeaning(history: RecordedTransactions): ZeroMeaning {
+export function inferZeroMeaning(history: RecordedTransactions): ZeroReadMeaning {
   const { appended, detail, key, version, versions } = history;
   const [written, read] = [new Set<number>(), new Set<number>()];
   let hasNil = false;
@@ -65,7 +65,7 @@ function mayReadInitialZero(history: RecordedTransactions): boolean {
  * @param hasEventKeys - whether events name separate databases
  * @throws UserError GONG-E416 if the meaning of 0 is ambiguous
  */
-export function needsModel(
+export function needsMultiRegisterModel(
   name: string,
   history: RecordedTransactions,
   {

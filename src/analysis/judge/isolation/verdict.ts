@@ -29,7 +29,7 @@ export interface FoundAnomalies extends TransactionCounts {
   readonly anomalies: readonly Omit<ReportedAnomaly, 'isAllowed'>[];
 }
 
-const INCOMPLETE_CAVEATS = {
+const PARTIAL_CHECK_CAVEATS = {
   time: 'the time limit of --budget expired before all transactions were checked',
   memory: 'the transactions do not fit in the memory limit of --budget',
   interrupted: 'the check was interrupted; run gong check on the run directory to repeat it',
@@ -43,14 +43,20 @@ export function resultFromAnomalies(
   const levels = Object.fromEntries(
     ISOLATION_LEVELS.map((level) => [
       level,
-      found.anomalies.some((anomaly) => forbids(level, anomaly)) ? false : 'unknown',
+      found.anomalies.some((anomaly) => levelForbidsAnomaly(level, anomaly)) ? false : 'unknown',
     ]),
   ) as IsolationResult['levels'];
-  const anomalies = found.anomalies.map((its) => ({ ...its, isAllowed: !forbids(isolation, its) }));
+  const anomalies = found.anomalies.map((its) => ({
+    ...its,
+    isAllowed: !levelForbidsAnomaly(isolation, its),
+  }));
   return { ...found, valid: levels[isolation], isolation, levels, strongest: [], anomalies };
 }
 
-function forbids(level: IsolationLevel, { breaks }: Pick<ReportedAnomaly, 'breaks'>): boolean {
+function levelForbidsAnomaly(
+  level: IsolationLevel,
+  { breaks }: Pick<ReportedAnomaly, 'breaks'>,
+): boolean {
   return breaks.some((weakest) => includesIsolation(level, weakest));
 }
 
@@ -61,11 +67,11 @@ type VerdictTimings = Pick<JudgeVerdict, 'elapsedNs'> &
 export function partialVerdict(
   task: IsolationTask,
   found: FoundAnomalies,
-  { reason, ...reading }: VerdictTimings & { readonly reason: keyof typeof INCOMPLETE_CAVEATS },
+  { reason, ...reading }: VerdictTimings & { readonly reason: keyof typeof PARTIAL_CHECK_CAVEATS },
 ): JudgeVerdict {
   const result = {
     ...resultFromAnomalies(found, task.isolation),
-    caveat: INCOMPLETE_CAVEATS[reason],
+    caveat: PARTIAL_CHECK_CAVEATS[reason],
   };
   const verdict = isolationVerdict(task, result, reading);
   return { ...verdict, unknown: verdict.unknown.map((its) => ({ ...its, reason })) };

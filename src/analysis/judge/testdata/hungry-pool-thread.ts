@@ -1,9 +1,9 @@
 // A pool worker that takes a key and allocates until its heap is exhausted.
 import { Host } from '../../../lib/threads/host.ts';
-import type { PoolThread } from '../pool.ts';
+import type { PoolThreadProtocol } from '../pool.ts';
 import { claimNextKey } from '../work-queue.ts';
 
-const host = new Host<PoolThread>();
+const host = new Host<PoolThreadProtocol>();
 const { busy, lane } = host.data;
 const held: object[] = [];
 host.serve(({ queue }) => {

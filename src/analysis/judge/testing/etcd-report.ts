@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { Json } from '../../../../checker/index.ts';
 
 /** The largest int64, as a string because a JavaScript number cannot represent it. */
-export const NEVER = '9223372036854775807';
+export const INT64_MAX_TEXT = '9223372036854775807';
 
 export type Members = { readonly [name: string]: Json };
 /** One operation as JSON text. */
@@ -46,7 +46,7 @@ export function operation(
 }
 
 /** Formats an operation as etcd 3.5's first robustness tests did, with Unix timestamps. */
-export function oldestOperation(
+export function formatEtcd35Operation(
   client: number,
   times: readonly [Json, Json],
   txn: Members,
@@ -58,17 +58,17 @@ export function oldestOperation(
   return formatOperation(client, times, { Input, Output: { ...unset, ...none, ...output } });
 }
 
-const ALL = { Start: '', End: '', Limit: 0, KeysOnly: false, CountOnly: false };
+const DEFAULT_RANGE_OPTIONS = { Start: '', End: '', Limit: 0, KeysOnly: false, CountOnly: false };
 
 const EMPTY_OP = {
   Type: '',
-  Range: ALL,
+  Range: DEFAULT_RANGE_OPTIONS,
   Put: { Key: '', Value: {}, LeaseID: 0 },
   Delete: { Key: '' },
 };
 
 export function rangeOp(options: Members): Json {
-  return { ...EMPTY_OP, Type: 'range-operation', Range: { ...ALL, ...options } };
+  return { ...EMPTY_OP, Type: 'range-operation', Range: { ...DEFAULT_RANGE_OPTIONS, ...options } };
 }
 
 export function putOp(Key: string, text: string, LeaseID: Json = 0): Json {
@@ -88,8 +88,8 @@ export function txn(
   return { Type: 'txn', Txn: { Conditions: conditions, ...parts } };
 }
 
-export function range(options: Members, Revision: number = 0): Members {
-  return { Type: 'range', Range: { ...ALL, ...options, Revision } };
+export function rangeRequest(options: Members, Revision: number = 0): Members {
+  return { Type: 'range', Range: { ...DEFAULT_RANGE_OPTIONS, ...options, Revision } };
 }
 
 export function kv(Key: string, text: string, ModRevision: number, Version: number = 1): Json {

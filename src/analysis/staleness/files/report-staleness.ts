@@ -17,14 +17,14 @@ import {
   type ReportedStaleRead,
   type StalenessReport,
 } from '../report.ts';
-import { nodeOf, buildStaleRows } from '../rows.ts';
-import type { NodeStates } from './node-states.ts';
+import { servingNodeOf, buildStaleRows } from '../rows.ts';
+import type { NodeStateTimeline } from './node-states.ts';
 
 export interface StalenessContext {
   /** The read mode of the run; null if the history does not record it. */
   readonly readMode: string | null;
   /** Absent if the nodes were not monitored. */
-  readonly nodes?: NodeStates | undefined;
+  readonly nodes?: NodeStateTimeline | undefined;
   readonly firstStates?: InitialStates | undefined;
 }
 
@@ -32,8 +32,8 @@ export interface StalenessContext {
  * The checker's budget for all registers, in readings of a logical clock (a few seconds at most). A
  * logical clock makes the results identical on every machine.
  */
-const SEARCH_TICKS = 1_000;
-const SEARCH_BYTES = 512 * 1024 ** 2;
+const SEARCH_BUDGET_TICKS = 1_000;
+const SEARCH_MEMORY_BYTES_MAX = 512 * 1024 ** 2;
 
 /**
  * Returns the register model for measuring staleness, or undefined if the objects are not
@@ -60,11 +60,11 @@ export function reportStaleness(
   const windows = findFaultWindows(nemesis);
   const lineOf = (index: number): number => lines?.[index] ?? index + 1;
   const found = measureStaleness(columns, model, {
-    initialOf: (key) => initialOf(model, key, firstStates),
+    initialOf: (key) => initialValueOfKey(model, key, firstStates),
     isLinearizable: makeLinearizabilityCheck(model, firstStates),
   });
   const reportRead = (read: StaleRead['read']): ReportedRead => {
-    const node = nodeOf(read);
+    const node = servingNodeOf(read);
     const state = nodes?.at(node, read.invokeTime);
     return {
       line: lineOf(read.id),
@@ -108,7 +108,7 @@ export function reportStaleness(
   };
 }
 
-function initialOf(
+function initialValueOfKey(
   model: Model,
   key: string | undefined,
   states: InitialStates | undefined,
@@ -127,8 +127,8 @@ function makeLinearizabilityCheck(
   let ticks = 0;
   const budget = {
     now: () => ticks++,
-    deadlineNs: SEARCH_TICKS,
-    memoryBytesMax: SEARCH_BYTES,
+    deadlineNs: SEARCH_BUDGET_TICKS,
+    memoryBytesMax: SEARCH_MEMORY_BYTES_MAX,
   };
   const check = (table: Table): boolean | undefined => {
     const decision = decideKey(table, model, budget);
@@ -140,9 +140,9 @@ function makeLinearizabilityCheck(
     }
   };
   return (buildTable) => {
-    if (ticks++ >= SEARCH_TICKS) return undefined;
+    if (ticks++ >= SEARCH_BUDGET_TICKS) return undefined;
     const table = buildTable();
-    const initial = initialOf(model, table.key, states);
+    const initial = initialValueOfKey(model, table.key, states);
     if (initial === model.initial) return check(table);
     const operations = table.operations();
     const known = initial === undefined ? undefined : model.begins?.at(initial, () => operations);

@@ -3,11 +3,11 @@ import { readHistory } from '../../histories/read.ts';
 import type { Manifest } from '../../../results/manifest.ts';
 import type { RunPaths } from '../../../results/paths.ts';
 import type { StalenessReport } from '../report.ts';
-import { NodeStates } from './node-states.ts';
+import { NodeStateTimeline } from './node-states.ts';
 import { findRegisterModel, reportStaleness } from './report-staleness.ts';
 
 /** Whether a run's objects are registers, so that the staleness of its reads can be measured. */
-export function isMeasurable({ model }: Pick<Manifest, 'model'>): boolean {
+export function isStalenessMeasurable({ model }: Pick<Manifest, 'model'>): boolean {
   const known = MODELS.get(model);
   return known !== undefined && findRegisterModel(known) !== undefined;
 }
@@ -28,6 +28,6 @@ export async function measureRunStaleness(
   const { readMode } = manifest.config;
   return reportStaleness(await readHistory(paths.history), model, {
     readMode: typeof readMode === 'string' ? readMode : null,
-    nodes: await NodeStates.read(paths.cluster),
+    nodes: await NodeStateTimeline.read(paths.cluster),
   });
 }

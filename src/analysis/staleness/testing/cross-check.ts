@@ -10,13 +10,13 @@ import {
   type PairedHistory,
 } from '../../../../checker/index.ts';
 import { assert, defined } from '../../../lib/assert.ts';
-import { GUARANTEES, type Guarantee, type GuaranteeResult } from '../guarantees.ts';
+import { SESSION_GUARANTEES, type Guarantee, type GuaranteeResult } from '../guarantees.ts';
 import { measureStaleness, type Staleness } from '../measure.ts';
 import {
   oracleRegister,
   satisfiableGuarantees,
-  smallestDelta,
-  smallestK,
+  smallestAtomicityDelta,
+  smallestAtomicityK,
   type OracleRegister,
 } from './oracle.ts';
 import { randomHistory, type Call, type RandomHistory } from './random-history.ts';
@@ -28,12 +28,13 @@ import { randomHistory, type Call, type RandomHistory } from './random-history.t
  * @returns how often each result occurred, by labels such as `k = 2` and `readYourWrites: broken`
  * @throws at the first disagreement, with its seed
  */
-export function crossCheck(histories: number): ReadonlyMap<string, number> {
+export function crossCheckStaleness(histories: number): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (let seed = 0; seed < histories; seed++) {
     const history = randomHistory(seed);
     try {
-      for (const label of compare(history)) counts.set(label, (counts.get(label) ?? 0) + 1);
+      for (const label of compareWithOracle(history))
+        counts.set(label, (counts.get(label) ?? 0) + 1);
     } catch (cause) {
       throw new Error(`seed ${seed}: ${String(cause)}\n${JSON.stringify(history)}`, { cause });
     }
@@ -41,10 +42,10 @@ export function crossCheck(histories: number): ReadonlyMap<string, number> {
   return counts;
 }
 
-function compare(history: RandomHistory): readonly string[] {
+function compareWithOracle(history: RandomHistory): readonly string[] {
   const { calls, times, initial } = history;
   const model = defined(MODELS.get(history.model), 'the model exists');
-  const paired = pairCalls(history);
+  const paired = toPairedHistory(history);
   const columns = {
     ...columnsOf(paired.operations, paired.refused),
     processNames: new Map(calls.map(({ process, session }) => [process, `client ${session}`])),
@@ -58,20 +59,20 @@ function compare(history: RandomHistory): readonly string[] {
   const isLinearizable = isAcceptedByChecker(paired, model, history);
   assert((measured.delta?.value === 0) === isLinearizable, 'Δ = 0 agrees with the checker');
   assert((measured.k.value === 1) === isLinearizable, 'k = 1 agrees with the checker');
-  const k = registers.reduce((most, register) => Math.max(most, smallestK(register)), 1);
+  const k = registers.reduce((most, register) => Math.max(most, smallestAtomicityK(register)), 1);
   const orders = registers.map((register) => satisfiableGuarantees(register, false));
   assert(orders.includes(undefined) === (k === Infinity), 'the two oracles agree');
   return [
-    compareK(measured, k),
-    compareDelta(measured, registers, times, k),
-    ...GUARANTEES.map((name) => {
+    compareKAtomicity(measured, k),
+    compareDeltaAtomicity(measured, registers, times, k),
+    ...SESSION_GUARANTEES.map((name) => {
       const result = measured.guarantees[name];
       return `${name}: ${compareGuarantee(name, result, registers, orders)}`;
     }),
   ];
 }
 
-function compareK({ k: { value, isExact } }: Staleness, k: number): string {
+function compareKAtomicity({ k: { value, isExact } }: Staleness, k: number): string {
   if (k <= 2 || k === Infinity) {
     assert(isExact && (value ?? Infinity) === k, `k is exactly ${k}`);
     return k === Infinity ? 'k: none' : `k = ${k}`;
@@ -80,7 +81,7 @@ function compareK({ k: { value, isExact } }: Staleness, k: number): string {
   return 'k > 2';
 }
 
-function compareDelta(
+function compareDeltaAtomicity(
   { delta }: Staleness,
   registers: readonly OracleRegister[],
   times: readonly number[] | undefined,
@@ -91,7 +92,7 @@ function compareDelta(
     return 'Δ: no times';
   }
   const least = registers.reduce(
-    (most, register) => Math.max(most, smallestDelta(register, times ?? [])),
+    (most, register) => Math.max(most, smallestAtomicityDelta(register, times ?? [])),
     0,
   );
   assert(delta?.isExact === true && (delta.value ?? Infinity) === least, `Δ is exactly ${least}`);
@@ -160,12 +161,12 @@ function isAcceptedByChecker(
     });
 }
 
-const KV_NAMES: Partial<Record<Call['f'], string>> = { read: 'get', write: 'put' };
+const KV_FUNCTION_NAMES: Partial<Record<Call['f'], string>> = { read: 'get', write: 'put' };
 
-function pairCalls({ model, calls, times }: RandomHistory): PairedHistory {
+function toPairedHistory({ model, calls, times }: RandomHistory): PairedHistory {
   const events = calls.flatMap((call): readonly HistoryEvent[] => {
     const { key, process, outcome, invoke, complete } = call;
-    const f = (model === 'kv' ? KV_NAMES[call.f] : undefined) ?? call.f;
+    const f = (model === 'kv' ? KV_FUNCTION_NAMES[call.f] : undefined) ?? call.f;
     const value = f === 'cas' ? [call.expected, call.value] : call.value;
     const at = (index: number) => ({ index, time: times?.[index] ?? index, process, key, f });
     return [

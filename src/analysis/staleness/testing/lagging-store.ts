@@ -21,7 +21,7 @@ export interface LaggingStoreRun {
   readonly log: readonly (number | null)[];
 }
 
-interface Request {
+interface SimulatedRequest {
   readonly process: number;
   readonly f: 'read' | 'write';
   readonly beginNs: number;
@@ -37,7 +37,7 @@ interface Request {
 export function runLaggingStore(options: LaggingStoreOptions): LaggingStoreRun {
   const { seed, requestNs, lagNs, writers, readers, durationNs } = options;
   const random = mulberry32(seed);
-  const requests: Request[] = [];
+  const requests: SimulatedRequest[] = [];
   for (let process = 0; process < writers + readers; process++) {
     for (let beginNs = 1 + random(); beginNs < durationNs;) {
       const endNs = beginNs + requestNs * (0.1 + 0.9 * random());
@@ -62,10 +62,10 @@ export function runLaggingStore(options: LaggingStoreOptions): LaggingStoreRun {
     const shownNs = read.effectNs - lagNs * random();
     read.value = writes.findLast(({ effectNs }) => effectNs <= shownNs)?.value ?? null;
   }
-  return { operations: operationsOf(requests), overwrittenAt, log };
+  return { operations: requestsToOperations(requests), overwrittenAt, log };
 }
 
-function operationsOf(requests: readonly Request[]): readonly Operation[] {
+function requestsToOperations(requests: readonly SimulatedRequest[]): readonly Operation[] {
   const events = requests
     .flatMap(({ process, f, beginNs, endNs, value }) => [
       { time: beginNs, type: 'invoke' as const, process, f, value: f === 'read' ? null : value },

@@ -2,7 +2,7 @@
 // code with the implementation.
 import type { Json } from '../../../../checker/index.ts';
 import type { Guarantee } from '../guarantees.ts';
-import { appended, type Call } from './random-history.ts';
+import { appendSuffix, type Call } from './random-history.ts';
 
 /** The operations on one key that may have had an effect or a result, and its possible initial values. */
 export interface OracleRegister {
@@ -20,39 +20,40 @@ export function oracleRegister(all: readonly Call[], initial: Json | undefined):
   return { calls, initialValues };
 }
 
-function precedes(a: Call, b: Call): boolean {
+function precedesInRealTime(a: Call, b: Call): boolean {
   return a.outcome !== 'info' && a.complete < b.invoke;
 }
 
 function isEarlierInSession(a: Call, b: Call): boolean {
   if (a.session !== b.session) return false;
-  if (a.interval === undefined || b.interval === undefined || b.f !== 'read') return precedes(a, b);
+  if (a.interval === undefined || b.interval === undefined || b.f !== 'read')
+    return precedesInRealTime(a, b);
   const isTied =
     a.invoke < b.invoke && a.interval[1] <= b.interval[0] && a.interval[0] < b.interval[1];
-  return precedes(a, b) || isTied;
+  return precedesInRealTime(a, b) || isTied;
 }
 
 function isMutation({ f, outcome }: Call): boolean {
   return f !== 'read' && outcome !== 'mismatch';
 }
 
-function canReturn({ value }: Call, held: Json): boolean {
+function canReadReturnValue({ value }: Call, held: Json): boolean {
   return value === held || (value === '' && held === null);
 }
 
 /** The values after a call that is not a read, oldest first; undefined if it is illegal. */
-function apply(call: Call, log: readonly Json[]): readonly Json[] | undefined {
+function applyCallToLog(call: Call, log: readonly Json[]): readonly Json[] | undefined {
   const current = log.at(-1) ?? null;
   if (call.outcome === 'mismatch') return current === call.expected ? undefined : log;
   if (call.f === 'cas' && current !== call.expected) return undefined;
-  return [...log, call.f === 'append' ? appended(current, call.value) : call.value];
+  return [...log, call.f === 'append' ? appendSuffix(current, call.value) : call.value];
 }
 
 /** Yields every legal sequence that has all completed calls and any of the crashed ones. */
-function* sequences(
+function* enumerateLegalOrders(
   left: readonly Call[],
   log: readonly Json[],
-  rules: { readonly precedes: typeof precedes; readonly apply: typeof apply },
+  rules: { readonly precedes: typeof precedesInRealTime; readonly apply: typeof applyCallToLog },
   sequence: readonly Call[] = [],
 ): Generator<{ readonly sequence: readonly Call[]; readonly log: readonly Json[] }> {
   if (left.every(({ outcome }) => outcome === 'info')) yield { sequence, log };
@@ -61,47 +62,58 @@ function* sequences(
     const next = rules.apply(call, log);
     if (next === undefined) continue;
     const rest = left.filter((other) => other !== call);
-    yield* sequences(rest, next, rules, [...sequence, call]);
+    yield* enumerateLegalOrders(rest, next, rules, [...sequence, call]);
   }
 }
 
 /** Whether an order that respects `order` lets each read return one of the k newest versions. */
-function isAtomic({ calls, initialValues }: OracleRegister, k: number, order = precedes): boolean {
-  const applyAny: typeof apply = (call, log) => {
-    if (call.f !== 'read') return apply(call, log);
-    return log.slice(-k).some((held) => canReturn(call, held)) ? log : undefined;
+function isKAtomic(
+  { calls, initialValues }: OracleRegister,
+  k: number,
+  order = precedesInRealTime,
+): boolean {
+  const applyAny: typeof applyCallToLog = (call, log) => {
+    if (call.f !== 'read') return applyCallToLog(call, log);
+    return log.slice(-k).some((held) => canReadReturnValue(call, held)) ? log : undefined;
   };
   return initialValues.some(
-    (initial) => !sequences(calls, [initial], { precedes: order, apply: applyAny }).next().done,
+    (initial) =>
+      !enumerateLegalOrders(calls, [initial], { precedes: order, apply: applyAny }).next().done,
   );
 }
 
 /** The smallest k for which the register is k-atomic (Aiyer, Alvisi, Bazzi 2005), or Infinity. */
-export function smallestK(register: OracleRegister): number {
-  for (let k = 1; k <= register.calls.length + 1; k++) if (isAtomic(register, k)) return k;
+export function smallestAtomicityK(register: OracleRegister): number {
+  for (let k = 1; k <= register.calls.length + 1; k++) if (isKAtomic(register, k)) return k;
   return Infinity;
 }
 
 /** The smallest Δ for which the register is Δ-atomic (Golab, Li, Shah 2011), or Infinity. */
-export function smallestDelta(register: OracleRegister, times: readonly number[]): number {
-  if (isAtomic(register, 1)) return 0;
+export function smallestAtomicityDelta(register: OracleRegister, times: readonly number[]): number {
+  if (isKAtomic(register, 1)) return 0;
   const gap = (a: Call, b: Call): number => (times[b.invoke] ?? 0) - (times[a.complete] ?? 0);
   const gaps = register.calls.flatMap((a) => register.calls.map((b) => Math.max(1, gap(a, b))));
   const isEnough = (delta: number): boolean =>
-    isAtomic(register, 1, (a, b) => precedes(a, b) && (b.f !== 'read' || gap(a, b) > delta));
+    isKAtomic(
+      register,
+      1,
+      (a, b) => precedesInRealTime(a, b) && (b.f !== 'read' || gap(a, b) > delta),
+    );
   return [...new Set(gaps)].sort((a, b) => a - b).find(isEnough) ?? Infinity;
 }
 
 /**
  * An explanation of a history: the version that each call wrote and observed. Version 0 is initial.
  */
-interface Execution {
+interface VersionAssignment {
   readonly wrote: ReadonlyMap<Call, number>;
   readonly found: ReadonlyMap<Call, number>;
 }
 
 /** Terry et al. 1994, for two completed calls `a` and `b` of one session, where `a` precedes `b`. */
-const DEFINITIONS: Readonly<Record<Guarantee, (a: Call, b: Call, run: Execution) => boolean>> = {
+const GUARANTEE_PREDICATES: Readonly<
+  Record<Guarantee, (a: Call, b: Call, run: VersionAssignment) => boolean>
+> = {
   readYourWrites: (a, b, { wrote, found }) =>
     b.f !== 'read' || (wrote.get(a) ?? 0) <= (found.get(b) ?? Infinity),
   monotonicReads: (a, b, { found }) =>
@@ -114,7 +126,7 @@ const DEFINITIONS: Readonly<Record<Guarantee, (a: Call, b: Call, run: Execution)
 function isAppliedBefore(
   older: number | undefined,
   newer: number | undefined,
-  { wrote, found }: Execution,
+  { wrote, found }: VersionAssignment,
 ): boolean {
   if (older === undefined || newer === undefined) return true;
   const returns = [...wrote].some(([call, own]) => own > newer && found.get(call) === older);
@@ -132,13 +144,13 @@ export function satisfiableGuarantees(
   isRelaxed: boolean,
 ): ReadonlySet<Guarantee> | undefined {
   const completed = register.calls.filter(({ outcome }) => outcome === 'ok');
-  const names = Object.keys(DEFINITIONS) as readonly Guarantee[];
+  const names = Object.keys(GUARANTEE_PREDICATES) as readonly Guarantee[];
   let satisfied: Set<Guarantee> | undefined;
-  for (const run of executions(register, isRelaxed)) {
+  for (const run of enumerateExecutions(register, isRelaxed)) {
     satisfied ??= new Set();
     for (const name of names) {
       const holdsFor = (a: Call, b: Call): boolean =>
-        !isEarlierInSession(a, b) || DEFINITIONS[name](a, b, run);
+        !isEarlierInSession(a, b) || GUARANTEE_PREDICATES[name](a, b, run);
       if (completed.every((a) => completed.every((b) => holdsFor(a, b)))) satisfied.add(name);
     }
     if (satisfied.size === names.length) break;
@@ -146,23 +158,23 @@ export function satisfiableGuarantees(
   return satisfied;
 }
 
-function* executions(
+function* enumerateExecutions(
   { calls, initialValues }: OracleRegister,
   isRelaxed: boolean,
-): Generator<Execution> {
+): Generator<VersionAssignment> {
   const writes = calls.filter((call) => (isRelaxed ? isMutation(call) : call.f !== 'read'));
-  const applyBlindly: typeof apply = (call, log) =>
-    apply(call.f === 'cas' ? { ...call, f: 'write' } : call, log);
-  const rules = { precedes, apply: isRelaxed ? applyBlindly : apply };
+  const applyBlindly: typeof applyCallToLog = (call, log) =>
+    applyCallToLog(call.f === 'cas' ? { ...call, f: 'write' } : call, log);
+  const rules = { precedes: precedesInRealTime, apply: isRelaxed ? applyBlindly : applyCallToLog };
   const matches = (call: Call, held: Json): boolean =>
-    call.f === 'read' ? canReturn(call, held) : call.expected === held;
+    call.f === 'read' ? canReadReturnValue(call, held) : call.expected === held;
   for (const initial of initialValues) {
     const isExplicable = (call: Call): boolean =>
       matches(call, initial) ||
       writes.some(
-        (write) => write !== call && !precedes(call, write) && matches(call, write.value),
+        (write) => write !== call && !precedesInRealTime(call, write) && matches(call, write.value),
       );
-    for (const { sequence, log } of sequences(writes, [initial], rules)) {
+    for (const { sequence, log } of enumerateLegalOrders(writes, [initial], rules)) {
       const mutations = sequence.filter(isMutation);
       const wrote = new Map(mutations.map((call, index) => [call, index + 1]));
       const canFind = (call: Call, version: number): boolean => {
@@ -171,24 +183,24 @@ function* executions(
         if (own !== undefined) return isRelaxed ? version < own : version === own - 1;
         // The version, and everything before it, took effect before the read completed.
         const end = sequence.findIndex((other) => wrote.get(other) === version) + 1;
-        return !sequence.slice(0, end).some((other) => precedes(call, other));
+        return !sequence.slice(0, end).some((other) => precedesInRealTime(call, other));
       };
       const choices = calls
         .filter((call) => call.f === 'read' || (call.f === 'cas' && wrote.has(call)))
         .filter((call) => !isRelaxed || isExplicable(call))
         .map((call) => ({ call, versions: [...log.keys()].filter((at) => canFind(call, at)) }));
-      for (const found of assignments(choices)) yield { wrote, found };
+      for (const found of enumerateVersionChoices(choices)) yield { wrote, found };
     }
   }
 }
 
-function* assignments([first, ...rest]: readonly {
+function* enumerateVersionChoices([first, ...rest]: readonly {
   readonly call: Call;
   readonly versions: readonly number[];
 }[]): Generator<ReadonlyMap<Call, number>> {
   if (first === undefined) yield new Map();
   else {
-    for (const others of assignments(rest)) {
+    for (const others of enumerateVersionChoices(rest)) {
       for (const version of first.versions) yield new Map(others).set(first.call, version);
     }
   }

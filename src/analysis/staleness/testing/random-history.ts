@@ -41,7 +41,7 @@ export function randomHistory(seed: number): RandomHistory {
   const hasAppends = isKv && random() < 0.25;
   const first = random() < 0.25 ? 'v0' : null;
   const isInitialKnown = hasAppends || random() < 0.85;
-  const calls = new Store(random, { isKv, hasAppends, first }).run();
+  const calls = new StaleReplicaSimulator(random, { isKv, hasAppends, first }).run();
   const scale = random() < 0.1 ? 2 ** 52 : 1;
   const leastStep = random() < 0.3 ? 0 : 1;
   let time = 0;
@@ -67,7 +67,7 @@ interface StoreOptions {
   readonly first: Json;
 }
 
-class Store {
+class StaleReplicaSimulator {
   readonly #random: () => number;
   readonly #options: StoreOptions;
   /** Every value that each key has held, oldest first. */
@@ -83,26 +83,33 @@ class Store {
     const keys = random() < 0.15 ? ['x', 'y'] : ['x'];
     this.#logs = new Map(keys.map((key) => [key, [options.first]]));
     this.#distinctValues = random() < 0.2 ? 3 : Infinity;
-    this.#staleShare = this.#pick([0.2, 0.6, 0.9]);
+    this.#staleShare = this.#pickRandomChoice([0.2, 0.6, 0.9]);
     this.#bugShare = random() < 0.15 ? 0.3 : 0;
   }
 
   run(): readonly Call[] {
     const random = this.#random;
     const size = 4 + Math.floor(random() * 6) + 2 * (this.#logs.size - 1);
-    const processes = this.#pick([[0], [0, 1], [0, 1], [0, 1, 2], [0, 1, 2], [0, 1, 2, 3]]);
+    const processes = this.#pickRandomChoice([
+      [0],
+      [0, 1],
+      [0, 1],
+      [0, 1, 2],
+      [0, 1, 2],
+      [0, 1, 2, 3],
+    ]);
     const sessions = random() < 0.15 ? 2 : Infinity;
     const calls: Call[] = [];
     const open = new Map<number, Call>();
     const unapplied = new Set<Call>();
     for (let position = 0; position < 2 * size;) {
-      const late = this.#pick([...unapplied, undefined, undefined]);
-      if (late !== undefined && unapplied.delete(late)) this.#apply(late);
-      const process = this.#pick(processes);
+      const late = this.#pickRandomChoice([...unapplied, undefined, undefined]);
+      if (late !== undefined && unapplied.delete(late)) this.#applyCall(late);
+      const process = this.#pickRandomChoice(processes);
       const call = open.get(process);
       if (call === undefined) {
         if (calls.length === size) continue;
-        const invoked = this.#invoke(process, process % sessions, position++);
+        const invoked = this.#generateInvocation(process, process % sessions, position++);
         calls.push(invoked);
         open.set(process, invoked);
         unapplied.add(invoked);
@@ -116,55 +123,58 @@ class Store {
         processes[processes.indexOf(process)] = process + 4;
       } else if (unapplied.delete(call)) {
         if (random() < 0.08) call.outcome = 'fail';
-        else this.#apply(call);
+        else this.#applyCall(call);
       }
     }
     return calls;
   }
 
-  #invoke(process: number, session: number, invoke: number): Call {
+  #generateInvocation(process: number, session: number, invoke: number): Call {
     const { isKv, hasAppends } = this.#options;
-    const f = this.#pick<Call['f']>([
+    const f = this.#pickRandomChoice<Call['f']>([
       ...(['read', 'read', 'read', 'read', 'write', 'write', 'cas', 'cas'] as const),
       ...(isKv ? (['delete'] as const) : []),
       ...(hasAppends ? (['append', 'append'] as const) : []),
     ]);
-    const key = this.#pick([...this.#logs.keys()]);
-    const expected = this.#random() < 0.7 ? this.#recent(key, 0.3) : this.#anyValue();
+    const key = this.#pickRandomChoice([...this.#logs.keys()]);
+    const expected =
+      this.#random() < 0.7 ? this.#pickRecentValue(key, 0.3) : this.#pickArbitraryValue();
     const isValued = f !== 'read' && f !== 'delete';
     const value = isValued ? `v${++this.#written % this.#distinctValues}` : null;
     return { key, process, session, f, outcome: 'ok', expected, value, invoke, complete: invoke };
   }
 
-  #apply(call: Call): void {
+  #applyCall(call: Call): void {
     const log = this.#logs.get(call.key) ?? [];
     const isBuggy = this.#random() < this.#bugShare;
     if (call.f === 'read') {
-      const value = isBuggy ? this.#anyValue() : this.#recent(call.key, this.#staleShare);
+      const value = isBuggy
+        ? this.#pickArbitraryValue()
+        : this.#pickRecentValue(call.key, this.#staleShare);
       // A store with appends may report an absent key as an empty string.
       call.value = this.#options.hasAppends && this.#random() < 0.5 ? (value ?? '') : value;
     } else if (call.f === 'cas' && (log.at(-1) === call.expected) === isBuggy) {
       if (call.outcome === 'ok') call.outcome = this.#random() < 0.7 ? 'mismatch' : 'fail';
     } else {
-      log.push(call.f === 'append' ? appended(log.at(-1) ?? null, call.value) : call.value);
+      log.push(call.f === 'append' ? appendSuffix(log.at(-1) ?? null, call.value) : call.value);
     }
   }
 
-  #recent(key: string, staleShare: number): Json {
+  #pickRecentValue(key: string, staleShare: number): Json {
     const log = this.#logs.get(key) ?? [];
-    return this.#pick(log.slice(this.#random() < staleShare ? -3 : -1));
+    return this.#pickRandomChoice(log.slice(this.#random() < staleShare ? -3 : -1));
   }
 
   /** Returns a value that may be already written, written later, or never written. */
-  #anyValue(): Json {
-    return `v${Math.max(0, this.#written + this.#pick([-1, 0, 0, 0, 1]))}`;
+  #pickArbitraryValue(): Json {
+    return `v${Math.max(0, this.#written + this.#pickRandomChoice([-1, 0, 0, 0, 1]))}`;
   }
 
-  #pick<T>(choices: readonly T[]): T {
+  #pickRandomChoice<T>(choices: readonly T[]): T {
     return choices[Math.floor(this.#random() * choices.length)] as T;
   }
 }
 
-export function appended(value: Json, suffix: Json): string {
+export function appendSuffix(value: Json, suffix: Json): string {
   return [value, suffix].filter((part) => typeof part === 'string').join('');
 }

@@ -1,14 +1,14 @@
 import * as fc from 'fast-check';
 import { OUTCOMES } from '../outcome.ts';
 import { type FaultInterval, PhaseTracker } from '../phase.ts';
-import { type Measurement, RunStatistics } from '../run-statistics.ts';
+import { type OperationMeasurement, RunStatistics } from '../run-statistics.ts';
 import type { SeriesBounds } from '../series.ts';
 
-export const START_NS = 1_000_000_000;
+export const RUN_START_NS = 1_000_000_000;
 
 /** An event of a generated run. */
 export type GeneratedEvent =
-  | { readonly type: 'operation'; readonly measurement: Measurement }
+  | { readonly type: 'operation'; readonly measurement: OperationMeasurement }
   | { readonly type: 'began' | 'healed'; readonly fault: number; readonly timeNs: number };
 
 export interface GeneratedRun {
@@ -37,7 +37,7 @@ export const arbitraryRuns: fc.Arbitrary<GeneratedRun> = fc
     size: 'max',
   })
   .map((steps) => {
-    let now = START_NS;
+    let now = RUN_START_NS;
     let toggles = 0;
     const events = steps.map((step): GeneratedEvent => {
       // No two events share a timestamp, because their order would be ambiguous.
@@ -47,7 +47,7 @@ export const arbitraryRuns: fc.Arbitrary<GeneratedRun> = fc
         return { type, fault: Math.floor(toggles++ / 2), timeNs: now };
       }
       const { f, outcome, latencyMs } = step;
-      const intendedNs = Math.max(START_NS, now - latencyMs * MILLISECOND);
+      const intendedNs = Math.max(RUN_START_NS, now - latencyMs * MILLISECOND);
       const isMutation = f !== 'read';
       return {
         type: 'operation',
@@ -57,7 +57,7 @@ export const arbitraryRuns: fc.Arbitrary<GeneratedRun> = fc
     return { events, endNs: now + 300 * MILLISECOND };
   });
 
-export function operationsOf({ events }: GeneratedRun): Measurement[] {
+export function operationsOf({ events }: GeneratedRun): OperationMeasurement[] {
   return events.flatMap((one) => (one.type === 'operation' ? [one.measurement] : []));
 }
 
@@ -67,11 +67,11 @@ export function faultsOf({ events }: GeneratedRun): FaultInterval[] {
     const { fault, timeNs: beganNs } = one;
     const healed = events.find((other) => other.type === 'healed' && other.fault === fault);
     const healedNs = healed?.type === 'healed' ? healed.timeNs : null;
-    return [{ fault, name: nameOf(fault), beganNs, healedNs }];
+    return [{ fault, name: formatFaultName(fault), beganNs, healedNs }];
   });
 }
 
-function nameOf(fault: number): string {
+function formatFaultName(fault: number): string {
   return `kill:${fault}`;
 }
 
@@ -82,12 +82,12 @@ export function recordRun(
 ): RunStatistics {
   const { recoveryNs, ...bounds } = options;
   const phases = new PhaseTracker(recoveryNs);
-  const statistics = new RunStatistics({ startNs: START_NS, phases, ...bounds });
+  const statistics = new RunStatistics({ startNs: RUN_START_NS, phases, ...bounds });
   for (const event of events) {
     if (event.type === 'operation') {
       statistics.record(event.measurement);
     } else if (event.type === 'began') {
-      phases.began(event.fault, nameOf(event.fault), event.timeNs);
+      phases.began(event.fault, formatFaultName(event.fault), event.timeNs);
     } else phases.healed(event.fault, event.timeNs);
   }
   return statistics;

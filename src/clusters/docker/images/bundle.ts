@@ -9,7 +9,7 @@ import { defined } from '../../../lib/assert.ts';
  * Bundles a program into one module that needs only Node. The output does not depend on the install
  * location or the working directory.
  */
-export async function bundle(source: URL): Promise<string> {
+export async function bundleProgram(source: URL): Promise<string> {
   const file = realpathSync(fileURLToPath(source));
   const { root } = path.parse(file);
   const own = path.dirname(findPackageJSON(pathToFileURL(file)) ?? file);

@@ -31,7 +31,7 @@ export async function runCommand(
   }
 }
 
-export async function succeeds(promise: Promise<unknown>): Promise<boolean> {
+export async function isPromiseFulfilled(promise: Promise<unknown>): Promise<boolean> {
   const [{ status }] = await Promise.allSettled([promise]);
   return status === 'fulfilled';
 }

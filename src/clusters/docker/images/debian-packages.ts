@@ -3,7 +3,7 @@ import { glob, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path';
 import { errorMessage } from '../../../lib/text.ts';
 import { UserError } from '../../../lib/user-error.ts';
-import { runCommand, succeeds } from './command.ts';
+import { runCommand, isPromiseFulfilled } from './command.ts';
 
 /** The Debian packages that an image needs. */
 export interface Packages {
@@ -28,7 +28,7 @@ export async function unpackPackages(
   await mkdir(root, { recursive: true });
   await mkdir(path.join(scratch, 'archives/partial'), { recursive: true });
   try {
-    await download(packages, scratch, signal);
+    await downloadPackages(packages, scratch, signal);
   } catch (cause) {
     signal?.throwIfAborted();
     throw downloadError(packages, cause);
@@ -61,7 +61,7 @@ export function aptOptions(scratch: string): readonly string[] {
   ];
 }
 
-async function download(
+async function downloadPackages(
   packages: Packages,
   scratch: string,
   signal: AbortSignal | undefined,
@@ -74,20 +74,23 @@ async function download(
   };
   if (packages.suite === undefined) {
     // Try the machine's own package lists first; they may be missing or stale.
-    const isDone = await succeeds(fetchAll([]));
+    const isDone = await isPromiseFulfilled(fetchAll([]));
     signal?.throwIfAborted();
     if (isDone) return;
   }
   const lists = path.join(scratch, 'lists');
   await mkdir(path.join(lists, 'partial'), { recursive: true });
-  const own = [`Dir::State::Lists=${lists}`, ...(await suiteOptions(packages.suite, scratch))];
+  const own = [
+    `Dir::State::Lists=${lists}`,
+    ...(await aptOptionsForSuite(packages.suite, scratch)),
+  ];
   const update = [...options, ...own].flatMap((option) => ['-o', option]);
   await runCommand('apt-get', ['update', ...update], signal);
   await fetchAll(own);
 }
 
 /** Returns apt options that select a suite on this machine's Debian mirror. */
-async function suiteOptions(
+async function aptOptionsForSuite(
   suite: string | undefined,
   scratch: string,
 ): Promise<readonly string[]> {

@@ -19,7 +19,7 @@ import { homedir } from 'node:os';
 import path from 'node:path';
 import { assert } from '../../../lib/assert.ts';
 import type { Engine } from '../engine.ts';
-import { runCommand, succeeds } from './command.ts';
+import { runCommand, isPromiseFulfilled } from './command.ts';
 import { unpackPackages } from './debian-packages.ts';
 import { type Layer, hashLayer, loadImage, packLayer } from './image-archive.ts';
 import type { BuildContext, ImageInputs } from './index.ts';
@@ -80,7 +80,7 @@ async function packagesLayer(
     context.signal,
   );
   const to = path.join(context.scratch, 'layer');
-  await makeSkeleton(to);
+  await createRootFsSkeleton(to);
   for (const { name: user, id } of users) {
     await appendFile(path.join(to, 'etc/passwd'), `${user}:x:${id}:${id}::/:/bin/sh\n`);
     await appendFile(path.join(to, 'etc/group'), `${user}:x:${id}:\n`);
@@ -88,7 +88,7 @@ async function packagesLayer(
   const root = await RootFileSystem.open({ from, to });
   await root.add(recipe.files);
   if (recipe.hasNode) await root.addLibrariesOf(process.execPath);
-  await linkApplets(to);
+  await linkBusyboxApplets(to);
   await mkdir(path.dirname(cachedFile), { recursive: true });
   // Concurrent builds write identical bytes, so it does not matter which rename wins.
   const unfinished = `${cachedFile}.${process.pid}`;
@@ -102,7 +102,7 @@ async function packagesLayer(
 }
 
 /** Creates the standard directories and files that programs expect. */
-async function makeSkeleton(root: string): Promise<void> {
+async function createRootFsSkeleton(root: string): Promise<void> {
   for (const name of ['bin', 'sbin', 'lib', 'lib64']) {
     await mkdir(path.join(root, 'usr', name), { recursive: true });
     await symlink(`usr/${name}`, path.join(root, name));
@@ -114,7 +114,7 @@ async function makeSkeleton(root: string): Promise<void> {
 }
 
 /** Links each BusyBox applet to the binary, unless a real program has that name. */
-async function linkApplets(root: string): Promise<void> {
+async function linkBusyboxApplets(root: string): Promise<void> {
   const busybox = path.join(root, 'usr/bin/busybox');
   for (const applet of (await runCommand(busybox, ['--list'])).trim().split('\n')) {
     const files = ['usr/bin', 'usr/sbin'].map((directory) => path.join(root, directory, applet));
@@ -159,7 +159,7 @@ class RootFileSystem {
 
   /** Adds the shared libraries of a program, which need not be part of the packages. */
   async addLibrariesOf(program: string): Promise<void> {
-    const isDynamic = await succeeds(runCommand(this.#loader, ['--verify', program]));
+    const isDynamic = await isPromiseFulfilled(runCommand(this.#loader, ['--verify', program]));
     if (!isDynamic) return;
     const libraries = path.dirname(this.#loader);
     const list = await runCommand(this.#loader, ['--library-path', libraries, '--list', program]);

@@ -36,8 +36,8 @@ export interface ImageOptions {
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
-const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-const CREATED = '1970-01-01T00:00:00Z';
+const IMAGE_PATH_VARIABLE = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const IMAGE_CREATION_TIME = '1970-01-01T00:00:00Z';
 
 /**
  * Loads an image with a creation time of 1970, so that the same layers give the same image id.
@@ -51,15 +51,17 @@ export async function loadImage(
   const config = JSON.stringify({
     architecture,
     os: 'linux',
-    created: CREATED,
+    created: IMAGE_CREATION_TIME,
     config: {
-      Env: Object.entries({ PATH, ...env }).map(([name, value]) => `${name}=${value}`),
+      Env: Object.entries({ PATH: IMAGE_PATH_VARIABLE, ...env }).map(
+        ([name, value]) => `${name}=${value}`,
+      ),
       Cmd: command,
       WorkingDir: '/',
       Labels: labels,
     },
     rootfs: { type: 'layers', diff_ids: layers.map(({ diffId }) => diffId) },
-    history: layers.map(() => ({ created: CREATED, created_by: 'gong image build' })),
+    history: layers.map(() => ({ created: IMAGE_CREATION_TIME, created_by: 'gong image build' })),
   });
   const id = createHash('sha256').update(config).digest('hex');
   const files = layers.map(({ file }) => ({ name: path.basename(file), at: file }));

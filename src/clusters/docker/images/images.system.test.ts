@@ -6,7 +6,7 @@ import { extract, type Extract, type Header } from 'tar-stream';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { localEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
 import { runInContainer } from '../testing/run-in-container.ts';
-import { bundle } from './bundle.ts';
+import { bundleProgram } from './bundle.ts';
 import {
   buildFromOfficial,
   applyHubMirror,
@@ -89,7 +89,7 @@ test('a bundle is identical regardless of the install directory', async () => {
     await write(`${folder}/lib/two.ts`, 'export const two: number = 2;');
     const imports = "import { one } from 'old';\nimport { two } from '../lib/two.ts';";
     await write(`${folder}/src/main.ts`, `${imports}\nconsole.log(one + two);`);
-    texts.push(await bundle(pathToFileURL(path.join(scratch, folder, 'src/main.ts'))));
+    texts.push(await bundleProgram(pathToFileURL(path.join(scratch, folder, 'src/main.ts'))));
   }
   expect(texts[0]).toContain('one + two');
   expect(texts[0]).toBe(texts[1]);

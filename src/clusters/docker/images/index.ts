@@ -5,8 +5,8 @@ import path from 'node:path';
 import { UserError } from '../../../lib/user-error.ts';
 import type { Engine } from '../engine.ts';
 import { isAlive } from '../../local/proc.ts';
-import { bundle } from './bundle.ts';
-import { succeeds } from './command.ts';
+import { bundleProgram } from './bundle.ts';
+import { isPromiseFulfilled } from './command.ts';
 import { buildFromPackages } from './from-packages.ts';
 import { abortOption, sendTar } from './image-archive.ts';
 import { type ImageName, type Recipe, recipeFor, RECIPES } from './recipes.ts';
@@ -23,7 +23,7 @@ export interface Image {
   readonly isNew: boolean;
 }
 
-export interface EnsureOptions {
+export interface EnsureImageOptions {
   /** Rebuilds an existing image from current base images or packages. */
   readonly isForced?: boolean;
   /** By default, official images are used if a registry responds, and otherwise Debian packages. */
@@ -35,7 +35,7 @@ export interface EnsureOptions {
 
 export type ImageSource = 'official' | 'packages';
 
-export interface BuildContext extends EnsureOptions {
+export interface BuildContext extends EnsureImageOptions {
   /** An empty working directory. */
   readonly scratch: string;
 }
@@ -65,14 +65,14 @@ const buildsByEngine = new WeakMap<Engine, Map<ImageName, Promise<Image>>>();
 export async function ensureImage(
   engine: Engine,
   name: string,
-  options: EnsureOptions = {},
+  options: EnsureImageOptions = {},
 ): Promise<Image> {
   const full = parseImageName(name);
   const images = buildsByEngine.get(engine) ?? new Map<ImageName, Promise<Image>>();
   buildsByEngine.set(engine, images);
   const before = images.get(full);
   if (before !== undefined && options.isForced !== true) return before;
-  const making = prepare(engine, full, options);
+  const making = findOrBuildImage(engine, full, options);
   images.set(full, making);
   try {
     return await making;
@@ -84,7 +84,7 @@ export async function ensureImage(
 
 /** Returns the image that a run would use, if it exists. Never builds. */
 export async function findImage(engine: Engine, name: ImageName): Promise<Image | undefined> {
-  const { tag } = await readInputs(engine, name);
+  const { tag } = await readImageInputs(engine, name);
   const id = await findImageId(engine, tag);
   return id === undefined ? undefined : { name, tag, id, isNew: false };
 }
@@ -103,8 +103,12 @@ export function parseImageName(name: string): ImageName {
   });
 }
 
-async function prepare(engine: Engine, name: ImageName, options: EnsureOptions): Promise<Image> {
-  const inputs = await readInputs(engine, name);
+async function findOrBuildImage(
+  engine: Engine,
+  name: ImageName,
+  options: EnsureImageOptions,
+): Promise<Image> {
+  const inputs = await readImageInputs(engine, name);
   const { tag } = inputs;
   const before = await findImageId(engine, tag);
   if (before !== undefined && options.isForced !== true) {
@@ -113,7 +117,7 @@ async function prepare(engine: Engine, name: ImageName, options: EnsureOptions):
   await removeStaleScratchDirectories();
   const scratch = await mkdtemp(path.join(tmpdir(), `${SCRATCH_PREFIX}${process.pid}-`));
   try {
-    await build(engine, inputs, { ...options, scratch });
+    await buildImage(engine, inputs, { ...options, scratch });
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -130,7 +134,11 @@ async function prepare(engine: Engine, name: ImageName, options: EnsureOptions):
   return { name, tag, id: made, isNew: true };
 }
 
-async function build(engine: Engine, inputs: ImageInputs, context: BuildContext): Promise<void> {
+async function buildImage(
+  engine: Engine,
+  inputs: ImageInputs,
+  context: BuildContext,
+): Promise<void> {
   if (context.source !== 'packages') {
     const why = await buildFromOfficial(engine, inputs, context);
     if (why === undefined) return;
@@ -163,11 +171,11 @@ async function removeStaleScratchDirectories(): Promise<void> {
   }
 }
 
-async function readInputs({ architecture }: Engine, name: ImageName): Promise<ImageInputs> {
+async function readImageInputs({ architecture }: Engine, name: ImageName): Promise<ImageInputs> {
   const recipe = recipeFor(name, architecture);
   const programs = new Map<string, string>();
   for (const [file, source] of Object.entries(recipe.programs)) {
-    programs.set(file, await bundle(source));
+    programs.set(file, await bundleProgram(source));
   }
   // Hashing Node's 150 MB for every run would be slow; builds of one version differ in size.
   const node = recipe.hasNode ? [process.version, (await stat(process.execPath)).size] : [];
@@ -191,7 +199,7 @@ async function findImageId({ docker }: Engine, tag: string): Promise<string | un
 }
 
 /** Without a reachable registry, some DNS servers take long to fail. */
-const REGISTRY_MS_MAX = 3_000;
+const REGISTRY_TIMEOUT_MS = 3_000;
 
 /**
  * Builds an image from official base images.
@@ -249,9 +257,9 @@ async function checkImageAvailable(
   image: string,
   signal: AbortSignal | undefined,
 ): Promise<string | undefined> {
-  const isHere = await succeeds(docker.getImage(image).inspect());
+  const isHere = await isPromiseFulfilled(docker.getImage(image).inspect());
   if (isHere) return undefined;
-  const limit = AbortSignal.timeout(REGISTRY_MS_MAX);
+  const limit = AbortSignal.timeout(REGISTRY_TIMEOUT_MS);
   const abortSignal = signal === undefined ? limit : AbortSignal.any([limit, signal]);
   const { promise, resolve } = Promise.withResolvers<Error | null>();
   // `getImage(…).distribution()` cannot be aborted.

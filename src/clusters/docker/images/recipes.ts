@@ -28,10 +28,10 @@ export function recipeFor(name: ImageName, architecture: string): Recipe {
 }
 
 /** A static binary with all the utilities that shell scripts need. */
-const BUSYBOX = 'usr/bin/busybox';
+const BUSYBOX_BINARY_PATH = 'usr/bin/busybox';
 
 /** Returns a Dockerfile step that installs packages and links the missing BusyBox applets. */
-function installStep(...names: readonly string[]): string {
+function aptInstallStep(...names: readonly string[]): string {
   return [
     'RUN apt-get update',
     `apt-get install -y --no-install-recommends busybox-static ${names.join(' ')}`,
@@ -49,7 +49,7 @@ function etcdRecipe(release: string, suite: string): Recipe {
   const programs = '/usr/local/bin/etcd /usr/local/bin/etcdctl';
   const dockerfileFor = (tag: string, ...more: readonly string[]): readonly string[] => [
     `FROM ${NODE_IMAGE}`,
-    installStep(),
+    aptInstallStep(),
     `COPY --from=quay.io/coreos/etcd:${tag} ${programs} /usr/local/bin/`,
     'COPY gong /gong',
     ...more,
@@ -71,7 +71,7 @@ function etcdRecipe(release: string, suite: string): Recipe {
       names: ['busybox-static', 'etcd-server', 'etcd-client', 'libstdc++6', 'libatomic1'],
       suite,
     },
-    files: [BUSYBOX, 'usr/bin/etcd', 'usr/bin/etcdctl'],
+    files: [BUSYBOX_BINARY_PATH, 'usr/bin/etcd', 'usr/bin/etcdctl'],
     hasNode: true,
     programs: {
       'gong/etcd-keeper.mjs': new URL('../../../targets/etcd/wrapper.ts', import.meta.url),
@@ -82,10 +82,10 @@ function etcdRecipe(release: string, suite: string): Recipe {
 }
 
 /** Returns a Dockerfile that adds Node and Gong's programs to a server's official image. */
-function withNode(image: string): readonly string[] {
+function dockerfileWithNodeJs(image: string): readonly string[] {
   return [
     `FROM ${image}`,
-    installStep('libatomic1'),
+    aptInstallStep('libatomic1'),
     `COPY --from=${NODE_IMAGE} /usr/local/bin/node /usr/local/bin/`,
     'COPY gong /gong',
     'ENTRYPOINT []',
@@ -94,13 +94,13 @@ function withNode(image: string): readonly string[] {
 }
 
 /** Images with Node share these packages, so that the engine stores the layer only once. */
-const NODE = {
+const NODEJS_RECIPE_BASE = {
   packages: { names: ['busybox-static', 'libfaketime', 'libstdc++6', 'libatomic1'] },
-  files: [BUSYBOX, 'usr/lib/*/faketime/*.so.1'],
+  files: [BUSYBOX_BINARY_PATH, 'usr/lib/*/faketime/*.so.1'],
   hasNode: true,
 } as const;
 
-const POSTGRES = 'usr/lib/postgresql/15';
+const POSTGRES_INSTALL_DIR = 'usr/lib/postgresql/15';
 
 export type ImageName =
   'raft' | 'tools' | 'etcd:3.4' | 'etcd:3.5' | 'consul' | 'redis' | 'postgres' | 'reaper';
@@ -109,11 +109,11 @@ export type ImageName =
 export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
   raft: {
     about: 'the reference node (/gong/raft.mjs), Node, libfaketime',
-    ...NODE,
+    ...NODEJS_RECIPE_BASE,
     programs: { 'gong/raft.mjs': new URL('../../../raft/node/main.ts', import.meta.url) },
     official: [
       `FROM ${NODE_IMAGE}`,
-      installStep('libfaketime'),
+      aptInstallStep('libfaketime'),
       'COPY gong /gong',
       'ENTRYPOINT []',
       'CMD ["/bin/sh"]',
@@ -125,7 +125,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
       names: ['busybox-static', 'iptables', 'iproute2', 'e2fsprogs', 'mount', 'xfsprogs'],
     },
     files: [
-      BUSYBOX,
+      BUSYBOX_BINARY_PATH,
       'usr/sbin/xtables-*-multi',
       'usr/sbin/{ip,ip6}tables-{nft,legacy}*',
       'usr/lib/*/xtables/*.so',
@@ -140,7 +140,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     programs: {},
     official: [
       'FROM debian:bookworm-slim',
-      installStep('iptables', 'iproute2', 'e2fsprogs', 'mount', 'xfsprogs'),
+      aptInstallStep('iptables', 'iproute2', 'e2fsprogs', 'mount', 'xfsprogs'),
       'CMD ["/bin/sh"]',
     ],
   },
@@ -149,7 +149,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
   consul: {
     about: 'Consul 1.8',
     packages: { names: ['busybox-static', 'consul'], suite: 'bullseye' },
-    files: [BUSYBOX, 'usr/bin/consul'],
+    files: [BUSYBOX_BINARY_PATH, 'usr/bin/consul'],
     // In a container Consul has an address of its own, so it needs no relay.
     hasNode: false,
     programs: {},
@@ -158,20 +158,20 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
   redis: {
     about: 'Redis 7.0 with Sentinel, redis-cli, Node',
     packages: { names: [...NODE_PACKAGES, 'redis-server'], suite: 'bookworm' },
-    files: [BUSYBOX, 'usr/bin/redis-{server,cli}'],
+    files: [BUSYBOX_BINARY_PATH, 'usr/bin/redis-{server,cli}'],
     hasNode: true,
     programs: {
       'gong/redis-keeper.mjs': new URL('../../../targets/redis/wrapper.ts', import.meta.url),
     },
-    official: withNode('redis:7.0.15-bookworm'),
+    official: dockerfileWithNodeJs('redis:7.0.15-bookworm'),
   },
   postgres: {
     about: 'PostgreSQL 15, psql, Node',
     packages: { names: [...NODE_PACKAGES, 'postgresql-15', 'libc-bin'], suite: 'bookworm' },
     files: [
-      BUSYBOX,
-      `${POSTGRES}/bin/*`,
-      `${POSTGRES}/lib/{plpgsql,dict_snowball,libpqwalreceiver}.so`,
+      BUSYBOX_BINARY_PATH,
+      `${POSTGRES_INSTALL_DIR}/bin/*`,
+      `${POSTGRES_INSTALL_DIR}/lib/{plpgsql,dict_snowball,libpqwalreceiver}.so`,
       'usr/share/postgresql/15/!(man)',
       'usr/share/zoneinfo/{UTC,GMT}',
       'usr/bin/locale',
@@ -180,15 +180,15 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     hasNode: true,
     // PostgreSQL refuses to run as root. The official image has the same user.
     user: { name: 'postgres', id: 999 },
-    env: { PATH: `/usr/local/bin:/usr/sbin:/usr/bin:/${POSTGRES}/bin` },
+    env: { PATH: `/usr/local/bin:/usr/sbin:/usr/bin:/${POSTGRES_INSTALL_DIR}/bin` },
     programs: {
       'gong/postgres-keeper.mjs': new URL('../../../targets/postgres/wrapper.ts', import.meta.url),
     },
-    official: withNode('postgres:15-bookworm'),
+    official: dockerfileWithNodeJs('postgres:15-bookworm'),
   },
   reaper: {
     about: 'what removes the containers of a Gong that was killed',
-    ...NODE,
+    ...NODEJS_RECIPE_BASE,
     programs: { 'gong/reaper.mjs': new URL('../reaper/main.ts', import.meta.url) },
     command: ['node', '/gong/reaper.mjs'],
     // Ryuk implements the same protocol as Gong's reaper.

@@ -28,7 +28,7 @@ export async function* walkDirectory(
  */
 export function createTarStream(entries: Iterable<TarEntry> | AsyncIterable<TarEntry>): Readable {
   const archive = pack();
-  fill(archive, entries).catch((error: Error) => archive.destroy(error));
+  addTarEntries(archive, entries).catch((error: Error) => archive.destroy(error));
   return Readable.from(archive);
 }
 
@@ -36,15 +36,15 @@ export async function writeTar(entries: AsyncIterable<TarEntry>, file: string): 
   await pipeline(createTarStream(entries), createWriteStream(file));
 }
 
-async function fill(
+async function addTarEntries(
   archive: Pack,
   entries: Iterable<TarEntry> | AsyncIterable<TarEntry>,
 ): Promise<void> {
-  for await (const entry of entries) await add(archive, entry);
+  for await (const entry of entries) await addTarEntry(archive, entry);
   archive.finalize();
 }
 
-async function add(archive: Pack, entry: TarEntry): Promise<void> {
+async function addTarEntry(archive: Pack, entry: TarEntry): Promise<void> {
   const { name } = entry;
   const mtime = new Date(0);
   const { promise, resolve, reject } = Promise.withResolvers<void>();

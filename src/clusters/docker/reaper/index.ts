@@ -10,8 +10,8 @@ import { LOOPBACK, loopbackBinding, publishedPort } from '../loopback.ts';
 import type { EnclosingContainer } from '../enclosing-container.ts';
 import { removeRun } from '../removal.ts';
 
-const PORT = 8080;
-const READY_MS_MAX = 30_000;
+const REAPER_PORT = 8080;
+const REAPER_START_TIMEOUT_MS = 30_000;
 
 /**
  * Starts a container that removes a run's Docker resources within 30 s after this process dies,
@@ -29,13 +29,13 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
     Image: image.id,
     // Omit the run label, or the reaper would remove itself.
     Labels: { ...labels, [LABEL.reaper]: runId },
-    ExposedPorts: { [`${PORT}/tcp`]: {} },
+    ExposedPorts: { [`${REAPER_PORT}/tcp`]: {} },
     HostConfig: {
       AutoRemove: true,
       Binds: [`${engine.socketPath}:/var/run/docker.sock`],
       // The reaper has no authentication, so its port must not be exposed.
       ...(shared === undefined
-        ? { PortBindings: { [`${PORT}/tcp`]: loopbackBinding() } }
+        ? { PortBindings: { [`${REAPER_PORT}/tcp`]: loopbackBinding() } }
         : { NetworkMode: shared }),
       // SELinux would otherwise deny access to the Docker socket.
       SecurityOpt: ['label=disable'],
@@ -45,8 +45,8 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
     await container.start();
     const address =
       shared === undefined
-        ? { host: LOOPBACK, port: await publishedPort(container, `${PORT}/tcp`) }
-        : { host: await addressOn(shared, container), port: PORT };
+        ? { host: LOOPBACK, port: await publishedPort(container, `${REAPER_PORT}/tcp`) }
+        : { host: await containerIpOnNetwork(shared, container), port: REAPER_PORT };
     const connection = new ReaperConnection(address, `label=${LABEL.run}=${runId}\n`);
     await connection.hold();
     return {
@@ -54,7 +54,7 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
         connection.stopReconnecting();
         try {
           // Remove the reaper before disconnecting, or the removal races with its own exit.
-          if (!(await isAnythingLeft(engine, runId))) await container.remove({ force: true });
+          if (!(await hasLeftoverResources(engine, runId))) await container.remove({ force: true });
         } finally {
           connection.end();
         }
@@ -98,7 +98,10 @@ async function findBridgeNetwork({ docker }: Engine, inside: EnclosingContainer)
   });
 }
 
-async function addressOn(network: string, container: Dockerode.Container): Promise<string> {
+async function containerIpOnNetwork(
+  network: string,
+  container: Dockerode.Container,
+): Promise<string> {
   const { NetworkSettings } = await container.inspect();
   const { IPAddress: address = '' } = NetworkSettings.Networks[network] ?? {};
   if (address === '') throw new Error(`the container has no address on network ${network}`);
@@ -119,7 +122,7 @@ class ReaperConnection {
 
   /** Resolves when the reaper has acknowledged the label filter. Reconnects later if needed. */
   async hold(): Promise<void> {
-    const deadline = performance.now() + READY_MS_MAX;
+    const deadline = performance.now() + REAPER_START_TIMEOUT_MS;
     while (!this.#isOver) {
       const socket = await this.#connect();
       if (socket !== undefined) {
@@ -162,7 +165,7 @@ class ReaperConnection {
 type Labels = Readonly<Record<string, string>>;
 
 /** Returns the labels of every container, network and volume that matches a label filter. */
-async function labelsWith({ docker }: Engine, label: string): Promise<readonly Labels[]> {
+async function listResourceLabels({ docker }: Engine, label: string): Promise<readonly Labels[]> {
   const filters = { label: [label] };
   const containers = await docker.listContainers({ all: true, filters });
   const networks = await docker.listNetworks({ filters });
@@ -171,8 +174,8 @@ async function labelsWith({ docker }: Engine, label: string): Promise<readonly L
 }
 
 /** Returns whether any Docker resource of the run still exists. */
-export async function isAnythingLeft(engine: Engine, runId: string): Promise<boolean> {
-  return (await labelsWith(engine, `${LABEL.run}=${runId}`)).length > 0;
+export async function hasLeftoverResources(engine: Engine, runId: string): Promise<boolean> {
+  return (await listResourceLabels(engine, `${LABEL.run}=${runId}`)).length > 0;
 }
 
 /** Removes the resources of runs whose process and reaper both died, and returns their run ids. */
@@ -183,7 +186,7 @@ export async function removeLeftovers(engine: Engine): Promise<readonly string[]
     containers.map(({ Labels: labels }) => labels[LABEL.run] ?? labels[LABEL.reaper]),
   );
   const dead = new Set<string>();
-  for (const labels of await labelsWith(engine, `${LABEL.managed}=1`)) {
+  for (const labels of await listResourceLabels(engine, `${LABEL.managed}=1`)) {
     const run = labels[LABEL.run];
     if (run !== undefined && !(isOwnerAlive(labels) ?? running.has(run))) dead.add(run);
   }

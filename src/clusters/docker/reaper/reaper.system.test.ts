@@ -8,7 +8,7 @@ import { createRunLabels } from '../labels.ts';
 import { removeRun } from '../removal.ts';
 import { localEngine, hasEngine } from '../../../dev/testing/local-engine.ts';
 import { listRunResources } from '../testing/run-resources.ts';
-import { isAnythingLeft, removeLeftovers, startReaper } from './index.ts';
+import { hasLeftoverResources, removeLeftovers, startReaper } from './index.ts';
 
 const LIMIT_MS = 240_000;
 
@@ -53,7 +53,7 @@ describe.runIf(hasEngine)('the reaper', () => {
       const run = newRun('killed');
       const owner = await startOwner(run, true);
       // The reaper removes nothing while its owner is connected.
-      expect(await isAnythingLeft(localEngine(), run)).toBe(true);
+      expect(await hasLeftoverResources(localEngine(), run)).toBe(true);
       owner.kill('SIGKILL');
       // A loaded engine is slow.
       const deadline = performance.now() + 120_000;
@@ -90,8 +90,8 @@ describe.runIf(hasEngine)('the reaper', () => {
       // Simulate two runs that start concurrently. Other runs on this machine may also clean up.
       const removed = await Promise.all([removeLeftovers(engine), removeLeftovers(engine)]);
       expect(removed.flat()).not.toContain(alive);
-      expect(await isAnythingLeft(engine, dead)).toBe(false);
-      expect(await isAnythingLeft(engine, alive)).toBe(true);
+      expect(await hasLeftoverResources(engine, dead)).toBe(false);
+      expect(await hasLeftoverResources(engine, alive)).toBe(true);
     },
   );
 });

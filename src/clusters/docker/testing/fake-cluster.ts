@@ -46,6 +46,6 @@ export async function requestNode(
   return (await (await fetch(cluster.url(node) + path, { signal })).json()) as FakeStatus;
 }
 
-export function status(cluster: Cluster, node: NodeId): Promise<FakeStatus> {
+export function waitForNodeStatus(cluster: Cluster, node: NodeId): Promise<FakeStatus> {
   return until(() => requestNode(cluster, node));
 }

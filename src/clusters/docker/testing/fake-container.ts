@@ -1,7 +1,7 @@
 import type { ContainerLaunch } from '../../../contracts/target.ts';
-import { bundle } from '../images/bundle.ts';
+import { bundleProgram } from '../images/bundle.ts';
 
-const program = await bundle(new URL('../../local/testdata/fake-node.ts', import.meta.url));
+const program = await bundleProgram(new URL('../../local/testdata/fake-node.ts', import.meta.url));
 
 /** Runs the local cluster tests' fake node in the raft image, which contains Node. */
 export const fakeContainer: ContainerLaunch = {

@@ -4,10 +4,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endpointsCluster } from '../endpoints-cluster.ts';
-import { Hooks } from '../hooks.ts';
+import { FaultScriptRunner } from '../hooks.ts';
 
 const [script = '', logFile = '', waitsFor = 'start'] = process.argv.slice(2);
-const hooks = await Hooks.open({
+const hooks = await FaultScriptRunner.open({
   scripts: [script],
   cluster: endpointsCluster(['http://127.0.0.1:1']),
   seed: '7',

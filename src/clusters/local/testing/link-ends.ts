@@ -53,7 +53,7 @@ export async function openServer(
 }
 
 /** Connects to a link as the source node would. */
-export async function dial(port: number): Promise<ConnectionEnd> {
+export async function connectToLinkPort(port: number): Promise<ConnectionEnd> {
   const socket = connect({ host: HOST, port, allowHalfOpen: true });
   const end = new ConnectionEnd(socket);
   onTestFinished(() => void socket.destroy());
@@ -62,14 +62,14 @@ export async function dial(port: number): Promise<ConnectionEnd> {
 }
 
 /** A proxy and the server behind it, both closed at the end of the test. */
-export interface OpenLink {
+export interface TestLinkFixture {
   readonly port: number;
   readonly targetPort: number;
   readonly server: { readonly ends: readonly ConnectionEnd[]; readonly close: () => void };
   readonly proxy: LinkProxy;
 }
 
-export async function openLink(): Promise<OpenLink> {
+export async function openLink(): Promise<TestLinkFixture> {
   const claimed = await claimPorts(2);
   onTestFinished(() => claimed[Symbol.asyncDispose]());
   const [port = 0, targetPort = 0] = claimed.ports;
@@ -85,10 +85,10 @@ export function until(assertion: () => void): Promise<void> {
 
 /** Connects through the link and exchanges one message in each direction. */
 export async function connectThrough(
-  link: OpenLink,
+  link: TestLinkFixture,
 ): Promise<{ from: ConnectionEnd; to: ConnectionEnd }> {
   const index = link.server.ends.length;
-  const from = await dial(link.port);
+  const from = await connectToLinkPort(link.port);
   await until(() => expect(link.server.ends.length).toBe(index + 1));
   const to = defined(link.server.ends[index], 'the server accepted the connection');
   from.socket.write('hello');

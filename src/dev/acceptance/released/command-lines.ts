@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
 /** `commands.txt` came with the release. `more-commands.txt` covers the remaining `--json` documents. */
-const FILES = ['programs/commands.txt', 'more-commands.txt'];
+const COMMAND_LIST_FILES = ['programs/commands.txt', 'more-commands.txt'];
 
 /** Commands that draw a seed when they start a cluster or print its plan. */
-const SEEDED = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
-const LIVE = new Set(['run', 'bench', 'nightly']);
+const COMMANDS_USING_SEED = new Set(['run', 'bench', 'compare', 'sweep', 'stale']);
+const LIVE_CLUSTER_COMMANDS = new Set(['run', 'bench', 'nightly']);
 
 export interface CommandLine {
   /** The line without its exit code: the key of its recorded outputs. */
@@ -23,7 +23,9 @@ export interface CommandLine {
  * spaces.
  */
 export function readCommandLines(kit: string): readonly CommandLine[] {
-  return FILES.flatMap((file) => readFileSync(path.join(kit, file), 'utf8').split('\n'))
+  return COMMAND_LIST_FILES.flatMap((file) =>
+    readFileSync(path.join(kit, file), 'utf8').split('\n'),
+  )
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map(parseLine);
 }
@@ -36,14 +38,16 @@ function parseLine(line: string): CommandLine {
   const type = classifyCommand(args);
   // A fixed seed gives the same fault plan and the same operations every time.
   const drawsSeed =
-    (type === 'live' || type === 'plan') && SEEDED.has(args[0] ?? '') && !args.includes('--seed');
+    (type === 'live' || type === 'plan') &&
+    COMMANDS_USING_SEED.has(args[0] ?? '') &&
+    !args.includes('--seed');
   const seed = drawsSeed ? ['--seed', '7'] : [];
   return { text: line.slice(code.length + 1), exit: Number(code), args: [...args, ...seed], type };
 }
 
 function classifyCommand(args: readonly string[]): CommandLine['type'] {
   if (args.includes('--dry-run')) return 'plan';
-  if (LIVE.has(args[0] ?? '')) return 'live';
+  if (LIVE_CLUSTER_COMMANDS.has(args[0] ?? '')) return 'live';
   return args.some((arg) => arg.startsWith('DIR/')) ? 'stored' : 'other';
 }
 

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { ROOT } from '../gong.ts';
 
-const KITS = path.join(ROOT, 'src/dev/acceptance/testdata/released');
+const RELEASE_KITS_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/released');
 
 /** A release kit, and the version of Gong that runs it. */
-export interface KitTrial {
+export interface ReleaseKitTestContext {
   /** The directory of the kit. It is copied before anything runs, and never written to. */
   readonly kit: string;
   /** A checkout of Gong whose packages are installed. */
@@ -16,7 +16,7 @@ export interface KitTrial {
 
 /** Lists the release kits. A kit holds the programs and stored data of one released commit. */
 export function listKitDirectories(): readonly string[] {
-  return readdirSync(KITS).map((commit) => path.join(KITS, commit));
+  return readdirSync(RELEASE_KITS_DIR).map((commit) => path.join(RELEASE_KITS_DIR, commit));
 }
 
 export function readKitJson(kit: string, name: string): unknown {

@@ -4,14 +4,14 @@ import { pathToFileURL } from 'node:url';
 import { startProcess, createTempDirectory } from '../gong.ts';
 import { must } from '../scenario.ts';
 import { ENTRY_POINTS } from '../surface.ts';
-import type { KitTrial } from './kit.ts';
+import type { ReleaseKitTestContext } from './kit.ts';
 
 /** Runs `programs/library.ts` of a kit, and returns the JSON object that it prints. */
 export async function runLibraryProgram({
   kit,
   root,
   id,
-}: KitTrial): Promise<Readonly<Record<string, unknown>>> {
+}: ReleaseKitTestContext): Promise<Readonly<Record<string, unknown>>> {
   await using directory = await createTempDirectory();
   const cwd = path.join(directory.path, 'programs');
   cpSync(path.join(kit, 'programs'), cwd, { recursive: true });

@@ -1,19 +1,19 @@
 import { cpSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { RUNTIME_FLAGS } from '../../../raft/node/config.ts';
-import { listFieldTypes, type Output } from '../documents.ts';
+import { NODEJS_RUNTIME_FLAGS } from '../../../raft/node/config.ts';
+import { listFieldTypes, type OutputContract } from '../documents.ts';
 import { startProcess, createTempDirectory } from '../gong.ts';
 import { waitUntil } from '../processes.ts';
 import { must } from '../scenario.ts';
-import { type KitTrial, readKitJson } from './kit.ts';
+import { type ReleaseKitTestContext, readKitJson } from './kit.ts';
 import { freePort } from '../../../raft/node/testing/ports.ts';
 
 /**
  * One request for each route of the node's HTTP API, with its body. No lock has token 1, and no
  * session has id 1.
  */
-const REQUESTS: Readonly<Record<string, object | undefined>> = {
+const REQUEST_BODY_BY_ROUTE: Readonly<Record<string, object | undefined>> = {
   'PUT /kv/new': { value: '1' },
   'GET /kv/new': undefined,
   'POST /kv/new/cas': { from: '1', to: '2' },
@@ -48,11 +48,11 @@ interface ResponseBody {
   readonly role?: string;
 }
 
-type Send = (route: string, more?: RequestInit) => Promise<Response>;
-type SendJson = (route: string, more?: RequestInit) => Promise<ResponseBody>;
+type RequestSender = (route: string, more?: RequestInit) => Promise<Response>;
+type JsonRequestSender = (route: string, more?: RequestInit) => Promise<ResponseBody>;
 
 /** An entry of `held.json`: the session and the lock that a client held when the data were stored. */
-interface HeldResources {
+interface HeldSessionAndLock {
   readonly session: number;
   /** A key with a number, which the session increments. */
   readonly counter: string;
@@ -73,11 +73,11 @@ interface HeldResources {
  * @returns the responses by route
  * @throws if the node has lost any of the stored state
  */
-export async function runNode({
+export async function verifyReleasedNodeData({
   kit,
   root,
   id,
-}: KitTrial): Promise<Readonly<Record<string, Output>>> {
+}: ReleaseKitTestContext): Promise<Readonly<Record<string, OutputContract>>> {
   await using data = await createTempDirectory();
   cpSync(path.join(kit, 'node-data'), data.path, { recursive: true });
   const [clientPort, peerPort] = [await freePort(), await freePort()];
@@ -90,17 +90,17 @@ export async function runNode({
     '--set=raft.requestTimeout=30s',
   ];
   const node = startProcess(
-    [...RUNTIME_FLAGS, path.join(root, 'src/raft/node/main.ts'), ...flags],
+    [...NODEJS_RUNTIME_FLAGS, path.join(root, 'src/raft/node/main.ts'), ...flags],
     {
       id,
     },
   );
-  const send: Send = async (route, more = {}) => {
+  const send: RequestSender = async (route, more = {}) => {
     const [method = '', url = ''] = route.split(' ');
     const options = { method, signal: AbortSignal.timeout(60_000), ...more };
     return fetch(`http://127.0.0.1:${clientPort}${url}`, options);
   };
-  const sendJson: SendJson = async (route, more) =>
+  const sendJson: JsonRequestSender = async (route, more) =>
     (await (await send(route, more)).json()) as ResponseBody;
   try {
     await waitUntil('the node to lead', 60_000, async () => {
@@ -113,7 +113,7 @@ export async function runNode({
       const answer = await sendJson(route);
       must(isDeepStrictEqual(answer.value, value), `${route}: ${JSON.stringify(answer)}`);
     }
-    for (const held of readKitJson(kit, 'held.json') as readonly HeldResources[]) {
+    for (const held of readKitJson(kit, 'held.json') as readonly HeldSessionAndLock[]) {
       await verifySession(sendJson, held);
       await verifyLock(sendJson, held);
     }
@@ -133,8 +133,8 @@ function expectResponse(what: string, answer: ResponseBody, isRight: boolean): v
  * upgrade.
  */
 async function verifySession(
-  sendJson: SendJson,
-  { session, counter, firstAnswer }: HeldResources,
+  sendJson: JsonRequestSender,
+  { session, counter, firstAnswer }: HeldSessionAndLock,
 ): Promise<void> {
   const keepAlive = await sendJson(`POST /sessions/${session}`);
   expectResponse('a keep-alive', keepAlive, keepAlive.applied === true);
@@ -155,8 +155,8 @@ async function verifySession(
  * Verifies that the lock is held until its owner releases it, and that the next token is greater.
  */
 async function verifyLock(
-  sendJson: SendJson,
-  { lock, owner, token }: HeldResources,
+  sendJson: JsonRequestSender,
+  { lock, owner, token }: HeldSessionAndLock,
 ): Promise<void> {
   const holder = await sendJson(`GET /lock/${lock}`);
   const { value } = holder;
@@ -173,9 +173,9 @@ async function verifyLock(
   expectResponse('the next token', taken, typeof taken.value === 'number' && taken.value > token);
 }
 
-async function callRoutes(send: Send): Promise<Readonly<Record<string, Output>>> {
-  const outputs: Record<string, Output> = {};
-  for (const [route, body] of Object.entries(REQUESTS)) {
+async function callRoutes(send: RequestSender): Promise<Readonly<Record<string, OutputContract>>> {
+  const outputs: Record<string, OutputContract> = {};
+  for (const [route, body] of Object.entries(REQUEST_BODY_BY_ROUTE)) {
     const response = await send(route, body && { body: JSON.stringify(body) });
     const text = await response.text();
     const fields = route === 'GET /metrics' ? metricTypes(text) : listFieldTypes(JSON.parse(text));
@@ -185,7 +185,7 @@ async function callRoutes(send: Send): Promise<Readonly<Record<string, Output>>>
 }
 
 /** Parses the type of each of Gong's own metrics. */
-function metricTypes(text: string): Output['fields'] {
+function metricTypes(text: string): OutputContract['fields'] {
   const declarations = text.matchAll(/^# TYPE (gong_\w+) (\w+)$/gm);
   return Object.fromEntries(Array.from(declarations, ([, name = '', type = '']) => [name, type]));
 }

@@ -1,12 +1,12 @@
 // Records the expected outputs of a kit from the released code: npm run record-kit -- CHECKOUT KIT
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Output } from '../documents.ts';
+import type { OutputContract } from '../documents.ts';
 import { must } from '../scenario.ts';
-import { readSurface } from '../surface.ts';
+import { readPublicSurface } from '../surface.ts';
 import { readCommandLines } from './command-lines.ts';
 import { runLibraryProgram } from './library.ts';
-import { runNode } from './node-data.ts';
+import { verifyReleasedNodeData } from './node-data.ts';
 import { runCommandLine } from './run-command-line.ts';
 
 const [root, kit] = process.argv.slice(2).map((argument) => path.resolve(argument));
@@ -14,14 +14,14 @@ must(root !== undefined && kit !== undefined, 'usage: npm run record-kit -- CHEC
 const trial = { root, kit, id: `record-${process.pid}` };
 
 const lines = readCommandLines(kit);
-const outputs: Record<string, Output> = {};
+const outputs: Record<string, OutputContract> = {};
 for (const line of lines) outputs[line.text] = await runCommandLine(line, lines, trial);
 
 const recorded = {
   'commands.json': outputs,
-  'routes.json': await runNode(trial),
+  'routes.json': await verifyReleasedNodeData(trial),
   'library.json': await runLibraryProgram(trial),
-  'surface.json': await readSurface(root),
+  'surface.json': await readPublicSurface(root),
 };
 for (const [name, value] of Object.entries(recorded)) {
   writeFileSync(path.join(kit, name), `${JSON.stringify(value, null, 1)}\n`);

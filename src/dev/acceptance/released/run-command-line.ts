@@ -1,18 +1,23 @@
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { machineKind } from '../../../results/machine.ts';
-import { listFieldTypes, type Output, type Values, collectValues } from '../documents.ts';
+import { describeHardware } from '../../../results/machine.ts';
+import {
+  listFieldTypes,
+  type OutputContract,
+  type JsonValuesByPath,
+  collectValues,
+} from '../documents.ts';
 import { type ProcessResult, startProcess, createTempDirectory } from '../gong.ts';
 import { must } from '../scenario.ts';
 import { type CommandLine, findPrerequisites } from './command-lines.ts';
-import type { KitTrial } from './kit.ts';
+import type { ReleaseKitTestContext } from './kit.ts';
 
 /** JSON fields whose values depend on neither the machine nor the date, for any command. */
-const CONSTANT_FIELDS = /^(schema|exit|(verdict\.)?valid|earlierControls\.\w+)$/;
+const STABLE_FIELDS_PATTERN = /^(schema|exit|(verdict\.)?valid|earlierControls\.\w+)$/;
 /** JSON fields whose values follow from the stored data alone. */
-const DERIVED_FIELDS =
+const DERIVED_FIELDS_PATTERN =
   /(^|\.)(schema|exit|valid|invalid|model|isolation|seed|target|workload|operations|completed|crashed|failed|total|reads|stale|maxNs|answer|medians\[\d\]|runs|judged|violated|cells?|planted|found)$/;
-const HEADLINE = /^((NOT )?LINEARIZABLE|ISOLATION (KEPT|BROKEN)|UNKNOWN)\b/m;
+const VERDICT_HEADLINE_REGEX = /^((NOT )?LINEARIZABLE|ISOLATION (KEPT|BROKEN)|UNKNOWN)\b/m;
 
 /**
  * Runs a command line on a fresh copy of the kit, so that it sees the data exactly as the release
@@ -24,8 +29,8 @@ const HEADLINE = /^((NOT )?LINEARIZABLE|ISOLATION (KEPT|BROKEN)|UNKNOWN)\b/m;
 export async function runCommandLine(
   line: CommandLine,
   all: readonly CommandLine[],
-  { kit, root, id }: KitTrial,
-): Promise<Output> {
+  { kit, root, id }: ReleaseKitTestContext,
+): Promise<OutputContract> {
   await using directory = await createTempDirectory();
   const [copy, out] = [path.join(directory.path, 'kit'), path.join(directory.path, 'out')];
   cpSync(kit, copy, { recursive: true });
@@ -53,7 +58,10 @@ export async function runCommandLine(
   return {
     fields: listFieldTypes(document),
     values: {
-      ...collectValues(document, line.type === 'stored' ? DERIVED_FIELDS : CONSTANT_FIELDS),
+      ...collectValues(
+        document,
+        line.type === 'stored' ? DERIVED_FIELDS_PATTERN : STABLE_FIELDS_PATTERN,
+      ),
       ...extractTextValues(line, ended),
       ...listWrittenFiles(out),
     },
@@ -68,7 +76,7 @@ function adoptBaseline(file: string): void {
   if (!existsSync(file)) return;
   const baseline = JSON.parse(readFileSync(file, 'utf8'));
   const [stored] = Object.values<{ manifest: object }>(baseline.machines);
-  const machine = machineKind();
+  const machine = describeHardware();
   const machines = { [machine]: { ...stored, manifest: { ...stored?.manifest, machine } } };
   writeFileSync(file, JSON.stringify({ ...baseline, machines }));
 }
@@ -77,8 +85,8 @@ function adoptBaseline(file: string): void {
 function extractTextValues(
   { args, type }: CommandLine,
   { code, stdout, stderr }: ProcessResult,
-): Values {
-  const [headline] = HEADLINE.exec(stdout) ?? [];
+): JsonValuesByPath {
+  const [headline] = VERDICT_HEADLINE_REGEX.exec(stdout) ?? [];
   const [errorCode] = code === 64 ? (/^GONG-E\d+/m.exec(stderr) ?? []) : [];
   return {
     ...(headline !== undefined && { headline }),
@@ -88,7 +96,7 @@ function extractTextValues(
 }
 
 /** Lists the names of the written files, and the columns of each CSV file. */
-function listWrittenFiles(out: string): Values {
+function listWrittenFiles(out: string): JsonValuesByPath {
   const values: Record<string, string | boolean> = {};
   for (const file of globSync('**/*.*', { cwd: out }).toSorted()) {
     const name = path.basename(file);

@@ -3,11 +3,11 @@ import path from 'node:path';
 import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const SCREEN = { rows: 24, columns: 80 };
+const TERMINAL_SIZE = { rows: 24, columns: 80 };
 const FATAL_MESSAGE = 'the commit index went backwards';
 
 /** Ways in which the store fails at its 20th write. */
-const FAILURES = [
+const STORE_FAILURE_CASES = [
   {
     name: 'a node that dies by an assertion, followed by a long dump',
     code: `try { assert.fail('${FATAL_MESSAGE}'); } catch (error) {
@@ -33,7 +33,7 @@ subscribe('http.server.request.start', ({ request }) => {
   if (request.method === 'PUT' && ++writes === 20) { ${code} }
 });`;
 
-const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
+const STORE_PROGRAM_PATH = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
 
 const targetFile = (members: string): string => `
 import { target as store } from './my-target.ts';
@@ -42,7 +42,7 @@ export const target = {
   ${members}
   launch: ({ clientPort }) => ({
     command: process.execPath,
-    args: ['--import=./saboteur.mjs', ${JSON.stringify(STORE)}, String(clientPort)],
+    args: ['--import=./saboteur.mjs', ${JSON.stringify(STORE_PROGRAM_PATH)}, String(clientPort)],
   }),
 };`;
 
@@ -52,7 +52,7 @@ export const assertion: Scenario = {
     'a node that dies by an assertion or logs a fatal line ends the run with exit 6, and its ' +
     'message is on the first screen',
   async run({ id, log }) {
-    for (const { name, code, members } of FAILURES) {
+    for (const { name, code, members } of STORE_FAILURE_CASES) {
       await using project = await createTempDirectory();
       const cwd = project.path;
       await copyFile(path.join(ROOT, 'src/targets/testdata/my-target.ts'), `${cwd}/my-target.ts`);
@@ -61,8 +61,8 @@ export const assertion: Scenario = {
       const args = 'run --target ./failing.ts --nodes 1 --duration 4s'.split(' ');
       const { code: exit, stdout, stderr } = await gong([...args, ...LOW_RATE_FLAGS], { id, cwd });
       must(exit === 6, `${name} ended the run with ${exit}\n${stdout}${stderr}`);
-      const rows = stdout.match(new RegExp(`.{1,${SCREEN.columns}}`, 'g')) ?? [];
-      const screen = rows.slice(0, SCREEN.rows).join('');
+      const rows = stdout.match(new RegExp(`.{1,${TERMINAL_SIZE.columns}}`, 'g')) ?? [];
+      const screen = rows.slice(0, TERMINAL_SIZE.rows).join('');
       must(screen.includes(FATAL_MESSAGE), `the first screen lacks the node's message:\n${stdout}`);
       log(`${name}: exit 6, ${stdout.split('\n')[0]}`);
     }

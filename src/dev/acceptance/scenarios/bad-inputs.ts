@@ -3,7 +3,7 @@ import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** The fuzzers for each kind of input that a node accepts. */
-const TARGETS = ['peers', 'liars', 'http', 'wal', 'snapshots'];
+const FUZZ_TARGET_NAMES = ['peers', 'liars', 'http', 'wal', 'snapshots'];
 
 export const badInputs: Scenario = {
   name: 'bad-inputs',
@@ -13,7 +13,7 @@ export const badInputs: Scenario = {
   async run({ isShort, id, log }) {
     // Unit tests cover thousands of inputs; the short form only tests the command.
     const inputs = isShort ? 200 : 100_000;
-    for (const target of TARGETS) {
+    for (const target of FUZZ_TARGET_NAMES) {
       const args = ['src/dev/fuzz/raft/main.ts', '--target', target, '--inputs', String(inputs)];
       const run = await startProcess([...args, '--seed', '7'], { id }).ended;
       must(run.code === 0, `${target}: exit ${run.code}: ${run.stdout}${run.stderr}`);

@@ -3,34 +3,38 @@ import path from 'node:path';
 import { type OperationCounts, sumCounts } from '../../../analysis/statistics/operation-counts.ts';
 import type { Measurement } from '../../../experiments/bench/load/measurement.ts';
 import type { BenchJson } from '../../../experiments/bench/document.ts';
-import { LEAD_IN_MS } from '../../../experiments/bench/measure-all.ts';
+import { MEASUREMENT_LEAD_IN_MS } from '../../../experiments/bench/measure-all.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
 import { stealSecondsOfMachine } from '../../../lib/processes/usage.ts';
 import { gong, ROOT, createTempDirectory } from '../gong.ts';
-import { type Behaviour, type LogEntry, startRaftApiMock } from '../raft-api-mock.ts';
+import {
+  type MockResponsePolicy,
+  type MockRequestRecord,
+  startRaftApiMock,
+} from '../raft-api-mock.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const CLIENTS_TARGET = path.join(ROOT, 'src/dev/acceptance/testdata/raft-clients.ts');
-const GENERATORS = [
+const RAFT_CLIENTS_TARGET_PATH = path.join(ROOT, 'src/dev/acceptance/testdata/raft-clients.ts');
+const LOAD_GENERATORS = [
   { name: 'autocannon, closed loop', flags: [] },
-  { name: "Gong's clients, closed loop", flags: ['--target', CLIENTS_TARGET] },
+  { name: "Gong's clients, closed loop", flags: ['--target', RAFT_CLIENTS_TARGET_PATH] },
   // A stall lasts longer than the connections can absorb, so operations start after their due time.
   { name: "Gong's clients, open loop", flags: ['--rate', '200/s'] },
 ] as const;
 
 /** One measurement for each stall. The first and the last stall reach beyond the measured interval. */
-const MEASUREMENTS = [
+const STALL_TEST_CASES = [
   { operation: 'write', stall: 'start', from: -0.02 },
   { operation: 'read', stall: 'middle', from: 0.4 },
   { operation: 'cas', stall: 'end', from: 0.9 },
 ] as const;
 /** The length of a stall, like `from` as a share of the measured interval. */
-const STALL_SHARE = 0.25;
+const STALL_DURATION_FRACTION = 0.25;
 /** With many connections, a fast mock would queue requests before it logs their arrival. */
-const FAST = { latencyMs: 3, connections: 4 };
-const SLOW = { latencyMs: 30, connections: 16 };
+const FAST_MOCK_SETTINGS = { latencyMs: 3, connections: 4 };
+const SLOW_MOCK_SETTINGS = { latencyMs: 30, connections: 16 };
 const QUANTILES = { p50: 0.5, p90: 0.9, p95: 0.95, p99: 0.99, p999: 0.999, max: 1 } as const;
-const TOLERANCE = { share: 0.1, ms: 2 };
+const TIMING_TOLERANCE = { share: 0.1, ms: 2 };
 /** The mock knows the start of the measured interval only to a few milliseconds. */
 const INTERVAL_COUNT_TOLERANCE = 0.02;
 /**
@@ -39,11 +43,11 @@ const INTERVAL_COUNT_TOLERANCE = 0.02;
  * reference only on a machine with little steal time. Measured: about one request is delayed by more
  * than 2 ms for each 10 ms of steal time.
  */
-const STEAL_SHARE_MAX = 0.0025;
-const ATTEMPTS_MAX = 8;
+const CPU_STEAL_FRACTION_MAX = 0.0025;
+const TRIAL_ATTEMPTS_MAX = 8;
 
-interface Trial {
-  readonly generator: (typeof GENERATORS)[number];
+interface BenchTrialSettings {
+  readonly generator: (typeof LOAD_GENERATORS)[number];
   readonly latencyMs: number;
   readonly connections: number;
   readonly measuredMs: number;
@@ -57,13 +61,17 @@ export const benchAccounting: Scenario = {
   async run(context) {
     if (context.isShort) {
       // Counts do not depend on the speed of the machine, so the trials can share it.
-      const trials = GENERATORS.map((generator) => ({ generator, ...SLOW, measuredMs: 600 }));
+      const trials = LOAD_GENERATORS.map((generator) => ({
+        generator,
+        ...SLOW_MOCK_SETTINGS,
+        measuredMs: 600,
+      }));
       await awaitAllSettled(trials.map((trial) => runTrial(trial, context)));
       return;
     }
     const deviations: string[] = [];
-    for (const speed of [FAST, SLOW]) {
-      for (const generator of GENERATORS) {
+    for (const speed of [FAST_MOCK_SETTINGS, SLOW_MOCK_SETTINGS]) {
+      for (const generator of LOAD_GENERATORS) {
         const trial = { generator, ...speed, measuredMs: 4000 };
         deviations.push(...(await runUndisturbedTrial(trial, context)));
       }
@@ -74,31 +82,34 @@ export const benchAccounting: Scenario = {
 
 /** Repeats a trial that steal time disturbed, whatever its result was. The counts must match every time. */
 async function runUndisturbedTrial(
-  trial: Trial,
+  trial: BenchTrialSettings,
   context: ScenarioContext,
 ): Promise<readonly string[]> {
-  for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
+  for (let attempt = 1; attempt <= TRIAL_ATTEMPTS_MAX; attempt++) {
     const [beganMs, stolenBefore] = [performance.now(), stealSecondsOfMachine()];
     const deviations = await runTrial(trial, context);
     const cpuSeconds = (availableParallelism() * (performance.now() - beganMs)) / 1000;
     const share = (stealSecondsOfMachine() - stolenBefore) / cpuSeconds;
-    const isValid = share <= STEAL_SHARE_MAX;
+    const isValid = share <= CPU_STEAL_FRACTION_MAX;
     const steal = `steal time ${(100 * share).toFixed(2)} %, ${deviations.length} out of tolerance`;
     context.log(isValid ? steal : `${steal}: the timings of this attempt are discarded`);
     if (isValid) return deviations;
   }
-  return [`${trial.generator.name}: too much steal time in ${ATTEMPTS_MAX} attempts`];
+  return [`${trial.generator.name}: too much steal time in ${TRIAL_ATTEMPTS_MAX} attempts`];
 }
 
 /**
  * Checks the counts, and returns the timings that are out of tolerance (none in the short form).
  */
-async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonly string[]> {
+async function runTrial(
+  trial: BenchTrialSettings,
+  context: ScenarioContext,
+): Promise<readonly string[]> {
   const { generator, latencyMs, connections, measuredMs } = trial;
   const { id, isShort, log: print } = context;
   await using results = await createTempDirectory();
   await using mock = await startRaftApiMock(createMockBehaviour(trial, { hasTimeout: !isShort }));
-  const operations = MEASUREMENTS.map(({ operation }) => operation).join(',');
+  const operations = STALL_TEST_CASES.map(({ operation }) => operation).join(',');
   const load = `--operations ${operations} --connections ${connections} --keys 20 --duration ${measuredMs}ms`;
   const ended = await gong(
     [
@@ -116,10 +127,10 @@ async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonl
     gateFailures.some(({ gate }) => gate === 'bench-error-rate'),
     `${title}: the errors are not the reason for exit 5\n${ended.stderr}`,
   );
-  checkCounts(`${title}, warm-up`, unmeasured, mock.loads.slice(0, MEASUREMENTS.length).flat());
-  return MEASUREMENTS.flatMap(({ stall }, i) => {
+  checkCounts(`${title}, warm-up`, unmeasured, mock.loads.slice(0, STALL_TEST_CASES.length).flat());
+  return STALL_TEST_CASES.flatMap(({ stall }, i) => {
     const subject = `${title}, stall at the ${stall}`;
-    const [one, log] = [figures[i], mock.loads[MEASUREMENTS.length + i]];
+    const [one, log] = [figures[i], mock.loads[STALL_TEST_CASES.length + i]];
     must(one !== undefined && log !== undefined, `${subject}: no measurement\n${ended.stderr}`);
     const counts = checkCounts(subject, sumCounts([one.leadIn, one]), log);
     must(one.latency.count === one.succeeded, `${subject}: a success has no latency`);
@@ -136,16 +147,17 @@ async function runTrial(trial: Trial, context: ScenarioContext): Promise<readonl
  * @param options.hasTimeout - whether one request of the last measurement gets no response
  */
 function createMockBehaviour(
-  { latencyMs, measuredMs }: Trial,
+  { latencyMs, measuredMs }: BenchTrialSettings,
   { hasTimeout }: { readonly hasTimeout: boolean },
-): Behaviour {
+): MockResponsePolicy {
   let mustIgnoreOne = hasTimeout;
   return ({ load, index, sinceLoadBeganMs }) => {
     // The first loads are the warm-up.
-    const measurement = MEASUREMENTS[load - MEASUREMENTS.length];
+    const measurement = STALL_TEST_CASES[load - STALL_TEST_CASES.length];
     const sinceStallMs =
-      sinceLoadBeganMs - LEAD_IN_MS - (measurement?.from ?? Infinity) * measuredMs;
-    const stallMs = sinceStallMs < 0 ? 0 : Math.max(0, STALL_SHARE * measuredMs - sinceStallMs);
+      sinceLoadBeganMs - MEASUREMENT_LEAD_IN_MS - (measurement?.from ?? Infinity) * measuredMs;
+    const stallMs =
+      sinceStallMs < 0 ? 0 : Math.max(0, STALL_DURATION_FRACTION * measuredMs - sinceStallMs);
     const factor = index % 200 === 101 ? 10 : index % 5 === 0 ? 2 : 1;
     const delayMs = stallMs + factor * latencyMs;
     if (mustIgnoreOne && stallMs > 0 && measurement?.stall === 'end') {
@@ -158,8 +170,12 @@ function createMockBehaviour(
 }
 
 /** Throws unless the counts equal those of the log, and returns them as text. */
-function checkCounts(subject: string, counts: OperationCounts, log: readonly LogEntry[]): string {
-  const logged = (outcome: LogEntry['outcome']): number =>
+function checkCounts(
+  subject: string,
+  counts: OperationCounts,
+  log: readonly MockRequestRecord[],
+): string {
+  const logged = (outcome: MockRequestRecord['outcome']): number =>
     log.filter((entry) => entry.outcome === outcome).length;
   const format = (...[started, succeeded, failed, refused, unanswered]: number[]): string =>
     `${started} started, ${succeeded} succeeded, ${failed} failed (${refused} with 503), ${unanswered} unanswered`;
@@ -187,11 +203,11 @@ function checkCounts(subject: string, counts: OperationCounts, log: readonly Log
 /** Returns the figures that are out of tolerance. */
 function compareTimings(
   figures: Measurement,
-  log: readonly LogEntry[],
+  log: readonly MockRequestRecord[],
   print: ScenarioContext['log'],
 ): readonly string[] {
   const timed = withStartTimes(log, figures.askedPerSecond);
-  const intervalBeganMs = (timed[0]?.startedMs ?? 0) + LEAD_IN_MS;
+  const intervalBeganMs = (timed[0]?.startedMs ?? 0) + MEASUREMENT_LEAD_IN_MS;
   const inInterval = log.filter(({ endedMs }) => endedMs >= intervalBeganMs).length;
   // The lead-in consists of the operations that ended first.
   const latenciesMs = timed
@@ -205,7 +221,9 @@ function compareTimings(
     const actual = figures.latency[`${name}Ns`] / 1e6;
     return {
       text: `${name} ${actual.toFixed(1)} ms (${expected.toFixed(1)})`,
-      isClose: Math.abs(actual - expected) <= Math.max(TOLERANCE.ms, TOLERANCE.share * expected),
+      isClose:
+        Math.abs(actual - expected) <=
+        Math.max(TIMING_TOLERANCE.ms, TIMING_TOLERANCE.share * expected),
     };
   });
   const all = [
@@ -221,9 +239,9 @@ function compareTimings(
 
 /** In an open loop a request starts at its due time. No request arrives before that time. */
 function withStartTimes(
-  log: readonly LogEntry[],
+  log: readonly MockRequestRecord[],
   ratePerSecond: number | null,
-): readonly (LogEntry & { readonly startedMs: number })[] {
+): readonly (MockRequestRecord & { readonly startedMs: number })[] {
   if (ratePerSecond === null) return log.map((entry) => ({ ...entry, startedMs: entry.arrivedMs }));
   const offsetMs = (index: number): number => (1000 * index) / ratePerSecond;
   const beganMs = Math.min(...log.map(({ arrivedMs }, index) => arrivedMs - offsetMs(index)));

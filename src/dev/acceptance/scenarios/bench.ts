@@ -12,16 +12,16 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
 import { Nodes } from '../../nodes.ts';
 
-const SECONDS_MAX = 60;
-const DEVIATION_MAX = 0.05;
-const PAIRS = 5;
+const BENCH_SECONDS_MAX = 60;
+const THROUGHPUT_DEVIATION_MAX = 0.05;
+const MEASUREMENT_PAIR_COUNT = 5;
 /** The duration of each measurement. */
-const SECONDS = 4;
-const PAIRS_MAX = 15;
+const MEASUREMENT_SECONDS = 4;
+const MEASUREMENT_PAIRS_MAX = 15;
 const WARM_UP_SECONDS = 15;
 /** A pair counts as undisturbed if other programs used less than this share of a core. */
-const OTHERS_CORES_MAX = 0.35;
-const CONNECTIONS = '16';
+const BACKGROUND_CORES_MAX = 0.35;
+const CONNECTION_COUNT = '16';
 const SHORT_LOAD_FLAGS = ['--connections', '8', '--duration', '500ms'];
 
 export const bench: Scenario = {
@@ -34,7 +34,7 @@ export const bench: Scenario = {
     await using results = await createTempDirectory();
     const runBench = (args: readonly string[]): Promise<ProcessResult> =>
       gong(['bench', ...args, '--results-dir', results.path], { id: context.id });
-    await checkTable(context, runBench);
+    await checkBenchResultTable(context, runBench);
     await checkViolation(context, runBench);
     await checkInterruption(context, results.path);
     if (!context.isShort) {
@@ -45,7 +45,7 @@ export const bench: Scenario = {
 
 type RunBench = (args: readonly string[]) => Promise<ProcessResult>;
 
-async function checkTable(
+async function checkBenchResultTable(
   { isShort, id, log }: ScenarioContext,
   runBench: RunBench,
 ): Promise<void> {
@@ -62,7 +62,7 @@ async function checkTable(
     'bench.csv does not have one row for each measurement',
   );
   log(`${ended.seconds.toFixed(1)} s in all`);
-  must(isShort || ended.seconds < SECONDS_MAX, `it took more than ${SECONDS_MAX} s`);
+  must(isShort || ended.seconds < BENCH_SECONDS_MAX, `it took more than ${BENCH_SECONDS_MAX} s`);
   await assertNoProcessLeft(id);
 }
 
@@ -97,7 +97,7 @@ async function checkInterruption({ id, log }: ScenarioContext, results: string):
 }
 
 /** Gong's throughput, and the mean of the autocannon runs directly before and after it. */
-interface Pair {
+interface ThroughputPair {
   readonly ours: number;
   readonly theirs: number;
   /** The CPU cores that other programs used during the pair. */
@@ -115,28 +115,29 @@ async function compareWithAutocannon(
   const endpoints = nodes.cluster.nodes.map((node) => nodes.cluster.url(node)).join(',');
   for (const operation of ['write', 'read'] as const) {
     const bench = async (): Promise<number> => {
-      const load = ['--operations', operation, '--connections', CONNECTIONS, '--keys', '1'];
+      const load = ['--operations', operation, '--connections', CONNECTION_COUNT, '--keys', '1'];
       const args = [
         '--endpoints',
         endpoints,
         '--no-ceiling',
         ...load,
         '--duration',
-        `${SECONDS}s`,
+        `${MEASUREMENT_SECONDS}s`,
         '--json',
       ];
       const ended = await runBench(args);
       must(ended.code === 0, `ended with ${ended.code}\n${ended.stderr}`);
       return JSON.parse(ended.stdout).figures[0].perSecond;
     };
-    const byHand = (howLong = SECONDS): Promise<number> =>
-      autocannon(operation, { id, leader, seconds: howLong });
+    const byHand = (howLong = MEASUREMENT_SECONDS): Promise<number> =>
+      runAutocannon(operation, { id, leader, seconds: howLong });
     // New nodes need a warm-up before their throughput is steady.
     await byHand(WARM_UP_SECONDS);
     let before = await byHand();
-    const pairs: Pair[] = [];
-    const quiet = (): readonly Pair[] => pairs.filter(({ others }) => others <= OTHERS_CORES_MAX);
-    while (pairs.length < PAIRS_MAX && quiet().length < PAIRS) {
+    const pairs: ThroughputPair[] = [];
+    const quiet = (): readonly ThroughputPair[] =>
+      pairs.filter(({ others }) => others <= BACKGROUND_CORES_MAX);
+    while (pairs.length < MEASUREMENT_PAIRS_MAX && quiet().length < MEASUREMENT_PAIR_COUNT) {
       const watch = new BackgroundCpuMeter(nodes.pids);
       const ours = await bench();
       const after = await byHand();
@@ -149,7 +150,7 @@ async function compareWithAutocannon(
       );
     }
     // Without enough undisturbed pairs all pairs count, and their number offsets the noise.
-    const counted = quiet().length < PAIRS ? pairs : quiet();
+    const counted = quiet().length < MEASUREMENT_PAIR_COUNT ? pairs : quiet();
     const ratios = counted.map(({ ours, theirs }) => ours / theirs);
     const [least, most] = [Math.min(...ratios), Math.max(...ratios)];
     const ratio = median(ratios);
@@ -157,7 +158,10 @@ async function compareWithAutocannon(
       `${operation}: ${ratio.toFixed(3)} of it, the median of ${ratios.length} pairs ` +
         `(${least.toFixed(2)} to ${most.toFixed(2)})`,
     );
-    must(Math.abs(ratio - 1) <= DEVIATION_MAX, 'the throughput differs by more than 5 %');
+    must(
+      Math.abs(ratio - 1) <= THROUGHPUT_DEVIATION_MAX,
+      'the throughput differs by more than 5 %',
+    );
   }
 }
 
@@ -168,7 +172,7 @@ class BackgroundCpuMeter {
 
   constructor(nodePids: readonly number[]) {
     this.#pids = nodePids;
-    this.#first = this.#read();
+    this.#first = this.#readCpuTime();
   }
 
   /**
@@ -176,12 +180,12 @@ class BackgroundCpuMeter {
    * own.
    */
   cores(): number {
-    const last = this.#read();
+    const last = this.#readCpuTime();
     const seconds = (last.atMs - this.#first.atMs) / 1000;
     return (last.seconds - this.#first.seconds) / seconds;
   }
 
-  #read(): { readonly atMs: number; readonly seconds: number } {
+  #readCpuTime(): { readonly atMs: number; readonly seconds: number } {
     const running = this.#pids.reduce((sum, pid) => sum + readCpuSeconds(pid), 0);
     const own = running + readCpuSeconds(process.pid) + readChildCpuSeconds(process.pid);
     return { atMs: performance.now(), seconds: cpuSecondsOfMachine() - own };
@@ -189,15 +193,15 @@ class BackgroundCpuMeter {
 }
 
 /** Runs the autocannon command with a warm-up, and returns its responses per second. */
-async function autocannon(
+async function runAutocannon(
   operation: 'read' | 'write',
   at: { readonly id: string; readonly leader: string; readonly seconds: number },
 ): Promise<number> {
   const program = path.join(ROOT, 'node_modules/autocannon/autocannon.js');
   const body = JSON.stringify({ value: 'v'.repeat(102) });
   const write = ['-m', 'PUT', '-H', 'content-type=application/json', '-b', body];
-  const load = ['-c', CONNECTIONS, '-d', String(at.seconds)];
-  const warmUp = ['--warmup', '[', '-c', CONNECTIONS, '-d', '1', ']'];
+  const load = ['-c', CONNECTION_COUNT, '-d', String(at.seconds)];
+  const warmUp = ['--warmup', '[', '-c', CONNECTION_COUNT, '-d', '1', ']'];
   const args = [...load, ...warmUp, '--json', ...(operation === 'write' ? write : [])];
   const run = startProcess([program, ...args, `${at.leader}/kv/by-hand?consistency=linearizable`], {
     id: at.id,

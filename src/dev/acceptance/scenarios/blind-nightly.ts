@@ -3,9 +3,9 @@ import type { NightlyResult } from '../../../experiments/nightly/result.ts';
 import { gong, ROOT, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const ALWAYS_VALID = path.join(ROOT, 'src/dev/acceptance/testdata/always-valid.mjs');
+const ALWAYS_VALID_STUB_PATH = path.join(ROOT, 'src/dev/acceptance/testdata/always-valid.mjs');
 
-const SOUND_SUITES = 20;
+const BUG_FREE_SUITE_COUNT = 20;
 
 export const blindNightly: Scenario = {
   name: 'blind-night',
@@ -18,7 +18,7 @@ export const blindNightly: Scenario = {
     const args = ['nightly', '--budget', isShort ? '50s' : '3m', '--json'];
     const { code, stdout, stderr } = await gong([...args, '--results-dir', results.path], {
       id,
-      env: { NODE_OPTIONS: `--import=${ALWAYS_VALID}` },
+      env: { NODE_OPTIONS: `--import=${ALWAYS_VALID_STUB_PATH}` },
     });
     must(code === 5, `ended with ${code}\n${stderr}`);
     const { controls, findings, blind } = JSON.parse(stdout) as NightlyResult;
@@ -34,7 +34,7 @@ export const blindNightly: Scenario = {
 /** Runs short nightly suites on the reference node, each continuing the log of the previous one. */
 async function runSoundSuites({ id, log }: ScenarioContext): Promise<void> {
   await using results = await createTempDirectory();
-  for (let night = 1; night <= SOUND_SUITES; night++) {
+  for (let night = 1; night <= BUG_FREE_SUITE_COUNT; night++) {
     const args = ['nightly', '--budget', '50s', '--results-dir', results.path];
     const { code, stdout, stderr } = await gong(args, { id });
     must(code === 0, `night ${night} ended with ${code}\n${stdout}${stderr}`);

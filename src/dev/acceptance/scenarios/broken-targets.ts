@@ -9,10 +9,10 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 /**
  * Startup, operations, healing and final reads all have timeouts, so every case ends in this time.
  */
-const SECONDS_MAX = 90;
+const CASE_SECONDS_MAX = 90;
 const CLOSED_ENDPOINT = 'http://127.0.0.1:9';
 
-interface Case {
+interface BrokenTargetCase {
   readonly name: string;
   /** The source of the target file. */
   readonly source: string;
@@ -42,7 +42,7 @@ function targetWithBlindProbe(): string {
 }
 
 const exit = 'process.execPath';
-const CASES: readonly Case[] = [
+const BROKEN_TARGET_CASES: readonly BrokenTargetCase[] = [
   {
     name: 'a command that does not exist',
     source: targetWithLaunch(`'/nowhere/store'`, '[]'),
@@ -144,13 +144,13 @@ export const brokenTargets: Scenario = {
     'a target that fails to start, returns garbage, hangs or dies gives a clear error or ' +
     'verdict, in bounded time and with no process left',
   async run(context) {
-    for (const one of CASES) {
+    for (const one of BROKEN_TARGET_CASES) {
       if (!context.isShort || one.isLong !== true) await runCase(one, context);
     }
   },
 };
 
-async function runCase(one: Case, { id, log }: ScenarioContext): Promise<void> {
+async function runCase(one: BrokenTargetCase, { id, log }: ScenarioContext): Promise<void> {
   const { name, source, exits, expected, store } = one;
   await using directory = await createTempDirectory();
   await writeFile(path.join(directory.path, 'my-target.ts'), source);
@@ -165,7 +165,7 @@ async function runCase(one: Case, { id, log }: ScenarioContext): Promise<void> {
   must(ended.code !== null && exits.includes(ended.code), `${name}: ${text}`);
   must(expected.test(text), `${name} does not say ${expected}: ${text}`);
   must(!/^\s+at .+:\d+:\d+/m.test(ended.stderr), `${name} shows a stack: ${text}`);
-  must(ended.seconds < SECONDS_MAX, `${name} took ${ended.seconds} s`);
+  must(ended.seconds < CASE_SECONDS_MAX, `${name} took ${ended.seconds} s`);
   await assertNoProcessLeft(id);
   log(`${name}: exit ${ended.code} after ${ended.seconds.toFixed(1)} s`);
 }

@@ -7,7 +7,7 @@ import {
   type SampleHistory,
 } from '../../testing/brought.ts';
 import { BalanceCheck } from '../../../analysis/judge/isolation/balances.ts';
-import { CASES, isPresent } from '../../testing/needs.ts';
+import { USER_HISTORIES_DIR, isPresent } from '../../testing/needs.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { largeCases } from '../large-cases.ts';
 import { RECORDED_CASES } from '../recorded-cases.ts';
@@ -15,14 +15,14 @@ import { hasExpectedResult, prepareCaseRuns } from '../run-case.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
 
-const VIOLATION: Pick<SampleHistory, 'claim' | 'valid'> = {
+const EXPECTED_STALE_READ: Pick<SampleHistory, 'claim' | 'valid'> = {
   claim: '1 is written, then 2, then 1 is read again',
   valid: false,
 };
 
 /** The correct result for each file of the shared collection of users' histories. */
 const EXPECTED_RESULTS: Readonly<Record<string, Omit<SampleHistory, 'file'>>> = {
-  'seconds-with-fractions.csv': VIOLATION,
+  'seconds-with-fractions.csv': EXPECTED_STALE_READ,
   'applied-False-python.csv': { claim: 'False means that a CAS found another value', valid: false },
   'etcd-keys-only-range.json': { claim: 'answers with keys alone hold no values', valid: true },
   'counter-all-adds-refused.edn': { claim: 'failed adds identify a counter', valid: true },
@@ -78,12 +78,12 @@ const EXPECTED_RESULTS: Readonly<Record<string, Omit<SampleHistory, 'file'>>> = 
     valid: false,
     says: 'line',
   },
-  'semicolons.csv': VIOLATION,
-  'title-row.csv': VIOLATION,
-  'all-quoted.csv': VIOLATION,
-  'empty-rows-at-end.csv': VIOLATION,
-  'capitals.csv': VIOLATION,
-  'bom.jsonl': VIOLATION,
+  'semicolons.csv': EXPECTED_STALE_READ,
+  'title-row.csv': EXPECTED_STALE_READ,
+  'all-quoted.csv': EXPECTED_STALE_READ,
+  'empty-rows-at-end.csv': EXPECTED_STALE_READ,
+  'capitals.csv': EXPECTED_STALE_READ,
+  'bom.jsonl': EXPECTED_STALE_READ,
   'jepsen-log-of-2016-to-now.log': { claim: 'logs of any age are read', valid: true },
   'counter-that-began-with-forty.edn': {
     claim: 'a counter may begin with a number',
@@ -103,11 +103,11 @@ const EXPECTED_RESULTS: Readonly<Record<string, Omit<SampleHistory, 'file'>>> = 
 };
 
 /** A history file and its folder, which also holds any mapping file. */
-interface Case extends SampleHistory {
+interface UserHistoryCase extends SampleHistory {
   readonly folder: string;
 }
 
-interface CheckLine {
+interface CheckJsonLine {
   readonly valid: CheckOutput['valid'];
   readonly remarks?: readonly string[];
   readonly failures?: readonly { readonly sentence: string }[];
@@ -125,7 +125,7 @@ export const broughtHistories: Scenario = {
     'histories from spreadsheets, programs and joined, sorted or truncated logs get the right ' +
     'verdict, or an error with its cause and remedy',
   async run(context) {
-    const own = readSampleHistories().map((one): Case => ({
+    const own = readSampleHistories().map((one): UserHistoryCase => ({
       ...one,
       folder: SAMPLE_HISTORY_FOLDER,
     }));
@@ -133,7 +133,7 @@ export const broughtHistories: Scenario = {
     const outputs = context.isShort
       ? await checkInBatches(all, context)
       : await checkEachFile(all, context);
-    const wrong = all.filter((one) => !isRight(one, outputs.get(one), context));
+    const wrong = all.filter((one) => !matchesExpectedResult(one, outputs.get(one), context));
     must(
       wrong.length === 0,
       `${wrong.length} of ${all.length} are wrong: ${wrong.map(({ file }) => file).join(', ')}`,
@@ -173,20 +173,24 @@ function checkBankOpenedTwice({ log }: ScenarioContext): void {
   log('a bank that two transactions opened has lost an update');
 }
 
-async function listSharedCases({ log }: ScenarioContext): Promise<readonly Case[]> {
+async function listSharedCases({ log }: ScenarioContext): Promise<readonly UserHistoryCase[]> {
   if (!(await isPresent('cases', log))) return [];
   const flagged = Object.values(EXPECTED_RESULTS).map(({ flags }) => flags?.mapping);
-  const files = readdirSync(CASES).filter(
+  const files = readdirSync(USER_HISTORIES_DIR).filter(
     (file) => file !== 'README.md' && !flagged.includes(file),
   );
   return files.flatMap((file) => {
     const known = EXPECTED_RESULTS[file];
     if (known === undefined) log(`${file}: SKIPPED, no expected result is recorded`);
-    return known === undefined ? [] : [{ ...known, file, folder: CASES }];
+    return known === undefined ? [] : [{ ...known, file, folder: USER_HISTORIES_DIR }];
   });
 }
 
-function isRight(one: Case, outputs: CheckOutput | undefined, { log }: ScenarioContext): boolean {
+function matchesExpectedResult(
+  one: UserHistoryCase,
+  outputs: CheckOutput | undefined,
+  { log }: ScenarioContext,
+): boolean {
   const { file, claim, valid, says = '' } = one;
   const isExpected = outputs?.valid === valid && new RegExp(says).test(outputs.text);
   const word = valid === null ? 'refused' : valid ? 'linearizable' : 'not linearizable';
@@ -194,7 +198,7 @@ function isRight(one: Case, outputs: CheckOutput | undefined, { log }: ScenarioC
   return isExpected;
 }
 
-function buildFlags({ folder, flags = {} }: Case): readonly string[] {
+function buildFlags({ folder, flags = {} }: UserHistoryCase): readonly string[] {
   return Object.entries(flags).flatMap(([name, value]) => [
     `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`,
     name === 'mapping' ? path.join(folder, String(value)) : String(value),
@@ -202,10 +206,10 @@ function buildFlags({ folder, flags = {} }: Case): readonly string[] {
 }
 
 async function checkEachFile(
-  all: readonly Case[],
+  all: readonly UserHistoryCase[],
   context: ScenarioContext,
-): Promise<ReadonlyMap<Case, CheckOutput>> {
-  const outputs = new Map<Case, CheckOutput>();
+): Promise<ReadonlyMap<UserHistoryCase, CheckOutput>> {
+  const outputs = new Map<UserHistoryCase, CheckOutput>();
   await runConcurrently(all, availableParallelism(), async (one) => {
     outputs.set(one, await checkFile(one, context));
   });
@@ -213,7 +217,7 @@ async function checkEachFile(
 }
 
 /** Checks one file in its own process, and reads the text output. */
-async function checkFile(one: Case, { id }: ScenarioContext): Promise<CheckOutput> {
+async function checkFile(one: UserHistoryCase, { id }: ScenarioContext): Promise<CheckOutput> {
   const file = path.join(one.folder, one.file);
   const { code, stdout, stderr } = await gong(['check', file, ...buildFlags(one)], { id });
   const valid = code === 0 ? true : code === 1 ? false : code === 64 ? null : 'unknown';
@@ -223,10 +227,10 @@ async function checkFile(one: Case, { id }: ScenarioContext): Promise<CheckOutpu
 
 /** Checks all files with the same flags in one process. */
 async function checkInBatches(
-  all: readonly Case[],
+  all: readonly UserHistoryCase[],
   { id }: ScenarioContext,
-): Promise<ReadonlyMap<Case, CheckOutput>> {
-  const outputs = new Map<Case, CheckOutput>();
+): Promise<ReadonlyMap<UserHistoryCase, CheckOutput>> {
+  const outputs = new Map<UserHistoryCase, CheckOutput>();
   const groups = Map.groupBy(all, (one) => buildFlags(one).join('\0'));
   await Promise.all(
     Array.from(groups.values(), async (some) => {
@@ -238,7 +242,7 @@ async function checkInBatches(
       must(stdout !== '' && lines.length === files.length, `a file has no verdict\n${stderr}`);
       for (const [i, one] of some.entries()) {
         const line = lines[i] ?? '';
-        const { valid, remarks = [], failures = [] }: CheckLine = JSON.parse(line);
+        const { valid, remarks = [], failures = [] }: CheckJsonLine = JSON.parse(line);
         const explanations = failures.map(({ sentence }) => sentence);
         // The reason for rejecting a file is printed only on standard error.
         const text = valid === null ? stderr : [...remarks, ...explanations].join('\n');

@@ -4,23 +4,23 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout } from 'node:timers/promises';
 import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
-import { CASES, isPresent } from '../../testing/needs.ts';
+import { USER_HISTORIES_DIR, isPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
 import { largeCases } from '../large-cases.ts';
 import { prepareCaseRuns } from '../run-case.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const BUDGET = ['--budget', '2s,256MiB'];
-const SECONDS_MAX = 5;
-const INTERRUPTED_SECONDS_MAX = 2;
+const BUDGET_FLAGS = ['--budget', '2s,256MiB'];
+const CHECK_SECONDS_MAX = 5;
+const SIGINT_EXIT_SECONDS_MAX = 2;
 /** The exit codes for valid, invalid, unknown and rejected input. */
-const EXITS: readonly (number | null)[] = [0, 1, 2, 64];
+const ALLOWED_EXIT_CODES: readonly (number | null)[] = [0, 1, 2, 64];
 
-const MILLION = { seed: 1, clients: 30, operations: 1_000_000 } as const;
-const GENERATED: Readonly<Record<string, HistoryOptions>> = {
-  'transactions.jsonl': { ...MILLION, object: 'transactions' },
+const MILLION_OPS_OPTIONS = { seed: 1, clients: 30, operations: 1_000_000 } as const;
+const HISTORY_OPTIONS_BY_FILE: Readonly<Record<string, HistoryOptions>> = {
+  'transactions.jsonl': { ...MILLION_OPS_OPTIONS, object: 'transactions' },
   'registers.jsonl': {
-    ...MILLION,
+    ...MILLION_OPS_OPTIONS,
     object: 'register',
     keys: 0,
     values: 5,
@@ -28,9 +28,9 @@ const GENERATED: Readonly<Record<string, HistoryOptions>> = {
     crashRate: 0.01,
     violationAt: 0.5,
   },
-  'keys.jsonl': { ...MILLION, object: 'register', keys: 500_000 },
+  'keys.jsonl': { ...MILLION_OPS_OPTIONS, object: 'register', keys: 500_000 },
   'table.csv': {
-    ...MILLION,
+    ...MILLION_OPS_OPTIONS,
     object: 'register',
     keys: 100,
     operations: 10_000_000,
@@ -51,9 +51,12 @@ export const budgets: Scenario = {
       ({ args }) => args,
     );
     if (hasShared) {
-      commands.push(['check', path.join(CASES, '../recorded/hard-alternating-reads.jsonl.gz')]);
+      commands.push([
+        'check',
+        path.join(USER_HISTORIES_DIR, '../recorded/hard-alternating-reads.jsonl.gz'),
+      ]);
     }
-    for (const [name, options] of isShort ? [] : Object.entries(GENERATED)) {
+    for (const [name, options] of isShort ? [] : Object.entries(HISTORY_OPTIONS_BY_FILE)) {
       const file = path.join(directory.path, name);
       await pipeline(Readable.from(generateHistory(options)), createWriteStream(file));
       commands.push(['check', file]);
@@ -61,18 +64,18 @@ export const budgets: Scenario = {
     }
     for (const args of commands) {
       const name = path.basename(args[1] ?? '');
-      const { code, seconds, stderr } = await gong([...args, ...BUDGET], { id });
+      const { code, seconds, stderr } = await gong([...args, ...BUDGET_FLAGS], { id });
       log(`${name}: exit ${code} after ${seconds.toFixed(1)} s`);
-      must(EXITS.includes(code), `exit ${code}\n${stderr}`);
+      must(ALLOWED_EXIT_CODES.includes(code), `exit ${code}\n${stderr}`);
       if (isShort) continue;
-      must(seconds <= SECONDS_MAX, `it took more than ${SECONDS_MAX} s`);
-      await interruptOften(args, context);
+      must(seconds <= CHECK_SECONDS_MAX, `it took more than ${CHECK_SECONDS_MAX} s`);
+      await interruptCheckRepeatedly(args, context);
     }
   },
 };
 
 /** Interrupts the same check later each time, until it completes or has run for 20 s. */
-async function interruptOften(
+async function interruptCheckRepeatedly(
   args: readonly string[],
   { id, log }: ScenarioContext,
 ): Promise<void> {
@@ -84,10 +87,10 @@ async function interruptOften(
     child.kill('SIGINT');
     const { code, stderr } = await ended;
     delays.push((performance.now() - signalled) / 1000);
-    must(code === 130 || EXITS.includes(code), `exit ${code} after Ctrl-C\n${stderr}`);
+    must(code === 130 || ALLOWED_EXIT_CODES.includes(code), `exit ${code} after Ctrl-C\n${stderr}`);
   }
   if (delays.length === 0) return;
   const worst = Math.max(...delays);
   log(`  Ctrl-C at ${delays.length} points: it ended within ${worst.toFixed(2)} s`);
-  must(worst <= INTERRUPTED_SECONDS_MAX, `Ctrl-C took more than ${INTERRUPTED_SECONDS_MAX} s`);
+  must(worst <= SIGINT_EXIT_SECONDS_MAX, `Ctrl-C took more than ${SIGINT_EXIT_SECONDS_MAX} s`);
 }

@@ -32,16 +32,16 @@ export const checkerAlone: Scenario = {
     log(`the README's example printed: ${output.trimEnd()}`);
 
     // `npm test` has run these tests, so the short form loads all files but runs few tests.
-    const chosen = isShort ? ['--testNamePattern', 'a failed write'] : [];
+    const chosen = isShort ? ['--testNamePattern', 'drain'] : [];
     const tested = await run('vitest', ['run', '--no-isolate', '--test-timeout=600000', ...chosen]);
-    const count = /Tests\s+.*?(\d+) passed/.exec(tested.replaceAll(COLOUR, ''))?.[1];
+    const count = /Tests\s+.*?(\d+) passed/.exec(tested.replaceAll(ANSI_COLOUR_REGEX, ''))?.[1];
     must(count !== undefined && Number(count) > 0, `no test ran: ${tested}`);
     log(`${count} tests passed`);
   },
 };
 
 // eslint-disable-next-line no-control-regex
-const COLOUR = /\u001b\[[\d;]*m/g;
+const ANSI_COLOUR_REGEX = /\u001b\[[\d;]*m/g;
 
 /**
  * Returns the first TypeScript block of the README, with its import adapted to the copied folder.

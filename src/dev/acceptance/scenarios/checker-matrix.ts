@@ -5,7 +5,7 @@ import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** The required speedup over Porcupine's recorded time, where Porcupine needs more than 0.1 s. */
-const FACTOR = 5;
+const SPEEDUP_VS_PORCUPINE_MIN = 5;
 const PORCUPINE_SECONDS_MIN = 0.1;
 /** The timeout after which Porcupine counted as having given up. */
 const PORCUPINE_SECONDS_MAX = 60;
@@ -47,7 +47,7 @@ export const checkerMatrix: Scenario = {
         broken.push(`${row.name}: ${measured.mebibytes.toFixed(0)} MiB of ${limit.mebibytes}`);
       }
       if (porcupineSeconds <= PORCUPINE_SECONDS_MIN || row.isOpen) continue;
-      const least = Math.min(porcupineSeconds, PORCUPINE_SECONDS_MAX) / FACTOR;
+      const least = Math.min(porcupineSeconds, PORCUPINE_SECONDS_MAX) / SPEEDUP_VS_PORCUPINE_MIN;
       if (measured.decideSeconds > least) {
         broken.push(
           `${row.name}: decided in ${measured.decideSeconds.toFixed(3)} s, not ${least} s`,

@@ -6,11 +6,11 @@ import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 /** The batch delay of the second variant adds 50 ms to every write. */
-const SLOWER = ['--set', 'raft.batchDelay=0ms', '--set', 'raft.batchDelay=50ms'];
+const SLOWER_VARIANT_FLAGS = ['--set', 'raft.batchDelay=0ms', '--set', 'raft.batchDelay=50ms'];
 
-const SLOWED = path.join(import.meta.dirname, '../testdata/slowed-raft.ts');
+const SLOWED_RAFT_TARGET_PATH = path.join(import.meta.dirname, '../testdata/slowed-raft.ts');
 /** The extra CPU share of the second variant, and the expected result. Each case runs twice. */
-const CPU_CASES = [
+const CPU_OVERHEAD_CASES = [
   { share: '0', answer: 'no difference', exit: 0 },
   { share: '0.1', answer: 'worse', exit: 4 },
 ] as const;
@@ -26,7 +26,7 @@ export const compare: Scenario = {
     const runs = ['--nodes', '3', '--duration', '3s', '--rate', '100/s', '--metric', 'p50(write)'];
     // The short form runs one pair, which can never show a difference.
     const maxTime = isShort ? '1s' : '15m';
-    const args = ['compare', ...SLOWER, ...runs, '--max-time', maxTime, '--json'];
+    const args = ['compare', ...SLOWER_VARIANT_FLAGS, ...runs, '--max-time', maxTime, '--json'];
     const { code, stdout, stderr } = await gong([...args, '--results-dir', results.path], { id });
     await assertNoProcessLeft(id);
     must(code === (isShort ? 2 : 4), `ended with ${code}\n${stderr}`);
@@ -59,12 +59,21 @@ async function compareSmallDifferences(
   { id, log }: ScenarioContext,
   results: string,
 ): Promise<void> {
-  for (const { share, answer, exit } of [...CPU_CASES, ...CPU_CASES]) {
+  for (const { share, answer, exit } of [...CPU_OVERHEAD_CASES, ...CPU_OVERHEAD_CASES]) {
     const load = ['--workload', 'rw-register', '--nodes', '3', '--metric', 'cpu'];
     const variants = ['one: slowed.by=0', `other: slowed.by=${share}`];
     const args = variants.flatMap((variant) => ['--variant', variant]);
     const { code, stdout, stderr, seconds } = await gong(
-      ['compare', '--target', SLOWED, ...load, ...args, '--json', '--results-dir', results],
+      [
+        'compare',
+        '--target',
+        SLOWED_RAFT_TARGET_PATH,
+        ...load,
+        ...args,
+        '--json',
+        '--results-dir',
+        results,
+      ],
       { id },
     );
     must(code !== null && stdout !== '', stderr);

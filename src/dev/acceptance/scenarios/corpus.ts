@@ -14,8 +14,8 @@ interface CorpusEntry {
 }
 
 /** The limit for all histories together, on two cores. */
-const SECONDS_MAX = 60;
-const MEBIBYTES_MAX = 1024;
+const CORPUS_CHECK_SECONDS_MAX = 60;
+const MEMORY_MEBIBYTES_MAX = 1024;
 
 export const corpus: Scenario = {
   name: 'corpus',
@@ -46,7 +46,7 @@ async function checkWithInferredModels(
   const run = await measureProcess(
     process.execPath,
     args,
-    2 * SECONDS_MAX * 1000,
+    2 * CORPUS_CHECK_SECONDS_MAX * 1000,
     createTaggedEnv(id),
   );
   const verdicts = parseVerdictLines(run.stdout);
@@ -56,8 +56,8 @@ async function checkWithInferredModels(
     must(verdicts[i]?.valid === valid, `${file}: ${verdicts[i]?.valid}, expected ${valid}`);
   }
   must(run.code === 1, `exit ${run.code}`);
-  must(run.seconds < SECONDS_MAX, `${run.seconds} s`);
-  must(run.mebibytes < MEBIBYTES_MAX, `${run.mebibytes} MiB`);
+  must(run.seconds < CORPUS_CHECK_SECONDS_MAX, `${run.seconds} s`);
+  must(run.mebibytes < MEMORY_MEBIBYTES_MAX, `${run.mebibytes} MiB`);
   log(
     `${files.length} histories at once, models guessed: all right, in ` +
       `${run.seconds.toFixed(1)} s and ${run.mebibytes.toFixed(0)} MiB`,

@@ -31,7 +31,7 @@ interface Verdict {
   }[];
 }
 
-interface Case {
+interface InvalidHistoryCase {
   readonly file: string;
   readonly model: string;
   /** The largest allowed counterexample, including operations that the checker adds. */
@@ -49,8 +49,8 @@ interface DerivedHistory {
  * Histories up to this size go to the WGL search, which shares no code with the specialized
  * engines.
  */
-const EVENTS_FOR_SEARCH = 26;
-const AT_ONCE = 200;
+const WGL_ENGINE_EVENTS_MAX = 26;
+const FILES_PER_PROCESS = 200;
 /** The largest allowed counterexample for one stale read of a register. */
 const STALE_READ_OPERATIONS_MAX = 12;
 
@@ -63,13 +63,13 @@ export const counterexamples: Scenario = {
     const known = (await isPresent('corpus', log)) ? corpusCases() : [];
     const cases = [
       ...known,
-      ...(await generateCases(directory.path, isShort ? SHAPES.length : 500)),
+      ...(await generateCases(directory.path, isShort ? GENERATED_HISTORY_SPECS.length : 500)),
     ];
     let operations = 0;
     let largest = 0;
     let checked = 0;
     for (const [model, some] of Map.groupBy(cases, (one) => one.model)) {
-      const verdicts = await check(
+      const verdicts = await checkHistoryFiles(
         some.map(({ file }) => file),
         ['--model', model],
         id,
@@ -97,7 +97,7 @@ export const counterexamples: Scenario = {
       // search.
       for (const [engine, few] of Map.groupBy(derived, engineFor)) {
         const files = few.map(({ file }) => file);
-        const results = await check(files, ['--model', model, '--engine', engine], id);
+        const results = await checkHistoryFiles(files, ['--model', model, '--engine', engine], id);
         for (const [at, { file, valid }] of results.entries()) {
           const expected = few[at]?.valid;
           must(valid === expected, `${file} is ${valid}, expected ${expected}`);
@@ -113,18 +113,18 @@ export const counterexamples: Scenario = {
 };
 
 function engineFor({ events }: DerivedHistory): 'wgl' | 'auto' {
-  return events <= EVENTS_FOR_SEARCH ? 'wgl' : 'auto';
+  return events <= WGL_ENGINE_EVENTS_MAX ? 'wgl' : 'auto';
 }
 
-/** Checks the files in batches of `AT_ONCE` per process. */
-async function check(
+/** Checks the files in batches of `FILES_PER_PROCESS` per process. */
+async function checkHistoryFiles(
   files: readonly string[],
   flags: readonly string[],
   id: string,
 ): Promise<readonly Verdict[]> {
   const verdicts: Verdict[] = [];
-  for (let i = 0; i < files.length; i += AT_ONCE) {
-    const some = files.slice(i, i + AT_ONCE);
+  for (let i = 0; i < files.length; i += FILES_PER_PROCESS) {
+    const some = files.slice(i, i + FILES_PER_PROCESS);
     const ended = await gong(['check', ...some, '--json', ...flags], { id });
     const lines = ended.stdout.trimEnd().split('\n');
     must(lines.length === some.length, `exit ${ended.code}: ${ended.stderr.slice(0, 2000)}`);
@@ -151,7 +151,7 @@ async function writeDerivedHistories(
   const model = MODELS.get(modelName);
   must(model !== undefined, `there is a model ${modelName}`);
   const byId = new Map(members.map((member) => [member.id, member]));
-  const own = members.filter(({ isOwn }) => isOwn).flatMap(ownEvents);
+  const own = members.filter(({ isOwn }) => isOwn).flatMap(syntheticInitialEvents);
   // Events are ordered by their original index. Those that the checker added come first.
   const chosen = [...own, ...selectEvents(events, byId)]
     .toSorted((a, b) => a.index - b.index)
@@ -200,14 +200,18 @@ function selectEvents(
       }
       return event.type === 'ok' && underWay.get(event.process)?.isWeak === false;
     })
-    .map((event, i, all) => withProcess(event, i, all));
+    .map((event, i, all) => assignUniqueProcess(event, i, all));
 }
 
 /**
  * Gives every operation its own process, because a process cannot continue after a weakened
  * operation.
  */
-function withProcess(event: HistoryEvent, at: number, all: readonly HistoryEvent[]): HistoryEvent {
+function assignUniqueProcess(
+  event: HistoryEvent,
+  at: number,
+  all: readonly HistoryEvent[],
+): HistoryEvent {
   const invoked =
     event.type === 'invoke'
       ? at
@@ -218,7 +222,7 @@ function withProcess(event: HistoryEvent, at: number, all: readonly HistoryEvent
 }
 
 /** Returns the events of an operation that the checker added before the start of the history. */
-function ownEvents(
+function syntheticInitialEvents(
   { id, f, key, input, output, returnIndex }: CounterexampleOperation,
   at: number,
 ): readonly HistoryEvent[] {
@@ -229,7 +233,7 @@ function ownEvents(
     : [invoke, { ...common, index: returnIndex, type: 'ok', value: output }];
 }
 
-function corpusCases(): readonly Case[] {
+function corpusCases(): readonly InvalidHistoryCase[] {
   const index: readonly { file: string; format: string; model: string; valid: boolean }[] =
     JSON.parse(readFileSync(path.join(CORPUS, 'index.json'), 'utf8'));
   return index
@@ -237,7 +241,7 @@ function corpusCases(): readonly Case[] {
     .map(({ file, model }) => ({ file: path.join(CORPUS, file), model, operationsMax: Infinity }));
 }
 
-const SHAPES: readonly {
+const GENERATED_HISTORY_SPECS: readonly {
   readonly model: string;
   readonly operationsMax: number;
   readonly options: Partial<HistoryOptions> & Pick<HistoryOptions, 'object'>;
@@ -273,10 +277,13 @@ const SHAPES: readonly {
   { model: 'mutex', operationsMax: Infinity, options: { object: 'lock' } },
 ];
 
-async function generateCases(directory: string, count: number): Promise<readonly Case[]> {
-  const cases: Case[] = [];
+async function generateCases(
+  directory: string,
+  count: number,
+): Promise<readonly InvalidHistoryCase[]> {
+  const cases: InvalidHistoryCase[] = [];
   for (let seed = 0; seed < count; seed++) {
-    const shape = SHAPES[seed % SHAPES.length];
+    const shape = GENERATED_HISTORY_SPECS[seed % GENERATED_HISTORY_SPECS.length];
     must(shape !== undefined, 'a shape');
     const { model, operationsMax, options } = shape;
     const operations = [100, 300, 1000][seed % 3] ?? 100;

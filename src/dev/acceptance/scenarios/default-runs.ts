@@ -1,12 +1,12 @@
 import { TARGETS } from '../../../targets/index.ts';
 import { findInCatalog } from '../../../targets/install/catalog.ts';
 import type { RunJson } from '../../../report/json.ts';
-import { countAnomaly, describeAnomaly } from '../../../report/text/anomalies.ts';
+import { formatAnomalyCount, describeAnomaly } from '../../../report/text/anomalies.ts';
 import { formatProgram } from '../../../results/program.ts';
 import { type ProcessResult, formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const RUNS_DEFAULT = 5;
+const DEFAULT_RUN_COUNT = 5;
 
 /**
  * `GONG_TARGETS` (names, separated by commas) and `GONG_RUNS` select the targets and the number of runs.
@@ -26,7 +26,7 @@ export const defaultRuns: Scenario = {
       }
       return log(`${targets.join(', ')}: planned, not run`);
     }
-    const runs = Number(process.env['GONG_RUNS'] ?? RUNS_DEFAULT);
+    const runs = Number(process.env['GONG_RUNS'] ?? DEFAULT_RUN_COUNT);
     must(Number.isInteger(runs) && runs > 0, 'GONG_RUNS must be a positive integer');
     const failures: string[] = [];
     for (const target of targets) {
@@ -39,7 +39,7 @@ export const defaultRuns: Scenario = {
         // These flags change only the output of a run.
         const args = ['run', '--target', target, '--json', '--results-dir', results.path];
         const ended = await gong(args, { id });
-        const { summary, failure } = assess(ended);
+        const { summary, failure } = assessRunResult(ended);
         log(
           `${target}, run ${run}: exit ${ended.code} in ${ended.seconds.toFixed(0)} s, ${summary}`,
         );
@@ -60,7 +60,10 @@ function selectTargets(list: string): readonly string[] {
   return names;
 }
 
-function assess({ code, stdout, stderr }: ProcessResult): { summary: string; failure?: string } {
+function assessRunResult({ code, stdout, stderr }: ProcessResult): {
+  summary: string;
+  failure?: string;
+} {
   if (stdout === '') return { summary: 'no result', failure: stderr };
   const { target, program, verdict, anomalies }: RunJson = JSON.parse(stdout);
   const summary = `${formatProgram({ target: target ?? '', program })}, ${verdict?.completed} operations`;
@@ -68,7 +71,7 @@ function assess({ code, stdout, stderr }: ProcessResult): { summary: string; fai
   const isDocumented = found.length > 0 && found.every(({ excusedBy }) => excusedBy === 'promise');
   if (code === 0) return { summary };
   if (code === 1 && isDocumented)
-    return { summary: `${summary}, ${found.map(countAnomaly).join(', ')}` };
+    return { summary: `${summary}, ${found.map(formatAnomalyCount).join(', ')}` };
   return {
     summary,
     failure: [

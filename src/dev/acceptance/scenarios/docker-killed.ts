@@ -8,9 +8,9 @@ import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const GONE_MS_MAX = 30_000;
+const CLEANUP_TIMEOUT_MS = 30_000;
 /** The short form shares the machine, so its limit only guards against a hang. */
-const GONE_MS_MAX_SHORT = 180_000;
+const SHORT_FORM_CLEANUP_MS = 180_000;
 const SEED = '1';
 
 /** Starts two runs, kills one, checks that the other continues, and then interrupts the other. */
@@ -29,7 +29,7 @@ export const dockerKilled: Scenario = {
     ]);
     killed.child.kill('SIGKILL');
     const began = performance.now();
-    const limitMs = isShort ? GONE_MS_MAX_SHORT : GONE_MS_MAX;
+    const limitMs = isShort ? SHORT_FORM_CLEANUP_MS : CLEANUP_TIMEOUT_MS;
     await waitUntil('the engine to have nothing left of a killed run', limitMs, async () => {
       return (await listRunResources(engine, killed.runId)).length === 0;
     });

@@ -8,9 +8,9 @@ import { isPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, formatGateFailures, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const KINDS = ['partition', 'kill', 'pause', 'slow', 'loss', 'clock', 'disk'];
-const UP_NS_MAX = 10 * SECOND;
-const CUT_NS_MAX = SECOND / 10;
+const DOCKER_FAULT_KINDS = ['partition', 'kill', 'pause', 'slow', 'loss', 'clock', 'disk'];
+const CLUSTER_START_NS_MAX = 10 * SECOND;
+const PARTITION_SETUP_NS_MAX = SECOND / 10;
 
 export const docker: Scenario = {
   name: 'docker',
@@ -26,7 +26,7 @@ export const docker: Scenario = {
     for (let seed = 1; seed <= (isShort ? 1 : 5); seed++) {
       const nodes = isShort ? '3' : '5';
       const args = ['run', '--cluster', 'docker', '--nodes', nodes, '--seed', String(seed)];
-      args.push('--json', '--results-dir', results.path, '--nemesis', KINDS.join(','));
+      args.push('--json', '--results-dir', results.path, '--nemesis', DOCKER_FAULT_KINDS.join(','));
       args.push(...(isShort ? ['--duration', '40s', '--nemesis-interval', '4s'] : []));
       args.push(...(isShort ? [] : ['--duration', '150s']));
       const run = startProcess([GONG_PROGRAM, ...args], { id });
@@ -42,7 +42,9 @@ export const docker: Scenario = {
       const faults = events.flatMap((event) =>
         event.type === 'fault' && event.outcome === 'injected' ? [event] : [],
       );
-      const missing = KINDS.filter((kind) => !faults.some((fault) => fault.kind === kind));
+      const missing = DOCKER_FAULT_KINDS.filter(
+        (kind) => !faults.some((fault) => fault.kind === kind),
+      );
       must(missing.length === 0, `seed ${seed} did not inject ${missing.join(', ')}`);
       const cutNs = faults.flatMap(({ kind, injectionNs = Infinity }) =>
         kind === 'partition' ? [injectionNs] : [],
@@ -56,7 +58,7 @@ export const docker: Scenario = {
     }
     // The short form shares the machine, so it does not check times.
     if (isShort) return;
-    must(Math.min(...ups) < UP_NS_MAX, 'no cluster started within the limit');
-    must(Math.min(...cuts) < CUT_NS_MAX, 'no partition started within the limit');
+    must(Math.min(...ups) < CLUSTER_START_NS_MAX, 'no cluster started within the limit');
+    must(Math.min(...cuts) < PARTITION_SETUP_NS_MAX, 'no partition started within the limit');
   },
 };

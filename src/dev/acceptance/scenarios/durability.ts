@@ -9,12 +9,15 @@ import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { Nodes } from '../../nodes.ts';
 
-const VOLATILE = fileURLToPath(
+const NON_DURABLE_NODE_PATH = fileURLToPath(
   new URL('../../../raft/defects/process/volatile-main.ts', import.meta.url),
 );
 const SECOND = 1_000_000_000;
 /** Elections are short, so that a round consists mostly of process starts. */
-const SETTINGS = { 'raft.electionTimeout': '100..200ms', 'raft.heartbeatInterval': '20ms' };
+const FAST_ELECTION_SETTINGS = {
+  'raft.electionTimeout': '100..200ms',
+  'raft.heartbeatInterval': '20ms',
+};
 const WRITES_PER_ROUND = 40;
 
 export const durability: Scenario = {
@@ -31,9 +34,18 @@ export const durability: Scenario = {
       log(`${nodes} node(s), ${rounds} rounds of kill -9: ${acknowledged} acknowledged, 0 lost`);
     }
     for (const nodes of [1, 3]) {
-      const kept = await runKillRounds({ nodes, rounds: volatileRounds, entry: VOLATILE });
+      const kept = await runKillRounds({
+        nodes,
+        rounds: volatileRounds,
+        entry: NON_DURABLE_NODE_PATH,
+      });
       must(kept.lost.length === 0, `volatile disk with fsync lost ${kept.lost.join(', ')}`);
-      const options = { nodes, rounds: volatileRounds, entry: VOLATILE, fsync: 'never' };
+      const options = {
+        nodes,
+        rounds: volatileRounds,
+        entry: NON_DURABLE_NODE_PATH,
+        fsync: 'never',
+      };
       const forgot = await runKillRounds(options);
       must(forgot.lost.length > 0, 'raft.fsync=never on a volatile disk lost nothing');
       log(
@@ -53,7 +65,7 @@ async function runKillRounds(options: {
 }): Promise<{ readonly acknowledged: number; readonly lost: readonly string[] }> {
   await using place = await createTempDirectory();
   const target = makeRaftTarget(options.entry);
-  const settings = { ...SETTINGS, 'raft.fsync': options.fsync ?? 'always' };
+  const settings = { ...FAST_ELECTION_SETTINGS, 'raft.fsync': options.fsync ?? 'always' };
   const directory = place.path;
   await using nodes = await Nodes.start({ target, count: options.nodes, directory, settings });
   const { cluster } = nodes;

@@ -8,11 +8,11 @@ import { type ProcessResult, gong, startProcess, createTempDirectory } from '../
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const PLANTED = fileURLToPath(new URL('../planted-error.ts', import.meta.url));
-const STAGES = ['up', 'settle', 'run', 'heal', 'final-reads', 'down', 'judge', 'report'];
+const PLANTED_ERROR_PATH = fileURLToPath(new URL('../planted-error.ts', import.meta.url));
+const RUN_STAGE_NAMES = ['up', 'settle', 'run', 'heal', 'final-reads', 'down', 'judge', 'report'];
 const SCREEN_LINES = 24;
 
-interface Expected {
+interface ExpectedError {
   readonly code: number;
   /** The error code, such as `GONG-E061`. */
   readonly name: string;
@@ -28,7 +28,7 @@ export const errors: Scenario = {
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const results = path.join(directory.path, 'results');
-    const check = async (name: string, ended: ProcessResult, expected: Expected) => {
+    const check = async (name: string, ended: ProcessResult, expected: ExpectedError) => {
       const shown = `${ended.stderr}\n${ended.stdout}`;
       must(
         ended.code === expected.code,
@@ -45,12 +45,12 @@ export const errors: Scenario = {
       await assertNoProcessLeft(id);
       log(`${name}: exit ${ended.code}, ${expected.name}`);
     };
-    const run = async (name: string, args: readonly string[], expected: Expected) => {
+    const run = async (name: string, args: readonly string[], expected: ExpectedError) => {
       const ended = await gong(['run', '--results-dir', results, ...args], { id });
       must(ended.stderr.split('\n').length <= SCREEN_LINES, `${name}: more than a screen`);
       await check(name, ended, expected);
     };
-    const usage = (name: string, pattern: RegExp): Expected => ({ code: 64, name, pattern });
+    const usage = (name: string, pattern: RegExp): ExpectedError => ({ code: 64, name, pattern });
     await run('unknown workload', ['--workload', 'shop'], usage('GONG-E063', /shop.*\n.*register/));
     await run('unknown flag', ['--frobnicate'], usage('GONG-E061', /--frobnicate/));
     await run('unknown nemesis', ['--nemesis', 'flood'], usage('GONG-E021', /partition/));
@@ -96,8 +96,8 @@ export const errors: Scenario = {
       await check(name, await gong(['check', history], { id }), expected);
     });
     // The tests of the harness plant an error in every stage.
-    for (const stage of isShort ? ['run', 'report'] : STAGES) {
-      const args = [PLANTED, stage, 'run', '--duration', '4s', '--nodes', '3'];
+    for (const stage of isShort ? ['run', 'report'] : RUN_STAGE_NAMES) {
+      const args = [PLANTED_ERROR_PATH, stage, 'run', '--duration', '4s', '--nodes', '3'];
       const ended = await startProcess([...args, '--results-dir', results], { id }).ended;
       await check(`an error in stage ${stage}`, ended, {
         code: 70,
@@ -127,7 +127,7 @@ async function occupyPort(): Promise<{ readonly blocker: net.Server; readonly po
 /** Checks histories that are damaged or empty. */
 async function checkBadHistories(
   directory: string,
-  judge: (name: string, file: string, expected: Expected) => Promise<void>,
+  judge: (name: string, file: string, expected: ExpectedError) => Promise<void>,
 ): Promise<void> {
   const event = (index: number, type: string) =>
     JSON.stringify({

@@ -18,9 +18,9 @@ import { startEtcdSystem } from '../../benchmarks/raft/system.ts';
  * The required share of the throughput of autocannon, which sends prepared bytes and parses no
  * body.
  */
-const SHARE_MIN = 0.8;
+const THROUGHPUT_RATIO_MIN = 0.8;
 /** The time for connection setup and JIT compilation, which is long on a busy core. */
-const LEAD_IN_SECONDS = 12;
+const WARM_UP_SECONDS = 12;
 
 export const etcdRate: Scenario = {
   name: 'etcd-rate',
@@ -35,7 +35,7 @@ export const etcdRate: Scenario = {
     await using etcd = await startEtcdSystem(directory, 1);
     const url = await etcd.leaderUrl();
     const seconds = isShort ? 2 : 8;
-    const leadIn = isShort ? 3 : LEAD_IN_SECONDS;
+    const leadIn = isShort ? 3 : WARM_UP_SECONDS;
 
     const record = async (connections: number): Promise<RecordedRun> => {
       const duration = `${leadIn + seconds}s`;
@@ -53,7 +53,7 @@ export const etcdRate: Scenario = {
       const times = { leadInMs: 1_000 * leadIn, measuredMs: 1_000 * seconds };
       // Fresh keys make each compare-and-set find the same value as in the recorded run.
       const prefix = `sent-${++sent}/`;
-      const system = { ...etcd, requestsFor: () => invocations.map(requestFor(prefix)) };
+      const system = { ...etcd, requestsFor: () => invocations.map(makeRequestBuilder(prefix)) };
       const load = { operation: 'linearizable read', connections, isDivided: true } as const;
       const measured = await measureLoad(system, { ...load, ...times });
       must(measured.failures === 0, `${measured.failures} of autocannon's requests failed`);
@@ -76,7 +76,10 @@ export const etcdRate: Scenario = {
           `${of(pairs.map(({ theirs }) => theirs))}/s; ratio ${median(ratios).toFixed(2)} ` +
           `(${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)})`,
       );
-      must(isShort || median(ratios) >= SHARE_MIN, `less than ${SHARE_MIN} of autocannon's rate`);
+      must(
+        isShort || median(ratios) >= THROUGHPUT_RATIO_MIN,
+        `less than ${THROUGHPUT_RATIO_MIN} of autocannon's rate`,
+      );
     }
   },
 };
@@ -88,7 +91,7 @@ interface RecordedRun {
   readonly invocations: readonly Invocation[];
 }
 
-interface Line extends Invocation {
+interface HistoryLine extends Invocation {
   readonly time: number;
   readonly type: string;
 }
@@ -102,7 +105,7 @@ async function readRecordedRun(
   const events = history
     .trimEnd()
     .split('\n')
-    .map((line): Line => JSON.parse(line));
+    .map((line): HistoryLine => JSON.parse(line));
   const fromNs = defined(events[0], 'clients began').time + leadIn * SECOND;
   const counted = events.filter(
     ({ type, time }) => type === 'ok' && time >= fromNs && time < fromNs + seconds * SECOND,
@@ -111,7 +114,7 @@ async function readRecordedRun(
   return { perSecond: counted.length / seconds, invocations };
 }
 
-function requestFor(prefix: string): (invocation: Invocation) => HttpRequest {
+function makeRequestBuilder(prefix: string): (invocation: Invocation) => HttpRequest {
   return ({ f, key = '', value }) => {
     const call = defined(
       toStoreCall(register.model, { f, key: `${prefix}${key}`, value }),

@@ -7,7 +7,7 @@ import { must, type Scenario } from '../scenario.ts';
 import { checkMinorityStaleRead } from './stale-read.ts';
 
 /** The time limit for a whole command that finds a stale read. */
-const FOUND_SECONDS_MAX = 60;
+const DETECTION_SECONDS_MAX = 60;
 
 export const etcd: Scenario = {
   name: 'etcd',
@@ -46,7 +46,7 @@ export const etcd: Scenario = {
       const cut = ['--nemesis', 'partition:leader-minority', '--duration', isShort ? '12s' : '30s'];
       const ended = await run('--read-mode', 'serializable', ...cut);
       for (const line of checkMinorityStaleRead(ended, isShort)) log(line);
-      must(isShort || ended.seconds < FOUND_SECONDS_MAX, `only after ${ended.seconds} s`);
+      must(isShort || ended.seconds < DETECTION_SECONDS_MAX, `only after ${ended.seconds} s`);
       await checkRunLog(ended);
     }
   },

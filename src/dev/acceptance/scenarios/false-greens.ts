@@ -1,12 +1,12 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { CASES, isPresent } from '../../testing/needs.ts';
+import { USER_HISTORIES_DIR, isPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const SCRIPTS = path.join(CASES, '../measuring');
+const CASE_SCRIPTS_DIR = path.join(USER_HISTORIES_DIR, '../measuring');
 
-interface Expected {
+interface ExpectedScriptResult {
   /** The exit codes that the script prints, in order. */
   readonly exits: readonly number[];
   readonly orExits?: readonly number[];
@@ -15,7 +15,7 @@ interface Expected {
 }
 
 /** The right result of each script in `shared/cases/measuring`. */
-const EXPECTED: Readonly<Record<string, Expected>> = {
+const EXPECTED_SCRIPT_RESULTS: Readonly<Record<string, ExpectedScriptResult>> = {
   'bench-errors': { exits: [5, 5], shows: [/error rate [45]\d/, /has errors/] },
   'bench-hang': { exits: [0], shows: [/\b8\d{3}\b|\b8\.\d+ s/] },
   // The resumed node may fail the writes that it held; errors after a long wait give exit 5.
@@ -67,7 +67,7 @@ export const falseGreens: Scenario = {
     'nightly, compare, sweep, merge and bench give the right result for stores with known flaws',
   async run({ isShort, id, log }) {
     if (!(await isPresent('cases', log))) return;
-    const names = readdirSync(SCRIPTS).flatMap(
+    const names = readdirSync(CASE_SCRIPTS_DIR).flatMap(
       (file) => /^(?!lib\.)(.*)\.sh$/.exec(file)?.[1] ?? [],
     );
     await using folder = await createTempDirectory();
@@ -76,11 +76,11 @@ export const falseGreens: Scenario = {
     writeFileSync(path.join(folder.path, 'gong'), shim, { mode: 0o755 });
     const env = { PATH: `${folder.path}${path.delimiter}${process.env['PATH']}` };
     const failures: string[] = [];
-    for (const [name, expected] of Object.entries(EXPECTED)) {
+    for (const [name, expected] of Object.entries(EXPECTED_SCRIPT_RESULTS)) {
       if (isShort) break;
       const options = { id, command: 'bash', cwd: folder.path, env };
       const { stdout, stderr, seconds } = await startProcess(
-        [path.join(SCRIPTS, `${name}.sh`)],
+        [path.join(CASE_SCRIPTS_DIR, `${name}.sh`)],
         options,
       ).ended;
       const problems = findProblems(expected, stdout, stderr);
@@ -88,7 +88,7 @@ export const falseGreens: Scenario = {
       if (problems.length > 0) failures.push(`${name}:\n${stdout}${stderr}`);
     }
     must(failures.length === 0, failures.join('\n'));
-    const unknown = names.filter((name) => !(name in EXPECTED));
+    const unknown = names.filter((name) => !(name in EXPECTED_SCRIPT_RESULTS));
     must(unknown.length === 0, `no result is expected of ${unknown.join(', ')}`);
     if (isShort)
       log(`${names.length} scripts have an expected result; only the long form runs them`);
@@ -96,7 +96,7 @@ export const falseGreens: Scenario = {
 };
 
 function findProblems(
-  { exits, orExits = exits, shows = [], lacks }: Expected,
+  { exits, orExits = exits, shows = [], lacks }: ExpectedScriptResult,
   stdout: string,
   stderr: string,
 ): string[] {

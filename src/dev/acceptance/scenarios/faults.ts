@@ -4,8 +4,8 @@ import { gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const KINDS = ['partition', 'kill', 'pause', 'slow', 'reset'];
-const TOLERANCE_NS = 100_000_000;
+const TESTED_FAULT_KINDS = ['partition', 'kill', 'pause', 'slow', 'reset'];
+const TIMING_TOLERANCE_NS = 100_000_000;
 
 /** The fields of `cluster.jsonl` that this scenario reads. */
 interface ClusterLogLine {
@@ -46,10 +46,12 @@ export const faults: Scenario = {
     };
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
       const interval = isShort ? ['--nemesis-interval', '4s'] : [];
-      const nemesis = ['--nemesis', KINDS.join(','), ...interval];
+      const nemesis = ['--nemesis', TESTED_FAULT_KINDS.join(','), ...interval];
       const directory = await run(`seed ${seed}`, [...nemesis, '--seed', String(seed)]);
       const first = await readInjectedFaults(directory);
-      const missing = KINDS.filter((kind) => !first.faults.some((one) => one.kind === kind));
+      const missing = TESTED_FAULT_KINDS.filter(
+        (kind) => !first.faults.some((one) => one.kind === kind),
+      );
       must(missing.length === 0, `seed ${seed} did not inject ${missing.join(', ')}`);
       const shapes = first.faults.map(({ kind, shape }) => `${kind}:${shape}`);
       log(`seed ${seed}: ${shapes.join(', ')}`);
@@ -57,12 +59,12 @@ export const faults: Scenario = {
       const again = ['--schedule', directory, '--seed', String(seed + 1000)];
       const second = await readInjectedFaults(await run(`seed ${seed} again`, again));
       const { startNs, effectNs } = compareFaultTimes(first, second);
-      must(isShort || startNs <= TOLERANCE_NS, `${startNs} ns off`);
+      must(isShort || startNs <= TIMING_TOLERANCE_NS, `${startNs} ns off`);
       // The delay until a process dies or a link is cut depends on the machine, so it is only
       // reported.
       log(
-        `  again on the same nodes: injections and heals begin at most ${ms(startNs)} off, and ` +
-          `their effects ${ms(effectNs)}`,
+        `  again on the same nodes: injections and heals begin at most ${formatMilliseconds(startNs)} off, and ` +
+          `their effects ${formatMilliseconds(effectNs)}`,
       );
     }
   },
@@ -108,6 +110,6 @@ function compareFaultTimes(
   };
 }
 
-function ms(ns: number): string {
+function formatMilliseconds(ns: number): string {
   return `${(ns / 1e6).toFixed(1)} ms`;
 }

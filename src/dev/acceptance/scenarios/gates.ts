@@ -6,8 +6,8 @@ import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { errorMessage } from '../../../lib/text.ts';
 
-const PLANTED = fileURLToPath(new URL('../planted-nemesis.ts', import.meta.url));
-const RUN = 'run --duration 8s --json';
+const PLANTED_NEMESIS_PATH = fileURLToPath(new URL('../planted-nemesis.ts', import.meta.url));
+const BASE_RUN_COMMAND = 'run --duration 8s --json';
 
 interface GateCase {
   /** Matches the only gate that may fail. A gate may exist once for each function. */
@@ -21,52 +21,58 @@ interface GateCase {
   readonly isShort?: boolean;
 }
 
-const PAUSE_ONE = { kind: 'pause', shape: 'one', at: '1500ms', duration: '4s', nodes: ['n1'] };
+const PAUSE_ONE_NODE_FAULT = {
+  kind: 'pause',
+  shape: 'one',
+  at: '1500ms',
+  duration: '4s',
+  nodes: ['n1'],
+};
 /** A program that exits with 0. */
-const SCRIPT = '/bin/true';
+const NO_OP_SCRIPT_PATH = '/bin/true';
 
 /** The in-process store, whose read mode selects its defect. */
-const OWN_STORE =
+const PLANTED_TARGET_FLAG =
   `--target ${fileURLToPath(new URL('../planted-target.ts', import.meta.url))} ` +
   '--endpoints http://a:1,http://b:1,http://c:1 --duration 6s --read-mode';
-const RAFT = '--nodes 3';
+const RAFT_CLUSTER_FLAGS = '--nodes 3';
 /**
  * The election timeout is long, so that only a fault causes an election, even on a busy machine.
  */
-const CALM_RAFT = `${RAFT} --set raft.electionTimeout=3000..4000ms`;
+const SLOW_ELECTION_FLAGS = `${RAFT_CLUSTER_FLAGS} --set raft.electionTimeout=3000..4000ms`;
 /**
  * Elections are short, so that a pause of a few seconds is long enough for the gates to require
  * operations.
  */
-const QUICK_RAFT = `${RAFT} --set raft.electionTimeout=300..500ms --set raft.heartbeatInterval=50ms`;
+const FAST_ELECTION_FLAGS = `${RAFT_CLUSTER_FLAGS} --set raft.electionTimeout=300..500ms --set raft.heartbeatInterval=50ms`;
 
 /**
  * A way to make each gate fail. Only `reads-of-others` is left to a test of the harness: a store
  * that hides other clients' writes gets a violation, which takes precedence over a gate.
  */
 const GATE_CASES: readonly GateCase[] = [
-  { gate: /^enough-cas$/, args: `${OWN_STORE} no-cas`, isShort: true },
-  { gate: /^applied-cas$/, args: `${OWN_STORE} refuses-cas` },
+  { gate: /^enough-cas$/, args: `${PLANTED_TARGET_FLAG} no-cas`, isShort: true },
+  { gate: /^applied-cas$/, args: `${PLANTED_TARGET_FLAG} refuses-cas` },
   {
     // Each key has one operation, so no two operations overlap, whatever the machine's delays.
     gate: /^overlap$/,
-    args: `${OWN_STORE} sound --rate 50/s --workload rw-register --key-ops 1 --values 5`,
+    args: `${PLANTED_TARGET_FLAG} sound --rate 50/s --workload rw-register --key-ops 1 --values 5`,
   },
   {
     gate: /^fault-1-injected$/,
     nemesisDefect: 'finds-nobody',
-    args: `${RAFT} --nemesis kill:leader --duration 7s --nemesis-interval 4s`,
+    args: `${RAFT_CLUSTER_FLAGS} --nemesis kill:leader --duration 7s --nemesis-interval 4s`,
   },
   {
     gate: /^fault-1-election$/,
     nemesisDefect: 'hits-a-follower',
-    args: `${CALM_RAFT} --nemesis partition:leader --duration 7s --nemesis-interval 4s`,
+    args: `${SLOW_ELECTION_FLAGS} --nemesis partition:leader --duration 7s --nemesis-interval 4s`,
     isShort: true,
   },
   {
     gate: /^fault-1-cut-off-side$/,
     nemesisDefect: 'does-nothing',
-    args: `${RAFT} --nemesis partition:one`,
+    args: `${RAFT_CLUSTER_FLAGS} --nemesis partition:one`,
     isShort: true,
   },
   ...(
@@ -76,42 +82,46 @@ const GATE_CASES: readonly GateCase[] = [
       ['stopped', 'pause:one'],
       ['slowed', 'slow:one'],
       ['connections-reset', 'reset:one'],
-      ['hook-output', `exec:${SCRIPT}`],
+      ['hook-output', `exec:${NO_OP_SCRIPT_PATH}`],
     ] as const
   ).map(([evidence, word]) => ({
     gate: new RegExp(`^fault-1-${evidence}$`),
     nemesisDefect: 'does-nothing',
-    args: `${RAFT} --nemesis ${word}`,
+    args: `${RAFT_CLUSTER_FLAGS} --nemesis ${word}`,
   })),
   {
     gate: /^fault-2-both-sides$/,
-    args: `${RAFT} --rate 20/s --concurrency 3`,
+    args: `${RAFT_CLUSTER_FLAGS} --rate 20/s --concurrency 3`,
     // The partition is too short for any operation. The earlier pause makes operations overlap.
     faults: [
-      { ...PAUSE_ONE, duration: '1500ms' },
+      { ...PAUSE_ONE_NODE_FAULT, duration: '1500ms' },
       { kind: 'partition', shape: 'one', at: '5s', duration: '2ms', nodes: ['n2'] },
     ],
   },
-  { gate: /^final-reads$/, nemesisDefect: 'heals-nothing', args: `${RAFT} --nemesis pause:one` },
+  {
+    gate: /^final-reads$/,
+    nemesisDefect: 'heals-nothing',
+    args: `${RAFT_CLUSTER_FLAGS} --nemesis pause:one`,
+  },
   {
     gate: /^enough-(read|write|cas)-fault$/,
     nemesisDefect: 'stops-everybody',
     // Operations in flight when the nodes stop or resume may succeed, but far fewer than the gate
     // requires.
-    args: `${QUICK_RAFT} --concurrency 4 --duration 20s`,
-    faults: [{ ...PAUSE_ONE, duration: '8s' }],
+    args: `${FAST_ELECTION_FLAGS} --concurrency 4 --duration 20s`,
+    faults: [{ ...PAUSE_ONE_NODE_FAULT, duration: '8s' }],
   },
   {
     gate: /^enough-(read|write|cas)-recovery$/,
     nemesisDefect: 'stops-everybody-afterwards',
-    args: `${QUICK_RAFT} --duration 12s`,
-    faults: [PAUSE_ONE],
+    args: `${FAST_ELECTION_FLAGS} --duration 12s`,
+    faults: [PAUSE_ONE_NODE_FAULT],
   },
   {
     gate: /^enough-(read|write|cas)-steady$/,
     nemesisDefect: 'stops-everybody-later',
-    args: `${QUICK_RAFT} --duration 14s`,
-    faults: [{ ...PAUSE_ONE, at: '10ms' }],
+    args: `${FAST_ELECTION_FLAGS} --duration 14s`,
+    faults: [{ ...PAUSE_ONE_NODE_FAULT, at: '10ms' }],
   },
 ];
 
@@ -121,7 +131,10 @@ export const gates: Scenario = {
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const results = ['--results-dir', path.join(directory.path, 'results')];
-    const calm = await gong([...RUN.split(' '), ...RAFT.split(' '), ...results], { id });
+    const calm = await gong(
+      [...BASE_RUN_COMMAND.split(' '), ...RAFT_CLUSTER_FLAGS.split(' '), ...results],
+      { id },
+    );
     must(calm.code === 0, `without faults: ${calm.code}\n${calm.stderr}`);
     const { faults } = JSON.parse(calm.stdout);
     must(faults.length === 0, 'a run without --nemesis has faults');
@@ -129,7 +142,11 @@ export const gates: Scenario = {
     const broken: string[] = [];
     for (const one of GATE_CASES) {
       if (isShort && one.isShort !== true) continue;
-      const args = [...RUN.split(' '), ...one.args.split(' ').filter(Boolean), ...results];
+      const args = [
+        ...BASE_RUN_COMMAND.split(' '),
+        ...one.args.split(' ').filter(Boolean),
+        ...results,
+      ];
       if (one.faults !== undefined) {
         const file = path.join(directory.path, 'schedule.json');
         await writeFile(file, JSON.stringify({ schema: 1, faults: one.faults }));
@@ -138,7 +155,7 @@ export const gates: Scenario = {
       const ended =
         one.nemesisDefect === undefined
           ? await gong(args, { id })
-          : await startProcess([PLANTED, one.nemesisDefect, ...args], { id }).ended;
+          : await startProcess([PLANTED_NEMESIS_PATH, one.nemesisDefect, ...args], { id }).ended;
       await assertNoProcessLeft(id);
       try {
         log(checkOnlyGateFails(one, ended));

@@ -4,19 +4,19 @@ import { GONG_PROGRAM, gong, findOldNode, startProcess, createTempDirectory } fr
 import { assertNoProcessLeft, listTaggedProcesses, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const GONE_SECONDS_MAX = 5;
+const CLEANUP_SECONDS_MAX = 5;
 /** The number of completed operations before the harness is killed. */
-const OPERATIONS_MIN = 100;
+const OPS_BEFORE_KILL_MIN = 100;
 
 export const harnessKilled: Scenario = {
   name: 'harness-killed',
   promise:
-    `kill -9 of gong leaves no process after ${GONE_SECONDS_MAX} s, not even a stopped node, ` +
+    `kill -9 of gong leaves no process after ${CLEANUP_SECONDS_MAX} s, not even a stopped node, ` +
     'and its history can be checked; Ctrl-C saves the run',
   async run(context) {
     // The tests of the local cluster cover this case, too.
-    if (!context.isShort) await checkKill(context, 'a plain kill -9', () => undefined);
-    await checkKill(context, 'kill -9 with a stopped node', (id) => {
+    if (!context.isShort) await checkCleanupAfterKill(context, 'a plain kill -9', () => undefined);
+    await checkCleanupAfterKill(context, 'kill -9 with a stopped node', (id) => {
       const [node] = listTaggedProcesses(id).filter(({ command }) =>
         command.includes('raft/node/main.ts'),
       );
@@ -26,7 +26,13 @@ export const harnessKilled: Scenario = {
     const old = findOldNode();
     if (old === undefined)
       context.log('no older Node is installed: the switch to the pinned runtime is not tested');
-    else await checkKill(context, `kill -9 of gong.mjs under ${old}`, () => undefined, old);
+    else
+      await checkCleanupAfterKill(
+        context,
+        `kill -9 of gong.mjs under ${old}`,
+        () => undefined,
+        old,
+      );
     await checkInterruption(context);
   },
 };
@@ -49,7 +55,7 @@ async function runUntilBusy(id: string, results: string, command = process.execP
     must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
     if ((run.stderrSoFar().match(/ok\/s/g) ?? []).length < 2) return false;
     const completed = readFileSync(findHistory(results), 'utf8').match(/"type":"ok"/g) ?? [];
-    return completed.length > OPERATIONS_MIN;
+    return completed.length > OPS_BEFORE_KILL_MIN;
   });
   return run;
 }
@@ -59,7 +65,7 @@ function findHistory(results: string): string {
   return path.join(results, 'run', runDirectory, 'history.jsonl');
 }
 
-async function checkKill(
+async function checkCleanupAfterKill(
   { id, isShort, log }: ScenarioContext,
   name: string,
   prepare: (id: string) => void,
@@ -75,12 +81,12 @@ async function checkKill(
   const began = performance.now();
   await assertNoProcessLeft(id);
   const seconds = (performance.now() - began) / 1000;
-  must(isShort || seconds <= GONE_SECONDS_MAX, `they were gone after ${seconds} s`);
+  must(isShort || seconds <= CLEANUP_SECONDS_MAX, `they were gone after ${seconds} s`);
   await run.ended;
   const checked = await gong(['check', findHistory(results.path), '--json'], { id });
   must(checked.code === 0, `check of the partial history: exit ${checked.code}\n${checked.stderr}`);
   const { completed } = JSON.parse(checked.stdout);
-  must(completed > OPERATIONS_MIN, `only ${completed} operations were kept`);
+  must(completed > OPS_BEFORE_KILL_MIN, `only ${completed} operations were kept`);
   log(
     `${name}: ${before} processes gone in ${seconds.toFixed(2)} s, ${completed} operations judged`,
   );

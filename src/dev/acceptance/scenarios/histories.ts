@@ -25,12 +25,12 @@ interface CorpusHistory extends Pick<CorpusEntry, 'file' | 'format' | 'model' | 
 }
 
 /** The short form takes every 25th history; a unit test checks the verdicts of all. */
-const EVERY_SHORT = 25;
+const SHORT_FORM_SAMPLE_STRIDE = 25;
 const FORMATS = ['jsonl', 'edn', 'csv', 'txt'];
-const MEBIBYTES_MAX = 4096;
-const REGISTER = { object: 'register', seed: 7, clients: 10, keys: 10 } as const;
+const MEMORY_MEBIBYTES_MAX = 4096;
+const REGISTER_HISTORY_OPTIONS = { object: 'register', seed: 7, clients: 10, keys: 10 } as const;
 /** The required speed of reading EDN, as a share of the speed for JSON Lines. */
-const EDN_SHARE_MIN = 1 / 3;
+const EDN_SPEED_RATIO_MIN = 1 / 3;
 
 export const histories: Scenario = {
   name: 'histories',
@@ -39,7 +39,7 @@ export const histories: Scenario = {
     'ones are rejected with a reason; EDN is read at a third of the speed of JSON Lines, and ' +
     '1 GB of JSON Lines needs under 4 GiB',
   async run(context) {
-    await checkOriginals(context);
+    await checkOriginalHistories(context);
     await checkRoundTrips(context);
     await checkDamagedInputs(context);
     await checkLargeInputs(context);
@@ -50,7 +50,7 @@ async function listHistories({ isShort, log }: ScenarioContext): Promise<readonl
   if (!(await isPresent('corpus', log))) return [];
   const all: readonly CorpusEntry[] = JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8'));
   return all
-    .filter((_, i) => !isShort || i % EVERY_SHORT === 0)
+    .filter((_, i) => !isShort || i % SHORT_FORM_SAMPLE_STRIDE === 0)
     .map(({ file, format, model, valid, initial = null, nil }) => ({
       source: file,
       file: path.join(CORPUS, file),
@@ -86,7 +86,7 @@ async function mustKeepVerdicts(
   }
 }
 
-async function checkOriginals(context: ScenarioContext): Promise<void> {
+async function checkOriginalHistories(context: ScenarioContext): Promise<void> {
   const all = await listHistories(context);
   await mustKeepVerdicts(all, context);
   const formats = [...new Set(all.map(({ format }) => format))].join(', ');
@@ -99,9 +99,9 @@ async function checkRoundTrips(context: ScenarioContext): Promise<void> {
   const all = await listHistories(context);
   const ways = await Promise.all(
     FORMATS.map(async (format) => {
-      const there = await convertAll(all, format, path.join(directory.path, format), context);
+      const there = await convertHistories(all, format, path.join(directory.path, format), context);
       const into = path.join(directory.path, `of-${format}`);
-      const back = await convertAll(there, 'jsonl', into, context);
+      const back = await convertHistories(there, 'jsonl', into, context);
       return { format, written: [...there, ...back] };
     }),
   );
@@ -132,7 +132,7 @@ function mustKeepBytes(written: readonly CorpusHistory[]): number {
 }
 
 /** Converts the histories, in one process for each set of reading flags. */
-async function convertAll(
+async function convertHistories(
   all: readonly CorpusHistory[],
   format: string,
   into: string,
@@ -183,7 +183,7 @@ async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<
   await using directory = await createTempDirectory();
   const own = path.join(directory.path, 'large.jsonl');
   const edn = path.join(directory.path, 'large.edn');
-  writeHistory({ ...REGISTER, operations: isShort ? 20_000 : 400_000 }, own);
+  writeHistory({ ...REGISTER_HISTORY_OPTIONS, operations: isShort ? 20_000 : 400_000 }, own);
   const convertAll = await gong(['convert', own, '--output', edn], { id });
   must(convertAll.code === 0, convertAll.stderr);
   const paces = { own: [] as number[], edn: [] as number[] };
@@ -200,9 +200,9 @@ async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<
     `EDN is read at ${median(paces.edn).toFixed(0)} MB/s, JSON lines at ${median(paces.own).toFixed(0)}: ` +
       `${share.toFixed(2)} of it`,
   );
-  must(isShort || share >= EDN_SHARE_MIN, 'less than a third');
+  must(isShort || share >= EDN_SPEED_RATIO_MIN, 'less than a third');
   if (isShort) return;
-  writeHistory({ ...REGISTER, operations: 5_200_000 }, own);
+  writeHistory({ ...REGISTER_HISTORY_OPTIONS, operations: 5_200_000 }, own);
   const { size } = statSync(own);
   must(size > 1e9, `only ${size} bytes`);
   const run = await measureProcess(
@@ -212,7 +212,7 @@ async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<
     createTaggedEnv(id),
   );
   must(run.code === 0, `exit ${run.code}`);
-  must(run.mebibytes < MEBIBYTES_MAX, `${run.mebibytes} MiB`);
+  must(run.mebibytes < MEMORY_MEBIBYTES_MAX, `${run.mebibytes} MiB`);
   log(
     `${(size / 1e9).toFixed(2)} GB of JSON lines: judged in ${run.seconds.toFixed(0)} s and ` +
       `${run.mebibytes.toFixed(0)} MiB`,

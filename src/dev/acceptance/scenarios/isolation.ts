@@ -7,15 +7,15 @@ import { formatGateFailures, gong, createTempDirectory, LOW_RATE_FLAGS } from '.
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const FOUND_SECONDS_MAX = 60;
+const DETECTION_SECONDS_MAX = 60;
 /** The short form has no time limit: on a busy machine it continues with longer runs. */
-const DURATIONS = { short: ['2s', '5s', '15s', '60s', '120s'], long: ['10s', '30s'] };
+const RUN_DURATIONS = { short: ['2s', '5s', '15s', '60s', '120s'], long: ['10s', '30s'] };
 
 /**
  * One configuration of a database. Every run must satisfy a level, and some run must show each
  * anomaly.
  */
-interface Case {
+interface IsolationCase {
   readonly flags: string;
   readonly level: IsolationLevel;
   readonly shows: readonly string[];
@@ -24,31 +24,35 @@ interface Case {
   readonly durations?: readonly string[];
 }
 
-const LOST = 'lost-update';
-const SNAPSHOTS = '--isolation repeatable-read --set mariadb.snapshotIsolation=true';
-const READ_COMMITTED: Case = {
+const LOST_UPDATE_ANOMALY = 'lost-update';
+const SNAPSHOT_ISOLATION_FLAGS = '--isolation repeatable-read --set mariadb.snapshotIsolation=true';
+const READ_COMMITTED_CASE: IsolationCase = {
   flags: '--isolation read-committed',
   level: 'read-committed',
-  shows: ['read skew', LOST],
+  shows: ['read skew', LOST_UPDATE_ANOMALY],
 };
-const SERIALIZABLE: Case = { flags: '--isolation serializable', level: 'serializable', shows: [] };
+const SERIALIZABLE_CASE: IsolationCase = {
+  flags: '--isolation serializable',
+  level: 'serializable',
+  shows: [],
+};
 
-const CASES: Readonly<Record<'postgres' | 'mariadb', readonly Case[]>> = {
+const CASES_BY_DATABASE: Readonly<Record<'postgres' | 'mariadb', readonly IsolationCase[]>> = {
   postgres: [
-    READ_COMMITTED,
+    READ_COMMITTED_CASE,
     { flags: '--isolation repeatable-read', level: 'snapshot-isolation', shows: ['write skew'] },
-    SERIALIZABLE,
+    SERIALIZABLE_CASE,
   ],
   mariadb: [
-    { ...READ_COMMITTED, isOnlyLong: true },
-    { flags: '--isolation repeatable-read', level: 'read-committed', shows: [LOST] },
-    { flags: SNAPSHOTS, level: 'snapshot-isolation', shows: ['write skew'] },
-    { ...SERIALIZABLE, isOnlyLong: true },
+    { ...READ_COMMITTED_CASE, isOnlyLong: true },
+    { flags: '--isolation repeatable-read', level: 'read-committed', shows: [LOST_UPDATE_ANOMALY] },
+    { flags: SNAPSHOT_ISOLATION_FLAGS, level: 'snapshot-isolation', shows: ['write skew'] },
+    { ...SERIALIZABLE_CASE, isOnlyLong: true },
     // Galera, with one client for each node: transactions that overlap are on different nodes.
     {
       flags: '--isolation repeatable-read --nodes 3 --concurrency 3 --set workload.length=12',
       level: 'read-committed',
-      shows: [LOST],
+      shows: [LOST_UPDATE_ANOMALY],
       isOnlyLong: true,
       // The anomaly is rare, and a minute has no room for a second start of the cluster.
       durations: ['30s'],
@@ -66,8 +70,10 @@ export const isolation: Scenario = {
     await awaitAllSettled(
       (['postgres', 'mariadb'] as const).map(async (target) => {
         if (!(await isPresent(target, log))) return;
-        const cases = CASES[target].filter(({ isOnlyLong = false }) => !(isShort && isOnlyLong));
-        for (const one of cases) await showAnomalies(target, one, context);
+        const cases = CASES_BY_DATABASE[target].filter(
+          ({ isOnlyLong = false }) => !(isShort && isOnlyLong),
+        );
+        for (const one of cases) await reproduceAnomalies(target, one, context);
       }),
     );
     if (!isShort) {
@@ -78,22 +84,22 @@ export const isolation: Scenario = {
   },
 };
 
-async function showAnomalies(
+async function reproduceAnomalies(
   target: string,
-  { flags, level, shows, durations = DURATIONS.long }: Case,
+  { flags, level, shows, durations = RUN_DURATIONS.long }: IsolationCase,
   { isShort, id, log }: ScenarioContext,
 ): Promise<void> {
   const name = `${target} ${flags}`;
   const seen = new Set<string>();
   const beganMs = performance.now();
   let gates = '';
-  for (const duration of isShort ? DURATIONS.short : durations) {
+  for (const duration of isShort ? RUN_DURATIONS.short : durations) {
     const run = await runAtLevel(level, `--target ${name} --duration ${duration}`, id);
     for (const { name: kind, knownAs } of run.anomalies) seen.add(kind).add(knownAs ?? kind);
     ({ gates } = run);
     if (!run.isPassed || !shows.every((anomaly) => seen.has(anomaly))) continue;
     const seconds = Math.round((performance.now() - beganMs) / 1000);
-    must(isShort || seconds < FOUND_SECONDS_MAX, `${name} took ${seconds} s`);
+    must(isShort || seconds < DETECTION_SECONDS_MAX, `${name} took ${seconds} s`);
     log(`${name}: keeps ${level}, shows ${[...seen].join(', ') || 'no anomaly'} (${seconds} s)`);
     return;
   }

@@ -11,10 +11,10 @@ import {
 } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
-const TARGET = path.join(ROOT, 'src/targets/testdata/my-target.ts');
+const STORE_PROGRAM_PATH = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
+const TARGET_FILE_PATH = path.join(ROOT, 'src/targets/testdata/my-target.ts');
 const MEMORY_BYTES_MAX = 500e6;
-const VERDICT_S_MAX = 10;
+const VERDICT_SECONDS_MAX = 10;
 
 export const longRun: Scenario = {
   name: 'long-run',
@@ -23,10 +23,10 @@ export const longRun: Scenario = {
     'verdict within 10 s of its end',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const store = startProcess([STORE, '0'], { id });
+    const store = startProcess([STORE_PROGRAM_PATH, '0'], { id });
     try {
       const url = await firstLine(store);
-      const args = `run --target ${TARGET} --endpoints ${url} --concurrency 64 --json`;
+      const args = `run --target ${TARGET_FILE_PATH} --endpoints ${url} --concurrency 64 --json`;
       const more = ['--duration', isShort ? '10s' : '10m', '--results-dir', results.path];
       const run = startProcess([GONG_PROGRAM, ...args.split(' '), ...more], { id });
       const peakBytes = await peakMemory(run);
@@ -46,12 +46,12 @@ export const longRun: Scenario = {
       );
       const seconds = ((judgedMs ?? Infinity) - (ranMs ?? 0)) / 1e3;
       log(`the verdict was there ${seconds.toFixed(1)} s after the last event`);
-      must(isShort || seconds <= VERDICT_S_MAX, `the verdict took ${seconds} s`);
+      must(isShort || seconds <= VERDICT_SECONDS_MAX, `the verdict took ${seconds} s`);
 
       const answer = await fetch(`${url}/health`);
       const served = Object.values((await answer.json()) as Readonly<Record<string, number>>);
       const atServer = served.reduce((sum, count) => sum + count, 0);
-      const { invoke, ok, info, fail } = await countLines(paths.history);
+      const { invoke, ok, info, fail } = await countEventsByType(paths.history);
       log(
         `${atServer} operations at the server; in the history ${ok} ok, ${info} info, ${fail} fail`,
       );
@@ -89,7 +89,7 @@ async function peakMemory({ child, ended }: StartedProcess): Promise<number> {
 }
 
 /** Counts client events by type, independently of Gong's own reader. */
-async function countLines(file: string): Promise<{
+async function countEventsByType(file: string): Promise<{
   readonly invoke: number;
   readonly ok: number;
   readonly info: number;

@@ -4,7 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { systemPath, ROOT, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const FILES =
+const EXPECTED_RUN_FILES =
   'manifest.json history.jsonl cluster.jsonl verdict.json stats.json summary.csv ops.csv junit.xml ' +
   'summary.md run.log logs/n1.log logs/n5.log';
 
@@ -26,7 +26,7 @@ export const mainJob: Scenario = {
     must(isShort || started.seconds < 90, `npm start took ${started.seconds} s`);
     must(/^LINEARIZABLE$/m.test(started.stdout), `no verdict:\n${started.stdout}`);
     const latest = realpathSync(path.join(clone, 'results/latest'));
-    for (const file of FILES.split(' '))
+    for (const file of EXPECTED_RUN_FILES.split(' '))
       must(existsSync(path.join(latest, file)), `${file} is missing`);
     const [version = '?'] = started.stdout.split('\n');
     log(`npm start from Node ${version}: ${started.seconds.toFixed(1)} s, every file there`);

@@ -6,8 +6,8 @@ import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const NEMESIS = 'partition,kill,membership,transfer';
-const KINDS = ['membership', 'transfer'];
+const NEMESIS_FLAG_VALUE = 'partition,kill,membership,transfer';
+const MEMBERSHIP_FAULT_KINDS = ['membership', 'transfer'];
 
 interface Fault {
   readonly kind: string;
@@ -15,14 +15,14 @@ interface Fault {
   readonly outcome: string;
 }
 
-interface Result {
+interface RunResultJson {
   readonly directory: string;
   readonly faults: readonly Fault[];
   readonly statistics: { readonly operations: { readonly ok: number } };
   readonly verdict: { readonly valid: unknown; readonly keys: { readonly valid: number } };
 }
 
-interface Line {
+interface RunLogLine {
   readonly type: string;
   readonly node?: string;
   readonly role?: string | null;
@@ -37,7 +37,15 @@ export const membership: Scenario = {
     'linearizable, and so is every workload',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const base = ['run', '--nodes', '5', '--nemesis', NEMESIS, '--results-dir', results.path];
+    const base = [
+      'run',
+      '--nodes',
+      '5',
+      '--nemesis',
+      NEMESIS_FLAG_VALUE,
+      '--results-dir',
+      results.path,
+    ];
     base.push(...(isShort ? ['--duration', '20s', '--nemesis-interval', '4s'] : []));
     base.push(...(isShort ? [] : ['--duration', '60s']), '--json');
     const shapes = new Set<string>();
@@ -48,9 +56,9 @@ export const membership: Scenario = {
         `${name} ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
       );
       await assertNoProcessLeft(id);
-      const result: Result = JSON.parse(ended.stdout);
+      const result: RunResultJson = JSON.parse(ended.stdout);
       const injected = result.faults.filter(({ outcome }) => outcome === 'injected');
-      for (const kind of KINDS) {
+      for (const kind of MEMBERSHIP_FAULT_KINDS) {
         must(
           injected.some((one) => one.kind === kind),
           `${name}: no ${kind} was injected`,
@@ -63,7 +71,7 @@ export const membership: Scenario = {
       await run(`seed ${seed}`, '--seed', String(seed));
     }
     if (isShort) return;
-    const missing = KINDS.flatMap((kind) =>
+    const missing = MEMBERSHIP_FAULT_KINDS.flatMap((kind) =>
       (nemeses.get(kind)?.shapes ?? []).map(({ shape }) => `${kind}:${shape}`),
     ).filter((name) => !shapes.has(name));
     must(missing.length === 0, `no seed had ${missing.join(', ')}`);
@@ -77,7 +85,12 @@ export const membership: Scenario = {
  * Summarizes a run, and throws unless the members and the leader changed and every new node served
  * a client.
  */
-async function summarizeRun({ directory, statistics, verdict, faults }: Result): Promise<string> {
+async function summarizeRun({
+  directory,
+  statistics,
+  verdict,
+  faults,
+}: RunResultJson): Promise<string> {
   const cluster = await readJsonLines(path.join(directory, 'cluster.jsonl'));
   const voters = cluster.flatMap((line) => (line.type === 'members' ? (line.voters ?? []) : []));
   const led = new Set(cluster.flatMap(({ node, role }) => (role === 'leader' ? [node] : [])));
@@ -95,10 +108,10 @@ async function summarizeRun({ directory, statistics, verdict, faults }: Result):
   );
 }
 
-async function readJsonLines(file: string): Promise<readonly Line[]> {
+async function readJsonLines(file: string): Promise<readonly RunLogLine[]> {
   const text = await readFile(file, 'utf8');
   return text
     .split('\n')
     .filter(Boolean)
-    .map((line): Line => JSON.parse(line));
+    .map((line): RunLogLine => JSON.parse(line));
 }

@@ -4,7 +4,7 @@ import type { NightlyResult } from '../../../experiments/nightly/result.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const SHARDS = [1, 2, 3, 4];
+const SHARD_NUMBERS = [1, 2, 3, 4];
 const WORKLOADS = ['register', 'set', 'kv', 'queue'];
 
 export const nightlyShards: Scenario = {
@@ -25,7 +25,7 @@ export const nightlyShards: Scenario = {
       must(code === 0, `${more.join(' ')} ended with ${code}\n${stderr}`);
       return stdout;
     };
-    const shardArgs = SHARDS.map((index) => ['--shard', `${index}/4`]);
+    const shardArgs = SHARD_NUMBERS.map((index) => ['--shard', `${index}/4`]);
 
     if (!isShort) {
       const listing = [[], ...shardArgs].map((args) => runNightly('listed', '--dry-run', ...args));
@@ -41,7 +41,7 @@ export const nightlyShards: Scenario = {
       ...shardArgs.map((args, i) => runNightly(`machine-${i + 1}`, ...only, ...args)),
     ]);
     const one = JSON.parse(oneText) as NightlyResult;
-    const machines = SHARDS.map((index) => at(`machine-${index}`));
+    const machines = SHARD_NUMBERS.map((index) => at(`machine-${index}`));
     const merge = ['merge', '--json', '--results-dir', at('merged')];
     const { code, stdout, stderr } = await gong([...merge, ...machines], { id });
     must(code === 0, `gong merge ended with ${code}\n${stderr}`);

@@ -5,9 +5,9 @@ import type { NightlyResult } from '../../../experiments/nightly/result.ts';
 import { gong, ROOT, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
-const TARGET = path.join(ROOT, 'src/targets/testdata/my-target.ts');
-const ROUNDS = 5;
+const STORE_PROGRAM_PATH = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
+const TARGET_FILE_PATH = path.join(ROOT, 'src/targets/testdata/my-target.ts');
+const TEST_ROUND_COUNT = 5;
 
 export const nightly: Scenario = {
   name: 'nightly',
@@ -15,15 +15,15 @@ export const nightly: Scenario = {
     'a nightly run of 3 minutes finds a store that loses one write in 500, and prints a ' +
     'command that reproduces the failure',
   async run({ isShort, id, log }) {
-    for (let round = 1; round <= (isShort ? 1 : ROUNDS); round++) {
+    for (let round = 1; round <= (isShort ? 1 : TEST_ROUND_COUNT); round++) {
       await using folder = await createTempDirectory();
       // The short form has few operations on a busy machine, so it loses more writes.
       const planted = JSON.stringify({ loseEvery: isShort ? 50 : 500 });
-      const store = startProcess([STORE, '0', planted], { id });
+      const store = startProcess([STORE_PROGRAM_PATH, '0', planted], { id });
       try {
         const [url] = (await once(store.child.stdout ?? store.child, 'data')) as [Buffer];
         const options = { endpoints: String(url).trim(), ...(isShort && { duration: '10s' }) };
-        const targets = [{ target: TARGET, name: 'store', options }];
+        const targets = [{ target: TARGET_FILE_PATH, name: 'store', options }];
         const config = path.join(folder.path, 'gong.config.json');
         writeFileSync(config, JSON.stringify({ suites: { nightly: { targets } } }));
         const results = path.join(folder.path, 'results');

@@ -5,24 +5,24 @@ import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import { gong, ROOT, startProcess, type StartedProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const STORE = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
-const TARGET = path.join(ROOT, 'src/targets/testdata/my-target.ts');
-const PERIOD_SECONDS = 10;
+const STORE_PROGRAM_PATH = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
+const TARGET_FILE_PATH = path.join(ROOT, 'src/targets/testdata/my-target.ts');
+const STALL_PERIOD_SECONDS = 10;
 const STALL_SECONDS = 2;
 /**
  * The store's service time makes the clients limit the rate, not the machine. The expected latency
  * then follows from the closed loop's rate alone.
  */
-const SERVICE_MS = 4;
-const CLIENTS = 4;
-const DEVIATION_MAX = 0.05;
+const STORE_SERVICE_TIME_MS = 4;
+const CLIENT_COUNT = 4;
+const LATENCY_DEVIATION_MAX = 0.05;
 /**
  * In the short form, p99 must exceed this share of the stall in an open loop, and stay below it in
  * a closed loop.
  */
-const SHORT_SHARE = 0.5;
+const P99_TO_STALL_THRESHOLD = 0.5;
 
-interface Measured {
+interface LatencyMeasurement {
   readonly stats: StatsFile;
   readonly p99Seconds: number;
 }
@@ -35,40 +35,48 @@ export const openLoop: Scenario = {
   isQuiet: true,
   async run(context) {
     const { isShort, log } = context;
-    const closed = await measure(context, ['--concurrency', `${CLIENTS}`]);
+    const closed = await measureLatencyWithStalls(context, ['--concurrency', `${CLIENT_COUNT}`]);
     // The closed loop makes no progress in a stall, so its rate is scaled to the time without
     // stalls.
-    const working = 1 - STALL_SECONDS / PERIOD_SECONDS;
+    const working = 1 - STALL_SECONDS / STALL_PERIOD_SECONDS;
     const closedRate = closed.stats.load.startedPerSecond / working;
     log(
       `closed loop: ${Math.round(closedRate)}/s, p99 ${formatP99(closed)}, which hides the stalls`,
     );
-    const hiddenSeconds = STALL_SECONDS * (isShort ? SHORT_SHARE : 0.1);
+    const hiddenSeconds = STALL_SECONDS * (isShort ? P99_TO_STALL_THRESHOLD : 0.1);
     must(closed.p99Seconds < hiddenSeconds, `the closed loop shows a p99 of ${formatP99(closed)}`);
 
     const half = Math.floor(closedRate / 2);
     // With the same number of clients, the backlog of a stall drains at the closed loop's rate.
     // With enough clients it drains at once.
-    await compare(context, { rate: half, concurrency: CLIENTS, drainRate: closedRate });
+    await compareOpenAndClosedLoop(context, {
+      rate: half,
+      concurrency: CLIENT_COUNT,
+      drainRate: closedRate,
+    });
     if (isShort) return;
     const enough = Math.ceil(half * STALL_SECONDS * 1.3);
-    await compare(context, { rate: half, concurrency: enough, drainRate: Infinity });
+    await compareOpenAndClosedLoop(context, {
+      rate: half,
+      concurrency: enough,
+      drainRate: Infinity,
+    });
   },
 };
 
-interface Load {
+interface LoadSettings {
   readonly rate: number;
   readonly concurrency: number;
   /** The operations per second that complete after a stall. */
   readonly drainRate: number;
 }
 
-async function compare(
+async function compareOpenAndClosedLoop(
   context: ScenarioContext,
-  { rate, concurrency, drainRate }: Load,
+  { rate, concurrency, drainRate }: LoadSettings,
 ): Promise<void> {
   const load = ['--rate', `${rate}/s`, '--concurrency', `${concurrency}`];
-  const open = await measure(context, load);
+  const open = await measureLatencyWithStalls(context, load);
   const implied = impliedP99Seconds(rate, drainRate);
   const { lateNs, neverStarted } = open.stats.load;
   const deviation = Math.abs(open.p99Seconds / implied - 1);
@@ -79,8 +87,11 @@ async function compare(
   );
   if (context.isShort) {
     // A shared machine adds stalls of its own, so the short form checks only a lower bound.
-    must(open.p99Seconds >= SHORT_SHARE * STALL_SECONDS, 'the open loop hides the stalls, too');
-  } else must(deviation <= DEVIATION_MAX, 'more than 5 % off');
+    must(
+      open.p99Seconds >= P99_TO_STALL_THRESHOLD * STALL_SECONDS,
+      'the open loop hides the stalls, too',
+    );
+  } else must(deviation <= LATENCY_DEVIATION_MAX, 'more than 5 % off');
 }
 
 /**
@@ -90,25 +101,27 @@ async function compare(
  */
 function impliedP99Seconds(rate: number, drainRate: number): number {
   const backlogSeconds = (STALL_SECONDS * rate) / (drainRate - rate);
-  const waitingShare = (STALL_SECONDS + backlogSeconds) / PERIOD_SECONDS;
+  const waitingShare = (STALL_SECONDS + backlogSeconds) / STALL_PERIOD_SECONDS;
   return STALL_SECONDS * (1 - 0.01 / waitingShare);
 }
 
 /** Runs two stall periods against a new store, so that every run meets the same stalls. */
-async function measure({ id }: ScenarioContext, load: readonly string[]): Promise<Measured> {
+async function measureLatencyWithStalls(
+  { id }: ScenarioContext,
+  load: readonly string[],
+): Promise<LatencyMeasurement> {
   await using results = await createTempDirectory();
-  const stall = { everyMs: PERIOD_SECONDS * 1_000, forMs: STALL_SECONDS * 1_000 };
-  const planted = JSON.stringify({ stall, serviceMs: SERVICE_MS });
-  const store = startProcess([STORE, '0', planted], { id });
+  const stall = { everyMs: STALL_PERIOD_SECONDS * 1_000, forMs: STALL_SECONDS * 1_000 };
+  const planted = JSON.stringify({ stall, serviceMs: STORE_SERVICE_TIME_MS });
+  const store = startProcess([STORE_PROGRAM_PATH, '0', planted], { id });
   try {
     const args =
       '--workload rw-register --key-ops 10 --duration 20s --operation-timeout 10s --json';
     const url = await readStoreUrl(store);
     const ended = await gong(
-      ['run', '--target', TARGET, '--endpoints', url, ...args.split(' '), ...load].concat([
-        '--results-dir',
-        results.path,
-      ]),
+      ['run', '--target', TARGET_FILE_PATH, '--endpoints', url, ...args.split(' '), ...load].concat(
+        ['--results-dir', results.path],
+      ),
       { id },
     );
     must(ended.code === 0, `ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
@@ -136,6 +149,6 @@ function p99Seconds({ rows }: StatsFile): number {
   return all.quantileNs(0.99) / 1e9;
 }
 
-function formatP99({ p99Seconds }: Measured): string {
+function formatP99({ p99Seconds }: LatencyMeasurement): string {
   return `${p99Seconds.toFixed(3)} s`;
 }

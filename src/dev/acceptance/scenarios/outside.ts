@@ -20,9 +20,18 @@ import {
 import { listTaggedProcesses } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const RUN = ['run', '--cluster', 'docker', '--nodes', '3', '--duration', '8s', '--json'];
+const DOCKER_RUN_ARGS = [
+  'run',
+  '--cluster',
+  'docker',
+  '--nodes',
+  '3',
+  '--duration',
+  '8s',
+  '--json',
+];
 /** The path of the host's Docker socket inside the container that runs Gong. */
-const SOCKET = '/var/run/docker.sock';
+const DOCKER_SOCKET_PATH = '/var/run/docker.sock';
 
 export const outside: Scenario = {
   name: 'outside',
@@ -55,7 +64,7 @@ export const outside: Scenario = {
     for (const [i, spelled] of tried.entries()) {
       const name = Object.values(spelled).join(' and ');
       const args = [
-        ...RUN,
+        ...DOCKER_RUN_ARGS,
         ...LOW_RATE_FLAGS,
         '--seed',
         String(i),
@@ -197,7 +206,7 @@ async function runInsideContainer(engine: Engine, isShort: boolean): Promise<str
     Cmd: [
       'node',
       '/elsewhere/src/cli/gong.mjs',
-      ...RUN,
+      ...DOCKER_RUN_ARGS,
       ...LOW_RATE_FLAGS,
       ...nemesis,
       '--results-dir',
@@ -207,7 +216,7 @@ async function runInsideContainer(engine: Engine, isShort: boolean): Promise<str
     // With these labels, the next run removes the container if this process is killed.
     Labels: createRunLabels(`gong-outside-${process.pid}`),
     HostConfig: {
-      Binds: [`${ROOT}:/elsewhere:ro`, `${socketPath}:${SOCKET}`],
+      Binds: [`${ROOT}:/elsewhere:ro`, `${socketPath}:${DOCKER_SOCKET_PATH}`],
       SecurityOpt: ['label=disable'],
     },
   });

@@ -25,7 +25,7 @@ export const ownTarget: Scenario = {
     await checkScriptFault(context);
     await checkFailingScripts(context);
     await checkInterruption(context);
-    await checkKill(context);
+    await checkHealAfterKill(context);
   },
 };
 
@@ -41,7 +41,7 @@ async function withProject(act: (project: Project) => Promise<void>): Promise<vo
   await act({ path: directory.path, target });
 }
 
-function run(
+function runGongInProject(
   { path: cwd, target }: Project,
   url: string,
   options: string,
@@ -85,7 +85,12 @@ async function checkLostWrite({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id, { loseEvery: 200 });
   await withProject(async (project) => {
     // The run stops at the first violation, so it does not depend on the machine's speed.
-    const ended = await run(project, store.url, '--duration 60s --stop-on-violation', id);
+    const ended = await runGongInProject(
+      project,
+      store.url,
+      '--duration 60s --stop-on-violation',
+      id,
+    );
     must(ended.code === 1, `a lost write: ${formatResult(ended)}`);
     log('one write in 200 lost: exit 1');
   });
@@ -104,7 +109,7 @@ async function checkScriptFault({ id, log }: ScenarioContext): Promise<void> {
   await withProject(async (project) => {
     const script = await writeScript(project.path, 'cut.sh', STOP_AND_CONTINUE(store.pid));
     const options = '--duration 8s --nemesis exec:./cut.sh --nemesis-interval 3s --seed 3';
-    const ended = await run(project, store.url, options, id);
+    const ended = await runGongInProject(project, store.url, options, id);
     must(ended.code === 0, `stopped by a script: ${formatResult(ended)}`);
     const history = jsonLines(path.join(project.path, 'results/latest/history.jsonl'));
     const events = history.filter(({ process }) => process === 'nemesis');
@@ -121,7 +126,7 @@ async function checkScriptFault({ id, log }: ScenarioContext): Promise<void> {
 }
 
 /** Failing fault scripts, each with the expected error code. */
-const FAILING: readonly (readonly [what: string, body: string, code: string])[] = [
+const FAILING_FAULT_SCRIPTS: readonly (readonly [what: string, body: string, code: string])[] = [
   ['fails', '[ $1 = heal ] || exit 3', 'GONG-E151'],
   ['hangs', '[ $1 = heal ] || { sleep 300 & wait; }', 'GONG-E151'],
   ['is killed', '[ $1 = heal ] || kill -9 $$', 'GONG-E151'],
@@ -131,12 +136,14 @@ const FAILING: readonly (readonly [what: string, body: string, code: string])[] 
 async function checkFailingScripts({ id, isShort, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
   // The tests of the endpoints cluster cover all of these scripts.
-  for (const [what, body, code] of isShort ? FAILING.slice(-1) : FAILING) {
+  for (const [what, body, code] of isShort
+    ? FAILING_FAULT_SCRIPTS.slice(-1)
+    : FAILING_FAULT_SCRIPTS) {
     await withProject(async (project) => {
       const script = await writeScript(project.path, 'cut.sh', body);
       const options = '--duration 6s --nemesis exec:./cut.sh --nemesis-interval 2s';
       const impatience = what === 'hangs' ? ' --hook-timeout 2s' : '';
-      const ended = await run(project, store.url, `${options}${impatience}`, id);
+      const ended = await runGongInProject(project, store.url, `${options}${impatience}`, id);
       must(ended.code === 75, `a script that ${what}: ${formatResult(ended)}`);
       must(
         ended.stderr.includes(code),
@@ -184,7 +191,7 @@ async function checkInterruption({ id, log }: ScenarioContext): Promise<void> {
   });
 }
 
-async function checkKill({ id, isShort, log }: ScenarioContext): Promise<void> {
+async function checkHealAfterKill({ id, isShort, log }: ScenarioContext): Promise<void> {
   const moments = [
     ['a fault is in force', ''],
     ['a start hangs', 'sleep 300'],

@@ -11,14 +11,14 @@ import {
 import { isPresent } from '../../testing/needs.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const PROJECT = path.join(ROOT, 'src/dev/acceptance/testdata/user-project');
+const USER_PROJECT_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/user-project');
 /** The user id of `nobody`, who cannot write where root can. */
-const NOBODY = 65_534;
+const NOBODY_USER_ID = 65_534;
 const TSC = path.join(ROOT, 'node_modules/.bin/tsc');
 /** Runs TypeScript in projects whose Node cannot. */
 const TSX = path.join(ROOT, 'node_modules/.bin/tsx');
 /** The Node versions that must run the library. The oldest cannot load TypeScript by itself. */
-const NODES = ['22.24.0', '24.23.0'];
+const NODEJS_VERSIONS = ['22.24.0', '24.23.0'];
 
 export const installedPackage: Scenario = {
   name: 'package',
@@ -49,7 +49,7 @@ export const installedPackage: Scenario = {
     }
     if (isShort) return;
 
-    for (const version of NODES) await checkNodeVersion(home, version, context);
+    for (const version of NODEJS_VERSIONS) await checkNodeVersion(home, version, context);
     const others: readonly (readonly [string, string])[] = [
       ['pnpm', `npx --yes pnpm@12 add --ignore-scripts ${tarball}`],
       ['git', `npm install git+file://${ROOT}`],
@@ -67,7 +67,7 @@ export const installedPackage: Scenario = {
 /** Creates a user's project with a target file and a configuration. */
 async function createProject(parent: string, name: string): Promise<string> {
   const home = path.join(parent, name);
-  await cp(PROJECT, home, { recursive: true });
+  await cp(USER_PROJECT_DIR, home, { recursive: true });
   // These are the fields that `npm init -y` writes.
   const packageJson = { name: 'user', version: '1.0.0', main: 'index.js', type: 'commonjs' };
   await writeFile(path.join(home, 'package.json'), JSON.stringify(packageJson));
@@ -128,7 +128,9 @@ async function checkReadOnlyInstall(home: string, { id, log }: ScenarioContext):
   const results = path.join(path.dirname(home), 'results of nobody');
   await mkdir(results, { mode: 0o777 });
   const isRoot = process.getuid?.() === 0;
-  const who = isRoot ? `setpriv --reuid=${NOBODY} --regid=${NOBODY} --clear-groups` : 'env';
+  const who = isRoot
+    ? `setpriv --reuid=${NOBODY_USER_ID} --regid=${NOBODY_USER_ID} --clear-groups`
+    : 'env';
   await shell(
     `chmod -R a-w node_modules && chmod a+rx ../ . && chmod a+rwx '${results}'`,
     home,

@@ -2,9 +2,9 @@ import type { RunJson } from '../../../report/json.ts';
 import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const RUN =
+const PATRONI_RUN_COMMAND =
   'run --target patroni --nemesis partition:leader --nemesis-interval 30s --duration 30s --rate 50/s --seed 1';
-const EXITS = { async: 1, sync: 0 };
+const EXIT_CODE_BY_REPLICATION = { async: 1, sync: 0 };
 
 /** The short form only plans the runs. */
 export const patroni: Scenario = {
@@ -17,9 +17,9 @@ export const patroni: Scenario = {
       const fetched = await gong(['target', 'fetch', 'patroni'], { id });
       must(fetched.code === 0, fetched.stderr);
     }
-    for (const [mode, exit] of Object.entries(EXITS)) {
+    for (const [mode, exit] of Object.entries(EXIT_CODE_BY_REPLICATION)) {
       await using results = await createTempDirectory();
-      const command = `${RUN} --set patroni.replication=${mode} --no-html ${isShort ? '--dry-run' : '--json'}`;
+      const command = `${PATRONI_RUN_COMMAND} --set patroni.replication=${mode} --no-html ${isShort ? '--dry-run' : '--json'}`;
       const ran = await gong([...command.split(' '), '--results-dir', results.path], { id });
       must(
         ran.code === (isShort ? 0 : exit),

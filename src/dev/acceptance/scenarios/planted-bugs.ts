@@ -12,36 +12,36 @@ import {
 } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const SECONDS_MAX = 60;
-const ROUNDS = 5;
-const CONTROLS = 10;
+const DETECTION_SECONDS_MAX = 60;
+const RUNS_PER_DEFECT = 5;
+const CONTROL_RUN_COUNT = 10;
 /** The minimum number of planted bugs that clients can observe. */
-const DEFECTS_MIN = 12;
+const PLANTED_BUG_COUNT_MIN = 12;
 /** The short form runs one bug that needs a fault and one that needs none. */
-const QUICK = ['stale-leader-read', 'forwarded-twice'];
+const SHORT_FORM_DEFECTS = ['stale-leader-read', 'forwarded-twice'];
 
 export const plantedBugs: Scenario = {
   name: 'planted-bugs',
   promise:
-    `gong run --defect finds each planted bug on real processes within ${SECONDS_MAX} s, every ` +
+    `gong run --defect finds each planted bug on real processes within ${DETECTION_SECONDS_MAX} s, every ` +
     'time; the same runs pass without the bug',
   async run(context) {
     const { isShort, log } = context;
     const all = [...DEFECTS.values()].filter(({ seenWith }) => seenWith !== undefined);
-    must(all.length >= DEFECTS_MIN, `clients can see ${all.length} planted bugs`);
-    const chosen = isShort ? all.filter(({ name }) => QUICK.includes(name)) : all;
+    must(all.length >= PLANTED_BUG_COUNT_MIN, `clients can see ${all.length} planted bugs`);
+    const chosen = isShort ? all.filter(({ name }) => SHORT_FORM_DEFECTS.includes(name)) : all;
     await using results = await createTempDirectory();
     const commands: string[] = [];
     for (const defect of chosen) {
       const seconds: number[] = [];
-      for (let round = 1; round <= (isShort ? 1 : ROUNDS); round++) {
+      for (let round = 1; round <= (isShort ? 1 : RUNS_PER_DEFECT); round++) {
         const found = await findDefect(defect, results.path, context);
         seconds.push(found.seconds);
         if (round === 1) commands.push(found.withoutIt);
       }
       log(`${defect.name}: found in ${seconds.map((one) => one.toFixed(0)).join(', ')} s`);
     }
-    const controls = isShort ? commands.slice(0, 1) : pickEvenly(commands, CONTROLS);
+    const controls = isShort ? commands.slice(0, 1) : pickEvenly(commands, CONTROL_RUN_COUNT);
     for (const command of controls) {
       const { code, stdout, stderr } = await runInShell(command, context);
       must(code === 0, `without a planted bug: exit ${code} of ${command}\n${stderr}${stdout}`);
@@ -63,7 +63,7 @@ async function findDefect(
   const expected = breaks === 'safety' ? 1 : 3;
   must(code === expected, `${name}: exit ${code}, not ${expected}\n${stderr}${stdout}`);
   // The short form shares the machine, so it does not check times.
-  must(isShort || seconds <= SECONDS_MAX, `${name} took ${seconds} s`);
+  must(isShort || seconds <= DETECTION_SECONDS_MAX, `${name} took ${seconds} s`);
   checkReport(path.join(resultsDir, 'latest'), breaks, ended);
   const withoutIt = defined(/^ {2}without +npx gong (.*)$/m.exec(stderr)?.[1], 'the other command');
   return { seconds, withoutIt };

@@ -7,23 +7,23 @@ import { PLANTED_STORES, type PlantedStore } from '../../../targets/planted/stor
 import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const SECONDS_MAX = 60;
+const DETECTION_SECONDS_MAX = 60;
 const SEEDS = ['1', '2', '3', '4', '5'];
 /** The first store has only one anomaly, so its run can stop at the first violation. */
-const QUICK = ['txn-g2-item', 'txn-none'];
+const SHORT_FORM_STORES = ['txn-g2-item', 'txn-none'];
 
 export const plantedIsolation: Scenario = {
   name: 'planted-isolation',
-  promise: `gong run --defect finds each store with weaker isolation within ${SECONDS_MAX} s and names the transactions; the correct store passes`,
+  promise: `gong run --defect finds each store with weaker isolation within ${DETECTION_SECONDS_MAX} s and names the transactions; the correct store passes`,
   async run(context) {
     const { isShort, log } = context;
     await using results = await createTempDirectory();
     for (const store of PLANTED_STORES.values()) {
-      if (isShort && !QUICK.includes(store.name)) continue;
+      if (isShort && !SHORT_FORM_STORES.includes(store.name)) continue;
       const seconds: string[] = [];
       for (const seed of isShort ? SEEDS.slice(0, 1) : SEEDS) {
         const args = ['--seed', seed, '--results-dir', results.path];
-        seconds.push((await runOne(store, args, context)).toFixed(0));
+        seconds.push((await runPlantedStore(store, args, context)).toFixed(0));
       }
       log(`${store.name}: ${store.anomaly ?? 'no anomaly'} in ${seconds.join(', ')} s`);
     }
@@ -31,7 +31,7 @@ export const plantedIsolation: Scenario = {
 };
 
 /** Runs a planted store, checks the result, and returns the duration in seconds. */
-async function runOne(
+async function runPlantedStore(
   { name, anomaly }: PlantedStore,
   args: readonly string[],
   { id, isShort }: ScenarioContext,
@@ -44,7 +44,7 @@ async function runOne(
   const ended = await gong(['run', '--defect', name, '--json', ...time, ...args], { id });
   const { code, seconds, stdout, stderr } = ended;
   must(code === (anomaly === undefined ? 0 : 1), `${name}: exit ${code}\n${stderr}`);
-  must(isShort || seconds <= SECONDS_MAX, `${name} took ${seconds} s`);
+  must(isShort || seconds <= DETECTION_SECONDS_MAX, `${name} took ${seconds} s`);
   const { verdict, directory }: RunJson = JSON.parse(stdout);
   const again = await gong(['check', directory], { id });
   must(again.code === code, `${name}: gong check exits with ${again.code}\n${again.stderr}`);

@@ -3,11 +3,11 @@ import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** All writes go to one set, whose final read must contain every acknowledged element. */
-const LOAD =
+const SET_WORKLOAD_FLAGS =
   '--workload set --rate 100/s --key-ops 100000 ' +
   '--set workload.keys=1 --set workload.elements=10000 --set workload.readShare=0.05';
-const FAULTS = '--nemesis power:all --nemesis-interval 4s';
-const RUN = `run --cluster docker --nodes 3 ${LOAD} ${FAULTS} --json`;
+const POWER_FAULT_FLAGS = '--nemesis power:all --nemesis-interval 4s';
+const POWER_FAILURE_COMMAND = `run --cluster docker --nodes 3 ${SET_WORKLOAD_FLAGS} ${POWER_FAULT_FLAGS} --json`;
 
 /** `kill -9` cannot test fsync, because the page cache keeps unsynced data. */
 export const powerFailure: Scenario = {
@@ -21,7 +21,9 @@ export const powerFailure: Scenario = {
     const run = async (fsync: string, duration: string) => {
       const options = ['--duration', duration, '--set', `raft.fsync=${fsync}`];
       const resultsFlags = ['--results-dir', results.path];
-      const ended = await gong([...RUN.split(' '), ...options, ...resultsFlags], { id });
+      const ended = await gong([...POWER_FAILURE_COMMAND.split(' '), ...options, ...resultsFlags], {
+        id,
+      });
       const wanted = fsync === 'always' ? 0 : 1;
       must(
         ended.code === wanted,

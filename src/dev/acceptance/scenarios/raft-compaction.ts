@@ -3,28 +3,28 @@ import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
 import { Nodes } from '../../nodes.ts';
 import {
-  readBuckets,
+  readHistogramBuckets,
   readPeakMemory,
   readStatus,
   sumFileBytes,
-  type Write,
-  write,
+  type HttpWriteRequest,
+  sendWritesInLoop,
 } from '../raft-nodes.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 
 const MEMORY_BYTES_MAX = 300e6;
 /** The bound allows two needed segments, the active one, a preallocated one, and some margin. */
 const WAL_BYTES_MAX = 350e6;
-const SLICE_CPU_MS_MAX = 10;
+const SNAPSHOT_STEP_CPU_MS_MAX = 10;
 const GAP_RATIO_MAX = 2;
-const CONNECTIONS = 32;
+const CONNECTION_COUNT = 32;
 /** Long timeouts keep the leader stable and writes from failing on a busy machine. */
 const LONG_TIMEOUTS = {
   'raft.heartbeatInterval': '50ms',
   'raft.electionTimeout': '5000..10000ms',
   'raft.requestTimeout': '30s',
 };
-const SHORT = {
+const SHORT_FORM_SETTINGS = {
   'raft.snapshotThreshold': '2000',
   'raft.snapshotTrailing': '2000',
   ...LONG_TIMEOUTS,
@@ -49,7 +49,7 @@ export const raftCompaction: Scenario = {
 };
 
 /** Returns a source of `count` writes to distinct keys. */
-function puts(count: number, value: string, from = 0): () => Write | undefined {
+function makePutSource(count: number, value: string, from = 0): () => HttpWriteRequest | undefined {
   let next = from;
   return () => {
     if (next >= from + count) return undefined;
@@ -60,22 +60,26 @@ function puts(count: number, value: string, from = 0): () => Write | undefined {
 
 async function checkCatchUp({ isShort, log }: ScenarioContext): Promise<void> {
   const count = isShort ? 10_000 : 50_000;
-  const settings = isShort ? SHORT : {};
+  const settings = isShort ? SHORT_FORM_SETTINGS : {};
   await using directory = await createTempDirectory();
   await using nodes = await startNodes(directory.path, settings);
   const leader = await nodes.leader();
   const follower = nodes.cluster.nodes.find((one) => one !== leader) ?? leader;
   await nodes.cluster.processes.kill(follower);
   const value = 'v'.repeat(200);
-  const before = await write(nodes.cluster.url(leader), CONNECTIONS, puts(count, value));
+  const before = await sendWritesInLoop(
+    nodes.cluster.url(leader),
+    CONNECTION_COUNT,
+    makePutSource(count, value),
+  );
   must(before.failed === 0, `${before.failed} of ${count} writes failed while a follower was down`);
   const target = (await readStatus(nodes, leader)).lastApplied;
 
   const began = performance.now();
   await nodes.cluster.processes.start(follower);
   const goesOn = new AbortController();
-  const more = puts(Infinity, value, count);
-  const writing = write(nodes.cluster.url(leader), 4, () =>
+  const more = makePutSource(Infinity, value, count);
+  const writing = sendWritesInLoop(nodes.cluster.url(leader), 4, () =>
     goesOn.signal.aborted ? undefined : more(),
   );
   await readStatus(nodes, follower, target).finally(() => goesOn.abort());
@@ -99,7 +103,7 @@ async function checkCatchUp({ isShort, log }: ScenarioContext): Promise<void> {
 
 async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void> {
   const count = isShort ? 15_000 : 500_000;
-  const settings = isShort ? SHORT : {};
+  const settings = isShort ? SHORT_FORM_SETTINGS : {};
   await using directory = await createTempDirectory();
   await using nodes = await startNodes(directory.path, settings);
   const leader = await nodes.leader();
@@ -110,8 +114,8 @@ async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void>
       walBytesMax = Math.max(walBytesMax, sumFileBytes(nodes, node, 'wal-'));
   }, 500);
   // The writes repeat a thousand keys, so the log grows and the state does not.
-  const all = puts(count, value);
-  const written = await write(nodes.cluster.url(leader), 64, () => {
+  const all = makePutSource(count, value);
+  const written = await sendWritesInLoop(nodes.cluster.url(leader), 64, () => {
     const one = all();
     return one && { ...one, path: `/kv/key-${Math.floor(Math.random() * 1000)}` };
   }).finally(() => clearInterval(watch));
@@ -121,7 +125,7 @@ async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void>
   const giveUpMs = performance.now() + (isShort ? 60_000 : 0);
   let entries = await countLogEntries(nodes, leader);
   while (entries >= entriesMax && performance.now() < giveUpMs) {
-    await write(nodes.cluster.url(leader), 1, puts(100, value));
+    await sendWritesInLoop(nodes.cluster.url(leader), 1, makePutSource(100, value));
     entries = await countLogEntries(nodes, leader);
   }
   const snapshotBytes = sumFileBytes(nodes, leader, 'snapshot-');
@@ -145,7 +149,7 @@ async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<v
   const start = (threshold: string): Promise<Nodes> =>
     startNodes(directory.path, { ...settings, 'raft.snapshotThreshold': threshold });
   await using first = await start('1000000000');
-  await fill(first, keys);
+  await populateKeys(first, keys);
   const filled = (await readStatus(first, await first.leader())).lastApplied;
   await waitForApplied(first, filled);
   const without = await measureGapP99(first, isShort);
@@ -168,7 +172,7 @@ async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<v
   );
   // The short form shares the machine, so it does not check times.
   if (isShort) return;
-  must(cpuMs <= SLICE_CPU_MS_MAX, `a slice took ${cpuMs} ms of CPU`);
+  must(cpuMs <= SNAPSHOT_STEP_CPU_MS_MAX, `a slice took ${cpuMs} ms of CPU`);
   must(
     withSnapshots <= GAP_RATIO_MAX * without,
     `the gap grew ${(withSnapshots / without).toFixed(1)} times`,
@@ -182,9 +186,9 @@ async function waitForApplied(nodes: Nodes, index: number): Promise<void> {
 
 const KEYS_PER_TRANSACTION = 100;
 
-async function fill(nodes: Nodes, keys: number): Promise<void> {
+async function populateKeys(nodes: Nodes, keys: number): Promise<void> {
   let next = 0;
-  const transaction = (): Write | undefined => {
+  const transaction = (): HttpWriteRequest | undefined => {
     if (next >= keys) return undefined;
     const success = Array.from({ length: KEYS_PER_TRANSACTION }, () => {
       next += 1;
@@ -192,7 +196,11 @@ async function fill(nodes: Nodes, keys: number): Promise<void> {
     });
     return { method: 'POST', path: '/txn', body: JSON.stringify({ success }) };
   };
-  const { failed } = await write(nodes.cluster.url(await nodes.leader()), 8, transaction);
+  const { failed } = await sendWritesInLoop(
+    nodes.cluster.url(await nodes.leader()),
+    8,
+    transaction,
+  );
   must(failed === 0, `${failed} transactions failed`);
 }
 
@@ -206,11 +214,17 @@ async function measureGapP99(nodes: Nodes, isShort: boolean): Promise<number> {
   const followers = nodes.cluster.nodes.filter((one) => one !== leader);
   const read = (): Promise<readonly ReadonlyMap<number, number>[]> =>
     Promise.all(
-      followers.map((one) => readBuckets(nodes.cluster.url(one), 'gong_raft_leader_gap_seconds')),
+      followers.map((one) =>
+        readHistogramBuckets(nodes.cluster.url(one), 'gong_raft_leader_gap_seconds'),
+      ),
     );
   const before = await read();
   for (let burst = 0; burst < (isShort ? 4 : 15); burst++) {
-    const { failed } = await write(nodes.cluster.url(leader), 32, puts(120, 'x'));
+    const { failed } = await sendWritesInLoop(
+      nodes.cluster.url(leader),
+      32,
+      makePutSource(120, 'x'),
+    );
     must(failed === 0, `${failed} writes of a burst failed`);
     await new Promise((resolve) => setTimeout(resolve, 2000));
   }
@@ -223,11 +237,11 @@ async function measureGapP99(nodes: Nodes, isShort: boolean): Promise<number> {
       counts.set(le, (counts.get(le) ?? 0) + fresh);
     }
   }
-  return quantile(counts, 0.99);
+  return histogramQuantile(counts, 0.99);
 }
 
 /** As Prometheus does: within a bucket all values are equally likely. */
-function quantile(cumulated: ReadonlyMap<number, number>, share: number): number {
+function histogramQuantile(cumulated: ReadonlyMap<number, number>, share: number): number {
   const total = cumulated.get(Infinity) ?? 0;
   let [low, below] = [0, 0];
   for (const [le, count] of cumulated) {

@@ -4,9 +4,9 @@ import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const NODES = 5;
+const NODE_COUNT = 5;
 
-interface Line {
+interface HistoryLine {
   readonly type: string;
   readonly f: string;
   readonly node?: string;
@@ -20,7 +20,7 @@ export const readAnywhere: Scenario = {
     'and so are lease reads',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const base = ['run', '--nodes', String(NODES), '--nemesis', 'partition,kill,pause'];
+    const base = ['run', '--nodes', String(NODE_COUNT), '--nemesis', 'partition,kill,pause'];
     base.push('--read-from', 'any', '--results-dir', results.path, '--json');
     base.push(...(isShort ? ['--duration', '20s'] : ['--duration', '60s']));
     for (const mode of isShort ? ['linearizable'] : ['linearizable', 'lease']) {
@@ -34,9 +34,15 @@ export const readAnywhere: Scenario = {
         await assertNoProcessLeft(id);
         const { directory, verdict } = JSON.parse(ended.stdout);
         const { received, served } = await countReads(directory);
-        must(received.size === NODES, `only ${[...received.keys()].join(', ')} received reads`);
+        must(
+          received.size === NODE_COUNT,
+          `only ${[...received.keys()].join(', ')} received reads`,
+        );
         if (mode === 'linearizable') {
-          must(served.size === NODES, `reads were served by ${[...served.keys()].join(', ')} only`);
+          must(
+            served.size === NODE_COUNT,
+            `reads were served by ${[...served.keys()].join(', ')} only`,
+          );
         }
         const by = [...served.keys()].toSorted().map((node) => `${node} ${served.get(node)}`);
         log(
@@ -55,7 +61,7 @@ async function countReads(directory: string): Promise<{
   const text = await readFile(path.join(directory, 'history.jsonl'), 'utf8');
   const [received, served] = [new Map<string, number>(), new Map<string, number>()];
   for (const line of text.split('\n').filter(Boolean)) {
-    const { type, f, node, servedBy }: Line = JSON.parse(line);
+    const { type, f, node, servedBy }: HistoryLine = JSON.parse(line);
     if (type !== 'ok' || f !== 'read') continue;
     if (node !== undefined) received.set(node, (received.get(node) ?? 0) + 1);
     if (servedBy !== undefined) served.set(servedBy, (served.get(servedBy) ?? 0) + 1);

@@ -3,7 +3,7 @@ import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { median } from '../../benchmarks/checker/measure.ts';
 
-const ROUNDS = 5;
+const MEASUREMENT_ROUND_COUNT = 5;
 
 export const readModes: Scenario = {
   name: 'read-modes',
@@ -40,7 +40,7 @@ async function compareAtLeader(
   const args =
     'stale --read-modes linearizable,lease --read-from leader --nodes 5 --nemesis none --duration 4s --json';
   const rounds: (readonly number[])[] = [];
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < MEASUREMENT_ROUND_COUNT; round++) {
     const { code, stdout, stderr } = await gong([...args.split(' '), '--results-dir', results], {
       id,
     });
@@ -52,7 +52,7 @@ async function compareAtLeader(
     median(rounds.map((round) => round[mode] ?? NaN)),
   );
   log(
-    `reads at the leader, medians of ${ROUNDS} rounds: linearizable ${linearizable} ns, lease ${lease} ns`,
+    `reads at the leader, medians of ${MEASUREMENT_ROUND_COUNT} rounds: linearizable ${linearizable} ns, lease ${lease} ns`,
   );
   must(lease < linearizable, 'reads by a lease were not faster');
 }

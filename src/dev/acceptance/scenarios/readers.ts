@@ -1,4 +1,4 @@
-import { compareMany } from '../../../analysis/histories/testing/compare-readers.ts';
+import { compareReadersOnSeeds } from '../../../analysis/histories/testing/compare-readers.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 export const readers: Scenario = {
@@ -6,7 +6,7 @@ export const readers: Scenario = {
   promise: 'fast and general readers return the same operations for a history in any spelling',
   async run({ isShort, log }) {
     const count = isShort ? 300 : 100_000;
-    const paths = await compareMany('acceptance', count);
+    const paths = await compareReadersOnSeeds('acceptance', count);
     log(`${count} random histories in random spellings: ${JSON.stringify(paths)}`);
     must(
       Math.min(paths.objects, paths.fast, paths.declined) > count / 20,

@@ -1,11 +1,11 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { findIncompatibilities, type Output } from '../documents.ts';
+import { findIncompatibilities, type OutputContract } from '../documents.ts';
 import { ROOT } from '../gong.ts';
 import { type CommandLine, readCommandLines } from '../released/command-lines.ts';
-import { listKitDirectories, type KitTrial, readKitJson } from '../released/kit.ts';
+import { listKitDirectories, type ReleaseKitTestContext, readKitJson } from '../released/kit.ts';
 import { runLibraryProgram } from '../released/library.ts';
-import { runNode } from '../released/node-data.ts';
+import { verifyReleasedNodeData } from '../released/node-data.ts';
 import { runCommandLine } from '../released/run-command-line.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
@@ -15,10 +15,10 @@ const LINES_AT_ONCE = 2;
  * For checks that start a cluster. On a busy machine a run of a few seconds may prove nothing, or lose a port to
  * another process. An incompatible change fails every attempt.
  */
-const LIVE_ATTEMPTS = 4;
+const CLUSTER_CHECK_ATTEMPTS = 4;
 
-type Log = ScenarioContext['log'];
-type Outputs = Readonly<Record<string, Output>>;
+type LogFunction = ScenarioContext['log'];
+type OutputsByName = Readonly<Record<string, OutputContract>>;
 
 export const released: Scenario = {
   name: 'released',
@@ -34,7 +34,7 @@ export const released: Scenario = {
   },
 };
 
-async function checkLibrary(trial: KitTrial, log: Log): Promise<void> {
+async function checkLibrary(trial: ReleaseKitTestContext, log: LogFunction): Promise<void> {
   const printed = await runLibraryProgram(trial);
   const recorded = readKitJson(trial.kit, 'library.json') as typeof printed;
   // The text of the explanation may change between versions.
@@ -46,9 +46,9 @@ async function checkLibrary(trial: KitTrial, log: Log): Promise<void> {
   log('the library program prints the recorded values');
 }
 
-async function checkCommandLines(trial: KitTrial, log: Log): Promise<void> {
+async function checkCommandLines(trial: ReleaseKitTestContext, log: LogFunction): Promise<void> {
   const lines = readCommandLines(trial.kit);
-  const recorded = readKitJson(trial.kit, 'commands.json') as Outputs;
+  const recorded = readKitJson(trial.kit, 'commands.json') as OutputsByName;
   const isRecorded = isDeepStrictEqual(
     lines.map(({ text }) => text),
     Object.keys(recorded),
@@ -58,9 +58,9 @@ async function checkCommandLines(trial: KitTrial, log: Log): Promise<void> {
   const check = async (line: CommandLine): Promise<void> => {
     const attempt = async (): Promise<void> => {
       const now = { [line.text]: await runCommandLine(line, lines, trial) };
-      mustMatch(recorded, now);
+      assertOutputsCompatible(recorded, now);
     };
-    await withAttempts(line.type === 'live' ? LIVE_ATTEMPTS : 1, attempt, log).catch(
+    await retryOnFailure(line.type === 'live' ? CLUSTER_CHECK_ATTEMPTS : 1, attempt, log).catch(
       (error: unknown) => failures.push(String(error)),
     );
   };
@@ -71,15 +71,15 @@ async function checkCommandLines(trial: KitTrial, log: Log): Promise<void> {
   log(`${lines.length} command lines give the recorded exit codes, fields, values and files`);
 }
 
-async function checkNode(trial: KitTrial, log: Log): Promise<void> {
-  const recorded = readKitJson(trial.kit, 'routes.json') as Outputs;
+async function checkNode(trial: ReleaseKitTestContext, log: LogFunction): Promise<void> {
+  const recorded = readKitJson(trial.kit, 'routes.json') as OutputsByName;
   const attempt = async (): Promise<void> => {
-    const now = await runNode(trial);
+    const now = await verifyReleasedNodeData(trial);
     const dropped = Object.keys(recorded).filter((route) => !(route in now));
     must(dropped.length === 0, `not called: ${dropped.join(', ')}`);
-    mustMatch(recorded, now);
+    assertOutputsCompatible(recorded, now);
   };
-  await withAttempts(LIVE_ATTEMPTS, attempt, log);
+  await retryOnFailure(CLUSTER_CHECK_ATTEMPTS, attempt, log);
   const routes = Object.keys(recorded).length;
   log(
     `a node keeps the stored values, sessions and locks, and answers ${routes} routes as recorded`,
@@ -87,7 +87,7 @@ async function checkNode(trial: KitTrial, log: Log): Promise<void> {
 }
 
 /** An output without a record belongs to a route that was added after the release. */
-function mustMatch(recorded: Outputs, now: Outputs): void {
+function assertOutputsCompatible(recorded: OutputsByName, now: OutputsByName): void {
   const found = Object.entries(now).flatMap(([name, output]) => {
     const before = recorded[name];
     return before === undefined
@@ -98,7 +98,11 @@ function mustMatch(recorded: Outputs, now: Outputs): void {
 }
 
 /** Throws the error of the last attempt if all attempts fail. */
-async function withAttempts(count: number, attempt: () => Promise<void>, log: Log): Promise<void> {
+async function retryOnFailure(
+  count: number,
+  attempt: () => Promise<void>,
+  log: LogFunction,
+): Promise<void> {
   for (let left = count - 1; left > 0; left--) {
     try {
       return await attempt();

@@ -5,8 +5,15 @@ import { validateXML } from 'xmllint-wasm';
 import { type ProcessResult, gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const SCHEMAS = ['jenkins-junit.xsd', 'junit-ant.xsd'];
-const DERIVED = ['junit.xml', 'summary.md', 'summary.csv', 'stale.csv', 'ops.csv', 'report.html'];
+const JUNIT_SCHEMA_FILES = ['jenkins-junit.xsd', 'junit-ant.xsd'];
+const DERIVED_REPORT_FILES = [
+  'junit.xml',
+  'summary.md',
+  'summary.csv',
+  'stale.csv',
+  'ops.csv',
+  'report.html',
+];
 const GITHUB_SUMMARY_BYTES_MAX = 1024 * 1024;
 
 export const results: Scenario = {
@@ -86,15 +93,15 @@ class GitHubRuns {
     const operations = this.read('history.jsonl').match(/"type":"invoke"/g)?.length ?? 0;
     const rows = this.read('ops.csv').trimEnd().split('\n').length - 1;
     must(rows === operations, `${rows} rows in ops.csv for ${operations} operations`);
-    const first = this.#derivedIn(this.latest);
+    const first = this.#readDerivedFiles(this.latest);
     const moved = path.join(this.#directory, 'moved');
     await cp(this.latest, moved, { recursive: true, dereference: true });
     for (const directory of [this.latest, moved]) {
-      for (const file of DERIVED) await rm(path.join(directory, file));
+      for (const file of DERIVED_REPORT_FILES) await rm(path.join(directory, file));
       await rm(path.join(directory, 'failure'), { recursive: true, force: true });
       const ended = await gong(['report', directory], { id: this.#context.id });
       must(ended.code === 0, `gong report ended with ${ended.code}\n${ended.stderr}`);
-      const again = this.#derivedIn(directory);
+      const again = this.#readDerivedFiles(directory);
       must(again.size === first.size, `gong report wrote ${[...again.keys()].join(', ')}`);
       for (const [file, bytes] of first) {
         must(again.get(file) === bytes, `${file} differs after gong report`);
@@ -106,7 +113,7 @@ class GitHubRuns {
 
   async #checkSchema(): Promise<void> {
     const contents = this.read('junit.xml');
-    for (const name of SCHEMAS) {
+    for (const name of JUNIT_SCHEMA_FILES) {
       const schema = readFileSync(path.join(ROOT, 'src/report/testdata', name), 'utf8');
       const { valid, rawOutput } = await validateXML({
         xml: { fileName: 'junit.xml', contents },
@@ -116,11 +123,11 @@ class GitHubRuns {
     }
   }
 
-  #derivedIn(directory: string): ReadonlyMap<string, string> {
+  #readDerivedFiles(directory: string): ReadonlyMap<string, string> {
     const failure = readdirSync(directory).includes('failure')
       ? readdirSync(path.join(directory, 'failure')).map((name) => path.join('failure', name))
       : [];
-    const files = [...DERIVED, ...failure].toSorted();
+    const files = [...DERIVED_REPORT_FILES, ...failure].toSorted();
     return new Map(files.map((file) => [file, readFileSync(path.join(directory, file), 'latin1')]));
   }
 

@@ -3,33 +3,33 @@ import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const WALL_SECONDS_MAX = 60;
-const DEFECTS_MIN = 28;
+const PLANTED_BUG_COUNT_MIN = 28;
 /** The largest share of a failing schedule that may remain after shrinking. */
-const SHARE_MAX = 0.25;
+const SHRUNK_SIZE_RATIO_MAX = 0.25;
 /** A schedule of this size counts as small: a seed that fails at once cannot shrink further. */
-const SMALL = { events: 100, schedule: 5 };
+const SMALL_SCHEDULE_SIZE = { events: 100, schedule: 5 };
 /** At least `schedules` shrunk schedules must have fewer than `faults` faults. */
-const SHORT = { schedules: 10, faults: 15 };
+const SHORT_SCHEDULE_QUOTA = { schedules: 10, faults: 15 };
 /** Every eighth row is replayed from its seed, and its trace is checked. */
-const EVERY_REPLAYED = 8;
+const REPLAY_SAMPLE_STRIDE = 8;
 /** The short form searches only for this defect. A unit test replays the corpus for all defects. */
 const SHORT_FORM_DEFECTS = ['stale-leader-read'];
 
-interface Size {
+interface ScheduleSize {
   readonly faults: number;
   readonly operations: number;
   readonly events: number;
 }
 
 /** A line of `gong sim --defects --json`. */
-interface Row {
+interface DefectResultRow {
   readonly defect: string;
   readonly invariant: string | null;
   readonly seed: string;
   readonly simTimeNs: number;
   readonly wallNs: number;
-  readonly before: Size;
-  readonly after: Size;
+  readonly before: ScheduleSize;
+  readonly after: ScheduleSize;
 }
 
 export const simulatorDefects: Scenario = {
@@ -42,7 +42,8 @@ export const simulatorDefects: Scenario = {
     await using results = await createTempDirectory();
     const where = ['--results-dir', results.path];
     if (isShort)
-      for (const defect of SHORT_FORM_DEFECTS) await mustFind(defect, '1..500', where, context);
+      for (const defect of SHORT_FORM_DEFECTS)
+        await assertDefectFound(defect, '1..500', where, context);
     else await mustFindAll(where, context);
     const duration = isShort ? '5s' : '600s';
     const clean = await gong(['sim', '--duration', duration, '--json', ...where], { id });
@@ -56,11 +57,11 @@ async function mustFindAll(where: readonly string[], context: ScenarioContext): 
   const { id, log } = context;
   const all = await gong(['sim', '--defects', '--json', ...where], { id });
   must(all.code === 0, `exit ${all.code}: ${all.stdout}${all.stderr}`);
-  const rows: readonly Row[] = all.stdout
+  const rows: readonly DefectResultRow[] = all.stdout
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line));
-  must(rows.length >= DEFECTS_MIN, `only ${rows.length} defects were searched`);
+  must(rows.length >= PLANTED_BUG_COUNT_MIN, `only ${rows.length} defects were searched`);
   for (const { defect, invariant, seed, wallNs, before, after } of rows) {
     must(invariant !== null, `${defect} was not found`);
     must(wallNs < WALL_SECONDS_MAX * 1e9, `${defect} took ${wallNs / 1e9} s`);
@@ -70,18 +71,18 @@ async function mustFindAll(where: readonly string[], context: ScenarioContext): 
       `${defect}: ${invariant}, seed ${seed}, ${(wallNs / 1e9).toFixed(1)} s; ${formatSizes(before, after)}`,
     );
   }
-  const short = rows.filter(({ after }) => after.faults < SHORT.faults);
+  const short = rows.filter(({ after }) => after.faults < SHORT_SCHEDULE_QUOTA.faults);
   must(
-    short.length >= SHORT.schedules,
-    `only ${short.length} schedules have fewer than ${SHORT.faults} faults`,
+    short.length >= SHORT_SCHEDULE_QUOTA.schedules,
+    `only ${short.length} schedules have fewer than ${SHORT_SCHEDULE_QUOTA.faults} faults`,
   );
   for (const [i, { defect, seed }] of rows.entries()) {
-    if (i % EVERY_REPLAYED === 0) await mustFind(defect, seed, where, context);
+    if (i % REPLAY_SAMPLE_STRIDE === 0) await assertDefectFound(defect, seed, where, context);
   }
 }
 
 /** Finds a defect, and checks that the shrunk schedule and its trace show the same violation. */
-async function mustFind(
+async function assertDefectFound(
   defect: string,
   seeds: string,
   where: readonly string[],
@@ -92,7 +93,8 @@ async function mustFind(
   must(run.code === 1 || run.code === 3, `exit ${run.code} of ${defect}: ${run.stderr}`);
   const { failure } = JSON.parse(run.stdout);
   const { invariant } = failure.violation;
-  const { before, after, file }: { before: Size; after: Size; file: string } = failure.shrunk;
+  const { before, after, file }: { before: ScheduleSize; after: ScheduleSize; file: string } =
+    failure.shrunk;
   if (run.code === 1) mustBeSmall(defect, before, after);
   const again = ['sim', '--schedule', file, '--defect', defect, '--no-shrink', '--json', ...where];
   const replay = await gong(again, { id });
@@ -107,18 +109,22 @@ async function mustFind(
   log(`${defect}: ${invariant} again, in a schedule of ${formatSizes(before, after)}`);
 }
 
-function mustBeSmall(defect: string, before: Size, after: Size): void {
-  const share = (of: (size: Size) => number): number => of(after) / Math.max(1, of(before));
+function mustBeSmall(defect: string, before: ScheduleSize, after: ScheduleSize): void {
+  const share = (of: (size: ScheduleSize) => number): number => of(after) / Math.max(1, of(before));
   const schedule = share((size) => size.faults + size.operations);
-  if (after.events <= SMALL.events && after.faults + after.operations <= SMALL.schedule) return;
+  if (
+    after.events <= SMALL_SCHEDULE_SIZE.events &&
+    after.faults + after.operations <= SMALL_SCHEDULE_SIZE.schedule
+  )
+    return;
   must(
-    after.events <= SHARE_MAX * before.events,
+    after.events <= SHRUNK_SIZE_RATIO_MAX * before.events,
     `${defect}: ${after.events} of ${before.events} events are left`,
   );
-  must(schedule <= SHARE_MAX, `${defect}: ${schedule} of its schedule is left`);
+  must(schedule <= SHRUNK_SIZE_RATIO_MAX, `${defect}: ${schedule} of its schedule is left`);
 }
 
-function formatSizes(before: Size, after: Size): string {
+function formatSizes(before: ScheduleSize, after: ScheduleSize): string {
   return (
     `${before.events} events, ${before.faults} faults, ${before.operations} operations -> ` +
     `${after.events}, ${after.faults}, ${after.operations}`

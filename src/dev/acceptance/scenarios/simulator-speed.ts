@@ -2,9 +2,9 @@ import { startProcess } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** The minimum of simulated seconds per CPU second for five nodes. The goal is 300. */
-const RATE_MIN = 150;
+const SIMULATION_SPEED_MIN = 150;
 /** The minimum speedup from a second core. */
-const GAIN_MIN = 1.6;
+const TWO_CORE_SPEEDUP_MIN = 1.6;
 
 export const simulatorSpeed: Scenario = {
   name: 'simulator-speed',
@@ -26,9 +26,9 @@ export const simulatorSpeed: Scenario = {
     // The short form shares the machine, so it does not check times.
     if (isShort) return;
     must(
-      five.simulatedPerCpu >= RATE_MIN,
+      five.simulatedPerCpu >= SIMULATION_SPEED_MIN,
       `${five.simulatedPerCpu} simulated seconds per CPU second`,
     );
-    must(threads.gain >= GAIN_MIN, `two threads bring ${threads.gain}`);
+    must(threads.gain >= TWO_CORE_SPEEDUP_MIN, `two threads bring ${threads.gain}`);
   },
 };

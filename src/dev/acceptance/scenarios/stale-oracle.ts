@@ -1,4 +1,4 @@
-import { crossCheck } from '../../../analysis/staleness/testing/cross-check.ts';
+import { crossCheckStaleness } from '../../../analysis/staleness/testing/cross-check.ts';
 import type { Scenario } from '../scenario.ts';
 
 /** The seeds are fixed, so the counts are the same in every run. */
@@ -7,7 +7,7 @@ export const staleOracle: Scenario = {
   promise: 'session guarantees, Δ and k agree with a brute-force oracle and with the checker',
   run({ isShort, log }) {
     const histories = isShort ? 2_000 : 30_000;
-    const counts = crossCheck(histories);
+    const counts = crossCheckStaleness(histories);
     log(`${histories} random histories, no disagreement`);
     for (const label of [...counts.keys()].sort()) {
       const count = counts.get(label) ?? 0;

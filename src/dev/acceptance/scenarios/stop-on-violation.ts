@@ -7,11 +7,11 @@ import { runPaths } from '../../../results/paths.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const LIMIT_S = 15;
+const STOP_DELAY_SECONDS_MAX = 15;
 
 export const stopOnViolation: Scenario = {
   name: 'stop-on-violation',
-  promise: `with --stop-on-violation gong ends within ${LIMIT_S} s of the first violation, with 1`,
+  promise: `with --stop-on-violation gong ends within ${STOP_DELAY_SECONDS_MAX} s of the first violation, with 1`,
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {
@@ -31,7 +31,7 @@ export const stopOnViolation: Scenario = {
       const { startedAt } = JSON.parse(readFileSync(paths.manifest, 'utf8'));
       const seconds = (endedMs - Date.parse(startedAt)) / 1e3 - first / 1e9;
       must(
-        isShort || seconds <= LIMIT_S,
+        isShort || seconds <= STOP_DELAY_SECONDS_MAX,
         `it took ${seconds} s from the first violation to the end`,
       );
       const again = await gong(['check', directory, '--json'], { id });

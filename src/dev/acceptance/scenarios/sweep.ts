@@ -4,7 +4,7 @@ import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.t
 import { assertNoProcessLeft, waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const RUNS = ['--nodes', '3', '--duration', '2s', '--rate', '100/s', '--repeat', '1'];
+const COMMON_RUN_FLAGS = ['--nodes', '3', '--duration', '2s', '--rate', '100/s', '--repeat', '1'];
 
 export const sweep: Scenario = {
   name: 'sweep',
@@ -16,7 +16,13 @@ export const sweep: Scenario = {
       ? ['--set', 'raft.fsync=always,interval']
       : ['--set', 'raft.fsync=always,interval', '--set', 'raft.batchDelay=0ms,2ms'];
     const args = (where: string): readonly string[] => {
-      return ['sweep', ...settings, ...RUNS, '--results-dir', path.join(results.path, where)];
+      return [
+        'sweep',
+        ...settings,
+        ...COMMON_RUN_FLAGS,
+        '--results-dir',
+        path.join(results.path, where),
+      ];
     };
     const count = isShort ? 2 : 4;
 

@@ -1,11 +1,11 @@
 import { isPresent } from '../../testing/needs.ts';
 import { formatGateFailures, gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
-import { CASES } from '../track-record/cases.ts';
+import { TRACK_RECORD_CASES } from '../track-record/cases.ts';
 import { runTrials } from '../track-record/trials.ts';
 
 /** These cases delay a replica for seconds, so a stale read does not depend on luck. */
-const SHORT = ['zookeeper', 'nats', 'postgres'] as const;
+const SHORT_FORM_SYSTEMS = ['zookeeper', 'nats', 'postgres'] as const;
 
 /** Performs the runs of `npm run track-record`, without updating its table. */
 export const systems: Scenario = {
@@ -15,10 +15,10 @@ export const systems: Scenario = {
     'guarantees hold for ten seeds',
   isQuiet: true,
   async run({ isShort, id, log }) {
-    for (const need of isShort ? SHORT : []) if (!(await isPresent(need, log))) return;
-    const cases = CASES.filter(
+    for (const need of isShort ? SHORT_FORM_SYSTEMS : []) if (!(await isPresent(need, log))) return;
+    const cases = TRACK_RECORD_CASES.filter(
       ({ target, finding }) =>
-        !isShort || (finding !== undefined && SHORT.some((one) => one === target)),
+        !isShort || (finding !== undefined && SHORT_FORM_SYSTEMS.some((one) => one === target)),
     );
     const trials = await runTrials(cases, { id, isShort, resultsDir: `${ROOT}/results`, log });
     const unexpected = trials.filter(({ mismatch }) => mismatch !== undefined);
@@ -27,7 +27,7 @@ export const systems: Scenario = {
 };
 
 /** The flags and expected exit code of each run. The short form performs only the first. */
-const IN_CONTAINERS = [
+const DOCKER_RUN_CASES = [
   ['--target redis --nodes 3 --nemesis partition:one --stop-on-violation', 1],
   ['--target redis --nodes 3 --read-mode primary --nemesis partition,kill,pause', 0],
   ['--target etcd --nodes 3 --nemesis partition,kill,pause', 0],
@@ -46,7 +46,7 @@ export const systemsDocker: Scenario = {
   async run({ isShort, id, log }) {
     if (!(await isPresent('docker', log))) return;
     await using results = await createTempDirectory();
-    for (const [flags, exit] of isShort ? IN_CONTAINERS.slice(0, 1) : IN_CONTAINERS) {
+    for (const [flags, exit] of isShort ? DOCKER_RUN_CASES.slice(0, 1) : DOCKER_RUN_CASES) {
       const flagArgs = `run --cluster docker ${flags} --seed 1 --json --no-html`.split(' ');
       const args = [...flagArgs, ...LOW_RATE_FLAGS, '--results-dir', results.path];
       const { code, stdout, stderr } = await gong(args, { id });

@@ -10,13 +10,13 @@ interface ThresholdJson {
   readonly kept: boolean;
 }
 
-const SATISFIED = [
+const PASSING_THRESHOLDS = [
   'p99(*) < 10s',
   'ok > 50%',
   'unavailable(write) < 5s',
   'rate(read, steady) > 1/s',
 ];
-const BROKEN = 'p50(read) < 1us';
+const FAILING_THRESHOLD = 'p50(read) < 1us';
 
 export const thresholds: Scenario = {
   name: 'thresholds',
@@ -31,8 +31,8 @@ export const thresholds: Scenario = {
       JSON.parse(await readFile(path.join(results.path, 'latest', name), 'utf8'));
 
     for (const [code, expressions] of [
-      [0, SATISFIED],
-      [3, [...SATISFIED, BROKEN]],
+      [0, PASSING_THRESHOLDS],
+      [3, [...PASSING_THRESHOLDS, FAILING_THRESHOLD]],
     ] as const) {
       const ended = await runWithThresholds(...expressions);
       must(
@@ -49,7 +49,7 @@ export const thresholds: Scenario = {
       for (const [i, text] of expressions.entries()) {
         const result = shown[i];
         must(result?.text === text && typeof result.value === 'number', `${text} has no value`);
-        must(result.kept === (text !== BROKEN), `${text} is kept: ${result.kept}`);
+        must(result.kept === (text !== FAILING_THRESHOLD), `${text} is kept: ${result.kept}`);
         const line = ended.stdout.split('\n').find((one) => one.startsWith(`threshold  ${text}: `));
         must(
           line?.endsWith(result.kept ? ', passed' : ', BROKEN') === true,

@@ -2,8 +2,8 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { ISOLATION_LEVELS } from '../../../../checker/index.ts';
 import {
-  checkSimulated,
-  compareRandom,
+  checkSimulatedDatabase,
+  compareWithBruteForce,
 } from '../../../../checker/transactions/testing/cross-check.ts';
 import { drawAtomicRun } from '../../../../checker/transactions/testing/draw-history.ts';
 import { ELLE_CASES, checkElleCase } from '../../../../checker/transactions/testing/elle-cases.ts';
@@ -61,9 +61,9 @@ async function checkElleCases({ id, log }: ScenarioContext): Promise<void> {
 function crossCheck({ isShort, log }: ScenarioContext): void {
   const [small, simulated] = isShort ? [300, 5] : [20_000, 2000];
   for (const objects of KEY_TYPES) {
-    compareRandom(objects, small);
+    compareWithBruteForce(objects, small);
     log(`${objects}: ${small} small histories agree with brute force at each level`);
-    for (const level of ISOLATION_LEVELS) checkSimulated(level, objects, simulated);
+    for (const level of ISOLATION_LEVELS) checkSimulatedDatabase(level, objects, simulated);
     log(`${objects}: ${simulated} histories of a simulated database at each level keep that level`);
   }
 }
@@ -103,7 +103,7 @@ async function checkUnusualHistories(
     );
     await check(
       `${objects}, a key with ${versions} versions`,
-      oneKey(versions, objects),
+      buildSingleKeyHistory(versions, objects),
       0,
       'KEPT',
     );
@@ -113,7 +113,7 @@ async function checkUnusualHistories(
   await check(`${load.transactions} transactions with blind writes and crashes`, run, 0, 'KEPT');
 }
 
-function oneKey(versions: number, objects: KeyType): string {
+function buildSingleKeyHistory(versions: number, objects: KeyType): string {
   const values = Array.from({ length: versions }, (_, i) => i + 1);
   return toJsonLines(
     parseTransactions([...values.map((value) => `1:ax${value}`), `rx${values.join()}`]),

@@ -4,14 +4,14 @@ import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 /** The budget for one history. Process startup and reading are not part of it. */
-const BUDGET = '3s,256MiB';
-const SECONDS_MAX = 20;
+const CHECK_BUDGET_PER_HISTORY = '3s,256MiB';
+const CHECK_SECONDS_MAX = 20;
 
 /**
  * Builds a counter with sixty pending adds of even numbers and a read of an odd sum. A search must
  * try every subset to refute it.
  */
-function subsetSums(key: string): readonly object[] {
+function buildSubsetSumHistory(key: string): readonly object[] {
   const adds = Array.from({ length: 60 }, (_, i) => ({
     type: 'invoke',
     process: i,
@@ -30,7 +30,7 @@ function subsetSums(key: string): readonly object[] {
 }
 
 /** Builds a counter that loses an acknowledged add. */
-function lostAdd(key: string): readonly object[] {
+function buildLostAddHistory(key: string): readonly object[] {
   const add = { process: 2000, f: 'add', key, value: 5 };
   const read = { process: 2000, f: 'read', key };
   return [
@@ -51,12 +51,15 @@ export const undecided: Scenario = {
       const file = path.join(directory.path, name);
       const lines = events.map((event, index) => JSON.stringify({ index, time: index, ...event }));
       await writeFile(file, `${lines.join('\n')}\n`);
-      const args = ['check', file, '--model', 'counter', '--budget', BUDGET];
+      const args = ['check', file, '--model', 'counter', '--budget', CHECK_BUDGET_PER_HISTORY];
       return gong([...args, ...flags], { id });
     };
-    const hard = await check('hard.jsonl', subsetSums('a'), ['--json']);
+    const hard = await check('hard.jsonl', buildSubsetSumHistory('a'), ['--json']);
     must(hard.code === 2, `exit ${hard.code} for the intractable history: ${hard.stderr}`);
-    must(hard.seconds < SECONDS_MAX, `${hard.seconds} s for a budget of ${BUDGET}`);
+    must(
+      hard.seconds < CHECK_SECONDS_MAX,
+      `${hard.seconds} s for a budget of ${CHECK_BUDGET_PER_HISTORY}`,
+    );
     const verdict = JSON.parse(hard.stdout);
     must(verdict.valid === 'unknown', `it is ${verdict.valid}`);
     const [known] = verdict.unknown;
@@ -67,11 +70,15 @@ export const undecided: Scenario = {
     must(known.completionsProven === 1, `${known.completionsProven} completions proven`);
     log(`unknown after ${hard.seconds.toFixed(1)} s: ${JSON.stringify(known)}`);
 
-    const text = await check('hard.jsonl', subsetSums('a'), []);
+    const text = await check('hard.jsonl', buildSubsetSumHistory('a'), []);
     must(text.code === 2 && text.stdout.includes('1 of 2'), `it says: ${text.stdout}`);
     log(text.stdout.trimEnd().split('\n').at(-1) ?? '');
 
-    const both = await check('both.jsonl', [...subsetSums('a'), ...lostAdd('b')], ['--json']);
+    const both = await check(
+      'both.jsonl',
+      [...buildSubsetSumHistory('a'), ...buildLostAddHistory('b')],
+      ['--json'],
+    );
     must(both.code === 1, `exit ${both.code} with a violation beside it`);
     const mixed = JSON.parse(both.stdout);
     must(mixed.valid === false && mixed.keys.unknown === 1, `it is ${mixed.valid}`);

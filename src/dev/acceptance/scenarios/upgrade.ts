@@ -5,13 +5,13 @@ import { isPresent } from '../../testing/needs.ts';
 import { formatGateFailures, gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const RELEASED = 'c8fea27';
+const RELEASED_COMMIT_HASH = 'c8fea27';
 
 export const upgrade: Scenario = {
   name: 'upgrade',
   promise:
     'a rolling upgrade under load and partitions is linearizable: etcd from 3.4 to 3.5 for ' +
-    `five seeds, and the reference node from ${RELEASED} to HEAD; a violation names its ` +
+    `five seeds, and the reference node from ${RELEASED_COMMIT_HASH} to HEAD; a violation names its ` +
     'versions',
   isQuiet: true,
   async run(context) {
@@ -24,15 +24,19 @@ export const upgrade: Scenario = {
         await checkUpgrade(`--target etcd --from 3.4 --to 3.5 ${faults} --seed ${seed}`, context);
       }
     }
-    if (spawnSync('git', ['cat-file', '-e', RELEASED], { cwd: ROOT }).status !== 0) {
-      return log(`SKIPPED raft, since this clone does not have the commit ${RELEASED}`);
+    if (spawnSync('git', ['cat-file', '-e', RELEASED_COMMIT_HASH], { cwd: ROOT }).status !== 0) {
+      return log(`SKIPPED raft, since this clone does not have the commit ${RELEASED_COMMIT_HASH}`);
     }
-    const raft = `--from ${RELEASED} --to HEAD ${faults}`;
+    const raft = `--from ${RELEASED_COMMIT_HASH} --to HEAD ${faults}`;
     // The keys of `churn` last for the whole run, and the final reads query every node for all of
     // them.
     await checkUpgrade(`${raft} --workload churn`, context);
     if (isShort) return;
-    const { verdict } = await run(`${raft} --read-mode stale --duration 25s`, 1, context);
+    const { verdict } = await runAndExpectExit(
+      `${raft} --read-mode stale --duration 25s`,
+      1,
+      context,
+    );
     const failures = verdict?.failures ?? [];
     must(
       failures.length > 0 && failures.every(({ versions = [] }) => versions.length > 0),
@@ -42,7 +46,11 @@ export const upgrade: Scenario = {
   },
 };
 
-async function run(flags: string, exit: number, { id }: ScenarioContext): Promise<RunJson> {
+async function runAndExpectExit(
+  flags: string,
+  exit: number,
+  { id }: ScenarioContext,
+): Promise<RunJson> {
   await using results = await createTempDirectory();
   const args = ['run', ...flags.split(' '), '--results-dir', results.path, '--json', '--no-html'];
   const { code, stdout, stderr } = await gong(args, { id });
@@ -51,7 +59,11 @@ async function run(flags: string, exit: number, { id }: ScenarioContext): Promis
 }
 
 async function checkUpgrade(flags: string, context: ScenarioContext): Promise<void> {
-  const { target, seed, nodes, faults, verdict, statistics } = await run(flags, 0, context);
+  const { target, seed, nodes, faults, verdict, statistics } = await runAndExpectExit(
+    flags,
+    0,
+    context,
+  );
   const changes = faults
     .flatMap((fault) => (fault.outcome === 'injected' ? (fault.seen ?? []) : []))
     .flatMap((observation) => (observation.type === 'restart' ? (observation.version ?? []) : []));

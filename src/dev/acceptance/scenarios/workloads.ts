@@ -5,18 +5,18 @@ import { formatGateFailures, gong, ROOT, createTempDirectory } from '../gong.ts'
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
 
-const CLUSTERS = ['local', 'docker'];
+const TESTED_CLUSTER_KINDS = ['local', 'docker'];
 const NEMESES = ['none', 'partition', 'kill', 'pause'];
 /** The duration allows two faults, of which one hits the leader. */
-const LOAD = ['--nodes', '3', '--duration', '9s', '--nemesis-interval', '3s'];
-const AT_ONCE = 2;
+const COMMON_RUN_FLAGS = ['--nodes', '3', '--duration', '9s', '--nemesis-interval', '3s'];
+const CONCURRENT_RUNS_MAX = 2;
 
 interface WorkloadJson {
   readonly name: string;
   readonly targets: readonly string[];
 }
 
-interface Combination {
+interface RunCombination {
   readonly cluster: string;
   readonly workload: string;
   readonly nemesis: string;
@@ -34,14 +34,18 @@ export const workloads: Scenario = {
     const names = all.filter(({ targets }) => targets.includes('raft')).map(({ name }) => name);
     must(names.length > 0, 'no workload is for the reference store');
     const hasDocker = await isPresent('docker', log);
-    const clusters = hasDocker ? CLUSTERS : ['local'];
+    const clusters = hasDocker ? TESTED_CLUSTER_KINDS : ['local'];
     const chosen = isShort ? sampleCombinations(names, clusters) : allCombinations(names, clusters);
     await using results = await createTempDirectory();
     const failures: string[] = [];
-    await runConcurrently(chosen.entries(), isShort ? 1 : AT_ONCE, async ([i, combination]) => {
-      const failure = await runOne(combination, i + 1, results.path, context);
-      if (failure !== undefined) failures.push(failure);
-    });
+    await runConcurrently(
+      chosen.entries(),
+      isShort ? 1 : CONCURRENT_RUNS_MAX,
+      async ([i, combination]) => {
+        const failure = await runCombination(combination, i + 1, results.path, context);
+        if (failure !== undefined) failures.push(failure);
+      },
+    );
     must(failures.length === 0, `${failures.length} of ${chosen.length}:\n${failures.join('\n')}`);
   },
 };
@@ -49,7 +53,7 @@ export const workloads: Scenario = {
 function allCombinations(
   workloadNames: readonly string[],
   clusters: readonly string[],
-): readonly Combination[] {
+): readonly RunCombination[] {
   return clusters.flatMap((cluster) =>
     workloadNames.flatMap((workload) => NEMESES.map((nemesis) => ({ cluster, workload, nemesis }))),
   );
@@ -59,7 +63,7 @@ function allCombinations(
 function sampleCombinations(
   workloadNames: readonly string[],
   clusters: readonly string[],
-): readonly Combination[] {
+): readonly RunCombination[] {
   const pick = (list: readonly string[], at: number): string => list[at % list.length] ?? '';
   return NEMESES.map((nemesis, i) => ({
     cluster: pick(clusters, i),
@@ -69,14 +73,23 @@ function sampleCombinations(
 }
 
 /** Returns the failure, if any, and then copies the run directory to `results/`. */
-async function runOne(
-  { cluster, workload, nemesis }: Combination,
+async function runCombination(
+  { cluster, workload, nemesis }: RunCombination,
   seed: number,
   resultsDir: string,
   { id, log }: ScenarioContext,
 ): Promise<string | undefined> {
   const name = `${workload}, ${nemesis}, ${cluster}`;
-  const args = ['run', '--cluster', cluster, '--workload', workload, '--nemesis', nemesis, ...LOAD];
+  const args = [
+    'run',
+    '--cluster',
+    cluster,
+    '--workload',
+    workload,
+    '--nemesis',
+    nemesis,
+    ...COMMON_RUN_FLAGS,
+  ];
   const { code, stdout, stderr, seconds } = await gong(
     [...args, '--seed', String(seed), '--results-dir', resultsDir, '--json'],
     { id },

@@ -11,10 +11,10 @@ export interface TrackRecordCase {
   /** Operations per second; by default 300. */
   readonly rate?: number;
   /** The anomaly that every run must find. Without it, every run must pass. */
-  readonly finding?: Finding;
+  readonly finding?: ExpectedAnomaly;
 }
 
-interface Finding {
+interface ExpectedAnomaly {
   readonly name: string;
   /** Returns whether the verdict has this particular anomaly. */
   readonly isIn: (verdict: JudgeVerdict) => boolean;
@@ -23,7 +23,7 @@ interface Finding {
 }
 
 /** If writes overlap, the proof of a stale read may need two reads. */
-const STALE: Finding = {
+const STALE_READS_FINDING: ExpectedAnomaly = {
   name: 'stale reads',
   isIn: ({ stale, failures }) =>
     stale.total > 0 ||
@@ -31,7 +31,7 @@ const STALE: Finding = {
 };
 
 /** The old primary acknowledged a write that the new primary does not have. */
-const LOST: Finding = {
+const LOST_WRITES_FINDING: ExpectedAnomaly = {
   name: 'lost writes',
   isIn: ({ failures }) =>
     failures.some(({ couldNotPlace: { node }, counterexample }) => {
@@ -40,23 +40,23 @@ const LOST: Finding = {
     }),
 };
 
-const TWO_HOLDERS: Finding = {
+const TWO_LOCK_HOLDERS_FINDING: ExpectedAnomaly = {
   name: 'two holders',
   isIn: ({ failures }) =>
     failures.some(({ couldNotPlace: { f, applied } }) => f === 'acquire' && applied),
 };
 
-const LOST_UPDATES: Finding = {
+const LOST_UPDATES: ExpectedAnomaly = {
   name: 'lost updates',
   isIn: ({ transactions }) =>
     transactions?.anomalies.some(({ name }) => name === 'lost-update') === true,
   isAllowed: true,
 };
 
-const FOLLOWERS = '--nemesis partition:follower,kill:follower,pause:follower';
-const OLD = 'reads may be old';
+const FOLLOWER_FAULT_FLAGS = '--nemesis partition:follower,kill:follower,pause:follower';
+const STALE_READS_PROMISE_TEXT = 'reads may be old';
 
-function failover(name: string, target: string): TrackRecordCase {
+function makeFailoverCase(name: string, target: string): TrackRecordCase {
   // With these settings the old primary stops before the new one serves, so no read is merely stale.
   const settings = ['sentinels=3', 'minReplicas=1', 'downAfter=4s'];
   const set = settings.map((one) => `--set ${target}.${one}`).join(' ');
@@ -65,11 +65,11 @@ function failover(name: string, target: string): TrackRecordCase {
     target,
     promise: 'a failover may lose writes',
     flags: `${set} --read-mode primary --nemesis partition:leader`,
-    finding: LOST,
+    finding: LOST_WRITES_FINDING,
   };
 }
 
-export const CASES: readonly TrackRecordCase[] = [
+export const TRACK_RECORD_CASES: readonly TrackRecordCase[] = [
   {
     name: 'etcd',
     target: 'etcd',
@@ -79,9 +79,9 @@ export const CASES: readonly TrackRecordCase[] = [
   {
     name: 'etcd, `serializable`',
     target: 'etcd',
-    promise: OLD,
+    promise: STALE_READS_PROMISE_TEXT,
     flags: '--nodes 3 --read-mode serializable --nemesis partition:leader',
-    finding: STALE,
+    finding: STALE_READS_FINDING,
   },
   {
     name: 'Consul, `consistent`',
@@ -92,15 +92,15 @@ export const CASES: readonly TrackRecordCase[] = [
   {
     name: 'Consul, `stale`',
     target: 'consul',
-    promise: OLD,
+    promise: STALE_READS_PROMISE_TEXT,
     flags: '--nodes 3 --read-mode stale --nemesis partition',
-    finding: STALE,
+    finding: STALE_READS_FINDING,
   },
   {
     name: 'ZooKeeper with `sync`',
     target: 'zookeeper',
     promise: 'current under one leader',
-    flags: FOLLOWERS,
+    flags: FOLLOWER_FAULT_FLAGS,
   },
   {
     name: 'ZooKeeper, `quorum`',
@@ -113,15 +113,15 @@ export const CASES: readonly TrackRecordCase[] = [
   {
     name: 'ZooKeeper without `sync`',
     target: 'zookeeper',
-    promise: OLD,
+    promise: STALE_READS_PROMISE_TEXT,
     flags: '--read-mode local --nemesis slow:follower',
-    finding: STALE,
+    finding: STALE_READS_FINDING,
   },
   {
     name: 'NATS, leader reads',
     target: 'nats',
     promise: 'current under one leader',
-    flags: FOLLOWERS,
+    flags: FOLLOWER_FAULT_FLAGS,
   },
   {
     name: 'NATS, leader killed',
@@ -133,12 +133,12 @@ export const CASES: readonly TrackRecordCase[] = [
   {
     name: 'NATS, direct get',
     target: 'nats',
-    promise: OLD,
+    promise: STALE_READS_PROMISE_TEXT,
     flags: '--read-mode direct --nemesis slow:follower',
-    finding: STALE,
+    finding: STALE_READS_FINDING,
   },
-  failover('Redis', 'redis'),
-  failover('Valkey', 'valkey'),
+  makeFailoverCase('Redis', 'redis'),
+  makeFailoverCase('Valkey', 'valkey'),
   {
     name: '`redlock`, no persistence',
     target: 'redlock',
@@ -146,7 +146,7 @@ export const CASES: readonly TrackRecordCase[] = [
     // A lock must be held through a restart, so locks do not expire and the key is not replaced.
     flags:
       '--set redlock.fsync=never --set workload.expiringShare=0 --key-ops 2000 --nemesis kill:majority',
-    finding: TWO_HOLDERS,
+    finding: TWO_LOCK_HOLDERS_FINDING,
   },
   {
     name: 'PostgreSQL alone',
@@ -157,9 +157,9 @@ export const CASES: readonly TrackRecordCase[] = [
   {
     name: 'PostgreSQL, async standby',
     target: 'postgres',
-    promise: OLD,
+    promise: STALE_READS_PROMISE_TEXT,
     flags: '--nodes 3 --nemesis partition',
-    finding: STALE,
+    finding: STALE_READS_FINDING,
   },
   {
     name: 'Patroni, `sync`',

@@ -7,24 +7,26 @@ import { EXIT } from '../../../lib/exit-codes.ts';
 import { onSignals } from '../../../lib/processes/signals.ts';
 import { ROOT } from '../gong.ts';
 import { stopTaggedProcesses } from '../processes.ts';
-import { CASES } from './cases.ts';
+import { TRACK_RECORD_CASES } from './cases.ts';
 import { buildRows, mergeRows, replaceTable } from './table.ts';
 import { runTrials } from './trials.ts';
 import { errorMessage } from '../../../lib/text.ts';
 
-const PAGE = path.join(ROOT, 'docs/systems/index.md');
+const SYSTEMS_DOC_PATH = path.join(ROOT, 'docs/systems/index.md');
 
 const log = (line: string): void => void process.stderr.write(`${line}\n`);
 
 async function main(args: readonly string[]): Promise<number> {
   const isShort = args.includes('--short');
   const names = args.filter((word) => word !== '--short');
-  const targets = new Set(CASES.map(({ target }) => target));
+  const targets = new Set(TRACK_RECORD_CASES.map(({ target }) => target));
   if (names.some((name) => !targets.has(name))) {
     log(`usage: npm run track-record -- [--short] [${[...targets].join('|')}]…`);
     return EXIT.usage;
   }
-  const cases = CASES.filter(({ target }) => names.length === 0 || names.includes(target));
+  const cases = TRACK_RECORD_CASES.filter(
+    ({ target }) => names.length === 0 || names.includes(target),
+  );
   const id = `track-record-${process.pid}`;
   using signals = onSignals('stopping the current runs');
   const { signal } = signals;
@@ -37,10 +39,16 @@ async function main(args: readonly string[]): Promise<number> {
   const shown = rows.map((row) => row.slice(0, -1).map((cell) => cell.replaceAll('`', '')));
   process.stdout.write(`\n${formatTable(shown).join('\n')}\n`);
   if (!isShort) {
-    const before = await readFile(PAGE, 'utf8');
-    const page = replaceTable(before, mergeRows(before, CASES, rows));
-    await writeFile(PAGE, await format(page, { ...(await resolveConfig(PAGE)), filepath: PAGE }));
-    log(`the table in ${path.relative(ROOT, PAGE)} is updated`);
+    const before = await readFile(SYSTEMS_DOC_PATH, 'utf8');
+    const page = replaceTable(before, mergeRows(before, TRACK_RECORD_CASES, rows));
+    await writeFile(
+      SYSTEMS_DOC_PATH,
+      await format(page, {
+        ...(await resolveConfig(SYSTEMS_DOC_PATH)),
+        filepath: SYSTEMS_DOC_PATH,
+      }),
+    );
+    log(`the table in ${path.relative(ROOT, SYSTEMS_DOC_PATH)} is updated`);
   }
   return trials.every(({ mismatch }) => mismatch === undefined) ? 0 : 1;
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { ROOT } from '../gong.ts';
-import { buildRunArgs, CASES } from './cases.ts';
+import { buildRunArgs, TRACK_RECORD_CASES } from './cases.ts';
 import { buildRows, mergeRows, replaceTable } from './table.ts';
 
 const page = readFileSync(`${ROOT}/docs/systems/index.md`, 'utf8');
@@ -33,6 +33,6 @@ test('updating some cases of the track record preserves the rows of the other ca
 });
 
 test('the manual lists the command of every track-record case', () => {
-  const commands = CASES.map((one) => `gong ${buildRunArgs(one).join(' ')}`);
+  const commands = TRACK_RECORD_CASES.map((one) => `gong ${buildRunArgs(one).join(' ')}`);
   expect(commands.filter((command) => !page.includes(command))).toEqual([]);
 });

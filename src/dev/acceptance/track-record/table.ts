@@ -1,8 +1,8 @@
 import { buildRunArgs, type TrackRecordCase } from './cases.ts';
 import type { Trial } from './trials.ts';
 
-const BEGIN = '<!-- npm run track-record writes this table. -->';
-const END = '<!-- End of the track record. -->';
+const TABLE_START_MARKER = '<!-- npm run track-record writes this table. -->';
+const TABLE_END_MARKER = '<!-- End of the track record. -->';
 
 /** Builds a header and one row for each case. The last column is the command. */
 export function buildRows(
@@ -32,11 +32,12 @@ function formatTimeRange(trials: readonly Trial[]): string {
 
 /** Replaces the table in the page, and throws if the markers around it are missing. */
 export function replaceTable(page: string, rows: readonly (readonly string[])[]): string {
-  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
-  if (begin < 0 || end < begin) throw new Error(`the page needs the lines ${BEGIN} and ${END}`);
+  const [begin, end] = [page.indexOf(TABLE_START_MARKER), page.indexOf(TABLE_END_MARKER)];
+  if (begin < 0 || end < begin)
+    throw new Error(`the page needs the lines ${TABLE_START_MARKER} and ${TABLE_END_MARKER}`);
   const [header = [], ...body] = rows;
   const lines = [header, header.map(() => '---'), ...body].map((row) => `| ${row.join(' | ')} |`);
-  return `${page.slice(0, begin)}${BEGIN}\n\n${lines.join('\n')}\n\n${page.slice(end)}`;
+  return `${page.slice(0, begin)}${TABLE_START_MARKER}\n\n${lines.join('\n')}\n\n${page.slice(end)}`;
 }
 
 /** Completes the new rows with the page's rows for the cases that did not run. */
@@ -45,7 +46,9 @@ export function mergeRows(
   cases: readonly TrackRecordCase[],
   rows: readonly (readonly string[])[],
 ): readonly (readonly string[])[] {
-  const lines = page.slice(page.indexOf(BEGIN), page.indexOf(END)).split('\n');
+  const lines = page
+    .slice(page.indexOf(TABLE_START_MARKER), page.indexOf(TABLE_END_MARKER))
+    .split('\n');
   const existing = lines.map((line) =>
     line
       .split('|')

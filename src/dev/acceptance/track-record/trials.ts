@@ -31,10 +31,10 @@ export interface TrialOptions {
   readonly signal?: AbortSignal;
 }
 
-const SEEDS = { finding: 5, clean: 10 };
-const FOUND_SECONDS_MAX = 60;
+const SEED_COUNTS_PER_CASE = { finding: 5, clean: 10 };
+const DETECTION_SECONDS_MAX = 60;
 /** The load is rate-limited, so two runs can share the machine. */
-const AT_ONCE = 2;
+const CONCURRENT_RUNS_MAX = 2;
 
 /** Fetches the programs, and runs every case with its seeds. */
 export async function runTrials(
@@ -47,12 +47,13 @@ export async function runTrials(
   const fetched = await gong(['target', 'fetch', ...programs], { id });
   must(fetched.code === 0 || signal?.aborted === true, fetched.stderr);
   const runs = cases.flatMap((of) => {
-    const seeds = of.finding === undefined ? SEEDS.clean : SEEDS.finding;
+    const seeds =
+      of.finding === undefined ? SEED_COUNTS_PER_CASE.clean : SEED_COUNTS_PER_CASE.finding;
     return Array.from({ length: isShort ? 1 : seeds }, (_, i) => ({ of, seed: i + 1 }));
   });
   const trials: Trial[] = [];
   const isStopped = (): boolean => signal?.aborted === true;
-  await runConcurrently(runs, AT_ONCE, async ({ of, seed }) => {
+  await runConcurrently(runs, CONCURRENT_RUNS_MAX, async ({ of, seed }) => {
     if (isStopped()) return;
     const trial = await runTrial(of, seed, options);
     // An interruption also stops the nodes, so the run says nothing about the system.
@@ -81,7 +82,7 @@ async function runTrial(of: TrackRecordCase, seed: number, options: TrialOptions
     problems.push(`exit ${code} ${error}`.trim());
   } else if (finding !== undefined) {
     if (!finding.isIn(run.verdict)) problems.push(`exit ${code}, but no ${finding.name}`);
-    if (!isShort && seconds > FOUND_SECONDS_MAX) problems.push('found too late');
+    if (!isShort && seconds > DETECTION_SECONDS_MAX) problems.push('found too late');
   }
   if (run !== undefined && problems.length === 0) await rm(run.directory, { recursive: true });
   const directoryNote = run === undefined ? '' : ` (${run.directory})`;

@@ -1,21 +1,21 @@
 import type { Random } from '../../../lib/prng.ts';
-import type { Condition, Metric, RecordedRun } from './recorded-run.ts';
-import { type ResampleOutcomes, resample, type TimedPair } from './resample.ts';
+import type { CalibrationCondition, Metric, RecordedRun } from './recorded-run.ts';
+import { type ResampleOutcomes, bootstrapComparisons, type TimedPair } from './resample.ts';
 import { formatPercent } from '../../../lib/text.ts';
 import { median } from '../checker/measure.ts';
 
-const BUDGET_SECONDS = 600;
-const PRECISION = 0.05;
+const COMPARE_BUDGET_SECONDS = 600;
+const COMPARISON_PRECISION = 0.05;
 /** The largest allowed share of identical variants that are reported as different. */
-const WRONG_MAX = 0.06;
+const FALSE_POSITIVE_RATE_MAX = 0.06;
 /** The smallest allowed share of slowdowns that are detected. */
-const FOUND_MIN = 0.8;
+const DETECTION_RATE_MIN = 0.8;
 /** With fewer recorded pairs, the resampled series are too similar to be informative. */
-const PAIRS_MIN = 20;
+const RECORDED_PAIRS_MIN = 20;
 
 /** The results of simulated comparisons for one metric under one condition. */
 export interface CalibrationResult {
-  readonly condition: Condition;
+  readonly condition: CalibrationCondition;
   readonly metric: Metric;
   readonly pairs: number;
   /** The median of other / base. */
@@ -26,14 +26,14 @@ export interface CalibrationResult {
 }
 
 export interface CalibrationOptions {
-  readonly condition: Condition;
+  readonly condition: CalibrationCondition;
   readonly metric: Metric;
   readonly series: number;
   readonly random: Random;
 }
 
 /** Simulates comparisons on the recorded runs. Returns undefined if the condition has none. */
-export function calibrate(
+export function simulateComparisons(
   runs: readonly RecordedRun[],
   options: CalibrationOptions,
 ): CalibrationResult | undefined {
@@ -42,12 +42,12 @@ export function calibrate(
   if (pairs.length === 0) return undefined;
   const logs = pairs.map(({ base, other }) => Math.log(other / base));
   const middle = median(logs);
-  const outcomes = resample(pairs, {
+  const outcomes = bootstrapComparisons(pairs, {
     series,
     random,
     isIdentical: condition.planted === 'identical',
-    precision: PRECISION,
-    budgetSeconds: BUDGET_SECONDS,
+    precision: COMPARISON_PRECISION,
+    budgetSeconds: COMPARE_BUDGET_SECONDS,
   });
   return {
     condition,
@@ -72,23 +72,23 @@ export function evaluateGoals(judged: readonly CalibrationResult[]): Goal[] {
   return judged.flatMap(({ condition: { planted, machine }, metric, pairs, outcomes }) => {
     const wrong = outcomes.greater + outcomes.less;
     const where = `${metric}, ${machine}`;
-    if (pairs < PAIRS_MIN) {
-      const text = `only ${pairs} ${planted} pairs: record at least ${PAIRS_MIN}`;
+    if (pairs < RECORDED_PAIRS_MIN) {
+      const text = `only ${pairs} ${planted} pairs: record at least ${RECORDED_PAIRS_MIN}`;
       return { text: `${where}: ${text}`, isMet: false };
     }
     if (planted === 'identical') {
-      const text = `${formatPercent(wrong, 1)} of identical variants reported as different, at most ${formatPercent(WRONG_MAX, 1)}`;
-      return { text: `${where}: ${text}`, isMet: wrong <= WRONG_MAX };
+      const text = `${formatPercent(wrong, 1)} of identical variants reported as different, at most ${formatPercent(FALSE_POSITIVE_RATE_MAX, 1)}`;
+      return { text: `${where}: ${text}`, isMet: wrong <= FALSE_POSITIVE_RATE_MAX };
     }
     if (metric !== 'cpuMicroseconds') return [];
-    const text = `${formatPercent(outcomes.greater, 1)} of slowdowns reported as worse, at least ${formatPercent(FOUND_MIN, 1)}`;
-    return { text: `${where}: ${text}`, isMet: outcomes.greater >= FOUND_MIN };
+    const text = `${formatPercent(outcomes.greater, 1)} of slowdowns reported as worse, at least ${formatPercent(DETECTION_RATE_MIN, 1)}`;
+    return { text: `${where}: ${text}`, isMet: outcomes.greater >= DETECTION_RATE_MIN };
   });
 }
 
 function collectPairs(
   runs: readonly RecordedRun[],
-  { planted, machine }: Condition,
+  { planted, machine }: CalibrationCondition,
   metric: Metric,
 ): TimedPair[] {
   const those = runs.filter((run) => run.planted === planted && run.machine === machine);

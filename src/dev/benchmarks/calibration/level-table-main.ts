@@ -4,20 +4,20 @@ import { makeRandom } from '../../../lib/prng.ts';
 import { INTERIM_ANALYSES_MAX } from '../../../analysis/statistics/sequential-testing.ts';
 import { simulateLevels } from './level-table.ts';
 
-const FILE = new URL('../../../analysis/statistics/repeated-levels.ts', import.meta.url);
-const SERIES = Number(process.argv[2] ?? 1_000_000);
+const OUTPUT_FILE_URL = new URL('../../../analysis/statistics/repeated-levels.ts', import.meta.url);
+const SIMULATED_SERIES_COUNT = Number(process.argv[2] ?? 1_000_000);
 
 const rows = simulateLevels({
   testCount: INTERIM_ANALYSES_MAX,
-  series: SERIES,
+  series: SIMULATED_SERIES_COUNT,
   random: makeRandom('levels'),
 });
 const text = `/**
  * How strict the first look must be so that all looks together are wrong with this chance. Written by
- * \`npm run statistics:levels\` from ${SERIES.toLocaleString('en')} series of ${INTERIM_ANALYSES_MAX} looks.
+ * \`npm run statistics:levels\` from ${SIMULATED_SERIES_COUNT.toLocaleString('en')} series of ${INTERIM_ANALYSES_MAX} looks.
  */
 export const LEVELS: readonly { readonly chance: number; readonly level: number }[] = [
 ${rows.map(({ chance, level }) => `  { chance: ${chance}, level: ${Number(level.toPrecision(4))} },\n`).join('')}];
 `;
-writeFileSync(FILE, text);
+writeFileSync(OUTPUT_FILE_URL, text);
 process.stdout.write(text);

@@ -1,6 +1,6 @@
 import { defined } from '../../../lib/assert.ts';
 import type { Random } from '../../../lib/prng.ts';
-import { levelAt } from '../../../analysis/statistics/sequential-testing.ts';
+import { significanceLevelAt } from '../../../analysis/statistics/sequential-testing.ts';
 import { criticalRankSum } from '../../../analysis/statistics/signed-ranks.ts';
 
 /** The overall error rates that have a row in the table. */
@@ -29,13 +29,15 @@ export function simulateLevels(
   const { testCount, series } = simulation;
   const bounds = CANDIDATE_LEVELS.map((strictness) =>
     Int32Array.from({ length: testCount + 1 }, (_, testIndex) =>
-      testIndex === 0 ? -1 : (criticalRankSum(testIndex, levelAt(testIndex, strictness)) ?? -1),
+      testIndex === 0
+        ? -1
+        : (criticalRankSum(testIndex, significanceLevelAt(testIndex, strictness)) ?? -1),
     ),
   );
   /** Counts the series by the strictest level that they reached. Index 0 means none. */
   const reached = new Uint32Array(CANDIDATE_LEVELS.length + 1);
   for (let i = 0; i < series; i++) {
-    const strictest = strictestReached(simulation, bounds);
+    const strictest = countLevelsReached(simulation, bounds);
     reached[strictest] = defined(reached[strictest], 'one for each level') + 1;
   }
   let wrong = 0;
@@ -54,7 +56,7 @@ export function simulateLevels(
 }
 
 /** Draws a series, and returns how many levels it reaches at any interim test. */
-function strictestReached(
+function countLevelsReached(
   { testCount, random }: LevelSimulation,
   bounds: readonly Int32Array[],
 ): number {
@@ -68,13 +70,13 @@ function strictestReached(
   ranks.forEach((rank, i) => {
     const isPositive = random.float() < 0.5;
     // Each greater positive value gains one rank, and a positive value adds its own rank.
-    sum += positives - countUpTo(positive, rank);
+    sum += positives - fenwickPrefixSum(positive, rank);
     if (isPositive) {
-      sum += countUpTo(all, rank) + 1;
+      sum += fenwickPrefixSum(all, rank) + 1;
       positives += 1;
-      add(positive, rank);
+      addToFenwickTree(positive, rank);
     }
-    add(all, rank);
+    addToFenwickTree(all, rank);
     const testIndex = i + 1;
     const smaller = Math.min(sum, (testIndex * (testIndex + 1)) / 2 - sum);
     while (smaller <= (bounds[strictest]?.[testIndex] ?? -1)) strictest += 1;
@@ -85,12 +87,12 @@ function strictestReached(
 const RANKS: readonly number[] = Array.from({ length: 2 ** 15 }, (_, i) => i + 1);
 
 /** Returns a prefix sum of a Fenwick tree (Fenwick 1994). */
-function countUpTo(tree: Uint16Array, rank: number): number {
+function fenwickPrefixSum(tree: Uint16Array, rank: number): number {
   let count = 0;
   for (let i = rank; i > 0; i &= i - 1) count += tree[i] ?? 0;
   return count;
 }
 
-function add(tree: Uint16Array, rank: number): void {
+function addToFenwickTree(tree: Uint16Array, rank: number): void {
   for (let i = rank; i < tree.length; i += i & -i) tree[i] = (tree[i] ?? 0) + 1;
 }

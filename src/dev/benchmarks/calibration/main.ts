@@ -4,16 +4,16 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { makeRandom } from '../../../lib/prng.ts';
-import { endOnSignals, createDataDirectory, RESULTS } from '../raft/bring-up.ts';
+import { endOnSignals, createDataDirectory, RESULTS_DIR } from '../raft/bring-up.ts';
 import { startProcess } from '../../../experiments/bench/load/server-process.ts';
-import { evaluateGoals, calibrate, type CalibrationResult } from './goals.ts';
+import { evaluateGoals, simulateComparisons, type CalibrationResult } from './goals.ts';
 import { measureRun } from './measured-run.ts';
 import {
-  type Condition,
+  type CalibrationCondition,
   fromCsv,
-  MACHINES,
+  BACKGROUND_LOAD_KINDS,
   METRICS,
-  PLANTED,
+  PLANTED_CHANGE_KINDS,
   type RecordedRun,
   toCsv,
 } from './recorded-run.ts';
@@ -27,16 +27,16 @@ const HELP = `npm run bench:calibration -- [options]
   --replay       evaluate that file without recording
   --series N     the number of resampled series for each result (default 2000)
 `;
-const SLOW_DOWN = 0.1;
+const SLOWDOWN_FRACTION = 0.1;
 /** The conditions alternate, so that machine noise affects all of them equally. */
-const CONDITIONS: readonly Condition[] = PLANTED.flatMap((planted) =>
-  MACHINES.map((machine) => ({ planted, machine })),
+const CALIBRATION_CONDITIONS: readonly CalibrationCondition[] = PLANTED_CHANGE_KINDS.flatMap(
+  (planted) => BACKGROUND_LOAD_KINDS.map((machine) => ({ planted, machine })),
 );
 
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '60' },
-    csv: { type: 'string', default: path.join(RESULTS, 'bench-calibration.csv') },
+    csv: { type: 'string', default: path.join(RESULTS_DIR, 'bench-calibration.csv') },
     replay: { type: 'boolean', default: false },
     series: { type: 'string', default: '2000' },
     help: { type: 'boolean', default: false },
@@ -50,7 +50,7 @@ if (values.help || !(minutes > 0 && series > 0)) {
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
-async function record(): Promise<void> {
+async function recordCalibrationRuns(): Promise<void> {
   using data = createDataDirectory('bench-calibration-');
   const directory = data.path;
   // The nodes of the first run fill the compile cache for all later runs.
@@ -62,15 +62,20 @@ async function record(): Promise<void> {
     measureRun({ directory: path.join(directory, 'nodes'), slowDown });
   await measure(0);
   for (let pair = 0; performance.now() < deadlineMs; pair++) {
-    const condition = CONDITIONS[pair % CONDITIONS.length];
+    const condition = CALIBRATION_CONDITIONS[pair % CALIBRATION_CONDITIONS.length];
     if (condition === undefined) break;
     await using _neighbour =
-      condition.machine === 'neighbour' ? await startNeighbour(directory) : undefined;
+      condition.machine === 'neighbour' ? await startNoisyNeighbour(directory) : undefined;
     const order = makeRandom(Math.random()).shuffle(['base', 'other'] as const);
     try {
       for (const variant of order) {
         const isSlower = variant === 'other' && condition.planted === 'slower';
-        runs.push({ ...condition, pair, variant, ...(await measure(isSlower ? SLOW_DOWN : 0)) });
+        runs.push({
+          ...condition,
+          pair,
+          variant,
+          ...(await measure(isSlower ? SLOWDOWN_FRACTION : 0)),
+        });
       }
     } catch (error) {
       // On an overloaded machine the cluster may lose its leader.
@@ -80,7 +85,7 @@ async function record(): Promise<void> {
   }
 }
 
-function startNeighbour(directory: string): Promise<AsyncDisposable> {
+function startNoisyNeighbour(directory: string): Promise<AsyncDisposable> {
   const program = fileURLToPath(new URL('./neighbour.ts', import.meta.url));
   return startProcess(process.execPath, [program], path.join(directory, 'neighbour.log'));
 }
@@ -100,15 +105,17 @@ function formatRow(result: CalibrationResult): string[] {
 }
 
 endOnSignals();
-if (!values.replay) await record();
+if (!values.replay) await recordCalibrationRuns();
 if (!existsSync(values.csv)) {
   process.stderr.write(`${values.csv} does not exist: record without --replay first\n`);
   process.exit(64);
 }
 const runs = fromCsv(readFileSync(values.csv, 'utf8'));
 const random = makeRandom('calibration');
-const judged = CONDITIONS.flatMap((condition) =>
-  METRICS.flatMap((metric) => calibrate(runs, { condition, metric, series, random }) ?? []),
+const judged = CALIBRATION_CONDITIONS.flatMap((condition) =>
+  METRICS.flatMap(
+    (metric) => simulateComparisons(runs, { condition, metric, series, random }) ?? [],
+  ),
 );
 const header = 'planted machine metric pairs ratio scatter worse better same unknown time';
 const rows = [header.split(' '), ...judged.map(formatRow)];

@@ -8,11 +8,11 @@ import { startRaftSystem } from '../raft/system.ts';
 
 /** The number of writes that are sent in a closed loop to warm up the JIT compiler. */
 const LEAD_IN_WRITES = 1000;
-const LEAD_IN_CONNECTIONS = 16;
+const WARM_UP_CONNECTIONS = 16;
 const COUNTED_WRITES = 300;
 const WRITES_PER_SECOND = 150;
 /** Elections are short, because every run starts with one. */
-const SETTINGS = { 'raft.electionTimeout': '600..1200ms' };
+const FAST_ELECTION_SETTINGS = { 'raft.electionTimeout': '600..1200ms' };
 
 export interface RunOptions {
   /** The data directory, which is removed after the run. */
@@ -33,8 +33,12 @@ export async function measureRun(
   const cpu: number[] = [];
   let latencies: readonly number[];
   try {
-    await using nodes = await startRaftSystem({ directory, execArgv, settings: SETTINGS });
-    latencies = await sendPaced(await nodes.leaderUrl(), nodes.requestsFor('write'), () =>
+    await using nodes = await startRaftSystem({
+      directory,
+      execArgv,
+      settings: FAST_ELECTION_SETTINGS,
+    });
+    latencies = await sendAtFixedRate(await nodes.leaderUrl(), nodes.requestsFor('write'), () =>
       cpu.push(nodes.pids.reduce((ns, pid) => ns + readCpuNs(pid), 0) / 1000),
     );
   } finally {
@@ -59,7 +63,7 @@ export async function measureRun(
  * @returns the latencies in ms, from each request's due time
  * @throws if a response is not 200
  */
-async function sendPaced(
+async function sendAtFixedRate(
   url: string,
   requests: readonly HttpRequest[],
   onMeasuring: () => void,
@@ -69,9 +73,9 @@ async function sendPaced(
     send(url, defined(requests[i % requests.length], 'not empty'), agent);
   try {
     const leadInOf = async (connection: number): Promise<void> => {
-      for (let i = connection; i < LEAD_IN_WRITES; i += LEAD_IN_CONNECTIONS) await sendRequest(i);
+      for (let i = connection; i < LEAD_IN_WRITES; i += WARM_UP_CONNECTIONS) await sendRequest(i);
     };
-    await Promise.all(Array.from({ length: LEAD_IN_CONNECTIONS }, (_, i) => leadInOf(i)));
+    await Promise.all(Array.from({ length: WARM_UP_CONNECTIONS }, (_, i) => leadInOf(i)));
     const latencies: number[] = [];
     onMeasuring();
     const beginMs = performance.now();

@@ -5,16 +5,16 @@ export const METRICS = ['cpuMicroseconds', 'p50Ms', 'p10Ms'] as const;
 export type Metric = (typeof METRICS)[number];
 
 /** The change that is planted in the variant `other`. */
-export const PLANTED = ['identical', 'slower'] as const;
+export const PLANTED_CHANGE_KINDS = ['identical', 'slower'] as const;
 /** The background load of the machine. */
-export const MACHINES = ['calm', 'neighbour'] as const;
+export const BACKGROUND_LOAD_KINDS = ['calm', 'neighbour'] as const;
 
-export interface Condition {
-  readonly planted: (typeof PLANTED)[number];
-  readonly machine: (typeof MACHINES)[number];
+export interface CalibrationCondition {
+  readonly planted: (typeof PLANTED_CHANGE_KINDS)[number];
+  readonly machine: (typeof BACKGROUND_LOAD_KINDS)[number];
 }
 
-export interface RecordedRun extends Condition, Readonly<Record<Metric, number>> {
+export interface RecordedRun extends CalibrationCondition, Readonly<Record<Metric, number>> {
   /** The number of the pair, which two runs share. */
   readonly pair: number;
   readonly variant: 'base' | 'other';
@@ -22,20 +22,24 @@ export interface RecordedRun extends Condition, Readonly<Record<Metric, number>>
   readonly seconds: number;
 }
 
-const COLUMNS = ['pair', 'planted', 'machine', 'variant', 'seconds', ...METRICS] as const;
+const CSV_COLUMN_NAMES = ['pair', 'planted', 'machine', 'variant', 'seconds', ...METRICS] as const;
 
 export function toCsv(runs: readonly RecordedRun[]): string {
-  return stringify([...runs], { header: true, columns: [...COLUMNS] });
+  return stringify([...runs], { header: true, columns: [...CSV_COLUMN_NAMES] });
 }
 
 /** Parses the output of `toCsv`, and throws for any other text. */
 export function fromCsv(text: string): RecordedRun[] {
   const [header, ...lines] = text.trimEnd().split('\n');
-  if (header !== COLUMNS.join(',')) throw new Error(`unexpected CSV header ${header}`);
+  if (header !== CSV_COLUMN_NAMES.join(',')) throw new Error(`unexpected CSV header ${header}`);
   return lines.map((line) => {
     const cells = line.split(',');
-    const cell = (column: (typeof COLUMNS)[number]): string => cells[COLUMNS.indexOf(column)] ?? '';
-    const word = <T extends string>(column: (typeof COLUMNS)[number], known: readonly T[]): T => {
+    const cell = (column: (typeof CSV_COLUMN_NAMES)[number]): string =>
+      cells[CSV_COLUMN_NAMES.indexOf(column)] ?? '';
+    const word = <T extends string>(
+      column: (typeof CSV_COLUMN_NAMES)[number],
+      known: readonly T[],
+    ): T => {
       const found = known.find((one) => one === cell(column));
       if (found === undefined)
         throw new Error(`${column} must be one of ${known.join(', ')}: ${line}`);
@@ -43,8 +47,8 @@ export function fromCsv(text: string): RecordedRun[] {
     };
     return {
       pair: Number(cell('pair')),
-      planted: word('planted', PLANTED),
-      machine: word('machine', MACHINES),
+      planted: word('planted', PLANTED_CHANGE_KINDS),
+      machine: word('machine', BACKGROUND_LOAD_KINDS),
       variant: word('variant', ['base', 'other']),
       seconds: Number(cell('seconds')),
       cpuMicroseconds: Number(cell('cpuMicroseconds')),

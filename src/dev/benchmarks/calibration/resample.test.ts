@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { fromCsv, type RecordedRun, toCsv } from './recorded-run.ts';
-import { resample, type TimedPair } from './resample.ts';
+import { bootstrapComparisons, type TimedPair } from './resample.ts';
 
 /**
  * Generates log-normal runs on a machine that gets 50 % slower, and noisier, during the recording.
@@ -18,9 +18,9 @@ function record(random: Random, ratio: number): TimedPair[] {
 test('resampled comparisons rarely call identical variants different, and nearly always detect a 10 % slowdown', () => {
   const random = makeRandom(1);
   const options = { series: 300, budgetSeconds: 600, precision: 0.05, random };
-  const identical = resample(record(random, 1), { ...options, isIdentical: true });
+  const identical = bootstrapComparisons(record(random, 1), { ...options, isIdentical: true });
   expect(identical.greater + identical.less).toBeLessThan(0.09);
-  const slower = resample(record(random, 1.1), { ...options, isIdentical: false });
+  const slower = bootstrapComparisons(record(random, 1.1), { ...options, isIdentical: false });
   expect(slower.greater).toBeGreaterThan(0.8);
   expect(slower.medianSeconds).toBeLessThan(600);
 });
@@ -28,8 +28,10 @@ test('resampled comparisons rarely call identical variants different, and nearly
 test('a resampled series ends before it exceeds its time budget', () => {
   const options = { series: 20, precision: 0.05, isIdentical: false, random: makeRandom(2) };
   const recorded = [{ base: 1, other: 3, seconds: 10 }];
-  expect(resample(recorded, { ...options, budgetSeconds: 79 })).toMatchObject({ unknown: 1 });
-  expect(resample(recorded, { ...options, budgetSeconds: 80 })).toMatchObject({
+  expect(bootstrapComparisons(recorded, { ...options, budgetSeconds: 79 })).toMatchObject({
+    unknown: 1,
+  });
+  expect(bootstrapComparisons(recorded, { ...options, budgetSeconds: 80 })).toMatchObject({
     greater: 1,
     medianSeconds: 80,
   });

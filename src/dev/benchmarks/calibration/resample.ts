@@ -1,12 +1,12 @@
 import type { Random } from '../../../lib/prng.ts';
 import {
   comparePairs,
-  type Comparison,
-  type Pair,
+  type PairedComparisonResult,
+  type MeasurementPair,
 } from '../../../analysis/statistics/comparison.ts';
 
 /** A pair with the total duration of its two runs. */
-export interface TimedPair extends Pair {
+export interface TimedPair extends MeasurementPair {
   readonly seconds: number;
 }
 
@@ -21,7 +21,7 @@ export interface ResampleOptions {
 }
 
 /** The share of the series that ended with each result. */
-export type ResampleOutcomes = Readonly<Record<Comparison['answer'], number>> & {
+export type ResampleOutcomes = Readonly<Record<PairedComparisonResult['answer'], number>> & {
   readonly medianSeconds: number;
 };
 
@@ -31,18 +31,19 @@ export type ResampleOutcomes = Readonly<Record<Comparison['answer'], number>> & 
  *
  * @param recorded - at least one pair
  */
-export function resample(
+export function bootstrapComparisons(
   recorded: readonly TimedPair[],
   options: ResampleOptions,
 ): ResampleOutcomes {
   const counts = { greater: 0, less: 0, same: 0, unknown: 0 };
   const times: number[] = [];
   for (let i = 0; i < options.series; i++) {
-    const { answer, seconds } = measureOnce(recorded, options);
+    const { answer, seconds } = simulateOneComparison(recorded, options);
     counts[answer] += 1;
     times.push(seconds);
   }
-  const shareOf = (answer: Comparison['answer']): number => counts[answer] / options.series;
+  const shareOf = (answer: PairedComparisonResult['answer']): number =>
+    counts[answer] / options.series;
   return {
     greater: shareOf('greater'),
     less: shareOf('less'),
@@ -52,11 +53,11 @@ export function resample(
   };
 }
 
-function measureOnce(
+function simulateOneComparison(
   recorded: readonly TimedPair[],
   { budgetSeconds, isIdentical, precision, random }: ResampleOptions,
-): { readonly answer: Comparison['answer']; readonly seconds: number } {
-  const pairs: Pair[] = [];
+): { readonly answer: PairedComparisonResult['answer']; readonly seconds: number } {
+  const pairs: MeasurementPair[] = [];
   let found = comparePairs(pairs, { precision });
   let seconds = 0;
   while (!found.isDone) {

@@ -15,7 +15,7 @@ function cpuMicroseconds(): number {
 let seen = cpuMicroseconds();
 
 /** Spins for the configured share of the CPU time used since the previous call. */
-function burn(): void {
+function burnExtraCpu(): void {
   const until = cpuMicroseconds();
   const end = until + share * (until - seen);
   let now = until;
@@ -23,9 +23,9 @@ function burn(): void {
   seen = now;
 }
 
-diagnostics.subscribe('http.server.request.start', burn);
+diagnostics.subscribe('http.server.request.start', burnExtraCpu);
 // Only peer sockets get a listener, because a `data` listener slows an HTTP connection down.
 diagnostics.subscribe('net.server.socket', (message) => {
   const { socket } = message as { readonly socket: Socket & { readonly server?: unknown } };
-  if (!(socket.server instanceof http.Server)) socket.on('data', burn);
+  if (!(socket.server instanceof http.Server)) socket.on('data', burnExtraCpu);
 });

@@ -31,7 +31,7 @@ export class SimulatedQueue implements SimulatedObject {
       this.#elements.push({ value: Number(call.input), call });
       return true;
     }
-    if (this.#isPlanting) this.#lose();
+    if (this.#isPlanting) this.#dropOldestElement();
     const element = this.#elements[this.#head];
     if (element !== undefined) this.#head++;
     call.output = element === undefined ? 'null' : String(element.value);
@@ -44,7 +44,7 @@ export class SimulatedQueue implements SimulatedObject {
   }
 
   /** Drops the oldest element, if the next one was certainly enqueued after it. */
-  #lose(): void {
+  #dropOldestElement(): void {
     const [first, second] = [this.#elements[this.#head], this.#elements[this.#head + 1]];
     if (this.#hasLost || first === undefined || second === undefined) return;
     const returned = this.#returned.get(first.call);
@@ -84,7 +84,7 @@ export class SimulatedSet implements SimulatedObject {
       this.#elements.push(Number(call.input));
       return true;
     }
-    const missed = this.#missedBy(call);
+    const missed = this.#pickAddToOmit(call);
     const seen = missed === undefined ? this.#elements : this.#elements.filter((e) => e !== missed);
     call.output = `[${seen.join(',')}]`;
     return true;
@@ -96,7 +96,7 @@ export class SimulatedSet implements SimulatedObject {
     }
   }
 
-  #missedBy(call: PendingCall): number | undefined {
+  #pickAddToOmit(call: PendingCall): number | undefined {
     const add = this.#acknowledged;
     if (!this.#isPlanting || this.#isPlanted || call.isCrashed || add === undefined) {
       return undefined;

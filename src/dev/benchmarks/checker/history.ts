@@ -33,21 +33,21 @@ export interface HistoryOptions {
    * The file format: foreign JSON Lines, a CSV row for each event, or a CSV row for each operation.
    * CSV cannot express `applied: false`. The default is Gong's own format.
    */
-  readonly layout?: Layout | 'table of events' | 'table';
+  readonly layout?: JsonFieldLayout | 'table of events' | 'table';
 }
 
 /** JSON Lines as other tools write them: with spaces, and with two unknown fields. */
-export interface Layout {
+export interface JsonFieldLayout {
   /** The order of the fields. Fields that are not listed are omitted. */
-  readonly order: readonly (keyof typeof UNKNOWN_FIELDS | Field)[];
+  readonly order: readonly (keyof typeof UNKNOWN_FIELDS | EventFieldName)[];
 }
 
-type Field = 'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value' | 'applied';
+type EventFieldName = 'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value' | 'applied';
 const UNKNOWN_FIELDS = {
   host: '"db-1.example"',
   request: '{"attempt": 1, "tags": ["a", null]}',
 } as const;
-export const LAYOUT_FIELDS: Layout['order'] = [
+export const LAYOUT_FIELDS: JsonFieldLayout['order'] = [
   'index',
   'time',
   'type',
@@ -119,7 +119,7 @@ interface Client {
   startedAt: number;
 }
 
-const CHUNK = 1 << 16;
+const OUTPUT_CHUNK_CHARS = 1 << 16;
 
 class HistoryGenerator {
   readonly #options: ObjectOptions;
@@ -144,7 +144,7 @@ class HistoryGenerator {
     const { keys = 0 } = options;
     this.#objects = Array.from({ length: Math.max(1, keys) }, (_, i) => ({
       key: keys === 0 ? '' : `k${i}`,
-      simulated: simulate(options, this.#random.fork(`object ${i}`)),
+      simulated: createSimulatedObject(options, this.#random.fork(`object ${i}`)),
       isChosen: i === keys >>> 1,
     }));
     this.#processes = this.#objects.length * options.clients;
@@ -173,26 +173,32 @@ class HistoryGenerator {
       idle++;
       const { call } = client;
       if (call === undefined) {
-        if (this.#invoked >= operations || !this.#invoke(client, object, at % clients)) continue;
+        if (this.#invoked >= operations || !this.#invokeOperation(client, object, at % clients))
+          continue;
         underWay++;
-      } else if (call.output === undefined && !this.#isLost(call)) {
+      } else if (call.output === undefined && !this.#isCallLost(call)) {
         if (!simulated.apply(call)) continue;
       } else {
-        this.#complete(client, call, key);
+        this.#completeOperation(client, call, key);
         simulated.end(call, this.#position - 1);
         client.call = undefined;
         underWay--;
         // Clients are saturated: the next operation starts at once.
-        if (this.#invoked < operations && this.#invoke(client, object, at % clients)) underWay++;
+        if (this.#invoked < operations && this.#invokeOperation(client, object, at % clients))
+          underWay++;
       }
       idle = 0;
       this.#applyLateEffect();
-      if (this.#text.length >= CHUNK) yield this.#take();
+      if (this.#text.length >= OUTPUT_CHUNK_CHARS) yield this.#takeBufferedText();
     }
-    yield this.#take();
+    yield this.#takeBufferedText();
   }
 
-  #invoke(client: Client, { simulated, key, isChosen }: KeyedObject, number: number): boolean {
+  #invokeOperation(
+    client: Client,
+    { simulated, key, isChosen }: KeyedObject,
+    number: number,
+  ): boolean {
     const { crashRate = 0, violationAt = Infinity, operations } = this.#options;
     const call = simulated.invoke({
       client: number,
@@ -203,7 +209,7 @@ class HistoryGenerator {
     if (call === undefined) return false;
     this.#invoked++;
     client.call = call;
-    this.#line('invoke', client, key, call.f, call.input, false);
+    this.#appendEventLine('invoke', client, key, call.f, call.input, false);
     // Half of the crashed operations take effect normally, a quarter later, and a quarter never.
     if (!call.isCrashed) return true;
     const fate = this.#random.float();
@@ -213,19 +219,19 @@ class HistoryGenerator {
     return true;
   }
 
-  #isLost(call: PendingCall): boolean {
+  #isCallLost(call: PendingCall): boolean {
     return call.isCrashed && this.#lost.has(call);
   }
 
-  #complete(client: Client, call: PendingCall, key: string): void {
+  #completeOperation(client: Client, call: PendingCall, key: string): void {
     if (call.isCrashed) {
-      this.#line('info', client, key, call.f, call.input, false);
+      this.#appendEventLine('info', client, key, call.f, call.input, false);
       client.process = this.#processes++;
       this.#lost.delete(call);
     } else if (call.isFailed) {
-      this.#line('fail', client, key, call.f, call.input, false);
+      this.#appendEventLine('fail', client, key, call.f, call.input, false);
     } else {
-      this.#line('ok', client, key, call.f, call.output ?? 'null', call.isObservation);
+      this.#appendEventLine('ok', client, key, call.f, call.output ?? 'null', call.isObservation);
     }
   }
 
@@ -236,7 +242,7 @@ class HistoryGenerator {
     if (late !== undefined) late.simulated.apply(late.call);
   }
 
-  #line(
+  #appendEventLine(
     type: string,
     client: Client,
     key: string,
@@ -285,14 +291,14 @@ class HistoryGenerator {
     }
   }
 
-  #take(): string {
+  #takeBufferedText(): string {
     const text = this.#text;
     this.#text = '';
     return text;
   }
 }
 
-function simulate(options: ObjectOptions, random: Random): SimulatedObject {
+function createSimulatedObject(options: ObjectOptions, random: Random): SimulatedObject {
   switch (options.object) {
     case 'register':
       return new SimulatedRegister(options, random);

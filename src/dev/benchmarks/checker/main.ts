@@ -19,12 +19,12 @@ const HELP = `npm run bench:checker -- [options]
   --list                print the rows and exit
 `;
 const ROOT = path.resolve(import.meta.dirname, '../../../..');
-const BASELINE = path.join(ROOT, 'results/bench-checker.json');
+const BASELINE_FILE_PATH = path.join(ROOT, 'results/bench-checker.json');
 const print = (formatLine: string): void => void process.stdout.write(`${formatLine}\n`);
 
 async function readBaseline(): Promise<ReadonlyMap<string, RowMeasurement>> {
   try {
-    const rows: readonly RowMeasurement[] = JSON.parse(await readFile(BASELINE, 'utf8'));
+    const rows: readonly RowMeasurement[] = JSON.parse(await readFile(BASELINE_FILE_PATH, 'utf8'));
     return new Map(rows.map((row) => [row.row, row]));
   } catch {
     return new Map();
@@ -53,7 +53,7 @@ function formatLine(cells: readonly string[]): string {
   return cells.map((cell, i) => cell.padEnd(columns[i]?.[1] ?? 0)).join(' ');
 }
 
-function cells(
+function formatRowCells(
   row: BenchmarkRow,
   measured: RowMeasurement,
   before: RowMeasurement | undefined,
@@ -148,14 +148,14 @@ try {
     });
     measured.push(one);
     if (row.ratioMax !== undefined && !meetsLimits(row, one)) process.exitCode = 1;
-    print(formatLine(cells(row, one, before.get(row.name))));
+    print(formatLine(formatRowCells(row, one, before.get(row.name))));
   }
 } finally {
   await remove();
 }
 if (values.save) {
   const merged = new Map([...before, ...measured.map((one) => [one.row, one] as const)]);
-  await mkdir(path.dirname(BASELINE), { recursive: true });
-  await writeFile(BASELINE, `${JSON.stringify([...merged.values()], undefined, 2)}\n`);
-  print(`saved as this machine's baseline: ${path.relative(ROOT, BASELINE)}`);
+  await mkdir(path.dirname(BASELINE_FILE_PATH), { recursive: true });
+  await writeFile(BASELINE_FILE_PATH, `${JSON.stringify([...merged.values()], undefined, 2)}\n`);
+  print(`saved as this machine's baseline: ${path.relative(ROOT, BASELINE_FILE_PATH)}`);
 }

@@ -44,7 +44,7 @@ export interface MeasureOptions {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-const LIMIT_MS = 120_000;
+const CHECK_TIMEOUT_MS = 120_000;
 
 /** Generates the row's history, and checks it in fresh processes. */
 export async function measureRow(
@@ -59,7 +59,7 @@ export async function measureRow(
   if (layout !== undefined && !existsSync(ownFile)) writeHistory(own, ownFile);
   try {
     const [command, ...first] = options.command;
-    const model = MODEL_OF[row.options.object];
+    const model = MODEL_BY_OBJECT_TYPE[row.options.object];
     const more = [
       '--json',
       '--budget',
@@ -67,7 +67,7 @@ export async function measureRow(
       ...(model === '' ? [] : ['--model', model]),
     ];
     const check = (path: string): Promise<MeasuredProcess> =>
-      measureProcess(command, [...first, 'check', path, ...more], LIMIT_MS, options.env);
+      measureProcess(command, [...first, 'check', path, ...more], CHECK_TIMEOUT_MS, options.env);
     const runs: MeasuredProcess[] = [];
     const others: MeasuredProcess[] = [];
     const references: MeasuredProcess[] = [];
@@ -81,19 +81,21 @@ export async function measureRow(
         const text = options.against
           .replaceAll('{flags}', more.join(' '))
           .replaceAll('{file}', `'${file}'`);
-        others.push(await measureProcess('sh', ['-c', `exec ${text}`], LIMIT_MS, options.env));
+        others.push(
+          await measureProcess('sh', ['-c', `exec ${text}`], CHECK_TIMEOUT_MS, options.env),
+        );
       }
     }
-    const measured = summarise(row, runs, others);
+    const measured = summarizeRowRuns(row, runs, others);
     return references.length === 0
       ? measured
-      : { ...measured, ratio: shortest(runs) / shortest(references) };
+      : { ...measured, ratio: fastestRunSeconds(runs) / fastestRunSeconds(references) };
   } finally {
     await rm(file, { force: true });
   }
 }
 
-const MODEL_OF = {
+const MODEL_BY_OBJECT_TYPE = {
   register: 'cas-register',
   queue: 'queue',
   set: 'set',
@@ -102,7 +104,7 @@ const MODEL_OF = {
   transactions: '',
 } as const satisfies Record<BenchmarkRow['options']['object'], string>;
 
-interface CheckLine {
+interface CheckJsonLine {
   readonly valid?: boolean | 'unknown' | null;
   readonly engines?: Readonly<Record<string, number>>;
   readonly readNs?: number;
@@ -111,12 +113,12 @@ interface CheckLine {
   readonly verifyNs?: number;
 }
 
-function summarise(
+function summarizeRowRuns(
   row: BenchmarkRow,
   runs: readonly MeasuredProcess[],
   others: readonly MeasuredProcess[],
 ): RowMeasurement {
-  const lines = runs.map(({ stdout }): CheckLine => (stdout === '' ? {} : JSON.parse(stdout)));
+  const lines = runs.map(({ stdout }): CheckJsonLine => (stdout === '' ? {} : JSON.parse(stdout)));
   const verdicts = new Set(lines.map(({ valid }) => String(valid ?? 'died')));
   const verdict = verdicts.size === 1 ? [...verdicts][0] : 'died';
   const secondsOf = (what: 'readNs' | 'elapsedNs' | 'evidenceNs' | 'verifyNs'): number =>
@@ -143,6 +145,6 @@ function summarise(
   };
 }
 
-function shortest(runs: readonly MeasuredProcess[]): number {
+function fastestRunSeconds(runs: readonly MeasuredProcess[]): number {
   return Math.min(...runs.map(({ seconds }) => seconds));
 }

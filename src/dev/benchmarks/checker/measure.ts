@@ -20,7 +20,7 @@ export function writeHistory(options: HistoryOptions, file: string): void {
   }
 }
 
-const SAMPLE_MS = 10;
+const MEMORY_POLL_INTERVAL_MS = 10;
 
 /**
  * Runs a program in its own process group, and measures its time and memory.
@@ -45,7 +45,7 @@ export async function measureProcess(
   const kill = (): void => {
     if (pid !== undefined) process.kill(-pid, 'SIGKILL');
   };
-  const sampling = setInterval(sample, SAMPLE_MS);
+  const sampling = setInterval(sample, MEMORY_POLL_INTERVAL_MS);
   const limit = setTimeout(kill, limitMs);
   try {
     await once(child, 'close');

@@ -48,16 +48,17 @@ export class SimulatedRegister implements SimulatedObject {
     const drawn = this.#random.float();
     const common = { invokedAt: position, output: undefined, isFailed: false, isCrashed };
     const base = { ...common, isObservation: false, planted: undefined, expects: 0 };
-    if (isPlanting && this.#plantsLeft < 0) this.#beginPlanting();
+    if (isPlanting && this.#plantsLeft < 0) this.#startPlantingViolation();
     if (drawn >= casShare && drawn < casShare + (1 - casShare) / 2) {
-      const planted = this.#plantsLeft > 0 && !isCrashed ? this.#stale(position) : undefined;
+      const planted =
+        this.#plantsLeft > 0 && !isCrashed ? this.#findStaleValue(position) : undefined;
       if (planted !== undefined) this.#isPlantPending = true;
       return { ...base, f: 'read', input: 'null', produces: 0, planted };
     }
-    const produces = this.#draw();
-    this.#count(produces, isCrashed, 1);
+    const produces = this.#pickValueToWrite();
+    this.#countPendingWrite(produces, isCrashed, 1);
     if (drawn >= casShare) return { ...base, f: 'write', input: String(produces), produces };
-    const expects = this.#expected();
+    const expects = this.#pickCasExpectedValue();
     const input = `[${expects === 0 ? 'null' : expects},${produces}]`;
     return { ...base, f: 'cas', input, produces, expects };
   }
@@ -86,7 +87,7 @@ export class SimulatedRegister implements SimulatedObject {
       if (this.#plantsLeft === 0) this.#avoided = 0;
     }
     if (call.produces === 0 || call.isCrashed) return;
-    this.#count(call.produces, false, -1);
+    this.#countPendingWrite(call.produces, false, -1);
     if (call.isFailed || call.isObservation) return;
     if (this.#options.values !== undefined) this.#lastReturn[call.produces] = position;
     this.#acknowledged.push({
@@ -99,20 +100,20 @@ export class SimulatedRegister implements SimulatedObject {
     }
   }
 
-  #count(value: number, isCrashed: boolean, change: number): void {
+  #countPendingWrite(value: number, isCrashed: boolean, change: number): void {
     if (this.#options.values === undefined) return;
     const counts = isCrashed ? this.#crashed : this.#pending;
     counts[value] = (counts[value] ?? 0) + change;
   }
 
-  #draw(): number {
+  #pickValueToWrite(): number {
     const { values } = this.#options;
     if (values === undefined) return ++this.#written;
     const value = this.#random.integer(1, values);
     return value === this.#avoided ? (value % values) + 1 : value;
   }
 
-  #expected(): number {
+  #pickCasExpectedValue(): number {
     const { values } = this.#options;
     return values === undefined || this.#random.float() < 0.3
       ? this.#state
@@ -124,7 +125,7 @@ export class SimulatedRegister implements SimulatedObject {
    * again. So writes now avoid the value with the fewest crashed writers, and it is read once more
    * often than they can explain.
    */
-  #beginPlanting(): void {
+  #startPlantingViolation(): void {
     const { values } = this.#options;
     this.#plantsLeft = 1;
     if (values === undefined) return;
@@ -137,7 +138,7 @@ export class SimulatedRegister implements SimulatedObject {
   }
 
   /** Returns a value that a read invoked now cannot legally return, if there is one. */
-  #stale(position: number): number | undefined {
+  #findStaleValue(position: number): number | undefined {
     if (this.#isPlantPending) return undefined;
     if (this.#options.values === undefined) {
       for (const later of this.#acknowledged.toReversed()) {

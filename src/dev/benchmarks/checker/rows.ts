@@ -33,7 +33,7 @@ interface RowTemplate {
   readonly isOpen?: boolean;
 }
 
-const MEBIBYTES = 1024;
+const MEMORY_MEBIBYTES_MAX = 1024;
 const K = 1_000;
 const register = { object: 'register', keys: 0 } as const;
 const cas5 = { ...register, values: 5, casShare: 1 / 3 } as const;
@@ -55,11 +55,14 @@ function bySize(
   }));
 }
 
-function within(seconds: number, mebibytes = MEBIBYTES): NonNullable<RowTemplate['limit']> {
+function within(
+  seconds: number,
+  mebibytes = MEMORY_MEBIBYTES_MAX,
+): NonNullable<RowTemplate['limit']> {
   return { seconds, mebibytes };
 }
 
-const TEMPLATES: readonly RowTemplate[] = [
+const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
   ...[10, 30, 100].map((clients): RowTemplate => ({
     name: `unique ${clients} clients 1M`,
     options: { ...register, operations: 1000 * K, clients },
@@ -108,7 +111,7 @@ const TEMPLATES: readonly RowTemplate[] = [
     name: `${layout} 10M`,
     options: { ...register, operations: 10_000 * K, clients: 10, keys: 100, layout },
     violations: [undefined],
-    limit: within(120, 4 * MEBIBYTES),
+    limit: within(120, 4 * MEMORY_MEBIBYTES_MAX),
   })),
   ...bySize('queue', { object: 'queue' }, [
     { clients: 2, thousands: 1, porcupine: [0.01, 7] },
@@ -118,7 +121,7 @@ const TEMPLATES: readonly RowTemplate[] = [
   ...bySize('set', { object: 'set' }, [{ clients: 10, thousands: 100, limit: within(1) }]),
   ...bySize('lock', { object: 'lock' }, [{ clients: 10, thousands: 100, limit: within(1) }]),
   ...bySize('transactions', { object: 'transactions' }, [
-    { clients: 30, thousands: 1000, limit: within(10, 2 * MEBIBYTES) },
+    { clients: 30, thousands: 1000, limit: within(10, 2 * MEMORY_MEBIBYTES_MAX) },
     { clients: 30, thousands: 10, limit: within(0.5) },
   ]),
   ...bySize('open: cas', cas5, [
@@ -134,22 +137,23 @@ const TEMPLATES: readonly RowTemplate[] = [
 
 /** Builds all rows of the benchmark, with histories from this seed. */
 export function buildMatrix(seed: number): readonly BenchmarkRow[] {
-  return TEMPLATES.flatMap(({ name, options, limit, porcupine, isOpen = false, violations }) =>
-    (violations ?? [undefined, 0.5]).map((violationAt, i): BenchmarkRow => {
-      const known = porcupine?.[i];
-      return {
-        name: violationAt === undefined ? name : `${name}, violation at ${100 * violationAt}%`,
-        options: { ...options, seed, ...(violationAt === undefined ? {} : { violationAt }) },
-        valid: violationAt === undefined,
-        limit,
-        porcupineSeconds: known === undefined || Number.isNaN(known) ? undefined : known,
-        isOpen,
-      };
-    }),
+  return BENCHMARK_ROW_TEMPLATES.flatMap(
+    ({ name, options, limit, porcupine, isOpen = false, violations }) =>
+      (violations ?? [undefined, 0.5]).map((violationAt, i): BenchmarkRow => {
+        const known = porcupine?.[i];
+        return {
+          name: violationAt === undefined ? name : `${name}, violation at ${100 * violationAt}%`,
+          options: { ...options, seed, ...(violationAt === undefined ? {} : { violationAt }) },
+          valid: violationAt === undefined,
+          limit,
+          porcupineSeconds: known === undefined || Number.isNaN(known) ? undefined : known,
+          isOpen,
+        };
+      }),
   );
 }
 
-const ORDERS = 20;
+const FIELD_ORDER_COUNT = 20;
 
 /**
  * Builds rows for one history in foreign JSON layouts: random field orders, with and without an
@@ -157,16 +161,17 @@ const ORDERS = 20;
  */
 export function buildLayoutRows(seed: number): readonly BenchmarkRow[] {
   const random = makeRandom(seed).fork('layouts');
-  return Array.from({ length: ORDERS }, () => random.shuffle(LAYOUT_FIELDS)).flatMap((order, i) =>
-    [true, false].map((hasIndex): BenchmarkRow => {
-      const layout = { order: order.filter((name) => hasIndex || name !== 'index') };
-      return {
-        name: `layouts: order ${i + 1} ${hasIndex ? 'with' : 'without'} index`,
-        options: { ...register, seed, operations: 1000 * K, clients: 10, layout },
-        valid: true,
-        isOpen: false,
-        ratioMax: 1.5,
-      };
-    }),
+  return Array.from({ length: FIELD_ORDER_COUNT }, () => random.shuffle(LAYOUT_FIELDS)).flatMap(
+    (order, i) =>
+      [true, false].map((hasIndex): BenchmarkRow => {
+        const layout = { order: order.filter((name) => hasIndex || name !== 'index') };
+        return {
+          name: `layouts: order ${i + 1} ${hasIndex ? 'with' : 'without'} index`,
+          options: { ...register, seed, operations: 1000 * K, clients: 10, layout },
+          valid: true,
+          isOpen: false,
+          ratioMax: 1.5,
+        };
+      }),
   );
 }

@@ -2,21 +2,21 @@ import { defined } from '../../../lib/assert.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import type { HistoryOptions } from './history.ts';
 
-/** The number of keys in use. A key is replaced after `APPENDS_MAX` appends. */
-const KEYS = 100;
-const APPENDS_MAX = 32;
-const STEPS = 4;
-const CHUNK = 1 << 16;
+/** The number of keys in use. A key is replaced after `APPENDS_PER_KEY_MAX` appends. */
+const ACTIVE_KEY_COUNT = 100;
+const APPENDS_PER_KEY_MAX = 32;
+const STEPS_PER_TRANSACTION = 4;
+const OUTPUT_CHUNK_CHARS = 1 << 16;
 
-interface List {
+interface AppendListState {
   readonly key: number;
   readonly values: number[];
   /** The number of appends that have been invoked. */
   invoked: number;
 }
 
-interface Step {
-  readonly list: List;
+interface TransactionStep {
+  readonly list: AppendListState;
   /** The appended value; undefined for a read. */
   readonly value: number | undefined;
 }
@@ -28,9 +28,16 @@ interface Step {
 export function* generateTransactions(options: HistoryOptions): Generator<string, void> {
   const { operations: transactions, clients, violationAt } = options;
   const random = makeRandom(options.seed);
-  const calls: (readonly Step[] | undefined)[] = Array.from({ length: clients }, () => undefined);
-  const lists = Array.from({ length: KEYS }, (_, key): List => ({ key, values: [], invoked: 0 }));
-  let keys = KEYS;
+  const calls: (readonly TransactionStep[] | undefined)[] = Array.from(
+    { length: clients },
+    () => undefined,
+  );
+  const lists = Array.from({ length: ACTIVE_KEY_COUNT }, (_, key): AppendListState => ({
+    key,
+    values: [],
+    invoked: 0,
+  }));
+  let keys = ACTIVE_KEY_COUNT;
   let [invoked, ended, index] = [0, 0, 0];
   let isPlanted = violationAt === undefined;
   let text = '';
@@ -40,21 +47,23 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
       `"value":[${value.join()}]}\n`;
     index++;
   };
-  const draw = (): Step => {
-    const slot = random.integer(0, KEYS - 1);
+  const draw = (): TransactionStep => {
+    const slot = random.integer(0, ACTIVE_KEY_COUNT - 1);
     const list = defined(lists[slot], 'a list at each place');
     if (random.float() < 0.5) return { list, value: undefined };
     list.invoked++;
-    if (list.invoked === APPENDS_MAX) lists[slot] = { key: keys++, values: [], invoked: 0 };
+    if (list.invoked === APPENDS_PER_KEY_MAX) lists[slot] = { key: keys++, values: [], invoked: 0 };
     return { list, value: list.invoked };
   };
-  const applyStep = ({ list: { key, values }, value }: Step): string => {
+  const applyStep = ({ list: { key, values }, value }: TransactionStep): string => {
     if (value !== undefined) {
       values.push(value);
       return `["append",${key},${value}]`;
     }
     const isStale =
-      !isPlanted && ended >= (violationAt ?? 0) * transactions && values.length > 2 * STEPS;
+      !isPlanted &&
+      ended >= (violationAt ?? 0) * transactions &&
+      values.length > 2 * STEPS_PER_TRANSACTION;
     isPlanted ||= isStale;
     return `["r",${key},[${(isStale ? values.slice(0, 1) : values).join()}]]`;
   };
@@ -66,7 +75,7 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
       calls[process] = undefined;
       ended++;
     } else if (invoked < transactions) {
-      const steps = Array.from({ length: STEPS }, draw);
+      const steps = Array.from({ length: STEPS_PER_TRANSACTION }, draw);
       const invocation = steps.map(({ list: { key }, value }) =>
         value === undefined ? `["r",${key},null]` : `["append",${key},${value}]`,
       );
@@ -74,7 +83,7 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
       calls[process] = steps;
       invoked++;
     }
-    if (text.length < CHUNK) continue;
+    if (text.length < OUTPUT_CHUNK_CHARS) continue;
     yield text;
     text = '';
   }

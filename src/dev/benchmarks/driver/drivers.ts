@@ -8,12 +8,12 @@ import type { Disk, Scheduler } from '../../../raft/driver/ports.ts';
 import type { StoreResponse, Request } from '../../../raft/driver/requests.ts';
 import { EventQueue } from '../../../sim/event-queue.ts';
 
-const MS = 1_000_000;
+const NS_PER_MS = 1_000_000;
 /** The microtask turns between a disk completion and the driver's reaction to it. */
-const MICROTASKS = 8;
+const MICROTASK_DRAIN_TURNS = 8;
 
 /** The messages and WAL batches of a run, for measuring each stage afterwards. */
-export interface Traffic {
+export interface RecordedTraffic {
   readonly messages: Uint8Array[];
   readonly batches: Uint8Array[];
 }
@@ -23,7 +23,7 @@ export interface DriversOptions {
   readonly seed: number;
   readonly operationsPerSecond: number;
   /** Records the traffic if given. Recording costs memory, so the total is measured without it. */
-  readonly traffic?: Traffic;
+  readonly traffic?: RecordedTraffic;
 }
 
 /**
@@ -57,15 +57,15 @@ export class BenchDrivers {
   /** Starts all nodes and lets them elect a leader. */
   async start(): Promise<void> {
     for (const id of this.#ids) {
-      const starting = this.#start(id);
+      const starting = this.#startDriver(id);
       // Recovery makes several sequential disk calls; each needs an event and some microtasks.
       for (let i = 0; i < 20; i++) {
         await drainMicrotasks();
-        await this.run(5 * MS);
+        await this.run(5 * NS_PER_MS);
       }
       this.#drivers.set(id, await starting);
     }
-    await this.run(2000 * MS);
+    await this.run(2000 * NS_PER_MS);
   }
 
   /** Starts evenly spaced operations for `seconds` of simulated time. */
@@ -76,7 +76,7 @@ export class BenchDrivers {
     const count = (answer: StoreResponse): void => void (this.responses[answer.type] += 1);
     const next = (): void => {
       const driver = defined(this.#drivers.get(random.pick(this.#ids)), 'all are up');
-      driver.submit(drawRequest(random), count);
+      driver.submit(generateRandomRequest(random), count);
       if (this.#nowNs + interval < untilNs) this.#events.add(this.#nowNs + interval, next);
     };
     next();
@@ -95,13 +95,13 @@ export class BenchDrivers {
     this.#nowNs = untilNs;
   }
 
-  async #start(id: NodeId): Promise<Driver> {
+  async #startDriver(id: NodeId): Promise<Driver> {
     const { driver } = await Driver.start({
       config: {
         id,
         configuration: makeConfiguration(this.#ids),
-        electionTimeout: { minNs: 150 * MS, maxNs: 300 * MS },
-        heartbeatIntervalNs: 50 * MS,
+        electionTimeout: { minNs: 150 * NS_PER_MS, maxNs: 300 * NS_PER_MS },
+        heartbeatIntervalNs: 50 * NS_PER_MS,
         maxEntriesPerAppend: 64,
         maxBytesPerAppend: 1_000_000,
         catchUpTimeoutNs: 60e9,
@@ -112,14 +112,14 @@ export class BenchDrivers {
       },
       clusterId: 'bench',
       fsync: 'always',
-      fsyncIntervalNs: 100 * MS,
-      requestTimeoutNs: 1000 * MS,
+      fsyncIntervalNs: 100 * NS_PER_MS,
+      requestTimeoutNs: 1000 * NS_PER_MS,
       changeTimeoutNs: 120e9,
       rules: PAPER_RULES,
       random: this.#random.fork(id),
-      disk: this.#disk(id),
-      network: { send: (to, bytes) => this.#send(id, to, bytes) },
-      scheduler: this.#scheduler(),
+      disk: this.#createFakeDisk(id),
+      network: { send: (to, bytes) => this.#sendPeerMessage(id, to, bytes) },
+      scheduler: this.#createScheduler(),
       onFatal: (error) => {
         throw error;
       },
@@ -127,15 +127,15 @@ export class BenchDrivers {
     return driver;
   }
 
-  #send(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
+  #sendPeerMessage(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
     this.messages += 1;
     this.#options.traffic?.messages.push(bytes);
-    const delayNs = this.#random.integer(0.2 * MS, 1 * MS);
+    const delayNs = this.#random.integer(0.2 * NS_PER_MS, 1 * NS_PER_MS);
     this.#events.add(this.#nowNs + delayNs, () => this.#drivers.get(to)?.receive(from, bytes));
     return true;
   }
 
-  #scheduler(): Scheduler {
+  #createScheduler(): Scheduler {
     let timer = 0;
     let isSetFor = Infinity;
     return {
@@ -159,11 +159,11 @@ export class BenchDrivers {
   }
 
   /** Creates an empty disk that never fails and stores nothing. */
-  #disk(id: NodeId): Disk {
+  #createFakeDisk(id: NodeId): Disk {
     const random = this.#random.fork(`disk/${id}`);
     const later = (): Promise<void> => {
       const { promise, resolve } = Promise.withResolvers<void>();
-      this.#events.add(this.#nowNs + random.integer(0.5 * MS, 2 * MS), () => {
+      this.#events.add(this.#nowNs + random.integer(0.5 * NS_PER_MS, 2 * NS_PER_MS), () => {
         this.#hasMicrotasks = true;
         resolve();
       });
@@ -186,16 +186,16 @@ export class BenchDrivers {
   }
 }
 
-const RESOLVED = Promise.resolve();
+const RESOLVED_PROMISE = Promise.resolve();
 
 async function drainMicrotasks(): Promise<void> {
-  for (let i = 0; i < MICROTASKS; i++) await RESOLVED;
+  for (let i = 0; i < MICROTASK_DRAIN_TURNS; i++) await RESOLVED_PROMISE;
 }
 
-const KEYS = Array.from({ length: 20 }, (_, i) => `key${i}`);
+const WORKLOAD_KEYS = Array.from({ length: 20 }, (_, i) => `key${i}`);
 
-function drawRequest(random: Random): Request {
-  const key = random.pick(KEYS);
+function generateRandomRequest(random: Random): Request {
+  const key = random.pick(WORKLOAD_KEYS);
   const value = String(random.integer(0, 99_999));
   switch (random.integer(0, 4)) {
     case 0:

@@ -3,7 +3,7 @@
 import { parseArgs } from 'node:util';
 import { formatTable } from '../../../report/text/table.ts';
 import { median } from '../checker/measure.ts';
-import { BenchDrivers, type Traffic } from './drivers.ts';
+import { BenchDrivers, type RecordedTraffic } from './drivers.ts';
 import { crc32c } from '../../../lib/crc32c.ts';
 import { decodeStamped, encodeStamped } from '../../../raft/kv/stamped-command.ts';
 import { StateMachine } from '../../../raft/kv/state-machine.ts';
@@ -38,7 +38,10 @@ function cpuNs(): number {
   return (user + system) * 1000;
 }
 
-async function measureWhole(): Promise<{ readonly ns: number; readonly drivers: BenchDrivers }> {
+async function measureEndToEndCpu(): Promise<{
+  readonly ns: number;
+  readonly drivers: BenchDrivers;
+}> {
   const drivers = new BenchDrivers(given);
   await drivers.start();
   const before = cpuNs();
@@ -71,9 +74,9 @@ function extractCommands(peerMessage: PeerMessage): readonly Uint8Array[] {
 }
 
 // The first round warms up the JIT compiler.
-await measureWhole();
+await measureEndToEndCpu();
 const measured = [];
-for (let round = 0; round < given.rounds; round++) measured.push(await measureWhole());
+for (let round = 0; round < given.rounds; round++) measured.push(await measureEndToEndCpu());
 const ns = median(measured.map((run) => run.ns));
 const last = measured.at(-1)?.drivers;
 if (last === undefined) throw new Error('--rounds must be at least 1');
@@ -87,7 +90,7 @@ addRow('simulated seconds per CPU second', (given.seconds * 1e9) / ns);
 addRow('an operation', ns / operations, 'ns');
 addRow('a turn', ns / last.turns, 'ns');
 
-const traffic: Traffic = { messages: [], batches: [] };
+const traffic: RecordedTraffic = { messages: [], batches: [] };
 const recorded = new BenchDrivers({ ...given, traffic });
 await recorded.start();
 await recorded.work(Math.min(given.seconds, 60));

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { isPresent } from '../../testing/needs.ts';
 import { type ClusterSystem, startEtcdSystem, startRaftSystem } from './system.ts';
 
-export const RESULTS: string = path.resolve(import.meta.dirname, '../../../../results');
+export const RESULTS_DIR: string = path.resolve(import.meta.dirname, '../../../../results');
 
 /** The clusters of one benchmark, on one disk. Disposal removes their data. */
 export interface Clusters extends AsyncDisposable {
@@ -23,8 +23,8 @@ export function etcdVersion(): string | undefined {
 
 /** Creates a directory in `results/`, which is removed on disposal or when the process exits. */
 export function createDataDirectory(prefix: string): { readonly path: string } & Disposable {
-  mkdirSync(RESULTS, { recursive: true });
-  const directory = mkdtempSync(path.join(RESULTS, prefix));
+  mkdirSync(RESULTS_DIR, { recursive: true });
+  const directory = mkdtempSync(path.join(RESULTS_DIR, prefix));
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   process.on('exit', remove);
   return { path: directory, [Symbol.dispose]: remove };
@@ -37,7 +37,7 @@ export function endOnSignals(): void {
 }
 
 /** Starts the clusters, and throws if etcd is missing although `GONG_REQUIRE` names it. */
-export async function bringUp(options: {
+export async function startBenchClusters(options: {
   /** Another checkout of Gong. */
   readonly against?: string | undefined;
   readonly execArgv?: readonly string[];

@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { formatTable } from '../../../report/text/table.ts';
-import { testGreater } from '../rank-test.ts';
-import { bringUp, endOnSignals, RESULTS } from './bring-up.ts';
+import { mannWhitneyGreater } from '../rank-test.ts';
+import { startBenchClusters, endOnSignals, RESULTS_DIR } from './bring-up.ts';
 import { killLeader, transferLeader } from './failover.ts';
 import type { ClusterSystem } from './system.ts';
 
@@ -23,7 +23,7 @@ const { values } = parseArgs({
     kills: { type: 'string' },
     transfers: { type: 'string' },
     minutes: { type: 'string', default: '11' },
-    json: { type: 'string', default: path.join(RESULTS, 'bench-failover.json') },
+    json: { type: 'string', default: path.join(RESULTS_DIR, 'bench-failover.json') },
     help: { type: 'boolean', default: false },
   },
 });
@@ -56,7 +56,7 @@ interface FailoverTimes {
 }
 
 /** Alternates between the systems, so that noise affects all alike. */
-async function measure(
+async function measureFailoverTimes(
   systems: readonly ClusterSystem[],
 ): Promise<ReadonlyMap<ClusterSystem, FailoverTimes>> {
   const taken = new Map<ClusterSystem, FailoverTimes>();
@@ -89,7 +89,7 @@ async function measure(
   return taken;
 }
 
-function row(name: string, measured: readonly number[]): string[] {
+function formatQuantileRow(name: string, measured: readonly number[]): string[] {
   const sorted = measured.toSorted((a, b) => a - b);
   const at = (q: number): string =>
     (sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? NaN).toFixed(1);
@@ -97,24 +97,24 @@ function row(name: string, measured: readonly number[]): string[] {
 }
 
 endOnSignals();
-await using clusters = await bringUp({ log: print });
+await using clusters = await startBenchClusters({ log: print });
 const { gong, etcd } = clusters;
-const taken = await measure(etcd === undefined ? [gong] : [gong, etcd]);
+const taken = await measureFailoverTimes(etcd === undefined ? [gong] : [gong, etcd]);
 const [ours, theirs] = [...taken.values()];
 if (ours === undefined) throw new Error('our nodes were measured');
 
 print('heartbeat 100 ms; election timeout 1000..2000 ms, as etcd draws it from 1000 ms\n');
 const rows = [['', 'n', 'min', 'median', 'p90', 'max']];
 for (const [nodes, { kills: killed, transfers: handed, calm, refused }] of taken) {
-  rows.push(row(`${nodes.name}: without a leader after kill -9, ms`, killed));
+  rows.push(formatQuantileRow(`${nodes.name}: without a leader after kill -9, ms`, killed));
   if (refused.length > 0) rows.push([`${nodes.name}: ${refused.length} transfers failed`]);
   if (handed.length === 0) continue;
-  rows.push(row(`${nodes.name}: gap in writes in a transfer, ms`, handed));
-  rows.push(row(`${nodes.name}: longest gap before it, ms`, calm));
+  rows.push(formatQuantileRow(`${nodes.name}: gap in writes in a transfer, ms`, handed));
+  rows.push(formatQuantileRow(`${nodes.name}: longest gap before it, ms`, calm));
 }
 print(formatTable(rows, { alignRight: (column) => column > 0 }).join('\n'));
 const isEnough = ours.kills.length > 0 && theirs !== undefined && theirs.kills.length > 0;
-const test = isEnough ? testGreater(ours.kills, theirs.kills) : undefined;
+const test = isEnough ? mannWhitneyGreater(ours.kills, theirs.kills) : undefined;
 const isLonger = test !== undefined && test.pValue < SIGNIFICANCE_LEVEL;
 if (test !== undefined) {
   print(

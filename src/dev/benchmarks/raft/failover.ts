@@ -6,7 +6,7 @@ import { SECOND } from '../../../lib/duration.ts';
 import type { ClusterSystem } from './system.ts';
 
 /** An outage this long is an error, not a failover. */
-const LIMIT_MS = 20_000;
+const FAILOVER_TIMEOUT_MS = 20_000;
 const KILL_WRITES_EVERY_MS = 10;
 const TRANSFER_WRITES_EVERY_MS = 2;
 
@@ -72,8 +72,8 @@ async function findRoles({ nodes }: ClusterSystem): Promise<{
 
 async function withTimeout<T>(promise: Promise<T>): Promise<T> {
   const cancelled = new AbortController();
-  const late = sleep(LIMIT_MS, undefined, { signal: cancelled.signal }).then(() => {
-    throw new Error(`no write succeeded for ${LIMIT_MS} ms`);
+  const late = sleep(FAILOVER_TIMEOUT_MS, undefined, { signal: cancelled.signal }).then(() => {
+    throw new Error(`no write succeeded for ${FAILOVER_TIMEOUT_MS} ms`);
   });
   late.catch(() => {});
   try {

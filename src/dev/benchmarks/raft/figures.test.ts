@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { aggregateRepetitions, isQuiet, type Repetition, computeSpread } from './figures.ts';
+import {
+  aggregateRepetitions,
+  isBackgroundLoadLow,
+  type BenchmarkRepetition,
+  computeSpread,
+} from './figures.ts';
 import { evaluateGoals } from './goals.ts';
 import type { Measurement } from './load.ts';
 import type { Operation } from './system.ts';
@@ -19,7 +24,11 @@ function measured(requestsPerSecond: number, rest: Partial<Measurement> = {}): M
   };
 }
 
-function repetition(gong: number, etcd: number, rest: Partial<Measurement> = {}): Repetition {
+function repetition(
+  gong: number,
+  etcd: number,
+  rest: Partial<Measurement> = {},
+): BenchmarkRepetition {
   return { gong: measured(gong, rest), etcd: measured(etcd), bare: measured(20_000) };
 }
 
@@ -39,7 +48,7 @@ test('the Raft benchmark takes a ratio within each repetition, and then the medi
 test('the Raft benchmark uses disturbed repetitions only if no undisturbed one exists', () => {
   const noisy = repetition(9000, 1000, { othersCores: 0.5 });
   const quiet = repetition(4000, 1000);
-  expect([noisy, quiet].map(isQuiet)).toEqual([false, true]);
+  expect([noisy, quiet].map(isBackgroundLoadLow)).toEqual([false, true]);
   expect(aggregateRepetitions(CELL, [noisy, quiet])).toMatchObject({ counted: 1, quiet: 1 });
   expect(aggregateRepetitions(CELL, [noisy, quiet]).throughputToEtcd?.max).toBe(4);
   const only = aggregateRepetitions(CELL, [noisy]);
@@ -84,7 +93,7 @@ test('at 64 connections, linearizable reads must reach three quarters of a bare 
 });
 
 test('the reference node must not be slower than the nodes of another checkout', () => {
-  const against = (other: number): readonly Repetition[] => [
+  const against = (other: number): readonly BenchmarkRepetition[] => [
     { ...repetition(4000, 1000), other: measured(other) },
     { ...repetition(400, 1000), other: measured(other / 10) },
   ];

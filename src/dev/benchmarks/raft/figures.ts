@@ -9,7 +9,7 @@ export interface LoadCombination {
 }
 
 /** One measurement of each system, taken back to back so that the noise is similar. */
-export interface Repetition {
+export interface BenchmarkRepetition {
   readonly gong: Measurement;
   /** Undefined if etcd is not installed. */
   readonly etcd: Measurement | undefined;
@@ -19,22 +19,22 @@ export interface Repetition {
 }
 
 /** A repetition counts as disturbed if other programs used more cores than this. */
-export const OTHERS_CORES_MAX = 0.35;
+export const BACKGROUND_CORES_MAX = 0.35;
 
-export function isQuiet({ gong, etcd, other, bare }: Repetition): boolean {
+export function isBackgroundLoadLow({ gong, etcd, other, bare }: BenchmarkRepetition): boolean {
   return [gong, etcd, other, bare].every(
-    (one) => one === undefined || one.othersCores <= OTHERS_CORES_MAX,
+    (one) => one === undefined || one.othersCores <= BACKGROUND_CORES_MAX,
   );
 }
 
-export interface Spread {
+export interface MedianAndRange {
   readonly median: number;
   readonly min: number;
   readonly max: number;
 }
 
 /** Returns the median and the extremes, or undefined for an empty list. */
-export function computeSpread(numbers: readonly number[]): Spread | undefined {
+export function computeSpread(numbers: readonly number[]): MedianAndRange | undefined {
   if (numbers.length === 0) return undefined;
   return { median: median(numbers), min: Math.min(...numbers), max: Math.max(...numbers) };
 }
@@ -50,20 +50,23 @@ export interface CombinationFigures {
   readonly other: Measurement | undefined;
   readonly bare: Measurement;
   /** The ratio of the reference node to etcd, taken within each repetition. */
-  readonly throughputToEtcd: Spread | undefined;
-  readonly p99ToEtcd: Spread | undefined;
-  readonly throughputToOther: Spread | undefined;
-  readonly throughputToBare: Spread | undefined;
+  readonly throughputToEtcd: MedianAndRange | undefined;
+  readonly p99ToEtcd: MedianAndRange | undefined;
+  readonly throughputToOther: MedianAndRange | undefined;
+  readonly throughputToBare: MedianAndRange | undefined;
 }
 
 /** Aggregates at least one repetition. */
 export function aggregateRepetitions(
   combination: LoadCombination,
-  repetitions: readonly Repetition[],
+  repetitions: readonly BenchmarkRepetition[],
 ): CombinationFigures {
-  const quiet = repetitions.filter(isQuiet);
+  const quiet = repetitions.filter(isBackgroundLoadLow);
   const counted = quiet.length > 0 ? quiet : repetitions;
-  const ratio = (to: keyof Repetition, field: 'requestsPerSecond' | 'p99Ms'): Spread | undefined =>
+  const ratio = (
+    to: keyof BenchmarkRepetition,
+    field: 'requestsPerSecond' | 'p99Ms',
+  ): MedianAndRange | undefined =>
     computeSpread(counted.flatMap((one) => (one[to] ? one.gong[field] / one[to][field] : [])));
   const etcds = counted.flatMap(({ etcd }) => etcd ?? []);
   const others = counted.flatMap(({ other }) => other ?? []);

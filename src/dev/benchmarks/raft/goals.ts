@@ -15,13 +15,13 @@ interface TargetRatios {
 }
 
 /** The targets for writes, as ratios to etcd, by number of connections. */
-const WRITES: Readonly<Record<number, TargetRatios>> = {
+const WRITE_GOALS_VS_ETCD: Readonly<Record<number, TargetRatios>> = {
   1: { throughput: 2, p99: 0.6 },
   16: { throughput: 3.3, p99: 0.4 },
   64: { throughput: 3.8, p99: 0.35 },
   256: { throughput: 4, p99: 0.4 },
 };
-const LINEARIZABLE_READS: Readonly<Record<number, TargetRatios>> = {
+const LINEARIZABLE_READ_GOALS: Readonly<Record<number, TargetRatios>> = {
   1: { throughput: 3, p99: 0.3 },
   16: { throughput: 5.5, p99: 0.3 },
   64: { throughput: 5.5, p99: 0.3 },
@@ -30,18 +30,18 @@ const LINEARIZABLE_READS: Readonly<Record<number, TargetRatios>> = {
 /**
  * Stale reads must reach this multiple of etcd's serializable reads, or this share of the ceiling.
  */
-const STALE_READS = { throughput: 4, ofCeiling: 0.7 };
+const STALE_READ_GOALS = { throughput: 4, ofCeiling: 0.7 };
 /** The required batching of writes. */
-const BATCHING = { connections: 64, writesPerSync: 25 };
+const WRITE_BATCHING_GOAL = { connections: 64, writesPerSync: 25 };
 /** The required throughput of linearizable reads, as a share of the bare server's throughput. */
-const READS_OF_CEILING = 0.75;
+const READ_RATIO_TO_BARE_MIN = 0.75;
 /** Two checkouts of the same commit may differ by this ratio. */
 const SAME_COMMIT_RATIO = 0.95;
 
 /** Evaluates the goals that apply to this combination. */
 export function evaluateGoals(figures: CombinationFigures): readonly Goal[] {
   const { operation, connections } = figures.combination;
-  return [...evaluateOperationGoals(figures), ...againstOther(figures)].map((goal) => ({
+  return [...evaluateOperationGoals(figures), ...evaluateBaselineGoal(figures)].map((goal) => ({
     ...goal,
     text: `${operation}s at ${connections}: ${goal.text}`,
   }));
@@ -51,11 +51,14 @@ function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
   const { operation, connections } = figures.combination;
   switch (operation) {
     case 'write':
-      return [...againstEtcd(figures, WRITES[connections]), ...evaluateBatching(figures)];
+      return [
+        ...evaluateEtcdGoals(figures, WRITE_GOALS_VS_ETCD[connections]),
+        ...evaluateBatching(figures),
+      ];
     case 'linearizable read':
       return [
-        ...againstEtcd(figures, LINEARIZABLE_READS[connections]),
-        ...againstCeiling(figures, READS_OF_CEILING),
+        ...evaluateEtcdGoals(figures, LINEARIZABLE_READ_GOALS[connections]),
+        ...evaluateBareServerGoal(figures, READ_RATIO_TO_BARE_MIN),
       ];
     case 'stale read':
       return evaluateStaleReads(figures);
@@ -64,7 +67,7 @@ function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
   }
 }
 
-function againstEtcd(figures: CombinationFigures, wanted: TargetRatios | undefined): Goal[] {
+function evaluateEtcdGoals(figures: CombinationFigures, wanted: TargetRatios | undefined): Goal[] {
   const { throughputToEtcd, p99ToEtcd } = figures;
   if (wanted === undefined || throughputToEtcd === undefined) return [];
   const goals: Goal[] = [
@@ -85,18 +88,19 @@ function againstEtcd(figures: CombinationFigures, wanted: TargetRatios | undefin
 
 /** Returns whether this combination has a required goal. */
 export function hasRequiredGoal({ operation, connections }: LoadCombination): boolean {
-  return operation === 'write' && connections === BATCHING.connections;
+  return operation === 'write' && connections === WRITE_BATCHING_GOAL.connections;
 }
 
-function againstCeiling(figures: CombinationFigures, wanted: number): Goal[] {
+function evaluateBareServerGoal(figures: CombinationFigures, wanted: number): Goal[] {
   const { throughputToBare, combination } = figures;
-  if (throughputToBare === undefined || combination.connections !== BATCHING.connections) return [];
+  if (throughputToBare === undefined || combination.connections !== WRITE_BATCHING_GOAL.connections)
+    return [];
   const share = throughputToBare.median;
   const text = `${formatPercent(share, 0)} of the ceiling, at least ${formatPercent(wanted, 0)}`;
   return [{ text, isRequired: true, isMet: share >= wanted }];
 }
 
-function againstOther(figures: CombinationFigures): Goal[] {
+function evaluateBaselineGoal(figures: CombinationFigures): Goal[] {
   const ratio = figures.throughputToOther?.median;
   if (ratio === undefined) return [];
   const text = `${ratio.toFixed(2)} of the other Gong's throughput, at least ${SAME_COMMIT_RATIO}`;
@@ -106,8 +110,8 @@ function againstOther(figures: CombinationFigures): Goal[] {
 function evaluateBatching(figures: CombinationFigures): Goal[] {
   if (!hasRequiredGoal(figures.combination)) return [];
   const { requestsPerSync = 0 } = figures.gong;
-  const text = `${requestsPerSync.toFixed(1)} writes per fsync, at least ${BATCHING.writesPerSync}`;
-  return [{ text, isRequired: true, isMet: requestsPerSync >= BATCHING.writesPerSync }];
+  const text = `${requestsPerSync.toFixed(1)} writes per fsync, at least ${WRITE_BATCHING_GOAL.writesPerSync}`;
+  return [{ text, isRequired: true, isMet: requestsPerSync >= WRITE_BATCHING_GOAL.writesPerSync }];
 }
 
 function evaluateStaleReads(figures: CombinationFigures): Goal[] {
@@ -116,7 +120,7 @@ function evaluateStaleReads(figures: CombinationFigures): Goal[] {
   const ceiling = `${formatPercent(throughputToBare.median, 0)} of the ceiling`;
   const ratio =
     throughputToEtcd === undefined ? '' : `${throughputToEtcd.median.toFixed(2)} × etcd's and `;
-  const { throughput, ofCeiling } = STALE_READS;
+  const { throughput, ofCeiling } = STALE_READ_GOALS;
   const text = `${ratio}${ceiling}; wanted ${throughput} × or ${100 * ofCeiling} %`;
   const isMet =
     (throughputToEtcd?.median ?? 0) >= throughput || throughputToBare.median >= ofCeiling;

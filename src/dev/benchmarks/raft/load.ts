@@ -1,6 +1,6 @@
 import { readCpuSeconds, cpuSecondsOfMachine } from '../../../lib/processes/usage.ts';
 import { loadByHttp } from '../../../experiments/bench/load/http-load.ts';
-import type { Operation, System } from './system.ts';
+import type { Operation, BenchmarkedStore } from './system.ts';
 
 export interface LoadOptions {
   readonly operation: Operation;
@@ -32,14 +32,17 @@ export interface Measurement {
 }
 
 /** Measures one system under a closed-loop load from this process. */
-export async function measureLoad(system: System, options: LoadOptions): Promise<Measurement> {
+export async function measureLoad(
+  system: BenchmarkedStore,
+  options: LoadOptions,
+): Promise<Measurement> {
   const { operation, connections, leadInMs, measuredMs, isDivided = false } = options;
   const requests = system.requestsFor(operation);
   const syncs = (): Promise<number | undefined> | undefined =>
     operation === 'write' ? system.syncs() : undefined;
   let syncsBefore: number | undefined;
   let syncsAfter: number | undefined;
-  let before = readClocks(system);
+  let before = readCpuAndWallTimes(system);
   let after = before;
   let syncedMs = 0;
   const { latency, seconds, completed, counts, leadIn } = await loadByHttp({
@@ -51,10 +54,10 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
     measuredMs,
     async begin() {
       syncsBefore = await syncs();
-      before = readClocks(system);
+      before = readCpuAndWallTimes(system);
     },
     async end() {
-      after = readClocks(system);
+      after = readCpuAndWallTimes(system);
       syncsAfter = await syncs();
       syncedMs = performance.now() - before.atMs;
     },
@@ -78,7 +81,9 @@ export async function measureLoad(system: System, options: LoadOptions): Promise
   };
 }
 
-function readClocks(system: System): Record<'atMs' | 'server' | 'generator' | 'machine', number> {
+function readCpuAndWallTimes(
+  system: BenchmarkedStore,
+): Record<'atMs' | 'server' | 'generator' | 'machine', number> {
   const { user, system: kernel } = process.cpuUsage();
   return {
     atMs: performance.now(),

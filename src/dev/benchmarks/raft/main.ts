@@ -4,19 +4,19 @@ import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { startCeiling } from '../../../experiments/bench/load/ceiling.ts';
-import { bringUp, endOnSignals, etcdVersion, RESULTS } from './bring-up.ts';
+import { startBenchClusters, endOnSignals, etcdVersion, RESULTS_DIR } from './bring-up.ts';
 import {
   type LoadCombination,
   type CombinationFigures,
   aggregateRepetitions,
-  isQuiet,
-  OTHERS_CORES_MAX,
+  isBackgroundLoadLow,
+  BACKGROUND_CORES_MAX,
 } from './figures.ts';
 import { evaluateGoals, hasRequiredGoal } from './goals.ts';
 import { measureLoad } from './load.ts';
-import { measureRounds, type Systems } from './rounds.ts';
-import { GATEWAY_NOTE, formatTableRows } from './table.ts';
-import { type Operation, OPERATIONS, type System } from './system.ts';
+import { measureRounds, type ComparedSystems } from './rounds.ts';
+import { ETCD_GATEWAY_NOTE, formatTableRows } from './table.ts';
+import { type Operation, BENCH_OPERATION_KINDS, type BenchmarkedStore } from './system.ts';
 import { claimPorts } from '../../../clusters/local/ports.ts';
 import { defined } from '../../../lib/assert.ts';
 
@@ -39,10 +39,10 @@ const { values } = parseArgs({
     short: { type: 'boolean', default: false },
     repetitions: { type: 'string' },
     connections: { type: 'string' },
-    operations: { type: 'string', default: OPERATIONS.join(',') },
+    operations: { type: 'string', default: BENCH_OPERATION_KINDS.join(',') },
     seconds: { type: 'string' },
     minutes: { type: 'string', default: '11' },
-    json: { type: 'string', default: path.join(RESULTS, 'bench-raft.json') },
+    json: { type: 'string', default: path.join(RESULTS_DIR, 'bench-raft.json') },
     against: { type: 'string' },
     profile: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -53,14 +53,14 @@ if (values.help) {
   process.exit(0);
 }
 
-function usage(what: string): never {
+function exitWithUsage(what: string): never {
   process.stderr.write(`${what}\n${HELP}`);
   process.exit(64);
 }
 
 function parsePositive(name: string, text: string): number {
   const value = Number(text);
-  return value > 0 ? value : usage(`--${name} takes a number above 0, not ${text}`);
+  return value > 0 ? value : exitWithUsage(`--${name} takes a number above 0, not ${text}`);
 }
 
 const repetitions = parsePositive('repetitions', values.repetitions ?? (values.short ? '1' : '5'));
@@ -72,8 +72,8 @@ const operations = values.operations
   .split(',')
   .map(
     (text): Operation =>
-      OPERATIONS.find((known) => known === text) ??
-      usage(`--operations takes some of ${OPERATIONS.join(', ')}, not ${text}`),
+      BENCH_OPERATION_KINDS.find((known) => known === text) ??
+      exitWithUsage(`--operations takes some of ${BENCH_OPERATION_KINDS.join(', ')}, not ${text}`),
   );
 const chosen: readonly LoadCombination[] = operations.flatMap((operation) =>
   connections.map((count) => ({ operation, connections: count })),
@@ -81,16 +81,16 @@ const chosen: readonly LoadCombination[] = operations.flatMap((operation) =>
 /** Combinations with a required goal are measured twice in each round. */
 const combinations: readonly LoadCombination[] = [...chosen, ...chosen.filter(hasRequiredGoal)];
 const deadlineMs = performance.now() + 60_000 * parsePositive('minutes', values.minutes);
-const PROFILES = path.join(RESULTS, 'bench-raft-profiles');
+const CPU_PROFILES_DIR = path.join(RESULTS_DIR, 'bench-raft-profiles');
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (values.against !== undefined && !existsSync(path.join(values.against, 'node_modules'))) {
-  usage(`${values.against} is not an installed checkout of Gong: run npm ci there`);
+  exitWithUsage(`${values.against} is not an installed checkout of Gong: run npm ci there`);
 }
 
 /** Writes every key, and returns a node's responses for the bare server to repeat. */
-async function fill(gong: System): Promise<Record<'GET' | 'PUT', string>> {
+async function populateKeys(gong: BenchmarkedStore): Promise<Record<'GET' | 'PUT', string>> {
   const url = await gong.leaderUrl();
   let write = '';
   for (const { method, path: at, body } of gong.requestsFor('write')) {
@@ -103,8 +103,8 @@ async function fill(gong: System): Promise<Record<'GET' | 'PUT', string>> {
 }
 
 /** Warms up the JIT compilers, and writes etcd's keys. */
-async function warmUp({ gong, etcd, other, bare }: Systems): Promise<void> {
-  for (const operation of OPERATIONS) {
+async function warmUp({ gong, etcd, other, bare }: ComparedSystems): Promise<void> {
+  for (const operation of BENCH_OPERATION_KINDS) {
     for (const system of [gong, etcd, other, bare]) {
       if (system === undefined) continue;
       const measuredMs = values.short ? 500 : 3000;
@@ -113,11 +113,11 @@ async function warmUp({ gong, etcd, other, bare }: Systems): Promise<void> {
   }
 }
 
-async function measure(): Promise<readonly CombinationFigures[]> {
-  await using clusters = await bringUp({
+async function runBenchmark(): Promise<readonly CombinationFigures[]> {
+  await using clusters = await startBenchClusters({
     log: print,
     against: values.against,
-    execArgv: values.profile ? ['--cpu-prof', `--cpu-prof-dir=${PROFILES}`] : [],
+    execArgv: values.profile ? ['--cpu-prof', `--cpu-prof-dir=${CPU_PROFILES_DIR}`] : [],
   });
   const { gong, etcd, other } = clusters;
   await using claimed = await claimPorts(1);
@@ -125,9 +125,9 @@ async function measure(): Promise<readonly CombinationFigures[]> {
   await using server = await startCeiling({
     directory: clusters.directory,
     port: defined(claimed.ports[0], 'one port was claimed'),
-    answers: await fill(gong),
+    answers: await populateKeys(gong),
   });
-  const bare: System = {
+  const bare: BenchmarkedStore = {
     name: 'bare node:http',
     leaderUrl: async () => server.url,
     requestsFor: (operation) => gong.requestsFor(operation),
@@ -148,15 +148,15 @@ async function measure(): Promise<readonly CombinationFigures[]> {
       const rate = (of: typeof theirs): string => of?.requestsPerSecond.toFixed(0) ?? '-';
       process.stderr.write(
         `${cell.operation} at ${cell.connections}: ${rate(ours)} and ${rate(theirs)} req/s` +
-          `${isQuiet(repetition) ? '' : ' *'}\n`,
+          `${isBackgroundLoadLow(repetition) ? '' : ' *'}\n`,
       );
     },
   });
-  save(found);
+  saveResultsJson(found);
   return [...found].map(([cell, list]) => aggregateRepetitions(cell, list));
 }
 
-function save(found: Awaited<ReturnType<typeof measureRounds>>): void {
+function saveResultsJson(found: Awaited<ReturnType<typeof measureRounds>>): void {
   mkdirSync(path.dirname(values.json), { recursive: true });
   const machine = {
     cpus: os.cpus().map(({ model }) => model),
@@ -167,17 +167,17 @@ function save(found: Awaited<ReturnType<typeof measureRounds>>): void {
     ...aggregateRepetitions(cell, list),
     repetitions: list,
   }));
-  const result = { machine, versions, seconds, note: GATEWAY_NOTE, measured };
+  const result = { machine, versions, seconds, note: ETCD_GATEWAY_NOTE, measured };
   writeFileSync(values.json, `${JSON.stringify(result, null, 1)}\n`);
 }
 
 endOnSignals();
-const all = await measure();
+const all = await runBenchmark();
 print(formatTableRows(...all));
-print(`\n${GATEWAY_NOTE}`);
+print(`\n${ETCD_GATEWAY_NOTE}`);
 print('The ceiling is a bare node:http server that returns the same bodies under the same load.');
 if (all.some(({ quiet }) => quiet === 0)) {
-  print(`*  other programs used more than ${OTHERS_CORES_MAX} cores in every repetition`);
+  print(`*  other programs used more than ${BACKGROUND_CORES_MAX} cores in every repetition`);
 }
 const goals = all.flatMap(evaluateGoals);
 for (const { text, isRequired, isMet } of goals) {

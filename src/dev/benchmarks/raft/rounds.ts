@@ -1,13 +1,13 @@
 import { defined } from '../../../lib/assert.ts';
-import { type LoadCombination, isQuiet, type Repetition } from './figures.ts';
+import { type LoadCombination, isBackgroundLoadLow, type BenchmarkRepetition } from './figures.ts';
 import { type LoadOptions, type Measurement, measureLoad } from './load.ts';
-import type { System } from './system.ts';
+import type { BenchmarkedStore } from './system.ts';
 
-export interface Systems {
-  readonly gong: System;
-  readonly etcd: System | undefined;
-  readonly other: System | undefined;
-  readonly bare: System;
+export interface ComparedSystems {
+  readonly gong: BenchmarkedStore;
+  readonly etcd: BenchmarkedStore | undefined;
+  readonly other: BenchmarkedStore | undefined;
+  readonly bare: BenchmarkedStore;
 }
 
 export interface RoundsOptions {
@@ -18,7 +18,7 @@ export interface RoundsOptions {
   readonly measuredMs: number;
   /** No measurement starts after this value of `performance.now()`. */
   readonly deadlineMs: number;
-  readonly onRepetition: (combination: LoadCombination, repetition: Repetition) => void;
+  readonly onRepetition: (combination: LoadCombination, repetition: BenchmarkRepetition) => void;
 }
 
 /**
@@ -26,14 +26,14 @@ export interface RoundsOptions {
  * in rotating order. Disturbed repetitions are repeated afterwards, while time remains.
  */
 export async function measureRounds(
-  systems: Systems,
+  systems: ComparedSystems,
   options: RoundsOptions,
-): Promise<ReadonlyMap<LoadCombination, readonly Repetition[]>> {
+): Promise<ReadonlyMap<LoadCombination, readonly BenchmarkRepetition[]>> {
   const { combinations, repetitions, deadlineMs } = options;
-  const found = new Map<LoadCombination, Repetition[]>(
+  const found = new Map<LoadCombination, BenchmarkRepetition[]>(
     combinations.map((combination) => [combination, []]),
   );
-  const listOf = (combination: LoadCombination): Repetition[] =>
+  const listOf = (combination: LoadCombination): BenchmarkRepetition[] =>
     defined(found.get(combination), 'one for each');
   const repeat = async (combination: LoadCombination, turn: number): Promise<void> => {
     const repetition = await measureCombination(systems, combination, turn, options);
@@ -50,20 +50,21 @@ export async function measureRounds(
   for (let turn = repetitions; turn < 2 * repetitions; turn++) {
     for (const combination of combinations) {
       if (performance.now() > deadlineMs) return found;
-      if (listOf(combination).filter(isQuiet).length < repetitions) await repeat(combination, turn);
+      if (listOf(combination).filter(isBackgroundLoadLow).length < repetitions)
+        await repeat(combination, turn);
     }
   }
   return found;
 }
 
 async function measureCombination(
-  { gong, etcd, other, bare }: Systems,
+  { gong, etcd, other, bare }: ComparedSystems,
   combination: LoadCombination,
   turn: number,
   { leadInMs, measuredMs }: RoundsOptions,
-): Promise<Repetition> {
+): Promise<BenchmarkRepetition> {
   const load: LoadOptions = { ...combination, leadInMs, measuredMs };
-  const measured = new Map<System, Measurement>();
+  const measured = new Map<BenchmarkedStore, Measurement>();
   const order = [gong, other, etcd, bare].filter((system) => system !== undefined);
   const first = turn % order.length;
   for (const system of [...order.slice(first), ...order.slice(0, first)]) {

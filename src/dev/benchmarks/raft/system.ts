@@ -4,14 +4,14 @@ import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { makeEtcdTarget } from '../../../targets/etcd/index.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
-import { Nodes, type NodesOptions } from '../../nodes.ts';
+import { Nodes, type DevClusterOptions } from '../../nodes.ts';
 
 /** A stale read, which etcd calls serializable, is served by the node that receives it. */
-export const OPERATIONS = ['write', 'linearizable read', 'stale read'] as const;
-export type Operation = (typeof OPERATIONS)[number];
+export const BENCH_OPERATION_KINDS = ['write', 'linearizable read', 'stale read'] as const;
+export type Operation = (typeof BENCH_OPERATION_KINDS)[number];
 
 /** A running store under measurement. */
-export interface System {
+export interface BenchmarkedStore {
   readonly name: string;
   readonly pids: readonly number[];
   /** Looks up the current leader, which receives the load. */
@@ -22,13 +22,13 @@ export interface System {
   syncs(): Promise<number | undefined>;
 }
 
-export interface ClusterSystem extends System, AsyncDisposable {
+export interface ClusterSystem extends BenchmarkedStore, AsyncDisposable {
   readonly nodes: Nodes;
 }
 
 /** All systems use the same keys and value. */
-const KEYS = Array.from({ length: 32 }, (_, i) => `bench-${100 + i}`);
-const VALUE = 'v'.repeat(62);
+const BENCH_KEYS = Array.from({ length: 32 }, (_, i) => `bench-${100 + i}`);
+const BENCH_WRITE_VALUE = 'v'.repeat(62);
 /** The settings are explicit, so that a comparison does not change with the defaults. */
 const RAFT_SETTINGS = {
   'raft.fsync': 'always',
@@ -37,7 +37,7 @@ const RAFT_SETTINGS = {
 };
 const ETCD_SETTINGS = { 'etcd.heartbeatInterval': '100ms', 'etcd.electionTimeout': '1000ms' };
 
-export interface RaftSystemOptions extends Pick<NodesOptions, 'directory' | 'settings'> {
+export interface RaftSystemOptions extends Pick<DevClusterOptions, 'directory' | 'settings'> {
   /** The checkout whose nodes are started. The default is this one. */
   readonly root?: string;
   /** Flags for Node, such as `--cpu-prof`. */
@@ -66,7 +66,7 @@ export function startEtcdSystem(directory: string, count = 3): Promise<ClusterSy
 async function startSystem(
   name: string,
   staleReadMode: string,
-  options: NodesOptions,
+  options: DevClusterOptions,
 ): Promise<ClusterSystem> {
   const nodes = await Nodes.start(options);
   const { target, cluster } = nodes;
@@ -80,8 +80,10 @@ async function startSystem(
     requestsFor(operation) {
       const readMode = operation === 'stale read' ? staleReadMode : 'linearizable';
       const call =
-        operation === 'write' ? { f: 'write', value: VALUE } : { f: 'read', value: null };
-      return KEYS.map((key) => {
+        operation === 'write'
+          ? { f: 'write', value: BENCH_WRITE_VALUE }
+          : { f: 'read', value: null };
+      return BENCH_KEYS.map((key) => {
         const request = target.requests?.buildRequest(
           { ...call, key },
           { readMode, model: 'register' },

@@ -1,9 +1,9 @@
 import { formatTable } from '../../../report/text/table.ts';
-import type { CombinationFigures, Spread } from './figures.ts';
+import type { CombinationFigures, MedianAndRange } from './figures.ts';
 import type { Measurement } from './load.ts';
 
 /** This note accompanies every ratio to etcd. */
-export const GATEWAY_NOTE =
+export const ETCD_GATEWAY_NOTE =
   "Ratios are to etcd's JSON gateway: etcd's own gRPC clients are up to 2.2 × faster than it.";
 
 const FIGURES = ['req/s', 'p50 ms', 'p99 ms', 'server µs', 'client µs', 'per fsync'];
@@ -56,7 +56,7 @@ function formatColumns(name: string, measured: Measurement): string[] {
   ];
 }
 
-function formatSpread(found: Spread | undefined): string {
+function formatSpread(found: MedianAndRange | undefined): string {
   if (found === undefined) return '';
   const { median, min, max } = found;
   return `${median.toFixed(2)} (${min.toFixed(2)}..${max.toFixed(2)})`;

@@ -10,7 +10,7 @@ export interface AcknowledgedWrite {
  * The timeout is shorter than a request's wait at a leaderless node, so a later request finds the
  * new leader first.
  */
-const TIMEOUT_MS = 1000;
+const WRITE_TIMEOUT_MS = 1000;
 
 /**
  * Sends writes at a fixed interval to the nodes in rotation, without waiting for responses.
@@ -32,7 +32,7 @@ export class SteadyWriter implements Disposable {
   }) {
     this.#urls = options.urls;
     this.#requests = options.requests;
-    this.#timer = setInterval(() => this.#write(), options.everyMs);
+    this.#timer = setInterval(() => this.#sendNextWrite(), options.everyMs);
   }
 
   /** Restricts later writes to these nodes. */
@@ -54,14 +54,18 @@ export class SteadyWriter implements Disposable {
     this.#agent.destroy();
   }
 
-  #write(): void {
+  #sendNextWrite(): void {
     this.#count += 1;
     const url = this.#urls[this.#count % this.#urls.length];
     const prepared = this.#requests[this.#count % this.#requests.length];
     if (url === undefined || prepared === undefined) return;
     const { method, path, body } = prepared;
     const sentMs = performance.now();
-    const request = http.request(url + path, { method, agent: this.#agent, timeout: TIMEOUT_MS });
+    const request = http.request(url + path, {
+      method,
+      agent: this.#agent,
+      timeout: WRITE_TIMEOUT_MS,
+    });
     request.on('response', (response) => {
       response.resume();
       response.on('end', () => {

@@ -13,7 +13,7 @@ function listAllowedCores(): readonly number[] | undefined {
   });
 }
 
-function restrictTo(list: readonly number[]): boolean {
+function pinProcessToCores(list: readonly number[]): boolean {
   const args = ['-acp', list.join(','), String(process.pid)];
   return spawnSync('taskset', args, { encoding: 'utf8' }).status === 0;
 }
@@ -29,10 +29,10 @@ export async function runOnCores<T>(
   work: () => Promise<T>,
 ): Promise<{ readonly value: T; readonly isRestricted: boolean }> {
   const all = listAllowedCores();
-  const isRestricted = all !== undefined && restrictTo(all.slice(0, count));
+  const isRestricted = all !== undefined && pinProcessToCores(all.slice(0, count));
   try {
     return { value: await work(), isRestricted };
   } finally {
-    if (all !== undefined && isRestricted) restrictTo(all);
+    if (all !== undefined && isRestricted) pinProcessToCores(all);
   }
 }

@@ -10,7 +10,7 @@ import {
 
 const OPERATIONS_PER_SECOND = 50;
 /** The number of clients must be high enough that slow simulated machines do not limit the rate. */
-const CLIENTS_MIN = 10;
+const CLIENT_COUNT_MIN = 10;
 
 /** The cost of all seeds for one cluster size. */
 export interface ClusterSizeCost {
@@ -42,7 +42,7 @@ function drawFixedRateScenario(seed: string, nodes: number, simTimeNs: number): 
     load: {
       ...load,
       ratePerSecond: OPERATIONS_PER_SECOND,
-      concurrency: Math.max(CLIENTS_MIN, load.concurrency),
+      concurrency: Math.max(CLIENT_COUNT_MIN, load.concurrency),
     },
   };
 }
@@ -51,7 +51,7 @@ function drawFixedRateScenario(seed: string, nodes: number, simTimeNs: number): 
  * Runs the seeds sequentially in this thread, with invariants, coverage and checker. Throws on a
  * violation, which would make the cost meaningless.
  */
-export async function measureSize(
+export async function measureSimulationSpeed(
   nodes: number,
   { seeds, simTimeNs }: { readonly seeds: readonly string[]; readonly simTimeNs: number },
 ): Promise<ClusterSizeCost> {
@@ -87,7 +87,7 @@ export async function measureSize(
  * Runs the same seeds with one thread on one core and with two on two, as `gong sim` does,
  * including thread startup.
  */
-export async function measureThreads(given: {
+export async function measureThreadSpeedup(given: {
   readonly nodes: number;
   readonly seeds: readonly string[];
   readonly simTimeNs: number;

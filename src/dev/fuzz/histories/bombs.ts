@@ -7,9 +7,9 @@ import { UserError } from '../../../lib/user-error.ts';
 import { readHistory } from '../../../analysis/histories/read.ts';
 
 const CHUNK_BYTES = 16 * 1024 * 1024;
-const CHUNKS = 128;
+const BOMB_CHUNK_COUNT = 128;
 /** Each text is repeated to 2 GiB, which compresses to a few kilobytes. */
-const FILLINGS = [
+const BOMB_FILLER_TEXTS = [
   ' ',
   '\n',
   '[',
@@ -22,20 +22,20 @@ const FILLINGS = [
   ';\n',
 ];
 
-export interface BombResult {
+export interface DecompressionBombResult {
   readonly what: string;
   readonly ms: number;
   readonly message: string;
 }
 
 /** Reads small files that decompress to 2 GiB. The reader must reject each quickly. */
-export async function* readCompressionBombs(): AsyncGenerator<BombResult, void, void> {
-  for (const filling of FILLINGS) {
+export async function* readCompressionBombs(): AsyncGenerator<DecompressionBombResult, void, void> {
+  for (const filling of BOMB_FILLER_TEXTS) {
     const text = Buffer.from(filling.repeat(Math.ceil(CHUNK_BYTES / filling.length)));
     for (const [name, pack] of [['gzip', gzipSync] as const, ['zstd', zstdCompressSync] as const]) {
       const file = path.join(tmpdir(), `gong-bomb-${randomBytes(6).toString('hex')}`);
       const chunk = pack(text);
-      await writeFile(file, Buffer.concat(Array.from({ length: CHUNKS }, () => chunk)));
+      await writeFile(file, Buffer.concat(Array.from({ length: BOMB_CHUNK_COUNT }, () => chunk)));
       const begin = performance.now();
       try {
         await readHistory(file);

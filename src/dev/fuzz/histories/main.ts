@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util';
 import { readCompressionBombs } from './bombs.ts';
 import { mutateText, generateSamples } from './samples.ts';
-import { tryInput, type FuzzOutcome } from './try-input.ts';
+import { checkFuzzedHistory, type FuzzOutcome } from './try-input.ts';
 
 const { values } = parseArgs({
   options: {
@@ -25,7 +25,7 @@ for (let input = 0; input < inputs; input++) {
   const bytes = mutateText(sample.text, seed + input);
   const begin = performance.now();
   try {
-    outcomes[tryInput(bytes, sample.hasLines)]++;
+    outcomes[checkFuzzedHistory(bytes, sample.hasLines)]++;
   } catch (error) {
     const text = new TextDecoder().decode(bytes.subarray(0, 3000));
     print(`input ${input} of --seed ${seed} (${sample.format}) failed: ${String(error)}\n${text}`);

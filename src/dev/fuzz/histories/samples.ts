@@ -15,7 +15,7 @@ export interface Sample {
   readonly hasLines: boolean;
 }
 
-const MODELS = ['register', 'cas-register', 'kv', 'queue', 'set', 'mutex', 'txn-kv'];
+const SAMPLE_MODEL_NAMES = ['register', 'cas-register', 'kv', 'queue', 'set', 'mutex', 'txn-kv'];
 
 /** Generates one small history of each model, in every format. */
 export function generateSamples(seed: number): readonly Sample[] {
@@ -47,7 +47,7 @@ function etcdReport(): string {
 }
 
 function generateModelSamples(seed: number): readonly Sample[] {
-  return MODELS.flatMap((model, i) => {
+  return SAMPLE_MODEL_NAMES.flatMap((model, i) => {
     const options = { seed: seed + i, model, operations: 12, processes: 3, crashRate: 0.1 };
     const events = simulateEvents(options);
     const written = (name: 'csv' | 'edn' | 'jsonl' | 'txt'): string => {
@@ -87,9 +87,10 @@ function formatIntervalTable(events: readonly HistoryEvent[]): string {
 
 type Mutation = (bytes: Uint8Array, random: () => number) => Uint8Array;
 
-const TOKENS = '{ } [ ] ( ) " \\ : ; , # #_ ## nil null true :ok :invoke "type":"ok" NaN - 1e999'
-  .split(' ')
-  .concat(['\n', '\r\n', '\t', '\u0000', '\uFEFF']);
+const SYNTAX_TOKENS_TO_INSERT =
+  '{ } [ ] ( ) " \\ : ; , # #_ ## nil null true :ok :invoke "type":"ok" NaN - 1e999'
+    .split(' ')
+    .concat(['\n', '\r\n', '\t', '\u0000', '\uFEFF']);
 
 const MUTATIONS: readonly Mutation[] = [
   (bytes, random) => {
@@ -102,28 +103,29 @@ const MUTATIONS: readonly Mutation[] = [
   (bytes, random) => bytes.subarray(0, randomOffset(bytes, random)),
   (bytes, random) => {
     const [from, to] = randomRange(bytes, random);
-    return splice(bytes, to, to, bytes.subarray(from, to));
+    return replaceByteRange(bytes, to, to, bytes.subarray(from, to));
   },
-  (bytes, random) => splice(bytes, ...randomRange(bytes, random), new Uint8Array(0)),
+  (bytes, random) => replaceByteRange(bytes, ...randomRange(bytes, random), new Uint8Array(0)),
   (bytes, random) => {
-    const token = TOKENS[Math.floor(TOKENS.length * random())] ?? '';
+    const token =
+      SYNTAX_TOKENS_TO_INSERT[Math.floor(SYNTAX_TOKENS_TO_INSERT.length * random())] ?? '';
     const at = randomOffset(bytes, random);
-    return splice(bytes, at, at, bytesOf(token));
+    return replaceByteRange(bytes, at, at, bytesOf(token));
   },
   // The next mutations insert deep nesting, a huge number, and invalid UTF-8.
   (bytes, random) => {
     const [open, close] = random() < 0.5 ? ['[', ']'] : ['{"a":', '}'];
     const at = randomOffset(bytes, random);
     const nested = open.repeat(10_000) + (random() < 0.5 ? `1${close.repeat(10_000)}` : '');
-    return splice(bytes, at, at, bytesOf(nested));
+    return replaceByteRange(bytes, at, at, bytesOf(nested));
   },
   (bytes, random) => {
     const at = randomOffset(bytes, random);
-    return splice(bytes, at, at, bytesOf(`${1 + Math.floor(9 * random())}`.repeat(400)));
+    return replaceByteRange(bytes, at, at, bytesOf(`${1 + Math.floor(9 * random())}`.repeat(400)));
   },
   (bytes, random) => {
     const at = randomOffset(bytes, random);
-    return splice(bytes, at, at, Uint8Array.of(0xc3, 0x28, 0xff));
+    return replaceByteRange(bytes, at, at, Uint8Array.of(0xc3, 0x28, 0xff));
   },
 ];
 
@@ -152,6 +154,6 @@ function randomRange(bytes: Uint8Array, random: () => number): readonly [number,
   return [from, Math.min(bytes.length, from + 1 + Math.floor(200 * random()))];
 }
 
-function splice(bytes: Uint8Array, from: number, to: number, by: Uint8Array): Uint8Array {
+function replaceByteRange(bytes: Uint8Array, from: number, to: number, by: Uint8Array): Uint8Array {
   return new Uint8Array(Buffer.concat([bytes.subarray(0, from), by, bytes.subarray(to)]));
 }

@@ -12,9 +12,9 @@ import {
 /** The outcome of reading and checking one fuzzed input. */
 export type FuzzOutcome = 'refused' | 'no model' | 'judged';
 
-const HEAD = 1 << 16;
+const FORMAT_DETECTION_BYTES = 1 << 16;
 /** Matches lines that contain an event, even a damaged one. */
-const EVENT = /(?:^|[\s,:"])(?:invoke|ok|fail|info)(?:[\s,"]|$)/;
+const EVENT_LINE_PATTERN = /(?:^|[\s,:"])(?:invoke|ok|fail|info)(?:[\s,"]|$)/;
 
 /**
  * Reads and checks bytes as `gong check` does.
@@ -23,9 +23,9 @@ const EVENT = /(?:^|[\s,:"])(?:invoke|ok|fail|info)(?:[\s,"]|$)/;
  * @throws on a bug: an exception in the reader or checker, or events that are dropped without a
  *   warning
  */
-export function tryInput(bytes: Uint8Array, hasLines: boolean): FuzzOutcome {
+export function checkFuzzedHistory(bytes: Uint8Array, hasLines: boolean): FuzzOutcome {
   const format: FormatName | undefined = detectFormat(
-    new TextDecoder().decode(bytes.subarray(0, HEAD)),
+    new TextDecoder().decode(bytes.subarray(0, FORMAT_DETECTION_BYTES)),
   );
   if (format === undefined) return 'refused';
   const reader = openColumns(format, {});
@@ -40,7 +40,7 @@ export function tryInput(bytes: Uint8Array, hasLines: boolean): FuzzOutcome {
     // Skip the column names of CSV files: damage may make them look like an event.
     const eventLines = lines
       .slice(format === 'csv' ? 1 : 0)
-      .filter((line) => EVENT.test(line)).length;
+      .filter((line) => EVENT_LINE_PATTERN.test(line)).length;
     const read = events + (torn ? 1 : 0);
     if (eventLines > read)
       throw new Error(`${eventLines} lines contain an event, but only ${events} were read`);

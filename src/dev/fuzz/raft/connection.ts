@@ -1,7 +1,7 @@
 import net from 'node:net';
 
 /** A connection that stays open this long counts as a hang of the node. */
-const HANG_MS = 20_000;
+const HANG_TIMEOUT_MS = 20_000;
 
 /**
  * Sends the bytes on a new connection, and returns the response once the connection closes.
@@ -16,7 +16,10 @@ export async function sendOnNewConnection(
 ): Promise<string> {
   const socket = net.connect({ port, host: '127.0.0.1', noDelay: true });
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const hang = setTimeout(() => reject(new Error('the node keeps a connection open')), HANG_MS);
+  const hang = setTimeout(
+    () => reject(new Error('the node keeps a connection open')),
+    HANG_TIMEOUT_MS,
+  );
   let response = '';
   socket.on('data', (chunk: Buffer) => (response += chunk.toString('latin1')));
   // The node may close the connection while bytes are still being sent.

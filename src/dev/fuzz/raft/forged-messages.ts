@@ -13,7 +13,7 @@ import {
   term,
 } from '../../../raft/core/types.ts';
 import type { PeerMessage } from '../../../raft/driver/peer-message.ts';
-import { CONSISTENCIES, type Request } from '../../../raft/driver/requests.ts';
+import { READ_CONSISTENCY_LEVELS, type Request } from '../../../raft/driver/requests.ts';
 import { SnapshotWriter } from '../../../raft/driver/snapshot-format.ts';
 import { StateMachine } from '../../../raft/kv/state-machine.ts';
 import { encodeStamped } from '../../../raft/kv/stamped-command.ts';
@@ -37,7 +37,9 @@ const offset = fc.oneof(
 const far = fc.constantFrom(0, 1, 2 ** 31, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INTEGER);
 const clamp = (value: number): number => Math.min(Math.max(0, value), Number.MAX_SAFE_INTEGER);
 
-function near(...fields: readonly (keyof ReceiverState)[]): fc.Arbitrary<NumberFromState> {
+function arbitraryNearState(
+  ...fields: readonly (keyof ReceiverState)[]
+): fc.Arbitrary<NumberFromState> {
   const nearby = fc.tuple(fc.constantFrom(...fields), offset).map(
     ([field, by]): NumberFromState =>
       (known) =>
@@ -53,8 +55,8 @@ function near(...fields: readonly (keyof ReceiverState)[]): fc.Arbitrary<NumberF
   );
 }
 
-const nearTerm = near('term');
-const nearIndex = near('firstIndex', 'lastIndex', 'commitIndex');
+const nearTerm = arbitraryNearState('term');
+const nearIndex = arbitraryNearState('firstIndex', 'lastIndex', 'commitIndex');
 const small = fc.nat({ max: 3 });
 const flag = fc.boolean();
 
@@ -100,7 +102,7 @@ const entryDraft = fc.oneof(
   draft('configuration', configurationData),
 );
 
-function entriesOf(drafts: readonly EntryDraft[], prev: LogPosition): Entry[] {
+function draftsToLogEntries(drafts: readonly EntryDraft[], prev: LogPosition): Entry[] {
   let at: number = prev.term;
   return drafts.map(({ kind, data, termDelta, session }, i) => {
     at = clamp(at + termDelta);
@@ -119,7 +121,7 @@ const position = fc
     term: term(at(known)),
   }));
 
-function raft(
+function forgeRaftMessage(
   at: NumberFromState,
   make: (known: ReceiverState, at: Term) => Message,
 ): ForgedMessage {
@@ -133,29 +135,35 @@ const index = nearIndex.map(
 );
 
 const appendEntries = fc
-  .tuple(nearTerm, position, index, near('term'), fc.array(entryDraft, { maxLength: 6 }))
+  .tuple(
+    nearTerm,
+    position,
+    index,
+    arbitraryNearState('term'),
+    fc.array(entryDraft, { maxLength: 6 }),
+  )
   .map(([at, prev, leaderCommit, round, drafts]) =>
-    raft(at, (known, own) => ({
+    forgeRaftMessage(at, (known, own) => ({
       type: 'append-entries',
       term: own,
       prev: prev(known),
       leaderCommit: leaderCommit(known),
       round: round(known),
-      entries: entriesOf(drafts, prev(known)),
+      entries: draftsToLogEntries(drafts, prev(known)),
     })),
   );
 
 const responses = fc
-  .tuple(nearTerm, flag, flag, near('term'), index, position)
+  .tuple(nearTerm, flag, flag, arbitraryNearState('term'), index, position)
   .chain(([at, one, other, round, indexOf, hint]) =>
     fc.constantFrom(
-      raft(at, (_known, own) => ({
+      forgeRaftMessage(at, (_known, own) => ({
         type: 'vote-response',
         term: own,
         preVote: one,
         granted: other,
       })),
-      raft(at, (known, own) => ({
+      forgeRaftMessage(at, (known, own) => ({
         type: 'append-response',
         term: own,
         round: round(known),
@@ -163,7 +171,7 @@ const responses = fc
           ? { success: true, matchIndex: indexOf(known) }
           : { success: false, prevIndex: indexOf(known), hint: hint(known) },
       })),
-      raft(at, (known, own) => ({
+      forgeRaftMessage(at, (known, own) => ({
         type: 'snapshot-response',
         term: own,
         last: hint(known),
@@ -177,23 +185,28 @@ const peerRequests = fc
   .tuple(nearTerm, flag, flag, position, configuration, far, fc.uint8Array({ maxLength: 40 }))
   .chain(([at, one, other, positionOf, members, offsetOf, data]) =>
     fc.constantFrom(
-      raft(at, (known, own) => ({
+      forgeRaftMessage(at, (known, own) => ({
         type: 'request-vote',
         term: own,
         preVote: one,
         lastLog: positionOf(known),
         ...(other ? { transfer: true } : {}),
       })),
-      raft(at, (_known, own) => ({ type: 'timeout-now', term: own })),
-      raft(at, (_known, own) => ({ type: 'read-index', term: own, ask: offsetOf, lease: one })),
-      raft(at, (known, own) => ({
+      forgeRaftMessage(at, (_known, own) => ({ type: 'timeout-now', term: own })),
+      forgeRaftMessage(at, (_known, own) => ({
+        type: 'read-index',
+        term: own,
+        ask: offsetOf,
+        lease: one,
+      })),
+      forgeRaftMessage(at, (known, own) => ({
         type: 'read-index-response',
         term: own,
         ask: offsetOf,
         readIndex: one ? positionOf(known).index : undefined,
         lease: other,
       })),
-      raft(at, (known, own) => ({
+      forgeRaftMessage(at, (known, own) => ({
         type: 'install-snapshot',
         term: own,
         last: positionOf(known),
@@ -205,7 +218,7 @@ const peerRequests = fc
     ),
   );
 
-const EMPTY_STATE = defined(
+const EMPTY_STATE_SNAPSHOT = defined(
   new StateMachine().freeze().next(1024),
   'it says at least its log time',
 );
@@ -220,13 +233,13 @@ const wholeSnapshots: fc.Arbitrary<ForgedMessage> = fc
     position,
     configuration,
     fc.oneof(
-      { weight: 3, arbitrary: fc.constant([EMPTY_STATE]) },
+      { weight: 3, arbitrary: fc.constant([EMPTY_STATE_SNAPSHOT]) },
       fc.array(fc.uint8Array({ maxLength: 20 }), { maxLength: 2 }),
     ),
     fc.oneof({ weight: 4, arbitrary: fc.constant(true) }, fc.constant(false)),
   )
   .map(([at, positionOf, members, rows, isWhole]) =>
-    raft(at, (known, own) => {
+    forgeRaftMessage(at, (known, own) => {
       const last = positionOf(known);
       const writer = new SnapshotWriter();
       const chunks = [writer.head({ clusterId: 'test', last, configuration: members })];
@@ -259,7 +272,7 @@ const request: fc.Arbitrary<Request> = fc.oneof(
   fc.record({
     type: fc.constant('read' as const),
     key: fc.constant('k'),
-    consistency: fc.constantFrom(...CONSISTENCIES),
+    consistency: fc.constantFrom(...READ_CONSISTENCY_LEVELS),
   }),
   fc.record({
     type: fc.constant('transfer' as const),

@@ -5,10 +5,10 @@ import { LiveCluster } from './live-cluster.ts';
 import { concatBytes, mutate, mutations } from './mutation.ts';
 import type { FuzzTarget } from './target.ts';
 
-const CONNECTIONS = 64;
+const CONCURRENT_CONNECTIONS = 64;
 const BATCHES_PER_CHECK = 25;
 /** The fuzzer closes a connection on which the node waits for a body that never arrives. */
-const QUIET_MS = 50;
+const IDLE_CLOSE_TIMEOUT_MS = 50;
 
 const key = fc.oneof(
   { weight: 3, arbitrary: fc.constantFrom('a', 'b') },
@@ -155,7 +155,7 @@ const wellFormed = fc.constantFrom<readonly [method: string, path: string, body:
 
 const headers = fc.array(header, { maxLength: 2 });
 const valid = fc.tuple(wellFormed, headers).map(([[verb, target, text], more]) =>
-  encode({
+  encodeHttpRequest({
     method: verb,
     path: target,
     version: 'HTTP/1.1',
@@ -177,7 +177,7 @@ const wrong = fc
     framing,
     body,
   })
-  .map((parts) => encode(parts));
+  .map((parts) => encodeHttpRequest(parts));
 const request = fc.oneof(valid, wrong);
 
 const stream = fc.record({
@@ -192,11 +192,11 @@ const stream = fc.record({
  */
 export const fuzzHttp: FuzzTarget = async (options) => {
   await using cluster = await LiveCluster.start({ hasToken: false });
-  const load = { stream, connections: CONNECTIONS, batchesPerCheck: BATCHES_PER_CHECK };
+  const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerCheck: BATCHES_PER_CHECK };
   return await cluster.fuzz(options, load, async ({ to, requests, damage }) => {
     const { bytes } = mutate(concatBytes(...requests), damage);
     const { clientPort } = cluster.node(to);
-    return classifyResponses(await sendOnNewConnection(clientPort, bytes, QUIET_MS));
+    return classifyResponses(await sendOnNewConnection(clientPort, bytes, IDLE_CLOSE_TIMEOUT_MS));
   });
 };
 
@@ -218,7 +218,7 @@ interface RawRequest {
   readonly body: Uint8Array;
 }
 
-function encode(raw: RawRequest): Uint8Array {
+function encodeHttpRequest(raw: RawRequest): Uint8Array {
   const lines = [
     `${raw.method} ${raw.path} ${raw.version}`,
     'host: x',

@@ -8,11 +8,11 @@ import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
 import { type ReceiverState, forgedMessage } from './forged-messages.ts';
 import { mutate, mutations } from './mutation.ts';
-import { type FuzzReport, type FuzzTarget, Tally } from './target.ts';
+import { type FuzzReport, type FuzzTarget, OutcomeTally } from './target.ts';
 
 const LIES_PER_CLUSTER_MAX = 60;
-const IDS = ['n1', 'n2', 'n3'].map(nodeId);
-const MS = 1_000_000;
+const NODE_IDS = ['n1', 'n2', 'n3'].map(nodeId);
+const NS_PER_MS = 1_000_000;
 
 const one = fc.record({
   lie: forgedMessage,
@@ -32,13 +32,13 @@ const input = fc.record({
  * nothing under Byzantine faults (§5), but a node must not crash, and must restart from its disk.
  */
 export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path }): Promise<FuzzReport> => {
-  const tally = new Tally();
+  const tally = new OutcomeTally();
   await fc.assert(
     fc.asyncProperty(input, async ({ lies, writes }) => {
       tally.add('messages sent', lies.length);
       const sent: string[] = [];
       try {
-        await sendForgedMessages(await cluster(writes, tally), lies, { sent, tally });
+        await sendForgedMessages(await startTestCluster(writes, tally), lies, { sent, tally });
       } catch (cause) {
         throw new Error(`the cluster received\n${sent.join('\n')}`, { cause });
       }
@@ -58,30 +58,30 @@ type ForgedDelivery = typeof one extends fc.Arbitrary<infer T> ? T : never;
 async function sendForgedMessages(
   drivers: TestDrivers,
   lies: readonly ForgedDelivery[],
-  { sent, tally }: { readonly sent: string[]; readonly tally: Tally },
+  { sent, tally }: { readonly sent: string[]; readonly tally: OutcomeTally },
 ): Promise<void> {
   const stillUp = (): void => {
     assert.deepEqual(drivers.fatal, [], 'a node stopped');
   };
   for (const { lie: make, to, from, damage, waitMs } of lies) {
-    const liar = defined(IDS[from === to ? (from + 1) % 3 : from], 'of three');
-    const target = defined(IDS[to], 'of three');
+    const liar = defined(NODE_IDS[from === to ? (from + 1) % 3 : from], 'of three');
+    const target = defined(NODE_IDS[to], 'of three');
     const message = make(readLogState(drivers, to));
     const bytes = encodePeerMessage(message);
     sent.push(
       `${liar} to ${target}: ${JSON.stringify(message)}${damage === null ? '' : ' damaged'}`,
     );
     const received = damage === null ? bytes : mutate(bytes, damage).bytes;
-    tally.add(attempt(() => drivers.driver(target).receive(liar, received)));
-    await drivers.advance(waitMs * MS);
+    tally.add(tryReceiveMessage(() => drivers.driver(target).receive(liar, received)));
+    await drivers.advance(waitMs * NS_PER_MS);
     stillUp();
   }
-  await drivers.advance(100 * MS);
+  await drivers.advance(100 * NS_PER_MS);
   stillUp();
-  for (const id of IDS) await restartNode(drivers, id);
+  for (const id of NODE_IDS) await restartNode(drivers, id);
 }
 
-async function cluster(writes: number, tally: Tally): Promise<TestDrivers> {
+async function startTestCluster(writes: number, tally: OutcomeTally): Promise<TestDrivers> {
   const drivers = new TestDrivers(3, 'always', {
     snapshots: { threshold: 4, trailing: 2, sliceBytes: 64, chunkBytes: 64, windowBytes: 128 },
     observer: () => ({
@@ -97,7 +97,7 @@ async function cluster(writes: number, tally: Tally): Promise<TestDrivers> {
   });
   // Nodes that accepted a forged message may send messages that others reject.
   drivers.route = (_from, _to, _bytes, arrive) =>
-    drivers.after(0, () => tally.add(`between nodes: ${attempt(arrive)}`));
+    drivers.after(0, () => tally.add(`between nodes: ${tryReceiveMessage(arrive)}`));
   await drivers.startAll();
   const leader = await drivers.elect();
   for (let i = 0; i < writes; i++) {
@@ -110,12 +110,12 @@ async function cluster(writes: number, tally: Tally): Promise<TestDrivers> {
 }
 
 function readLogState(drivers: TestDrivers, at: number): ReceiverState {
-  const { term, commitIndex, log } = drivers.driver(defined(IDS[at], 'of three')).status();
+  const { term, commitIndex, log } = drivers.driver(defined(NODE_IDS[at], 'of three')).status();
   return { term, commitIndex, ...log };
 }
 
 /** Receives as the transport does: an undecodable message closes the connection. */
-function attempt(receive: () => void): string {
+function tryReceiveMessage(receive: () => void): string {
   try {
     receive();
     return 'heard';
@@ -125,7 +125,7 @@ function attempt(receive: () => void): string {
   }
 }
 
-async function restartNode(drivers: TestDrivers, id: (typeof IDS)[number]): Promise<void> {
+async function restartNode(drivers: TestDrivers, id: (typeof NODE_IDS)[number]): Promise<void> {
   drivers.crash(id);
   try {
     await drivers.start(id);

@@ -5,14 +5,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
 import { defined } from '../../../lib/assert.ts';
 import { type NodeProcess, NodeProcesses } from '../../../raft/node/testing/node-processes.ts';
-import { type FuzzOptions, type FuzzReport, Tally } from './target.ts';
+import { type FuzzOptions, type FuzzReport, OutcomeTally } from './target.ts';
 
 /** The limit is far above the need of a few thousand keys, and far below the size of a leak. */
 const MEMORY_BYTES_MAX = 600 * 1024 * 1024;
 /** A node that does not respond in this time counts as hung. */
-const HANG_MS = 20_000;
-const IDS = ['n1', 'n2', 'n3'];
-const TOKEN = 'the-token-of-a-cluster-that-is-fuzzed';
+const HANG_TIMEOUT_MS = 20_000;
+const NODE_IDS = ['n1', 'n2', 'n3'];
+const CLUSTER_AUTH_TOKEN = 'the-token-of-a-cluster-that-is-fuzzed';
 const PAUSE_BETWEEN_WRITES_MS = 20;
 
 /**
@@ -30,24 +30,24 @@ export class LiveCluster implements AsyncDisposable {
   private constructor(processes: NodeProcesses, token: string | undefined) {
     this.#processes = processes;
     this.token = token;
-    this.#writer = this.#write();
+    this.#writer = this.#writeContinuously();
   }
 
   static async start(options: { readonly hasToken: boolean }): Promise<LiveCluster> {
     const directory = fs.mkdtempSync('/tmp/gong-fuzz-');
     const file = path.join(directory, 'token');
-    fs.writeFileSync(file, TOKEN);
+    fs.writeFileSync(file, CLUSTER_AUTH_TOKEN);
     const more = options.hasToken ? [`--token-file=${file}`] : [];
     try {
-      const processes = await NodeProcesses.start(IDS, () => more);
-      return new LiveCluster(processes, options.hasToken ? TOKEN : undefined);
+      const processes = await NodeProcesses.start(NODE_IDS, () => more);
+      return new LiveCluster(processes, options.hasToken ? CLUSTER_AUTH_TOKEN : undefined);
     } finally {
       fs.rmSync(directory, { recursive: true });
     }
   }
 
   node(index: number): NodeProcess {
-    return defined(this.#processes.nodes.get(IDS[index % IDS.length] ?? ''), 'of three');
+    return defined(this.#processes.nodes.get(NODE_IDS[index % NODE_IDS.length] ?? ''), 'of three');
   }
 
   /**
@@ -61,7 +61,7 @@ export class LiveCluster implements AsyncDisposable {
     send: (stream: Stream) => Promise<readonly string[]>,
   ): Promise<FuzzReport> {
     const { stream, connections, batchesPerCheck } = load;
-    const tally = new Tally();
+    const tally = new OutcomeTally();
     let batches = 0;
     const batch = fc.array(stream, { minLength: connections, maxLength: connections });
     const numRuns = Math.ceil(inputs / connections);
@@ -78,11 +78,11 @@ export class LiveCluster implements AsyncDisposable {
 
   /** Throws if a node has exited, hangs, or uses too much memory. */
   async checkHealth(): Promise<void> {
-    for (const id of IDS) {
+    for (const id of NODE_IDS) {
       const { child, output } = defined(this.#processes.nodes.get(id), 'of three');
       const ended = child.exitCode ?? child.signalCode;
       assert.equal(ended, null, `${id} exited with ${ended}: ${output().slice(-2000)}`);
-      const metrics = await (await this.#request(id, '/metrics')).text();
+      const metrics = await (await this.#sendHttpRequest(id, '/metrics')).text();
       const bytes = Number(/^process_resident_memory_bytes (\d+)/m.exec(metrics)?.[1] ?? NaN);
       this.#memoryBytesMax = Math.max(this.#memoryBytesMax, bytes);
       assert.ok(bytes < MEMORY_BYTES_MAX, `${id} takes ${bytes} bytes of memory`);
@@ -94,11 +94,11 @@ export class LiveCluster implements AsyncDisposable {
     this.#end.abort();
     await this.#writer;
     await this.checkHealth();
-    const closed = await this.#counts();
+    const closed = await this.#readRejectionCounters();
     await this.#waitForConvergence();
     for (const [key, value] of this.#acknowledged) {
-      for (const id of IDS) {
-        const response = await this.#request(id, `/kv/${key}?consistency=stale`);
+      for (const id of NODE_IDS) {
+        const response = await this.#sendHttpRequest(id, `/kv/${key}?consistency=stale`);
         const body: unknown = await response.json();
         const read = typeof body === 'object' && body !== null && 'value' in body && body.value;
         assert.equal(read, value, `${id} has lost ${key}, which was acknowledged`);
@@ -117,13 +117,13 @@ export class LiveCluster implements AsyncDisposable {
     await this.#processes[Symbol.asyncDispose]();
   }
 
-  async #write(): Promise<void> {
+  async #writeContinuously(): Promise<void> {
     for (let i = 0; !this.#end.signal.aborted; i++) {
       const key = `acknowledged-${i}`;
       const body = JSON.stringify({ value: String(i) });
       try {
-        const id = defined(IDS[i % IDS.length], 'of three');
-        const response = await this.#request(id, `/kv/${key}`, { method: 'PUT', body });
+        const id = defined(NODE_IDS[i % NODE_IDS.length], 'of three');
+        const response = await this.#sendHttpRequest(id, `/kv/${key}`, { method: 'PUT', body });
         await response.text();
         if (response.status === 200) this.#acknowledged.set(key, String(i));
       } catch {
@@ -133,18 +133,18 @@ export class LiveCluster implements AsyncDisposable {
     }
   }
 
-  async #request(id: string, target: string, init: RequestInit = {}): Promise<Response> {
+  async #sendHttpRequest(id: string, target: string, init: RequestInit = {}): Promise<Response> {
     const { clientPort } = defined(this.#processes.nodes.get(id), 'of three');
     const headers = this.token === undefined ? {} : { authorization: `Bearer ${this.token}` };
-    const signal = AbortSignal.timeout(HANG_MS);
+    const signal = AbortSignal.timeout(HANG_TIMEOUT_MS);
     return fetch(`http://127.0.0.1:${clientPort}${target}`, { ...init, headers, signal });
   }
 
   /** Reads the nodes' counters of closed connections and refused clients. */
-  async #counts(): Promise<Record<string, number>> {
+  async #readRejectionCounters(): Promise<Record<string, number>> {
     const counts: Record<string, number> = {};
-    for (const id of IDS) {
-      const metrics = await (await this.#request(id, '/metrics')).text();
+    for (const id of NODE_IDS) {
+      const metrics = await (await this.#sendHttpRequest(id, '/metrics')).text();
       const lines =
         /^gong_raft_(peer_connections_closed|clients_refused)_total\{reason="([^"]+)"\} (\d+)$/gm;
       for (const [, what, reason, count] of metrics.matchAll(lines)) {
@@ -159,8 +159,8 @@ export class LiveCluster implements AsyncDisposable {
   async #waitForConvergence(): Promise<void> {
     for (let round = 0; round < 500; round++) {
       const applied = new Set<string>();
-      for (const id of IDS) {
-        const metrics = await (await this.#request(id, '/metrics')).text();
+      for (const id of NODE_IDS) {
+        const metrics = await (await this.#sendHttpRequest(id, '/metrics')).text();
         const index = (name: string): string | undefined =>
           new RegExp(`^gong_raft_${name}_index (\\d+)`, 'm').exec(metrics)?.[1];
         applied.add(`${index('commit')}/${index('applied')}/${index('log_last')}`);

@@ -7,7 +7,7 @@ import { fuzzHttp } from './http-target.ts';
 import { fuzzLiars } from './liars-target.ts';
 import { fuzzWal } from './wal-target.ts';
 
-const TARGETS: Readonly<Record<string, FuzzTarget>> = {
+const FUZZ_TARGETS: Readonly<Record<string, FuzzTarget>> = {
   peers: fuzzPeers,
   liars: fuzzLiars,
   http: fuzzHttp,
@@ -15,12 +15,12 @@ const TARGETS: Readonly<Record<string, FuzzTarget>> = {
   snapshots: fuzzSnapshots,
 };
 
-const USAGE = `npm run fuzz -- [--target ${Object.keys(TARGETS).join('|')}] [--inputs 100000] [--seed N] [--path P]
+const USAGE = `npm run fuzz -- [--target ${Object.keys(FUZZ_TARGETS).join('|')}] [--inputs 100000] [--seed N] [--path P]
   Without --target all targets run. A failure prints the seed and path that reproduce it.`;
 
 const { values } = parseArgs({
   options: {
-    target: { type: 'string', multiple: true, default: Object.keys(TARGETS) },
+    target: { type: 'string', multiple: true, default: Object.keys(FUZZ_TARGETS) },
     inputs: { type: 'string', default: '100000' },
     seed: { type: 'string' },
     path: { type: 'string' },
@@ -28,26 +28,27 @@ const { values } = parseArgs({
   },
 });
 
-function quit(code: number, message: string): never {
+function exitWithMessage(code: number, message: string): never {
   process.stderr.write(`${message}\n`);
   process.exit(code);
 }
 
 /** Formats an error with its stack and its causes. */
-function describe(error: unknown): string {
+function formatErrorChain(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const cause = error.cause === undefined ? '' : `\ncaused by ${describe(error.cause)}`;
+  const cause = error.cause === undefined ? '' : `\ncaused by ${formatErrorChain(error.cause)}`;
   return (error.stack ?? error.message) + cause;
 }
 
-if (values.help) quit(0, USAGE);
+if (values.help) exitWithMessage(0, USAGE);
 const inputs = Number(values.inputs);
 const seed = values.seed === undefined ? Date.now() & 0x7fff_ffff : Number(values.seed);
-if (!Number.isSafeInteger(inputs) || inputs < 1 || !Number.isSafeInteger(seed)) quit(64, USAGE);
+if (!Number.isSafeInteger(inputs) || inputs < 1 || !Number.isSafeInteger(seed))
+  exitWithMessage(64, USAGE);
 
 for (const name of values.target) {
-  const fuzz = TARGETS[name];
-  if (fuzz === undefined) quit(64, `unknown target ${name}\n${USAGE}`);
+  const fuzz = FUZZ_TARGETS[name];
+  if (fuzz === undefined) exitWithMessage(64, `unknown target ${name}\n${USAGE}`);
   const log = (line: string): void => void process.stdout.write(`${name}: ${line}\n`);
   log(`${inputs} inputs, --seed ${seed}`);
   const began = performance.now();
@@ -56,6 +57,6 @@ for (const name of values.target) {
     for (const [what, count] of Object.entries(report.counts)) log(`${count} ${what}`);
     log(`passed ${report.inputs} inputs in ${((performance.now() - began) / 1000).toFixed(0)} s`);
   } catch (error) {
-    quit(1, `${name}: failed, --seed ${seed}\n${describe(error)}`);
+    exitWithMessage(1, `${name}: failed, --seed ${seed}\n${formatErrorChain(error)}`);
   }
 }

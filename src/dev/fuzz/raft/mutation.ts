@@ -54,7 +54,7 @@ export function mutate(
   for (const one of list) {
     if (bytes.length === 0 && one.type !== 'insert') continue;
     const start = bytes.length === 0 ? 0 : one.at % bytes.length;
-    const result = apply(bytes, one, start);
+    const result = applyMutation(bytes, one, start);
     bytes = result.bytes;
     touched = {
       start: Math.min(touched.start, start),
@@ -64,7 +64,7 @@ export function mutate(
   return { bytes, touched };
 }
 
-function apply(
+function applyMutation(
   bytes: Uint8Array<ArrayBuffer>,
   one: Mutation,
   start: number,

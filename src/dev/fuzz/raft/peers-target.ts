@@ -11,7 +11,7 @@ import { concatBytes, mutate, type Mutation, mutations } from './mutation.ts';
 import type { FuzzTarget } from './target.ts';
 
 /** A node accepts more connections than this from one peer, so the real peers are not displaced. */
-const CONNECTIONS = 3;
+const CONCURRENT_CONNECTIONS = 3;
 const BATCHES_PER_CHECK = 200;
 
 /**
@@ -27,9 +27,12 @@ type StreamChunk =
   | { readonly type: 'handshake'; readonly mutations: readonly Mutation[] }
   | { readonly type: 'raw'; readonly bytes: Uint8Array };
 
-const ARBITRARY_STATE = { term: 3, firstIndex: 1, lastIndex: 9, commitIndex: 8 };
+const ASSUMED_RECEIVER_STATE = { term: 3, firstIndex: 1, lastIndex: 9, commitIndex: 8 };
 const payload = fc.oneof(
-  { weight: 3, arbitrary: forgedMessage.map((make) => encodePeerMessage(make(ARBITRARY_STATE))) },
+  {
+    weight: 3,
+    arbitrary: forgedMessage.map((make) => encodePeerMessage(make(ASSUMED_RECEIVER_STATE))),
+  },
   fc.uint8Array({ maxLength: 200 }),
 );
 const someMutations = fc.oneof(fc.constant<Mutation[]>([]), mutations);
@@ -61,7 +64,7 @@ const stream = fc.record({
   hasHandshake: fc.oneof({ weight: 5, arbitrary: fc.constant(true) }, fc.constant(false)),
   chunks: fc.array(chunk, { maxLength: 4 }),
 });
-type Stream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
+type FuzzedPeerStream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
 
 /**
  * Sends raw bytes, damaged frames, undecodable messages and bad handshakes to the peer ports.
@@ -69,16 +72,16 @@ type Stream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
  */
 export const fuzzPeers: FuzzTarget = async (options) => {
   await using cluster = await LiveCluster.start({ hasToken: true });
-  const load = { stream, connections: CONNECTIONS, batchesPerCheck: BATCHES_PER_CHECK };
+  const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerCheck: BATCHES_PER_CHECK };
   return await cluster.fuzz(options, load, async (one) => {
-    const { bytes, what } = assemble(one, cluster.token ?? '');
+    const { bytes, what } = encodePeerStream(one, cluster.token ?? '');
     await sendOnNewConnection(cluster.node(one.to).peerPort, bytes, 0);
     return [what];
   });
 };
 
-function assemble(
-  { to, from, handshake, hasHandshake, chunks }: Stream,
+function encodePeerStream(
+  { to, from, handshake, hasHandshake, chunks }: FuzzedPeerStream,
   token: string,
 ): { readonly bytes: Uint8Array; readonly what: string } {
   const ids = ['n1', 'n2', 'n3'];
@@ -91,7 +94,9 @@ function assemble(
       ? encodeFrame('handshake', mutate(whole.subarray(10), handshake.mutations).bytes)
       : mutate(whole, handshake.mutations).bytes;
   }
-  const parts = chunks.map((one) => bytesOf(one, whole)).filter((bytes) => !isReadable(bytes));
+  const parts = chunks
+    .map((one) => encodeStreamChunk(one, whole))
+    .filter((bytes) => !hasDecodableMessage(bytes));
   if (hasHandshake) parts.unshift(head);
   const what = !hasHandshake
     ? 'streams without a handshake'
@@ -101,7 +106,7 @@ function assemble(
   return { bytes: concatBytes(...parts), what };
 }
 
-function bytesOf(one: StreamChunk, handshake: Uint8Array): Uint8Array {
+function encodeStreamChunk(one: StreamChunk, handshake: Uint8Array): Uint8Array {
   switch (one.type) {
     case 'frame':
       return encodeFrame('message', mutate(one.payload, one.mutations).bytes);
@@ -117,7 +122,7 @@ function bytesOf(one: StreamChunk, handshake: Uint8Array): Uint8Array {
 }
 
 /** Returns whether the bytes contain a decodable message, which this fuzzer must not send. */
-function isReadable(bytes: Uint8Array): boolean {
+function hasDecodableMessage(bytes: Uint8Array): boolean {
   try {
     for (const { kind, payload: read } of new FrameReader().push(bytes)) {
       if (kind !== 'message') continue;

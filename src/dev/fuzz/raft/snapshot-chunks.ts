@@ -8,7 +8,7 @@ export interface SnapshotChunk {
   readonly payload: Uint8Array;
 }
 
-const MAGIC = 0x47534e50;
+const SNAPSHOT_MAGIC_NUMBER = 0x47534e50;
 
 /** Splits an undamaged snapshot file into its chunks. */
 export function splitChunks(bytes: Uint8Array): readonly SnapshotChunk[] {
@@ -34,7 +34,7 @@ export function joinChunks(chunks: readonly SnapshotChunk[]): Uint8Array {
   let chain = 0;
   for (const { kind, number, payload } of chunks) {
     const header = new ByteWriter();
-    header.u32(MAGIC).u8(kind).u32(number).u32(payload.length).u32(crc32c(payload));
+    header.u32(SNAPSHOT_MAGIC_NUMBER).u8(kind).u32(number).u32(payload.length).u32(crc32c(payload));
     chain = crc32c(new ByteWriter().u32(chain).raw(header.finish()).finish());
     file.raw(header.finish()).u32(chain).raw(payload);
   }

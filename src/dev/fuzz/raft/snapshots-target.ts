@@ -8,14 +8,14 @@ import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
 import { mutate, type Mutation, mutations } from './mutation.ts';
 import { joinChunks, splitChunks } from './snapshot-chunks.ts';
-import { type FuzzTarget, Tally } from './target.ts';
+import { type FuzzTarget, OutcomeTally } from './target.ts';
 
-const ID = nodeId('n1');
-const KEYS = 10;
+const FUZZED_NODE_ID = nodeId('n1');
+const KEY_COUNT = 10;
 /**
  * For each data directory: the number of writes, and the log entries retained behind a snapshot.
  */
-const NODES = [
+const DATA_DIRECTORY_SPECS = [
   { writes: 25, trailing: 7 },
   { writes: 41, trailing: 1000 },
   { writes: 60, trailing: 25 },
@@ -23,7 +23,7 @@ const NODES = [
   { writes: 120, trailing: 7 },
 ];
 
-type Damage =
+type SnapshotDamage =
   | { readonly type: 'bytes'; readonly file: number; readonly mutations: readonly Mutation[] }
   /** The content of a chunk changes, but every checksum is valid. */
   | {
@@ -39,7 +39,7 @@ type Damage =
 
 const nat = fc.nat({ max: 1000 });
 const delta = fc.integer({ min: -30, max: 30 });
-const damage: fc.Arbitrary<Damage> = fc.oneof(
+const damage: fc.Arbitrary<SnapshotDamage> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ type: fc.constant('bytes'), file: nat, mutations }) },
   {
     weight: 5,
@@ -52,7 +52,7 @@ const damage: fc.Arbitrary<Damage> = fc.oneof(
 );
 
 const input = fc.record({
-  node: fc.nat({ max: NODES.length - 1 }),
+  node: fc.nat({ max: DATA_DIRECTORY_SPECS.length - 1 }),
   damage: fc.array(damage, { minLength: 1, maxLength: 3 }),
 });
 
@@ -64,19 +64,22 @@ interface StoredNode {
 
 /** Damages the snapshots of a node that acknowledged writes, and starts it again. */
 export const fuzzSnapshots: FuzzTarget = async ({ inputs, seed, path }) => {
-  const tally = new Tally();
-  const stored = await Promise.all(NODES.map(store));
+  const tally = new OutcomeTally();
+  const stored = await Promise.all(DATA_DIRECTORY_SPECS.map(buildStoredNode));
   await fc.assert(
     fc.asyncProperty(input, async ({ node, damage: list }) => {
       const before = defined(stored[node], 'one for each');
-      tally.add(await restart(before, applyDamage(before.files, list)));
+      tally.add(await restartAndVerifyNode(before, applyDamage(before.files, list)));
     }),
     { numRuns: inputs, seed, ...(path === undefined ? {} : { path }) },
   );
   return { inputs, counts: tally.counts };
 };
 
-function drivers(trailing: number, onDamages: (damages: readonly string[]) => void): TestDrivers {
+function createTestDrivers(
+  trailing: number,
+  onDamages: (damages: readonly string[]) => void,
+): TestDrivers {
   return new TestDrivers(1, 'always', {
     snapshots: { threshold: 20, trailing, sliceBytes: 64 },
     segmentBytesMax: 600,
@@ -92,24 +95,27 @@ function drivers(trailing: number, onDamages: (damages: readonly string[]) => vo
   });
 }
 
-async function store({ writes, trailing }: (typeof NODES)[number]): Promise<StoredNode> {
-  const nodes = drivers(trailing, () => {});
+async function buildStoredNode({
+  writes,
+  trailing,
+}: (typeof DATA_DIRECTORY_SPECS)[number]): Promise<StoredNode> {
+  const nodes = createTestDrivers(trailing, () => {});
   await nodes.startAll();
   await nodes.elect();
   const values = new Map<string, string>();
   for (let i = 0; i < writes; i++) {
-    const key = `k${i % KEYS}`;
+    const key = `k${i % KEY_COUNT}`;
     const value = `value ${i}`;
-    const answer = await nodes.request(ID, {
+    const answer = await nodes.request(FUZZED_NODE_ID, {
       type: 'command',
       command: { type: 'put', key, value },
     });
     assert.equal(answer?.type, 'ok');
     values.set(key, value);
   }
-  await nodes.runUntil(() => !nodes.driver(ID).status().snapshot.isTaking);
-  nodes.driver(ID).stop();
-  const disk = defined(nodes.disks.get(ID), 'it has one');
+  await nodes.runUntil(() => !nodes.driver(FUZZED_NODE_ID).status().snapshot.isTaking);
+  nodes.driver(FUZZED_NODE_ID).stop();
+  const disk = defined(nodes.disks.get(FUZZED_NODE_ID), 'it has one');
   const files = new Map([...disk.files].map(([name, { bytes }]) => [name, bytes]));
   assert.ok([...files.keys()].some((name) => parseSnapshotName(name) !== undefined));
   return { files, values };
@@ -125,13 +131,13 @@ interface DamagedFiles {
 
 function applyDamage(
   original: ReadonlyMap<string, Uint8Array>,
-  list: readonly Damage[],
+  list: readonly SnapshotDamage[],
 ): DamagedFiles {
   const files = new Map(original);
   let isForged = false;
   for (const one of list) {
     const snapshots = [...files].filter(([name]) => parseSnapshotName(name) !== undefined);
-    if (one.type === 'garbage') files.set(nameOf(one.delta + 100), one.bytes);
+    if (one.type === 'garbage') files.set(snapshotFileNameAt(one.delta + 100), one.bytes);
     else {
       const file = snapshots[one.file % Math.max(1, snapshots.length)];
       if (file !== undefined && damageFile(files, file, one)) isForged = true;
@@ -144,7 +150,7 @@ function applyDamage(
 function damageFile(
   files: Map<string, Uint8Array>,
   [name, bytes]: readonly [string, Uint8Array],
-  one: Exclude<Damage, { readonly type: 'garbage' }>,
+  one: Exclude<SnapshotDamage, { readonly type: 'garbage' }>,
 ): boolean {
   switch (one.type) {
     case 'bytes':
@@ -157,23 +163,23 @@ function damageFile(
     case 'copy': {
       if (one.type === 'rename') files.delete(name);
       const last = defined(parseSnapshotName(name), 'it is a snapshot');
-      files.set(nameOf(last.index + one.delta, last.term), bytes);
+      files.set(snapshotFileNameAt(last.index + one.delta, last.term), bytes);
       return false;
     }
     case 'forge':
     case 'drop-piece':
     case 'swap-pieces':
-      return forge(files, name, bytes, one);
+      return forgeSnapshotFile(files, name, bytes, one);
     default:
       return assertNever(one);
   }
 }
 
-function forge(
+function forgeSnapshotFile(
   files: Map<string, Uint8Array>,
   name: string,
   bytes: Uint8Array,
-  one: Extract<Damage, { readonly type: 'forge' | 'drop-piece' | 'swap-pieces' }>,
+  one: Extract<SnapshotDamage, { readonly type: 'forge' | 'drop-piece' | 'swap-pieces' }>,
 ): boolean {
   const chunks = readValidChunks(bytes);
   const at = one.chunk % Math.max(1, chunks.length);
@@ -196,21 +202,24 @@ function readValidChunks(bytes: Uint8Array): ReturnType<typeof splitChunks>[numb
   }
 }
 
-function nameOf(index: number, at = 1): string {
+function snapshotFileNameAt(index: number, at = 1): string {
   return snapshotName({ index: logIndex(Math.max(0, index)), term: term(at) });
 }
 
 /** Restarts the node on the damaged files, checks its data, and returns the kind of outcome. */
-async function restart({ files, values }: StoredNode, harmed: DamagedFiles): Promise<string> {
+async function restartAndVerifyNode(
+  { files, values }: StoredNode,
+  harmed: DamagedFiles,
+): Promise<string> {
   let damages: readonly string[] = [];
-  const nodes = drivers(1000, (found) => {
+  const nodes = createTestDrivers(1000, (found) => {
     damages = found;
   });
   const disk = new MemoryDisk();
   for (const [name, bytes] of harmed.files) disk.append(name, bytes);
-  nodes.disks.set(ID, disk);
+  nodes.disks.set(FUZZED_NODE_ID, disk);
   try {
-    await nodes.start(ID);
+    await nodes.start(FUZZED_NODE_ID);
   } catch (error) {
     if (!(error instanceof WalDamage)) throw error;
     assert.match(error.message, /snapshot|entry \d+|the term \d+/);
@@ -220,16 +229,20 @@ async function restart({ files, values }: StoredNode, harmed: DamagedFiles): Pro
   assert.deepEqual(nodes.fatal, [], 'the node stopped after it had started');
   if (harmed.isForged) return 'accepted a forged file with valid checksums';
   for (const [key, value] of values) {
-    const answer = await nodes.request(ID, { type: 'read', key, consistency: 'linearizable' });
+    const answer = await nodes.request(FUZZED_NODE_ID, {
+      type: 'read',
+      key,
+      consistency: 'linearizable',
+    });
     assert.equal(answer?.type === 'ok' && answer.value, value, `${key} was acknowledged`);
   }
-  const isSame = [...files].every(([name, bytes]) => same(bytes, harmed.files.get(name)));
+  const isSame = [...files].every(([name, bytes]) => areBytesEqual(bytes, harmed.files.get(name)));
   if (isSame) return damages.length > 0 ? 'served, and reported other damage' : 'not affected';
   return damages.length > 0
     ? 'served from another snapshot, the damage reported'
     : 'served from the log alone';
 }
 
-function same(a: Uint8Array, b: Uint8Array | undefined): boolean {
+function areBytesEqual(a: Uint8Array, b: Uint8Array | undefined): boolean {
   return b !== undefined && Buffer.compare(a, b) === 0;
 }

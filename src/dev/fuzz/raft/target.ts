@@ -16,7 +16,7 @@ export interface FuzzReport {
 /** Fuzzes one input of the node, and throws with the smallest failing case and its seed. */
 export type FuzzTarget = (options: FuzzOptions) => Promise<FuzzReport>;
 
-export class Tally {
+export class OutcomeTally {
   readonly counts: Record<string, number> = {};
 
   add(name: string, count: number = 1): void {

@@ -9,12 +9,12 @@ import { Wal, WalDamage, type WalRecords } from '../../../raft/driver/wal.ts';
 import { encodeBatch, readLog, type StoredBatch } from '../../../raft/driver/wal-segments.ts';
 import { encodeStamped } from '../../../raft/kv/stamped-command.ts';
 import { mutate, type Mutation, mutations } from './mutation.ts';
-import { type FuzzTarget, Tally } from './target.ts';
+import { type FuzzTarget, OutcomeTally } from './target.ts';
 
-const ID = nodeId('n1');
+const FUZZED_NODE_ID = nodeId('n1');
 
 /** One acknowledged write to the WAL. */
-interface Step {
+interface WalWriteStep {
   /** The term increase and the size of each appended entry. */
   readonly entries: readonly { readonly termDelta: number; readonly size: number }[];
   /** The number of entries at the end of the log that the write replaces. */
@@ -22,7 +22,7 @@ interface Step {
   readonly vote: boolean;
 }
 
-const step: fc.Arbitrary<Step> = fc.record({
+const step: fc.Arbitrary<WalWriteStep> = fc.record({
   entries: fc.array(fc.record({ termDelta: fc.nat({ max: 1 }), size: fc.nat({ max: 40 }) }), {
     maxLength: 4,
   }),
@@ -31,7 +31,7 @@ const step: fc.Arbitrary<Step> = fc.record({
 });
 
 /** Damage to one file, or a change to one batch that leaves its checksums valid. */
-type Damage =
+type WalDamageSpec =
   | { readonly type: 'bytes'; readonly file: number; readonly mutations: readonly Mutation[] }
   | { readonly type: 'payload'; readonly batch: number; readonly mutations: readonly Mutation[] }
   | { readonly type: 'number'; readonly batch: number; readonly delta: number }
@@ -42,7 +42,7 @@ type Damage =
 const nat = fc.nat({ max: 1000 });
 const delta = fc.constantFrom(-2, -1, 1, 2, 1000, 2 ** 40);
 
-const damage: fc.Arbitrary<Damage> = fc.oneof(
+const damage: fc.Arbitrary<WalDamageSpec> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ type: fc.constant('bytes'), file: nat, mutations }) },
   { weight: 4, arbitrary: fc.record({ type: fc.constant('payload'), batch: nat, mutations }) },
   fc.record({ type: fc.constant('number'), batch: nat, delta }),
@@ -59,12 +59,12 @@ const input = fc.record({
 
 /** Damages the directory of a node that acknowledged writes, and starts it again. */
 export const fuzzWal: FuzzTarget = async ({ inputs, seed, path }) => {
-  const tally = new Tally();
+  const tally = new OutcomeTally();
   await fc.assert(
     fc.asyncProperty(input, async ({ steps, segmentBytesMax, damage: list }) => {
-      const stored = await store(steps, segmentBytesMax);
+      const stored = await writeStepsToWal(steps, segmentBytesMax);
       const harmed = applyDamage(stored.disk, list);
-      tally.add(await restart(stored.states, harmed));
+      tally.add(await restartAndVerifyNode(stored.states, harmed));
     }),
     { numRuns: inputs, seed, ...(path === undefined ? {} : { path }) },
   );
@@ -72,15 +72,15 @@ export const fuzzWal: FuzzTarget = async ({ inputs, seed, path }) => {
 };
 
 /** The acknowledged state after each batch of the log. */
-type States = readonly RestoredState[];
+type AcknowledgedStates = readonly RestoredState[];
 
-async function store(
-  steps: readonly Step[],
+async function writeStepsToWal(
+  steps: readonly WalWriteStep[],
   segmentBytesMax: number,
-): Promise<{ readonly disk: MemoryDisk; readonly states: States }> {
+): Promise<{ readonly disk: MemoryDisk; readonly states: AcknowledgedStates }> {
   const disk = new MemoryDisk();
   const { wal, restored } = await Wal.open(disk, {
-    identity: { clusterId: 'test', node: ID },
+    identity: { clusterId: 'test', node: FUZZED_NODE_ID },
     fsync: 'always',
     salt: 7,
     segmentBytesMax,
@@ -95,12 +95,12 @@ async function store(
     const { promise, resolve } = Promise.withResolvers<void>();
     wal.persist(records, resolve);
     await promise;
-    states.push(after(last, records));
+    states.push(stateAfterRecords(last, records));
   }
   return { disk, states };
 }
 
-function buildRecords(one: Step, last: RestoredState): WalRecords {
+function buildRecords(one: WalWriteStep, last: RestoredState): WalRecords {
   const retained = last.entries.slice(0, Math.max(0, last.entries.length - one.replaces));
   const entries: Entry[] = [];
   // A leader that replaces entries has a later term than they do (Raft §5.4.3).
@@ -115,11 +115,14 @@ function buildRecords(one: Step, last: RestoredState): WalRecords {
       data: encodeStamped({ timeMs: 0, acknowledged: 0, command }),
     });
   }
-  const hardState = { term: term(at), votedFor: one.vote ? ID : undefined };
+  const hardState = { term: term(at), votedFor: one.vote ? FUZZED_NODE_ID : undefined };
   return { hardState, entries };
 }
 
-function after(last: RestoredState, { hardState, entries = [] }: WalRecords): RestoredState {
+function stateAfterRecords(
+  last: RestoredState,
+  { hardState, entries = [] }: WalRecords,
+): RestoredState {
   const from = entries[0]?.index ?? Infinity;
   const retained = last.entries.filter((entry) => entry.index < from);
   return { ...last, hardState: hardState ?? last.hardState, entries: [...retained, ...entries] };
@@ -135,7 +138,7 @@ interface DamagedDisk {
   readonly isForged: boolean;
 }
 
-function applyDamage(original: MemoryDisk, list: readonly Damage[]): DamagedDisk {
+function applyDamage(original: MemoryDisk, list: readonly WalDamageSpec[]): DamagedDisk {
   const files = new Map([...original.files].map(([name, { bytes }]) => [name, bytes]));
   const batches = readLog([...files].map(([name, bytes]) => ({ name, bytes }))).batches;
   const touched = new Set<number>();
@@ -147,7 +150,7 @@ function applyDamage(original: MemoryDisk, list: readonly Damage[]): DamagedDisk
       damageFileName(files, batches, one, touched);
     else {
       isForged = true;
-      forge(files, batches, one);
+      forgeWalBatch(files, batches, one);
     }
   }
   const disk = new MemoryDisk();
@@ -166,7 +169,7 @@ function fileAt(files: ReadonlyMap<string, Uint8Array>, index: number): [string,
 function damageBytes(
   files: Map<string, Uint8Array>,
   batches: readonly StoredBatch[],
-  one: Extract<Damage, { readonly type: 'bytes' }>,
+  one: Extract<WalDamageSpec, { readonly type: 'bytes' }>,
   touched: Set<number>,
 ): void {
   if (files.size === 0) return;
@@ -182,7 +185,7 @@ function damageBytes(
 function damageFileName(
   files: Map<string, Uint8Array>,
   batches: readonly StoredBatch[],
-  one: Extract<Damage, { readonly type: 'remove' | 'rename' }>,
+  one: Extract<WalDamageSpec, { readonly type: 'remove' | 'rename' }>,
   touched: Set<number>,
 ): void {
   if (files.size === 0) return;
@@ -198,10 +201,10 @@ function damageFileName(
   files.set(other, bytes);
 }
 
-function forge(
+function forgeWalBatch(
   files: Map<string, Uint8Array>,
   batches: readonly StoredBatch[],
-  one: Extract<Damage, { readonly type: 'payload' | 'number' }>,
+  one: Extract<WalDamageSpec, { readonly type: 'payload' | 'number' }>,
 ): void {
   const batch = defined(batches[one.batch % batches.length], 'a log has a batch');
   const bytes = files.get(batch.file.name);
@@ -218,7 +221,10 @@ function forge(
 }
 
 /** Restarts the node on the damaged WAL, checks its state, and returns the kind of outcome. */
-async function restart(states: States, { disk, touched, isForged }: DamagedDisk): Promise<string> {
+async function restartAndVerifyNode(
+  states: AcknowledgedStates,
+  { disk, touched, isForged }: DamagedDisk,
+): Promise<string> {
   const restoredStates: RestoredState[] = [];
   const drivers = new TestDrivers(1, 'always', {
     observer: () => ({
@@ -229,9 +235,9 @@ async function restart(states: States, { disk, touched, isForged }: DamagedDisk)
       snapshot() {},
     }),
   });
-  drivers.disks.set(ID, disk);
+  drivers.disks.set(FUZZED_NODE_ID, disk);
   try {
-    await drivers.start(ID);
+    await drivers.start(FUZZED_NODE_ID);
   } catch (error) {
     if (!(error instanceof WalDamage)) throw error;
     assert.match(
@@ -253,7 +259,7 @@ async function restart(states: States, { disk, touched, isForged }: DamagedDisk)
  * Damage at the end of a log is indistinguishable from a torn write.
  */
 function checkNothingLost(
-  states: States,
+  states: AcknowledgedStates,
   { hardState, entries }: RestoredState,
   touched: ReadonlySet<number>,
 ): string {

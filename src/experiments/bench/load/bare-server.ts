@@ -12,9 +12,9 @@ import type { CannedResponses } from './ceiling.ts';
 
 const { values } = parseArgs({ options: { port: { type: 'string' } } });
 
-type Reply = (response: http.ServerResponse) => void;
+type ResponseWriter = (response: http.ServerResponse) => void;
 
-function prepare(body: string): Reply {
+function createResponseWriter(body: string): ResponseWriter {
   const headers = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) };
   return (response) => {
     response.writeHead(200, headers);
@@ -22,10 +22,12 @@ function prepare(body: string): Reply {
   };
 }
 
-function listen(responses: CannedResponses): void {
-  const replies = new Map(Object.entries(responses).map(([what, body]) => [what, prepare(body)]));
-  const empty = prepare('{}');
-  const replyTo = ({ method = '', url = '' }: http.IncomingMessage): Reply =>
+function serveCannedResponses(responses: CannedResponses): void {
+  const replies = new Map(
+    Object.entries(responses).map(([what, body]) => [what, createResponseWriter(body)]),
+  );
+  const empty = createResponseWriter('{}');
+  const replyTo = ({ method = '', url = '' }: http.IncomingMessage): ResponseWriter =>
     replies.get(`${method} ${url}`) ?? replies.get(method) ?? empty;
   http
     .createServer((request, response) => {
@@ -39,5 +41,5 @@ function listen(responses: CannedResponses): void {
 
 const lines = createInterface({ input: process.stdin });
 // The parent process wrote this line, so it needs no validation.
-lines.once('line', (line) => listen(JSON.parse(line) as CannedResponses));
+lines.once('line', (line) => serveCannedResponses(JSON.parse(line) as CannedResponses));
 lines.on('close', () => process.exit(0));

@@ -5,8 +5,8 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startProcess } from './server-process.ts';
 
-const PROGRAM = fileURLToPath(new URL('./bare-server.ts', import.meta.url));
-const START_LIMIT_MS = 20_000;
+const BARE_SERVER_PATH = fileURLToPath(new URL('./bare-server.ts', import.meta.url));
+const SERVER_START_TIMEOUT_MS = 20_000;
 
 /** The bare server's response bodies, by method and path (`POST /txn`) or by method (`GET`). */
 export type CannedResponses = Readonly<Record<string, string>>;
@@ -29,7 +29,7 @@ export async function startCeiling(options: {
   mkdirSync(directory, { recursive: true });
   const server = await startProcess(
     process.execPath,
-    [PROGRAM, '--port', String(port)],
+    [BARE_SERVER_PATH, '--port', String(port)],
     path.join(directory, 'bare.log'),
   );
   const url = `http://127.0.0.1:${port}`;
@@ -44,7 +44,7 @@ export async function startCeiling(options: {
 }
 
 async function waitUntilResponding(url: string): Promise<void> {
-  const deadline = performance.now() + START_LIMIT_MS;
+  const deadline = performance.now() + SERVER_START_TIMEOUT_MS;
   for (;;) {
     try {
       // Not `fetch`, which refuses some ports that `--base-port` may name.

@@ -3,7 +3,7 @@ import type { Client, Completion } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import { systemClock } from '../../../harness/system-clock.ts';
-import { loadByClients, performAll } from './client-load.ts';
+import { loadByClients, performInvocations } from './client-load.ts';
 import { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
 import { TIMEOUT_NS } from './ledger.ts';
 
@@ -119,7 +119,7 @@ test.each([undefined, 0.01])(
 test('performAll runs and counts each invocation once', async () => {
   let count = 0;
   const tally = new OperationCounter(TIMEOUT_NS);
-  await performAll(
+  await performInvocations(
     {
       clock: systemClock(),
       connect: clientThat(async () => (++count === 7 ? { type: 'fail', error: 'the 7th' } : OK)),

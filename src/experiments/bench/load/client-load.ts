@@ -14,7 +14,7 @@ import { OperationLedger, type LoadResult, TIMEOUT_NS } from './ledger.ts';
 /** Keeps a closed loop from flooding a store that rejects requests. An open loop has its rate. */
 const PAUSE_AFTER_FAIL_NS = 20 * MILLISECOND;
 /** A placeholder node id. The clients connect to one fixed URL. */
-const NODE = nodeId('n1');
+const PLACEHOLDER_NODE_ID = nodeId('n1');
 
 interface ClientPool {
   readonly clock: Clock;
@@ -23,7 +23,7 @@ interface ClientPool {
   readonly connections: number;
 }
 
-export interface ClientLoad extends ClientPool, LoadTiming {
+export interface ClientLoadOptions extends ClientPool, LoadTiming {
   readonly draw: () => Invocation;
   /** The rate of an open loop (latency counts from the due time); undefined for a closed one. */
   readonly ratePerSecond: number | undefined;
@@ -33,13 +33,13 @@ export interface ClientLoad extends ClientPool, LoadTiming {
  * Generates load with the target's own clients. After the measured interval, overdue operations are
  * still sent for one timeout period, and operations in flight are awaited.
  */
-export async function loadByClients(options: ClientLoad): Promise<LoadResult> {
+export async function loadByClients(options: ClientLoadOptions): Promise<LoadResult> {
   const { clock, draw, ratePerSecond, connections, timeoutNs = TIMEOUT_NS } = options;
   const ledger = new OperationLedger(timeoutNs);
   const schedule =
     ratePerSecond === undefined ? undefined : new Schedule({ clock, ratePerSecond, connections });
   const stop = new AbortController();
-  const clients = perform(options, {
+  const clients = runClientPool(options, {
     source: { next: () => ({ type: 'invoke', invocation: draw() }) },
     pace: schedule?.pace ?? closedLoop(),
     pauseAfterFailNs: schedule === undefined ? PAUSE_AFTER_FAIL_NS : 0,
@@ -83,13 +83,13 @@ export async function loadByClients(options: ClientLoad): Promise<LoadResult> {
 }
 
 /** Performs each invocation once, and counts its outcome in `tally`. */
-export async function performAll(
+export async function performInvocations(
   options: ClientPool & { readonly signal: AbortSignal; readonly tally: OperationCounter },
   invocations: readonly Invocation[],
 ): Promise<void> {
   const { clock, signal, tally } = options;
   let position = 0;
-  await perform(options, {
+  await runClientPool(options, {
     source: {
       next() {
         const invocation = invocations[position++];
@@ -107,7 +107,7 @@ export async function performAll(
   });
 }
 
-async function perform(
+async function runClientPool(
   { clock, connect, connections }: ClientPool,
   what: {
     readonly source: OperationSource;
@@ -139,7 +139,7 @@ async function perform(
     generator,
     connect,
     pace: what.pace,
-    nodes: [NODE],
+    nodes: [PLACEHOLDER_NODE_ID],
     concurrency: connections,
     deadlineNs: what.timeoutNs,
     pauseAfterFailNs: what.pauseAfterFailNs,

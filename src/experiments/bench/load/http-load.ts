@@ -6,7 +6,7 @@ import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
 import { type LoadResult, OperationLedger, TIMEOUT_NS } from './ledger.ts';
 
 /** The members of `lib/httpClient.js` that Gong relies on. `package.json` pins autocannon's version. */
-interface Internals extends EventEmitter {
+interface AutocannonInternals extends EventEmitter {
   /** Undefined before the first connection. */
   readonly conn: unknown;
   readonly parser: { initialize(type: 'RESPONSE'): void };
@@ -17,20 +17,20 @@ interface Internals extends EventEmitter {
   destroy(): void;
 }
 
-export interface HttpLoad extends LoadTiming {
+export interface HttpLoadOptions extends LoadTiming {
   readonly url: string;
   readonly connections: number;
   /** Returns the requests that a connection, numbered from 0, sends in a loop. */
   readonly requestsOf: (connection: number) => readonly HttpRequest[];
 }
 
-const SPARE_SECONDS = 24 * 3600;
+const DURATION_PADDING_SECONDS = 24 * 3600;
 
 /**
  * Generates closed-loop load with autocannon: each connection sends its next request after the
  * previous response. Requests in flight at the end are awaited, up to their timeout.
  */
-export async function loadByHttp(options: HttpLoad): Promise<LoadResult> {
+export async function loadByHttp(options: HttpLoadOptions): Promise<LoadResult> {
   const { url, connections, requestsOf, leadInMs, measuredMs, timeoutNs = TIMEOUT_NS } = options;
   const ledger = new OperationLedger(timeoutNs);
   let opened = 0;
@@ -43,11 +43,11 @@ export async function loadByHttp(options: HttpLoad): Promise<LoadResult> {
       connections,
       setupClient(client) {
         client.setRequests(requestsOf(opened++).map(toAutocannonRequest));
-        accountFor(client, ledger);
+        trackClientRequests(client, ledger);
       },
       timeout: timeoutNs / SECOND,
       // Never reached: autocannon ends when all of its clients have stopped.
-      duration: SPARE_SECONDS + (leadInMs + measuredMs) / 1000,
+      duration: DURATION_PADDING_SECONDS + (leadInMs + measuredMs) / 1000,
       // This bounds how late autocannon notices that it should stop.
       sampleInt: 100,
     },
@@ -75,8 +75,8 @@ function toAutocannonRequest({ headers, ...request }: HttpRequest): autocannon.R
  * closes a connection, it reports nothing, keeps the lost request in its queue, and times every later
  * response from an earlier request. It also ignores `Connection: close`.
  */
-function accountFor(client: autocannon.Client, ledger: OperationLedger): void {
-  const internals = client as unknown as Internals;
+function trackClientRequests(client: autocannon.Client, ledger: OperationLedger): void {
+  const internals = client as unknown as AutocannonInternals;
   const connect = internals._connect.bind(client);
   const send = internals._doRequest.bind(client);
   /** Undefined while no request is in flight. */

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
-import { DISTRIBUTIONS, createKeySampler } from './keys.ts';
+import { KEY_DISTRIBUTIONS, createKeySampler } from './keys.ts';
 
 const KEYS = 100;
 const DRAWS = 20_000;
 
-function counts(distribution: (typeof DISTRIBUTIONS)[number]): readonly number[] {
+function counts(distribution: (typeof KEY_DISTRIBUTIONS)[number]): readonly number[] {
   const draw = createKeySampler(KEYS, distribution);
   const random = makeRandom(1);
   const found = Array.from({ length: KEYS }, () => 0);
@@ -17,7 +17,7 @@ function counts(distribution: (typeof DISTRIBUTIONS)[number]): readonly number[]
 }
 
 test('every key distribution draws all keys in range and no others', () => {
-  for (const distribution of DISTRIBUTIONS) {
+  for (const distribution of KEY_DISTRIBUTIONS) {
     const found = counts(distribution);
     expect(found).toHaveLength(KEYS);
     expect(Math.min(...found)).toBeGreaterThan(0);

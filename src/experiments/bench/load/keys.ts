@@ -1,8 +1,8 @@
 import { assertNever } from '../../../lib/assert.ts';
 import type { Random } from '../../../lib/prng.ts';
 
-export const DISTRIBUTIONS = ['uniform', 'zipfian'] as const;
-export type Distribution = (typeof DISTRIBUTIONS)[number];
+export const KEY_DISTRIBUTIONS = ['uniform', 'zipfian'] as const;
+export type KeyDistribution = (typeof KEY_DISTRIBUTIONS)[number];
 
 /** YCSB's exponent: with 1000 keys, the first key gets one operation in eight. */
 const ZIPFIAN_EXPONENT = 0.99;
@@ -10,19 +10,19 @@ const ZIPFIAN_EXPONENT = 0.99;
 /** Returns a sampler of key numbers from 0. Zipfian makes the low keys the most frequent. */
 export function createKeySampler(
   keys: number,
-  distribution: Distribution,
+  distribution: KeyDistribution,
 ): (random: Random) => number {
   switch (distribution) {
     case 'uniform':
       return (random) => random.integer(0, keys - 1);
     case 'zipfian':
-      return zipfian(keys);
+      return createZipfianSampler(keys);
     default:
       return assertNever(distribution);
   }
 }
 
-function zipfian(keys: number): (random: Random) => number {
+function createZipfianSampler(keys: number): (random: Random) => number {
   const upTo = new Float64Array(keys);
   let total = 0;
   for (let i = 0; i < keys; i++) upTo[i] = total += 1 / (i + 1) ** ZIPFIAN_EXPONENT;

@@ -1,7 +1,7 @@
-import { fellBehind, type Measurement, hasTooManyErrors } from './measurement.ts';
+import { fellBehindTargetRate, type Measurement, hasTooManyErrors } from './measurement.ts';
 
-export const QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
-export type Quantile = (typeof QUANTILES)[number];
+export const LATENCY_QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
+export type Quantile = (typeof LATENCY_QUANTILES)[number];
 
 /** An upper bound on a latency quantile. */
 export interface LatencyBound {
@@ -14,15 +14,15 @@ export interface LatencyBound {
 }
 
 /** Why a rate did not satisfy a bound. `backlog`: operations completed more slowly than they were due. */
-export type KneeReason = 'errors' | 'latency' | 'backlog';
+export type OverloadReason = 'errors' | 'latency' | 'backlog';
 
 /** The number of bisections between the last good and first bad rate, which leave a 9% gap. */
-const BISECTIONS = 3;
+const BISECTION_STEP_COUNT = 3;
 /** An upper limit for the search, above what Gong's clients can generate. */
-const RATE_MAX = 1_000_000;
+const REQUEST_RATE_MAX = 1_000_000;
 
 /** The highest rate that met a latency bound, and the lowest higher rate that violated it. */
-export interface Knee {
+export interface ThroughputKnee {
   readonly operation: string;
   readonly connections: number;
   readonly bound: string;
@@ -31,7 +31,7 @@ export interface Knee {
   /** Null if no rate violated the bound. */
   readonly brokenPerSecond: number | null;
   /** Every reason that applies at `brokenPerSecond`. */
-  readonly brokenBy: readonly KneeReason[];
+  readonly brokenBy: readonly OverloadReason[];
 }
 
 /** Searches for the knee: doubles the rate until the bound is violated, then bisects. */
@@ -39,7 +39,7 @@ export class KneeSearch {
   readonly #bound: LatencyBound;
   #highestGoodRate: number | undefined;
   #lowestBadRate: number | undefined;
-  #brokenBy: readonly KneeReason[] = [];
+  #brokenBy: readonly OverloadReason[] = [];
   #halvings = 0;
   #next: number;
 
@@ -50,7 +50,7 @@ export class KneeSearch {
 
   /** The next rate to measure; undefined once the search has ended. */
   get next(): number | undefined {
-    const isOver = this.#halvings > BISECTIONS || this.#next > RATE_MAX;
+    const isOver = this.#halvings > BISECTION_STEP_COUNT || this.#next > REQUEST_RATE_MAX;
     return isOver || (this.#lowestBadRate !== undefined && this.#highestGoodRate === undefined)
       ? undefined
       : this.#next;
@@ -58,7 +58,7 @@ export class KneeSearch {
 
   /** Records the measurement at the rate `next`. */
   take(figures: Measurement): void {
-    const reasons = findReasons(this.#bound, figures);
+    const reasons = findOverloadReasons(this.#bound, figures);
     if (reasons.length === 0) this.#highestGoodRate = this.#next;
     else {
       this.#lowestBadRate = this.#next;
@@ -73,7 +73,7 @@ export class KneeSearch {
     this.#next = Math.round(Math.sqrt((this.#highestGoodRate ?? 0) * this.#lowestBadRate));
   }
 
-  get found(): Omit<Knee, 'operation' | 'connections'> {
+  get found(): Omit<ThroughputKnee, 'operation' | 'connections'> {
     return {
       bound: this.#bound.text,
       keptPerSecond: this.#highestGoodRate ?? null,
@@ -83,12 +83,13 @@ export class KneeSearch {
   }
 }
 
-function findReasons(bound: LatencyBound, figures: Measurement): readonly KneeReason[] {
+function findOverloadReasons(bound: LatencyBound, figures: Measurement): readonly OverloadReason[] {
   const { latency } = figures;
-  const reasons: KneeReason[] = [];
+  const reasons: OverloadReason[] = [];
   if (hasTooManyErrors(figures, bound.maxErrorRate)) reasons.push('errors');
   if (latency[`${bound.quantile}Ns`] >= bound.limitNs) reasons.push('latency');
   // No rate satisfies a bound without a successful operation.
-  if (fellBehind(figures) || (latency.count === 0 && reasons.length === 0)) reasons.push('backlog');
+  if (fellBehindTargetRate(figures) || (latency.count === 0 && reasons.length === 0))
+    reasons.push('backlog');
   return reasons;
 }

@@ -2,7 +2,7 @@ import { assert } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import {
-  NEVER_SENT,
+  NEVER_SENT_ERROR_KIND,
   type OperationCounts,
   OperationCounter,
 } from '../../../analysis/statistics/operation-counts.ts';
@@ -10,7 +10,7 @@ import {
 /** How long a load generator waits for the response to one operation. */
 export const TIMEOUT_NS: number = 10 * SECOND;
 /** An error that takes this long hides a stall from the latencies of the successful operations. */
-export const SLOW_ERROR_NS: number = SECOND;
+export const SLOW_ERROR_THRESHOLD_NS: number = SECOND;
 
 export interface LoadResult {
   /** The length of the measured interval. */
@@ -20,7 +20,7 @@ export interface LoadResult {
   /** Every operation that was due or in flight at some time of the measured interval. */
   readonly counts: OperationCounts;
   readonly latency: LatencyHistogram;
-  /** The share of the clients' waiting time that went to errors of `SLOW_ERROR_NS` or longer. */
+  /** The share of the clients' waiting time that went to errors of `SLOW_ERROR_THRESHOLD_NS` or longer. */
   readonly slowErrorTimeShare: number;
   /** Operations that ended before the measured interval. */
   readonly leadIn: OperationCounts;
@@ -86,14 +86,14 @@ export class OperationLedger {
     if (this.#phase === 'lead-in') return this.#leadIn.recordError(message, waitedNs);
     this.#measured.recordError(message, waitedNs);
     this.#waitedNs += waitedNs;
-    if (waitedNs >= SLOW_ERROR_NS) this.#slowErrorNs += waitedNs;
+    if (waitedNs >= SLOW_ERROR_THRESHOLD_NS) this.#slowErrorNs += waitedNs;
   }
 
   /** Counts operations of an open loop that were due and that no client became free to send. */
   recordUnsent(count: number, maxNs: number): void {
     this.#measured.recordErrors({
       outcome: 'unanswered',
-      kind: NEVER_SENT,
+      kind: NEVER_SENT_ERROR_KIND,
       count,
       maxNs: Math.round(maxNs),
     });

@@ -1,7 +1,7 @@
 // The entry point of the child process that `LoadProcess` starts.
 import { defined } from '../../../lib/assert.ts';
 import { loadByHttp } from './http-load.ts';
-import type { FromLoadProcess, LoadRequest, ToLoadProcess } from './load-process.ts';
+import type { FromLoadProcess, LoadRequest, LoadProcessCommand } from './load-process.ts';
 
 let stopped = new AbortController();
 let go = Promise.withResolvers<void>();
@@ -14,7 +14,7 @@ async function notifyAndWait(type: 'begin' | 'end'): Promise<void> {
   await go.promise;
 }
 
-async function load({ url, requests, ...time }: LoadRequest): Promise<void> {
+async function runRequestedLoad({ url, requests, ...time }: LoadRequest): Promise<void> {
   stopped = new AbortController();
   const { latency, ...seen } = await loadByHttp({
     url,
@@ -28,10 +28,10 @@ async function load({ url, requests, ...time }: LoadRequest): Promise<void> {
   send({ type: 'seen', seen, histogram: latency.encode() });
 }
 
-process.on('message', (message: ToLoadProcess) => {
+process.on('message', (message: LoadProcessCommand) => {
   if (message.type === 'go') return go.resolve();
   if (message.type === 'stop') return stopped.abort();
-  load(message.request).catch((error: Error) => send({ type: 'failed', error }));
+  runRequestedLoad(message.request).catch((error: Error) => send({ type: 'failed', error }));
 });
 // The parent process has exited.
 process.on('disconnect', () => process.exit());

@@ -2,19 +2,19 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
-import type { HttpLoad } from './http-load.ts';
+import type { HttpLoadOptions } from './http-load.ts';
 import { type LoadResult, TIMEOUT_NS } from './ledger.ts';
 
-const PROGRAM = new URL('./load-process-main.ts', import.meta.url);
+const LOAD_PROCESS_ENTRY_URL = new URL('./load-process-main.ts', import.meta.url);
 /**
  * Requests and responses live for microseconds, so parallel garbage collection costs more than it
  * saves: a fifth of the CPU time per request.
  */
-const GC_FLAG = '--no-parallel-scavenge';
+const NO_PARALLEL_GC_FLAG = '--no-parallel-scavenge';
 /** V8 would otherwise shrink the heap under a light load, with pauses of up to 15 ms. */
-const MEMORY_FLAG = '--no-memory-reducer';
+const NO_MEMORY_REDUCER_FLAG = '--no-memory-reducer';
 /** autocannon's timer causes this harmless warning when a request times out. */
-const WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
+const NO_TIMEOUT_WARNING_FLAG = '--disable-warning=TimeoutNegativeWarning';
 
 export interface LoadRequest {
   readonly url: string;
@@ -24,7 +24,7 @@ export interface LoadRequest {
   readonly timeoutNs: number;
 }
 
-export type ToLoadProcess =
+export type LoadProcessCommand =
   | { readonly type: 'load'; readonly request: LoadRequest }
   /** The parent has run its `begin` or `end` callback. */
   | { readonly type: 'go' }
@@ -52,8 +52,8 @@ export class LoadProcess implements AsyncDisposable {
   readonly ready: Promise<unknown>;
 
   constructor() {
-    this.#child = fork(PROGRAM, {
-      execArgv: [GC_FLAG, MEMORY_FLAG, WARNING_FLAG],
+    this.#child = fork(LOAD_PROCESS_ENTRY_URL, {
+      execArgv: [NO_PARALLEL_GC_FLAG, NO_MEMORY_REDUCER_FLAG, NO_TIMEOUT_WARNING_FLAG],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     });
@@ -66,7 +66,7 @@ export class LoadProcess implements AsyncDisposable {
   }
 
   /** Runs one load; calls must not overlap. Rejects if the process exits or the load fails. */
-  async load(options: HttpLoad): Promise<LoadResult> {
+  async load(options: HttpLoadOptions): Promise<LoadResult> {
     const { url, connections, requestsOf, leadInMs, measuredMs, signal } = options;
     const { timeoutNs = TIMEOUT_NS } = options;
     const requests = Array.from({ length: connections }, (_, i) => requestsOf(i));
@@ -78,7 +78,7 @@ export class LoadProcess implements AsyncDisposable {
         case 'begin':
         case 'end':
           void Promise.resolve(options[message.type]?.()).then(
-            () => this.#send({ type: 'go' }),
+            () => this.#sendToChild({ type: 'go' }),
             seen.reject,
           );
           return;
@@ -91,13 +91,16 @@ export class LoadProcess implements AsyncDisposable {
           return seen.reject(message.error);
       }
     };
-    const stop = (): void => this.#send({ type: 'stop' });
+    const stop = (): void => this.#sendToChild({ type: 'stop' });
     const lost = (): void => seen.reject(new Error('the load generator exited unexpectedly'));
     this.#child.on('message', onMessage);
     this.#child.once('exit', lost);
     signal?.addEventListener('abort', stop);
     try {
-      this.#send({ type: 'load', request: { url, requests, leadInMs, measuredMs, timeoutNs } });
+      this.#sendToChild({
+        type: 'load',
+        request: { url, requests, leadInMs, measuredMs, timeoutNs },
+      });
       if (signal?.aborted === true) stop();
       return await seen.promise;
     } finally {
@@ -112,7 +115,7 @@ export class LoadProcess implements AsyncDisposable {
     await this.#exited;
   }
 
-  #send(message: ToLoadProcess): void {
+  #sendToChild(message: LoadProcessCommand): void {
     // If the child has exited, the pending load is rejected by the exit handler.
     if (this.#child.connected) this.#child.send(message);
   }

@@ -1,7 +1,7 @@
 import type { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
 import type { Measurement } from './measurement.ts';
-import { type LatencyBound, type Knee, KneeSearch } from './knee.ts';
-import { type BenchCombination, measure, type MeasureOptions } from './measure.ts';
+import { type LatencyBound, type ThroughputKnee, KneeSearch } from './knee.ts';
+import { type BenchCombination, measureCombination, type MeasureOptions } from './measure.ts';
 import type { BenchOperation } from './operations.ts';
 
 export interface MatrixOptions extends MeasureOptions {
@@ -14,13 +14,13 @@ export interface MatrixOptions extends MeasureOptions {
   /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
   readonly unmeasured: OperationCounter;
   readonly onFigures: (figures: Measurement) => void;
-  readonly onKnee: (knee: Knee) => void;
+  readonly onKnee: (knee: ThroughputKnee) => void;
 }
 
 const KNEE_FIRST_RATE = 100;
 /** An interrupted measurement is reported only if it ran at least this long. */
-const INTERRUPTED_SECONDS_MIN = 1;
-const WARM_UP = { connections: 64, leadInMs: 0, measuredMs: 1500 };
+const PARTIAL_MEASUREMENT_S_MIN = 1;
+const WARM_UP_OPTIONS = { connections: 64, leadInMs: 0, measuredMs: 1500 };
 
 /** Measures every operation with every number of connections, until `signal` aborts. */
 export async function measureMatrix(options: MatrixOptions): Promise<void> {
@@ -29,17 +29,17 @@ export async function measureMatrix(options: MatrixOptions): Promise<void> {
   for (const operation of operations) {
     for (const count of connections) {
       const combination = { operation, connections: count, ratePerSecond };
-      if (knee !== undefined) await findKnee(combination, knee, options);
+      if (knee !== undefined) await findThroughputKnee(combination, knee, options);
       else if (!signal.aborted) {
-        const figures = await measure(combination, options);
-        if (!signal.aborted || figures.seconds >= INTERRUPTED_SECONDS_MIN) onFigures(figures);
-        else discard(figures, options);
+        const figures = await measureCombination(combination, options);
+        if (!signal.aborted || figures.seconds >= PARTIAL_MEASUREMENT_S_MIN) onFigures(figures);
+        else discardMeasurement(figures, options);
       }
     }
   }
 }
 
-async function findKnee(
+async function findThroughputKnee(
   combination: BenchCombination,
   bound: LatencyBound,
   options: MatrixOptions,
@@ -47,8 +47,8 @@ async function findKnee(
   const { signal, onFigures, onKnee } = options;
   const search = new KneeSearch(bound, combination.ratePerSecond ?? KNEE_FIRST_RATE);
   for (let rate = search.next; rate !== undefined; rate = search.next) {
-    const figures = await measure({ ...combination, ratePerSecond: rate }, options);
-    if (signal.aborted) return discard(figures, options);
+    const figures = await measureCombination({ ...combination, ratePerSecond: rate }, options);
+    if (signal.aborted) return discardMeasurement(figures, options);
     onFigures(figures);
     search.take(figures);
   }
@@ -64,13 +64,16 @@ async function warmUp(options: MatrixOptions): Promise<void> {
   const { operations, ratePerSecond, signal } = options;
   for (const operation of operations) {
     if (signal.aborted) return;
-    const { connections, ...time } = WARM_UP;
+    const { connections, ...time } = WARM_UP_OPTIONS;
     const uncounted = { ...options, ...time, onCounting: () => {} };
-    discard(await measure({ operation, connections, ratePerSecond }, uncounted), options);
+    discardMeasurement(
+      await measureCombination({ operation, connections, ratePerSecond }, uncounted),
+      options,
+    );
   }
 }
 
-function discard(figures: Measurement, { unmeasured }: MatrixOptions): void {
+function discardMeasurement(figures: Measurement, { unmeasured }: MatrixOptions): void {
   unmeasured.add(figures.leadIn);
   unmeasured.add(figures);
 }

@@ -32,15 +32,15 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
 }
 
 /** The bare server is measured for this share of the time, because it varies less than a store. */
-const CEILING_SHARE = 0.5;
+const BARE_SERVER_TIME_SHARE = 0.5;
 /** The number of requests to precompute across all connections, and their memory limit. */
-const PREPARED_REQUESTS = 4096;
+const PREPARED_REQUEST_COUNT = 4096;
 const PREPARED_BYTES_MAX = 128 * 2 ** 20;
 /** The approximate size of a request without its value. */
-const REQUEST_BYTES = 512;
+const REQUEST_OVERHEAD_BYTES = 512;
 
 /** Measures one combination against the store, and then against the bare server. */
-export async function measure(
+export async function measureCombination(
   combination: BenchCombination,
   options: MeasureOptions,
 ): Promise<Measurement> {
@@ -54,7 +54,7 @@ export async function measure(
   const time = { leadInMs, measuredMs, signal };
   const requestsOf =
     ratePerSecond === undefined ? prepareRequests(combination, options) : undefined;
-  const seen = await load(combination, options, leader, requestsOf, {
+  const seen = await generateLoad(combination, options, leader, requestsOf, {
     ...time,
     begin() {
       options.onCounting(true);
@@ -75,7 +75,7 @@ export async function measure(
       ? undefined
       : await options.sender.load({
           ...time,
-          measuredMs: measuredMs * CEILING_SHARE,
+          measuredMs: measuredMs * BARE_SERVER_TIME_SHARE,
           url: ceilingUrl,
           connections,
           requestsOf,
@@ -103,13 +103,13 @@ export async function measure(
   };
 }
 
-type RequestsOf = (connection: number) => readonly HttpRequest[];
+type RequestsForConnection = (connection: number) => readonly HttpRequest[];
 
-function load(
+function generateLoad(
   { operation, connections, ratePerSecond }: BenchCombination,
   { store, sender, data, clock, seed }: MeasureOptions,
   leader: NodeId,
-  requestsOf: RequestsOf | undefined,
+  requestsOf: RequestsForConnection | undefined,
   time: LoadTiming,
 ): Promise<LoadResult> {
   const url = store.url(leader);
@@ -133,13 +133,13 @@ function load(
 function prepareRequests(
   { operation, connections }: BenchCombination,
   { store, data, seed }: MeasureOptions,
-): RequestsOf | undefined {
+): RequestsForConnection | undefined {
   const { requests } = store.target;
   if (requests === undefined) return undefined;
   const draw = createOperationSampler(operation, data);
   const count = Math.min(
-    Math.max(PREPARED_REQUESTS, data.keys),
-    PREPARED_BYTES_MAX / (data.valueBytes + REQUEST_BYTES),
+    Math.max(PREPARED_REQUEST_COUNT, data.keys),
+    PREPARED_BYTES_MAX / (data.valueBytes + REQUEST_OVERHEAD_BYTES),
   );
   const each = Math.ceil(count / connections);
   const request = (random: ReturnType<typeof makeRandom>): HttpRequest | undefined =>

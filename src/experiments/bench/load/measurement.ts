@@ -68,16 +68,21 @@ export function hasTooManyErrors(figures: Measurement, maxErrorRate: number): bo
 }
 
 /** A store that completes less than this share of the requested rate builds up a backlog. */
-const DONE_SHARE = 0.95;
+const COMPLETED_RATE_SHARE_MIN = 0.95;
 
 /** Whether an open loop completed operations more slowly than they were due. Failures count as completed. */
-export function fellBehind({ askedPerSecond, perSecond, started, failed }: Measurement): boolean {
+export function fellBehindTargetRate({
+  askedPerSecond,
+  perSecond,
+  started,
+  failed,
+}: Measurement): boolean {
   const failedShare = started === 0 ? 0 : failed / started;
-  return perSecond < DONE_SHARE * (askedPerSecond ?? 0) * (1 - failedShare);
+  return perSecond < COMPLETED_RATE_SHARE_MIN * (askedPerSecond ?? 0) * (1 - failedShare);
 }
 
 /** A thread that is busy for at least this share of the time is the bottleneck. */
-const BUSY_SHARE = 0.9;
+const SATURATED_CPU_SHARE = 0.9;
 
 /** @param usage.machineCores - the cores in use by all programs; undefined if unknown */
 export function findBottleneck(usage: {
@@ -87,9 +92,11 @@ export function findBottleneck(usage: {
   readonly cores: number;
 }): Bottleneck {
   const { nodes, generator, machineCores, cores } = usage;
-  if (generator.busiestThread >= BUSY_SHARE) return { type: 'generator' };
-  const busy = Object.entries(nodes).find(([, { busiestThread }]) => busiestThread >= BUSY_SHARE);
+  if (generator.busiestThread >= SATURATED_CPU_SHARE) return { type: 'generator' };
+  const busy = Object.entries(nodes).find(
+    ([, { busiestThread }]) => busiestThread >= SATURATED_CPU_SHARE,
+  );
   if (busy !== undefined) return { type: 'server', node: busy[0] };
   if (machineCores === undefined) return { type: 'unknown' };
-  return { type: machineCores >= BUSY_SHARE * cores ? 'machine' : 'waiting' };
+  return { type: machineCores >= SATURATED_CPU_SHARE * cores ? 'machine' : 'waiting' };
 }

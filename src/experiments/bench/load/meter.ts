@@ -3,7 +3,7 @@ import { type Measurement, findBottleneck, type ResourceUse } from './measuremen
 import { ProcessTree } from '../../../lib/processes/tree.ts';
 import { cpuSecondsOfMachine, type ProcessUsage, readUsage } from '../../../lib/processes/usage.ts';
 
-interface Reading {
+interface ResourceSnapshot {
   readonly atMs: number;
   readonly nodes: ReadonlyMap<string, ProcessUsage>;
   /** The combined use of this process and the load process. */
@@ -15,8 +15,8 @@ interface Reading {
 export class ResourceMeter {
   readonly #trees: ReadonlyMap<string, ProcessTree>;
   readonly #generators: readonly number[];
-  #first: Reading | undefined;
-  #last: Reading | undefined;
+  #first: ResourceSnapshot | undefined;
+  #last: ResourceSnapshot | undefined;
 
   /** Takes the process group of each local node, and the pid of the load process. */
   constructor(groups: ReadonlyMap<string, number>, sender: number | undefined) {
@@ -25,24 +25,24 @@ export class ResourceMeter {
   }
 
   begin(): void {
-    this.#first = this.#read();
+    this.#first = this.#takeSnapshot();
   }
 
   end(): void {
-    this.#last = this.#read();
+    this.#last = this.#takeSnapshot();
   }
 
   used(): Pick<Measurement, 'nodes' | 'generator' | 'othersCores' | 'limit'> {
-    const last = this.#last ?? this.#read();
+    const last = this.#last ?? this.#takeSnapshot();
     const first = this.#first ?? last;
     const seconds = Math.max(0.001, (last.atMs - first.atMs) / 1000);
     const nodes = Object.fromEntries(
       Array.from(last.nodes, ([node, use]) => [
         node,
-        difference(first.nodes.get(node), use, seconds),
+        resourceUseBetween(first.nodes.get(node), use, seconds),
       ]),
     );
-    const generator = difference(first.generator, last.generator, seconds);
+    const generator = resourceUseBetween(first.generator, last.generator, seconds);
     const machineCores =
       last.machineSeconds === undefined || first.machineSeconds === undefined
         ? undefined
@@ -57,7 +57,7 @@ export class ResourceMeter {
     };
   }
 
-  #read(): Reading {
+  #takeSnapshot(): ResourceSnapshot {
     const uses = Array.from(
       this.#trees,
       ([node, tree]) => [node, readUsage(tree.members())] as const,
@@ -65,20 +65,20 @@ export class ResourceMeter {
     return {
       atMs: performance.now(),
       nodes: new Map(uses.flatMap(([node, use]) => (use === undefined ? [] : [[node, use]]))),
-      generator: readUsage(this.#generators) ?? ownUse(),
-      machineSeconds: machineSeconds(),
+      generator: readUsage(this.#generators) ?? readOwnProcessUsage(),
+      machineSeconds: readMachineCpuSeconds(),
     };
   }
 }
 
 /** The fallback without `/proc`, which has no per-thread figures. */
-function ownUse(): ProcessUsage {
+function readOwnProcessUsage(): ProcessUsage {
   const { user, system } = process.cpuUsage();
   const memoryBytes = process.memoryUsage.rss();
   return { cpuSeconds: (user + system) / 1e6, threadSeconds: new Map(), memoryBytes };
 }
 
-function difference(
+function resourceUseBetween(
   before: ProcessUsage | undefined,
   after: ProcessUsage,
   seconds: number,
@@ -96,7 +96,7 @@ function difference(
 }
 
 /** Returns undefined without `/proc`. */
-function machineSeconds(): number | undefined {
+function readMachineCpuSeconds(): number | undefined {
   try {
     return cpuSecondsOfMachine();
   } catch {

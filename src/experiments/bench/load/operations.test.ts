@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { makeRandom } from '../../../lib/prng.ts';
-import { firstWrites, type BenchOperation, createOperationSampler } from './operations.ts';
+import { initialKeyWrites, type BenchOperation, createOperationSampler } from './operations.ts';
 
 const DATA = { keys: 10, distribution: 'uniform', valueBytes: 7 } as const;
 
@@ -18,7 +18,7 @@ test('a mixed load has the requested share of reads', () => {
 });
 
 test('written values have the requested size, and the initial writes cover all keys', () => {
-  const first = firstWrites(DATA);
+  const first = initialKeyWrites(DATA);
   const keys = new Set(first.map(({ key }) => key));
   expect(keys.size).toBe(DATA.keys);
   for (const { f, key, value } of [...first, ...draws('write', 0)]) {
@@ -29,7 +29,7 @@ test('written values have the requested size, and the initial writes cover all k
 });
 
 test('a benchmark CAS expects one of the two possible values and writes the other', () => {
-  const values = new Set(firstWrites(DATA).map(({ value }) => value));
+  const values = new Set(initialKeyWrites(DATA).map(({ value }) => value));
   const pairs = draws('cas', 0).map(({ value }) => value as readonly string[]);
   expect(pairs.some(([from = '']) => values.has(from))).toBe(true);
   for (const [from, to] of pairs) expect(from).not.toBe(to);

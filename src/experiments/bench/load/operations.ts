@@ -1,6 +1,6 @@
 import type { Invocation } from '../../../contracts/client.ts';
 import type { Random } from '../../../lib/prng.ts';
-import { type Distribution, createKeySampler } from './keys.ts';
+import { type KeyDistribution, createKeySampler } from './keys.ts';
 
 export interface BenchOperation {
   /** The name on the command line and in tables, such as `read:stale`. */
@@ -15,21 +15,21 @@ export interface BenchOperation {
 
 export interface Dataset {
   readonly keys: number;
-  readonly distribution: Distribution;
+  readonly distribution: KeyDistribution;
   readonly valueBytes: number;
 }
 
 /** The prefix separates these keys from those of the canary clients. */
 const keyName = (key: number): string => `bench-${key}`;
 /** Transactions use separate keys, which all belong to this group. */
-const TXN_GROUP = 'bench-txn';
+const TRANSACTION_KEY_GROUP = 'bench-txn';
 
 export function createOperationSampler(
   { type, readShare }: BenchOperation,
   { keys, distribution, valueBytes }: Dataset,
 ): (random: Random) => Invocation {
   const drawKey = createKeySampler(keys, distribution);
-  const values = twoValues(valueBytes);
+  const values = twoValuesOfSize(valueBytes);
   return (random) => {
     const key = keyName(drawKey(random));
     if (type === 'txn') {
@@ -38,7 +38,7 @@ export function createOperationSampler(
         ['r', key, null],
         ['w', other, random.pick(values)],
       ];
-      return { f: 'txn', key: TXN_GROUP, value: parts };
+      return { f: 'txn', key: TRANSACTION_KEY_GROUP, value: parts };
     }
     // Each key holds one of two values, so a precomputed CAS succeeds half of the time.
     if (type === 'cas') return { f: 'cas', key, value: random.shuffle(values) };
@@ -48,11 +48,11 @@ export function createOperationSampler(
 }
 
 /** Writes each key once, so that every read finds a value. */
-export function firstWrites({ keys, valueBytes }: Dataset): Invocation[] {
-  const [value = ''] = twoValues(valueBytes);
+export function initialKeyWrites({ keys, valueBytes }: Dataset): Invocation[] {
+  const [value = ''] = twoValuesOfSize(valueBytes);
   return Array.from({ length: keys }, (_, key) => ({ f: 'write', key: keyName(key), value }));
 }
 
-function twoValues(bytes: number): readonly string[] {
+function twoValuesOfSize(bytes: number): readonly string[] {
   return ['a'.repeat(bytes), 'b'.repeat(bytes)];
 }

@@ -4,12 +4,12 @@ import { MILLISECOND } from '../../../lib/duration.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import { UserError } from '../../../lib/user-error.ts';
 import type { CannedResponses } from './ceiling.ts';
-import { performAll } from './client-load.ts';
+import { performInvocations } from './client-load.ts';
 import { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
 import { TIMEOUT_NS } from './ledger.ts';
 import {
   type Dataset,
-  firstWrites,
+  initialKeyWrites,
   type BenchOperation,
   createOperationSampler,
 } from './operations.ts';
@@ -25,9 +25,9 @@ export interface PrepareOptions {
   readonly unmeasured: OperationCounter;
 }
 
-const CONNECTIONS = 32;
+const SETUP_CONNECTION_COUNT = 32;
 /** Enough samples for a mixed load to draw both reads and writes. */
-const SAMPLES = 64;
+const RESPONSE_SAMPLE_COUNT = 64;
 
 /**
  * Writes every key once, so that reads find a value.
@@ -42,10 +42,15 @@ export async function populateKeys(prepared: PrepareOptions): Promise<void> {
   const url = store.url(await store.leader());
   const { model, readMode } = writer;
   const connect = () => store.target.connect(url, { model, readMode, inSessions: false });
-  const writes = firstWrites(data);
-  const clients = { clock, connect, connections: Math.min(CONNECTIONS, writes.length), signal };
+  const writes = initialKeyWrites(data);
+  const clients = {
+    clock,
+    connect,
+    connections: Math.min(SETUP_CONNECTION_COUNT, writes.length),
+    signal,
+  };
   const tally = new OperationCounter(TIMEOUT_NS);
-  await performAll({ ...clients, tally }, writes);
+  await performInvocations({ ...clients, tally }, writes);
   const counts = tally.counts();
   unmeasured.add(counts);
   if (counts.succeeded > 0 || signal.aborted) return;
@@ -70,14 +75,14 @@ export async function sampleResponses(
   for (const operation of operations) {
     const draw = createOperationSampler(operation, data);
     const random = makeRandom('answers');
-    for (let i = 0; i < SAMPLES && !signal.aborted; i++) {
+    for (let i = 0; i < RESPONSE_SAMPLE_COUNT && !signal.aborted; i++) {
       const request = requests.buildRequest(draw(random), operation);
       if (request === undefined) return undefined;
       const { method, path } = request;
       // A response is stored by method and path, and by method for paths that contain a key.
       const names = [`${method} ${path}`, method].filter((name) => !(name in answers));
       if (names.length === 0) continue;
-      const answer = await sample(url, request, prepared);
+      const answer = await fetchSampleResponse(url, request, prepared);
       // The measurement reports a store that does not respond. The bare server has a default response.
       if (answer === undefined) break;
       for (const name of names) answers[name] = answer;
@@ -87,7 +92,7 @@ export async function sampleResponses(
 }
 
 /** @returns the body of the response; undefined if there was no response */
-async function sample(
+async function fetchSampleResponse(
   url: string,
   { method, path, body, headers }: HttpRequest,
   { clock, unmeasured }: PrepareOptions,

@@ -9,7 +9,7 @@ process.on('exit', () => {
 });
 
 /** The time a process gets to exit after SIGTERM, for example to write its profile. */
-const STOP_LIMIT_MS = 3000;
+const SIGTERM_GRACE_MS = 3000;
 
 /** A server process under measurement. Disposal stops it with SIGTERM. */
 export interface ServerProcess extends AsyncDisposable {
@@ -40,7 +40,7 @@ export async function startProcess(
   };
   if (child.pid === undefined) throw new Error(`${command} has no process id`);
   const stop = async (): Promise<void> => {
-    const giveUp = setTimeout(() => child.kill('SIGKILL'), STOP_LIMIT_MS);
+    const giveUp = setTimeout(() => child.kill('SIGKILL'), SIGTERM_GRACE_MS);
     child.kill('SIGTERM');
     await ended;
     clearTimeout(giveUp);

@@ -5,7 +5,7 @@ import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { assignRoles, selectServingNodes } from '../../../lib/roles.ts';
 
-const PROBE_NS_MAX = 2 * SECOND;
+const PROBE_TIMEOUT_NS = 2 * SECOND;
 
 export class BenchCluster {
   readonly target: Target;
@@ -29,7 +29,9 @@ export class BenchCluster {
     const first = defined(nodes[0], 'a cluster has a node');
     if (this.target.hasLeader !== true || nodes.length === 1) return first;
     const probes = nodes.map(async (node) => {
-      const status = await this.target.probe(this.url(node), PROBE_NS_MAX).catch(() => undefined);
+      const status = await this.target
+        .probe(this.url(node), PROBE_TIMEOUT_NS)
+        .catch(() => undefined);
       const isLeader = status !== undefined && 'role' in status && status.role === 'leader';
       return isLeader ? [{ node, term: status.term ?? 0 }] : [];
     });
@@ -49,6 +51,6 @@ export class BenchCluster {
   }
 
   async syncs(node: NodeId): Promise<number | undefined> {
-    return this.target.logSyncs?.(this.url(node), PROBE_NS_MAX);
+    return this.target.logSyncs?.(this.url(node), PROBE_TIMEOUT_NS);
   }
 }

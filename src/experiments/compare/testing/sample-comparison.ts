@@ -3,7 +3,7 @@ import { compareRuns, type MeasuredRun } from '../comparison-report.ts';
 import { defaultMetrics } from '../metrics.ts';
 import type { ComparisonResult } from '../result.ts';
 
-const MS = 1e6;
+const NS_PER_MS = 1e6;
 
 /** Builds a comparison of noisy pairs in which the second variant has `times` the latency. */
 export function sampleComparison(options: {
@@ -19,7 +19,7 @@ export function sampleComparison(options: {
   const runs = Array.from({ length: pairs }, (_, i) =>
     [0, 1].map((variant): MeasuredRun => {
       const noise = 1 + 0.01 * Math.sin(7 * i + variant);
-      const p50 = 10 * MS * (variant === 0 ? 1 : times) * noise;
+      const p50 = 10 * NS_PER_MS * (variant === 0 ? 1 : times) * noise;
       const known = { seed: '7', directory: null, startedAt: null, exit: 0 };
       const run = { variant, pair: i + 1, ...known, kept: kept || variant === 0, values: { p50 } };
       return { ...run, ...options.change?.(run) };

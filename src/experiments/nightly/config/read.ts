@@ -67,8 +67,10 @@ const PROPERTY_NAMES: readonly string[] = [
   ...Object.keys(target.shape),
   ...Object.keys(options.shape),
 ];
-const KIT_URL = new URL('./kit.ts', import.meta.url).href;
-const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([['gong/config', KIT_URL]]);
+const CONFIG_API_MODULE_URL = new URL('./kit.ts', import.meta.url).href;
+const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([
+  ['gong/config', CONFIG_API_MODULE_URL],
+]);
 
 /** The configuration file names, in order of precedence. */
 const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map(
@@ -99,7 +101,7 @@ export async function readConfig(named?: string): Promise<LoadedConfig | undefin
   const { success, data, error } = CONFIG_SCHEMA.safeParse(exported);
   if (success) return { file, config: data };
   const [issue] = error.issues;
-  const { location, why } = describeIssue(issue, text);
+  const { location, why } = describeSchemaIssue(issue, text);
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E381',
@@ -141,7 +143,7 @@ async function loadConfigFile(
   }
 }
 
-function describeIssue(
+function describeSchemaIssue(
   issue: z.core.$ZodIssue | undefined,
   text: string,
 ): { readonly location: string; readonly why: string } {
@@ -150,7 +152,7 @@ function describeIssue(
   // The last member of each union is the object form, whose error is the most specific.
   const inner = issue.code === 'invalid_union' ? issue.errors.at(-1)?.[0] : undefined;
   if (inner !== undefined) {
-    return describeIssue({ ...inner, path: [...issue.path, ...inner.path] }, text);
+    return describeSchemaIssue({ ...inner, path: [...issue.path, ...inner.path] }, text);
   }
   const at = unknown === undefined ? issue.path : [...issue.path, unknown];
   const line = findPropertyLine(text, at);

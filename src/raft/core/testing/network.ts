@@ -18,14 +18,14 @@ import {
   term,
 } from '../types.ts';
 
-const MS = 1_000_000;
-export const HEARTBEAT_NS: number = 100 * MS;
+const NS_PER_MS = 1_000_000;
+export const HEARTBEAT_NS: number = 100 * NS_PER_MS;
 export const ELECTION_NS: { readonly minNs: number; readonly maxNs: number } = {
-  minNs: 1000 * MS,
-  maxNs: 2000 * MS,
+  minNs: 1000 * NS_PER_MS,
+  maxNs: 2000 * NS_PER_MS,
 };
 
-interface Write {
+interface UnsyncedDiskWrite {
   readonly hardState: HardState | undefined;
   readonly entries: readonly Entry[];
   readonly number: number | undefined;
@@ -40,7 +40,7 @@ export interface TestNode {
   ready: Ready;
   disk: { hardState: HardState; entries: Entry[] };
   /** Unsynced writes, which a crash loses. */
-  writes: Write[];
+  writes: UnsyncedDiskWrite[];
   applied: Entry[];
   isUp: boolean;
 }
@@ -51,9 +51,9 @@ export interface InFlightMessage {
   readonly message: Message;
 }
 
-type Pipeline = Pick<CoreConfig, 'maxEntriesPerAppend' | 'maxInflightAppends'>;
+type PipelineSettings = Pick<CoreConfig, 'maxEntriesPerAppend' | 'maxInflightAppends'>;
 
-type Elections = Pick<CoreConfig, 'preVote' | 'checkQuorum' | 'leaseDriftPpm'>;
+type ElectionSettings = Pick<CoreConfig, 'preVote' | 'checkQuorum' | 'leaseDriftPpm'>;
 
 /** A cluster of cores whose clock, disks and network a test drives step by step. */
 export class TestNetwork {
@@ -63,8 +63,8 @@ export class TestNetwork {
   inFlight: InFlightMessage[] = [];
   readonly #rules: Rules;
   readonly #electionTimeout: typeof ELECTION_NS;
-  readonly #pipeline: Pipeline;
-  readonly #elections: Elections;
+  readonly #pipeline: PipelineSettings;
+  readonly #elections: ElectionSettings;
   readonly #random: Random;
   readonly #initial: Configuration;
   readonly #onReady: (node: TestNode, ready: Ready) => void;
@@ -77,8 +77,8 @@ export class TestNetwork {
     readonly seed: string | number;
     readonly rules?: Rules;
     readonly electionTimeout?: typeof ELECTION_NS;
-    readonly pipeline?: Partial<Pipeline>;
-    readonly elections?: Partial<Elections>;
+    readonly pipeline?: Partial<PipelineSettings>;
+    readonly elections?: Partial<ElectionSettings>;
     /** The initial log of each node, by node name. */
     readonly logs?: Readonly<Record<string, readonly Entry[]>>;
     readonly hardStates?: Readonly<Record<string, HardState>>;
@@ -105,7 +105,7 @@ export class TestNetwork {
         term: entries.at(-1)?.term ?? term(0),
         votedFor: undefined,
       };
-      const core = this.#boot(id, { hardState, entries });
+      const core = this.#createRaftCore(id, { hardState, entries });
       nodes.set(id, {
         id,
         core,
@@ -138,8 +138,8 @@ export class TestNetwork {
     if (hasWrites || (ready.messagesAfterSync.length > 0 && node.writes.length > 0)) {
       const { hardState, entries, write, messagesAfterSync } = ready;
       node.writes.push({ hardState, entries, number: write, envelopes: messagesAfterSync });
-    } else this.#send(node, ready.messagesAfterSync);
-    this.#send(node, ready.messages);
+    } else this.#sendMessages(node, ready.messagesAfterSync);
+    this.#sendMessages(node, ready.messages);
     node.applied.push(...ready.committed);
     this.#onReady(node, ready);
     return ready;
@@ -156,7 +156,7 @@ export class TestNetwork {
         node.disk.entries.length = entry.index - 1;
         node.disk.entries.push(entry);
       }
-      this.#send(node, write.envelopes);
+      this.#sendMessages(node, write.envelopes);
     }
     const number = writes.findLast((write) => write.number !== undefined)?.number;
     if (number !== undefined) this.step(name, { type: 'synced', write: number });
@@ -181,7 +181,7 @@ export class TestNetwork {
 
   restart(name: string): void {
     const node = this.node(name);
-    node.core = this.#boot(node.id, node.disk);
+    node.core = this.#createRaftCore(node.id, node.disk);
     node.applied = [];
     node.isUp = true;
     this.step(name);
@@ -221,7 +221,7 @@ export class TestNetwork {
     for (let round = 0; round < 1000; round++) {
       this.settle(isOpen);
       if (isDone()) return;
-      this.advance(50 * MS);
+      this.advance(50 * NS_PER_MS);
     }
     throw new Error('the condition did not hold within 50 s of simulated time');
   }
@@ -231,7 +231,7 @@ export class TestNetwork {
     return defined(this.leaders[0], 'a leader must have been elected');
   }
 
-  #boot(
+  #createRaftCore(
     id: NodeId,
     disk: { readonly hardState: HardState; readonly entries: readonly Entry[] },
   ): RaftCore {
@@ -253,7 +253,7 @@ export class TestNetwork {
     });
   }
 
-  #send(node: TestNode, envelopes: readonly Envelope[]): void {
+  #sendMessages(node: TestNode, envelopes: readonly Envelope[]): void {
     for (const { to, message } of envelopes) this.inFlight.push({ from: node.id, to, message });
   }
 }

@@ -10,7 +10,9 @@ import { from, vote } from './messages.ts';
 import { ELECTION_NS, HEARTBEAT_NS } from './network.ts';
 
 /** The default configuration of a `SingleCore`. */
-export const CLUSTER: Configuration = makeConfiguration(['n1', 'n2', 'n3'].map(nodeId));
+export const THREE_NODE_CONFIGURATION: Configuration = makeConfiguration(
+  ['n1', 'n2', 'n3'].map(nodeId),
+);
 
 /** A test fixture with a single core, `n1` of three, and a manual clock. */
 export class SingleCore {
@@ -23,7 +25,7 @@ export class SingleCore {
     this.core = makeRaftCore({
       config: {
         id: nodeId('n1'),
-        configuration: CLUSTER,
+        configuration: THREE_NODE_CONFIGURATION,
         electionTimeout: ELECTION_NS,
         heartbeatIntervalNs: HEARTBEAT_NS,
         maxEntriesPerAppend: 4,

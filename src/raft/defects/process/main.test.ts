@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { bundle } from '../../../clusters/docker/images/bundle.ts';
+import { bundleProgram } from '../../../clusters/docker/images/bundle.ts';
 import { freePort } from '../../node/testing/ports.ts';
 import { DEFECTS } from '../index.ts';
 
@@ -23,7 +23,7 @@ let node: readonly string[] = [];
 
 beforeAll(async () => {
   writeFileSync(settings, `{"raft.defect": "${NAME}"}`);
-  text = await bundle(PRODUCTION_MAIN);
+  text = await bundleProgram(PRODUCTION_MAIN);
   writeFileSync(oneFile, text);
   const ports = [`--client-port=${await freePort()}`, `--peer-port=${await freePort()}`];
   node = ['--id=n1', `--data-dir=${path.join(directory, 'data')}`, '--stop-with-stdin', ...ports];

@@ -7,7 +7,11 @@ process.on('uncaughtException', (error) => {
   process.exit(70);
 });
 
-const { NODE_EXIT, PRODUCTION, startNode } = await import('../../node/start.ts');
+const {
+  NODE_EXIT_CODES: NODE_EXIT,
+  PRODUCTION_COMPONENTS: PRODUCTION,
+  startNode,
+} = await import('../../node/start.ts');
 const { rulesWithDefect } = await import('../defect.ts');
 const { DEFECTS } = await import('../index.ts');
 const { openVolatileDirectory } = await import('./volatile-disk.ts');
@@ -20,7 +24,7 @@ if (defect === undefined) {
   process.exit(NODE_EXIT.usage);
 }
 /** The fsync latency of a spinning disk, which leaves time for a kill to lose unsynced data. */
-const SYNC_MS = 10;
+const FSYNC_LATENCY_MS = 10;
 
 process.stdout.write(`*** PLANTED BUG ${name}: ${defect.clientSees} ***\n`);
 
@@ -32,7 +36,7 @@ await startNode(argv, {
     const disk: Disk = {
       ...volatile,
       async sync(file) {
-        await setTimeout(SYNC_MS);
+        await setTimeout(FSYNC_LATENCY_MS);
         await volatile.sync(file);
       },
     };

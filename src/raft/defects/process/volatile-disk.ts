@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { openDirectory } from '../../node/files.ts';
+import { openDirectoryAsDisk } from '../../node/files.ts';
 import type { Disk } from '../../driver/ports.ts';
 
 /**
@@ -9,8 +9,8 @@ import type { Disk } from '../../driver/ports.ts';
  * Files created since the last `syncDirectory` are lost too.
  */
 export function openVolatileDirectory(directory: string): Disk {
-  const disk = openDirectory(directory);
-  const names = openNames(directory);
+  const disk = openDirectoryAsDisk(directory);
+  const names = trackDurableFileNames(directory);
   /** Unsynced appends, by file name. */
   const unsynced = new Map<string, Uint8Array[]>();
   const flush = (name: string): void => {
@@ -53,7 +53,7 @@ export function openVolatileDirectory(directory: string): Disk {
 }
 
 /** Records the durable file names in `DIRECTORY.names`. Reopening deletes all other files. */
-function openNames(directory: string): { readonly sync: () => void } {
+function trackDurableFileNames(directory: string): { readonly sync: () => void } {
   const record = `${directory}.names`;
   const sync = (): void => {
     // The record is replaced atomically because the process may be killed at any time.

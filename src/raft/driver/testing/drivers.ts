@@ -11,7 +11,7 @@ import type { SnapshotSettings } from '../snapshots.ts';
 import type { FsyncMode } from '../wal.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
-const MS = 1_000_000;
+const NS_PER_MS = 1_000_000;
 
 interface Timer {
   readonly atNs: number;
@@ -74,27 +74,27 @@ export class TestDrivers {
       config: {
         id,
         configuration: makeConfiguration(this.ids),
-        electionTimeout: { minNs: 1000 * MS, maxNs: 2000 * MS },
-        heartbeatIntervalNs: 100 * MS,
+        electionTimeout: { minNs: 1000 * NS_PER_MS, maxNs: 2000 * NS_PER_MS },
+        heartbeatIntervalNs: 100 * NS_PER_MS,
         maxEntriesPerAppend: 64,
         maxBytesPerAppend: 1_000_000,
         maxInflightAppends: 16,
         preVote: true,
         checkQuorum: true,
         leaseDriftPpm: 10_000,
-        catchUpTimeoutNs: 10_000 * MS,
+        catchUpTimeoutNs: 10_000 * NS_PER_MS,
         ...this.#options.config,
       },
       clusterId: 'test',
       fsync: this.#fsync,
-      fsyncIntervalNs: 100 * MS,
-      requestTimeoutNs: this.#options.requestTimeoutNs ?? 1000 * MS,
-      changeTimeoutNs: 20_000 * MS,
+      fsyncIntervalNs: 100 * NS_PER_MS,
+      requestTimeoutNs: this.#options.requestTimeoutNs ?? 1000 * NS_PER_MS,
+      changeTimeoutNs: 20_000 * NS_PER_MS,
       rules: this.#options.rules ?? PAPER_RULES,
       random: makeRandom(`${id}/${this.#incarnations++}`),
       disk: defined(this.disks.get(id), 'every node must have a disk'),
       network: { send: (to, bytes) => this.#send(id, to, bytes) },
-      scheduler: this.#scheduler(id),
+      scheduler: this.#createScheduler(id),
       onFatal: (error) => this.fatal.push(error),
       ...this.#options.driver,
       ...(this.#options.observer === undefined ? {} : { observer: this.#options.observer(id) }),
@@ -141,7 +141,7 @@ export class TestDrivers {
   async request(
     id: NodeId,
     request: Request,
-    limitNs: number = 5000 * MS,
+    limitNs: number = 5000 * NS_PER_MS,
   ): Promise<StoreResponse | undefined> {
     const answers: StoreResponse[] = [];
     this.driver(id).submit(request, (answer) => answers.push(answer));
@@ -159,7 +159,7 @@ export class TestDrivers {
       await new Promise(setImmediate);
       if (this.#tasks.length > 0) continue;
       if (isDone()) return;
-      const next = this.#takeEarliest();
+      const next = this.#takeEarliestTimer();
       if (next === undefined)
         throw new Error('the condition cannot become true: no timer is pending');
       this.nowNs = Math.max(this.nowNs, next.atNs);
@@ -181,7 +181,7 @@ export class TestDrivers {
     await this.runUntil(() => isOver);
   }
 
-  #takeEarliest(): Timer | undefined {
+  #takeEarliestTimer(): Timer | undefined {
     let earliest: Timer | undefined;
     for (const timer of [...this.#timers.values(), ...this.#events]) {
       if (earliest === undefined || timer.atNs < earliest.atNs) earliest = timer;
@@ -202,7 +202,7 @@ export class TestDrivers {
     return true;
   }
 
-  #scheduler(id: NodeId): Scheduler {
+  #createScheduler(id: NodeId): Scheduler {
     return {
       now: () => this.nowNs,
       wakeAt: (atNs, run) => {

@@ -1,7 +1,7 @@
 import { defined } from '../../../lib/assert.ts';
 import type { Disk } from '../ports.ts';
 
-interface File {
+interface MemoryFile {
   bytes: Uint8Array;
   /** The offset of the next append. Preallocated zeros may follow. */
   end: number;
@@ -15,7 +15,7 @@ interface File {
 
 /** An in-memory disk that tracks which data a power failure would lose. */
 export class MemoryDisk implements Disk {
-  readonly files: Map<string, File> = new Map();
+  readonly files: Map<string, MemoryFile> = new Map();
   syncs = 0;
   failsNextSync = false;
   /** Syncs complete only after this promise resolves. */
@@ -26,15 +26,15 @@ export class MemoryDisk implements Disk {
   }
 
   async read(name: string): Promise<Uint8Array> {
-    return this.#file(name).bytes.slice();
+    return this.#requireFile(name).bytes.slice();
   }
 
   async readAt(name: string, offset: number, length: number): Promise<Uint8Array> {
-    return this.#file(name).bytes.slice(offset, offset + length);
+    return this.#requireFile(name).bytes.slice(offset, offset + length);
   }
 
   append(name: string, bytes: Uint8Array): void {
-    const file = this.#open(name);
+    const file = this.#getOrCreateFile(name);
     const end = file.end + bytes.length;
     const written = new Uint8Array(Math.max(file.bytes.length, end));
     written.set(file.bytes);
@@ -45,7 +45,7 @@ export class MemoryDisk implements Disk {
   }
 
   async allocate(name: string, size: number): Promise<void> {
-    const file = this.#open(name);
+    const file = this.#getOrCreateFile(name);
     const longer = new Uint8Array(file.bytes.length + size);
     longer.set(file.bytes);
     file.bytes = longer;
@@ -55,7 +55,7 @@ export class MemoryDisk implements Disk {
 
   async sync(name: string): Promise<void> {
     this.syncs += 1;
-    const file = this.#file(name);
+    const file = this.#requireFile(name);
     const size = file.bytes.length;
     await this.gate;
     if (this.failsNextSync) throw new Error('EIO: the disk is broken');
@@ -63,7 +63,7 @@ export class MemoryDisk implements Disk {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    this.files.set(to, this.#file(from));
+    this.files.set(to, this.#requireFile(from));
     this.files.delete(from);
   }
 
@@ -87,7 +87,7 @@ export class MemoryDisk implements Disk {
       if (!isLinked) continue;
       disk.append(name, bytes.slice(0, synced));
       disk.append(name, survives(bytes.slice(synced)));
-      const file = disk.#file(name);
+      const file = disk.#requireFile(name);
       disk.append(name, new Uint8Array(Math.max(0, zeroed - file.bytes.length)));
       file.synced = file.bytes.length;
       file.isLinked = true;
@@ -97,11 +97,11 @@ export class MemoryDisk implements Disk {
 
   /** Flips one bit. */
   damage(name: string, at: number): void {
-    const { bytes } = this.#file(name);
+    const { bytes } = this.#requireFile(name);
     bytes[at] = defined(bytes[at], `${name} must have a byte at offset ${at}`) ^ 1;
   }
 
-  #open(name: string): File {
+  #getOrCreateFile(name: string): MemoryFile {
     const file = this.files.get(name) ?? {
       bytes: new Uint8Array(0),
       end: 0,
@@ -113,7 +113,7 @@ export class MemoryDisk implements Disk {
     return file;
   }
 
-  #file(name: string): File {
+  #requireFile(name: string): MemoryFile {
     return defined(this.files.get(name), `no such file: ${name}`);
   }
 }

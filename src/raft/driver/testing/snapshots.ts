@@ -19,7 +19,7 @@ export function positionAt(index: number, of = 3): LogPosition {
 }
 
 /** Returns a state machine in which `k` was set to `value` at the given log time. */
-export function machineWith(value: string, timeMs = 0): StateMachine {
+export function stateMachineWithValue(value: string, timeMs = 0): StateMachine {
   const machine = new StateMachine();
   const command = { type: 'put', key: 'k', value } as const;
   const data = encodeStamped({ timeMs, acknowledged: 0, command });
@@ -29,7 +29,7 @@ export function machineWith(value: string, timeMs = 0): StateMachine {
 
 /** Returns the bytes of a snapshot in which `k` has the given value. */
 export function snapshotOf(last: LogPosition, value = 'v', timeMs = 0): Uint8Array {
-  using frozen = machineWith(value, timeMs).freeze();
+  using frozen = stateMachineWithValue(value, timeMs).freeze();
   const writer = new SnapshotWriter();
   const configuration = SNAPSHOT_CONFIGURATION;
   const chunks = [writer.head({ clusterId: 'c', last, configuration })];

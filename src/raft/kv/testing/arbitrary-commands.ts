@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import type { Command } from '../commands.ts';
-import type { StampedCommand } from '../stamped-command.ts';
+import type { TimestampedCommand } from '../stamped-command.ts';
 import type { Operation } from '../transaction.ts';
 
-/** Generators for command fields: `FEW` makes commands collide, `ANYTHING` covers all encodings. */
-export interface Choices {
+/** Generators for command fields: `COLLIDING_GENERATORS` makes commands collide, `FULL_RANGE_GENERATORS` covers all encodings. */
+export interface FieldGenerators {
   readonly key: fc.Arbitrary<string>;
   readonly value: fc.Arbitrary<string>;
   readonly integer: fc.Arbitrary<number>;
@@ -12,14 +12,14 @@ export interface Choices {
   readonly natural: fc.Arbitrary<number>;
 }
 
-export const ANYTHING: Choices = {
+export const FULL_RANGE_GENERATORS: FieldGenerators = {
   key: fc.string({ unit: 'binary' }),
   value: fc.string({ unit: 'binary', maxLength: 100 }),
   integer: fc.maxSafeInteger(),
   natural: fc.maxSafeNat(),
 };
 
-export const FEW: Choices = {
+export const COLLIDING_GENERATORS: FieldGenerators = {
   key: fc.constantFrom('a', 'b', '1:a', ''),
   value: fc.oneof(fc.constantFrom('', '7', '-1', '007', 'x', 'a', '1:a'), fc.string()),
   integer: fc.oneof(fc.integer({ min: -9, max: 9 }), fc.constant(Number.MAX_SAFE_INTEGER)),
@@ -28,7 +28,12 @@ export const FEW: Choices = {
 
 const of = <T extends string>(type: T): fc.Arbitrary<T> => fc.constant(type);
 
-export function commands({ key, value, integer, natural }: Choices): fc.Arbitrary<Command> {
+export function arbitraryCommand({
+  key,
+  value,
+  integer,
+  natural,
+}: FieldGenerators): fc.Arbitrary<Command> {
   const maybe = fc.option(value);
   const operation: fc.Arbitrary<Operation> = fc.oneof(
     fc.record({ type: of('get'), key }),
@@ -64,10 +69,12 @@ export function commands({ key, value, integer, natural }: Choices): fc.Arbitrar
   );
 }
 
-export function stamped(choices: Choices): fc.Arbitrary<StampedCommand> {
+export function arbitraryTimestampedCommand(
+  choices: FieldGenerators,
+): fc.Arbitrary<TimestampedCommand> {
   return fc.record({
     timeMs: choices.natural,
     acknowledged: choices.natural,
-    command: commands(choices),
+    command: arbitraryCommand(choices),
   });
 }

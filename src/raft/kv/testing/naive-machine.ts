@@ -2,7 +2,7 @@ import { assertNever, defined } from '../../../lib/assert.ts';
 import type { Command } from '../commands.ts';
 import type { Datum } from '../datum.ts';
 import type { Result } from '../result.ts';
-import type { StampedCommand } from '../stamped-command.ts';
+import type { TimestampedCommand } from '../stamped-command.ts';
 import type { Operation } from '../transaction.ts';
 
 export interface NaiveSession {
@@ -27,36 +27,36 @@ export class NaiveMachine {
   /** Returns the result; a rejection has an empty error message. */
   apply(
     index: number,
-    { timeMs, acknowledged, command }: StampedCommand,
+    { timeMs, acknowledged, command }: TimestampedCommand,
     client?: { readonly id: number; readonly sequence: number },
   ): Result {
     this.#index = index;
     this.timeMs = Math.max(this.timeMs, timeMs);
-    if (client === undefined) return this.#do(command);
-    const session = this.#session(client.id);
-    if (session === undefined) return refused('session');
+    if (client === undefined) return this.#executeCommand(command);
+    const session = this.#findUnexpiredSession(client.id);
+    if (session === undefined) return refusedResult('session');
     session.deadlineMs = this.timeMs + session.expiryMs;
     session.floor = Math.max(session.floor, acknowledged);
-    if (client.sequence < session.floor) return refused('session');
+    if (client.sequence < session.floor) return refusedResult('session');
     const before = session.answers.get(client.sequence);
     if (before !== undefined) return before;
-    const result = this.#do(command);
+    const result = this.#executeCommand(command);
     session.answers.set(client.sequence, result);
     return result;
   }
 
-  #session(id: number): NaiveSession | undefined {
+  #findUnexpiredSession(id: number): NaiveSession | undefined {
     const session = this.sessions.get(id);
     return session !== undefined && session.deadlineMs > this.timeMs ? session : undefined;
   }
 
-  #do(command: Command): Result {
+  #executeCommand(command: Command): Result {
     switch (command.type) {
       case 'put':
       case 'delete':
       case 'incr':
       case 'append':
-        return this.#operate(command);
+        return this.#applyOperation(command);
       case 'cas': {
         if ((this.values.get(command.key) ?? null) !== command.from) return done(false);
         if (command.to === null) this.values.delete(command.key);
@@ -71,7 +71,7 @@ export class NaiveMachine {
         const before = new Map(this.values);
         const answers: Datum[] = [];
         for (const operation of holds ? command.success : command.failure) {
-          const result = this.#operate(operation);
+          const result = this.#applyOperation(operation);
           if (result.type === 'refused') {
             this.values = before;
             return result;
@@ -103,26 +103,26 @@ export class NaiveMachine {
         return done(true, this.#index);
       }
       case 'keep-session': {
-        const session = this.#session(command.id);
+        const session = this.#findUnexpiredSession(command.id);
         if (session === undefined) return done(false);
         session.deadlineMs = this.timeMs + session.expiryMs;
         return done(true);
       }
       case 'close-session': {
-        const isAlive = this.#session(command.id) !== undefined;
+        const isAlive = this.#findUnexpiredSession(command.id) !== undefined;
         if (isAlive) this.sessions.delete(command.id);
         return done(isAlive);
       }
       case 'acquire':
       case 'renew':
       case 'release':
-        return this.#lock(command);
+        return this.#applyLockCommand(command);
       default:
         return assertNever(command);
     }
   }
 
-  #operate(operation: Operation): Result {
+  #applyOperation(operation: Operation): Result {
     const { key } = operation;
     const value = this.values.get(key);
     switch (operation.type) {
@@ -140,12 +140,12 @@ export class NaiveMachine {
         return done(true, whole.length);
       }
       case 'incr': {
-        if (value !== undefined && !/^(0|-?[1-9]\d*)$/.test(value)) return refused(CONFLICT);
+        if (value !== undefined && !/^(0|-?[1-9]\d*)$/.test(value)) return refusedResult(CONFLICT);
         const sum = BigInt(value ?? 0) + BigInt(operation.by);
         const isExact = [BigInt(value ?? 0), sum].every(
           (n) => n === BigInt.asIntN(54, n) && n !== -(2n ** 53n),
         );
-        if (!isExact) return refused(CONFLICT);
+        if (!isExact) return refusedResult(CONFLICT);
         this.values.set(key, `${sum}`);
         return done(true, Number(sum));
       }
@@ -154,7 +154,9 @@ export class NaiveMachine {
     }
   }
 
-  #lock(command: Extract<Command, { readonly type: 'acquire' | 'renew' | 'release' }>): Result {
+  #applyLockCommand(
+    command: Extract<Command, { readonly type: 'acquire' | 'renew' | 'release' }>,
+  ): Result {
     const { key } = command;
     const lock = this.locks.get(key);
     const isHeld = lock !== undefined && lock.deadlineMs > this.timeMs;
@@ -194,6 +196,6 @@ function done(applied: boolean, value: Datum = null): Result {
   return { type: 'done', applied, value };
 }
 
-function refused(reason: 'conflict' | 'session'): Result {
+function refusedResult(reason: 'conflict' | 'session'): Result {
   return { type: 'refused', reason, error: '' };
 }

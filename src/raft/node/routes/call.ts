@@ -1,9 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import {
-  CONSISTENCIES,
+  READ_CONSISTENCY_LEVELS,
   type Consistency,
   type Request,
-  type SessionNumber,
+  type SessionSequenceNumber,
 } from '../../driver/requests.ts';
 import type { Command } from '../../kv/commands.ts';
 import { BadRequest } from '../bad-request.ts';
@@ -38,9 +38,9 @@ export function parseConsistency({ query, options }: RoutedRequest): Consistency
   if (query === '') return options.readMode;
   const requested = new URLSearchParams(query).get('consistency');
   if (requested === null) return options.readMode;
-  const found = CONSISTENCIES.find((consistency) => consistency === requested);
+  const found = READ_CONSISTENCY_LEVELS.find((consistency) => consistency === requested);
   if (found === undefined) {
-    throw new BadRequest(400, `consistency must be one of ${CONSISTENCIES.join(', ')}`);
+    throw new BadRequest(400, `consistency must be one of ${READ_CONSISTENCY_LEVELS.join(', ')}`);
   }
   return found;
 }
@@ -50,14 +50,14 @@ export function toCommandRequest({ request }: RoutedRequest, command: Command): 
   const header = request.headers['gong-session'];
   return header === undefined
     ? { type: 'command', command }
-    : { type: 'command', command, session: parseSession(String(header)) };
+    : { type: 'command', command, session: parseSessionHeader(String(header)) };
 }
 
-const SESSION = /^(\d{1,16})\/(\d{1,16})(?:\/(\d{1,16}))?$/;
+const SESSION_HEADER_PATTERN = /^(\d{1,16})\/(\d{1,16})(?:\/(\d{1,16}))?$/;
 
 /** Parses `ID/NUMBER[/N]`, where the client has the responses to all numbers below N. */
-function parseSession(header: string): SessionNumber {
-  const [, ...parts] = SESSION.exec(header) ?? [];
+function parseSessionHeader(header: string): SessionSequenceNumber {
+  const [, ...parts] = SESSION_HEADER_PATTERN.exec(header) ?? [];
   const [id = NaN, sequence = NaN, acknowledged = 0] = parts
     .filter((part) => part !== undefined)
     .map(Number);

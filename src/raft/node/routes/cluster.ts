@@ -13,9 +13,9 @@ export type ClusterControl = Pick<Driver, 'changeMembers' | 'status'>;
 
 /** More voters are almost certainly a mistake, since every write waits for half of them. */
 const VOTERS_MAX = 100;
-const NAME_BYTES_MAX = 128;
+const NODE_NAME_BYTES_MAX = 128;
 
-interface ClusterCall {
+interface ClusterApiRequest {
   readonly control: ClusterControl;
   readonly bodies: JsonBodyReader;
   readonly request: http.IncomingMessage;
@@ -36,15 +36,15 @@ export interface ClusterReply {
  *
  * @throws BadRequest
  */
-export async function serveClusterMembers(call: ClusterCall): Promise<ClusterReply> {
+export async function serveClusterMembers(call: ClusterApiRequest): Promise<ClusterReply> {
   const { control, method, rest } = call;
   if (rest !== 'members') throw new BadRequest(404, 'unknown path; expected /cluster/members');
-  if (method === 'GET') return { status: 200, body: membersOf(control) };
+  if (method === 'GET') return { status: 200, body: describeMembership(control) };
   if (method !== 'POST') throw methodNotAllowed(method, ['GET', 'POST']);
   const body = await new Promise<object>((resolve, reject) =>
     call.bodies.read(call.request, resolve, reject),
   );
-  const change = parseChange(body);
+  const change = parseMembershipChange(body);
   const { promise, resolve } = Promise.withResolvers<ChangeResponse>();
   control.changeMembers(change, resolve);
   const answer = await promise;
@@ -54,29 +54,29 @@ export async function serveClusterMembers(call: ClusterCall): Promise<ClusterRep
   return { status: 503, body: { error: answer.error, definite: answer.type === 'refused' } };
 }
 
-function membersOf(control: ClusterControl): object {
+function describeMembership(control: ClusterControl): object {
   const { id, leader = null, term, members } = control.status();
   return { ...members, leader, term, servedBy: id };
 }
 
-function parseChange(body: object): MembershipChange {
+function parseMembershipChange(body: object): MembershipChange {
   const named = getField(body, 'voters');
   if (!Array.isArray(named) || named.length === 0 || named.length > VOTERS_MAX) {
     throw new BadRequest(400, `voters must be a list of 1 to ${VOTERS_MAX} names`);
   }
-  const voters = named.map(parseName);
+  const voters = named.map(parseNodeName);
   if (new Set(voters).size < voters.length) {
     throw new BadRequest(400, 'voters must not list a node twice');
   }
   return { voters, addresses: parseAddresses(getField(body, 'addresses'), voters) };
 }
 
-function parseName(name: unknown): NodeId {
+function parseNodeName(name: unknown): NodeId {
   if (typeof name !== 'string' || name === '' || !name.isWellFormed()) {
     throw new BadRequest(400, 'a node name must be a non-empty string');
   }
-  if (Buffer.byteLength(name) > NAME_BYTES_MAX) {
-    throw new BadRequest(400, `a node name is longer than ${NAME_BYTES_MAX} bytes`);
+  if (Buffer.byteLength(name) > NODE_NAME_BYTES_MAX) {
+    throw new BadRequest(400, `a node name is longer than ${NODE_NAME_BYTES_MAX} bytes`);
   }
   return nodeId(name);
 }

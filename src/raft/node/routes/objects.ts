@@ -2,21 +2,21 @@ import type { Command } from '../../kv/commands.ts';
 import { BadRequest, type Method, methodNotAllowed } from '../bad-request.ts';
 import {
   type ApiLimits,
-  checkKey,
+  checkKeyLength,
   getField,
   parseInteger,
   parseKey,
   parseString,
   parseTtlMs,
 } from '../fields.ts';
-import type { ReadTarget } from '../../kv/state-machine.ts';
+import type { ReadableObjectType } from '../../kv/state-machine.ts';
 import { toCommandRequest, parseConsistency, type Route } from './call.ts';
 
 /** The POST actions under `/NAME/:key`. The empty name stands for that path itself. */
-type Changes = Readonly<Record<string, Change>>;
+type PostActionsByName = Readonly<Record<string, PostActionHandler>>;
 
 /** Returns the command, or a function that builds it from the body. */
-type Change = (key: string, limits: ApiLimits) => Command | ((body: object) => Command);
+type PostActionHandler = (key: string, limits: ApiLimits) => Command | ((body: object) => Command);
 
 /** `GET /set/:key`, `POST /set/:key` with `{"add":…}` or `{"remove":…}`. */
 export const setRoute: Route = objectRoute('set', {
@@ -36,7 +36,7 @@ export const queueRoute: Route = objectRoute('queue', {
   dequeue: (key) => ({ type: 'dequeue', key }),
 });
 
-const TOKENS = [0, Number.MAX_SAFE_INTEGER] as const;
+const FENCING_TOKEN_RANGE = [0, Number.MAX_SAFE_INTEGER] as const;
 
 /**
  * `GET /lock/:key`, `POST /lock/:key/acquire` with `{"ttlMs","owner"}`, `…/renew` with
@@ -45,19 +45,19 @@ const TOKENS = [0, Number.MAX_SAFE_INTEGER] as const;
 export const lockRoute: Route = objectRoute('lock', {
   acquire: (key, limits) => (body) => {
     const owner = getField(body, 'owner') === undefined ? '' : parseString(body, 'owner', limits);
-    checkKey(owner, 'owner', limits);
+    checkKeyLength(owner, 'owner', limits);
     return { type: 'acquire', key, owner, ttlMs: parseTtlMs(body) };
   },
   renew: (key) => (body) => {
-    const token = parseInteger(body, 'token', TOKENS);
+    const token = parseInteger(body, 'token', FENCING_TOKEN_RANGE);
     return { type: 'renew', key, token, ttlMs: parseTtlMs(body) };
   },
   release: (key) => (body) => {
-    return { type: 'release', key, token: parseInteger(body, 'token', TOKENS) };
+    return { type: 'release', key, token: parseInteger(body, 'token', FENCING_TOKEN_RANGE) };
   },
 });
 
-function objectRoute(of: ReadTarget, changes: Changes): Route {
+function objectRoute(of: ReadableObjectType, changes: PostActionsByName): Route {
   return (call) => {
     const { rest, options, method } = call;
     const slash = rest.indexOf('/');

@@ -1,5 +1,5 @@
 import { TXN_LENGTH_MAX } from '../../kv/limits.ts';
-import type { Compare, Operation } from '../../kv/transaction.ts';
+import type { TransactionCondition, Operation } from '../../kv/transaction.ts';
 import { BadRequest, methodNotAllowed } from '../bad-request.ts';
 import {
   type ApiLimits,
@@ -11,7 +11,7 @@ import {
 } from '../fields.ts';
 import { toCommandRequest, type Route } from './call.ts';
 
-const INTEGERS = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
+const SAFE_INTEGER_RANGE = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
 
 /**
  * `POST /txn` with `{"compares":[{"key","is":"=" or "!=","value"}…],"success":[…],"failure":[…]}`;
@@ -24,7 +24,7 @@ export const transactionRoute: Route = (call) => {
   return (body) =>
     toCommandRequest(call, {
       type: 'txn',
-      compares: parseObjectList(body, 'compares').map((each) => parseCompare(each, limits)),
+      compares: parseObjectList(body, 'compares').map((each) => parseCondition(each, limits)),
       success: parseObjectList(body, 'success').map((each) => parseOperation(each, limits)),
       failure: parseObjectList(body, 'failure').map((each) => parseOperation(each, limits)),
     });
@@ -44,7 +44,7 @@ function parseObjectList(body: object, name: string): readonly object[] {
   });
 }
 
-function parseCompare(each: object, limits: ApiLimits): Compare {
+function parseCondition(each: object, limits: ApiLimits): TransactionCondition {
   const is = getField(each, 'is');
   if (is !== '=' && is !== '!=') throw new BadRequest(400, 'the field "is" must be = or !=');
   return { key: parseKeyField(each, 'key', limits), is, value: parseValue(each, 'value', limits) };
@@ -61,7 +61,7 @@ function parseOperation(each: object, limits: ApiLimits): Operation {
     case 'append':
       return { type, key, value: parseString(each, 'value', limits) };
     case 'incr':
-      return { type, key, by: parseInteger(each, 'by', INTEGERS) };
+      return { type, key, by: parseInteger(each, 'by', SAFE_INTEGER_RANGE) };
     default:
       throw new BadRequest(400, 'type must be get, put, delete, incr or append');
   }

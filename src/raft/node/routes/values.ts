@@ -9,7 +9,7 @@ import {
   type Route,
 } from './call.ts';
 
-const INTEGERS = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
+const SAFE_INTEGER_RANGE = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
 
 /** `GET|PUT|DELETE /kv/:key`, `POST /kv/:key/cas|incr|append`. */
 export const valueRoute: Route = (call) => {
@@ -39,10 +39,10 @@ function routeUpdate(call: RoutedRequest, encoded: string, change: string): Requ
   if (encoded === '' || !['cas', 'incr', 'append'].includes(change)) throw unknownPathError();
   const key = parseKey(encoded, call.options.limits);
   if (call.method !== 'POST') throw methodNotAllowed(call.method, ['POST']);
-  return (body) => toCommandRequest(call, parseChange(call, key, change, body));
+  return (body) => toCommandRequest(call, parseUpdateCommand(call, key, change, body));
 }
 
-function parseChange(
+function parseUpdateCommand(
   { options }: RoutedRequest,
   key: string,
   change: string,
@@ -50,7 +50,8 @@ function parseChange(
 ): Command {
   const { limits } = options;
   if (change === 'incr') {
-    const by = getField(body, 'by') === undefined ? 1 : parseInteger(body, 'by', INTEGERS);
+    const by =
+      getField(body, 'by') === undefined ? 1 : parseInteger(body, 'by', SAFE_INTEGER_RANGE);
     return { type: 'incr', key, by };
   }
   if (change === 'append')

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePort } from './ports.ts';
 
-const ENTRY = fileURLToPath(new URL('../main.ts', import.meta.url));
+const NODE_ENTRY_PATH = fileURLToPath(new URL('../main.ts', import.meta.url));
 
 export interface NodeProcess {
   readonly id: string;
@@ -58,7 +58,7 @@ export class NodeProcesses implements AsyncDisposable {
     const child = spawn(
       process.execPath,
       [
-        ENTRY,
+        NODE_ENTRY_PATH,
         `--id=${id}`,
         '--cluster-id=test',
         `--data-dir=${path.join(this.directory, id)}`,

@@ -3,10 +3,10 @@ import net from 'node:net';
 import { isBlockedByFetch } from '../../../lib/blocked-ports.ts';
 
 /** Test ports lie below 10,000, where the ports of real clusters start. */
-const LOWEST = 2000;
+const LOWEST_TEST_PORT = 2000;
 /** Each process has its own port range, so that two processes never pick the same free port. */
-const RANGE = 100;
-const RANGES = 80;
+const PORTS_PER_RANGE = 100;
+const PORT_RANGE_COUNT = 80;
 
 let range: Promise<number> | undefined;
 let given = 0;
@@ -16,11 +16,11 @@ let given = 0;
  * soon.
  */
 export async function freePort(): Promise<number> {
-  const first = await (range ??= claimRange());
+  const first = await (range ??= claimPortRange());
   for (;;) {
-    const port = first + 1 + (given++ % (RANGE - 1));
+    const port = first + 1 + (given++ % (PORTS_PER_RANGE - 1));
     if (isBlockedByFetch(port)) continue;
-    const server = await listen(port);
+    const server = await tryListenOnPort(port);
     if (server === undefined) continue;
     server.close();
     await once(server, 'close');
@@ -29,17 +29,17 @@ export async function freePort(): Promise<number> {
 }
 
 /** Claims a range by listening on its first port for the lifetime of the process. */
-async function claimRange(): Promise<number> {
+async function claimPortRange(): Promise<number> {
   for (let at = process.pid; ; at++) {
-    const first = LOWEST + (at % RANGES) * RANGE;
-    const server = await listen(first);
+    const first = LOWEST_TEST_PORT + (at % PORT_RANGE_COUNT) * PORTS_PER_RANGE;
+    const server = await tryListenOnPort(first);
     if (server === undefined) continue;
     server.unref();
     return first;
   }
 }
 
-async function listen(port: number): Promise<net.Server | undefined> {
+async function tryListenOnPort(port: number): Promise<net.Server | undefined> {
   const server = net.createServer().listen(port, '127.0.0.1');
   return once(server, 'listening').then(
     () => server,

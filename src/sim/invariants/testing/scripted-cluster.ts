@@ -25,7 +25,7 @@ import {
 } from '../../observer.ts';
 import { ViolationError, type Violation } from '../../violation.ts';
 import { makeInvariants } from '../invariants.ts';
-import type { InvariantPorts } from '../report.ts';
+import type { InvariantDependencies } from '../report.ts';
 
 /** Creates a command entry whose content defaults to its index and term. */
 export function entry(index: number, at: number, text: string = `${index}/${at}`): Entry {
@@ -76,7 +76,7 @@ export interface ScriptedStep {
 }
 
 interface ObserverOptions {
-  readonly sim: InvariantPorts;
+  readonly sim: InvariantDependencies;
   readonly nodes: readonly NodeId[];
   readonly initial: Configuration;
 }
@@ -151,13 +151,13 @@ export class ScriptedCluster {
   }
 
   stop(id: string, stop: StopReason = { type: 'power-failure' }): this {
-    this.observer.stopped(this.#node(id).incarnation, stop);
+    this.observer.stopped(this.#requireNode(id).incarnation, stop);
     return this;
   }
 
   /** Performs one step and writes its records. `sync` makes them durable. */
   step(id: string, fields: ScriptedStep, inputs: readonly Input[] = []): this {
-    const scripted = this.#node(id);
+    const scripted = this.#requireNode(id);
     const { entries = [], hard: hardState } = fields;
     scripted.role = fields.role ?? scripted.role;
     scripted.term = fields.term ?? scripted.term;
@@ -173,7 +173,8 @@ export class ScriptedCluster {
       entries,
       write: entries.length > 0 ? 1 : undefined,
       messages: fields.messages ?? [],
-      messagesAfterSync: fields.votes === undefined ? [] : [grant(fields.votes, scripted.term)],
+      messagesAfterSync:
+        fields.votes === undefined ? [] : [outgoingVoteGrant(fields.votes, scripted.term)],
       committed,
       accepted: [],
       refused: [],
@@ -205,7 +206,7 @@ export class ScriptedCluster {
   }
 
   write(id: string, ...records: readonly WalRecords[]): this {
-    const scripted = this.#node(id);
+    const scripted = this.#requireNode(id);
     scripted.end += 100;
     this.observer.written(scripted.incarnation, 'wal', scripted.end, records);
     return this;
@@ -213,7 +214,7 @@ export class ScriptedCluster {
 
   /** Syncs the node's WAL, entirely or up to `bytes`. */
   sync(id: string, bytes?: number): this {
-    this.observer.synced(nodeId(id), 'wal', bytes ?? this.#node(id).end);
+    this.observer.synced(nodeId(id), 'wal', bytes ?? this.#requireNode(id).end);
     return this;
   }
 
@@ -227,7 +228,7 @@ export class ScriptedCluster {
   elect(
     id: string,
     at: number,
-    own: readonly Entry[] = [entry(this.#node(id).log.length + 1, at)],
+    own: readonly Entry[] = [entry(this.#requireNode(id).log.length + 1, at)],
   ): this {
     this.step(id, { role: 'candidate', term: at, hard: hard(at, id) }).sync(id);
     const voters = [...this.#nodes].filter(
@@ -241,7 +242,7 @@ export class ScriptedCluster {
   }
 
   apply(id: string, ...entries: readonly (Entry | number)[]): this {
-    const { incarnation, log } = this.#node(id);
+    const { incarnation, log } = this.#requireNode(id);
     for (const one of entries) {
       const applied = typeof one === 'number' ? defined(log[one - 1], `entry ${one}`) : one;
       this.observer.applied(incarnation, applied, undefined);
@@ -255,27 +256,31 @@ export class ScriptedCluster {
         ? { type: 'command', command: { type: 'put', key: 'k', value: '1' } }
         : { type: 'read', key: 'k', consistency: what === 'read' ? 'linearizable' : 'stale' };
     this.#requests += 1;
-    this.observer.submitted(this.#node(id).incarnation, this.#requests, request);
+    this.observer.submitted(this.#requireNode(id).incarnation, this.#requests, request);
     return this.#requests;
   }
 
   answer(id: string, request: number, appliedIndex: number, servedBy: string = id): this {
-    const served = { servedBy: nodeId(servedBy), term: this.#node(servedBy).term, appliedIndex };
+    const served = {
+      servedBy: nodeId(servedBy),
+      term: this.#requireNode(servedBy).term,
+      appliedIndex,
+    };
     const answer: StoreResponse = { type: 'ok', value: null, applied: true, ...served };
-    this.observer.answered(this.#node(id).incarnation, request, answer);
+    this.observer.answered(this.#requireNode(id).incarnation, request, answer);
     return this;
   }
 
   incarnationOf(id: string): Incarnation {
-    return this.#node(id).incarnation;
+    return this.#requireNode(id).incarnation;
   }
 
-  #node(id: string): ScriptedNode {
+  #requireNode(id: string): ScriptedNode {
     return defined(this.#nodes.get(id), `node ${id} exists`);
   }
 }
 
-function grant(to: string, at: number): Envelope {
+function outgoingVoteGrant(to: string, at: number): Envelope {
   const message = { type: 'vote-response', preVote: false, term: term(at), granted: true } as const;
   return { to: nodeId(to), message };
 }
@@ -292,14 +297,14 @@ export function voteRequest(
 }
 
 /** Creates a successful append response up to index `match`. */
-export function acknowledgement(from: string, at: number, match: number): Input {
+export function appendAckInput(from: string, at: number, match: number): Input {
   const result = { success: true, matchIndex: logIndex(match) } as const;
   const message = { type: 'append-response', term: term(at), round: 0, result } as const;
   return { type: 'message', from: nodeId(from), message };
 }
 
 /** Creates an empty append from the leader of term `at`. */
-export function heartbeat(from: string, at: number): Input {
+export function heartbeatInput(from: string, at: number): Input {
   const position = { index: logIndex(0), term: term(0) };
   const fields = { prev: position, entries: [], leaderCommit: logIndex(0), round: 0 } as const;
   const message = { type: 'append-entries', term: term(at), ...fields } as const;
@@ -307,7 +312,7 @@ export function heartbeat(from: string, at: number): Input {
 }
 
 /** Creates a granted vote. */
-export function vote(from: string, at: number): Input {
+export function grantedVoteInput(from: string, at: number): Input {
   const message = { type: 'vote-response', preVote: false, term: term(at), granted: true } as const;
   return { type: 'message', from: nodeId(from), message };
 }

@@ -5,12 +5,12 @@ import { nodesOf, type Scenario, type ScheduledFault } from '../scenario.ts';
  * Returns variants with `count` initial members: one keeps the first nodes, and one keeps those
  * that faults name most often. Spares are kept. Operations on a removed node move to another node.
  */
-export function fewerNodes(scenario: Scenario, count: number): readonly Scenario[] {
+export function variantsWithFewerNodes(scenario: Scenario, count: number): readonly Scenario[] {
   const all = nodesOf({ nodes: scenario.nodes });
   const spares = nodesOf(scenario).slice(scenario.nodes);
   const mentions = new Map(all.map((name) => [name, 0]));
   for (const { what } of scenario.faults) {
-    walk(what as unknown as Json, (text) => {
+    visitJsonStrings(what as unknown as Json, (text) => {
       const known = mentions.get(text);
       if (known !== undefined) mentions.set(text, known + 1);
     });
@@ -18,19 +18,19 @@ export function fewerNodes(scenario: Scenario, count: number): readonly Scenario
   const byMentions = all.toSorted((a, b) => (mentions.get(b) ?? 0) - (mentions.get(a) ?? 0));
   const orders = byMentions.every((name, i) => name === all[i]) ? [all] : [all, byMentions];
   return orders.map((order) => ({
-    ...withNodes(scenario, [...order.slice(0, count), ...spares]),
+    ...keepOnlyNodes(scenario, [...order.slice(0, count), ...spares]),
     nodes: count,
   }));
 }
 
 /** Returns the scenario without its last spare node. */
-export function fewerSpares(scenario: Scenario): Scenario {
+export function withoutLastSpareNode(scenario: Scenario): Scenario {
   const { spares = 0 } = scenario;
-  return { ...withNodes(scenario, nodesOf(scenario).slice(0, -1)), spares: spares - 1 };
+  return { ...keepOnlyNodes(scenario, nodesOf(scenario).slice(0, -1)), spares: spares - 1 };
 }
 
 /** @param kept - the remaining nodes, which are renamed to `n1`, `n2`, … in this order */
-function withNodes(scenario: Scenario, kept: readonly string[]): Scenario {
+function keepOnlyNodes(scenario: Scenario, kept: readonly string[]): Scenario {
   const all = nodesOf(scenario);
   const renamed = new Map<string, string | undefined>(all.map((name) => [name, undefined]));
   for (const [i, name] of kept.entries()) renamed.set(name, `n${i + 1}`);
@@ -42,7 +42,7 @@ function withNodes(scenario: Scenario, kept: readonly string[]): Scenario {
   return {
     ...scenario,
     faults: scenario.faults.flatMap((fault): readonly ScheduledFault[] => {
-      const what = rename(fault.what as unknown as Json, renamed);
+      const what = renameNodesInJson(fault.what as unknown as Json, renamed);
       // SAFETY: only node names were replaced and list items removed, so the type still holds.
       return what === undefined ? [] : [{ ...fault, what: what as unknown as typeof fault.what }];
     }),
@@ -54,14 +54,18 @@ function withNodes(scenario: Scenario, kept: readonly string[]): Scenario {
  * Renames nodes in a JSON value. A removed node is dropped from lists; anywhere else it makes the
  * result undefined.
  */
-function rename(json: Json, renamed: ReadonlyMap<string, string | undefined>): Json | undefined {
+function renameNodesInJson(
+  json: Json,
+  renamed: ReadonlyMap<string, string | undefined>,
+): Json | undefined {
   if (typeof json === 'string') return renamed.has(json) ? renamed.get(json) : json;
-  if (Array.isArray(json)) return json.flatMap((item: Json) => listed(rename(item, renamed)));
+  if (Array.isArray(json))
+    return json.flatMap((item: Json) => wrapIfDefined(renameNodesInJson(item, renamed)));
   if (json === null || typeof json !== 'object') return json;
   const entries: [string, Json][] = [];
   for (const [name, value] of Object.entries(json)) {
     if (value === undefined) continue;
-    const changed = rename(value, renamed);
+    const changed = renameNodesInJson(value, renamed);
     if (changed === undefined) return undefined;
     entries.push([name, changed]);
   }
@@ -69,13 +73,14 @@ function rename(json: Json, renamed: ReadonlyMap<string, string | undefined>): J
 }
 
 /** Wraps an item for `flatMap`, so that a nested list is not flattened. */
-function listed(item: Json | undefined): readonly Json[] {
+function wrapIfDefined(item: Json | undefined): readonly Json[] {
   return item === undefined ? [] : [item];
 }
 
-function walk(json: Json, onText: (text: string) => void): void {
+function visitJsonStrings(json: Json, onText: (text: string) => void): void {
   if (typeof json === 'string') onText(json);
   else if (json !== null && typeof json === 'object') {
-    for (const value of Object.values(json)) if (value !== undefined) walk(value, onText);
+    for (const value of Object.values(json))
+      if (value !== undefined) visitJsonStrings(value, onText);
   }
 }

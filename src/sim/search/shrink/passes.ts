@@ -1,30 +1,30 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Scenario, ScheduledFault, ScheduledOperation } from '../scenario.ts';
 import type { Candidate, FailingRun, ShrinkPass } from './candidate.ts';
-import { fewerNodes, fewerSpares } from './nodes.ts';
+import { variantsWithFewerNodes, withoutLastSpareNode } from './nodes.ts';
 import { simplifyProfile } from './profile.ts';
-import { cutTime, scheduleBoundaries, roundSchedule } from './time.ts';
-import { nameVictims } from './victims.ts';
+import { removeTimeInterval, scheduleBoundaries, roundSchedule } from './time.ts';
+import { pinVictimsToOneNode } from './victims.ts';
 
 /** The passes that remove the most come first, which makes later runs cheap. */
-export const PASSES: readonly ShrinkPass[] = [
+export const SHRINK_PASSES: readonly ShrinkPass[] = [
   stopAtViolation,
-  keepSuffix,
+  keepScheduleSuffix,
   fewerFaults,
-  cutHalves,
+  removeTimeIntervals,
   scriptOperations,
   fewerOperations,
   fewerNodesPass,
-  cutGaps,
+  removeIdleGaps,
   shorterFaults,
   fewerClients,
   simplifyProfile,
   simplifyLoad,
-  nameVictims,
+  pinVictimsToOneNode,
 ];
 
 /** The cosmetic passes, which run once at the end because further shrinking would undo them. */
-export const LAST_PASSES: readonly ShrinkPass[] = [roundTimes];
+export const FINAL_SHRINK_PASSES: readonly ShrinkPass[] = [roundTimes];
 
 /** Removes everything that is scheduled after the violation. */
 function* stopAtViolation(best: () => FailingRun): Generator<Candidate, void, boolean> {
@@ -44,27 +44,30 @@ function* stopAtViolation(best: () => FailingRun): Generator<Candidate, void, bo
 }
 
 /** The budget for the seeds of one suffix, in units of a full run. */
-const SUFFIX_RUNS = 12;
+const SUFFIX_BUDGET_FULL_RUNS = 12;
 /** The fixed overhead of every run: the first election and the time after the last heal. */
-const OVERHEAD_MS = 1500;
+const RUN_OVERHEAD_MS = 1500;
 const SUFFIX_SEEDS_MAX = 300;
 
 /**
  * Keeps only a suffix of the schedule, since early events rarely matter. The suffix is effectively
  * a new run, so many seeds are tried.
  */
-function* keepSuffix(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* keepScheduleSuffix(best: () => FailingRun): Generator<Candidate, void, boolean> {
   for (const ms of [250, 500, 1000, 2000, 4000, 8000, 16_000]) {
     const { scenario, result } = best();
     if (result.violation === undefined) return;
     const endNs = Math.min(scenario.durationNs, result.violation.atNs - result.clientsBeganNs);
     const fromNs = Math.max(0, endNs - ms * MILLISECOND);
     if (fromNs < scenario.durationNs / 4) return;
-    const wholeMs = OVERHEAD_MS + scenario.durationNs / MILLISECOND;
+    const wholeMs = RUN_OVERHEAD_MS + scenario.durationNs / MILLISECOND;
     const isTaken = yield {
       what: `only the last ${ms} ms`,
-      scenario: cutTime(scenario, { fromNs: 0, toNs: fromNs }),
-      seeds: Math.min(SUFFIX_SEEDS_MAX, Math.ceil((SUFFIX_RUNS * wholeMs) / (OVERHEAD_MS + ms))),
+      scenario: removeTimeInterval(scenario, { fromNs: 0, toNs: fromNs }),
+      seeds: Math.min(
+        SUFFIX_SEEDS_MAX,
+        Math.ceil((SUFFIX_BUDGET_FULL_RUNS * wholeMs) / (RUN_OVERHEAD_MS + ms)),
+      ),
     };
     if (isTaken) return;
   }
@@ -166,7 +169,7 @@ function* removeItems<T>(
 }
 
 /** Removes equal time intervals from the schedule, from halves down to 1/32. */
-function* cutHalves(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* removeTimeIntervals(best: () => FailingRun): Generator<Candidate, void, boolean> {
   for (let parts = 2; parts <= 32; parts *= 2) {
     const lengthNs = Math.ceil(best().scenario.durationNs / parts);
     if (lengthNs < 10 * MILLISECOND) return;
@@ -175,9 +178,9 @@ function* cutHalves(best: () => FailingRun): Generator<Candidate, void, boolean>
       const { scenario } = best();
       const toNs = Math.min(fromNs + lengthNs, scenario.durationNs);
       const isTaken = yield {
-        what: `without ${seconds(toNs - fromNs)} of time`,
-        scenario: cutTime(scenario, { fromNs, toNs }),
-        share: shareOf(toNs - fromNs, scenario),
+        what: `without ${formatSeconds(toNs - fromNs)} of time`,
+        scenario: removeTimeInterval(scenario, { fromNs, toNs }),
+        share: savedRunFraction(toNs - fromNs, scenario),
       };
       if (!isTaken) fromNs += lengthNs;
     }
@@ -185,22 +188,22 @@ function* cutHalves(best: () => FailingRun): Generator<Candidate, void, boolean>
 }
 
 /** Gaps are not shrunk while the schedule has more boundaries than this. */
-const EDGES_MAX = 60;
+const SCHEDULE_BOUNDARIES_MAX = 60;
 
 /** Removes all, most or half of each gap between two scheduled events. */
-function* cutGaps(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* removeIdleGaps(best: () => FailingRun): Generator<Candidate, void, boolean> {
   for (let at = scheduleBoundaries(best().scenario).length - 1; at > 0; at--) {
     for (const kept of [0, 0.1, 0.5]) {
       const { scenario } = best();
       const times = scheduleBoundaries(scenario);
-      if (times.length > EDGES_MAX) return;
+      if (times.length > SCHEDULE_BOUNDARIES_MAX) return;
       const [fromNs, toNs] = [times[at - 1], times[at]];
       if (fromNs === undefined || toNs === undefined || toNs - fromNs < MILLISECOND) break;
       const keptNs = Math.ceil((toNs - fromNs) * kept);
       const isTaken = yield {
-        what: `a shorter gap than ${seconds(toNs - fromNs)}`,
-        scenario: cutTime(scenario, { fromNs: fromNs + keptNs, toNs }),
-        share: shareOf(toNs - fromNs - keptNs, scenario),
+        what: `a shorter gap than ${formatSeconds(toNs - fromNs)}`,
+        scenario: removeTimeInterval(scenario, { fromNs: fromNs + keptNs, toNs }),
+        share: savedRunFraction(toNs - fromNs - keptNs, scenario),
       };
       if (isTaken) break;
     }
@@ -248,14 +251,17 @@ function* fewerClients(best: () => FailingRun): Generator<Candidate, void, boole
 
 function* fewerNodesPass(best: () => FailingRun): Generator<Candidate, void, boolean> {
   while ((best().scenario.spares ?? 0) > 0) {
-    const isTaken = yield { what: 'one spare node fewer', scenario: fewerSpares(best().scenario) };
+    const isTaken = yield {
+      what: 'one spare node fewer',
+      scenario: withoutLastSpareNode(best().scenario),
+    };
     if (!isTaken) break;
   }
   const { nodes } = best().scenario;
   // Try three nodes first: two is an unusual cluster size, and a single node has no peers.
   for (const count of new Set([3, 2, 1, 4, 5, 6])) {
     if (count >= nodes || count >= best().scenario.nodes) continue;
-    for (const scenario of fewerNodes(best().scenario, count)) {
+    for (const scenario of variantsWithFewerNodes(best().scenario, count)) {
       const share = (nodes - count) / nodes;
       const isTaken = yield { what: `${count} nodes`, scenario, share };
       if (isTaken) break;
@@ -290,10 +296,10 @@ function* roundTimes(best: () => FailingRun): Generator<Candidate, void, boolean
 }
 
 /** Returns the fraction of a run that removing `cutNs` of its schedule saves. */
-function shareOf(cutNs: number, { durationNs }: Scenario): number {
-  return cutNs / (durationNs + OVERHEAD_MS * MILLISECOND);
+function savedRunFraction(cutNs: number, { durationNs }: Scenario): number {
+  return cutNs / (durationNs + RUN_OVERHEAD_MS * MILLISECOND);
 }
 
-function seconds(ns: number): string {
+function formatSeconds(ns: number): string {
   return `${(ns / 1e9).toFixed(3)} s`;
 }

@@ -5,7 +5,7 @@ import type { Candidate, FailingRun } from './candidate.ts';
 const constant = (ns: number): RangeNs => ({ minNs: ns, maxNs: ns });
 
 /** A baseline profile with constant latencies and ordinary settings. */
-const BASELINE: SimProfile = {
+const BASELINE_PROFILE: SimProfile = {
   disk: { read: constant(MILLISECOND), sync: constant(2 * MILLISECOND) },
   latency: constant(2 * MILLISECOND),
   clientLatency: constant(MILLISECOND),
@@ -23,13 +23,16 @@ const BASELINE: SimProfile = {
 };
 
 /** A disk slower than the network, which exposes messages that are sent before an fsync. */
-const SLOW_DISK: SimProfile['disk'] = { ...BASELINE.disk, sync: constant(10 * MILLISECOND) };
+const SLOW_DISK_PROFILE: SimProfile['disk'] = {
+  ...BASELINE_PROFILE.disk,
+  sync: constant(10 * MILLISECOND),
+};
 
 /**
  * Keeps the real and the assumed clock drift bounds together. Simplifying only one could turn the
  * failure into a clock misconfiguration.
  */
-function withClocksOf({ clockBoundPpm, node }: SimProfile, plain: SimProfile): SimProfile {
+function keepClockDriftBounds({ clockBoundPpm, node }: SimProfile, plain: SimProfile): SimProfile {
   const { leaseDriftPpm } = node;
   return {
     ...plain,
@@ -38,7 +41,7 @@ function withClocksOf({ clockBoundPpm, node }: SimProfile, plain: SimProfile): S
   };
 }
 
-function isSame(one: object, other: object): boolean {
+function isSameJson(one: object, other: object): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }
 
@@ -46,22 +49,25 @@ function isSame(one: object, other: object): boolean {
 export function* simplifyProfile(best: () => FailingRun): Generator<Candidate, void, boolean> {
   const propose = (plain: SimProfile): Candidate | undefined => {
     const { scenario } = best();
-    const profile = withClocksOf(scenario.profile, plain);
-    if (isSame(scenario.profile, profile)) return undefined;
+    const profile = keepClockDriftBounds(scenario.profile, plain);
+    if (isSameJson(scenario.profile, profile)) return undefined;
     return { what: 'a simpler profile', scenario: { ...scenario, profile }, isSimpler: true };
   };
   const current = (): SimProfile => best().scenario.profile;
   const proposals = [
-    () => BASELINE,
+    () => BASELINE_PROFILE,
     // Skip this once the disk is the baseline one, or the two proposals would alternate forever.
-    () => (isSame(current().disk, BASELINE.disk) ? current() : { ...BASELINE, disk: SLOW_DISK }),
-    () => ({ ...BASELINE, node: current().node }),
-    () => ({ ...current(), node: BASELINE.node }),
-    () => ({ ...current(), disk: BASELINE.disk }),
-    () => ({ ...current(), latency: BASELINE.latency }),
-    () => ({ ...current(), clientLatency: BASELINE.clientLatency }),
-    () => ({ ...current(), turnNs: BASELINE.turnNs }),
-    () => ({ ...current(), restartNs: BASELINE.restartNs }),
+    () =>
+      isSameJson(current().disk, BASELINE_PROFILE.disk)
+        ? current()
+        : { ...BASELINE_PROFILE, disk: SLOW_DISK_PROFILE },
+    () => ({ ...BASELINE_PROFILE, node: current().node }),
+    () => ({ ...current(), node: BASELINE_PROFILE.node }),
+    () => ({ ...current(), disk: BASELINE_PROFILE.disk }),
+    () => ({ ...current(), latency: BASELINE_PROFILE.latency }),
+    () => ({ ...current(), clientLatency: BASELINE_PROFILE.clientLatency }),
+    () => ({ ...current(), turnNs: BASELINE_PROFILE.turnNs }),
+    () => ({ ...current(), restartNs: BASELINE_PROFILE.restartNs }),
   ];
   for (const proposal of proposals) {
     const candidate = propose(proposal());

@@ -5,8 +5,8 @@ import type { Violation } from '../../violation.ts';
 import { plantDefect } from '../planted.ts';
 import { runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario, ScheduledFault } from '../scenario.ts';
-import { fewerNodes, fewerSpares } from './nodes.ts';
-import { cutTime } from './time.ts';
+import { variantsWithFewerNodes, withoutLastSpareNode } from './nodes.ts';
+import { removeTimeInterval } from './time.ts';
 import { shrink, type ShrinkOptions } from './shrink.ts';
 import { drawScenario } from '../swarm/swarm.ts';
 
@@ -192,7 +192,7 @@ test('removing nodes can keep those that faults name, and redirects operations o
     faults: [{ ...fault(1), what }],
     load: { ...base.load, operations },
   };
-  const [asNamed, byMentions] = fewerNodes(scenario, 2);
+  const [asNamed, byMentions] = variantsWithFewerNodes(scenario, 2);
   expect(asNamed?.faults[0]?.what).toMatchObject({ fault: { victims: ['n2'] } });
   expect(byMentions?.faults[0]?.what).toMatchObject({ fault: { victims: ['n1', 'n2'] } });
   expect(byMentions?.load.operations?.map(({ node }) => node)).toEqual(['n2', 'n2']);
@@ -200,7 +200,7 @@ test('removing nodes can keep those that faults name, and redirects operations o
 
 test('cutting an interval drops the faults inside it and shifts later ones', () => {
   const base = scenarioOf(10);
-  const cut = cutTime(base, { fromNs: 200 * MILLISECOND, toNs: 700 * MILLISECOND });
+  const cut = removeTimeInterval(base, { fromNs: 200 * MILLISECOND, toNs: 700 * MILLISECOND });
   expect(cut.durationNs).toBe(base.durationNs - 500 * MILLISECOND);
   // Faults 0 and 1 end inside the cut, fault 2 lies entirely inside it, and later ones end after
   // it.
@@ -233,10 +233,10 @@ test('removing a spare or a member renumbers the remaining nodes without collisi
       what?.type === 'sim' && what.fault.type === 'membership' ? what.fault.aim : undefined;
     return one?.type === 'set' ? one.voters : undefined;
   };
-  const lessSpare = fewerSpares(scenario);
+  const lessSpare = withoutLastSpareNode(scenario);
   expect(lessSpare).toMatchObject({ nodes: 3, spares: 1 });
   expect(votersOf(lessSpare)).toEqual(['n2', 'n4']);
-  const [lessNode] = fewerNodes(scenario, 2);
+  const [lessNode] = variantsWithFewerNodes(scenario, 2);
   expect(lessNode).toMatchObject({ nodes: 2, spares: 2 });
   // With n3 removed, the spares become n3 and n4.
   expect(lessNode === undefined ? undefined : votersOf(lessNode)).toEqual(['n2', 'n3', 'n4']);

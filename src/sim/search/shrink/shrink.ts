@@ -1,10 +1,10 @@
 import { assert } from '../../../lib/assert.ts';
 import type { Violation } from '../../violation.ts';
 import { plantDefect } from '../planted.ts';
-import { LINEARIZABILITY, runScenario, type ScenarioResult } from '../run-scenario.ts';
+import { LINEARIZABILITY_INVARIANT, runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Candidate, FailingRun, ShrinkPass } from './candidate.ts';
-import { LAST_PASSES, PASSES } from './passes.ts';
+import { FINAL_SHRINK_PASSES, SHRINK_PASSES } from './passes.ts';
 
 /** The size of a failing run. */
 export interface ScheduleSize {
@@ -67,7 +67,7 @@ export interface ShrinkResult {
  * `least` other seeds, and up to `most` in proportion to the reduction. Later rounds try more,
  * since runs are cheap by then.
  */
-const OTHER_SEEDS = [
+const RESEED_LIMITS_BY_ROUND = [
   { least: 1, most: 20 },
   { least: 4, most: 80 },
   { least: 16, most: 200 },
@@ -86,8 +86,8 @@ export async function shrink(
 ): Promise<ShrinkResult> {
   const { defect, yieldToEventLoop } = options;
   const { invariant } = violation;
-  const isHistoryDecided = invariant === LINEARIZABILITY;
-  const run: Run =
+  const isHistoryDecided = invariant === LINEARIZABILITY_INVARIANT;
+  const run: ScenarioRunner =
     options.run ??
     ((one, eventsMax) =>
       runScenario(one, { ...plantDefect(defect), isHistoryDecided, eventsMax, yieldToEventLoop }));
@@ -95,16 +95,17 @@ export async function shrink(
   assert(result.violation?.invariant === invariant, `the scenario violates ${invariant}`);
   const search = new Shrinker({ scenario, result }, invariant, { ...options, run });
   let isFixedPoint = true;
-  for (const otherSeeds of OTHER_SEEDS) {
+  for (const otherSeeds of RESEED_LIMITS_BY_ROUND) {
     isFixedPoint = await search.runToFixedPoint(otherSeeds);
     if (!isFixedPoint) break;
   }
-  if (isFixedPoint) isFixedPoint = await search.once(LAST_PASSES, OTHER_SEEDS[0]);
+  if (isFixedPoint)
+    isFixedPoint = await search.once(FINAL_SHRINK_PASSES, RESEED_LIMITS_BY_ROUND[0]);
   const { best, tried, events, steps } = search;
   return {
     ...best,
-    before: sizeOf(scenario, result),
-    after: sizeOf(best.scenario, best.result),
+    before: measureScheduleSize(scenario, result),
+    after: measureScheduleSize(best.scenario, best.result),
     tried,
     events,
     steps,
@@ -112,7 +113,7 @@ export async function shrink(
   };
 }
 
-export function sizeOf(scenario: Scenario, result: ScenarioResult): ScheduleSize {
+export function measureScheduleSize(scenario: Scenario, result: ScenarioResult): ScheduleSize {
   return {
     faults: scenario.faults.length,
     operations: result.history.filter(({ type }) => type === 'invoke').length,
@@ -123,18 +124,18 @@ export function sizeOf(scenario: Scenario, result: ScenarioResult): ScheduleSize
 }
 
 /** Estimates the effort of reading a failure: faults and nodes cost far more than events. */
-function cost({ scenario, result }: FailingRun): number {
-  const { events, operations, faults, nodes } = sizeOf(scenario, result);
+function failureComplexity({ scenario, result }: FailingRun): number {
+  const { events, operations, faults, nodes } = measureScheduleSize(scenario, result);
   return events + 100 * operations + 1000 * faults + 1000 * nodes;
 }
 
 /** A simpler scenario may cost this factor more. */
-const TOLERANCE = 1.1;
+const COMPLEXITY_GROWTH_MAX = 1.1;
 /** The extra events that a candidate may run beyond the tolerance. */
-const EVENTS_SLACK = 200;
+const EXTRA_EVENTS_ALLOWED = 200;
 
-type OtherSeeds = (typeof OTHER_SEEDS)[number];
-type Run = NonNullable<ShrinkOptions['run']>;
+type ReseedLimits = (typeof RESEED_LIMITS_BY_ROUND)[number];
+type ScenarioRunner = NonNullable<ShrinkOptions['run']>;
 
 class Shrinker {
   best: FailingRun;
@@ -144,12 +145,12 @@ class Shrinker {
   readonly #root: string;
   readonly #invariant: string;
   readonly #options: ShrinkOptions;
-  readonly #run: Run;
+  readonly #run: ScenarioRunner;
 
   constructor(
     first: FailingRun,
     invariant: string,
-    options: ShrinkOptions & { readonly run: Run },
+    options: ShrinkOptions & { readonly run: ScenarioRunner },
   ) {
     this.best = first;
     this.events = first.result.events;
@@ -160,22 +161,22 @@ class Shrinker {
   }
 
   /** Repeats all passes until none helps. Returns false if the budget or the signal stopped it. */
-  async runToFixedPoint(otherSeeds: OtherSeeds): Promise<boolean> {
+  async runToFixedPoint(otherSeeds: ReseedLimits): Promise<boolean> {
     for (;;) {
       const before = this.best;
-      if (!(await this.once(PASSES, otherSeeds))) return false;
+      if (!(await this.once(SHRINK_PASSES, otherSeeds))) return false;
       if (this.best === before) return true;
     }
   }
 
   /** Runs each pass once. Returns false if the budget or the signal stopped it. */
-  async once(passes: readonly ShrinkPass[], otherSeeds: OtherSeeds): Promise<boolean> {
+  async once(passes: readonly ShrinkPass[], otherSeeds: ReseedLimits): Promise<boolean> {
     for (const pass of passes) {
       const candidates = pass(() => this.best);
       let next = candidates.next(false);
       while (next.done !== true) {
         if (this.#isOver) return false;
-        next = candidates.next(await this.#takes(next.value, otherSeeds));
+        next = candidates.next(await this.#tryCandidate(next.value, otherSeeds));
       }
     }
     return true;
@@ -187,17 +188,22 @@ class Shrinker {
     return this.tried >= budget.tries || this.events >= budget.events;
   }
 
-  async #takes(candidate: Candidate, { least, most }: OtherSeeds): Promise<boolean> {
+  async #tryCandidate(candidate: Candidate, { least, most }: ReseedLimits): Promise<boolean> {
     const { what, scenario, isSimpler, share = 0, seeds = 0 } = candidate;
-    const costMax = cost(this.best) * (isSimpler === true ? TOLERANCE : 1);
-    for (const seed of this.#seeds(
+    const costMax = failureComplexity(this.best) * (isSimpler === true ? COMPLEXITY_GROWTH_MAX : 1);
+    for (const seed of this.#seedsToTry(
       scenario.seed,
       Math.max(seeds, least, Math.round(share * most)),
     )) {
       if (this.#isOver) return false;
-      const found = await this.#failing({ ...scenario, seed });
+      const found = await this.#reproduceFailure({ ...scenario, seed });
       if (found === undefined) continue;
-      if (isSimpler === true ? cost(found) > costMax : cost(found) >= costMax) continue;
+      if (
+        isSimpler === true
+          ? failureComplexity(found) > costMax
+          : failureComplexity(found) >= costMax
+      )
+        continue;
       this.best = found;
       this.steps.push(what);
       return true;
@@ -206,14 +212,15 @@ class Shrinker {
   }
 
   /** Returns the current seed, followed by `others` derived seeds. */
-  #seeds(current: string, others: number): readonly string[] {
+  #seedsToTry(current: string, others: number): readonly string[] {
     const seeds = Array.from({ length: others }, (_, i) => `${this.#root}~${i + 1}`);
     return [current, ...seeds.filter((seed) => seed !== current)];
   }
 
-  async #failing(scenario: Scenario): Promise<FailingRun | undefined> {
+  async #reproduceFailure(scenario: Scenario): Promise<FailingRun | undefined> {
     const { onProgress, yieldToEventLoop } = this.#options;
-    const eventsMax = EVENTS_SLACK + Math.ceil(this.best.result.events * TOLERANCE);
+    const eventsMax =
+      EXTRA_EVENTS_ALLOWED + Math.ceil(this.best.result.events * COMPLEXITY_GROWTH_MAX);
     this.tried += 1;
     let result: ScenarioResult;
     try {
@@ -228,7 +235,7 @@ class Shrinker {
     onProgress?.({
       tried: this.tried,
       events: this.events,
-      size: sizeOf(this.best.scenario, this.best.result),
+      size: measureScheduleSize(this.best.scenario, this.best.result),
     });
     return result.violation?.invariant === this.#invariant ? { scenario, result } : undefined;
   }

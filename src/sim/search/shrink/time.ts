@@ -8,7 +8,7 @@ export interface Interval {
 }
 
 /** Removes an interval with its faults and operations, and moves later ones earlier. */
-export function cutTime(scenario: Scenario, interval: Interval): Scenario {
+export function removeTimeInterval(scenario: Scenario, interval: Interval): Scenario {
   const { fromNs, toNs } = interval;
   const lengthNs = toNs - fromNs;
   const moved = (atNs: number): number => {
@@ -21,10 +21,10 @@ export function cutTime(scenario: Scenario, interval: Interval): Scenario {
     ...scenario,
     durationNs: Math.max(MILLISECOND, scenario.durationNs - lengthNs),
     faults: scenario.faults
-      .filter((fault) => !(isInside(fault.atNs) && isInside(endNs(fault))))
+      .filter((fault) => !(isInside(fault.atNs) && isInside(faultEndNs(fault))))
       .map((fault) => {
         const atNs = moved(fault.atNs);
-        return { ...fault, atNs, durationNs: Math.max(1, moved(endNs(fault)) - atNs) };
+        return { ...fault, atNs, durationNs: Math.max(1, moved(faultEndNs(fault)) - atNs) };
       }),
     load:
       load.operations === undefined
@@ -47,7 +47,7 @@ export function roundSchedule(scenario: Scenario, unitNs: number): Scenario {
     durationNs: Math.max(unitNs, near(scenario.durationNs)),
     faults: scenario.faults.map((fault) => {
       const atNs = near(fault.atNs);
-      return { ...fault, atNs, durationNs: Math.max(unitNs, near(endNs(fault)) - atNs) };
+      return { ...fault, atNs, durationNs: Math.max(unitNs, near(faultEndNs(fault)) - atNs) };
     }),
     load:
       load.operations === undefined
@@ -64,12 +64,12 @@ export function scheduleBoundaries({ durationNs, faults, load }: Scenario): read
   const times = [
     0,
     durationNs,
-    ...faults.flatMap((fault) => [fault.atNs, endNs(fault)]),
+    ...faults.flatMap((fault) => [fault.atNs, faultEndNs(fault)]),
     ...(load.operations ?? []).map(({ atNs }) => atNs),
   ];
   return [...new Set(times)].filter((atNs) => atNs <= durationNs).toSorted((a, b) => a - b);
 }
 
-function endNs({ atNs, durationNs }: ScheduledFault): number {
+function faultEndNs({ atNs, durationNs }: ScheduledFault): number {
   return atNs + durationNs;
 }

@@ -3,10 +3,10 @@ import { nodesOf, type ScheduledFault } from '../scenario.ts';
 import type { Candidate, FailingRun } from './candidate.ts';
 
 /** The fields of a simulator fault that select victims. */
-const FIELDS: ReadonlySet<string> = new Set(['victims', 'of']);
+const VICTIM_SELECTOR_FIELDS: ReadonlySet<string> = new Set(['victims', 'of']);
 
 /** Replaces victim selectors with a single named node, which is easier to read. */
-export function* nameVictims(best: () => FailingRun): Generator<Candidate, void, boolean> {
+export function* pinVictimsToOneNode(best: () => FailingRun): Generator<Candidate, void, boolean> {
   yield* pinNemesisFaults(best);
   for (let at = 0; at < best().scenario.faults.length; at++) {
     for (const node of nodesOf(best().scenario)) {
@@ -50,7 +50,7 @@ function replaceVictims(json: Json, node: string): Json {
   if (json === null || typeof json !== 'object' || Array.isArray(json)) return json;
   return Object.fromEntries(
     Object.entries(json).map(([name, value = null]: [string, Json | undefined]) => {
-      if (!FIELDS.has(name)) return [name, replaceVictims(value, node)];
+      if (!VICTIM_SELECTOR_FIELDS.has(name)) return [name, replaceVictims(value, node)];
       return [name, Array.isArray(value) && value.length === 1 ? value : [node]];
     }),
   );

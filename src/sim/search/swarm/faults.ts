@@ -10,16 +10,16 @@ import type { FaultKind, ScheduledFault } from '../scenario.ts';
 import {
   drawMembershipFault,
   drawMuteLeaderFault,
-  MEMBERSHIP_DURATION,
-  MUTE_DURATION,
+  MEMBERSHIP_FAULT_DURATION,
+  LEADER_MUTE_DURATION,
 } from './membership.ts';
 import {
   drawSenderCrash,
   drawFaultBias,
-  SIM_FAMILIES,
+  SIM_FAULT_FAMILIES,
   type SimFaultContext,
 } from './sim-faults.ts';
-import { drawRareFaults, RARE_FAULTS, type RareFamily } from './rare-faults.ts';
+import { drawRareFaults, RARE_FAULTS, type RareFaultFamily } from './rare-faults.ts';
 
 /** The properties of a scenario that influence its faults. */
 export interface FaultContext {
@@ -42,7 +42,7 @@ export interface FaultContext {
   readonly requiredFamilies?: readonly string[] | undefined;
 }
 
-interface Setting extends FaultContext, SimFaultContext {
+interface FaultDrawContext extends FaultContext, SimFaultContext {
   /** The weight of each nemesis shape for this seed. */
   readonly shapes: ReadonlyMap<NemesisShape, number>;
 }
@@ -51,8 +51,10 @@ interface Setting extends FaultContext, SimFaultContext {
  * The capabilities whose nemeses the swarm draws. Admin operations are drawn separately, and the
  * simulator has its own disk and clock faults.
  */
-const SIMULATED: ReadonlySet<Capability> = new Set<Capability>(['processes', 'links']);
-const DRAWN_NEMESES = [...nemeses.values()].filter(({ requires }) => SIMULATED.has(requires));
+const SIMULATED_CAPABILITIES: ReadonlySet<Capability> = new Set<Capability>(['processes', 'links']);
+const SIMULATED_NEMESES = [...nemeses.values()].filter(({ requires }) =>
+  SIMULATED_CAPABILITIES.has(requires),
+);
 /**
  * The nemesis kinds that share one PRNG stream. Any other kind is a rare fault with its own stream,
  * so that adding a kind does not change the seeds that do not draw it.
@@ -64,14 +66,14 @@ const SHARED_STREAM_KINDS: ReadonlySet<string> = new Set([
   'slow',
   'reset',
 ]);
-const drawnTogether = DRAWN_NEMESES.filter(({ kind }) => SHARED_STREAM_KINDS.has(kind));
+const drawnTogether = SIMULATED_NEMESES.filter(({ kind }) => SHARED_STREAM_KINDS.has(kind));
 
-function drawnShapesOf(kind: string): readonly NemesisShape[] {
+function eligibleFaultShapes(kind: string): readonly NemesisShape[] {
   return (nemeses.get(kind)?.shapes ?? []).filter(({ isOnlyByName }) => isOnlyByName !== true);
 }
 
-function drawShapes(random: Random): ReadonlyMap<NemesisShape, number> {
-  const all = drawnTogether.flatMap(({ kind }) => drawnShapesOf(kind));
+function drawFaultShapeWeights(random: Random): ReadonlyMap<NemesisShape, number> {
+  const all = drawnTogether.flatMap(({ kind }) => eligibleFaultShapes(kind));
   return new Map(all.map((shape) => [shape, logUniform(random, 1, 100)]));
 }
 
@@ -82,20 +84,20 @@ export interface FaultFamily {
   readonly isBackground?: true;
   /** The duration range, in election timeouts. */
   readonly lasts: { readonly min: number; readonly max: number };
-  readonly draw: (setting: Setting, random: Random) => FaultKind;
+  readonly draw: (setting: FaultDrawContext, random: Random) => FaultKind;
 }
 
-const FAMILIES: readonly FaultFamily[] = [
+const FAULT_FAMILIES: readonly FaultFamily[] = [
   ...drawnTogether.map(({ kind }) => nemesisFamily(kind)),
-  ...SIM_FAMILIES.map(({ draw, ...family }): FaultFamily => ({
+  ...SIM_FAULT_FAMILIES.map(({ draw, ...family }): FaultFamily => ({
     ...family,
     draw: (setting, random) => ({ type: 'sim', fault: draw(setting, random) }),
   })),
 ];
 
-const RARE: readonly RareFamily[] = [
+const RARE_FAULT_FAMILIES: readonly RareFaultFamily[] = [
   ...RARE_FAULTS,
-  ...DRAWN_NEMESES.filter(({ kind }) => !SHARED_STREAM_KINDS.has(kind)).map(({ kind }) => ({
+  ...SIMULATED_NEMESES.filter(({ kind }) => !SHARED_STREAM_KINDS.has(kind)).map(({ kind }) => ({
     ...nemesisFamily(kind),
     share: 0.1,
     isEligible: () => true,
@@ -103,7 +105,7 @@ const RARE: readonly RareFamily[] = [
 ];
 
 function nemesisFamily(kind: string): FaultFamily {
-  const shapes = drawnShapesOf(kind);
+  const shapes = eligibleFaultShapes(kind);
   return {
     name: kind,
     nodesMin: Math.min(...shapes.map(({ nodesMin }) => nodesMin)),
@@ -125,12 +127,12 @@ const FAULTS_PER_LANE_MAX = 80;
  * because enabling everything hides bugs that need one fault alone or a rare pair.
  */
 export function drawFaults(given: FaultContext, random: Random): readonly ScheduledFault[] {
-  const setting: Setting = {
+  const setting: FaultDrawContext = {
     ...given,
     faultBias: drawFaultBias(random.fork('taste')),
-    shapes: drawShapes(random.fork('shapes')),
+    shapes: drawFaultShapeWeights(random.fork('shapes')),
   };
-  const families = drawFamilies(setting, random.fork('families'));
+  const families = drawFaultFamilies(setting, random.fork('families'));
   const calm = drawFaultFreeIntervals(setting, random.fork('calm'));
   const lanes = weighted(random.fork('lanes'), [
     [2, 1],
@@ -140,11 +142,13 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
   ]);
   const faults: ScheduledFault[] = [];
   if (given.changesMembers) {
-    const lane = { setting, families: MEMBERSHIP, calm, lane: 'membership' };
-    faults.push(...drawLane(lane, random.fork('lane/membership')));
+    const lane = { setting, families: MEMBERSHIP_FAULTS, calm, lane: 'membership' };
+    faults.push(...drawFaultSequence(lane, random.fork('lane/membership')));
     const silences = random.fork('lane/silence');
     if (chance(silences, 1)) {
-      faults.push(...drawLane({ ...lane, families: SILENCE, lane: 'silence' }, silences));
+      faults.push(
+        ...drawFaultSequence({ ...lane, families: LEADER_MUTE_FAULTS, lane: 'silence' }, silences),
+      );
     }
   }
   const senders = random.fork('lane/senders');
@@ -153,47 +157,54 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
     given.clocks !== 'drifting' &&
     chance(senders, given.compactsOften ? 1 : 0.1)
   ) {
-    const lane = { setting, families: SENDERS, calm, lane: 'senders' };
-    faults.push(...drawLane(lane, senders));
+    const lane = { setting, families: SNAPSHOT_SENDER_FAULTS, calm, lane: 'senders' };
+    faults.push(...drawFaultSequence(lane, senders));
   }
-  const requiredFamilies = FAMILIES.filter(({ name }) => given.requiredFamilies?.includes(name));
-  for (const family of [...requiredFamilies, ...drawRareFaults(RARE, given, random.fork('rare'))]) {
+  const requiredFamilies = FAULT_FAMILIES.filter(({ name }) =>
+    given.requiredFamilies?.includes(name),
+  );
+  for (const family of [
+    ...requiredFamilies,
+    ...drawRareFaults(RARE_FAULT_FAMILIES, given, random.fork('rare')),
+  ]) {
     const { name } = family;
     const lane = { setting, families: [[1, family]] as const, calm, lane: name };
-    faults.push(...drawLane(lane, random.fork(`lane/${name}`)));
+    faults.push(...drawFaultSequence(lane, random.fork(`lane/${name}`)));
   }
-  const background = drawBackground(families, random.fork('background'));
+  const background = drawBackgroundFault(families, random.fork('background'));
   if (background !== undefined) {
     const lane = { setting, families: background, calm, lane: 'background' };
-    faults.push(...drawLane(lane, random.fork('lane/background')));
+    faults.push(...drawFaultSequence(lane, random.fork('lane/background')));
   }
   for (let lane = 0; lane < lanes && families.length > 0; lane++) {
-    faults.push(...drawLane({ setting, families, calm, lane }, random.fork(`lane/${lane}`)));
+    faults.push(
+      ...drawFaultSequence({ setting, families, calm, lane }, random.fork(`lane/${lane}`)),
+    );
   }
   return faults.toSorted((a, b) => a.atNs - b.atNs);
 }
 
 /** The lane of membership changes, which runs alongside the other faults. */
-const MEMBERSHIP: Weighted = [
+const MEMBERSHIP_FAULTS: WeightedFaultFamilies = [
   [
     1,
     {
       name: 'membership',
       nodesMin: 1,
-      lasts: MEMBERSHIP_DURATION,
+      lasts: MEMBERSHIP_FAULT_DURATION,
       draw: (_, random) => ({ type: 'sim', fault: drawMembershipFault(random) }),
     },
   ],
 ];
 
 /** The lane that mutes leaders during membership changes. */
-const SILENCE: Weighted = [
+const LEADER_MUTE_FAULTS: WeightedFaultFamilies = [
   [
     1,
     {
       name: 'silence',
       nodesMin: 1,
-      lasts: MUTE_DURATION,
+      lasts: LEADER_MUTE_DURATION,
       draw: ({ electionNs }, random) => ({
         type: 'sim',
         fault: drawMuteLeaderFault(electionNs, random),
@@ -203,7 +214,7 @@ const SILENCE: Weighted = [
 ];
 
 /** The lane that crashes snapshot senders, which only some seeds have. */
-const SENDERS: Weighted = [
+const SNAPSHOT_SENDER_FAULTS: WeightedFaultFamilies = [
   [
     1,
     {
@@ -215,10 +226,13 @@ const SENDERS: Weighted = [
   ],
 ];
 
-type Weighted = readonly (readonly [number, FaultFamily])[];
+type WeightedFaultFamilies = readonly (readonly [number, FaultFamily])[];
 
-function drawFamilies({ nodes, clocks, changesTimeout }: FaultContext, random: Random): Weighted {
-  const possible = FAMILIES.filter(
+function drawFaultFamilies(
+  { nodes, clocks, changesTimeout }: FaultContext,
+  random: Random,
+): WeightedFaultFamilies {
+  const possible = FAULT_FAMILIES.filter(
     ({ nodesMin, name }) => nodesMin <= nodes && (clocks !== 'bounded' || name !== 'clock-jump'),
   );
   if (clocks === 'drifting') {
@@ -250,7 +264,10 @@ function drawFamilies({ nodes, clocks, changesTimeout }: FaultContext, random: R
 }
 
 /** Draws one long-lasting fault family that the other faults overlap. */
-function drawBackground(families: Weighted, random: Random): Weighted | undefined {
+function drawBackgroundFault(
+  families: WeightedFaultFamilies,
+  random: Random,
+): WeightedFaultFamilies | undefined {
   const possible = families.filter(([, { isBackground }]) => isBackground === true);
   if (possible.length === 0 || chance(random, 0.3)) return undefined;
   const lasts = { min: 8, max: 60 };
@@ -271,16 +288,19 @@ function drawFaultFreeIntervals(
   });
 }
 
-interface FaultLane {
-  readonly setting: Setting;
-  readonly families: Weighted;
+interface FaultSequenceSpec {
+  readonly setting: FaultDrawContext;
+  readonly families: WeightedFaultFamilies;
   readonly calm: readonly RangeNs[];
   /** The prefix of the seeds of the lane's faults. */
   readonly lane: number | string;
 }
 
 /** Draws a sequence of non-overlapping faults. Different lanes overlap each other. */
-function drawLane({ setting, families, calm, lane }: FaultLane, random: Random): ScheduledFault[] {
+function drawFaultSequence(
+  { setting, families, calm, lane }: FaultSequenceSpec,
+  random: Random,
+): ScheduledFault[] {
   const { durationNs, electionNs } = setting;
   const least = Math.max(100 * MILLISECOND, durationNs / FAULTS_PER_LANE_MAX);
   const gapNs = logUniform(

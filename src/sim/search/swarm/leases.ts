@@ -17,7 +17,7 @@ export interface LeaseSettings {
   readonly drift: { readonly driftPpmMax: number } | undefined;
 }
 
-const NONE: LeaseSettings = {
+const NO_LEASE_READS: LeaseSettings = {
   load: (load) => load,
   on: (profile) => profile,
   clocks: 'any',
@@ -26,13 +26,13 @@ const NONE: LeaseSettings = {
 };
 
 /** Enables lease reads in some seeds. Drift stays within the bound unless constrained not to. */
-export function drawLeases(
+export function drawLeaseSettings(
   random: Random,
   { readsByLease, driftsBeyondBound }: Pick<Constraints, 'readsByLease' | 'driftsBeyondBound'>,
 ): LeaseSettings {
   if (driftsBeyondBound === true) return leasesBeyondDriftBound(random);
   if (readsByLease === true) return leasesAtDriftBound(random);
-  if (!chance(random, 0.4)) return NONE;
+  if (!chance(random, 0.4)) return NO_LEASE_READS;
   // Draw either a realistic or an extreme drift bound.
   const leaseDriftPpm = chance(random, 0.5)
     ? logUniform(random, 10, 1000)

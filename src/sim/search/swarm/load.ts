@@ -44,17 +44,19 @@ export function drawLoad(random: Random, fixedWorkload?: string): ScenarioLoad {
 /** Half of the seeds use registers, which are cheapest to check. The rest use other workloads. */
 function drawWorkload(registers: string, random: Random): string {
   if (chance(random, 0.5)) return registers;
-  const others = [...SIMULATED_WORKLOADS.keys()].filter((name) => !REGISTERS.includes(name));
-  const drawn = random.pick(others.filter((name) => !ADDED_WORKLOADS.includes(name)));
+  const others = [...SIMULATED_WORKLOADS.keys()].filter(
+    (name) => !REGISTER_WORKLOADS.includes(name),
+  );
+  const drawn = random.pick(others.filter((name) => !SEPARATELY_DRAWN_WORKLOADS.includes(name)));
   const later = random.fork('later');
-  return chance(later, ADDED_WORKLOADS.length / others.length)
-    ? later.pick(ADDED_WORKLOADS)
+  return chance(later, SEPARATELY_DRAWN_WORKLOADS.length / others.length)
+    ? later.pick(SEPARATELY_DRAWN_WORKLOADS)
     : drawn;
 }
 
-const REGISTERS = ['register', 'rw-register'];
+const REGISTER_WORKLOADS = ['register', 'rw-register'];
 /** These newer workloads are drawn separately so that most seeds kept their scenario. */
-const ADDED_WORKLOADS = ['bank', 'staleness', 'churn'];
+const SEPARATELY_DRAWN_WORKLOADS = ['bank', 'staleness', 'churn'];
 
 function drawSettings(workload: string, random: Random): Readonly<Record<string, number>> {
   switch (workload) {

@@ -4,16 +4,16 @@ import type { MembershipGoal, MembershipFault, MuteLeaderFault } from '../../fau
 import { chance, logUniform, weighted } from '../draws.ts';
 
 /** The fraction of seeds with membership changes. */
-const SHARE = 0.4;
+const MEMBERSHIP_SEED_FRACTION = 0.4;
 const NODES_MAX = 7;
 
 /** Draws the number of spare nodes, or undefined if the seed has no membership changes. */
-export function drawSpares(
+export function drawSpareNodeCount(
   random: Random,
   nodes: number,
   isRequired: boolean = false,
 ): number | undefined {
-  if (!chance(random, SHARE) && !isRequired) return undefined;
+  if (!chance(random, MEMBERSHIP_SEED_FRACTION) && !isRequired) return undefined;
   const wished = weighted(random, [
     [1, 0],
     [3, 1],
@@ -24,16 +24,16 @@ export function drawSpares(
 }
 
 /** The duration range in election timeouts. Some faults end while their change is in progress. */
-export const MEMBERSHIP_DURATION: { readonly min: number; readonly max: number } = {
+export const MEMBERSHIP_FAULT_DURATION: { readonly min: number; readonly max: number } = {
   min: 0.5,
   max: 15,
 };
 
 export function drawMembershipFault(random: Random): MembershipFault {
-  return { type: 'membership', aim: drawAim(random), isUndone: chance(random, 0.4) };
+  return { type: 'membership', aim: drawMembershipGoal(random), isUndone: chance(random, 0.4) };
 }
 
-function drawAim(random: Random): MembershipGoal {
+function drawMembershipGoal(random: Random): MembershipGoal {
   const of = random.pick(['leader', 'follower', 'any'] as const);
   // Change one node, a few, or as many as possible.
   const count = weighted(random, [
@@ -49,7 +49,10 @@ function drawAim(random: Random): MembershipGoal {
 }
 
 /** The duration range in election timeouts, long enough to span several membership changes. */
-export const MUTE_DURATION: { readonly min: number; readonly max: number } = { min: 8, max: 40 };
+export const LEADER_MUTE_DURATION: { readonly min: number; readonly max: number } = {
+  min: 8,
+  max: 40,
+};
 
 /** Mutes a leader long enough for others to lead, change the membership and compact their logs. */
 export function drawMuteLeaderFault(electionNs: number, random: Random): MuteLeaderFault {

@@ -1,7 +1,7 @@
 import { MICROSECOND, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { NodeProfile, RangeNs, SimProfile } from '../../profile.ts';
-import { chance, logUniform, rangeNs, weighted } from '../draws.ts';
+import { chance, logUniform, drawRangeNs, weighted } from '../draws.ts';
 
 const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;
@@ -28,42 +28,42 @@ interface ProfileConstraints {
  */
 export function drawProfile(random: Random, constraints: ProfileConstraints = {}): SimProfile {
   const { isFar = false } = constraints;
-  const latency = rangeNs(random.fork('latency'), {
+  const latency = drawRangeNs(random.fork('latency'), {
     minNs: isFar ? 20 * MILLISECOND : 100 * MICROSECOND,
     maxNs: isFar ? 40 * MILLISECOND : 8 * MILLISECOND,
     spread: isFar ? 1.1 : 6,
   });
   const disks = random.fork('disk');
-  const sync = rangeNs(disks, {
+  const sync = drawRangeNs(disks, {
     minNs: 50 * MICROSECOND,
     maxNs: isFar ? 200 * MICROSECOND : 8 * MILLISECOND,
     spread: 8,
   });
-  const read = rangeNs(disks, { minNs: 10 * MICROSECOND, maxNs: MILLISECOND, spread: 4 });
-  const driftPpmMax = constraints.driftPpmMax ?? drawDrift(random.fork('drift'));
+  const read = drawRangeNs(disks, { minNs: 10 * MICROSECOND, maxNs: MILLISECOND, spread: 4 });
+  const driftPpmMax = constraints.driftPpmMax ?? drawClockDrift(random.fork('drift'));
   // The broadcast time is a round trip plus one fsync.
   const broadcastNs = 2 * latency.maxNs + sync.maxNs;
   return {
-    disk: { read, sync, write: rangeNs(disks, { minNs: 1000, maxNs: 200_000, spread: 4 }) },
+    disk: { read, sync, write: drawRangeNs(disks, { minNs: 1000, maxNs: 200_000, spread: 4 }) },
     latency,
     bufferBytes: random.fork('buffers').pick([256, 4096, 65_536]),
     driftPpmMax,
-    clientLatency: rangeNs(random.fork('clients'), {
+    clientLatency: drawRangeNs(random.fork('clients'), {
       minNs: 100 * MICROSECOND,
       maxNs: 5 * MILLISECOND,
       spread: 3,
     }),
     turnNs: logUniform(random.fork('turn'), 5 * MICROSECOND, 500 * MICROSECOND),
-    restartNs: rangeNs(random.fork('restart'), {
+    restartNs: drawRangeNs(random.fork('restart'), {
       minNs: MILLISECOND,
       maxNs: SECOND,
       spread: 3,
     }),
     node: {
       ...drawNodeSettings(random.fork('tunables'), { ...constraints, broadcastNs, driftPpmMax }),
-      ...withFewEntries(drawLog(random.fork('snapshots')), constraints.compactsOften),
+      ...withFewEntries(drawLogSettings(random.fork('snapshots')), constraints.compactsOften),
       ...drawLogBytes(random.fork('log bytes'), constraints.boundsLog),
-      ...drawElections(random.fork('elections')),
+      ...drawElectionSettings(random.fork('elections')),
       ...drawBatchDelay(random.fork('batch delay')),
       ...drawFsync(random.fork('syncs'), constraints.syncsLazily),
     },
@@ -93,7 +93,10 @@ function drawNodeSettings(
   return {
     ...(changesTimeout === true
       ? { electionTimeout: timeoutOf(5 * least), nextElectionTimeout: timeoutOf(least) }
-      : { electionTimeout: timeoutOf(minNs), ...drawChange(random.fork('change'), least, minNs) }),
+      : {
+          electionTimeout: timeoutOf(minNs),
+          ...drawElectionTimeoutChange(random.fork('change'), least, minNs),
+        }),
     heartbeatIntervalNs,
     maxEntriesPerAppend: random.pick([1, 2, 4, 16, 64]),
     maxBytesPerAppend: random.pick([64, 1024, 65_536]),
@@ -105,7 +108,7 @@ function drawNodeSettings(
 }
 
 /** In some seeds, the election timeout changes node by node as nodes restart. */
-function drawChange(
+function drawElectionTimeoutChange(
   random: Random,
   least: number,
   minNs: number,
@@ -119,7 +122,7 @@ function drawChange(
  * Draws the segment size and snapshot settings. Snapshots are often frequent enough for faults to
  * hit while one is taken, sent or installed.
  */
-function drawLog(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
+function drawLogSettings(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
   const segments = random.fork('segments');
   // Without snapshots no segment is removed, so small segments would make every start read
   // thousands of files.
@@ -164,7 +167,7 @@ function drawLogBytes(random: Random, isRequired: boolean = false): Pick<NodePro
 }
 
 /** Occasionally disables PreVote or CheckQuorum, since safety must not depend on them. */
-function drawElections(random: Random): Pick<NodeProfile, 'preVote' | 'checkQuorum'> {
+function drawElectionSettings(random: Random): Pick<NodeProfile, 'preVote' | 'checkQuorum'> {
   return { preVote: chance(random, 0.85), checkQuorum: chance(random, 0.85) };
 }
 
@@ -182,7 +185,7 @@ function drawFsync(random: Random, isLazy: boolean = false): Pick<NodeProfile, '
 }
 
 /** Draws no drift, a realistic drift, or one large enough to expose any reliance on clocks. */
-function drawDrift(random: Random): number {
+function drawClockDrift(random: Random): number {
   return weighted(random, [
     [2, 0],
     [3, logUniform(random, 10, 500)],

@@ -4,13 +4,13 @@ import { chance, logUniform, weighted } from '../draws.ts';
 import type { FaultFamily, FaultContext } from './faults.ts';
 
 /** A fault family that only a few seeds have, in addition to their other faults. */
-export interface RareFamily extends FaultFamily {
+export interface RareFaultFamily extends FaultFamily {
   /** The fraction of eligible seeds that have this family. */
   readonly share: number;
   readonly isEligible: (setting: FaultContext) => boolean;
 }
 
-export const RARE_FAULTS: readonly RareFamily[] = [
+export const RARE_FAULTS: readonly RareFaultFamily[] = [
   {
     name: 'lost-directory',
     nodesMin: 3,
@@ -79,10 +79,10 @@ export const RARE_FAULTS: readonly RareFamily[] = [
 
 /** Draws which of the rare families a seed has. */
 export function drawRareFaults(
-  families: readonly RareFamily[],
+  families: readonly RareFaultFamily[],
   setting: FaultContext,
   random: Random,
-): readonly RareFamily[] {
+): readonly RareFaultFamily[] {
   return families.filter(({ name, share, nodesMin, isEligible }) => {
     if (setting.nodes < nodesMin || !isEligible(setting)) return false;
     return setting.requiredFamilies?.includes(name) === true || chance(random.fork(name), share);

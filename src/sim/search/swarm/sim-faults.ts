@@ -1,9 +1,9 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
-import type { DiskTrouble } from '../../faults/disk.ts';
+import type { DiskFaultMode } from '../../faults/disk.ts';
 import type {
   CrashFault,
-  LinkChoice,
+  LinkSelector,
   SimFault,
   SnapshotSenderFault,
   Victims,
@@ -34,15 +34,22 @@ export interface FaultBias {
 
 type LinkDirection = 'sent' | 'received' | 'both' | 'random';
 
-const VICTIMS: readonly Victims[] = ['one', 'leader', 'follower', 'minority', 'majority', 'all'];
-const DIRECTIONS: readonly LinkDirection[] = ['sent', 'received', 'both', 'random'];
+const VICTIM_SELECTORS: readonly Victims[] = [
+  'one',
+  'leader',
+  'follower',
+  'minority',
+  'majority',
+  'all',
+];
+const LINK_DIRECTIONS: readonly LinkDirection[] = ['sent', 'received', 'both', 'random'];
 
 export function drawFaultBias(random: Random): FaultBias {
   const bias = <T>(choices: readonly T[]): readonly (readonly [number, T])[] =>
     choices.map((choice) => [logUniform(random, 1, 100), choice]);
   return {
-    victims: bias(VICTIMS),
-    links: bias(DIRECTIONS),
+    victims: bias(VICTIM_SELECTORS),
+    links: bias(LINK_DIRECTIONS),
     calls: chance(random, 0.5)
       ? ['any', ...PORT_CALLS]
       : random.shuffle<CrashFault['call']>(PORT_CALLS).slice(0, random.integer(1, 3)),
@@ -51,7 +58,7 @@ export function drawFaultBias(random: Random): FaultBias {
 }
 
 /** A family of simulator-only faults. */
-export interface SimFamily {
+export interface SimFaultFamily {
   readonly name: string;
   readonly nodesMin: number;
   /** Whether the fault does little alone and should run long, alongside other faults. */
@@ -61,16 +68,16 @@ export interface SimFamily {
   readonly draw: (setting: SimFaultContext, random: Random) => SimFault;
 }
 
-const SHORT = { min: 0.01, max: 3 };
-const LONG = { min: 0.2, max: 12 };
+const SHORT_FAULT_DURATION = { min: 0.01, max: 3 };
+const LONG_FAULT_DURATION = { min: 0.2, max: 12 };
 
 /** One family for each fault that `injectFault` can inject independently. */
-export const SIM_FAMILIES: readonly SimFamily[] = [
+export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
   {
     name: 'messages',
     nodesMin: 2,
     isBackground: true,
-    lasts: LONG,
+    lasts: LONG_FAULT_DURATION,
     draw: (setting, random) => {
       const { electionNs } = setting;
       const rate = (): number => (chance(random, 0.4) ? 0 : logUniform(random, 1, 400) / 1000);
@@ -91,7 +98,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
   {
     name: 'cut-links',
     nodesMin: 2,
-    lasts: LONG,
+    lasts: LONG_FAULT_DURATION,
     draw: (setting, random) => ({
       type: 'network',
       links: drawLinks(setting, random),
@@ -102,7 +109,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'slow-links',
     nodesMin: 2,
     isBackground: true,
-    lasts: LONG,
+    lasts: LONG_FAULT_DURATION,
     draw: (setting, random) => {
       const delayNs = logUniform(random, MILLISECOND, 2 * setting.electionNs);
       const jitterNs = random.integer(0, delayNs);
@@ -116,7 +123,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
   {
     name: 'reset-links',
     nodesMin: 2,
-    lasts: LONG,
+    lasts: LONG_FAULT_DURATION,
     draw: (setting, random) => ({
       type: 'network',
       links: drawLinks(setting, random),
@@ -145,7 +152,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
   {
     name: 'clock-jump',
     nodesMin: 1,
-    lasts: SHORT,
+    lasts: SHORT_FAULT_DURATION,
     draw: ({ faultBias }, random) => ({
       type: 'clock',
       victims: weighted(random, faultBias.victims),
@@ -155,7 +162,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
   {
     name: 'power-failure',
     nodesMin: 1,
-    lasts: SHORT,
+    lasts: SHORT_FAULT_DURATION,
     draw: ({ faultBias }, random) => ({
       type: 'power-failure',
       victims: weighted(random, faultBias.victims),
@@ -214,7 +221,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
   {
     name: 'transfer',
     nodesMin: 2,
-    lasts: SHORT,
+    lasts: SHORT_FAULT_DURATION,
     draw: ({ faultBias }, random) => ({
       type: 'transfer',
       ...(chance(random, 0.2) ? {} : { to: weighted(random, faultBias.victims) }),
@@ -224,7 +231,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'slow-disk',
     nodesMin: 1,
     isBackground: true,
-    lasts: LONG,
+    lasts: LONG_FAULT_DURATION,
     draw: ({ electionNs, faultBias }, random) => {
       const minNs = logUniform(random, MILLISECOND, electionNs);
       const addNs = { minNs, maxNs: logUniform(random, minNs, 2 * minNs) };
@@ -238,19 +245,19 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
   {
     name: 'full-disk',
     nodesMin: 1,
-    lasts: LONG,
+    lasts: LONG_FAULT_DURATION,
     draw: onDisks((random) => ({ type: 'full', freeBytes: random.integer(0, 4096) })),
   },
   {
     name: 'failed-sync',
     nodesMin: 1,
-    lasts: SHORT,
+    lasts: SHORT_FAULT_DURATION,
     draw: onDisks(() => ({ type: 'failed-sync' })),
   },
   {
     name: 'read-errors',
     nodesMin: 1,
-    lasts: LONG,
+    lasts: LONG_FAULT_DURATION,
     draw: onDisks((random) => ({
       type: 'read-errors',
       probability: logUniform(random, 10, 1000) / 1000,
@@ -260,13 +267,13 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
     name: 'bit-flips',
     // Only a minority of disks may be damaged, which needs three nodes.
     nodesMin: 3,
-    lasts: SHORT,
+    lasts: SHORT_FAULT_DURATION,
     draw: onDisks((random) => ({ type: 'bit-flips', count: logUniform(random, 1, 16) })),
   },
   {
     name: 'snapshot-flip',
     nodesMin: 3,
-    lasts: SHORT,
+    lasts: SHORT_FAULT_DURATION,
     draw: onDisks((random) => ({ type: 'snapshot-flip', when: random.pick(['now', 'restart']) })),
   },
   {
@@ -284,7 +291,7 @@ export const SIM_FAMILIES: readonly SimFamily[] = [
 ];
 
 /** Returns the `draw` of a disk fault family. The victims are drawn before the trouble. */
-function onDisks(drawTrouble: (random: Random) => DiskTrouble): SimFamily['draw'] {
+function onDisks(drawTrouble: (random: Random) => DiskFaultMode): SimFaultFamily['draw'] {
   return ({ faultBias }, random) => ({
     type: 'disk',
     victims: weighted(random, faultBias.victims),
@@ -312,7 +319,7 @@ function drawTriggeredCrash(faultBias: FaultBias, random: Random): Omit<YoungLea
   };
 }
 
-function drawLinks({ faultBias }: SimFaultContext, random: Random): LinkChoice {
+function drawLinks({ faultBias }: SimFaultContext, random: Random): LinkSelector {
   const direction = weighted(random, faultBias.links);
   if (direction === 'random') return { count: logUniform(random, 1, 12) };
   return { of: weighted(random, faultBias.victims), direction };

@@ -5,7 +5,7 @@ import { SECOND } from '../../../lib/duration.ts';
 import type { FaultKind, Scenario } from '../scenario.ts';
 import { drawScenario } from './swarm.ts';
 import { RARE_FAULTS } from './rare-faults.ts';
-import { SIM_FAMILIES } from './sim-faults.ts';
+import { SIM_FAULT_FAMILIES } from './sim-faults.ts';
 
 const drawn = (seeds: number, constraints = {}): Scenario[] =>
   Array.from({ length: seeds }, (_, seed) => drawScenario(String(seed), constraints));
@@ -51,7 +51,7 @@ test('the swarm draws every fault and every cluster size', () => {
   const drawnApart = ['membership', 'snapshot-sender'];
   for (const one of drawnApart) expect(seen).toContain(one);
   expect(seen.size - shapes.length).toBe(
-    SIM_FAMILIES.length + RARE_FAULTS.length + drawnApart.length,
+    SIM_FAULT_FAMILIES.length + RARE_FAULTS.length + drawnApart.length,
   );
   expect(new Set(scenarios.map(({ spares }) => spares))).toEqual(new Set([undefined, 0, 1, 2, 3]));
   expect(new Set(scenarios.map(({ nodes }) => nodes))).toEqual(new Set([1, 2, 3, 4, 5, 6, 7]));
@@ -74,7 +74,7 @@ test('the number of fault families per seed ranges from none to all', () => {
     ({ faults }) => new Set(faults.map(({ what }) => family(what))).size,
   );
   const most = Math.max(...counts);
-  expect(most).toBeGreaterThanOrEqual(SIM_FAMILIES.length);
+  expect(most).toBeGreaterThanOrEqual(SIM_FAULT_FAMILIES.length);
   for (const count of [0, 1, 2, 5, most]) expect(counts, String(count)).toContain(count);
 });
 

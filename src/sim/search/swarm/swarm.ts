@@ -4,9 +4,9 @@ import { livenessBounds } from '../../liveness/liveness.ts';
 import { chance, weighted } from '../draws.ts';
 import type { Scenario } from '../scenario.ts';
 import { drawFaults } from './faults.ts';
-import { drawLeases } from './leases.ts';
+import { drawLeaseSettings } from './leases.ts';
 import { drawLoad } from './load.ts';
-import { drawSpares } from './membership.ts';
+import { drawSpareNodeCount } from './membership.ts';
 import { drawProfile } from './profile.ts';
 
 /** The parts of a scenario that the caller fixes instead of drawing them. */
@@ -36,9 +36,9 @@ export interface Constraints {
   readonly driftsBeyondBound?: boolean | undefined;
 }
 
-const SIM_TIME_NS = 60 * SECOND;
+const DEFAULT_SIM_DURATION_NS = 60 * SECOND;
 /** The typical fault-free interval in election timeouts, allowing for split votes. */
-const CALM_ELECTIONS = 12;
+const FAULT_FREE_ELECTION_TIMEOUTS = 12;
 /** A rough upper estimate of the log growth. */
 const ENTRIES_PER_SECOND = 50;
 
@@ -49,7 +49,7 @@ const ENTRIES_PER_SECOND = 50;
  */
 export function drawScenario(seed: string, constraints: Constraints = {}): Scenario {
   const random = makeRandom(seed).fork('swarm');
-  const durationNs = constraints.simTimeNs ?? SIM_TIME_NS;
+  const durationNs = constraints.simTimeNs ?? DEFAULT_SIM_DURATION_NS;
   const drawn = weighted(random.fork('nodes'), [
     [1, 1],
     [1, 2],
@@ -60,12 +60,12 @@ export function drawScenario(seed: string, constraints: Constraints = {}): Scena
     [2, 7],
   ]);
   const nodes = constraints.nodes ?? drawn;
-  const leases = drawLeases(random.fork('leases'), constraints);
+  const leases = drawLeaseSettings(random.fork('leases'), constraints);
   const { changesTimeout, compactsOften } = constraints;
   const profile = leases.on(
     drawProfile(random.fork('profile'), { ...constraints, ...leases.drift }),
   );
-  const spares = drawSpares(random.fork('membership'), nodes, constraints.changesMembers);
+  const spares = drawSpareNodeCount(random.fork('membership'), nodes, constraints.changesMembers);
   const electionNs = profile.node.electionTimeout.maxNs;
   const calmNs = drawFaultFreeNs(random.fork('calm'), { profile, nodes, durationNs });
   return {
@@ -104,5 +104,9 @@ function drawFaultFreeNs(
   const entries = Math.ceil((durationNs / SECOND) * ENTRIES_PER_SECOND);
   const { leaderNs, progressNs } = livenessBounds({ profile, nodes, entries });
   if (chance(random, 1 / 3)) return leaderNs + progressNs;
-  return CALM_ELECTIONS * profile.node.electionTimeout.maxNs + profile.restartNs.maxNs + SECOND;
+  return (
+    FAULT_FREE_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs +
+    profile.restartNs.maxNs +
+    SECOND
+  );
 }

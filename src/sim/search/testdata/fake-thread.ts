@@ -3,7 +3,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { zeroCounts } from '../../coverage/coverage.ts';
 import { Host } from '../../../lib/threads/host.ts';
-import type { SeedThread } from '../pool.ts';
+import type { SeedWorkerProtocol } from '../pool.ts';
 import type { SeedOutcome } from '../run-seed.ts';
 
 function outcome(seed: string, isFailure: boolean): SeedOutcome {
@@ -28,7 +28,7 @@ function outcome(seed: string, isFailure: boolean): SeedOutcome {
   };
 }
 
-new Host<SeedThread>().serve(async ({ seed }) => {
+new Host<SeedWorkerProtocol>().serve(async ({ seed }) => {
   const what = seed.replace(/^\d+-/, '');
   // Block the thread, like a run that never ends.
   if (what === 'hang') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);

@@ -7,12 +7,12 @@ import { runSeed } from '../run-seed.ts';
 import { nodesOf } from '../scenario.ts';
 import { type Constraints, drawScenario } from '../swarm/swarm.ts';
 
-export interface TraceThread extends ThreadProtocol {
+export interface TraceWorkerProtocol extends ThreadProtocol {
   readonly question: { readonly seed: string; readonly constraints: Constraints };
   readonly answer: string;
 }
 
-new Host<TraceThread>().serve(async ({ seed, constraints }) => {
+new Host<TraceWorkerProtocol>().serve(async ({ seed, constraints }) => {
   const lines: string[] = [];
   const nodes = nodesOf(drawScenario(seed, constraints)).map(nodeId);
   const traces: Trace[] = [];

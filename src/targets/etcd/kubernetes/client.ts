@@ -53,23 +53,24 @@ export class KubernetesClient implements Client {
 
   #informerOf(namespace: string, after: number): Informer {
     const { url, access } = this.#options;
-    if (this.#informers.get(namespace)?.continues(after) === false) this.#close(namespace);
+    if (this.#informers.get(namespace)?.continues(after) === false) this.#closeInformer(namespace);
     const informer =
       this.#informers.get(namespace) ?? new Informer(url, access, { namespace, after });
     this.#informers.delete(namespace);
     this.#informers.set(namespace, informer);
-    for (const oldest of [...this.#informers.keys()].slice(0, -INFORMERS_MAX)) this.#close(oldest);
+    for (const oldest of [...this.#informers.keys()].slice(0, -INFORMERS_MAX))
+      this.#closeInformer(oldest);
     return informer;
   }
 
-  #close(namespace: string): void {
+  #closeInformer(namespace: string): void {
     void this.#informers.get(namespace)?.[Symbol.asyncDispose]();
     this.#informers.delete(namespace);
   }
 }
 
 /** This must contain "compacted", like etcd's own error, to make the workload list again. */
-const COMPACTED = 'the revisions of the watch were compacted';
+const COMPACTED_ERROR_MESSAGE = 'the revisions of the watch were compacted';
 
 /** A namespace watch that stays open between operations. Events are passed on unvalidated. */
 class Informer implements AsyncDisposable {
@@ -132,7 +133,7 @@ class Informer implements AsyncDisposable {
     const lacksPrevious = ({ kv, prev_kv }: JsonFields): boolean =>
       asFields(prev_kv) === undefined && asNumber(asFields(kv)?.['version']) !== 1;
     if (asNumber(result['compact_revision']) > 0 || events.some(lacksPrevious)) {
-      return this.#end(COMPACTED);
+      return this.#end(COMPACTED_ERROR_MESSAGE);
     }
     for (const { type, kv, prev_kv } of events) {
       this.#events.push({

@@ -14,7 +14,7 @@ import { prefixRange } from '../requests.ts';
 type Json = Invocation['value'];
 
 /** The TTL of a lease that must outlast the run: 30 days. */
-const LASTING_SECONDS = 30 * 24 * 3600;
+const LONG_LEASE_TTL_SECONDS = 30 * 24 * 3600;
 
 export interface Request {
   readonly path: string;
@@ -49,7 +49,7 @@ export function toKubernetesRequest(
     case 'grant':
       return {
         path: '/v3/lease/grant',
-        body: { TTL: value ?? LASTING_SECONDS },
+        body: { TTL: value ?? LONG_LEASE_TTL_SECONDS },
         parseResponse: (response) => ({ value: String(response['ID']) }),
       };
     case 'revoke':
@@ -59,12 +59,16 @@ export function toKubernetesRequest(
         parseResponse: (response) => ({ value: revisionOf(response) }),
       };
     default:
-      return writeIf(f, key, asFields(value) ?? {});
+      return conditionalWriteRequest(f, key, asFields(value) ?? {});
   }
 }
 
 /** Writes if `mod_revision` (0 for an absent key) matches, and otherwise reads the object. */
-function writeIf(f: string, namespace: string, { name, mod, value, lease }: JsonFields): Request {
+function conditionalWriteRequest(
+  f: string,
+  namespace: string,
+  { name, mod, value, lease }: JsonFields,
+): Request {
   const key = toBase64(`${namespace}/${String(name)}`);
   const change =
     f === 'delete'

@@ -22,7 +22,7 @@ ALTER DATABASE ${DEFAULT_LOGIN_NAME} CONNECTION LIMIT -1;
 `;
 
 /** Returns the duration of the primary's lease. */
-export function ttlSeconds(config: SqlSettings): number {
+export function leaderLeaseSeconds(config: SqlSettings): number {
   return Number.parseInt(config['ttl'] ?? '', 10);
 }
 
@@ -51,7 +51,7 @@ export function patroniConfig({ node, network, config }: PatroniNode, folder: st
     // SAFETY: a watchdog would reset this machine when a node is paused.
     watchdog: { mode: 'off' },
     bootstrap: {
-      dcs: sharedConfig(config),
+      dcs: clusterWideConfig(config),
       initdb: [{ auth: 'reject' }, { encoding: 'UTF8' }],
       post_bootstrap: 'psql --no-psqlrc --set ON_ERROR_STOP=1 --file setup.sql --dbname',
     },
@@ -75,8 +75,8 @@ export function patroniConfig({ node, network, config }: PatroniNode, folder: st
 }
 
 /** Returns the cluster-wide configuration that Patroni stores in etcd. */
-function sharedConfig(config: SqlSettings): object {
-  const ttl = ttlSeconds(config);
+function clusterWideConfig(config: SqlSettings): object {
+  const ttl = leaderLeaseSeconds(config);
   const isSync = config['replication'] === 'sync';
   return {
     // Patroni's rule: loop_wait + 2 * retry_timeout <= ttl.

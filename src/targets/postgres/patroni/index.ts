@@ -7,35 +7,35 @@ import type { Query } from '../../sql/wire.ts';
 import {
   POSTGRES_DEFAULTS,
   durabilityWeaknesses,
-  FATAL_PATTERNS,
+  FATAL_LOG_PATTERNS,
   isStandby,
-  readDurability,
+  readDurabilitySettings,
 } from '../index.ts';
 import { setLevel } from '../isolation.ts';
-import { ttlSeconds } from './config.ts';
-import { patroniNode } from './launch.ts';
+import { leaderLeaseSeconds } from './config.ts';
+import { patroniLaunchSpec } from './launch.ts';
 import { VERSION_SETTING } from './starter.ts';
 
 /**
  * Patroni needs a few seconds to record a new standby as synchronous, and cannot promote it before. So a standby
  * has no term at first, and the next fault waits for it.
  */
-const STREAMED_TIMELINE = `
+const STANDBY_TIMELINE_SQL = `
 SELECT coalesce(received_tli::text, 'hidden') FROM pg_stat_wal_receiver, pg_stat_get_activity(pid)
 WHERE status IS NULL OR (status = 'streaming' AND backend_start < now() - interval '5 seconds')`;
 
 /** Both failover weaknesses are from Patroni's manual, "Replication modes". */
-const ASYNC_FAILOVER: Weakness = {
+const ASYNC_FAILOVER_WEAKNESS: Weakness = {
   allows: AFTER_LOST_COMMITS,
   note: 'a failover loses the writes that the new primary has not received',
 };
-const SYNC_FAILOVER: Weakness = {
+const SYNC_FAILOVER_WEAKNESS: Weakness = {
   allows: ['dirty-read'],
   note: 'a commit whose wait for the standby is cancelled becomes visible, and a failover may undo it',
 };
 
 /** An UPDATE that matches no row commits nothing, so it does not wait for the standby. */
-const STALE_COMPARISON: Weakness = {
+const STALE_CAS_WEAKNESS: Weakness = {
   allows: ['lost-update'],
   note: 'a deposed primary may reject a compare-and-set because of a stale value',
   faults: ['pause', 'exec'],
@@ -45,8 +45,10 @@ function failoverWeaknesses(
   { replication }: SqlSettings,
   { model }: Deployment,
 ): readonly Weakness[] {
-  if (replication === 'async') return [ASYNC_FAILOVER];
-  return model === 'cas-register' ? [SYNC_FAILOVER, STALE_COMPARISON] : [SYNC_FAILOVER];
+  if (replication === 'async') return [ASYNC_FAILOVER_WEAKNESS];
+  return model === 'cas-register'
+    ? [SYNC_FAILOVER_WEAKNESS, STALE_CAS_WEAKNESS]
+    : [SYNC_FAILOVER_WEAKNESS];
 }
 
 /** Creates the Patroni target. Each node runs PostgreSQL, Patroni and an etcd member. */
@@ -77,25 +79,28 @@ export function makePatroniTarget(): Target {
       const { value } = await query(`SELECT current_setting('${VERSION_SETTING}', true)`);
       return `${value ?? 'of unknown version'} with PostgreSQL ${await POSTGRES_DEFAULTS.readVersion(query)}`;
     },
-    readSettings: readDurability,
+    readSettings: readDurabilitySettings,
     // Even a synchronous commit waits for only one standby, not for a majority.
     answersAlone: () => true,
     // A new etcd leader renews all leases, so the primary's lease may last twice its TTL.
-    failover: { status: readPatroniStatus, timeoutNs: (config) => 2 * ttlSeconds(config) * SECOND },
+    failover: {
+      status: readPatroniStatus,
+      timeoutNs: (config) => 2 * leaderLeaseSeconds(config) * SECOND,
+    },
     remarks: (config) => [
       'failover and recovery are slow: for faults that target the leader, pass ' +
-        `--nemesis-interval ${3 * ttlSeconds(config)}s`,
+        `--nemesis-interval ${3 * leaderLeaseSeconds(config)}s`,
     ],
-    launch: patroniNode,
+    launch: patroniLaunchSpec,
     // Patroni restarts a crashed server, so only the log shows the crash.
-    fatalPatterns: [...FATAL_PATTERNS, /was terminated by signal (4|6|7|8|11):/],
+    fatalPatterns: [...FATAL_LOG_PATTERNS, /was terminated by signal (4|6|7|8|11):/],
   });
 }
 
 /** The term is PostgreSQL's timeline, which grows with each promotion. */
 export async function readPatroniStatus(query: Query): Promise<NodeStatus> {
   if (await isStandby(query)) {
-    const { value } = await query(STREAMED_TIMELINE);
+    const { value } = await query(STANDBY_TIMELINE_SQL);
     if (value === 'hidden') throw new Error('the user needs the role pg_read_all_stats');
     return { role: 'follower', ...(value !== undefined && { term: Number(value) }) };
   }

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
 import { usageError } from '../../../lib/failure-message.ts';
-import { requireServer } from '../../sql/program.ts';
+import { requireServerProgram } from '../../sql/program.ts';
 import type { SqlSettings } from '../../sql/settings.ts';
 import type { PostgresPrograms } from '../launch.ts';
 import type { PatroniNode } from './config.ts';
@@ -23,7 +23,7 @@ export interface PatroniLaunch extends PatroniNode {
 const identities = new Map<string, string>();
 
 /** Returns the command of a node on this machine. */
-export function patroniNode(request: LaunchRequest, config: SqlSettings): LaunchSpec {
+export function patroniLaunchSpec(request: LaunchRequest, config: SqlSettings): LaunchSpec {
   const { node, clusterId, dataDir, peers } = request;
   if (peers.length === 0) {
     throw usageError({
@@ -34,10 +34,11 @@ export function patroniNode(request: LaunchRequest, config: SqlSettings): Launch
     });
   }
   const network = planNetwork(request);
-  const { file, env, root } = requireServer('patroni', request.version);
+  const { file, env, root } = requireServerProgram('patroni', request.version);
   const programs = { folder: path.dirname(file), env, root, moreFolders: ['usr/bin'] };
   const cluster = JSON.stringify([clusterId, network.etcdHosts]);
-  if (!identities.has(cluster)) identities.set(cluster, newIdentity(programs, network.etcdHosts));
+  if (!identities.has(cluster))
+    identities.set(cluster, createTlsCertificate(programs, network.etcdHosts));
   const launch: PatroniLaunch = { node, network, config, programs, dataDir: path.resolve(dataDir) };
   return {
     command: process.execPath,
@@ -49,7 +50,7 @@ export function patroniNode(request: LaunchRequest, config: SqlSettings): Launch
 }
 
 /** Creates the certificate that guards etcd and the superuser, which can both run commands. */
-function newIdentity({ folder, env }: PostgresPrograms, hosts: readonly string[]): string {
+function createTlsCertificate({ folder, env }: PostgresPrograms, hosts: readonly string[]): string {
   const args = [
     'req -x509 -config /dev/null -subj /CN=postgres -days 365',
     '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout -',

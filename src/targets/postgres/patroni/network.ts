@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Server } from 'node:net';
 import type { LaunchRequest } from '../../../contracts/target.ts';
 import { usageError } from '../../../lib/failure-message.ts';
-import { addressAt } from '../../relay/announced.ts';
+import { loopbackHostForPort } from '../../relay/announced.ts';
 import { open, type TcpAddress, relay } from '../../relay/tcp.ts';
 
 /**
@@ -40,11 +40,11 @@ export function planNetwork(request: LaunchRequest): PatroniNetwork {
   const base = Number(new URL(common.proxy).port);
   // The cluster has reserved the ports below the proxy's, so no other program listens on them.
   const portOf = (name: string): number => base - 1 - names.indexOf(name);
-  const hostOf = (name: string): string => addressAt(base, 1 + names.indexOf(name));
+  const hostOf = (name: string): string => loopbackHostForPort(base, 1 + names.indexOf(name));
   const behindLinks = { host, port: peerPort };
   return {
-    announced: { host: addressAt(base, 254), port: portOf(node) },
-    gateway: addressAt(base, 128 + names.indexOf(node)),
+    announced: { host: loopbackHostForPort(base, 254), port: portOf(node) },
+    gateway: loopbackHostForPort(base, 128 + names.indexOf(node)),
     routes: [{ id: node, ...behindLinks }, ...peers].map(({ id, ...to }) => ({
       port: portOf(id),
       to,

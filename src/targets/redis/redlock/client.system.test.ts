@@ -6,7 +6,7 @@ import type { Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { present } from '../../../dev/testing/present.ts';
 import { startScriptedRawServer } from '../../testing/raw-server.ts';
-import { startCluster, untilServing } from '../testing/cluster.ts';
+import { startCluster, waitUntilServing } from '../testing/cluster.ts';
 import { makeRedlockTarget } from './index.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
@@ -93,7 +93,7 @@ test.runIf(await present('redis')).each([
       await cluster.processes.kill(node);
       await cluster.processes.start(node);
     }
-    await untilServing(target, cluster);
+    await waitUntilServing(target, cluster);
     expect(await acquire('n2')).toEqual(second);
   },
 );

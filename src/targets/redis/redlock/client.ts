@@ -1,18 +1,18 @@
 import type Redlock from 'redlock';
 import type { Json } from '../../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
-import { Connection, countdown } from '../connection.ts';
+import { Connection, startSharedTimeout } from '../connection.ts';
 import { isErrorReply, type Reply } from '../reply.ts';
 
 /** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
-const NO_EXPIRY_MS = 30 * 24 * 3_600_000;
+const NON_EXPIRING_LOCK_TTL_MS = 30 * 24 * 3_600_000;
 /** The library waits for all servers, so each gets only this share of an operation's time. */
 const SERVER_TIMEOUT_SHARE = 1 / 5;
 
 /** The context of one lock operation. */
 interface LockOperation {
   readonly redlock: Redlock;
-  readonly servers: readonly ScriptServer[];
+  readonly servers: readonly RedlockClientAdapter[];
   readonly key: string;
   readonly value: Json;
 }
@@ -27,22 +27,22 @@ interface LockOperation {
 export class LockClient implements Client {
   readonly #own: Connection;
   readonly #all: readonly Connection[];
-  readonly #grants: Grants;
+  readonly #grants: HeldLockRegistry;
 
-  constructor(url: string, others: readonly string[], grants: Grants) {
+  constructor(url: string, others: readonly string[], grants: HeldLockRegistry) {
     this.#own = new Connection(url);
     this.#all = [this.#own, ...others.map((other) => new Connection(other))];
     this.#grants = grants;
   }
 
   async invoke({ f, key = 'gong', value }: Invocation, deadlineNs: number): Promise<Completion> {
-    const leftNs = countdown(deadlineNs);
+    const leftNs = startSharedTimeout(deadlineNs);
     const { default: Package } = await import('redlock');
     const ping = await this.#own.exchange(['PING'], leftNs() / 2);
     // No lock request has been sent yet.
     if (ping.type !== 'reply') return { type: 'fail', error: ping.error };
     const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * SERVER_TIMEOUT_SHARE);
-    const servers = this.#all.map((connection) => new ScriptServer(connection, timeoutNs));
+    const servers = this.#all.map((connection) => new RedlockClientAdapter(connection, timeoutNs));
     const attempt = { redlock: new Package(servers, { retryCount: 0 }), servers, key, value };
     if (f === 'acquire') return this.#acquire(attempt);
     const [token, leaseMs = null]: readonly Json[] = Array.isArray(value) ? value : [value];
@@ -65,14 +65,16 @@ export class LockClient implements Client {
   }
 
   async #acquire({ redlock, servers, key, value }: LockOperation): Promise<Completion> {
-    const lock = await redlock.lock(key, Number(value ?? NO_EXPIRY_MS)).catch(ignoreLockError);
+    const lock = await redlock
+      .lock(key, Number(value ?? NON_EXPIRING_LOCK_TTL_MS))
+      .catch(ignoreLockError);
     if (lock !== undefined) return { type: 'ok', value: this.#grants.store(key, lock) };
     const responses = servers.filter(({ first }) => typeof first === 'number').length;
     if (responses > servers.length / 2 && this.#grants.isHeld(key)) {
       return { type: 'ok', value: null, applied: false };
     }
     // Redlock may deny a free lock, as on a split vote. The lock was certainly not granted.
-    return { type: 'fail', error: `not granted: ${formatVotes(servers)}` };
+    return { type: 'fail', error: `not granted: ${formatServerResponses(servers)}` };
   }
 }
 
@@ -84,7 +86,7 @@ async function release(
   // Without a majority of replies, the lock may be free now or become free later.
   return done === true
     ? { type: 'ok', value }
-    : { type: 'info', error: `not released: ${formatVotes(servers)}` };
+    : { type: 'info', error: `not released: ${formatServerResponses(servers)}` };
 }
 
 /** Returns false when the lock is lost: the library releases it after a failed extension. */
@@ -105,18 +107,18 @@ function ignoreLockError(error: unknown): undefined {
   throw error;
 }
 
-function formatVotes(servers: readonly ScriptServer[]): string {
+function formatServerResponses(servers: readonly RedlockClientAdapter[]): string {
   const responses = servers.map(({ first }) => first);
   const error = responses.find((one) => one instanceof Error);
   const votes = `${responses.filter((one) => one === 1).length} of ${servers.length} servers agreed`;
   return error === undefined ? votes : `${votes} (${error.message})`;
 }
 
-type ScriptArgs = readonly Redlock.EvalArg[];
-type Callback = (error: Error | null, reply: Reply) => void;
+type LuaEvalArgs = readonly Redlock.EvalArg[];
+type ReplyCallback = (error: Error | null, reply: Reply) => void;
 
 /** Adapts a Redis connection to the library's interface for one operation, without retries. */
-class ScriptServer implements Redlock.CompatibleRedisClient {
+class RedlockClientAdapter implements Redlock.CompatibleRedisClient {
   /** The reply or error of the operation's first script. */
   first: Reply | Error | undefined;
   readonly #connection: Connection;
@@ -127,15 +129,15 @@ class ScriptServer implements Redlock.CompatibleRedisClient {
     this.#timeoutNs = timeoutNs;
   }
 
-  evalsha(hash: string, args: ScriptArgs, callback: Callback): void {
-    void this.#run(['EVALSHA', hash, ...args], callback);
+  evalsha(hash: string, args: LuaEvalArgs, callback: ReplyCallback): void {
+    void this.#sendCommand(['EVALSHA', hash, ...args], callback);
   }
 
-  eval(args: ScriptArgs, callback?: Callback): void {
-    void this.#run(['EVAL', ...args], callback);
+  eval(args: LuaEvalArgs, callback?: ReplyCallback): void {
+    void this.#sendCommand(['EVAL', ...args], callback);
   }
 
-  async #run(command: ScriptArgs, callback?: Callback): Promise<void> {
+  async #sendCommand(command: LuaEvalArgs, callback?: ReplyCallback): Promise<void> {
     const sent = await this.#connection.exchange(command.map(String), this.#timeoutNs());
     const reply = sent.type === 'reply' ? sent.reply : { refusal: sent.error };
     const error = isErrorReply(reply) ? new Error(reply.refusal) : null;
@@ -149,7 +151,7 @@ class ScriptServer implements Redlock.CompatibleRedisClient {
  * The locks that a run's clients hold. Redlock has no fencing tokens, so these sequential numbers
  * only identify grants in the history.
  */
-export class Grants {
+export class HeldLockRegistry {
   readonly #byKey = new Map<string, Map<number, Redlock.Lock>>();
   #last = 0;
 

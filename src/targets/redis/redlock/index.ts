@@ -6,12 +6,12 @@ import type {
   Target,
 } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
-import { FATAL_PATTERNS, localOptions, redisNode } from '../launch.ts';
-import { Prober } from '../probe.ts';
+import { FATAL_LOG_PATTERNS, localOptions, redisLaunchSpec } from '../launch.ts';
+import { RedisStatusProber } from '../probe.ts';
 import { restartWeaknesses } from '../promises.ts';
 import { readServerSettings } from '../server-settings.ts';
 import { redisSettings } from '../settings.ts';
-import { Grants, LockClient } from './client.ts';
+import { HeldLockRegistry, LockClient } from './client.ts';
 
 const models = ['lease-lock'];
 
@@ -19,21 +19,21 @@ const models = ['lease-lock'];
 export function makeRedlockTarget(endpoints: readonly string[] = []): Target & LaunchableTarget {
   /** For each node's URL, the URLs at which its clients reach the other servers. */
   const others = new Map(endpoints.map((url) => [url, endpoints.filter((one) => one !== url)]));
-  const grants = new Grants();
-  const prober = new Prober();
+  const grants = new HeldLockRegistry();
+  const prober = new RedisStatusProber();
   return {
     name: 'redlock',
     readModes: ['default'],
     functions: ['acquire', 'renew', 'release'],
-    fatalPatterns: FATAL_PATTERNS,
+    fatalPatterns: FATAL_LOG_PATTERNS,
     configured: (_, urls) => makeRedlockTarget(urls),
     nodesDefault: () => 3,
-    promises,
+    promises: promisedConsistency,
     readServerSettings: (request) => readServerSettings('redlock', request),
     launch(request) {
       const links = request.peers.map(({ host, port }) => `redis://${host}:${port}`);
       others.set(`http://${request.host}:${request.clientPort}`, links);
-      return redisNode(request, localOptions('redis', request), 'redlock');
+      return redisLaunchSpec(request, localOptions('redis', request), 'redlock');
     },
     resolveSettings: redisSettings('redlock').resolve,
     async probe(url, timeoutNs) {
@@ -58,7 +58,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
   };
 }
 
-function promises(context: PromiseContext): ConsistencyPromise {
+function promisedConsistency(context: PromiseContext): ConsistencyPromise {
   const note = 'a server that restarts may forget its locks';
   const weaknesses = restartWeaknesses('redlock', context, ['two-holders'], note);
   if (weaknesses.length === 0) return { consistency: 'linearizable', models };

@@ -9,7 +9,7 @@ import { SECOND } from '../../../lib/duration.ts';
 import type { Settings } from '../settings.ts';
 
 /** The timeout allows for a busy machine. */
-export const WAIT = { timeout: 90_000, interval: 100 };
+export const WAIT_FOR_OPTIONS = { timeout: 90_000, interval: 100 };
 
 /** Starts nodes and waits until they serve. `closing` stops them and removes their data. */
 export async function startCluster(
@@ -24,15 +24,15 @@ export async function startCluster(
   const cluster = closing.use(
     await launchLocalCluster({ ...directories, target, nodes, settings, clusterId: 'test' }),
   );
-  await untilServing(target, cluster);
+  await waitUntilServing(target, cluster);
   return cluster;
 }
 
-export async function untilServing(target: Target, cluster: LocalCluster): Promise<void> {
+export async function waitUntilServing(target: Target, cluster: LocalCluster): Promise<void> {
   for (const node of cluster.nodes) {
     await vi.waitFor(async () => {
       const status = await target.probe(cluster.url(node), 5 * SECOND);
       expect(status ?? { failure: 'no response' }).not.toHaveProperty('failure');
-    }, WAIT);
+    }, WAIT_FOR_OPTIONS);
   }
 }
