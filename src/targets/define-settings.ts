@@ -12,7 +12,7 @@ export interface SettingDefinition<T> {
   /** A noun phrase that describes the setting in error messages. */
   readonly help: string;
   /** Formats the value for the run manifest, which otherwise records the user's input. */
-  format?(value: T): string;
+  format?(this: void, value: T): string;
 }
 
 /** Both functions throw a UserError (`usage`) for an unknown name or an invalid value. */

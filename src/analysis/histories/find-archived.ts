@@ -227,7 +227,7 @@ function noHistoryError(archive: string, inner: string, names: readonly string[]
   return error(
     `no history in ${archive}`,
     'expected history.edn, history.jsonl or another file that starts with operations; found ' +
-      `${formatFileNames(names)}`,
+      formatFileNames(names),
     `name the history file, as in '${archive}:${names[0] ?? ''}'; gong explain-format lists ` +
       'the supported formats',
   );

@@ -151,7 +151,7 @@ export async function recordBaseline(
   );
   const isComplete = signals.exit === undefined && runs.every(hasMetricValues);
   const passed = isComplete ? runs.filter(({ exit }) => exit === EXIT.pass) : [];
-  return await publishReports(outcome, [
+  return publishReports(outcome, [
     async () => {
       if (passed.length === 0) return;
       const known = readBaseline(file)?.machines;

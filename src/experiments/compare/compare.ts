@@ -123,7 +123,7 @@ async function runComparison(
   const save = (name: string, text: string): Promise<void> =>
     writeAtomically(join(root, name), text);
   const files = 'comparison.html, comparison.md, junit.xml, runs.csv';
-  return await publishReports(outcome, [
+  return publishReports(outcome, [
     async () => {
       await writeJson(join(root, 'comparison.json'), document);
       await save('comparison.md', formatComparisonMarkdown(result, outcome, command));

@@ -66,7 +66,7 @@ export function formatDigest(result: NightlyResult): string {
   const link = ciJobUrl();
   return [
     `Gong: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')} in ` +
-      `${quoteForChat(night)}`,
+      quoteForChat(night),
     `${plural(runs, 'run')}; exit ${exit}, ${meaningOfExit(exit)}`,
     describeSelfTests(result),
     ...findings

@@ -19,7 +19,7 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
   const title = `${suite}, ${startedAt.slice(0, 10)}`;
   const body = html`
     <h1>
-      ${title}: ${findings.length === 0 ? 'nothing found' : `${plural(findings.length, 'finding')}`}
+      ${title}: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')}
     </h1>
     <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describeSelfTests(result)}</p>
     ${outcomeHtml(result)} ${findings.map((finding) => renderFinding(finding, folder))}

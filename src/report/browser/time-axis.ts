@@ -1,4 +1,4 @@
-import type uPlot from 'uplot';
+import uPlot from 'uplot';
 import type { Charts, PageFault } from './data.ts';
 import { createButton, h } from './dom.ts';
 import { createNodeRoleChart } from './lanes-chart.ts';

@@ -110,11 +110,11 @@ function describeRun({ manifest, verdict, statistics }: RunRecord): readonly str
       `${operations.ok} ok, ${operations.fail} failed, ${operations.info} with unknown ` +
         `outcome; ${Math.round(okPerSecond)} ok/s; longest unavailability ` +
         `${formatDuration(unavailability.durationNs)}, from ` +
-        `${formatTimestamp(unavailability.startNs)}`,
+        formatTimestamp(unavailability.startNs),
     );
   }
   if (verdict !== undefined && verdict.stale.total > 0) {
-    facts.push(`${plural(verdict.stale.total, 'proven stale read')}`);
+    facts.push(plural(verdict.stale.total, 'proven stale read'));
   }
   return facts.map((fact) => displayText(fact, 1_000));
 }

@@ -158,7 +158,7 @@ function describeKAtomicity({ value, isExact }: LowerBound): string {
   if (value === null) return 'k-atomicity: violated for every k';
   return isExact
     ? `k-atomicity: k = ${value}, each read returned ` +
-        `${value === 1 ? 'the newest version' : `one of the ${value} newest versions`}`
+        (value === 1 ? 'the newest version' : `one of the ${value} newest versions`)
     : `k-atomicity: k ≥ ${value} (lower bound)`;
 }
 

@@ -95,7 +95,7 @@ export function makeAcknowledgedOnMajority(
       if (newest === undefined || isOnMajority(newest)) return;
       const explanation =
         `${node} lost its directory and votes again, but the acknowledged ${formatPosition(newest)} is ` +
-        `${describeHolders(newest)}`;
+        describeHolders(newest);
       report('acknowledged-on-majority-of-disks', [node], explanation);
     },
   };
@@ -145,6 +145,6 @@ export function checkAcknowledgementOnDisk(
   const explanation =
     `${follower.node} acknowledged index ${matchIndex} to ${leader.node}, leader of term ` +
     `${term}, which holds ${describeEntry(atLeader)} there, but the disk of ${follower.node} holds ` +
-    `${describeEntry(onDisk)}`;
+    describeEntry(onDisk);
   report('acknowledgement-on-disk', [leader.node, follower.node], explanation);
 }

@@ -27,7 +27,7 @@ export function checkRecovery(
   if (hardState.term === hard.term && votedFor !== undefined && hardState.votedFor !== votedFor) {
     const explanation =
       `${node} synced its vote for ${votedFor} in term ${hard.term} but recovered a vote for ` +
-      `${hardState.votedFor ?? 'nobody'}`;
+      (hardState.votedFor ?? 'nobody');
     return report('vote-kept', [node], explanation);
   }
   for (let index = Math.max(log.base.index, base.index) + 1; index <= log.lastIndex; index++) {

@@ -72,7 +72,7 @@ export function makeSnapshotSafety(
         if (base === undefined || base.index <= held) continue;
         const explanation =
           `${node} compacts its log up to ${formatPosition(base)}, but its disk has ` +
-          `${held === 0 ? 'no snapshot' : `a snapshot up to ${held} only`}`;
+          (held === 0 ? 'no snapshot' : `a snapshot up to ${held} only`);
         report('compacted-behind-snapshot', [node], explanation);
       }
     },

@@ -200,7 +200,7 @@ export const scenarioSchema: z.ZodType<Scenario> = object({
   profile,
   load,
   faults: z.array(fault),
-}).transform(({ schema: _, ...scenario }, context) => {
+}).transform(({ schema: _schema, ...scenario }, context) => {
   for (const [i, { what }] of scenario.faults.entries()) {
     const [message, ...path] = findFaultProblem(scenario, what) ?? [];
     if (message === undefined) continue;

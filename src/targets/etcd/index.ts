@@ -174,7 +174,7 @@ async function probeMemberStatus(
     requireAccess(read);
     if (read.type === 'answer') admitted.add(url);
   }
-  const { response: response } = result;
+  const { response } = result;
   const { [STANDBY_STATUS_FIELD]: name } = response;
   if (typeof name === 'string') {
     nodes.recordStandby(name, url);

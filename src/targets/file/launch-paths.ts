@@ -55,7 +55,7 @@ function requireExistingPath(what: string, text: string, searchDirs: SearchDirec
     why: path.isAbsolute(text)
       ? `the target's launch function returned this path as ${what}`
       : `the ${what} from the target's launch function exists neither in ${searchDirs.workingDir} nor in ` +
-        `${searchDirs.folder}`,
+        searchDirs.folder,
     fix: `correct ${what} in the target file`,
   });
 }

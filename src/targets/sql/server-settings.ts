@@ -83,6 +83,6 @@ export function loginDeniedError(
     fix:
       `pass a user who may create tables: --set ${name}.user=NAME --set ` +
       `${name}.database=NAME, with the password in the environment variable ` +
-      `${wire.passwordVariable}`,
+      wire.passwordVariable,
   });
 }

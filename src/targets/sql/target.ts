@@ -246,6 +246,6 @@ function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
     why: 'Gong would ignore the path and query, but save them in the run directory',
     fix:
       `pass only host and port; use --set ${name}.database=NAME, --set ${name}.tls=true and ` +
-      `${wire.passwordVariable}`,
+      wire.passwordVariable,
   });
 }

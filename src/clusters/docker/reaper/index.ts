@@ -93,7 +93,7 @@ async function findBridgeNetwork({ docker }: Engine, inside: EnclosingContainer)
     what: `Gong runs in container ${inside.name}, which is not on a bridge network`,
     why:
       'a bridge network is required to reach other containers; its networks are: ' +
-      `${inside.networks.join(', ') || 'none'}`,
+      (inside.networks.join(', ') || 'none'),
     fix: `docker network connect bridge ${inside.name}; or start that container with --network host`,
   });
 }

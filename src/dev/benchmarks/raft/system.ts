@@ -95,7 +95,9 @@ async function startSystem(
     async [Symbol.asyncDispose]() {
       await using _nodes = nodes;
       // A node writes its CPU profile only when it exits normally.
-      await Promise.all(cluster.nodes.map((node) => cluster.processes.stop?.(node, 2 * SECOND)));
+      await Promise.all(
+        cluster.nodes.map(async (node) => cluster.processes.stop?.(node, 2 * SECOND)),
+      );
     },
   };
 }
