@@ -42,7 +42,7 @@ function sentinelToInfinity(number: number): number {
   return number > 1_000_000 ? Infinity : number;
 }
 
-test('MinimumTree finds the same range minima as a linear scan', () => {
+test('RangeMinimumTree finds the same range minima as a linear scan', () => {
   const change = fc.tuple(small, small, fc.integer({ min: -3, max: 3 }), fc.boolean());
   const numbers = fc.array(fc.integer({ min: 0, max: 9 }), { minLength: 1, maxLength: 70 });
   fc.assert(
@@ -72,7 +72,7 @@ test('MinimumTree finds the same range minima as a linear scan', () => {
   );
 });
 
-test('PointSet finds the greatest member below a bound', () => {
+test('PredecessorBitSet finds the greatest member below a bound', () => {
   const point = fc.integer({ min: 0, max: 39_999 });
   fc.assert(
     fc.property(
@@ -91,7 +91,7 @@ test('PointSet finds the greatest member below a bound', () => {
   );
 });
 
-test('SpanTree returns every interval that covers a point exactly once', () => {
+test('IntervalTree returns every interval that covers a point exactly once', () => {
   const span = fc.tuple(small, fc.integer({ min: 1, max: 30 }));
   fc.assert(
     fc.property(fc.array(span, { maxLength: 30 }), fc.array(small), (spans, points) => {

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { arePackedCountsAtMost, ConfigurationCache, packCounters } from './memo.ts';
 
-test('isAtMost on packed counters agrees with comparing each counter separately', () => {
+test('arePackedCountsAtMost on packed counters agrees with comparing each counter separately', () => {
   let atMost = 0;
   fc.assert(
     fc.property(

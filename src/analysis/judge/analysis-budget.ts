@@ -29,7 +29,7 @@ export interface AnalysisLimits {
 
 /** Thrown if the budget is exhausted or a signal arrives before the history has been read. */
 export class ReadAbortedError extends Error {
-  override readonly name = 'ReadingStopped';
+  override readonly name = 'ReadAbortedError';
   readonly reason: StopReason;
 
   constructor(reason: StopReason) {
@@ -93,7 +93,7 @@ export class AnalysisBudget {
     return this.leftNs === 0 ? 'time' : undefined;
   }
 
-  /** Throws `ReadingStopped` if the budget is exhausted or the signal has aborted. */
+  /** Throws `ReadAbortedError` if the budget is exhausted or the signal has aborted. */
   throwIfExhausted(): void {
     const reason = this.exhaustion();
     if (reason !== undefined) throw new ReadAbortedError(reason);

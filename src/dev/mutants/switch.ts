@@ -13,7 +13,7 @@ const ENDLESS_LOOP_FACTOR = 3;
 const LOOP_ITERATION_ALLOWANCE = 20_000;
 
 class InfiniteLoopError extends Error {
-  override readonly name = 'EndlessError';
+  override readonly name = 'InfiniteLoopError';
 }
 
 /** The mutation coverage of one run of the unmutated code. */

@@ -74,7 +74,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     // The Docker client is slow to load, and most runs do not need it.
     const { launchDockerCluster } = await import('../../clusters/docker/launch.ts');
     return launchDockerCluster({
-      container: defined(target.container, 'the container spec that readSystem required'),
+      container: defined(target.container, 'the container spec that loadSystemUnderTest required'),
       nodes,
       spares,
       logDir: paths.logsDir,
@@ -100,7 +100,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
       launch(request) {
         const spec = defined(
           target.launch?.(request),
-          'the launch function that readSystem required',
+          'the launch function that loadSystemUnderTest required',
         );
         executables.add(resolveExecutablePath(spec));
         return spec;

@@ -111,7 +111,7 @@ test('a phase with a time limit ends on time, even while other clients wait for 
   expect(of('c')[0]?.invokedNs).toBe(SECOND);
 });
 
-test('the generator receives completions, so untilOk can repeat an operation until it succeeds', async () => {
+test('the generator receives completions, so repeatUntilOk can repeat an operation until it succeeds', async () => {
   let tried = 0;
   const { run, of } = setUp(runSourcesInSequence(repeatUntilOk(endless('try')), some('after', 1)), {
     concurrency: 1,

@@ -11,7 +11,7 @@ const BUSY = `const until = process.cpuUsage().user + 300_000;
   console.log('ready');`;
 
 test.runIf(process.platform === 'linux')(
-  "GroupCpu measures a process group's CPU time, and returns undefined once its leader has exited",
+  "ProcessGroupCpuMeter measures a process group's CPU time, and returns undefined once its leader has exited",
   async () => {
     const child = spawn(process.execPath, ['--eval', BUSY], { detached: true });
     await once(child.stdout, 'data');

@@ -37,7 +37,7 @@ test('a joint quorum requires separate majorities of the old and the new voters 
   );
 });
 
-test('quorumValue returns the greatest value that a quorum has reached (§5.3, §6)', () => {
+test('highestValueOfQuorum returns the greatest value that a quorum has reached (§5.3, §6)', () => {
   const values = fc.array(fc.nat({ max: 9 }), { minLength: NAMES.length, maxLength: NAMES.length });
   fc.assert(
     fc.property(configuration, values, (joint, reached) => {

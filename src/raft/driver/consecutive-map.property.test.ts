@@ -8,7 +8,7 @@ const step = fc.oneof(
   { weight: 5, arbitrary: fc.record({ remove: fc.nat(200) }) },
 );
 
-test('ConsecutiveMap behaves like a Map with consecutive keys under any order of deletions', () => {
+test('SequentialKeyMap behaves like a Map with consecutive keys under any order of deletions', () => {
   fc.assert(
     fc.property(
       fc.nat(2 ** 30),
@@ -48,7 +48,7 @@ test('ConsecutiveMap behaves like a Map with consecutive keys under any order of
   );
 });
 
-test('ConsecutiveMap allows deleting the current and later entries during iteration', () => {
+test('SequentialKeyMap allows deleting the current and later entries during iteration', () => {
   const ring = new SequentialKeyMap<string>(7);
   for (const value of ['a', 'b', 'c', 'd']) ring.add(value);
   const seen: string[] = [];

@@ -29,7 +29,7 @@ test('indexBefore finds the entry that lies a given number of bytes before an in
   expect(applied.indexBefore(logIndex(10), 400 * KIB), 'the entry was compacted').toBe(0);
 });
 
-test('AppliedBytes keeps one mark per 64 KiB of small entries', () => {
+test('AppliedBytesTracker keeps one mark per 64 KiB of small entries', () => {
   const applied = new AppliedBytesTracker();
   applied.add(Array.from({ length: 7 }, (_, i) => entry(i + 1, 32 * KIB)));
   const marks = [1, 2, 3, 4, 5, 6, 7].map((last) => applied.indexBefore(logIndex(last), 0));

@@ -5,7 +5,7 @@ const UNSYNCED_BYTES_MAX = 1024 * 1024;
 
 /** The disk has no space for a snapshot. The snapshot is aborted, and the node keeps running. */
 export class DiskFullError extends Error {
-  override readonly name = 'DiskFull';
+  override readonly name = 'DiskFullError';
 }
 
 const DISK_FULL_ERROR_CODES: readonly unknown[] = ['ENOSPC', 'EDQUOT'];
@@ -47,7 +47,7 @@ export class PartialSnapshot {
     return this.#unsynced >= UNSYNCED_BYTES_MAX;
   }
 
-  /** Any error other than `DiskFull` is fatal. */
+  /** Any error other than `DiskFullError` is fatal. */
   sync(): Promise<void> {
     this.#unsynced = 0;
     this.#syncing = this.#disk.sync(this.#name).catch((error: unknown) => {
@@ -58,7 +58,7 @@ export class PartialSnapshot {
 
   /**
    * SAFETY (Raft §7): only a complete, durable snapshot gets its final name. Any error other than
-   * `DiskFull` is fatal.
+   * `DiskFullError` is fatal.
    */
   async finish(to: string): Promise<void> {
     await this.sync();

@@ -179,7 +179,7 @@ test('a snapshot abandoned after ENOSPC during fsync can be received again', asy
   await settled();
   expect(events.splice(0)).toEqual([
     [n2, 9, bytes.length],
-    ['abandoned', 9, 'DiskFull: no space'],
+    ['abandoned', 9, 'DiskFullError: no space'],
   ]);
   expect(disk.files.size).toBe(0);
   disk.sync = sync;

@@ -115,7 +115,7 @@ test.each([
     await settled();
     expect(taker.events.splice(0)).toEqual([
       'wake',
-      ['abandoned', 9, `DiskFull: ${code}: fdatasync`],
+      ['abandoned', 9, `DiskFullError: ${code}: fdatasync`],
     ]);
     expect(taker.taking.isBusy).toBe(false);
     expect(taker.isFrozen).toBe(false);

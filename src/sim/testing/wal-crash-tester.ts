@@ -26,7 +26,7 @@ type CrashTrigger =
 
 /** Thrown if the WAL lost durable data or recovered data that was never written. */
 export class WalDurabilityError extends Error {
-  override readonly name = 'WalBroken';
+  override readonly name = 'WalDurabilityError';
 }
 
 /**

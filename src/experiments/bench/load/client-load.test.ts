@@ -116,7 +116,7 @@ test.each([undefined, 0.01])(
   },
 );
 
-test('performAll runs and counts each invocation once', async () => {
+test('performInvocations runs and counts each invocation once', async () => {
   let count = 0;
   const tally = new OperationCounter(TIMEOUT_NS);
   await performInvocations(
