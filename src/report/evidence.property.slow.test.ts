@@ -150,7 +150,7 @@ function checkListedOperations(lines: readonly string[], facts: RecordedFacts): 
     const wrongMark = facts.ok(recorded) ? 'or never' : 'result not needed';
     expect(read).not.toContain(wrongMark);
     if (write === undefined) continue;
-    if (write.endsWith('before everything else')) {
+    if (write.endsWith('before the history began')) {
       expect(late).toBeUndefined();
       continue;
     }
