@@ -5,7 +5,7 @@ import { must, type Scenario } from '../scenario.ts';
 /** All writes go to one set, whose final read must contain every acknowledged element. */
 const SET_WORKLOAD_FLAGS =
   '--workload set --rate 100/s --key-ops 100000 ' +
-  '--set workload.keys=1 --set workload.elements=10000 --set workload.readShare=0.05';
+  '--set workload.keys=1 --set workload.elements=10000';
 const POWER_FAULT_FLAGS = '--nemesis power:all --nemesis-interval 4s';
 const POWER_FAILURE_COMMAND = `run --cluster docker --nodes 3 ${SET_WORKLOAD_FLAGS} ${POWER_FAULT_FLAGS} --json`;
 
@@ -20,6 +20,8 @@ export const powerFailure: Scenario = {
     await using results = await createTempDirectory();
     const run = async (fsync: string, duration: string) => {
       const options = ['--duration', duration, '--set', `raft.fsync=${fsync}`];
+      // A short run has few operations, and its gate must not depend on drawing enough reads.
+      options.push('--set', `workload.readShare=${isShort ? 0.3 : 0.05}`);
       const resultsFlags = ['--results-dir', results.path];
       const ended = await gong([...POWER_FAILURE_COMMAND.split(' '), ...options, ...resultsFlags], {
         id,
