@@ -7,6 +7,7 @@ import { readManualFile } from '../testing/manual.ts';
 import { ROOT, startProcess } from './gong.ts';
 
 export const STORE_PROGRAM: string = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
+export const STORE_TARGET_FILE: string = path.join(ROOT, 'src/targets/testdata/my-target.ts');
 
 /** A store that is not started by Gong. Its process has a tag of its own. */
 export interface ExternalStore extends AsyncDisposable {

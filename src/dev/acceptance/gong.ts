@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -14,6 +14,8 @@ export const GONG_PROGRAM: string = path.join(ROOT, 'src/cli/gong.mjs');
  * loop would use all CPUs.
  */
 export const LOW_RATE_FLAGS: readonly string[] = ['--rate', '100/s'];
+
+const OUTPUT_CHARACTERS_MAX = 20_000;
 
 export interface ProcessResult {
   readonly code: number | null;
@@ -34,6 +36,8 @@ export interface StartOptions {
   readonly command?: string;
   readonly cwd?: string;
   readonly env?: NodeJS.ProcessEnv;
+  /** The expected exit code. With any other code, `ended` rejects with the program's output. */
+  readonly exit?: number;
 }
 
 /** Starts a program. All of its processes carry `id` in their environment. */
@@ -49,7 +53,12 @@ export function startProcess(args: readonly string[], options: StartOptions): St
   child.stdout?.on('data', (chunk) => (stdout += String(chunk)));
   child.stderr?.on('data', (chunk) => (stderr += String(chunk)));
   const ended = once(child, 'close').then((): ProcessResult => {
-    return { code: child.exitCode, stdout, stderr, seconds: (performance.now() - began) / 1000 };
+    const code = child.exitCode;
+    const result = { code, stdout, stderr, seconds: (performance.now() - began) / 1000 };
+    if (options.exit === undefined || code === options.exit) return result;
+    throw new Error(
+      `${args.join(' ')}: expected exit ${options.exit}, got ${formatResult(result)}`,
+    );
   });
   return { child, ended, stderrSoFar: () => stderr };
 }
@@ -57,6 +66,30 @@ export function startProcess(args: readonly string[], options: StartOptions): St
 /** Runs `gong` and waits for its exit. */
 export async function gong(args: readonly string[], options: StartOptions): Promise<ProcessResult> {
   return startProcess([GONG_PROGRAM, ...args], options).ended;
+}
+
+/** Runs a script as in a user's fresh shell, and throws unless the script exits with 0. */
+export async function runShellScript(
+  script: string,
+  cwd: string,
+  id: string,
+  env: NodeJS.ProcessEnv = {},
+): Promise<ProcessResult> {
+  const options = { id, command: 'bash', cwd, env: { PATH: systemPath(), ...env }, exit: 0 };
+  return startProcess(['-c', script], options).ended;
+}
+
+/** Formats the exit code and the output. Of the JSON result of a run, it shows only the failed gates. */
+export function formatResult({ code, stderr, stdout }: ProcessResult): string {
+  const gates =
+    stdout.startsWith('{') && stdout.includes('"gateFailures"') && formatGateFailures(stdout);
+  return `exit ${code}\n${stderr}\n${gates || stdout.slice(0, OUTPUT_CHARACTERS_MAX)}`;
+}
+
+/** Parses a JSON Lines file without Gong's own reader. */
+export function readJsonLines<T>(file: string): readonly T[] {
+  const lines = readFileSync(file, 'utf8').split('\n');
+  return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
 }
 
 /** Extracts the messages of the failed gates from a JSON result, which is too long to print. */

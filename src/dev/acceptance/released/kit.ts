@@ -8,7 +8,7 @@ const RELEASE_KITS_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/released')
 export interface ReleaseKitTestContext {
   /** The directory of the kit. It is copied before anything runs, and never written to. */
   readonly kit: string;
-  /** A checkout of Gong whose packages are installed. */
+  /** An installed package of Gong, or a checkout after `npm ci`. */
   readonly root: string;
   /** The tag of the processes that are started. */
   readonly id: string;

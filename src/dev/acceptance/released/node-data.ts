@@ -89,12 +89,8 @@ export async function verifyReleasedNodeData({
     // A slow disk must not turn a write into a timeout.
     '--set=raft.requestTimeout=30s',
   ];
-  const node = startProcess(
-    [...NODEJS_RUNTIME_FLAGS, path.join(root, 'src/raft/node/main.ts'), ...flags],
-    {
-      id,
-    },
-  );
+  const program = path.join(root, 'dist/src-raft-node-main.js');
+  const node = startProcess([...NODEJS_RUNTIME_FLAGS, program, ...flags], { id });
   const send: RequestSender = async (route, more = {}) => {
     const [method = '', url = ''] = route.split(' ');
     const options = { method, signal: AbortSignal.timeout(60_000), ...more };

@@ -8,7 +8,6 @@ import {
   collectValues,
 } from '../documents.ts';
 import { type ProcessResult, startProcess, createTempDirectory } from '../gong.ts';
-import { must } from '../scenario.ts';
 import { type CommandLine, findPrerequisites } from './command-lines.ts';
 import type { ReleaseKitTestContext } from './kit.ts';
 
@@ -44,13 +43,7 @@ export async function runCommandLine(
     // In CI, the violations of the kit must not appear in the job's own summary.
     const env = { GITHUB_ACTIONS: '', GITHUB_STEP_SUMMARY: '' };
     const argv = [path.join(root, 'src/cli/gong.mjs'), ...args.flatMap(expand)];
-    const ended = await startProcess(argv, { id, cwd: out, env }).ended;
-    const { code, stdout, stderr } = ended;
-    must(
-      code === exit,
-      `${line.text}: exit ${code}, not ${exit}\n${stderr}\n${stdout.slice(0, 2_000)}`,
-    );
-    return ended;
+    return startProcess(argv, { id, cwd: out, env, exit }).ended;
   };
   for (const earlier of findPrerequisites(line, all)) await run(earlier);
   const ended = await run(line);

@@ -1,6 +1,6 @@
 import { copyFile, writeFile } from 'node:fs/promises';
-import path from 'node:path';
-import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { STORE_PROGRAM, STORE_TARGET_FILE } from '../external-store.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const TERMINAL_SIZE = { rows: 24, columns: 80 };
@@ -33,8 +33,6 @@ subscribe('http.server.request.start', ({ request }) => {
   if (request.method === 'PUT' && ++writes === 20) { ${code} }
 });`;
 
-const STORE_PROGRAM_PATH = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
-
 const targetFile = (members: string): string => `
 import { target as store } from './my-target.ts';
 export const target = {
@@ -42,7 +40,7 @@ export const target = {
   ${members}
   launch: ({ clientPort }) => ({
     command: process.execPath,
-    args: ['--import=./saboteur.mjs', ${JSON.stringify(STORE_PROGRAM_PATH)}, String(clientPort)],
+    args: ['--import=./saboteur.mjs', ${JSON.stringify(STORE_PROGRAM)}, String(clientPort)],
   }),
 };`;
 
@@ -55,12 +53,11 @@ export const assertion: Scenario = {
     for (const { name, code, members } of STORE_FAILURE_CASES) {
       await using project = await createTempDirectory();
       const cwd = project.path;
-      await copyFile(path.join(ROOT, 'src/targets/testdata/my-target.ts'), `${cwd}/my-target.ts`);
+      await copyFile(STORE_TARGET_FILE, `${cwd}/my-target.ts`);
       await writeFile(`${cwd}/saboteur.mjs`, createFailureModule(code));
       await writeFile(`${cwd}/failing.ts`, targetFile(members));
       const args = 'run --target ./failing.ts --nodes 1 --duration 4s'.split(' ');
-      const { code: exit, stdout, stderr } = await gong([...args, ...LOW_RATE_FLAGS], { id, cwd });
-      must(exit === 6, `${name} ended the run with ${exit}\n${stdout}${stderr}`);
+      const { stdout } = await gong([...args, ...LOW_RATE_FLAGS], { id, cwd, exit: 6 });
       const rows = stdout.match(new RegExp(`.{1,${TERMINAL_SIZE.columns}}`, 'g')) ?? [];
       const screen = rows.slice(0, TERMINAL_SIZE.rows).join('');
       must(screen.includes(FATAL_MESSAGE), `the first screen lacks the node's message:\n${stdout}`);

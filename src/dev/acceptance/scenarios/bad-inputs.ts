@@ -15,8 +15,7 @@ export const badInputs: Scenario = {
     const inputs = isShort ? 200 : 100_000;
     for (const target of FUZZ_TARGET_NAMES) {
       const args = ['src/dev/fuzz/raft/main.ts', '--target', target, '--inputs', String(inputs)];
-      const run = await startProcess([...args, '--seed', '7'], { id }).ended;
-      must(run.code === 0, `${target}: exit ${run.code}: ${run.stdout}${run.stderr}`);
+      const run = await startProcess([...args, '--seed', '7'], { id, exit: 0 }).ended;
       const given = Number(/passed (\d+) inputs/.exec(run.stdout)?.[1] ?? 0);
       must(given >= inputs, `${target}: ${run.stdout}`);
       for (const line of run.stdout.trimEnd().split('\n')) log(line);

@@ -118,10 +118,9 @@ async function runTrial(
       '--results-dir',
       results.path,
     ],
-    { id },
+    { id, exit: 5 },
   );
   const title = `${generator.name}, ${latencyMs} ms`;
-  must(ended.code === 5, `${title}: exit ${ended.code} despite the errors\n${ended.stderr}`);
   const { figures, unmeasured, gateFailures }: BenchJson = JSON.parse(ended.stdout);
   must(
     gateFailures.some(({ gate }) => gate === 'bench-error-rate'),

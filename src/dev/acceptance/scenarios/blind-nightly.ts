@@ -16,11 +16,11 @@ export const blindNightly: Scenario = {
     const { isShort, id, log } = context;
     await using results = await createTempDirectory();
     const args = ['nightly', '--budget', isShort ? '50s' : '3m', '--json'];
-    const { code, stdout, stderr } = await gong([...args, '--results-dir', results.path], {
+    const { stdout } = await gong([...args, '--results-dir', results.path], {
       id,
       env: { NODE_OPTIONS: `--import=${ALWAYS_VALID_STUB_PATH}` },
+      exit: 5,
     });
-    must(code === 5, `ended with ${code}\n${stderr}`);
     const { controls, findings, blind } = JSON.parse(stdout) as NightlyResult;
     must(
       findings.length === 0 && controls.planted > 0,
@@ -36,8 +36,7 @@ async function runSoundSuites({ id, log }: ScenarioContext): Promise<void> {
   await using results = await createTempDirectory();
   for (let night = 1; night <= BUG_FREE_SUITE_COUNT; night++) {
     const args = ['nightly', '--budget', '50s', '--results-dir', results.path];
-    const { code, stdout, stderr } = await gong(args, { id });
-    must(code === 0, `night ${night} ended with ${code}\n${stdout}${stderr}`);
+    const { stdout } = await gong(args, { id, exit: 0 });
     const power = stdout.split('\n').find((line) => line.includes('with 95 % confidence'));
     must(power !== undefined, `the summary does not report the detection rate\n${stdout}`);
     log(`night ${night}: ${power}`);

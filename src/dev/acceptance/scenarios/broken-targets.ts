@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { PlantedFaults } from '../../../targets/testing/small-store.ts';
-import { type ProcessResult, gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory, formatResult } from '../gong.ts';
 import { readExampleTarget, startStore, STORE_PROGRAM } from '../external-store.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -168,8 +168,4 @@ async function runCase(one: BrokenTargetCase, { id, log }: ScenarioContext): Pro
   must(ended.seconds < CASE_SECONDS_MAX, `${name} took ${ended.seconds} s`);
   await assertNoProcessLeft(id);
   log(`${name}: exit ${ended.code} after ${ended.seconds.toFixed(1)} s`);
-}
-
-function formatResult(ended: ProcessResult): string {
-  return `exit ${ended.code}\n${ended.stderr}\n${ended.stdout}`;
 }

@@ -16,8 +16,8 @@ export const checkerAlone: Scenario = {
       const bin = path.join(ROOT, 'node_modules/.bin', command);
       const program = command === 'node' ? process.execPath : bin;
       const env = isShort ? {} : { GONG_RUNS: 'all' };
-      const ended = await startProcess(args, { id, command: program, cwd: home, env }).ended;
-      must(ended.code === 0, `${command} ${args.join(' ')}: ${ended.stdout} ${ended.stderr}`);
+      const ended = await startProcess(args, { id, command: program, cwd: home, env, exit: 0 })
+        .ended;
       return ended.stdout;
     };
     await run('tsc', ['--noEmit', '--project', '.']);

@@ -27,9 +27,9 @@ export const compare: Scenario = {
     // The short form runs one pair, which can never show a difference.
     const maxTime = isShort ? '1s' : '15m';
     const args = ['compare', ...SLOWER_VARIANT_FLAGS, ...runs, '--max-time', maxTime, '--json'];
-    const { code, stdout, stderr } = await gong([...args, '--results-dir', results.path], { id });
+    const exit = isShort ? 2 : 4;
+    const { stdout } = await gong([...args, '--results-dir', results.path], { id, exit });
     await assertNoProcessLeft(id);
-    must(code === (isShort ? 2 : 4), `ended with ${code}\n${stderr}`);
     const found = JSON.parse(stdout) as ComparisonDocument;
     log(`${found.sentence}; ${found.primary.pairs} pairs`);
     must(found.primary.answer === (isShort ? 'cannot tell' : 'worse'), found.sentence);
@@ -63,24 +63,12 @@ async function compareSmallDifferences(
     const load = ['--workload', 'rw-register', '--nodes', '3', '--metric', 'cpu'];
     const variants = ['one: slowed.by=0', `other: slowed.by=${share}`];
     const args = variants.flatMap((variant) => ['--variant', variant]);
-    const { code, stdout, stderr, seconds } = await gong(
-      [
-        'compare',
-        '--target',
-        SLOWED_RAFT_TARGET_PATH,
-        ...load,
-        ...args,
-        '--json',
-        '--results-dir',
-        results,
-      ],
-      { id },
-    );
-    must(code !== null && stdout !== '', stderr);
+    args.push('--target', SLOWED_RAFT_TARGET_PATH, '--json', '--results-dir', results);
+    const { stdout, seconds } = await gong(['compare', ...load, ...args], { id, exit });
     const { sentence, primary } = JSON.parse(stdout) as ComparisonDocument;
     log(
       `${Number(share) * 100} % more CPU: ${sentence}; ${primary.pairs} pairs in ${seconds.toFixed(0)} s`,
     );
-    must(primary.answer === answer && code === exit, `exit ${code}, ${sentence}`);
+    must(primary.answer === answer, sentence);
   }
 }

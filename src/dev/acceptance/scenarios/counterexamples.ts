@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { MODELS, pair, type HistoryEvent, type Json } from '../../../../checker/index.ts';
 import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
 import { CORPUS, isPresent } from '../../testing/needs.ts';
-import { gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory, readJsonLines } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 interface CounterexampleOperation {
@@ -77,7 +77,7 @@ export const counterexamples: Scenario = {
       const derived: DerivedHistory[] = [];
       for (const [i, verdict] of verdicts.entries()) {
         must(verdict.valid === false, `${verdict.file}: ${verdict.valid}`);
-        const events = await readEvents(verdict.file);
+        const events = readJsonLines<HistoryEvent>(verdict.file);
         for (const { key, counterexample } of verdict.failures) {
           const name = `${verdict.file}, key ${key}`;
           must(counterexample !== null, `${name}: no counterexample`);
@@ -131,11 +131,6 @@ async function checkHistoryFiles(
     verdicts.push(...lines.map((line) => JSON.parse(line)));
   }
   return verdicts;
-}
-
-async function readEvents(file: string): Promise<readonly HistoryEvent[]> {
-  const lines = (await readFile(file, 'utf8')).split('\n').filter((line) => line !== '');
-  return lines.map((line) => JSON.parse(line));
 }
 
 /**

@@ -21,8 +21,7 @@ export const defaultRuns: Scenario = {
     const targets = selectTargets(process.env['GONG_TARGETS'] ?? '');
     if (isShort) {
       for (const target of targets) {
-        const { code, stderr } = await gong(['run', '--target', target, '--dry-run'], { id });
-        must(code === 0, `the plan for ${target} ended with ${code}\n${stderr}`);
+        await gong(['run', '--target', target, '--dry-run'], { id, exit: 0 });
       }
       return log(`${targets.join(', ')}: planned, not run`);
     }
@@ -31,8 +30,7 @@ export const defaultRuns: Scenario = {
     const failures: string[] = [];
     for (const target of targets) {
       if (findInCatalog(target) !== undefined) {
-        const fetched = await gong(['target', 'fetch', target], { id });
-        must(fetched.code === 0, fetched.stderr);
+        await gong(['target', 'fetch', target], { id, exit: 0 });
       }
       for (let run = 1; run <= runs; run++) {
         await using results = await createTempDirectory();

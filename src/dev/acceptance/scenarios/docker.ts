@@ -5,7 +5,7 @@ import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { parseClusterLog } from '../../../results/cluster-log.ts';
 import { runPaths } from '../../../results/paths.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { GONG_PROGRAM, formatGateFailures, startProcess, createTempDirectory } from '../gong.ts';
+import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const DOCKER_FAULT_KINDS = ['partition', 'kill', 'pause', 'slow', 'loss', 'clock', 'disk'];
@@ -29,9 +29,8 @@ export const docker: Scenario = {
       args.push('--json', '--results-dir', results.path, '--nemesis', DOCKER_FAULT_KINDS.join(','));
       args.push(...(isShort ? ['--duration', '40s', '--nemesis-interval', '4s'] : []));
       args.push(...(isShort ? [] : ['--duration', '150s']));
-      const run = startProcess([GONG_PROGRAM, ...args], { id });
-      const { code, stdout, stderr } = await run.ended;
-      must(code === 0, `seed ${seed}: exit ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
+      const run = startProcess([GONG_PROGRAM, ...args], { id, exit: 0 });
+      const { stdout } = await run.ended;
       const left = await listRunResources(engine, createRunId(String(seed), run.child.pid));
       must(left.length === 0, `the engine still has ${left.join(', ')}`);
 

@@ -9,7 +9,7 @@ import { SECOND } from '../../../lib/duration.ts';
 import { toStoreCall } from '../../../raft/client/calls.ts';
 import { toGatewayRequest } from '../../../targets/etcd/requests.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { startEtcdSystem } from '../../benchmarks/raft/system.ts';
@@ -41,11 +41,7 @@ export const etcdRate: Scenario = {
       const duration = `${leadIn + seconds}s`;
       const load = ['--concurrency', String(connections), '--duration', duration];
       const args = ['run', '--target', 'etcd', '--endpoints', url, ...load, '--json'];
-      const ended = await gong([...args, '--results-dir', results.path], { id });
-      must(
-        ended.code === 0,
-        `ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
-      );
+      const ended = await gong([...args, '--results-dir', results.path], { id, exit: 0 });
       return readRecordedRun(JSON.parse(ended.stdout).directory, { leadIn, seconds });
     };
     let sent = 0;

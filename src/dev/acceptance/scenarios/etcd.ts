@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { isPresent } from '../../testing/needs.ts';
-import { type ProcessResult, formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import { type ProcessResult, gong, createTempDirectory } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { checkMinorityStaleRead } from './stale-read.ts';
@@ -20,17 +20,16 @@ export const etcd: Scenario = {
   async run({ isShort, id, log }) {
     if (!(await isPresent('docker', log))) return;
     await using results = await createTempDirectory();
-    const run = async (...args: readonly string[]): Promise<ProcessResult> => {
+    const run = async (exit: number, ...args: readonly string[]): Promise<ProcessResult> => {
       const common = ['--target', 'etcd', '--cluster', 'docker', '--results-dir', results.path];
-      const ended = await gong(['run', ...common, ...args, '--json'], { id });
+      const ended = await gong(['run', ...common, ...args, '--json'], { id, exit });
       await assertNoProcessLeft(id);
       return ended;
     };
 
     const checkLinearizable = async (name: string, ...args: readonly string[]): Promise<void> => {
       const faults = ['--nemesis', 'partition,kill', '--duration', isShort ? '15s' : '60s'];
-      const { code, stdout, stderr } = await run(...faults, ...args);
-      must(code === 0, `${name} ended with ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
+      const { stdout } = await run(0, ...faults, ...args);
       const { verdict, faults: seen } = JSON.parse(stdout);
       log(
         `${name}: ${verdict.completed} operations, ${seen.length} faults, ` +
@@ -44,7 +43,7 @@ export const etcd: Scenario = {
 
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {
       const cut = ['--nemesis', 'partition:leader-minority', '--duration', isShort ? '12s' : '30s'];
-      const ended = await run('--read-mode', 'serializable', ...cut);
+      const ended = await run(1, '--read-mode', 'serializable', ...cut);
       for (const line of checkMinorityStaleRead(ended, isShort)) log(line);
       must(isShort || ended.seconds < DETECTION_SECONDS_MAX, `only after ${ended.seconds} s`);
       await checkRunLog(ended);

@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { gong, createTempDirectory, LOW_RATE_FLAGS, readJsonLines } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -38,17 +37,16 @@ export const faults: Scenario = {
     await using results = await createTempDirectory();
     const base = ['run', '--nodes', '5', '--json', '--results-dir', results.path];
     base.push(...(isShort ? ['--duration', '24s', ...LOW_RATE_FLAGS] : ['--duration', '60s']));
-    const run = async (name: string, args: readonly string[]): Promise<string> => {
-      const ended = await gong([...base, ...args], { id });
-      must(ended.code === 0, `${name} ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
+    const run = async (args: readonly string[]): Promise<string> => {
+      const ended = await gong([...base, ...args], { id, exit: 0 });
       await assertNoProcessLeft(id);
       return JSON.parse(ended.stdout).directory;
     };
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
       const interval = isShort ? ['--nemesis-interval', '4s'] : [];
       const nemesis = ['--nemesis', TESTED_FAULT_KINDS.join(','), ...interval];
-      const directory = await run(`seed ${seed}`, [...nemesis, '--seed', String(seed)]);
-      const first = await readInjectedFaults(directory);
+      const directory = await run([...nemesis, '--seed', String(seed)]);
+      const first = readInjectedFaults(directory);
       const missing = TESTED_FAULT_KINDS.filter(
         (kind) => !first.faults.some((one) => one.kind === kind),
       );
@@ -57,7 +55,7 @@ export const faults: Scenario = {
       log(`seed ${seed}: ${shapes.join(', ')}`);
 
       const again = ['--schedule', directory, '--seed', String(seed + 1000)];
-      const second = await readInjectedFaults(await run(`seed ${seed} again`, again));
+      const second = readInjectedFaults(await run(again));
       const { startNs, effectNs } = compareFaultTimes(first, second);
       must(isShort || startNs <= TIMING_TOLERANCE_NS, `${startNs} ns off`);
       // The delay until a process dies or a link is cut depends on the machine, so it is only
@@ -70,12 +68,8 @@ export const faults: Scenario = {
   },
 };
 
-async function readInjectedFaults(directory: string): Promise<InjectedFaults> {
-  const text = await readFile(path.join(directory, 'cluster.jsonl'), 'utf8');
-  const lines = text
-    .split('\n')
-    .filter(Boolean)
-    .map((line): ClusterLogLine => JSON.parse(line));
+function readInjectedFaults(directory: string): InjectedFaults {
+  const lines = readJsonLines<ClusterLogLine>(path.join(directory, 'cluster.jsonl'));
   const faultLines = lines.filter(
     ({ type, outcome }) => type === 'fault' && outcome === 'injected',
   );

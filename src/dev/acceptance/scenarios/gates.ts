@@ -133,9 +133,8 @@ export const gates: Scenario = {
     const results = ['--results-dir', path.join(directory.path, 'results')];
     const calm = await gong(
       [...BASE_RUN_COMMAND.split(' '), ...RAFT_CLUSTER_FLAGS.split(' '), ...results],
-      { id },
+      { id, exit: 0 },
     );
-    must(calm.code === 0, `without faults: ${calm.code}\n${calm.stderr}`);
     const { faults } = JSON.parse(calm.stdout);
     must(faults.length === 0, 'a run without --nemesis has faults');
     log('without faults: exit 0, no election required');

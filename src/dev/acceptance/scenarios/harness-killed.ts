@@ -38,19 +38,8 @@ export const harnessKilled: Scenario = {
 };
 
 async function runUntilBusy(id: string, results: string, command = process.execPath) {
-  const run = startProcess(
-    [
-      GONG_PROGRAM,
-      'run',
-      '--duration',
-      '60s',
-      '--nemesis',
-      'partition,kill:one',
-      '--results-dir',
-      results,
-    ],
-    { id, command },
-  );
+  const args = ['run', '--duration', '60s', '--nemesis', 'partition,kill:one'];
+  const run = startProcess([GONG_PROGRAM, ...args, '--results-dir', results], { id, command });
   await waitUntil('clients to run', 120_000, () => {
     must(run.child.exitCode === null, `gong ended by itself:\n${run.stderrSoFar()}`);
     if ((run.stderrSoFar().match(/ok\/s/g) ?? []).length < 2) return false;
@@ -83,8 +72,7 @@ async function checkCleanupAfterKill(
   const seconds = (performance.now() - began) / 1000;
   must(isShort || seconds <= CLEANUP_SECONDS_MAX, `they were gone after ${seconds} s`);
   await run.ended;
-  const checked = await gong(['check', findHistory(results.path), '--json'], { id });
-  must(checked.code === 0, `check of the partial history: exit ${checked.code}\n${checked.stderr}`);
+  const checked = await gong(['check', findHistory(results.path), '--json'], { id, exit: 0 });
   const { completed } = JSON.parse(checked.stdout);
   must(completed > OPS_BEFORE_KILL_MIN, `only ${completed} operations were kept`);
   log(

@@ -170,8 +170,7 @@ function parseReadingFlags(stderr: string): ReadonlyMap<string, readonly string[
 async function checkDamagedInputs({ isShort, id, log }: ScenarioContext): Promise<void> {
   const inputs = isShort ? 1000 : 200_000;
   const args = ['src/dev/fuzz/histories/main.ts', '--inputs', String(inputs), '--seed', '7'];
-  const run = await startProcess(args, { id }).ended;
-  must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
+  const run = await startProcess(args, { id, exit: 0 }).ended;
   for (const line of run.stdout.trimEnd().split('\n')) log(line);
   const slowest = [...run.stdout.matchAll(/slowest (?:took|after) (\d+) ms/g)].map(([, ms]) =>
     Number(ms),
@@ -184,8 +183,7 @@ async function checkLargeInputs({ isShort, id, log }: ScenarioContext): Promise<
   const own = path.join(directory.path, 'large.jsonl');
   const edn = path.join(directory.path, 'large.edn');
   writeHistory({ ...REGISTER_HISTORY_OPTIONS, operations: isShort ? 20_000 : 400_000 }, own);
-  const convertAll = await gong(['convert', own, '--output', edn], { id });
-  must(convertAll.code === 0, convertAll.stderr);
+  await gong(['convert', own, '--output', edn], { id, exit: 0 });
   const paces = { own: [] as number[], edn: [] as number[] };
   for (let round = 0; round < (isShort ? 1 : 5); round++) {
     for (const [name, file] of [['own', own] as const, ['edn', edn] as const]) {

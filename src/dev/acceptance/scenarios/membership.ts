@@ -1,8 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { nemeses } from '../../../../nemesis/index.ts';
 import { SIMULATED_WORKLOADS } from '../../../sim/search/index.ts';
-import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory, readJsonLines } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -37,24 +36,12 @@ export const membership: Scenario = {
     'linearizable, and so is every workload',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const base = [
-      'run',
-      '--nodes',
-      '5',
-      '--nemesis',
-      NEMESIS_FLAG_VALUE,
-      '--results-dir',
-      results.path,
-    ];
-    base.push(...(isShort ? ['--duration', '20s', '--nemesis-interval', '4s'] : []));
-    base.push(...(isShort ? [] : ['--duration', '60s']), '--json');
+    const duration = isShort ? '--duration 20s --nemesis-interval 4s' : '--duration 60s';
+    const command = `run --nodes 5 --nemesis ${NEMESIS_FLAG_VALUE} ${duration} --json`;
+    const base = [...command.split(' '), '--results-dir', results.path];
     const shapes = new Set<string>();
     const run = async (name: string, ...args: readonly string[]): Promise<void> => {
-      const ended = await gong([...base, ...args], { id });
-      must(
-        ended.code === 0,
-        `${name} ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
-      );
+      const ended = await gong([...base, ...args], { id, exit: 0 });
       await assertNoProcessLeft(id);
       const result: RunResultJson = JSON.parse(ended.stdout);
       const injected = result.faults.filter(({ outcome }) => outcome === 'injected');
@@ -65,7 +52,7 @@ export const membership: Scenario = {
         );
       }
       for (const one of injected) shapes.add(`${one.kind}:${one.shape}`);
-      log(`${name}: ${await summarizeRun(result)}`);
+      log(`${name}: ${summarizeRun(result)}`);
     };
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
       await run(`seed ${seed}`, '--seed', String(seed));
@@ -85,18 +72,13 @@ export const membership: Scenario = {
  * Summarizes a run, and throws unless the members and the leader changed and every new node served
  * a client.
  */
-async function summarizeRun({
-  directory,
-  statistics,
-  verdict,
-  faults,
-}: RunResultJson): Promise<string> {
-  const cluster = await readJsonLines(path.join(directory, 'cluster.jsonl'));
+function summarizeRun({ directory, statistics, verdict, faults }: RunResultJson): string {
+  const cluster = readJsonLines<RunLogLine>(path.join(directory, 'cluster.jsonl'));
   const voters = cluster.flatMap((line) => (line.type === 'members' ? (line.voters ?? []) : []));
   const led = new Set(cluster.flatMap(({ node, role }) => (role === 'leader' ? [node] : [])));
   must(voters.length > 0, 'the members never changed');
   must(led.size > 1, 'the leader never changed');
-  const history = await readJsonLines(path.join(directory, 'history.jsonl'));
+  const history = readJsonLines<RunLogLine>(path.join(directory, 'history.jsonl'));
   const serving = new Set(
     history.flatMap(({ type, node }) => (type === 'ok' && node ? [node] : [])),
   );
@@ -106,12 +88,4 @@ async function summarizeRun({
     `${statistics.operations.ok} ok, ${faults.length} faults, ${new Set(voters).size} nodes voted, ` +
     `${led.size} led, ${verdict.keys.valid} keys linearizable`
   );
-}
-
-async function readJsonLines(file: string): Promise<readonly RunLogLine[]> {
-  const text = await readFile(file, 'utf8');
-  return text
-    .split('\n')
-    .filter(Boolean)
-    .map((line): RunLogLine => JSON.parse(line));
 }

@@ -1,5 +1,5 @@
 import { startProcess } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { type Scenario } from '../scenario.ts';
 
 export const mutants: Scenario = {
   name: 'mutants',
@@ -8,10 +8,8 @@ export const mutants: Scenario = {
   nightlyOnly: 'it measures the test suite, and a small sample says little',
   async run({ isShort, id, log }) {
     const sample = isShort ? ['--sample', '20', '--seed', '1'] : [];
-    const { code, stdout, stderr } = await startProcess(['src/dev/mutants/main.ts', ...sample], {
-      id,
-    }).ended;
-    must(code === 0, `exit ${code}: ${stdout}${stderr}`);
+    const { stdout } = await startProcess(['src/dev/mutants/main.ts', ...sample], { id, exit: 0 })
+      .ended;
     for (const line of stdout.trim().split('\n')) log(line);
   },
 };

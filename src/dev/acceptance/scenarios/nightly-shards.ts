@@ -21,8 +21,7 @@ export const nightlyShards: Scenario = {
     writeFileSync(at('gong.config.json'), JSON.stringify({ suites: { nightly: suite } }));
     const runNightly = async (results: string, ...more: readonly string[]): Promise<string> => {
       const args = ['nightly', '--config', at('gong.config.json'), '--seed', 'same', ...more];
-      const { code, stdout, stderr } = await gong([...args, '--results-dir', at(results)], { id });
-      must(code === 0, `${more.join(' ')} ended with ${code}\n${stderr}`);
+      const { stdout } = await gong([...args, '--results-dir', at(results)], { id, exit: 0 });
       return stdout;
     };
     const shardArgs = SHARD_NUMBERS.map((index) => ['--shard', `${index}/4`]);
@@ -43,8 +42,7 @@ export const nightlyShards: Scenario = {
     const one = JSON.parse(oneText) as NightlyResult;
     const machines = SHARD_NUMBERS.map((index) => at(`machine-${index}`));
     const merge = ['merge', '--json', '--results-dir', at('merged')];
-    const { code, stdout, stderr } = await gong([...merge, ...machines], { id });
-    must(code === 0, `gong merge ended with ${code}\n${stderr}`);
+    const { stdout } = await gong([...merge, ...machines], { id, exit: 0 });
     const merged = JSON.parse(stdout) as NightlyResult;
     const formatCombinations = ({ cells }: NightlyResult): string =>
       cells.map(({ cell, runs }) => `${cell}: ${runs}`).join();
@@ -58,12 +56,9 @@ export const nightlyShards: Scenario = {
     must(bytes.equals(simulatedIn('merged', merged)), 'the simulated runs are not the same');
 
     if (!isShort) {
-      const [missing, twice] = await Promise.all([
-        gong([...merge, ...machines.slice(1)], { id }),
-        gong([...merge, ...machines, machines[0] ?? ''], { id }),
-      ]);
-      must(missing.code === 75, `without a shard it ended with ${missing.code}`);
-      must(twice.code === 64, `with a shard twice it ended with ${twice.code}`);
+      // A missing shard and a repeated shard are both errors.
+      await gong([...merge, ...machines.slice(1)], { id, exit: 75 });
+      await gong([...merge, ...machines, machines[0] ?? ''], { id, exit: 64 });
     }
     const { planted, found } = merged.controls;
     log(

@@ -1,12 +1,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { once } from 'node:events';
 import path from 'node:path';
 import type { NightlyResult } from '../../../experiments/nightly/result.ts';
-import { gong, ROOT, startProcess, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
+import { startStore, STORE_TARGET_FILE } from '../external-store.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const STORE_PROGRAM_PATH = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
-const TARGET_FILE_PATH = path.join(ROOT, 'src/targets/testdata/my-target.ts');
 const TEST_ROUND_COUNT = 5;
 
 export const nightly: Scenario = {
@@ -18,52 +16,39 @@ export const nightly: Scenario = {
     for (let round = 1; round <= (isShort ? 1 : TEST_ROUND_COUNT); round++) {
       await using folder = await createTempDirectory();
       // The short form has few operations on a busy machine, so it loses more writes.
-      const planted = JSON.stringify({ loseEvery: isShort ? 50 : 500 });
-      const store = startProcess([STORE_PROGRAM_PATH, '0', planted], { id });
-      try {
-        const [url] = (await once(store.child.stdout ?? store.child, 'data')) as [Buffer];
-        const options = { endpoints: String(url).trim(), ...(isShort && { duration: '10s' }) };
-        const targets = [{ target: TARGET_FILE_PATH, name: 'store', options }];
-        const config = path.join(folder.path, 'gong.config.json');
-        writeFileSync(config, JSON.stringify({ suites: { nightly: { targets } } }));
-        const results = path.join(folder.path, 'results');
-        const budget = isShort ? '90s' : '3m';
-        const args = ['nightly', '--config', config, '--budget', budget];
-        const { code, stdout, stderr } = await gong([...args, '--json', '--results-dir', results], {
-          id,
-        });
-        must(code === 1, `ended with ${code}\n${stderr}`);
-        const result = JSON.parse(stdout) as NightlyResult;
-        // Which kinds of anomaly a few short runs show depends on their timing.
-        const names = result.findings.map(({ name }) => name);
-        must(isShort || names.length === 1, `several findings for one defect: ${names.join('; ')}`);
-        const [finding] = result.findings;
-        const again = finding?.again;
-        must(
-          again !== undefined && again !== null,
-          'the finding has no command that reproduces it',
-        );
-        // The short form shares the machine and may have no time for three more runs.
-        must(
-          isShort || again.failed >= 3,
-          `the command failed in ${again.failed} of ${again.runs} runs`,
-        );
-        const directory = path.join(results, 'nights', result.night);
-        for (const file of ['summary.md', 'junit.xml', 'night.json']) {
-          must(existsSync(path.join(directory, file)), `there is no ${file}`);
-        }
-        must(
-          readFileSync(path.join(directory, 'summary.md'), 'utf8').includes(again.command),
-          'the summary has no command',
-        );
-        log(
-          `night ${round}: ${finding?.runs.length} runs saw it in ${result.seconds} s; ` +
-            `again in ${again.failed} of ${again.runs} runs ${again.how}`,
-        );
-      } finally {
-        store.child.kill('SIGKILL');
-        await store.ended;
+      await using store = await startStore(id, { loseEvery: isShort ? 50 : 500 });
+      const options = { endpoints: store.url, ...(isShort && { duration: '10s' }) };
+      const targets = [{ target: STORE_TARGET_FILE, name: 'store', options }];
+      const config = path.join(folder.path, 'gong.config.json');
+      writeFileSync(config, JSON.stringify({ suites: { nightly: { targets } } }));
+      const results = path.join(folder.path, 'results');
+      const budget = isShort ? '90s' : '3m';
+      const args = ['nightly', '--config', config, '--budget', budget];
+      const { stdout } = await gong([...args, '--json', '--results-dir', results], { id, exit: 1 });
+      const result = JSON.parse(stdout) as NightlyResult;
+      // Which kinds of anomaly a few short runs show depends on their timing.
+      const names = result.findings.map(({ name }) => name);
+      must(isShort || names.length === 1, `several findings for one defect: ${names.join('; ')}`);
+      const [finding] = result.findings;
+      const again = finding?.again;
+      must(again !== undefined && again !== null, 'the finding has no command that reproduces it');
+      // The short form shares the machine and may have no time for three more runs.
+      must(
+        isShort || again.failed >= 3,
+        `the command failed in ${again.failed} of ${again.runs} runs`,
+      );
+      const directory = path.join(results, 'nights', result.night);
+      for (const file of ['summary.md', 'junit.xml', 'night.json']) {
+        must(existsSync(path.join(directory, file)), `there is no ${file}`);
       }
+      must(
+        readFileSync(path.join(directory, 'summary.md'), 'utf8').includes(again.command),
+        'the summary has no command',
+      );
+      log(
+        `night ${round}: ${finding?.runs.length} runs saw it in ${result.seconds} s; ` +
+          `again in ${again.failed} of ${again.runs} runs ${again.how}`,
+      );
     }
   },
 };

@@ -1,12 +1,9 @@
-import { once } from 'node:events';
-import path from 'node:path';
 import type { StatsFile } from '../../../analysis/statistics/load.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
-import { gong, ROOT, startProcess, type StartedProcess, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
+import { startStore, STORE_TARGET_FILE } from '../external-store.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
-const STORE_PROGRAM_PATH = path.join(ROOT, 'src/targets/testing/small-store-main.ts');
-const TARGET_FILE_PATH = path.join(ROOT, 'src/targets/testdata/my-target.ts');
 const STALL_PERIOD_SECONDS = 10;
 const STALL_SECONDS = 2;
 /**
@@ -112,32 +109,20 @@ async function measureLatencyWithStalls(
 ): Promise<LatencyMeasurement> {
   await using results = await createTempDirectory();
   const stall = { everyMs: STALL_PERIOD_SECONDS * 1_000, forMs: STALL_SECONDS * 1_000 };
-  const planted = JSON.stringify({ stall, serviceMs: STORE_SERVICE_TIME_MS });
-  const store = startProcess([STORE_PROGRAM_PATH, '0', planted], { id });
-  try {
-    const args =
-      '--workload rw-register --key-ops 10 --duration 20s --operation-timeout 10s --json';
-    const url = await readStoreUrl(store);
-    const ended = await gong(
-      ['run', '--target', TARGET_FILE_PATH, '--endpoints', url, ...args.split(' '), ...load].concat(
-        ['--results-dir', results.path],
-      ),
-      { id },
-    );
-    must(ended.code === 0, `ended with ${ended.code}\n${ended.stdout}\n${ended.stderr}`);
-    const { statistics, load: report } = JSON.parse(ended.stdout);
-    const stats: StatsFile = { ...statistics, load: report };
-    return { stats, p99Seconds: p99Seconds(stats) };
-  } finally {
-    store.child.kill();
-    await store.ended;
-  }
-}
-
-async function readStoreUrl(store: StartedProcess): Promise<string> {
-  must(store.child.stdout !== null, 'the store has no standard output');
-  const [line] = await once(store.child.stdout, 'data');
-  return String(line).trim();
+  await using store = await startStore(id, { stall, serviceMs: STORE_SERVICE_TIME_MS });
+  const args = '--workload rw-register --key-ops 10 --duration 20s --operation-timeout 10s --json';
+  const where = [
+    '--target',
+    STORE_TARGET_FILE,
+    '--endpoints',
+    store.url,
+    '--results-dir',
+    results.path,
+  ];
+  const ended = await gong(['run', ...where, ...args.split(' '), ...load], { id, exit: 0 });
+  const { statistics, load: report } = JSON.parse(ended.stdout);
+  const stats: StatsFile = { ...statistics, load: report };
+  return { stats, p99Seconds: p99Seconds(stats) };
 }
 
 /** Returns the p99 latency of all successful operations. */

@@ -20,16 +20,7 @@ import {
 import { listTaggedProcesses } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const DOCKER_RUN_ARGS = [
-  'run',
-  '--cluster',
-  'docker',
-  '--nodes',
-  '3',
-  '--duration',
-  '8s',
-  '--json',
-];
+const DOCKER_RUN_ARGS = 'run --cluster docker --nodes 3 --duration 8s --json'.split(' ');
 /** The path of the host's Docker socket inside the container that runs Gong. */
 const DOCKER_SOCKET_PATH = '/var/run/docker.sock';
 

@@ -1,14 +1,16 @@
-import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import {
   GONG_PROGRAM,
   type ProcessResult,
   gong,
-  systemPath,
   ROOT,
   startProcess,
   createTempDirectory,
+  formatResult,
+  readJsonLines,
+  runShellScript,
+  type StartOptions,
 } from '../gong.ts';
 import { readScriptCalls, readExampleTarget, startStore, writeScript } from '../external-store.ts';
 import { assertNoProcessLeft, waitUntil } from '../processes.ts';
@@ -45,37 +47,28 @@ function runGongInProject(
   { path: cwd, target }: Project,
   url: string,
   options: string,
-  id: string,
+  expected: Pick<StartOptions, 'id' | 'exit'>,
 ): Promise<ProcessResult> {
   const args = ['run', '--target', target, '--endpoints', url, ...options.split(' ')];
-  return gong(args, { id, cwd });
-}
-
-function formatResult(ended: ProcessResult): string {
-  return `exit ${ended.code}\n${ended.stderr}\n${ended.stdout}`;
+  return gong(args, { ...expected, cwd });
 }
 
 async function checkManualExample({ id, isShort, log }: ScenarioContext): Promise<void> {
   await using project = await createTempDirectory();
   await using store = await startStore(id);
   const clone = isShort ? ROOT : path.join(project.path, 'gong');
-  const sh = async (script: string, cwd: string): Promise<ProcessResult> => {
-    const env = { PATH: systemPath() };
-    const ended = await startProcess(['-c', script], { id, command: 'bash', cwd, env }).ended;
-    must(ended.code === 0, `${script}: ${formatResult(ended)}`);
-    return ended;
-  };
   if (!isShort) {
-    await sh(`git clone -q ${ROOT} ${clone}`, project.path);
-    await sh('npm ci --ignore-scripts', clone);
+    await runShellScript(`git clone -q ${ROOT} ${clone}`, project.path, id);
+    await runShellScript('npm ci --ignore-scripts', clone, id);
   }
   // The target file is outside the clone, because it must work from any directory.
   const target = path.join(project.path, 'my-target.ts');
   await writeFile(target, readExampleTarget(clone));
   const results = path.join(project.path, 'results');
-  const ended = await sh(
+  const ended = await runShellScript(
     `npx gong run --target ${target} --endpoints ${store.url} --duration 5s --results-dir ${results}`,
     clone,
+    id,
   );
   must(/^LINEARIZABLE$/m.test(ended.stdout), formatResult(ended));
   log(`the manual's example: LINEARIZABLE, ${/\d+ ok\/s/.exec(ended.stdout)?.[0] ?? ''}`);
@@ -85,38 +78,33 @@ async function checkLostWrite({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id, { loseEvery: 200 });
   await withProject(async (project) => {
     // The run stops at the first violation, so it does not depend on the machine's speed.
-    const ended = await runGongInProject(
-      project,
-      store.url,
-      '--duration 60s --stop-on-violation',
+    await runGongInProject(project, store.url, '--duration 60s --stop-on-violation', {
       id,
-    );
-    must(ended.code === 1, `a lost write: ${formatResult(ended)}`);
+      exit: 1,
+    });
     log('one write in 200 lost: exit 1');
   });
 }
 
-function jsonLines(file: string): readonly Record<string, unknown>[] {
-  const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
-  return lines.map((line) => JSON.parse(line));
-}
-
-const STOP_AND_CONTINUE = (pid: number): string =>
+const buildStopAndContinueScript = (pid: number): string =>
   `case $1 in start) echo stopping; kill -STOP ${pid};; heal) kill -CONT ${pid};; esac`;
 
 async function checkScriptFault({ id, log }: ScenarioContext): Promise<void> {
   await using store = await startStore(id);
   await withProject(async (project) => {
-    const script = await writeScript(project.path, 'cut.sh', STOP_AND_CONTINUE(store.pid));
+    const script = await writeScript(project.path, 'cut.sh', buildStopAndContinueScript(store.pid));
     const options = '--duration 8s --nemesis exec:./cut.sh --nemesis-interval 3s --seed 3';
-    const ended = await runGongInProject(project, store.url, options, id);
-    must(ended.code === 0, `stopped by a script: ${formatResult(ended)}`);
-    const history = jsonLines(path.join(project.path, 'results/latest/history.jsonl'));
+    await runGongInProject(project, store.url, options, { id, exit: 0 });
+    const history = readJsonLines<Record<string, unknown>>(
+      path.join(project.path, 'results/latest/history.jsonl'),
+    );
     const events = history.filter(({ process }) => process === 'nemesis');
     must(events.length >= 2 && events[0]?.['f'] === 'exec', JSON.stringify(events));
     const info = history.filter(({ type, process }) => type === 'info' && process !== 'nemesis');
     must(info.length > 0, 'no operation timed out while the store was stopped');
-    const cluster = jsonLines(path.join(project.path, 'results/latest/cluster.jsonl'));
+    const cluster = readJsonLines<Record<string, unknown>>(
+      path.join(project.path, 'results/latest/cluster.jsonl'),
+    );
     const fault = JSON.stringify(cluster.find(({ type }) => type === 'fault'));
     must(fault.includes('stopping\\n'), `the script's output is not recorded: ${fault}`);
     const calls = readScriptCalls(script);
@@ -143,8 +131,10 @@ async function checkFailingScripts({ id, isShort, log }: ScenarioContext): Promi
       const script = await writeScript(project.path, 'cut.sh', body);
       const options = '--duration 6s --nemesis exec:./cut.sh --nemesis-interval 2s';
       const impatience = what === 'hangs' ? ' --hook-timeout 2s' : '';
-      const ended = await runGongInProject(project, store.url, `${options}${impatience}`, id);
-      must(ended.code === 75, `a script that ${what}: ${formatResult(ended)}`);
+      const ended = await runGongInProject(project, store.url, options + impatience, {
+        id,
+        exit: 75,
+      });
       must(
         ended.stderr.includes(code),
         `a script that ${what}: no ${code}\n${formatResult(ended)}`,
@@ -199,7 +189,7 @@ async function checkHealAfterKill({ id, isShort, log }: ScenarioContext): Promis
   for (const [what, hang] of isShort ? moments.slice(0, 1) : moments) {
     await using store = await startStore(id);
     await withProject(async (project) => {
-      const body = `${STOP_AND_CONTINUE(store.pid)}\n[ $1 = heal ] || ${hang || 'true'}`;
+      const body = `${buildStopAndContinueScript(store.pid)}\n[ $1 = heal ] || ${hang || 'true'}`;
       const script = await writeScript(project.path, 'cut.sh', body);
       const running = await startScriptedRun(project, store.url, id, script);
       running.child.kill('SIGKILL');

@@ -1,15 +1,9 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import {
-  type ProcessResult,
-  systemPath,
-  findOldNode,
-  ROOT,
-  startProcess,
-  createTempDirectory,
-} from '../gong.ts';
+import { findOldNode, ROOT, runShellScript as shell, createTempDirectory } from '../gong.ts';
 import { isPresent } from '../../testing/needs.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { packTarball } from '../tarball.ts';
 
 const USER_PROJECT_DIR = path.join(ROOT, 'src/dev/acceptance/testdata/user-project');
 /** The user id of `nobody`, who cannot write where root can. */
@@ -28,8 +22,7 @@ export const installedPackage: Scenario = {
   async run(context) {
     const { id, isShort, log } = context;
     await using directory = await createTempDirectory();
-    const packed = await shell(`npm pack --silent --pack-destination ${directory.path}`, ROOT, id);
-    const tarball = path.join(directory.path, packed.stdout.trim().split('\n').at(-1) ?? '');
+    const tarball = await packTarball(id);
 
     // The path has a space and a non-ASCII letter.
     const home = await createProject(directory.path, 'a project é');
@@ -72,18 +65,6 @@ async function createProject(parent: string, name: string): Promise<string> {
   const packageJson = { name: 'user', version: '1.0.0', main: 'index.js', type: 'commonjs' };
   await writeFile(path.join(home, 'package.json'), JSON.stringify(packageJson));
   return home;
-}
-
-async function shell(
-  script: string,
-  cwd: string,
-  id: string,
-  env: NodeJS.ProcessEnv = {},
-): Promise<ProcessResult> {
-  const options = { id, command: 'bash', cwd, env: { PATH: systemPath(), ...env } };
-  const ended = await startProcess(['-c', script], options).ended;
-  must(ended.code === 0, `${script}: exit ${ended.code}\n${ended.stderr}\n${ended.stdout}`);
-  return ended;
 }
 
 async function checkCommands(home: string, { id, isShort, log }: ScenarioContext): Promise<void> {

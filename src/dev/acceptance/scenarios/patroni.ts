@@ -1,5 +1,5 @@
 import type { RunJson } from '../../../report/json.ts';
-import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
 const PATRONI_RUN_COMMAND =
@@ -14,17 +14,15 @@ export const patroni: Scenario = {
     'synchronous mode keeps them',
   async run({ isShort, id, log }) {
     if (!isShort) {
-      const fetched = await gong(['target', 'fetch', 'patroni'], { id });
-      must(fetched.code === 0, fetched.stderr);
+      await gong(['target', 'fetch', 'patroni'], { id, exit: 0 });
     }
     for (const [mode, exit] of Object.entries(EXIT_CODE_BY_REPLICATION)) {
       await using results = await createTempDirectory();
       const command = `${PATRONI_RUN_COMMAND} --set patroni.replication=${mode} --no-html ${isShort ? '--dry-run' : '--json'}`;
-      const ran = await gong([...command.split(' '), '--results-dir', results.path], { id });
-      must(
-        ran.code === (isShort ? 0 : exit),
-        `${mode} ended with ${ran.code}\n${isShort ? '' : formatGateFailures(ran.stdout)}\n${ran.stderr}`,
-      );
+      const ran = await gong([...command.split(' '), '--results-dir', results.path], {
+        id,
+        exit: isShort ? 0 : exit,
+      });
       log(`${mode}: ${isShort ? 'planned, not run' : describeFailover(JSON.parse(ran.stdout))}`);
     }
   },

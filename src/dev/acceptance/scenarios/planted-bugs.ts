@@ -7,8 +7,9 @@ import {
   GONG_PROGRAM,
   type ProcessResult,
   gong,
-  startProcess,
   createTempDirectory,
+  ROOT,
+  runShellScript,
 } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -42,10 +43,9 @@ export const plantedBugs: Scenario = {
       log(`${defect.name}: found in ${seconds.map((one) => one.toFixed(0)).join(', ')} s`);
     }
     const controls = isShort ? commands.slice(0, 1) : pickEvenly(commands, CONTROL_RUN_COUNT);
-    for (const command of controls) {
-      const { code, stdout, stderr } = await runInShell(command, context);
-      must(code === 0, `without a planted bug: exit ${code} of ${command}\n${stderr}${stdout}`);
-    }
+    // The printed command goes through a shell, as it would after a user copied it.
+    const program = `exec '${process.execPath}' '${GONG_PROGRAM}'`;
+    for (const command of controls) await runShellScript(`${program} ${command}`, ROOT, context.id);
     log(`without a planted bug: ${controls.length} of the same runs pass`);
   },
 };
@@ -58,10 +58,9 @@ async function findDefect(
   resultsDir: string,
   { id, isShort }: ScenarioContext,
 ): Promise<{ readonly seconds: number; readonly withoutIt: string }> {
-  const ended = await gong(['run', '--defect', name, '--results-dir', resultsDir], { id });
-  const { code, seconds, stdout, stderr } = ended;
-  const expected = breaks === 'safety' ? 1 : 3;
-  must(code === expected, `${name}: exit ${code}, not ${expected}\n${stderr}${stdout}`);
+  const exit = breaks === 'safety' ? 1 : 3;
+  const ended = await gong(['run', '--defect', name, '--results-dir', resultsDir], { id, exit });
+  const { seconds, stderr } = ended;
   // The short form shares the machine, so it does not check times.
   must(isShort || seconds <= DETECTION_SECONDS_MAX, `${name} took ${seconds} s`);
   checkReport(path.join(resultsDir, 'latest'), breaks, ended);
@@ -87,10 +86,4 @@ function checkReport(directory: string, breaks: Defect['breaks'], { stdout }: Pr
 function pickEvenly(commands: readonly string[], count: number): readonly string[] {
   const at = (i: number): number => Math.floor((i * commands.length) / count);
   return Array.from({ length: count }, (_, i) => commands[at(i)] ?? '');
-}
-
-/** Runs a printed command through a shell, as a user would after copying it. */
-async function runInShell(command: string, { id }: ScenarioContext): Promise<ProcessResult> {
-  const program = `'${process.execPath}' '${GONG_PROGRAM}'`;
-  return startProcess(['-c', `exec ${program} ${command}`], { id, command: '/bin/sh' }).ended;
 }

@@ -41,13 +41,12 @@ async function runPlantedStore(
   const time = isUntilFound
     ? ['--duration', '60s']
     : ['--duration', '3s', '--no-stop-on-violation'];
-  const ended = await gong(['run', '--defect', name, '--json', ...time, ...args], { id });
-  const { code, seconds, stdout, stderr } = ended;
-  must(code === (anomaly === undefined ? 0 : 1), `${name}: exit ${code}\n${stderr}`);
+  const options = { id, exit: anomaly === undefined ? 0 : 1 };
+  const command = ['run', '--defect', name, '--json', ...time, ...args];
+  const { seconds, stdout } = await gong(command, options);
   must(isShort || seconds <= DETECTION_SECONDS_MAX, `${name} took ${seconds} s`);
   const { verdict, directory }: RunJson = JSON.parse(stdout);
-  const again = await gong(['check', directory], { id });
-  must(again.code === code, `${name}: gong check exits with ${again.code}\n${again.stderr}`);
+  const again = await gong(['check', directory], options);
   if (anomaly === undefined) return seconds;
   const found = verdict?.transactions?.anomalies.find((its) => its.name === anomaly);
   must(found?.isAllowed === false, `${name}: ${anomaly} is no violation\n${again.stdout}`);

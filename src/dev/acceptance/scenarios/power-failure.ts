@@ -1,6 +1,6 @@
 import { isPresent } from '../../testing/needs.ts';
-import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
-import { must, type Scenario } from '../scenario.ts';
+import { gong, createTempDirectory } from '../gong.ts';
+import { type Scenario } from '../scenario.ts';
 
 /** All writes go to one set, whose final read must contain every acknowledged element. */
 const SET_WORKLOAD_FLAGS =
@@ -22,15 +22,9 @@ export const powerFailure: Scenario = {
       const options = ['--duration', duration, '--set', `raft.fsync=${fsync}`];
       // A short run has few operations, and its gate must not depend on drawing enough reads.
       options.push('--set', `workload.readShare=${isShort ? 0.3 : 0.05}`);
-      const resultsFlags = ['--results-dir', results.path];
-      const ended = await gong([...POWER_FAILURE_COMMAND.split(' '), ...options, ...resultsFlags], {
-        id,
-      });
-      const wanted = fsync === 'always' ? 0 : 1;
-      must(
-        ended.code === wanted,
-        `raft.fsync=${fsync} ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
-      );
+      options.push('--results-dir', results.path);
+      const exit = fsync === 'always' ? 0 : 1;
+      const ended = await gong([...POWER_FAILURE_COMMAND.split(' '), ...options], { id, exit });
       const { faults, statistics, verdict } = JSON.parse(ended.stdout);
       const functions: readonly { f: string; operations: { ok: number } }[] = statistics.functions;
       const injected = faults.filter((one: { outcome: string }) => one.outcome === 'injected');

@@ -20,8 +20,7 @@ export const raftSimulator: Scenario = {
     const where = ['--json', '--results-dir', results.path];
     const [count, simTime] = isShort ? [8, '30s'] : [1000, '120s'];
     const range = ['sim', '--seeds', `1..${count}`, '--sim-time', simTime];
-    const run = await gong([...range, ...where], { id });
-    must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
+    const run = await gong([...range, ...where], { id, exit: 0 });
     const found = JSON.parse(run.stdout);
     must(found.seeds === count, `${found.seeds} seeds came to their end`);
     must(found.failure === null && found.undecided === 0, 'a seed failed or was undecided');
@@ -44,9 +43,8 @@ export const raftSimulator: Scenario = {
 
     const beyond = await gong(
       ['sim', '--seeds', '1..1000', '--drift-beyond-bound', '--no-shrink', ...where],
-      { id },
+      { id, exit: 1 },
     );
-    must(beyond.code === 1, `beyond the bound: exit ${beyond.code}: ${beyond.stdout}`);
     const { failure, seeds } = JSON.parse(beyond.stdout);
     const { invariant, sentence: explanation } = failure.violation;
     const isLease = ['lease-exclusive', 'read-reflects-acknowledged', 'linearizability'];

@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { formatGateFailures, gong, createTempDirectory } from '../gong.ts';
+import { gong, createTempDirectory, readJsonLines } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -26,14 +25,10 @@ export const readAnywhere: Scenario = {
     for (const mode of isShort ? ['linearizable'] : ['linearizable', 'lease']) {
       for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
         const args = [...base, '--read-mode', mode, '--seed', String(seed)];
-        const ended = await gong(args, { id });
-        must(
-          ended.code === 0,
-          `${mode}, seed ${seed} ended with ${ended.code}\n${formatGateFailures(ended.stdout)}\n${ended.stderr}`,
-        );
+        const ended = await gong(args, { id, exit: 0 });
         await assertNoProcessLeft(id);
         const { directory, verdict } = JSON.parse(ended.stdout);
-        const { received, served } = await countReads(directory);
+        const { received, served } = countReads(directory);
         must(
           received.size === NODE_COUNT,
           `only ${[...received.keys()].join(', ')} received reads`,
@@ -54,14 +49,13 @@ export const readAnywhere: Scenario = {
 };
 
 /** Counts the successful reads that each node received, and those that it served itself. */
-async function countReads(directory: string): Promise<{
+function countReads(directory: string): {
   readonly received: ReadonlyMap<string, number>;
   readonly served: ReadonlyMap<string, number>;
-}> {
-  const text = await readFile(path.join(directory, 'history.jsonl'), 'utf8');
+} {
+  const history = readJsonLines<HistoryLine>(path.join(directory, 'history.jsonl'));
   const [received, served] = [new Map<string, number>(), new Map<string, number>()];
-  for (const line of text.split('\n').filter(Boolean)) {
-    const { type, f, node, servedBy }: HistoryLine = JSON.parse(line);
+  for (const { type, f, node, servedBy } of history) {
     if (type !== 'ok' || f !== 'read') continue;
     if (node !== undefined) received.set(node, (received.get(node) ?? 0) + 1);
     if (servedBy !== undefined) served.set(servedBy, (served.get(servedBy) ?? 0) + 1);

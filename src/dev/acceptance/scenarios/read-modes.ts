@@ -13,11 +13,10 @@ export const readModes: Scenario = {
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     const args = 'stale --read-modes all --nodes 5 --nemesis partition:leader-minority --json';
-    const { code, stdout, stderr } = await gong(
+    const { stdout } = await gong(
       [...args.split(' '), '--duration', isShort ? '12s' : '20s', '--results-dir', results.path],
-      { id },
+      { id, exit: 0 },
     );
-    must(code === 0, `ended with ${code}\n${stderr}`);
     const document = JSON.parse(stdout) as { readonly readModes: readonly ReadModeResult[] };
     for (const { readMode, reads, stale, staleMaxNs, readP50Ns } of document.readModes) {
       log(
@@ -41,10 +40,7 @@ async function compareAtLeader(
     'stale --read-modes linearizable,lease --read-from leader --nodes 5 --nemesis none --duration 4s --json';
   const rounds: (readonly number[])[] = [];
   for (let round = 0; round < MEASUREMENT_ROUND_COUNT; round++) {
-    const { code, stdout, stderr } = await gong([...args.split(' '), '--results-dir', results], {
-      id,
-    });
-    must(code === 0, `ended with ${code}\n${stderr}`);
+    const { stdout } = await gong([...args.split(' '), '--results-dir', results], { id, exit: 0 });
     const document = JSON.parse(stdout) as { readonly readModes: readonly ReadModeResult[] };
     rounds.push(document.readModes.map(({ readP50Ns }) => readP50Ns ?? NaN));
   }

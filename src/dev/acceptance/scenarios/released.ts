@@ -1,13 +1,14 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { findIncompatibilities, type OutputContract } from '../documents.ts';
-import { ROOT } from '../gong.ts';
+import { createTempDirectory, ROOT, runShellScript } from '../gong.ts';
 import { type CommandLine, readCommandLines } from '../released/command-lines.ts';
 import { listKitDirectories, type ReleaseKitTestContext, readKitJson } from '../released/kit.ts';
 import { runLibraryProgram } from '../released/library.ts';
 import { verifyReleasedNodeData } from '../released/node-data.ts';
 import { runCommandLine } from '../released/run-command-line.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
+import { packTarball } from '../tarball.ts';
 import { runConcurrently } from '../concurrency.ts';
 
 const LINES_AT_ONCE = 2;
@@ -22,14 +23,22 @@ type OutputsByName = Readonly<Record<string, OutputContract>>;
 
 export const released: Scenario = {
   name: 'released',
-  promise: 'programs written for a release, and data stored by it, still work',
-  async run({ id, log }) {
-    for (const kit of listKitDirectories()) {
-      const trial = { kit, root: ROOT, id };
-      log(path.basename(kit));
-      await checkLibrary(trial, log);
-      await checkCommandLines(trial, log);
-      await checkNode(trial, log);
+  promise:
+    'programs written for a release, and data stored by it, work with the installed package ' +
+    'and in a checkout',
+  async run({ id, isShort, log }) {
+    await using project = await createTempDirectory();
+    const install = `npm install --prefix . --ignore-scripts ${await packTarball(id)}`;
+    await runShellScript(install, project.path, id);
+    const installed = path.join(project.path, 'node_modules/gong');
+    for (const root of isShort ? [installed] : [installed, ROOT]) {
+      for (const kit of listKitDirectories()) {
+        const trial = { kit, root, id };
+        log(`${path.basename(kit)}, ${root === ROOT ? 'checkout' : 'installed package'}`);
+        await checkLibrary(trial, log);
+        await checkCommandLines(trial, log);
+        await checkNode(trial, log);
+      }
     }
   },
 };

@@ -24,15 +24,13 @@ export const results: Scenario = {
   async run(context) {
     await using directory = await createTempDirectory();
     const run = new GitHubRuns(context, directory.path);
-    const passed = await run.gong('passing', ['--duration', '8s']);
-    must(passed.code === 0, `the passing run ended with ${passed.code}\n${passed.stderr}`);
+    const passed = await run.gong('passing', 0, ['--duration', '8s']);
     const output = `${passed.stdout}${passed.stderr}`;
     must(!/^::/m.test(output), `a passing run has annotations:\n${output}`);
     await run.checkFiles('a passing run');
 
     const stale = ['--read-mode', 'stale', '--nemesis', 'partition:leader-minority'];
-    const failed = await run.gong('failing', [...stale, '--duration', '15s']);
-    must(failed.code === 1, `the failing run ended with ${failed.code}\n${failed.stderr}`);
+    const failed = await run.gong('failing', 1, [...stale, '--duration', '15s']);
     const annotation = failed.stdout.split('\n').find((line) => line.startsWith('::error')) ?? '';
     for (const pattern of [
       /title=Not linearizable%3A key k\d+::/,
@@ -63,10 +61,11 @@ class GitHubRuns {
     this.#results = path.join(directory, 'results');
   }
 
-  async gong(name: string, args: readonly string[]): Promise<ProcessResult> {
+  async gong(name: string, exit: number, args: readonly string[]): Promise<ProcessResult> {
     const summary = path.join(this.#directory, `${name}-summary.md`);
     const ended = await gong(['run', ...args, ...LOW_RATE_FLAGS, '--results-dir', this.#results], {
       id: this.#context.id,
+      exit,
       env: { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary },
     });
     const jobSummary = readFileSync(summary, 'utf8');
@@ -99,8 +98,7 @@ class GitHubRuns {
     for (const directory of [this.latest, moved]) {
       for (const file of DERIVED_REPORT_FILES) await rm(path.join(directory, file));
       await rm(path.join(directory, 'failure'), { recursive: true, force: true });
-      const ended = await gong(['report', directory], { id: this.#context.id });
-      must(ended.code === 0, `gong report ended with ${ended.code}\n${ended.stderr}`);
+      await gong(['report', directory], { id: this.#context.id, exit: 0 });
       const again = this.#readDerivedFiles(directory);
       must(again.size === first.size, `gong report wrote ${[...again.keys()].join(', ')}`);
       for (const [file, bytes] of first) {
@@ -149,15 +147,13 @@ class GitHubRuns {
     ] as const) {
       await writeFile(file, JSON.stringify([{ ...entry, expires, workload }]));
       const args = ['check', this.latest, '--expect', file];
-      const ended = await gong(args, { id: this.#context.id });
-      must(ended.code === code, `exit ${ended.code} with ${expires} ${workload}\n${ended.stdout}`);
+      const ended = await gong(args, { id: this.#context.id, exit: code });
       must(pattern.test(ended.stdout), `the output does not match ${pattern}\n${ended.stdout}`);
       must(ended.stdout.includes('NOT LINEARIZABLE'), 'the verdict was hidden');
     }
     must(failed.stdout.includes('NOT LINEARIZABLE'), 'the run itself did not say so');
     await writeFile(file, JSON.stringify([{ ...entry, expires: '2999-12-31' }]));
-    const gone = await this.gong('gone', ['--duration', '5s', '--expect', file]);
-    must(gone.code === 0, `a violation that was not seen: exit ${gone.code}\n${gone.stderr}`);
+    const gone = await this.gong('gone', 0, ['--duration', '5s', '--expect', file]);
     must(
       /known\.json/.test(gone.stdout),
       `the output does not name the unused entry:\n${gone.stdout}`,

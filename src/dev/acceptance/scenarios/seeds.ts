@@ -13,11 +13,7 @@ export const seeds: Scenario = {
       const args = ['run', '--nodes', '5', '--nemesis', 'partition,kill', '--seed', String(seed)];
       args.push('--duration', isShort ? '15s' : '30s', '--results-dir', results.path, '--json');
       const plan = JSON.parse((await gong([...args, '--dry-run'], { id })).stdout);
-      const ended = await gong(args, { id });
-      must(
-        ended.code === 0,
-        `seed ${seed} ended with ${ended.code}\n${ended.stdout}${ended.stderr}`,
-      );
+      const ended = await gong(args, { id, exit: 0 });
       const result = JSON.parse(ended.stdout);
       const elections = result.faults.filter((fault: { election?: unknown }) => fault.election);
       must(elections.length > 0, `seed ${seed}: no fault caused an election`);

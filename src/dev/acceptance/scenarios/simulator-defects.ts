@@ -46,8 +46,7 @@ export const simulatorDefects: Scenario = {
         await assertDefectFound(defect, '1..500', where, context);
     else await mustFindAll(where, context);
     const duration = isShort ? '5s' : '600s';
-    const clean = await gong(['sim', '--duration', duration, '--json', ...where], { id });
-    must(clean.code === 0, `without a defect: exit ${clean.code}: ${clean.stdout}${clean.stderr}`);
+    const clean = await gong(['sim', '--duration', duration, '--json', ...where], { id, exit: 0 });
     const { seeds, simulatedNs } = JSON.parse(clean.stdout);
     log(`without one, ${seeds} seeds, ${Math.round(simulatedNs / 1e9)} s simulated: nothing`);
   },
@@ -55,8 +54,7 @@ export const simulatorDefects: Scenario = {
 
 async function mustFindAll(where: readonly string[], context: ScenarioContext): Promise<void> {
   const { id, log } = context;
-  const all = await gong(['sim', '--defects', '--json', ...where], { id });
-  must(all.code === 0, `exit ${all.code}: ${all.stdout}${all.stderr}`);
+  const all = await gong(['sim', '--defects', '--json', ...where], { id, exit: 0 });
   const rows: readonly DefectResultRow[] = all.stdout
     .trim()
     .split('\n')
@@ -97,8 +95,7 @@ async function assertDefectFound(
     failure.shrunk;
   if (run.code === 1) mustBeSmall(defect, before, after);
   const again = ['sim', '--schedule', file, '--defect', defect, '--no-shrink', '--json', ...where];
-  const replay = await gong(again, { id });
-  must(replay.code === run.code, `exit ${replay.code} of the shrunk schedule of ${defect}`);
+  const replay = await gong(again, { id, exit: run.code });
   const replayed = JSON.parse(replay.stdout).failure.violation.invariant;
   must(replayed === invariant, `shrunk, it broke ${replayed}, and not ${invariant}`);
   const trace = await readFile(failure.trace, 'utf8');

@@ -26,8 +26,7 @@ export const simulatorReplay: Scenario = {
         '--trace-level',
         level,
       ];
-      const run = await gong(['sim', ...args, '--results-dir', results.path], { id });
-      must(run.code === 0, `exit ${run.code} of seed ${seed}: ${run.stdout}${run.stderr}`);
+      await gong(['sim', ...args, '--results-dir', results.path], { id, exit: 0 });
       return readFile(file);
     };
     let bytes = 0;
@@ -50,8 +49,7 @@ export const simulatorReplay: Scenario = {
     const count = isShort ? 4 : 12;
     const many = async (threads: string): Promise<string> => {
       const args = ['--seeds', `1..${count}`, '--sim-time', '20s', '--threads', threads, '--json'];
-      const run = await gong(['sim', ...args, '--results-dir', results.path], { id });
-      must(run.code === 0, `exit ${run.code} on ${threads} threads: ${run.stderr}`);
+      const run = await gong(['sim', ...args, '--results-dir', results.path], { id, exit: 0 });
       const { digest, coverage, events } = JSON.parse(run.stdout);
       must(/^[0-9a-f]{16,}$/.test(digest), `the digest is ${digest}`);
       return JSON.stringify({ digest, coverage, events });

@@ -17,8 +17,7 @@ export const simulatorSpeed: Scenario = {
     const flags = ['--no-concurrent-recompilation'];
     const few = isShort ? ['--short', '--nodes', '5', '--seconds', '5'] : [];
     const args = [...flags, 'src/dev/benchmarks/sim/main.ts', '--json', ...few];
-    const run = await startProcess(args, { id }).ended;
-    must(run.code === 0, `exit ${run.code}: ${run.stderr}`);
+    const run = await startProcess(args, { id, exit: 0 }).ended;
     const { rows, threads } = JSON.parse(run.stdout);
     for (const row of rows) log(JSON.stringify(row));
     log(JSON.stringify(threads));

@@ -13,9 +13,8 @@ export const simulator: Scenario = {
         '--results-dir',
         results.path,
       ]),
-      { id },
+      { id, exit: 0 },
     );
-    must(run.code === 0, `exit ${run.code}: ${run.stdout}${run.stderr}`);
     const found = JSON.parse(run.stdout);
     must(found.seeds === (isShort ? 12 : 500), `${found.seeds} seeds came to their end`);
     must(found.failure === null && found.undecided === 0, 'a seed failed or was undecided');

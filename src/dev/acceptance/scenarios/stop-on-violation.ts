@@ -17,9 +17,8 @@ export const stopOnViolation: Scenario = {
     for (let round = 1; round <= (isShort ? 1 : 5); round++) {
       const args = 'run --nodes 5 --read-mode stale --nemesis partition:leader-minority --json';
       const more = ['--stop-on-violation', '--duration', '2m', '--results-dir', results.path];
-      const ended = await gong([...args.split(' '), ...more], { id });
+      const ended = await gong([...args.split(' '), ...more], { id, exit: 1 });
       const endedMs = Date.now();
-      must(ended.code === 1, `ended with ${ended.code}\n${ended.stderr}`);
       const { directory, verdict, endedEarly } = JSON.parse(ended.stdout);
       must(verdict.valid === false, `the verdict is ${verdict.valid}`);
       must(endedEarly?.type === 'violation', `it was not stopped: ${JSON.stringify(endedEarly)}`);
@@ -34,8 +33,7 @@ export const stopOnViolation: Scenario = {
         isShort || seconds <= STOP_DELAY_SECONDS_MAX,
         `it took ${seconds} s from the first violation to the end`,
       );
-      const again = await gong(['check', directory, '--json'], { id });
-      must(again.code === 1, `gong check ends with ${again.code}`);
+      const again = await gong(['check', directory, '--json'], { id, exit: 1 });
       must(
         JSON.parse(again.stdout).keys.invalid === verdict.keys.invalid,
         'gong check counts other keys as invalid',

@@ -43,8 +43,7 @@ export const sweep: Scenario = {
     await second.ended;
     await assertNoProcessLeft(id);
 
-    const third = await gong(args('whole'), { id });
-    must(third.code === 0, `the last part ended with ${third.code}\n${third.stderr}`);
+    const third = await gong(args('whole'), { id, exit: 0 });
     must(third.stderr.includes('1 already done'), third.stderr);
     const whole = await readCombinations(path.join(results.path, 'whole'));
     log(`${whole.length} cells after Ctrl-C and kill -9`);
@@ -53,16 +52,11 @@ export const sweep: Scenario = {
     const shards: string[] = [];
     for (const shard of ['1/2', '2/2']) {
       const folder = shard.replace('/', '-of-');
-      const part = await gong([...args(folder), '--shard', shard], { id });
-      must(part.code === 0, `shard ${shard} ended with ${part.code}\n${part.stderr}`);
+      await gong([...args(folder), '--shard', shard], { id, exit: 0 });
       shards.push(await findSweepDirectory(path.join(results.path, folder)));
     }
     const merged = path.join(results.path, 'merged');
-    const { code: ofMerge, stderr: mergeErrors } = await gong(
-      ['merge', ...shards, '--results-dir', merged],
-      { id },
-    );
-    must(ofMerge === 0, `gong merge ended with ${ofMerge}\n${mergeErrors}`);
+    await gong(['merge', ...shards, '--results-dir', merged], { id, exit: 0 });
     const combinations = await readCombinations(merged);
     must(combinations.join() === whole.join(), `merged are ${combinations.join('; ')}`);
     log(`merged shards hold the same: ${combinations.join('; ')}`);

@@ -1,5 +1,5 @@
 import { isPresent } from '../../testing/needs.ts';
-import { formatGateFailures, gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { TRACK_RECORD_CASES } from '../track-record/cases.ts';
 import { runTrials } from '../track-record/trials.ts';
@@ -49,8 +49,7 @@ export const systemsDocker: Scenario = {
     for (const [flags, exit] of isShort ? DOCKER_RUN_CASES.slice(0, 1) : DOCKER_RUN_CASES) {
       const flagArgs = `run --cluster docker ${flags} --seed 1 --json --no-html`.split(' ');
       const args = [...flagArgs, ...LOW_RATE_FLAGS, '--results-dir', results.path];
-      const { code, stdout, stderr } = await gong(args, { id });
-      must(code === exit, `${flags} ended with ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
+      const { code, stdout } = await gong(args, { id, exit });
       const { completed, stale } = JSON.parse(stdout).verdict;
       log(`${flags}: exit ${code}, ${completed} operations, ${stale.total} stale reads`);
     }

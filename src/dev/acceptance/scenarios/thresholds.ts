@@ -23,9 +23,9 @@ export const thresholds: Scenario = {
   promise: 'satisfied thresholds pass and a broken one exits 3; each is shown with its value',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const runWithThresholds = (...expressions: readonly string[]) => {
+    const runWithThresholds = (exit: number, ...expressions: readonly string[]) => {
       const args = ['run', '--nodes', '3', '--duration', '6s', '--results-dir', results.path];
-      return gong([...args, ...expressions.flatMap((text) => ['--threshold', text])], { id });
+      return gong([...args, ...expressions.flatMap((text) => ['--threshold', text])], { id, exit });
     };
     const written = async (name: string) =>
       JSON.parse(await readFile(path.join(results.path, 'latest', name), 'utf8'));
@@ -34,11 +34,7 @@ export const thresholds: Scenario = {
       [0, PASSING_THRESHOLDS],
       [3, [...PASSING_THRESHOLDS, FAILING_THRESHOLD]],
     ] as const) {
-      const ended = await runWithThresholds(...expressions);
-      must(
-        ended.code === code,
-        `${expressions.join('; ')}: ended with ${ended.code}, not ${code}\n${ended.stdout}${ended.stderr}`,
-      );
+      const ended = await runWithThresholds(code, ...expressions);
       await assertNoProcessLeft(id);
       const shown: readonly ThresholdJson[] = (await written('stats.json')).thresholds;
       must(
@@ -59,8 +55,7 @@ export const thresholds: Scenario = {
       }
     }
 
-    const refused = await runWithThresholds('p99(red) < 50ms');
-    must(refused.code === 64, `an unknown operation ended with ${refused.code}`);
+    const refused = await runWithThresholds(64, 'p99(red) < 50ms');
     must(refused.stderr.includes('GONG-E172'), refused.stderr);
     const runs = await readdir(path.join(results.path, 'run'));
     must(runs.length === 2, `a run started despite the invalid threshold: ${runs.join(', ')}`);

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { formatDuration } from '../../../lib/duration.ts';
 import type { RunJson } from '../../../report/json.ts';
 import { isPresent } from '../../testing/needs.ts';
-import { formatGateFailures, gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
+import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
 const RELEASED_COMMIT_HASH = 'c8fea27';
@@ -53,8 +53,7 @@ async function runAndExpectExit(
 ): Promise<RunJson> {
   await using results = await createTempDirectory();
   const args = ['run', ...flags.split(' '), '--results-dir', results.path, '--json', '--no-html'];
-  const { code, stdout, stderr } = await gong(args, { id });
-  must(code === exit, `${flags} ended with ${code}\n${formatGateFailures(stdout)}\n${stderr}`);
+  const { stdout } = await gong(args, { id, exit });
   return JSON.parse(stdout);
 }
 

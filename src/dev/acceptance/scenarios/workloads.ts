@@ -80,16 +80,8 @@ async function runCombination(
   { id, log }: ScenarioContext,
 ): Promise<string | undefined> {
   const name = `${workload}, ${nemesis}, ${cluster}`;
-  const args = [
-    'run',
-    '--cluster',
-    cluster,
-    '--workload',
-    workload,
-    '--nemesis',
-    nemesis,
-    ...COMMON_RUN_FLAGS,
-  ];
+  const flags = `--cluster ${cluster} --workload ${workload} --nemesis ${nemesis}`;
+  const args = ['run', ...flags.split(' '), ...COMMON_RUN_FLAGS];
   const { code, stdout, stderr, seconds } = await gong(
     [...args, '--seed', String(seed), '--results-dir', resultsDir, '--json'],
     { id },

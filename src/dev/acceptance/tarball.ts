@@ -1,0 +1,15 @@
+import path from 'node:path';
+import { createTempDirectory, ROOT, runShellScript } from './gong.ts';
+
+let tarball: Promise<string> | undefined;
+
+/** Builds and packs Gong once for all scenarios, and returns the path of the tarball. */
+export function packTarball(id: string): Promise<string> {
+  // The directory is removed when this process exits.
+  tarball ??= createTempDirectory().then(async ({ path: directory }) => {
+    const command = `npm pack --silent --pack-destination ${directory}`;
+    const { stdout } = await runShellScript(command, ROOT, id);
+    return path.join(directory, stdout.trim().split('\n').at(-1) ?? '');
+  });
+  return tarball;
+}
