@@ -74,7 +74,8 @@ const probes = createServer((socket) => {
   socket.on('error', () => {});
   socket.resume();
 });
-probes.listen(PROBE_PORT, process.argv[2]);
+// The agent is started with `node --eval`, so no script name precedes its argument.
+probes.listen(PROBE_PORT, process.argv[1]);
 await once(probes, 'listening');
 const input = createInterface({ input: process.stdin });
 input.on('line', (line) => {

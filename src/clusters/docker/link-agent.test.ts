@@ -1,0 +1,36 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { expect, test } from 'vitest';
+import { PROBE_PORT } from './agent-protocol.ts';
+import { bundleAgent, PodAgent } from './pod-agent.ts';
+import type { PodContext } from './pod-feature.ts';
+import type { Pod } from './pods.ts';
+
+/** Replaces `listen`, so that the agent prints its arguments and exits without opening a port. */
+const PRINT_LISTEN_ARGUMENTS = `
+import { Server } from 'node:net';
+Server.prototype.listen = (...args) => {
+  process.stdout.write(JSON.stringify(args), () => process.exit(0));
+};`;
+
+/** Returns the command of the agent's container, without creating the container. */
+async function readAgentCommand(address: string): Promise<readonly string[]> {
+  let command: readonly string[] = [];
+  const createContainer = async ({ Cmd }: { readonly Cmd: readonly string[] }): Promise<never> => {
+    command = Cmd;
+    throw new Error('the fake engine creates no container');
+  };
+  const context = { engine: { docker: { createContainer } }, image: async () => 'raft' };
+  const pod = { address } as Pod;
+  const starting = PodAgent.start(context as unknown as PodContext, pod, await bundleAgent());
+  await expect(starting).rejects.toThrow('the fake engine creates no container');
+  return command;
+}
+
+test('the agent accepts probes only on the address of its pod', async () => {
+  const [program, ...args] = await readAgentCommand('127.0.0.1');
+  expect(program).toBe('node');
+  const preload = `--import=data:text/javascript,${encodeURIComponent(PRINT_LISTEN_ARGUMENTS)}`;
+  const { stdout } = await promisify(execFile)(process.execPath, [preload, ...args]);
+  expect(JSON.parse(stdout)).toEqual([PROBE_PORT, '127.0.0.1']);
+});
