@@ -178,17 +178,23 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
   return { faults: written, recordedNs: undefined };
 }
 
-/** A schedule that `gong sim` wrote. Only its faults are used. */
-interface SimulatedSchedule {
-  readonly faults: readonly { readonly what: JsonRecord }[];
+/** A fault in a schedule that `gong sim` wrote. */
+type SimulatedFault = JsonRecord & { readonly what: JsonRecord };
+
+function isSimulatedFault(value: unknown): value is SimulatedFault {
+  return isRecord(value) && isRecord(value['what']);
 }
 
-export function isSimulatedSchedule(value: object): value is SimulatedSchedule {
-  const faults: unknown = 'faults' in value ? value.faults : undefined;
-  return Array.isArray(faults) && faults.some((one) => isRecord(one) && isRecord(one['what']));
+export function isSimulatedSchedule(value: object): value is { readonly faults: readonly Json[] } {
+  return 'faults' in value && Array.isArray(value.faults) && value.faults.some(isSimulatedFault);
 }
 
-function parseSimulatedFaults(path: string, faults: SimulatedSchedule['faults']): ScheduleFile {
+function parseSimulatedFaults(path: string, list: readonly Json[]): ScheduleFile {
+  const faults = list.map((one, i) => {
+    if (isSimulatedFault(one)) return one;
+    const why = 'the file mixes faults in the format of gong sim (with "what") and other faults';
+    throw invalidScheduleError(`${path}, faults[${i}]`, why);
+  });
   // Dropping simulator-only faults would silently test a different scenario.
   const others = faults.flatMap(({ what: { type, fault } }, i) => {
     const kind = isRecord(fault) && typeof fault['type'] === 'string' ? ` (${fault['type']})` : '';

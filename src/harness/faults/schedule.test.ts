@@ -64,6 +64,17 @@ describe('a hand-written schedule', () => {
     ]);
   });
 
+  test.each([kill, null])('is invalid if it mixes a simulator fault with %j', (other) => {
+    const what = { type: 'nemesis', kind: 'kill', shape: 'one' };
+    const path = writeSchedule({ atNs: SECOND, durationNs: SECOND, what }, other);
+    expect(() => read(path)).toThrow(
+      expect.objectContaining({
+        code: 'GONG-E122',
+        message: `invalid fault schedule: ${path}, faults[1]`,
+      }),
+    );
+  });
+
   test('defines the sides of a partition by a list of nodes or by an explicit value', () => {
     const cut = { ...kill, kind: 'partition', shape: 'halves', nodes: ['n4', 'n5'] };
     const groups = [
