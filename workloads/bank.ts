@@ -1,7 +1,7 @@
 import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, READ_SHARE } from './keys.ts';
+import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { settingOf } from './settings.ts';
 import { TXNS_PER_GROUP_SETTING, keyGroupWorkload, type MicroOp } from './transactions.ts';
 
@@ -36,8 +36,8 @@ export const bank: Workload = keyGroupWorkload({
   finds: 'a changing total or negative balances, from partial, lost or duplicated transfers',
   isolationBy: 'balances',
   settings: [
-    READ_SHARE,
-    KEYS,
+    READ_SHARE_SETTING,
+    KEY_COUNT_SETTING,
     ACCOUNT_COUNT_SETTING,
     INITIAL_BALANCE_SETTING,
     TXNS_PER_GROUP_SETTING,
@@ -79,11 +79,11 @@ function drawTransferTxn(
   const accounts = random.shuffle([...balances]);
   const [from, has] = defined(
     accounts.find(([, balance]) => balance > 0) ?? accounts[0],
-    'a bank has accounts',
+    'the bank has no accounts',
   );
   const [to, gets] = defined(
     accounts.find(([letter]) => letter !== from),
-    'a bank has two accounts at least',
+    'the bank has only one account',
   );
   const amount = has > 0 ? random.integer(1, has) : 0;
   return [

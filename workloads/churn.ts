@@ -6,7 +6,7 @@ import type {
 } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import { invokeInstruction } from './generator/base.ts';
-import { READ_SHARE } from './keys.ts';
+import { READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator, readInvocation, finalRead, registerEffects } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
@@ -44,12 +44,12 @@ export const churn: Workload = {
   model: 'register',
   functions: ['read', 'write'],
   mutations: ['write'],
-  settings: [READ_SHARE, REGISTER_COUNT_SETTING],
+  settings: [READ_SHARE_SETTING, REGISTER_COUNT_SETTING],
   hasLastingKeys: true,
   effects: registerEffects,
   finalReadsFor: finalRead,
   generator(options, random): Generator {
-    const readShare = settingOf(options, READ_SHARE);
+    const readShare = settingOf(options, READ_SHARE_SETTING);
     const registersMax = settingOf(options, REGISTER_COUNT_SETTING);
     const registers: { readonly key: string; readonly values: ValueGenerator }[] = [];
     /** The register that each client reads next. */
@@ -61,7 +61,7 @@ export const churn: Workload = {
       const known = nextRead.get(client) ?? random.integer(0, registers.length - 1);
       const at = known < registers.length ? known : 0;
       nextRead.set(client, at + 1);
-      return readInvocation(defined(registers[at], 'the register exists').key);
+      return readInvocation(defined(registers[at], 'the register does not exist').key);
     };
     const write = () => {
       const isNew =
@@ -72,7 +72,7 @@ export const churn: Workload = {
         registers.push({ key: `k${registers.length}`, values });
       }
       const at = isNew ? registers.length - 1 : random.integer(0, HOT_REGISTER_COUNT - 1);
-      const { key, values } = defined(registers[at], 'the register exists');
+      const { key, values } = defined(registers[at], 'the register does not exist');
       return { f: 'write', key, value: values.draw() };
     };
     return {

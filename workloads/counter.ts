@@ -1,7 +1,7 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload } from '../src/contracts/workload.ts';
-import { either } from './generator/mix.ts';
-import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { mixTwo } from './generator/mix.ts';
+import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { readInvocation, finalRead } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
@@ -20,20 +20,20 @@ export const counter: Workload = {
   model: 'counter',
   functions: ['read', 'incr'],
   mutations: ['incr'],
-  settings: [READ_SHARE, KEYS],
+  settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING],
   effects({ f }, { value }) {
     return [{ type: f === 'incr' ? 'wrote' : 'read', value }];
   },
   finalReadsFor: finalRead,
   generator(options, random) {
-    const readShare = settingOf(options, READ_SHARE);
+    const readShare = settingOf(options, READ_SHARE_SETTING);
     return keyedGenerator(options, random, {
       source: (key) => {
         const by = random.pick(INCREMENT_AMOUNTS);
         const increment = (): Invocation => ({ f: 'incr', key, value: by });
-        return either(readShare, () => readInvocation(key), increment, random);
+        return mixTwo(readShare, () => readInvocation(key), increment, random);
       },
-      lookAt: finalRead,
+      finalReadsFor: finalRead,
     });
   },
 };

@@ -1,8 +1,8 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { limit } from './generator/base.ts';
-import { either } from './generator/mix.ts';
-import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { mixTwo } from './generator/mix.ts';
+import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 export const COLLECTION_SIZE_SETTING: WorkloadSetting = {
@@ -14,7 +14,7 @@ export const COLLECTION_SIZE_SETTING: WorkloadSetting = {
   isWhole: true,
 };
 
-interface GrowingCollections extends Pick<Workload, 'name' | 'about' | 'finds' | 'model'> {
+interface GrowingWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds' | 'model'> {
   /** The function that adds an element. */
   readonly put: string;
   /** The function that returns all elements. */
@@ -26,30 +26,30 @@ interface GrowingCollections extends Pick<Workload, 'name' | 'about' | 'finds' |
  * collection, so each collection is replaced after a limited number of elements to keep the history
  * size linear.
  */
-export function growingWorkload({ put, read, ...named }: GrowingCollections): Workload {
+export function growingWorkload({ put, read, ...named }: GrowingWorkloadSpec): Workload {
   const readAll = (key: string): Invocation => ({ f: read, key, value: null });
-  const lookAt = (key: string): readonly Invocation[] => [readAll(key)];
+  const finalReadsFor = (key: string): readonly Invocation[] => [readAll(key)];
   return {
     ...named,
     functions: [read, put],
     mutations: [put],
-    settings: [READ_SHARE, KEYS, COLLECTION_SIZE_SETTING],
+    settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, COLLECTION_SIZE_SETTING],
     effects({ f, value }, ok) {
       if (f !== 'read' && f !== 'watch') return [{ type: 'wrote', value }];
       return Array.isArray(ok.value) ? ok.value.map((one) => ({ type: 'read', value: one })) : [];
     },
-    finalReadsFor: lookAt,
+    finalReadsFor,
     generator(options, random) {
-      const readShare = settingOf(options, READ_SHARE);
+      const readShare = settingOf(options, READ_SHARE_SETTING);
       const operations = Math.ceil(settingOf(options, COLLECTION_SIZE_SETTING) / (1 - readShare));
       return keyedGenerator(options, random, {
         source: (key) => {
           let next = 0;
           const add = (): Invocation => ({ f: put, key, value: next++ });
-          const all = either(readShare, () => readAll(key), add, random);
+          const all = mixTwo(readShare, () => readAll(key), add, random);
           return limit(operations, all);
         },
-        lookAt,
+        finalReadsFor,
       });
     },
   };

@@ -9,12 +9,12 @@ import type {
 } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, READ_SHARE } from './keys.ts';
+import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
 import { settingOf } from './settings.ts';
 import { type MicroOp, microOpsOf } from './transactions.ts';
 
 /** The number of keys per final read transaction. etcd and the Raft node accept at most 128. */
-const FINAL_KEYS_AT_ONCE = 32;
+const KEYS_PER_FINAL_READ = 32;
 
 const WRITES_PER_KEY_SETTING: WorkloadSetting = {
   name: 'keyWrites',
@@ -50,11 +50,11 @@ interface IsolationWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds
 
 /** Transactions of random length that read and write random active keys. */
 const RANDOM_TXN_PATTERN: Pick<IsolationWorkloadSpec, 'settings' | 'draw'> = {
-  settings: [READ_SHARE, KEYS, TXN_LENGTH_SETTING],
+  settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, TXN_LENGTH_SETTING],
   draw: (options, random) =>
     Array.from({ length: random.integer(1, settingOf(options, TXN_LENGTH_SETTING)) }, () => ({
-      type: random.float() < settingOf(options, READ_SHARE) ? 'read' : 'write',
-      slot: random.integer(0, settingOf(options, KEYS) - 1),
+      type: random.float() < settingOf(options, READ_SHARE_SETTING) ? 'read' : 'write',
+      slot: random.integer(0, settingOf(options, KEY_COUNT_SETTING) - 1),
     })),
 };
 
@@ -75,7 +75,7 @@ function isolationWorkload({ draw, settings, ...named }: IsolationWorkloadSpec):
     generator(options, random): Generator {
       const keys = new ActiveKeys(writeKind, options);
       return {
-        next: () => ({ type: 'invoke', invocation: keys.transaction(draw(options, random)) }),
+        next: () => ({ type: 'invoke', invocation: keys.buildTransaction(draw(options, random)) }),
         finalReads: () => keys.finalReads(),
         // Transactions connect the keys, so no key can be checked alone.
         takeFinishedKeys: () => [],
@@ -111,11 +111,11 @@ class ActiveKeys {
     this.#options = options;
   }
 
-  transaction(accesses: readonly KeyAccess[]): Invocation {
+  buildTransaction(accesses: readonly KeyAccess[]): Invocation {
     // Replace keys first, so that a slot refers to one key throughout a transaction.
     for (const { slot } of accesses) this.#replaceExhaustedKey(slot);
     const value = accesses.map(({ type, slot }): MicroOp => {
-      const key = defined(this.#bySlot.get(slot), 'the slot has a key');
+      const key = defined(this.#bySlot.get(slot), 'the slot has no active key');
       key.accesses++;
       return type === 'read' ? ['r', key.name, null] : [this.#writeKind, key.name, ++key.writes];
     });
@@ -125,18 +125,15 @@ class ActiveKeys {
   /** Reads every key, the newest first. */
   finalReads(): readonly Invocation[] {
     const names = Array.from({ length: this.#count }, (_, i) => `k${this.#count - 1 - i}`);
-    return Array.from({ length: Math.ceil(names.length / FINAL_KEYS_AT_ONCE) }, (_, i) =>
-      readAllKeysTxn(names.slice(i * FINAL_KEYS_AT_ONCE, (i + 1) * FINAL_KEYS_AT_ONCE)),
+    return Array.from({ length: Math.ceil(names.length / KEYS_PER_FINAL_READ) }, (_, i) =>
+      readAllKeysTxn(names.slice(i * KEYS_PER_FINAL_READ, (i + 1) * KEYS_PER_FINAL_READ)),
     );
   }
 
   #replaceExhaustedKey(slot: number): void {
     const { writes = Infinity, accesses = Infinity } = this.#bySlot.get(slot) ?? {};
-    if (
-      writes < settingOf(this.#options, WRITES_PER_KEY_SETTING) &&
-      accesses < this.#options.keyOps
-    )
-      return;
+    const writesMax = settingOf(this.#options, WRITES_PER_KEY_SETTING);
+    if (writes < writesMax && accesses < this.#options.keyOps) return;
     this.#bySlot.set(slot, { name: `k${this.#count++}`, writes: 0, accesses: 0 });
   }
 }
@@ -159,7 +156,12 @@ export const rwTransactions: Workload = isolationWorkload({
   ...RANDOM_TXN_PATTERN,
 });
 
-const KEYS_PER_READ_SETTING: WorkloadSetting = { ...KEYS, fallback: 4, min: 2, max: 32 };
+const KEYS_PER_READ_SETTING: WorkloadSetting = {
+  ...KEY_COUNT_SETTING,
+  fallback: 4,
+  min: 2,
+  max: 32,
+};
 
 /**
  * Writers append to one key, and readers read all active keys. In a long fork two readers see two
@@ -170,19 +172,17 @@ export const longFork: Workload = isolationWorkload({
   about: 'transactions that append to one list, and others that read all lists at once',
   finds: 'readers that disagree on the order of independent writes',
   model: 'list-append',
-  settings: [READ_SHARE, KEYS_PER_READ_SETTING],
+  settings: [READ_SHARE_SETTING, KEYS_PER_READ_SETTING],
   draw(options, random) {
-    const slots = Array.from(
-      { length: settingOf(options, KEYS_PER_READ_SETTING) },
-      (_, slot) => slot,
-    );
-    return random.float() < settingOf(options, READ_SHARE)
+    const length = settingOf(options, KEYS_PER_READ_SETTING);
+    const slots = Array.from({ length }, (_, slot) => slot);
+    return random.float() < settingOf(options, READ_SHARE_SETTING)
       ? random.shuffle(slots).map((slot) => ({ type: 'read', slot }))
       : [{ type: 'write', slot: random.pick(slots) }];
   },
 });
 
-const PAIRS: WorkloadSetting = {
+const PAIR_COUNT_SETTING: WorkloadSetting = {
   name: 'pairs',
   what: 'the number of key pairs that are active at a time',
   fallback: 4,
@@ -200,9 +200,9 @@ export const writeSkew: Workload = isolationWorkload({
   about: 'transactions that read a pair of lists and append to one of them',
   finds: "two transactions that both commit though neither saw the other's write",
   model: 'list-append',
-  settings: [PAIRS],
+  settings: [PAIR_COUNT_SETTING],
   draw(options, random) {
-    const first = 2 * random.integer(0, settingOf(options, PAIRS) - 1);
+    const first = 2 * random.integer(0, settingOf(options, PAIR_COUNT_SETTING) - 1);
     return [
       { type: 'read', slot: first },
       { type: 'read', slot: first + 1 },

@@ -12,7 +12,7 @@ import { settingOf } from './settings.ts';
 /** The number of keys that are read at the end, unless more are active. */
 const FINAL_READ_KEY_COUNT = 32;
 
-export const READ_SHARE: WorkloadSetting = {
+export const READ_SHARE_SETTING: WorkloadSetting = {
   name: 'readShare',
   what: 'the fraction of operations that are reads',
   fallback: 0.5,
@@ -20,7 +20,7 @@ export const READ_SHARE: WorkloadSetting = {
   max: 0.95,
 };
 
-export const KEYS: WorkloadSetting = {
+export const KEY_COUNT_SETTING: WorkloadSetting = {
   name: 'keys',
   what: 'the number of keys that are active at a time',
   fallback: 8,
@@ -36,7 +36,7 @@ export interface KeyedWorkloadOptions {
   /** Creates the operations of one object. Each must carry the object's key. */
   readonly source: (key: string) => OperationSource;
   /** Returns the final operations on an object, which are sent to every node at the end. */
-  readonly lookAt: (key: string) => readonly Invocation[];
+  readonly finalReadsFor: (key: string) => readonly Invocation[];
   /** The number of recent objects that get final operations. Active objects always do. */
   readonly finalKeys?: number;
   /** Called for each key that will not be used again. */
@@ -55,8 +55,8 @@ export function keyedGenerator(
   random: Random,
   keyed: KeyedWorkloadOptions,
 ): Generator {
-  const { source, lookAt, finalKeys = FINAL_READ_KEY_COUNT, finished } = keyed;
-  const keys = keyed.keys ?? settingOf(options, KEYS);
+  const { source, finalReadsFor, finalKeys = FINAL_READ_KEY_COUNT, finished } = keyed;
+  const keys = keyed.keys ?? settingOf(options, KEY_COUNT_SETTING);
   const rotation = new KeyRotation(
     {
       weights: Array.from({ length: keys }, (_, i) => 1 / (i + 1) ** 2),
@@ -69,7 +69,7 @@ export function keyedGenerator(
   return {
     next: (request) => rotation.next(request),
     completed: (...args) => rotation.completed(...args),
-    finalReads: () => rotation.lastKeys().flatMap(lookAt),
+    finalReads: () => rotation.lastKeys().flatMap(finalReadsFor),
     takeFinishedKeys: () => {
       const taken = rotation.takeFinishedKeys();
       for (const key of taken) finished?.(key);

@@ -9,11 +9,11 @@ import type {
 } from '../src/contracts/workload.ts';
 import { invokeInstruction } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, keyedGenerator } from './keys.ts';
+import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 const NAMESPACE_COUNT_SETTING: WorkloadSetting = {
-  ...KEYS,
+  ...KEY_COUNT_SETTING,
   what: 'the number of namespaces that are active at a time',
   fallback: 4,
 };
@@ -59,10 +59,8 @@ export const kubernetes: Workload = {
   },
   finalReadsFor: (key) => [{ f: 'list', key, value: null }],
   generator(options, random) {
-    const names = Array.from(
-      { length: settingOf(options, OBJECT_COUNT_SETTING) },
-      (_, i) => `pod-${i}`,
-    );
+    const length = settingOf(options, OBJECT_COUNT_SETTING);
+    const names = Array.from({ length }, (_, i) => `pod-${i}`);
     const sources = new Map<string, NamespaceOperationSource>();
     const keys = settingOf(options, NAMESPACE_COUNT_SETTING);
     const keyOps = Math.min(options.keyOps, OPS_PER_NAMESPACE_MAX);
@@ -74,9 +72,9 @@ export const kubernetes: Workload = {
         sources.set(key, source);
         return source;
       },
-      lookAt: (key) => [
+      finalReadsFor: (key) => [
         ...kubernetes.finalReadsFor(key),
-        ...(sources.get(key)?.watchOfAll() ?? []),
+        ...(sources.get(key)?.watchAllChanges() ?? []),
       ],
       finished: (key) => sources.delete(key),
     });
@@ -111,7 +109,6 @@ function updateCache(cache: ObjectCache, versions: readonly ObjectVersion[]): Ob
   return cache;
 }
 
-/** Makes the operations on one namespace. */
 class NamespaceOperationSource implements OperationSource {
   readonly #key: string;
   readonly #names: readonly string[];
@@ -141,7 +138,7 @@ class NamespaceOperationSource implements OperationSource {
   }
 
   /** Returns a watch over all known changes, if there are any. */
-  watchOfAll(): readonly Invocation[] {
+  watchAllChanges(): readonly Invocation[] {
     const value = { after: this.#first - 1, until: this.#last };
     return this.#last === 0 ? [] : [{ f: 'watch', key: this.#key, value }];
   }

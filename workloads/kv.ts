@@ -6,10 +6,10 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { limitConcurrency, each, limit } from './generator/base.ts';
-import { mixSourcesByWeight } from './generator/mix.ts';
+import { limitConcurrency, limit } from './generator/base.ts';
+import { mixByWeight, type WeightedOperation } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { singleValueEffects, ValueGenerator } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
@@ -33,7 +33,7 @@ const APPEND_KEY_SHARE_SETTING: WorkloadSetting = {
 };
 
 /** The number of recently seen values that are remembered for CAS. */
-const RECENT_CAS_VALUES_MAX = 4;
+const CAS_CANDIDATES_MAX = 4;
 
 const getInvocation = (key: string): Invocation => ({ f: 'get', key, value: null });
 
@@ -45,7 +45,7 @@ export const kv: Workload = {
   model: 'kv',
   functions: ['get', 'put', 'delete', 'cas', 'append'],
   mutations: ['put', 'delete', 'cas', 'append'],
-  settings: [READ_SHARE, KEYS, APPEND_KEY_SHARE_SETTING],
+  settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, APPEND_KEY_SHARE_SETTING],
   // The value after an append is unknown, and a read cannot identify which delete it saw.
   effects: singleValueEffects({ read: 'get', write: 'put' }),
   finalReadsFor: (key) => [getInvocation(key)],
@@ -58,7 +58,7 @@ export const kv: Workload = {
         if (!isAppended) return all;
         return limit(OPS_PER_APPEND_KEY_MAX, limitConcurrency(APPEND_KEY_CLIENTS_MAX, all));
       },
-      lookAt: (key) => [getInvocation(key)],
+      finalReadsFor: (key) => [getInvocation(key)],
     });
   },
 };
@@ -69,7 +69,7 @@ function keyOperationSource(
   options: WorkloadOptions,
   random: Random,
 ): OperationSource {
-  const readShare = settingOf(options, READ_SHARE);
+  const readShare = settingOf(options, READ_SHARE_SETTING);
   const numbers = new ValueGenerator(options, random);
   /** Returns a unique string: a letter for the writing function, a number and a trailing space. */
   const text = (letter: string): string => `${letter}${numbers.draw()} `;
@@ -81,22 +81,16 @@ function keyOperationSource(
     cas: () => ({ f: 'cas', key, value: [seen.at(-1) ?? null, text('c')] }),
     delete: () => ({ f: 'delete', key, value: null }),
   };
-  const shares = Object.entries(isAppended ? APPEND_KEY_WRITE_MIX : PLAIN_KEY_WRITE_MIX).map(
-    ([f, share]) => ({
-      weight: (1 - readShare) * share,
-      source: each(draws[f as keyof typeof APPEND_KEY_WRITE_MIX]),
-    }),
+  const writes = Object.entries(isAppended ? APPEND_KEY_WRITE_MIX : PLAIN_KEY_WRITE_MIX).map(
+    ([f, share]): WeightedOperation => [(1 - readShare) * share, draws[f as keyof typeof draws]],
   );
   return {
-    ...mixSourcesByWeight(
-      [{ weight: readShare, source: each(() => getInvocation(key)) }, ...shares],
-      random,
-    ),
+    ...mixByWeight([[readShare, () => getInvocation(key)], ...writes], random),
     completed(_, invocation, completion) {
       if (invocation.key !== key || completion.type !== 'ok') return;
       if (invocation.f === 'get') seen.push(completion.value);
       if (invocation.f === 'put') seen.push(invocation.value);
-      if (seen.length > RECENT_CAS_VALUES_MAX) seen.shift();
+      if (seen.length > CAS_CANDIDATES_MAX) seen.shift();
     },
   };
 }

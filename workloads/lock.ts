@@ -9,7 +9,7 @@ import type {
 } from '../src/contracts/workload.ts';
 import { DONE, invokeInstruction } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, keyedGenerator } from './keys.ts';
+import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 const EXPIRING_LOCKS_SETTING: WorkloadSetting = {
@@ -33,7 +33,7 @@ const LEASE_MS_SETTING: WorkloadSetting = {
 const RELEASE_PROBABILITY = 0.6;
 const RENEW_PROBABILITY = 0.2;
 /** The probability that a client without the lock uses an old token. */
-const OLD_TOKEN_SHARE = 0.15;
+const OLD_TOKEN_PROBABILITY = 0.15;
 const RECENT_TOKENS_MAX = 4;
 /** A non-expiring lock with no known holder is lost after this many failed acquires in a row. */
 const FAILED_ACQUIRES_MAX = 8;
@@ -55,7 +55,7 @@ export const lock: Workload = {
   model: 'lease-lock',
   functions: ['acquire', 'renew', 'release'],
   mutations: ['acquire', 'renew', 'release'],
-  settings: [EXPIRING_LOCKS_SETTING, LEASE_MS_SETTING, KEYS],
+  settings: [EXPIRING_LOCKS_SETTING, LEASE_MS_SETTING, KEY_COUNT_SETTING],
   finalReadsFor: (key) => [{ f: 'acquire', key, value: null }],
   generator(options, random) {
     const share = settingOf(options, EXPIRING_LOCKS_SETTING);
@@ -68,13 +68,12 @@ export const lock: Workload = {
         return new LockOperationSource(key, lease, random);
       },
       // A client that acquires the lock now must get a greater token than all before.
-      lookAt: (key) => [{ f: 'acquire', key, value: leases.get(key) ?? null }],
+      finalReadsFor: (key) => [{ f: 'acquire', key, value: leases.get(key) ?? null }],
       finished: (key) => leases.delete(key),
     });
   },
 };
 
-/** Makes the operations on one lock. */
 class LockOperationSource implements OperationSource {
   readonly #key: string;
   readonly #lease: Json;
@@ -84,8 +83,8 @@ class LockOperationSource implements OperationSource {
   /** The client of each process that has a pending operation. */
   readonly #clientByProcess = new Map<number, number>();
   /** The most recently granted tokens, newest last. */
-  readonly #given: number[] = [];
-  #refused = 0;
+  readonly #granted: number[] = [];
+  #failedAcquires = 0;
 
   /** @param lease - the lock's time to live, or null if it does not expire */
   constructor(key: string, lease: Json, random: Random) {
@@ -103,9 +102,9 @@ class LockOperationSource implements OperationSource {
       if (draw < RELEASE_PROBABILITY) return this.#release(token);
       return draw < RELEASE_PROBABILITY + RENEW_PROBABILITY ? this.#renew(token) : this.#acquire();
     }
-    if (this.#given.length === 0 || draw >= OLD_TOKEN_SHARE) return this.#acquire();
-    const old = this.#random.pick(this.#given);
-    return draw < OLD_TOKEN_SHARE / 2 ? this.#renew(old) : this.#release(old);
+    if (this.#granted.length === 0 || draw >= OLD_TOKEN_PROBABILITY) return this.#acquire();
+    const old = this.#random.pick(this.#granted);
+    return draw < OLD_TOKEN_PROBABILITY / 2 ? this.#renew(old) : this.#release(old);
   }
 
   completed(process: number, invocation: Invocation, completion: Completion): void {
@@ -116,11 +115,11 @@ class LockOperationSource implements OperationSource {
     if (completion.type === 'fail') return;
     const isDone = completion.type === 'ok' && completion.applied !== false;
     if (invocation.f === 'acquire') {
-      this.#refused = completion.type === 'ok' && !isDone ? this.#refused + 1 : 0;
+      this.#failedAcquires = completion.type === 'ok' && !isDone ? this.#failedAcquires + 1 : 0;
       if (!isDone || typeof completion.value !== 'number') return;
       this.#held.set(client, completion.value);
-      this.#given.push(completion.value);
-      if (this.#given.length > RECENT_TOKENS_MAX) this.#given.shift();
+      this.#granted.push(completion.value);
+      if (this.#granted.length > RECENT_TOKENS_MAX) this.#granted.shift();
       return;
     }
     // The token is released or invalid. After an unknown outcome, other clients will find out.
@@ -130,7 +129,9 @@ class LockOperationSource implements OperationSource {
   }
 
   #isLockOrphaned(): boolean {
-    return this.#lease === null && this.#held.size === 0 && this.#refused >= FAILED_ACQUIRES_MAX;
+    return (
+      this.#lease === null && this.#held.size === 0 && this.#failedAcquires >= FAILED_ACQUIRES_MAX
+    );
   }
 
   #acquire(): Draw {

@@ -1,8 +1,8 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload, WorkloadSetting } from '../src/contracts/workload.ts';
-import { either } from './generator/mix.ts';
+import { mixTwo } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, keyedGenerator } from './keys.ts';
+import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 /** The number of queues that are drained at the end, through every node. */
@@ -31,7 +31,7 @@ export const queue: Workload = {
   model: 'queue',
   functions: ['enqueue', 'dequeue'],
   mutations: ['enqueue', 'dequeue'],
-  settings: [ENQUEUE_SHARE_SETTING, KEYS],
+  settings: [ENQUEUE_SHARE_SETTING, KEY_COUNT_SETTING],
   effects({ f, value }, ok) {
     if (f === 'enqueue') return [{ type: 'wrote', value }];
     return ok.value === null ? [] : [{ type: 'read', value: ok.value }];
@@ -47,7 +47,7 @@ export const queue: Workload = {
         return queueOperationSource(key, enqueueShare, queueLength, random);
       },
       // Dequeue once more than the possible length, so that the last dequeue finds the queue empty.
-      lookAt: (key) => {
+      finalReadsFor: (key) => {
         const most = Math.min(lengths.get(key)?.most ?? 0, FINAL_DEQUEUES_MAX);
         return Array.from({ length: most + 1 }, () => dequeueInvocation(key));
       },
@@ -70,7 +70,7 @@ function queueOperationSource(
     return { f: 'enqueue', key, value: next++ };
   };
   return {
-    ...either(enqueueShare, enqueue, () => dequeueInvocation(key), random),
+    ...mixTwo(enqueueShare, enqueue, () => dequeueInvocation(key), random),
     completed(_, invocation, completion) {
       if (invocation.key !== key) return;
       const isTaken =

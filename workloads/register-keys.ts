@@ -3,10 +3,10 @@ import type { Workload, WorkloadOptions } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 
-type Effects = NonNullable<Workload['effects']>;
+type EffectsExtractor = NonNullable<Workload['effects']>;
 
 /** The number of written values per key that are remembered for CAS. */
-const RECENT_CAS_VALUES_MAX = 8;
+const CAS_CANDIDATES_MAX = 8;
 
 export const readInvocation = (key: string): Invocation => ({ f: 'read', key, value: null });
 
@@ -34,20 +34,26 @@ export class ValueGenerator {
         ? this.#next++
         : this.#random.integer(0, Math.max(this.#values, 1) - 1);
     this.recent.push(value);
-    if (this.recent.length > RECENT_CAS_VALUES_MAX) this.recent.shift();
+    if (this.recent.length > CAS_CANDIDATES_MAX) this.recent.shift();
     return value;
   }
 }
 
 /** Returns the value that a write or an applied CAS wrote, or that a read returned. */
-export const registerEffects: Effects = singleValueEffects({ read: 'read', write: 'write' });
+export const registerEffects: EffectsExtractor = singleValueEffects({
+  read: 'read',
+  write: 'write',
+});
 
 /** Like `registerEffects`, for a workload with other names for its read and write functions. */
-export function singleValueEffects({ read, write }: Record<'read' | 'write', string>): Effects {
+export function singleValueEffects({
+  read,
+  write,
+}: Record<'read' | 'write', string>): EffectsExtractor {
   return ({ f, value }, ok) => {
     if (f === read) return [{ type: 'read', value: ok.value }];
     if (f === write) return [{ type: 'wrote', value }];
     if (f !== 'cas' || ok.applied === false || !Array.isArray(value)) return [];
-    return [{ type: 'wrote', value: defined(value[1], 'a CAS has a new value') }];
+    return [{ type: 'wrote', value: defined(value[1], 'the CAS has no new value') }];
   };
 }

@@ -1,10 +1,9 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { OperationSource, Workload } from '../src/contracts/workload.ts';
-import { each } from './generator/base.ts';
-import { mixSourcesByWeight, either } from './generator/mix.ts';
+import { mixByWeight, mixTwo } from './generator/mix.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { KEYS, keyedGenerator, READ_SHARE } from './keys.ts';
+import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator, readInvocation, finalRead, registerEffects } from './register-keys.ts';
 import { settingOf } from './settings.ts';
 
@@ -21,58 +20,53 @@ export const register: Workload = {
   model: 'cas-register',
   functions: ['read', 'write', 'cas'],
   mutations: ['write', 'cas'],
-  settings: [READ_SHARE, KEYS],
+  settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING],
   effects: registerEffects,
   finalReadsFor: finalRead,
   generator(options, random) {
-    const readShare = settingOf(options, READ_SHARE);
+    const readShare = settingOf(options, READ_SHARE_SETTING);
     const source = (key: string): OperationSource => {
       const values = new ValueGenerator(options, random);
       const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
-      return mixSourcesByWeight(
+      // Before the first write, a CAS has no known value to expect, so write instead.
+      const cas = (): Invocation =>
+        values.recent.length === 0 ? write() : drawCasInvocation(key, values, random);
+      return mixByWeight(
         [
-          { weight: readShare, source: each(() => readInvocation(key)) },
-          { weight: (1 - readShare) * PLAIN_WRITE_FRACTION, source: each(write) },
-          {
-            weight: (1 - readShare) * (1 - PLAIN_WRITE_FRACTION),
-            // Before the first write, a CAS has no known value to expect, so write instead.
-            source: each(() =>
-              values.recent.length === 0 ? write() : drawCasInvocation(key, values, random),
-            ),
-          },
+          [readShare, () => readInvocation(key)],
+          [(1 - readShare) * PLAIN_WRITE_FRACTION, write],
+          [(1 - readShare) * (1 - PLAIN_WRITE_FRACTION), cas],
         ],
         random,
       );
     };
-    return keyedGenerator(options, random, { source, lookAt: finalRead });
+    return keyedGenerator(options, random, { source, finalReadsFor: finalRead });
   },
 };
 
 function drawCasInvocation(key: string, values: ValueGenerator, random: Random): Invocation {
-  const latest = defined(values.recent.at(-1), 'a value has been drawn');
+  const latest = defined(values.recent.at(-1), 'a CAS was drawn before any write');
   const from = random.float() < CAS_ON_LATEST_PROBABILITY ? latest : random.pick(values.recent);
   return { f: 'cas', key, value: [from, values.draw()] };
 }
 
 /** Independent registers with reads and writes only, for stores without compare-and-set. */
 export const rwRegister: Workload = {
+  ...register,
   name: 'rw-register',
   about: 'reads and writes of single values, for stores without compare-and-set',
   finds: 'stale reads, lost writes',
   model: 'register',
   functions: ['read', 'write'],
   mutations: ['write'],
-  settings: [READ_SHARE, KEYS],
-  effects: registerEffects,
-  finalReadsFor: finalRead,
   generator(options, random) {
-    const readShare = settingOf(options, READ_SHARE);
+    const readShare = settingOf(options, READ_SHARE_SETTING);
     const source = (key: string): OperationSource => {
       const values = new ValueGenerator(options, random);
       const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
-      return either(readShare, () => readInvocation(key), write, random);
+      return mixTwo(readShare, () => readInvocation(key), write, random);
     };
-    return keyedGenerator(options, random, { source, lookAt: finalRead });
+    return keyedGenerator(options, random, { source, finalReadsFor: finalRead });
   },
 };
 

@@ -21,7 +21,7 @@ export function resolveWorkloadSettings(
       what: `the workload ${workload.name} has no setting ${unknown}`,
       why:
         settings.length === 0
-          ? 'it has no settings'
+          ? 'this workload has no settings'
           : `its settings are ${settings.map(describeSetting).join('; ')}`,
       fix: 'correct the name or remove the setting',
     });

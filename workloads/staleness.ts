@@ -46,7 +46,7 @@ class StalenessGenerator implements Generator {
   #counters = 1;
   /** The counter's value, or one less if an increment was applied without a response. */
   #value = 0;
-  #refused = 0;
+  #mismatches = 0;
 
   constructor(concurrency: number, random: Random) {
     this.#concurrency = concurrency;
@@ -82,12 +82,12 @@ class StalenessGenerator implements Generator {
       return;
     }
     const isDone = completion.applied !== false;
-    this.#refused = isDone ? 0 : this.#refused + 1;
+    this.#mismatches = isDone ? 0 : this.#mismatches + 1;
     // If the CAS did not apply, an earlier indeterminate one must have been applied.
     this.#value++;
-    if (this.#refused < 2) return;
+    if (this.#mismatches < 2) return;
     // The counter has neither possible value, so the store has lost data. Start a new counter.
-    [this.#value, this.#refused] = [0, 0];
+    [this.#value, this.#mismatches] = [0, 0];
     this.#counters++;
   }
 

@@ -8,8 +8,8 @@ import type {
 } from '../src/contracts/workload.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { limit } from './generator/base.ts';
-import { either } from './generator/mix.ts';
-import { keyedGenerator, READ_SHARE } from './keys.ts';
+import { mixTwo } from './generator/mix.ts';
+import { keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { settingOf } from './settings.ts';
 
 export const TXNS_PER_GROUP_SETTING: WorkloadSetting = {
@@ -47,7 +47,7 @@ export interface KeyGroup {
   observe(parts: readonly MicroOp[]): void;
 }
 
-interface KeyGroupPattern extends Pick<
+interface KeyGroupWorkloadSpec extends Pick<
   Workload,
   'name' | 'about' | 'finds' | 'isolationBy' | 'settings'
 > {
@@ -63,7 +63,7 @@ interface KeyGroupPattern extends Pick<
 }
 
 /** Creates a workload of transactions on independent key groups. A read covers a whole group. */
-export function keyGroupWorkload(pattern: KeyGroupPattern): Workload {
+export function keyGroupWorkload(pattern: KeyGroupWorkloadSpec): Workload {
   const { size, effectValue, createGroup, ...named } = pattern;
   return {
     ...named,
@@ -87,7 +87,12 @@ export function keyGroupWorkload(pattern: KeyGroupPattern): Workload {
         source: (key) => {
           const group = createGroup(letters, options, random);
           const change = (): Invocation => txnInvocation(key, group.draw());
-          const all = either(settingOf(options, READ_SHARE), () => readAll(key), change, random);
+          const all = mixTwo(
+            settingOf(options, READ_SHARE_SETTING),
+            () => readAll(key),
+            change,
+            random,
+          );
           return {
             ...limit(settingOf(options, TXNS_PER_GROUP_SETTING), all),
             completed(_, invocation, completion) {
@@ -96,7 +101,7 @@ export function keyGroupWorkload(pattern: KeyGroupPattern): Workload {
             },
           };
         },
-        lookAt: (key) => [readAll(key)],
+        finalReadsFor: (key) => [readAll(key)],
       });
     },
   };

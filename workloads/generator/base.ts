@@ -1,10 +1,5 @@
 import type { Invocation } from '../../src/contracts/client.ts';
-import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
-
-/** Returns an endless source that calls `draw` for each operation. */
-export function each(draw: (request: DrawRequest) => Invocation): OperationSource {
-  return { next: (request) => invokeInstruction(draw(request)) };
-}
+import type { Draw, OperationSource } from '../../src/contracts/workload.ts';
 
 /** Limits `source` to its first `count` operations. */
 export function limit(count: number, source: OperationSource): OperationSource {
@@ -16,7 +11,8 @@ export function limit(count: number, source: OperationSource): OperationSource {
       if (draw.type === 'invoke') left--;
       return draw;
     },
-    ...forwardCompletions([source]),
+    // A workload whose sources need no completions pays nothing for them.
+    ...(source.completed && { completed: source.completed.bind(source) }),
   };
 }
 
@@ -38,23 +34,6 @@ export function limitConcurrency(operations: number, source: OperationSource): O
   };
 }
 
-/**
- * Forwards completions to the sources that need them. If none does, the result has no `completed`
- * method, so that such a workload pays nothing for completions.
- */
-export function forwardCompletions(
-  sources: readonly OperationSource[],
-): Pick<OperationSource, 'completed'> {
-  const listeners = sources.filter((source) => 'completed' in source);
-  if (listeners.length === 0) return {};
-  return {
-    completed(process, invocation, completion) {
-      for (const source of listeners) source.completed?.(process, invocation, completion);
-    },
-  };
-}
-
-/** A draw that makes the client wait. */
 type WaitInstruction = Extract<Draw, { type: 'wait' }>;
 
 export const DONE: Draw = { type: 'done' };

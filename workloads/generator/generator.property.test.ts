@@ -2,13 +2,13 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { OperationSource } from '../../src/contracts/workload.ts';
 import { makeRandom } from '../../src/lib/prng.ts';
-import { limitConcurrency, each, limit } from './base.ts';
+import { limitConcurrency, limit } from './base.ts';
 import { KeyRotation } from './key-rotation.ts';
-import { mixSourcesByWeight } from './mix.ts';
+import { mixByWeight, type WeightedOperation } from './mix.ts';
 import { type SimulatedOperation, simulateSource, type OperationTrace } from './testing/drive.ts';
-import { staggerOperations } from './testing/waiting-sources.ts';
+import { endlessSource } from './testing/waiting-sources.ts';
 
-const endless = (f: string): OperationSource => each(() => ({ f, value: 0 }));
+const endless = (f: string): OperationSource => endlessSource(() => ({ f, value: 0 }));
 const some = (f: string, count: number): OperationSource => limit(count, endless(f));
 const names = ({ operations }: OperationTrace): string[] =>
   operations.map(({ invocation }) => invocation.f);
@@ -16,7 +16,6 @@ const of = ({ operations }: OperationTrace, f: string): SimulatedOperation[] =>
   operations.filter(({ invocation }) => invocation.f === f);
 
 const seeds = fc.record({ seed: fc.string(), clients: fc.integer({ min: 1, max: 8 }) });
-const counts = fc.array(fc.integer({ min: 0, max: 12 }), { minLength: 1, maxLength: 5 });
 
 describe('basic sources', () => {
   test('limit passes at most the given number of operations', () => {
@@ -59,8 +58,11 @@ describe('mix', () => {
         fc.string(),
         fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 }),
         (seed, weights) => {
-          const shares = weights.map((weight, i) => ({ weight, source: endless(`${i}`) }));
-          const trace = simulateSource(mixSourcesByWeight(shares, makeRandom(seed)), {
+          const shares = weights.map((weight, i): WeightedOperation => [
+            weight,
+            () => ({ f: `${i}`, value: 0 }),
+          ]);
+          const trace = simulateSource(mixByWeight(shares, makeRandom(seed)), {
             clients: 3,
             seed,
             max: 4_000,
@@ -75,31 +77,6 @@ describe('mix', () => {
       { numRuns: 30 },
     );
   });
-
-  test('a mix is exhausted only after it has drawn every operation of its sources', () => {
-    fc.assert(
-      fc.property(seeds, counts, (by, lengths) => {
-        const shares = lengths.map((n, i) => ({ weight: i + 1, source: some(`${i}`, n) }));
-        const trace = simulateSource(mixSourcesByWeight(shares, makeRandom(by.seed)), by);
-        expect(trace.isExhausted).toBe(true);
-        expect(lengths.map((_, i) => of(trace, `${i}`).length)).toEqual(lengths);
-      }),
-    );
-  });
-
-  test('a waiting source does not block the other sources of a mix', () => {
-    const shares = [
-      { weight: 99, source: staggerOperations(1_000, endless('slow'), makeRandom('a')) },
-      { weight: 1, source: endless('fast') },
-    ];
-    const trace = simulateSource(mixSourcesByWeight(shares, makeRandom('b')), {
-      clients: 2,
-      seed: 'x',
-      max: 500,
-    });
-    expect(of(trace, 'fast').length).toBeGreaterThan(450);
-    expect(of(trace, 'slow').length).toBeGreaterThan(1);
-  });
 });
 
 describe('key rotation', () => {
@@ -108,7 +85,7 @@ describe('key rotation', () => {
     const source = (key: string): OperationSource =>
       limit(
         perKey,
-        each(() => ({ f: 'read', key, value: null })),
+        endlessSource(() => ({ f: 'read', key, value: null })),
       );
     return new KeyRotation(
       { weights: [4, 2, 1], keyOps, lastKeysMax: 6, source },
@@ -173,7 +150,7 @@ describe('key rotation', () => {
     const source = (key: string): OperationSource =>
       limitConcurrency(
         1,
-        each(() => ({ f: 'read', key, value: null })),
+        endlessSource(() => ({ f: 'read', key, value: null })),
       );
     const options = { weights: [1, 1], keyOps: 30, lastKeysMax: 4, source };
     const keys = new KeyRotation(options, makeRandom('completions'));
@@ -192,19 +169,6 @@ interface Recipe {
 }
 
 const recipes = fc.letrec<{ tree: Recipe }>((tie) => {
-  const children = fc.array(tie('tree'), { minLength: 1, maxLength: 3 });
-  const several = (
-    name: string,
-    build: (parts: readonly Recipe[], clients: number) => OperationSource,
-  ) =>
-    children.map((parts): Recipe => ({
-      text: `${name}(${parts.map(({ text }) => text).join(', ')})`,
-      cuts: parts.some(({ cuts }) => cuts),
-      operations: parts.reduce((sum, { operations }) => sum + operations, 0),
-      build: (clients) => build(parts, clients),
-    }));
-  const all = (parts: readonly Recipe[], clients: number): OperationSource[] =>
-    parts.map((part) => part.build(clients));
   const one = (
     name: string,
     cuts: boolean,
@@ -226,12 +190,6 @@ const recipes = fc.letrec<{ tree: Recipe }>((tie) => {
     tree: fc.oneof(
       { maxDepth: 4, depthSize: 'small' },
       leaf,
-      several('mix', (parts, clients) =>
-        mixSourcesByWeight(
-          all(parts, clients).map((source, i) => ({ weight: i + 1, source })),
-          makeRandom('mix'),
-        ),
-      ),
       one('limit', true, (source, n) => limit(n, source)),
       one('atMost', false, (source, n) => limitConcurrency(1 + (n % 4), source)),
     ),

@@ -36,13 +36,13 @@ export class KeyRotation implements OperationSource {
   readonly #isListening: boolean;
   /** The most recent keys, in creation order. */
   readonly #recent: string[] = [];
-  #finished: string[] = [];
+  readonly #finished: string[] = [];
   #keys = 0;
   #isDone = false;
 
   constructor(options: KeyRotationOptions, random: Random) {
-    assert(options.keyOps >= 1, 'a key gets at least one operation');
-    assert(options.lastKeysMax >= options.weights.length, 'lastKeysMax covers all active keys');
+    assert(options.keyOps >= 1, 'keyOps must be at least 1');
+    assert(options.lastKeysMax >= options.weights.length, 'lastKeysMax must cover active keys');
     this.#options = options;
     this.#random = random;
     this.#totalWeight = sum(options.weights);
@@ -80,14 +80,12 @@ export class KeyRotation implements OperationSource {
 
   /** Returns, once each, the keys that neither `next` nor `lastKeys` will use again. */
   takeFinishedKeys(): readonly string[] {
-    const finished = this.#finished;
-    this.#finished = [];
-    return finished;
+    return this.#finished.splice(0);
   }
 
   #drawFromSlot(slot: number, request: DrawRequest): Draw {
     if (this.#isDone) return DONE;
-    let active = defined(this.#slots[slot], 'a slot always holds a key');
+    let active = defined(this.#slots[slot], 'the slot has no active key');
     let draw = active.source.next(request);
     if (draw.type === 'done') {
       active = this.#replaceKeyInSlot(slot);
@@ -100,25 +98,24 @@ export class KeyRotation implements OperationSource {
   }
 
   #replaceKeyInSlot(slot: number): ActiveKey {
-    const { key } = defined(this.#slots[slot], 'a slot always holds a key');
+    const { key } = defined(this.#slots[slot], 'the slot has no active key');
     const next = this.#newKey();
     this.#slots[slot] = next;
-    this.#retireUnusedKeys([key]);
+    this.#finishKeyIfUnused(key);
     return next;
   }
 
-  /** Marks keys as finished unless they are active or `lastKeys` may still return them. */
-  #retireUnusedKeys(keys: readonly string[]): void {
-    const isUsed = (key: string): boolean =>
-      this.#recent.includes(key) || this.#slots.some((slot) => slot.key === key);
-    this.#finished.push(...keys.filter((key) => !isUsed(key)));
+  /** Marks a key as finished unless it is active or `lastKeys` may still return it. */
+  #finishKeyIfUnused(key: string): void {
+    const isUsed = this.#recent.includes(key) || this.#slots.some((slot) => slot.key === key);
+    if (!isUsed) this.#finished.push(key);
   }
 
   #newKey(): ActiveKey {
     const key = `k${this.#keys++}`;
     this.#recent.push(key);
     if (this.#recent.length > this.#options.lastKeysMax) {
-      this.#retireUnusedKeys(this.#recent.splice(0, 1));
+      this.#finishKeyIfUnused(defined(this.#recent.shift(), 'there is no recent key'));
     }
     const { keyOps, source } = this.#options;
     return { key, source: source(key), operationsLeft: keyOps };

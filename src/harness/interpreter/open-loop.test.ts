@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Client, Completion } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
-import { each } from '../../../workloads/generator/base.ts';
+import { endlessSource } from '../../../workloads/generator/testing/waiting-sources.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import { LoadMeter } from '../load-meter.ts';
@@ -72,7 +72,7 @@ async function measure(concurrency: number, paceOf: (clock: SimulatedClock) => P
       deadlineNs: 10 * SECOND,
       pauseAfterFailNs: 0,
       generator: {
-        ...each(() => ({ f: 'read', key: 'k', value: null })),
+        ...endlessSource(() => ({ f: 'read', key: 'k', value: null })),
         finalReads: () => [],
         takeFinishedKeys: () => [],
       },

@@ -2,11 +2,12 @@ import { expect, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { Generator, OperationSource } from '../../contracts/workload.ts';
-import { limitConcurrency, each, limit } from '../../../workloads/generator/base.ts';
+import { limitConcurrency, limit } from '../../../workloads/generator/base.ts';
 import {
   runSourcesInSequence,
   staggerOperations,
   repeatUntilOk,
+  endlessSource,
 } from '../../../workloads/generator/testing/waiting-sources.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
@@ -17,7 +18,7 @@ import { closedLoop, openLoop, type Pace } from './pace.ts';
 
 const LATENCY_NS = 10 * MILLISECOND;
 const ok: Completion = { type: 'ok', value: null };
-const endless = (f: string): OperationSource => each(() => ({ f, value: null }));
+const endless = (f: string): OperationSource => endlessSource(() => ({ f, value: null }));
 const some = (f: string, count: number): OperationSource => limit(count, endless(f));
 
 function setUp(

@@ -1,7 +1,12 @@
-// Sources that make clients wait, for testing how the interpreter and the combinators handle waits.
-import type { OperationSource } from '../../../src/contracts/workload.ts';
+// Sources for testing the interpreter and the combinators, especially how they handle waits.
+import type { Invocation } from '../../../src/contracts/client.ts';
+import type { DrawRequest, OperationSource } from '../../../src/contracts/workload.ts';
 import type { Random } from '../../../src/lib/prng.ts';
-import { DONE, WAIT_FOR_COMPLETION } from '../base.ts';
+import { DONE, invokeInstruction, WAIT_FOR_COMPLETION } from '../base.ts';
+
+export function endlessSource(draw: (request: DrawRequest) => Invocation): OperationSource {
+  return { next: (request) => invokeInstruction(draw(request)) };
+}
 
 /** Spaces operations by a random time from 0 to twice `meanNs`. */
 export function staggerOperations(
