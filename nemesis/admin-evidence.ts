@@ -2,35 +2,33 @@ import { plural } from '../src/lib/text.ts';
 import type { AdminRequest } from '../src/contracts/cluster.ts';
 import { formatDuration } from '../src/lib/duration.ts';
 
-/** The hint that ends messages about a failed admin operation. */
 export const SEE_NODE_LOGS_HINT = 'see the node logs and the node statuses in cluster.jsonl';
 
-export function findFailedRequest(requests: readonly AdminRequest[]): AdminRequest | undefined {
-  return requests.find(({ outcome }) => outcome.type !== 'done');
+/**
+ * Returns a message about the first request that did not take effect, if there is one.
+ *
+ * @param describeGoal - returns the expected result, given the nodes in the request
+ */
+export function checkRequestsSucceeded(
+  requests: readonly AdminRequest[],
+  describeGoal: (nodes: string) => string,
+): string | undefined {
+  for (const { asked, outcome, attempts, startedNs, endedNs } of requests) {
+    if (outcome.type === 'done') continue;
+    return (
+      `expected ${describeGoal(requestedNodes(asked).join(', '))}, but that had not happened ` +
+      `after ${formatDuration(endedNs - startedNs)} and ${plural(attempts, 'attempt')} ` +
+      `(${outcome.error}): ${SEE_NODE_LOGS_HINT}`
+    );
+  }
+  return undefined;
 }
 
-/** Returns a text such as `that had not happened after 10.0 s and 40 attempts (no leader)`. */
-export function describeFailedRequest({
-  outcome,
-  attempts,
-  startedNs,
-  endedNs,
-}: AdminRequest): string {
-  const error = outcome.type === 'done' ? '' : outcome.error;
-  return (
-    `that had not happened after ${formatDuration(endedNs - startedNs)} and ` +
-    `${plural(attempts, 'attempt')} (${error})`
-  );
-}
-
-/** Returns the node names in an admin request. */
 export function requestedNodes(requested: AdminRequest['asked']): readonly string[] {
   return [requested].flat().map((name) => (typeof name === 'string' ? name : JSON.stringify(name)));
 }
 
 /**
- * Describes the outcome of an admin request.
- *
  * @param what - the requested action: `vote` or `lead`
  * @param done - the text for a successful request
  */

@@ -6,10 +6,10 @@ import { readInteger } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
 const BYTES_PER_KIB = 1024;
-/** This bandwidth is enough for heartbeats but not for the log entries of busy clients. */
-const KIB_PER_SECOND = { min: 8, max: 64 };
-/** The range that a schedule file may specify. */
-const BYTES_PER_SECOND = { min: BYTES_PER_KIB, max: 1024 ** 3 };
+/** Per second. This is enough for heartbeats but not for the log entries of busy clients. */
+const DRAWN_BANDWIDTH_KIB = { min: 8, max: 64 };
+/** The range that a schedule file may specify, in bytes per second. */
+const BANDWIDTH_LIMITS = { min: BYTES_PER_KIB, max: 1024 ** 3 };
 
 /** Evidence that the links throttled traffic while a victim had an operation in flight. */
 const trafficThrottled: Evidence = {
@@ -18,7 +18,7 @@ const trafficThrottled: Evidence = {
   missing: (fault) =>
     (fault.links?.throttledBytes ?? 0) > 0
       ? checkVictimsHadLoad(fault)
-      : `traffic on its links to be throttled, but it stayed below the limit: ${INCREASE_LOAD_HINT}`,
+      : `expected traffic on its links to be throttled, but it stayed below the limit: ${INCREASE_LOAD_HINT}`,
   seen: ({ links }) =>
     links === undefined ? [] : [`${links.throttledBytes ?? 0} bytes throttled`],
 };
@@ -31,9 +31,10 @@ export const bandwidth: Nemesis = linkNemesis({
   band: { label: 'bandwidth', light: '#4338ca', dark: '#a5b4fc' },
   evidence: trafficThrottled,
   draw: (random) => ({
-    bytesPerSecond: random.integer(KIB_PER_SECOND.min, KIB_PER_SECOND.max) * BYTES_PER_KIB,
+    bytesPerSecond:
+      random.integer(DRAWN_BANDWIDTH_KIB.min, DRAWN_BANDWIDTH_KIB.max) * BYTES_PER_KIB,
   }),
-  read: (value) => readInteger('bandwidth', value, { name: 'bytesPerSecond', ...BYTES_PER_SECOND }),
+  read: (value) => readInteger('bandwidth', value, { name: 'bytesPerSecond', ...BANDWIDTH_LIMITS }),
   async apply(control, links, bytesPerSecond) {
     const fault = await control.throttle?.(links, bytesPerSecond);
     return defined(fault, 'the bandwidth fault requires links that support throttling');

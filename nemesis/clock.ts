@@ -5,7 +5,7 @@ import { defined } from '../src/lib/assert.ts';
 import { formatDuration, SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { lastObservation, checkEveryVictim } from './evidence.ts';
-import { type FaultValue, readNanoseconds, requireVictims } from './fault-value.ts';
+import { type FaultValue, readInteger, requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** Clock jumps range from an operator's mistake (10 s) to a dead clock battery (30 days). */
@@ -29,20 +29,20 @@ const clockJumped: Evidence = {
       const wrong = (moment: ObservationMoment, expectedNs: number): string | undefined => {
         const found = aheadNs(moment);
         if (typeof beforeNs !== 'number' || typeof found !== 'number') {
-          return 'could not be read';
+          return 'it could not be read';
         }
         const movedNs = found - beforeNs;
         return Math.abs(movedNs - expectedNs) <= CLOCK_TOLERANCE_NS
           ? undefined
-          : `moved by ${formatSignedDuration(movedNs)}`;
+          : `it moved by ${formatSignedDuration(movedNs)}`;
       };
       const inForce = wrong('in-force', requestedNs);
       if (inForce !== undefined) {
-        return `the clock of ${node} to move by ${formatSignedDuration(requestedNs)}, but it ${inForce}`;
+        return `expected the clock of ${node} to move by ${formatSignedDuration(requestedNs)}, but ${inForce}`;
       }
       // Until the fault is healed, there is no post-heal observation.
       const healed = aheadNs('healed') === undefined ? undefined : wrong('healed', 0);
-      return healed && `the clock of ${node} to be correct after the heal, but it ${healed}`;
+      return healed && `expected the clock of ${node} to be correct after the heal, but ${healed}`;
     }),
   seen: (fault) =>
     fault.victims.flatMap((node) => {
@@ -64,9 +64,7 @@ export const clock: Nemesis = {
   band: { label: 'clock', light: '#a16207', dark: '#fde047' },
   shapes: nodeShapes({
     evidence: [clockJumped],
-    deposesLeader: false,
-    nodesMin: 1,
-    valueOf: (victims, _nodes, random) => ({ nodes: victims, aheadNs: randomClockJump(random) }),
+    valueOn: (victims, _nodes, random) => ({ nodes: victims, aheadNs: randomClockJump(random) }),
   }),
   async inject(cluster, fault) {
     const clocks = defined(cluster.clocks, 'the clock fault requires clock control');
@@ -86,7 +84,7 @@ function randomClockJump(random: Random): number {
 
 function readClockJumpNs(value: FaultValue): number {
   const within = (min: number, max: number): number =>
-    readNanoseconds(clock.kind, value, { name: 'aheadNs', min, max });
+    readInteger(clock.kind, value, { name: 'aheadNs', min, max });
   // A shorter jump would be indistinguishable from the measurement error.
   return within(-CLOCK_JUMP_NS_MAX, CLOCK_JUMP_NS_MAX) < 0
     ? within(-CLOCK_JUMP_NS_MAX, -CLOCK_JUMP_RANGE_S.min * SECOND)

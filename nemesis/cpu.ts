@@ -16,16 +16,14 @@ const cpuThrottled: Evidence = {
     checkEveryVictim(fault, (node) =>
       measureThrottledNs(fault, node) > 0
         ? undefined
-        : `${node} to be throttled, but it stayed below its CPU limit; ${INCREASE_LOAD_HINT}`,
+        : `expected ${node} to be throttled, but it stayed below its CPU limit; ${INCREASE_LOAD_HINT}`,
     ),
   seen: (fault) =>
-    fault.victims.flatMap((node) =>
-      lastObservation(fault, 'shortage', node, 'in-force') === undefined
-        ? []
-        : [
-            `${node} was throttled for ${formatDuration(Math.max(0, measureThrottledNs(fault, node)))}`,
-          ],
-    ),
+    fault.victims.flatMap((node) => {
+      if (lastObservation(fault, 'shortage', node, 'in-force') === undefined) return [];
+      const throttledNs = Math.max(0, measureThrottledNs(fault, node));
+      return [`${node} was throttled for ${formatDuration(throttledNs)}`];
+    }),
 };
 
 function measureThrottledNs(fault: InjectedFault, node: string): number {
@@ -44,19 +42,15 @@ export const cpu: Nemesis = {
   band: { label: 'cpu', light: '#155e75', dark: '#67e8f9' },
   shapes: nodeShapes({
     evidence: [cpuThrottled],
-    deposesLeader: false,
-    nodesMin: 1,
-    valueOf: (victims, _nodes, random) => ({
+    valueOn: (victims, _nodes, random) => ({
       nodes: victims,
       percent: random.integer(CPU_LIMIT_PERCENT_RANGE.min, CPU_LIMIT_PERCENT_RANGE.max),
     }),
   }),
   async inject(cluster, fault) {
     const resources = defined(cluster.resources, 'the cpu fault requires resource control');
-    return resources.limitCpu(
-      requireVictims(cluster, cpu.kind, fault),
-      readCpuLimitPercent(fault.value) / 100,
-    );
+    const victims = requireVictims(cluster, cpu.kind, fault);
+    return resources.limitCpu(victims, readCpuLimitPercent(fault.value) / 100);
   },
   healAll: async (cluster) => cluster.resources?.healAll(),
   check: ({ value }) => void readCpuLimitPercent(value),

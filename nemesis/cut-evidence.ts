@@ -1,14 +1,15 @@
 import type { Evidence, FaultContext, InjectedFault } from '../src/contracts/evidence.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import { haveNoClients, isHiddenFromClients, describeNoEffect } from './evidence.ts';
+import { serveNoClients, mayGoUnnoticedByClients, describeNoEffect } from './evidence.ts';
+import { getField } from './fault-value.ts';
 
 /** After this many election timeouts, both sides of a partition must have tried to cross it. */
-const ELECTION_TIMEOUTS_HELD = 2;
+const ELECTION_TIMEOUTS_UNTIL_TRAFFIC = 2;
 
 /** Evidence that clients sent requests to both sides of a partition, so both were tested. */
 const bothSides: Evidence = {
   name: 'both-sides',
-  missing: (fault) => findIdleSide(fault)?.explanation,
+  missing: (fault) => findSideWithoutRequests(fault)?.explanation,
 };
 
 /**
@@ -25,18 +26,20 @@ export const cutOffSide: Evidence = {
   missing(fault, context) {
     // No request went to the victims, so none can have been affected. `bothSides` reports that
     // case.
-    if (findIdleSide(fault)?.isVictimSide === true) return checkHeldTraffic(fault, context, true);
+    if (findSideWithoutRequests(fault)?.isVictimSide === true)
+      return checkHeldTraffic(fault, context, true);
     const { fail, info, leaked = 0, delayed = 0 } = fault.victimOperations;
     if (leaked > 0) {
       return (
-        'no operation to cross the cut, but the cut leaked: nodes on the other side served ' +
-        `${leaked} before the heal: see links in cluster.jsonl, and check whether the nodes ` +
-        'bypass their links'
+        'expected no operation to cross the cut, but the cut leaked: nodes on the other side ' +
+        `served ${leaked} before the heal: see links in cluster.jsonl, and check whether the ` +
+        'nodes bypass their links'
       );
     }
     const missing = checkHeldTraffic(fault, context, true);
     if (missing !== undefined) return missing;
-    return fail + info + delayed > 0 || (isHiddenFromClients(fault) && fault.links !== undefined)
+    return fail + info + delayed > 0 ||
+      (mayGoUnnoticedByClients(fault) && fault.links !== undefined)
       ? undefined
       : describeNoEffect('fail, time out or wait until the heal', fault);
   },
@@ -68,45 +71,46 @@ function checkHeldTraffic(
   if (links === undefined) return undefined;
   if (links.forwardedBytes > 0) {
     return (
-      `nothing to cross the cut links, but the cut leaked: ${links.forwardedBytes} bytes ` +
-      `crossed ${links.leaked.join(', ')}: the cluster failed to cut these links`
+      `expected nothing to cross the cut links, but the cut leaked: ${links.forwardedBytes} ` +
+      `bytes crossed ${links.leaked.join(', ')}: the cluster failed to cut these links`
     );
   }
   const { heldFromVictimsBytes: from, heldToVictimsBytes: to, heldBytes = from + to } = links;
   const hint = 'the nodes bypass their links or are down: see their logs';
   // Links named by a schedule may be idle if a different node leads in this run.
   if (heldBytes === 0 && !isScheduled) {
-    return `the cut links to hold traffic, but they held nothing: ${hint}`;
+    return `expected the cut links to hold traffic, but they held nothing: ${hint}`;
   }
-  if (healedNs - startedNs < ELECTION_TIMEOUTS_HELD * electionTimeoutNsMax) return undefined;
+  if (healedNs - startedNs < ELECTION_TIMEOUTS_UNTIL_TRAFFIC * electionTimeoutNsMax)
+    return undefined;
   if (!isBothWays || (from > 0 && to > 0)) return undefined;
   return (
-    `traffic from both sides of the cut, but the links held ${from} bytes from the victims ` +
-    `and ${to} to them: ${hint}`
+    `expected traffic from both sides of the cut, but the links held ${from} bytes from the ` +
+    `victims and ${to} to them: ${hint}`
   );
 }
 
-function findIdleSide(
+function findSideWithoutRequests(
   fault: InjectedFault,
 ): { readonly isVictimSide: boolean; readonly explanation: string } | undefined {
   const { victims, victimOperations, otherOperations } = fault;
   const change =
     'use more clients (--concurrency) than nodes, a higher --rate or a longer --nemesis-interval';
   const explanation = (side: string): string =>
-    `operations on both sides of the cut, but none was sent to ${side}: ${change}`;
+    `expected operations on both sides of the cut, but none was sent to ${side}: ${change}`;
   const partly = partialPartitionSides(fault);
   if (partly !== undefined) {
     const idleSide = partly.find(
-      (side) => !haveNoClients(fault, side) && !side.some((node) => fault.asked?.includes(node)),
+      (side) => !serveNoClients(fault, side) && !side.some((node) => fault.asked?.includes(node)),
     );
     if (idleSide === undefined) return undefined;
     return { isVictimSide: false, explanation: explanation(idleSide.join(', ')) };
   }
   const { ok, fail, info, delayed = 0 } = victimOperations;
   const isVictimSide =
-    victims.length > 0 && ok + fail + info + delayed === 0 && !haveNoClients(fault);
+    victims.length > 0 && ok + fail + info + delayed === 0 && !serveNoClients(fault);
   const others = (fault.voters ?? []).filter((node) => !victims.includes(node));
-  if (!isVictimSide && (otherOperations !== 0 || haveNoClients(fault, others))) return undefined;
+  if (!isVictimSide && (otherOperations !== 0 || serveNoClients(fault, others))) return undefined;
   return {
     isVictimSide,
     explanation: explanation(isVictimSide ? victims.join(', ') : 'the other nodes'),
@@ -117,14 +121,10 @@ function findIdleSide(
  * Returns the sides of a partition that has victims on every side, such as a bridge. Returns
  * undefined if the victims form one side or if the requested nodes were not recorded.
  */
-function partialPartitionSides({
-  required,
-  value,
-  asked,
-}: InjectedFault): readonly string[][] | undefined {
+function partialPartitionSides(fault: InjectedFault): readonly string[][] | undefined {
+  const { required, value, asked } = fault;
   if (!required.includes(linksCut.name) || asked === undefined) return undefined;
-  if (typeof value !== 'object' || value === null || !('groups' in value)) return undefined;
-  const { groups } = value;
+  const groups = getField(value, 'groups');
   return Array.isArray(groups) ? groups.map((group) => [group].flat().map(String)) : undefined;
 }
 

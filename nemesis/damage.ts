@@ -8,13 +8,7 @@ import {
   checkEveryVictim,
 } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
-import { largestMinoritySize } from './node-shapes.ts';
-
-const FILE_DAMAGE_VARIANTS = [
-  { shape: 'bit-flip', about: 'one synced byte is corrupted' },
-  { shape: 'missing-file', about: 'a log file is deleted' },
-  { shape: 'snapshot', about: 'one byte of a snapshot is corrupted' },
-] as const;
+import { inNodeOrder, largestMinoritySize } from './node-shapes.ts';
 
 /** Evidence that every victim restarted on damaged data and refused to start or is serving. */
 const damageEncountered: Evidence = {
@@ -25,16 +19,16 @@ const damageEncountered: Evidence = {
       (node) => {
         const observation = diskObservations(fault, 'damage', node).at(-1);
         if (observation === undefined || observation.done === null) {
-          return `data to damage on ${node}, but it had written too little`;
+          return `expected data to damage on ${node}, but it had written too little`;
         }
         if (observation.answer === 'silent') {
-          return `${node} to reject its damaged ${observation.file ?? 'data'} or to serve, but it did neither`;
+          return `expected ${node} to reject its damaged ${observation.file ?? 'data'} or to serve, but it did neither`;
         }
         // If `--nemesis` names the shape explicitly, no other kind of damage may replace it.
         const allowsAnyDamage = word !== `${fault.kind}:${fault.shape}`;
         if (observation.done === observation.wanted || allowsAnyDamage) return undefined;
         return (
-          `${observation.wanted} damage on ${node}, but no such file existed yet, so ${observation.done} ` +
+          `expected ${observation.wanted} damage on ${node}, but no such file existed yet, so ${observation.done} ` +
           'was used; run longer, or make the store write such files sooner (raft: --set ' +
           'raft.snapshotThreshold=500)'
         );
@@ -63,7 +57,11 @@ export const damage: Nemesis = {
   requires: 'damage',
   about: 'corrupts the files of stopped nodes, which must then refuse to start or repair them',
   band: { label: 'damage', light: '#57534e', dark: '#d6d3d1' },
-  shapes: FILE_DAMAGE_VARIANTS.map(makeDamageFaultShape),
+  shapes: [
+    makeDamageShape('bit-flip', 'one synced byte is corrupted'),
+    makeDamageShape('missing-file', 'a log file is deleted'),
+    makeDamageShape('snapshot', 'one byte of a snapshot is corrupted'),
+  ],
   async inject(cluster, fault, shape) {
     const control = defined(cluster.damage, "the damage fault requires access to the nodes' files");
     return control.damage(requireVictims(cluster, damage.kind, fault), shape);
@@ -71,10 +69,7 @@ export const damage: Nemesis = {
   healAll: async (cluster) => cluster.damage?.healAll(),
 };
 
-function makeDamageFaultShape({
-  shape,
-  about,
-}: (typeof FILE_DAMAGE_VARIANTS)[number]): NemesisShape {
+function makeDamageShape(shape: string, about: string): NemesisShape {
   return {
     shape,
     about: `${about}, on a random minority of nodes`,
@@ -83,8 +78,7 @@ function makeDamageFaultShape({
     evidence: [damageEncountered],
     resolve({ voters }, random) {
       const count = random.integer(1, Math.max(1, largestMinoritySize(voters.length)));
-      const chosen = random.shuffle(voters).slice(0, count);
-      const victims = voters.filter((node) => chosen.includes(node));
+      const victims = inNodeOrder(voters, random.shuffle(voters).slice(0, count));
       return { victims, leader: undefined, value: { nodes: victims } };
     },
     valueOn: (victims) => ({ nodes: victims }),

@@ -13,14 +13,14 @@ export const election: Evidence = {
   isElection: true,
   missing: (fault) =>
     fault.election === null
-      ? 'another node to be elected in a higher term before the heal, but none was: see the ' +
-        'node statuses in cluster.jsonl, and use a longer --nemesis-interval'
+      ? 'expected another node to be elected in a higher term before the heal, but none was: see ' +
+        'the node statuses in cluster.jsonl, and use a longer --nemesis-interval'
       : undefined,
   isShown: () => true,
 };
 
 /** Returns whether all given nodes (by default the victims) have roles that serve no clients. */
-export function haveNoClients(
+export function serveNoClients(
   { roles, victims }: InjectedFault,
   nodes: readonly string[] = victims,
 ): boolean {
@@ -28,14 +28,14 @@ export function haveNoClients(
 }
 
 /** Returns whether a fault on the victims' links may be invisible to clients. */
-export function isHiddenFromClients(fault: InjectedFault): boolean {
-  return fault.answersAlone === true || haveNoClients(fault);
+export function mayGoUnnoticedByClients(fault: InjectedFault): boolean {
+  return fault.answersAlone === true || serveNoClients(fault);
 }
 
 /** Returns whether a request to the victims failed or timed out, or they serve no clients. */
 export function hasFailedOperations(fault: InjectedFault): boolean {
   const { fail, info } = fault.victimOperations;
-  return fail + info > 0 || haveNoClients(fault);
+  return fail + info > 0 || serveNoClients(fault);
 }
 
 /** Returns the message for a fault that affected none of the operations sent to its victims. */
@@ -44,7 +44,7 @@ export function describeNoEffect(
   { victimOperations, victims }: InjectedFault,
 ): string {
   const { ok } = victimOperations;
-  const expected = `an operation on the victims to ${what}`;
+  const expected = `expected an operation on the victims to ${what}`;
   return ok === 0
     ? `${expected}, but none was sent: use more clients (--concurrency) than nodes`
     : `${expected}, but all ${ok} succeeded although ${victims.join(', ')} should have been ` +
@@ -54,9 +54,9 @@ export function describeNoEffect(
 /** Returns a message if the victims serve clients but had no operation during the fault. */
 export function checkVictimsHadLoad(fault: InjectedFault): string | undefined {
   const { ok, fail, info, delayed = 0 } = fault.victimOperations;
-  return ok + fail + info + delayed > 0 || haveNoClients(fault)
+  return ok + fail + info + delayed > 0 || serveNoClients(fault)
     ? undefined
-    : 'an operation in flight on the victims, but there was none: use more clients (--concurrency) than nodes';
+    : 'expected an operation in flight on the victims, but there was none: use more clients (--concurrency) than nodes';
 }
 
 /**
@@ -73,24 +73,22 @@ export function checkEveryVictim(
   return first === undefined ? undefined : `${first}: ${see}`;
 }
 
-type OfType<Union, T> = Extract<Union, { readonly type: T }>;
+type UnionMember<Union, T> = Extract<Union, { readonly type: T }>;
 
-/** Returns the last observation of one type for a victim. */
 export function lastObservation<T extends NodeObservation['type']>(
   { seen = [] }: InjectedFault,
   type: T,
   node: string,
   moment?: ObservationMoment,
-): OfType<NodeObservation, T> | undefined {
+): UnionMember<NodeObservation, T> | undefined {
   return seen.findLast(
-    (observation): observation is OfType<NodeObservation, T> =>
+    (observation): observation is UnionMember<NodeObservation, T> =>
       observation.type === type &&
       observation.node === node &&
       (moment === undefined || ('moment' in observation && observation.moment === moment)),
   );
 }
 
-/** The hint that ends messages about missing disk evidence. */
 export const SEE_DISK_LOGS_HINT = 'see disks in cluster.jsonl and the node logs';
 
 /** Returns the disk observations of one type, optionally for one node only. */
@@ -98,9 +96,9 @@ export function diskObservations<T extends DiskObservation['type']>(
   { disks = [] }: InjectedFault,
   type: T,
   node?: string,
-): readonly OfType<DiskObservation, T>[] {
+): readonly UnionMember<DiskObservation, T>[] {
   return disks.filter(
-    (observation): observation is OfType<DiskObservation, T> =>
+    (observation): observation is UnionMember<DiskObservation, T> =>
       observation.type === type && (node === undefined || observation.node === node),
   );
 }
@@ -109,7 +107,7 @@ export function diskObservations<T extends DiskObservation['type']>(
 export function describeDiskObservations<T extends DiskObservation['type']>(
   fault: InjectedFault,
   type: T,
-  describe: (observation: OfType<DiskObservation, T>) => string | undefined,
+  describe: (observation: UnionMember<DiskObservation, T>) => string | undefined,
 ): readonly string[] {
   return [...Map.groupBy(diskObservations(fault, type), describe)].flatMap(
     ([text, observations]) =>

@@ -1,6 +1,7 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
 import { assert, defined } from '../src/lib/assert.ts';
+import { getField } from './fault-value.ts';
 
 const SCRIPT_SEED_MAX = 2 ** 31 - 1;
 
@@ -13,8 +14,8 @@ const hookOutput: Evidence = {
     );
     return failedSteps.length === 0
       ? undefined
-      : `the script to exit with 0 for ${failedSteps.join(' and for ')}, but it did not: see its ` +
-          'output under hook in cluster.jsonl, and make it exit with 0 on success';
+      : `expected the script to exit with 0 for ${failedSteps.join(' and for ')}, but it did ` +
+          'not: see its output under hook in cluster.jsonl, and make it exit with 0 on success';
   },
   isShown: () => true,
   seen: ({ hook = [] }) =>
@@ -44,7 +45,7 @@ export const exec: Nemesis = {
 function faultShapeForScript(script: string): NemesisShape {
   return {
     shape: script,
-    about: 'defined by the script',
+    about: 'the script defines the fault',
     hitsLeader: false,
     nodesMin: 1,
     evidence: [hookOutput],
@@ -57,8 +58,7 @@ function faultShapeForScript(script: string): NemesisShape {
 }
 
 function readSeed({ value }: ResolvedFault): string {
-  const seed =
-    typeof value === 'object' && value !== null && 'seed' in value ? value['seed'] : undefined;
-  assert(typeof seed === 'string', 'an exec fault has a seed, as in {"seed":"7"}');
+  const seed = getField(value, 'seed');
+  assert(typeof seed === 'string', 'an exec fault must have a seed, as in {"seed":"7"}');
   return seed;
 }

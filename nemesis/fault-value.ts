@@ -19,15 +19,11 @@ type NodeGroups = readonly (readonly NodeId[])[];
  * @throws UserError (`usage`, GONG-E131) if the value is malformed or inconsistent
  */
 export function readAffectedLinks(kind: string, value: FaultValue): readonly Link[] {
-  const { groups, links } = isRecord(value) ? value : {};
-  const malformed = (why: string): UserError =>
-    invalidValueError('GONG-E131', kind, {
-      value,
-      why,
-      example: '{"groups":[["n1"],["n2","n3"]]}',
-    });
+  const [groups, links] = [getField(value, 'groups'), getField(value, 'links')];
+  const example = '{"groups":[["n1"],["n2","n3"]]}';
+  const malformed = (why: string) => invalidValueError('GONG-E131', kind, { value, why, example });
   if ((groups === undefined) === (links === undefined)) {
-    throw malformed('it must have either "groups" of nodes or "links"');
+    throw malformed('the value must have either "groups" of nodes or "links"');
   }
   const found = groups === undefined ? parseLinks(links) : parseGroupsToLinks(groups);
   if (typeof found === 'string') throw malformed(found);
@@ -36,11 +32,10 @@ export function readAffectedLinks(kind: string, value: FaultValue): readonly Lin
 
 /** Returns a fault value of the form `{"links":["n1->n2"]}`. */
 export function makeLinksValue(links: readonly Link[]): { readonly links: readonly string[] } {
-  return { links: links.map(formatLink) };
+  return { links: links.map(({ from, to }) => `${from}->${to}`) };
 }
 
-/** Returns every directed link between two different groups. */
-export function linksBetweenGroups(groups: NodeGroups): readonly Link[] {
+function linksBetweenGroups(groups: NodeGroups): readonly Link[] {
   return groups.flatMap((group, i) =>
     groups.flatMap((other, j) =>
       i === j ? [] : group.flatMap((from) => other.map((to) => ({ from, to }))),
@@ -57,40 +52,24 @@ export function groupsIsolatingNodes(
   return [...alone.map((node) => [node]), ...(rest.length === 0 ? [] : [rest])];
 }
 
-/**
- * Reads an integer field in nanoseconds.
- *
- * @throws UserError (`usage`, GONG-E133) if the field is missing, not an integer or out of range
- */
-export function readNanoseconds(kind: string, value: FaultValue, field: NumberField): number {
-  return readNumber(kind, value, {
-    ...field,
-    unit: ' number of nanoseconds',
-    exampleValue: 100_000_000,
-  });
-}
-
-/** Like `readNanoseconds`, for a field without a unit. */
-export function readInteger(kind: string, value: FaultValue, field: NumberField): number {
-  return readNumber(kind, value, { ...field, unit: '', exampleValue: 10 });
-}
-
-interface NumberField {
+interface IntegerField {
   readonly name: string;
   readonly min: number;
   readonly max: number;
 }
 
-function readNumber(
-  kind: string,
-  value: FaultValue,
-  field: NumberField & { readonly unit: string; readonly exampleValue: number },
-): number {
-  const { name, min, max, unit, exampleValue } = field;
-  const found = isRecord(value) ? value[name] : undefined;
+/**
+ * Reads an integer field. A field whose name ends in `Ns` holds nanoseconds.
+ *
+ * @throws UserError (`usage`, GONG-E133) if the field is missing, not an integer or out of range
+ */
+export function readInteger(kind: string, value: FaultValue, field: IntegerField): number {
+  const { name, min, max } = field;
+  const found = getField(value, name);
   if (typeof found === 'number' && Number.isInteger(found) && found >= min && found <= max) {
     return found;
   }
+  const [unit, exampleValue] = name.endsWith('Ns') ? [' number of nanoseconds', 1e8] : ['', 10];
   throw invalidValueError('GONG-E133', kind, {
     value,
     why: `"${name}" must be an integer${unit} from ${min} to ${max}`,
@@ -104,8 +83,7 @@ function readNumber(
  * @throws UserError (`usage`, GONG-E134) if the field is missing or malformed
  */
 export function readNodes(kind: string, value: FaultValue, name: string): readonly NodeId[] {
-  const field = isRecord(value) ? value[name] : undefined;
-  const found = field === undefined ? undefined : parseDistinctNodes(field);
+  const found = parseDistinctNodes(getField(value, name));
   if (found !== undefined) return found;
   const why = `"${name}" must be a list of distinct nodes`;
   throw invalidValueError('GONG-E134', kind, { value, why, example: `"${name}":["n3"]` });
@@ -116,25 +94,18 @@ export function readNodes(kind: string, value: FaultValue, name: string): readon
  *
  * @throws UserError (`usage`, GONG-E134)
  */
-export function readNodeLists(
-  kind: string,
-  value: FaultValue,
-  name: string,
-): readonly (readonly NodeId[])[] {
-  const field = isRecord(value) ? value[name] : undefined;
-  const lists = field !== undefined && isList(field) ? field.map(parseDistinctNodes) : [];
+export function readNodeLists(kind: string, value: FaultValue, name: string): NodeGroups {
+  const field = getField(value, name);
+  const lists = isList(field) ? field.map(parseDistinctNodes) : [];
   const found = lists.filter((list) => list !== undefined);
   if (found.length > 0 && found.length === lists.length) return found;
   const why = `"${name}" must be a list of lists of distinct nodes`;
-  throw invalidValueError('GONG-E134', kind, {
-    value,
-    why,
-    example: `"${name}":[["n1","n2","n4"]]`,
-  });
+  const example = `"${name}":[["n1","n2","n4"]]`;
+  throw invalidValueError('GONG-E134', kind, { value, why, example });
 }
 
-export function hasField(value: FaultValue, name: string): boolean {
-  return isRecord(value) && value[name] !== undefined;
+export function getField(value: FaultValue, name: string): FaultValue | undefined {
+  return typeof value === 'object' && value !== null && !isList(value) ? value[name] : undefined;
 }
 
 /**
@@ -162,11 +133,8 @@ export function readClusterLinks(
   value: FaultValue,
 ): readonly Link[] {
   const links = readAffectedLinks(kind, value);
-  requireKnownNodes(
-    cluster,
-    kind,
-    links.flatMap(({ from, to }) => [from, to]),
-  );
+  const ends = links.flatMap(({ from, to }) => [from, to]);
+  requireKnownNodes(cluster, kind, ends);
   return links;
 }
 
@@ -195,7 +163,7 @@ function parseGroupsToLinks(groups: FaultValue): readonly Link[] | string {
 
 /** Returns the listed links, or an error message if the list is malformed. */
 function parseLinks(links: FaultValue | undefined): readonly Link[] | string {
-  const texts = links === undefined ? undefined : parseNodeNames(links);
+  const texts = parseNodeNames(links);
   if (texts === undefined) return '"links" must be a list such as ["n1->n2","n2->n1"]';
   if (texts.length === 0) return '"links" is empty';
   const found = texts.map(parseLink);
@@ -212,11 +180,7 @@ function parseLink(text: string): Link | undefined {
   return { from: nodeId(from), to: nodeId(to) };
 }
 
-function formatLink({ from, to }: Link): string {
-  return `${from}->${to}`;
-}
-
-function parseNodeNames(value: FaultValue): readonly NodeId[] | undefined {
+function parseNodeNames(value: FaultValue | undefined): readonly NodeId[] | undefined {
   if (!isList(value)) return undefined;
   const names = value.flatMap((name) =>
     typeof name === 'string' && name !== '' ? [nodeId(name)] : [],
@@ -225,18 +189,14 @@ function parseNodeNames(value: FaultValue): readonly NodeId[] | undefined {
 }
 
 /** Returns undefined unless the value is a non-empty list of distinct names. */
-function parseDistinctNodes(value: FaultValue): readonly NodeId[] | undefined {
+function parseDistinctNodes(value: FaultValue | undefined): readonly NodeId[] | undefined {
   const names = parseNodeNames(value);
   return names !== undefined && names.length > 0 && new Set(names).size === names.length
     ? names
     : undefined;
 }
 
-function isRecord(value: FaultValue): value is { readonly [key: string]: FaultValue } {
-  return typeof value === 'object' && value !== null && !isList(value);
-}
-
-function isList(value: FaultValue): value is readonly FaultValue[] {
+function isList(value: FaultValue | undefined): value is readonly FaultValue[] {
   return Array.isArray(value);
 }
 

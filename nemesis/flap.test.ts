@@ -53,8 +53,16 @@ test('the heal of a flap fault throws if a repeated cut failed', async () => {
 });
 
 test.for([
-  { heldBytes: 0, forwardedBytes: 9, missing: 'traffic to be held while the links were cut' },
-  { heldBytes: 9, forwardedBytes: 0, missing: 'traffic to cross the links between two cuts' },
+  {
+    heldBytes: 0,
+    forwardedBytes: 9,
+    missing: 'expected traffic to be held while the links were cut',
+  },
+  {
+    heldBytes: 9,
+    forwardedBytes: 0,
+    missing: 'expected traffic to cross the links between two cuts',
+  },
   { heldBytes: 9, forwardedBytes: 9, missing: undefined },
 ])(
   'flap evidence with $heldBytes bytes held and $forwardedBytes forwarded reports as missing: $missing',

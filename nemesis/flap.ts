@@ -1,7 +1,7 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
-import { readNanoseconds } from './fault-value.ts';
+import { readInteger } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
 /** Each interval is shorter than an election timeout, so nodes lose contact often but briefly. */
@@ -17,13 +17,13 @@ const linksFlapped: Evidence = {
     const { heldBytes = 0, forwardedBytes = 0 } = links ?? {};
     if (heldBytes === 0) {
       return (
-        'traffic to be held while the links were cut, but there was none: the nodes bypass ' +
-        'their links or send nothing to each other: see their logs'
+        'expected traffic to be held while the links were cut, but there was none: the nodes ' +
+        'bypass their links or send nothing to each other: see their logs'
       );
     }
     return forwardedBytes > 0
       ? undefined
-      : 'traffic to cross the links between two cuts, but there was none: use a longer ' +
+      : 'expected traffic to cross the links between two cuts, but there was none: use a longer ' +
           '--nemesis-interval, and check in the node logs whether the nodes reconnect';
   },
   seen: ({ links }) =>
@@ -44,8 +44,8 @@ export const flap: Nemesis = linkNemesis({
     openNs: random.integer(FLAP_INTERVAL_RANGE_MS.min, FLAP_INTERVAL_RANGE_MS.max) * MILLISECOND,
   }),
   read: (value) => ({
-    cutNs: readNanoseconds('flap', value, { name: 'cutNs', ...FLAP_INTERVAL_LIMITS_NS }),
-    openNs: readNanoseconds('flap', value, { name: 'openNs', ...FLAP_INTERVAL_LIMITS_NS }),
+    cutNs: readInteger('flap', value, { name: 'cutNs', ...FLAP_INTERVAL_LIMITS_NS }),
+    openNs: readInteger('flap', value, { name: 'openNs', ...FLAP_INTERVAL_LIMITS_NS }),
   }),
   async apply(control, links, { cutNs, openNs }, clock) {
     const healed = new AbortController();

@@ -1,4 +1,4 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
+import type { ProcessControl } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { NodeId } from '../src/contracts/names.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
@@ -21,7 +21,7 @@ export const newProcess: Evidence = {
       const pids = same.map(
         (one) => `${one.node} had pid ${one.pidBefore ?? 'none'}, then ${one.pidAfter ?? 'none'}`,
       );
-      return `a new process, but ${pids.join('; ')}: see the node logs`;
+      return `expected a new process, but ${pids.join('; ')}: see the node logs`;
     }
     return hasFailedOperations(fault) ? undefined : describeNoEffect('fail or time out', fault);
   },
@@ -38,32 +38,22 @@ export const kill: Nemesis = {
   requires: 'processes',
   about: 'kills processes (SIGKILL) and restarts them with the same data',
   band: { label: 'kill', light: '#b91c1c', dark: '#f87171' },
-  shapes: nodeShapes({
-    evidence: [newProcess],
-    deposesLeader: true,
-    nodesMin: 1,
-    valueOf: (victims) => ({ nodes: victims }),
-  }),
+  shapes: nodeShapes({ evidence: [newProcess], deposesLeader: true }),
   async inject(cluster, fault) {
-    const processes = requireProcessControl(cluster);
+    const processes = defined(cluster.processes, 'the kill fault requires process control');
     const victims = requireVictims(cluster, kill.kind, fault);
     // If a kill throws, restart the nodes that were already killed.
     await using killed = new AsyncDisposableStack();
-    killed.defer(() => restartNodes(cluster, victims));
+    killed.defer(() => restartNodes(processes, victims));
     await awaitAllSettled(victims.map((victim) => processes.kill(victim)));
     return killed.move();
   },
-  async healAll(cluster) {
-    if (cluster.processes !== undefined) await restartNodes(cluster, cluster.nodes);
+  async healAll({ processes, nodes }) {
+    if (processes !== undefined) await restartNodes(processes, nodes);
   },
 };
 
-async function restartNodes(cluster: Cluster, nodes: readonly NodeId[]): Promise<void> {
-  const processes = requireProcessControl(cluster);
+async function restartNodes(processes: ProcessControl, nodes: readonly NodeId[]): Promise<void> {
   const down = nodes.filter((node) => processes.pid(node) === undefined);
   await awaitAllSettled(down.map((node) => processes.start(node)));
-}
-
-function requireProcessControl(cluster: Cluster) {
-  return defined(cluster.processes, 'the kill fault requires process control');
 }

@@ -13,7 +13,7 @@ import {
 } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
-interface LinkFaultKind<T> extends Pick<Nemesis, 'kind' | 'requires' | 'about' | 'band'> {
+interface LinkNemesisDefinition<T> extends Pick<Nemesis, 'kind' | 'requires' | 'about' | 'band'> {
   readonly evidence: Evidence;
   /** Draws the fields of the fault's value other than its links. */
   readonly draw: (random: Random) => Readonly<Record<string, number>>;
@@ -28,16 +28,15 @@ interface LinkFaultKind<T> extends Pick<Nemesis, 'kind' | 'requires' | 'about' |
 }
 
 /** Creates a nemesis that degrades all links of its victims without deposing a leader. */
-export function linkNemesis<T>(definition: LinkFaultKind<T>): Nemesis {
+export function linkNemesis<T>(definition: LinkNemesisDefinition<T>): Nemesis {
   const { evidence, draw, read, apply, ...named } = definition;
   const { kind } = named;
   return {
     ...named,
     shapes: nodeShapes({
       evidence: [evidence],
-      deposesLeader: false,
       nodesMin: 2,
-      valueOf: (victims, nodes, random) => ({
+      valueOn: (victims, nodes, random) => ({
         groups: groupsIsolatingNodes(nodes, victims),
         ...draw(random),
       }),

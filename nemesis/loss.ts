@@ -15,7 +15,7 @@ const packetsLost: Evidence = {
   missing: (fault) =>
     (fault.links?.lostPackets ?? 0) > 0
       ? checkVictimsHadLoad(fault)
-      : `packets to be lost on its links, but none were: ${INCREASE_LOAD_HINT}, or a longer --nemesis-interval`,
+      : `expected packets to be lost on its links, but none were: ${INCREASE_LOAD_HINT}, or a longer --nemesis-interval`,
   seen: ({ links }) => (links === undefined ? [] : [`${links.lostPackets ?? 0} packets lost`]),
 };
 

@@ -12,18 +12,17 @@ import type { Random } from '../src/lib/prng.ts';
 import { election, LONGER_INTERVAL_HINT } from './evidence.ts';
 import {
   type FaultValue,
-  hasField,
+  getField,
   readNodeLists,
   readNodes,
   requireKnownNodes,
 } from './fault-value.ts';
-import { largestMinoritySize } from './node-shapes.ts';
+import { excludeNodes, inNodeOrder, largestMinoritySize } from './node-shapes.ts';
 import {
   requestedNodes,
-  findFailedRequest,
   SEE_NODE_LOGS_HINT,
   describeAdminOutcome,
-  describeFailedRequest,
+  checkRequestsSucceeded,
 } from './admin-evidence.ts';
 
 type Voters = readonly NodeId[];
@@ -36,13 +35,10 @@ const membersChanged: Evidence = {
   name: 'members-changed',
   service: 'kept',
   missing({ requests = [], members }, { isScheduled }) {
-    const failedRequest = findFailedRequest(requests);
-    if (failedRequest !== undefined) {
-      const requested = requestedNodes(failedRequest.asked).join(', ');
-      return `the members to become ${requested}, but ${describeFailedRequest(failedRequest)}: ${SEE_NODE_LOGS_HINT}`;
-    }
+    const failed = checkRequestsSucceeded(requests, (nodes) => `the members to become ${nodes}`);
+    if (failed !== undefined) return failed;
     if (members === undefined) {
-      return `a membership change, but none was requested: ${SEE_NODE_LOGS_HINT}`;
+      return `expected a membership change, but none was requested: ${SEE_NODE_LOGS_HINT}`;
     }
     const { before, asked: requested, after, joined, committed } = members;
     if (after === null || !haveSameMembers(after, requested)) {
@@ -51,8 +47,8 @@ const membersChanged: Evidence = {
           ? 'no leader reported a stable configuration'
           : `the voters were ${after.join(', ')}`;
       return (
-        `the voters to stay ${requested.join(', ')} during the fault, but at its end ${now}: the ` +
-        `change was acknowledged but not applied, or another change followed; ${SEE_NODE_LOGS_HINT}`
+        `expected the voters to stay ${requested.join(', ')} during the fault, but at its end ${now}: ` +
+        `the change was acknowledged but not applied, or another change followed; ${SEE_NODE_LOGS_HINT}`
       );
     }
     // A replayed schedule may request the configuration that is already in effect.
@@ -60,7 +56,7 @@ const membersChanged: Evidence = {
       ({ asked: one }) => !haveSameMembers(before, requestedNodes(one)),
     );
     if (!isChanged && !isScheduled) {
-      return `the members to change, but the voters were already ${before.join(', ')}: ${SEE_NODE_LOGS_HINT}`;
+      return `expected the members to change, but the voters were already ${before.join(', ')}: ${SEE_NODE_LOGS_HINT}`;
     }
     const behind = joined.filter(
       ({ lastApplied }) => committed !== null && lastApplied !== null && lastApplied < committed,
@@ -68,9 +64,9 @@ const membersChanged: Evidence = {
     if (behind.length === 0) return undefined;
     const states = behind.map(({ node, lastApplied }) => `${node} had applied ${lastApplied}`);
     return (
-      `the added nodes to apply index ${committed}, which was committed when the change ` +
-      `completed, but ${states.join(', ')}: ${LONGER_INTERVAL_HINT}, and check in their logs whether ` +
-      'they receive entries'
+      `expected the added nodes to apply index ${committed}, which was committed when the change ` +
+      `completed, but ${states.join(', ')}: ${LONGER_INTERVAL_HINT}, and check in their logs ` +
+      'whether they receive entries'
     );
   },
   seen: ({ requests = [] }) =>
@@ -86,7 +82,7 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
     sparesMin: 1,
     evidence: [membersChanged],
     resolve(view, random) {
-      const from = votersLeavingSpares(view, 1);
+      const from = votersToChangeFrom(view, 1);
       const [joins] = random.shuffle(excludeNodes(view.nodes, from));
       return joins === undefined ? undefined : makeChangeFault(view, [from, [...from, joins]]);
     },
@@ -122,7 +118,7 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
     sparesMin: 1,
     evidence: [membersChanged],
     resolve(view, random) {
-      const from = votersLeavingSpares(view, 1);
+      const from = votersToChangeFrom(view, 1);
       return makeChangeFault(view, [from, replaceVoters(view.nodes, from, 1, random)]);
     },
   },
@@ -136,15 +132,12 @@ const MEMBERSHIP_FAULT_SHAPES: readonly NemesisShape[] = [
     resolve(view, random) {
       const { nodes, voters } = view;
       if (random.pick([true, false])) {
-        const from = votersLeavingSpares(view, REPLACED_VOTERS_MAX);
-        return makeChangeFault(view, [
-          from,
-          replaceVoters(nodes, from, REPLACED_VOTERS_MAX, random),
-        ]);
+        const from = votersToChangeFrom(view, REPLACED_VOTERS_MAX);
+        const to = replaceVoters(nodes, from, REPLACED_VOTERS_MAX, random);
+        return makeChangeFault(view, [from, to]);
       }
-      const removed = random
-        .shuffle(voters)
-        .slice(0, Math.max(1, largestMinoritySize(voters.length)));
+      const count = Math.max(1, largestMinoritySize(voters.length));
+      const removed = random.shuffle(voters).slice(0, count);
       return makeChangeFault(view, [excludeNodes(voters, removed), nodes]);
     },
   },
@@ -206,7 +199,7 @@ function readMembershipChanges(value: FaultValue): {
   const { kind } = membership;
   return {
     changes: readNodeLists(kind, value, 'changes'),
-    heal: hasField(value, 'heal') ? readNodes(kind, value, 'heal') : undefined,
+    heal: getField(value, 'heal') === undefined ? undefined : readNodes(kind, value, 'heal'),
   };
 }
 
@@ -216,12 +209,8 @@ function readNamedNodes(value: FaultValue): readonly NodeId[] {
 }
 
 /** Returns the current voters, or the initial voters if fewer than `count` nodes are spare. */
-function votersLeavingSpares(
-  { nodes, voters, first = voters }: ClusterView,
-  count: number,
-): Voters {
-  const outside = nodes.length - voters.length;
-  return outside >= count ? voters : first;
+function votersToChangeFrom({ nodes, voters, first = voters }: ClusterView, count: number): Voters {
+  return nodes.length - voters.length >= count ? voters : first;
 }
 
 /** Replaces up to `countMax` voters with spare nodes. */
@@ -236,9 +225,7 @@ function replaceVoters(nodes: Voters, from: Voters, countMax: number, random: Ra
 /** @param steps - the successive sets of voters; steps that change nothing are dropped */
 function makeChangeFault(view: ClusterView, steps: readonly Voters[]): ResolvedFault {
   const { nodes, voters, first = voters } = view;
-  // Sort by node order so that equivalent faults have equal values.
-  const inOrder = (some: Voters): Voters => nodes.filter((node) => some.includes(node));
-  const all = [voters, ...steps.map(inOrder)];
+  const all = [voters, ...steps.map((step) => inNodeOrder(nodes, step))];
   const changes = all.slice(1).filter((step, i) => !haveSameMembers(step, all[i] ?? []));
   const victims = nodes.filter((node) =>
     all.some((one) => one.includes(node) !== all[0]?.includes(node)),
@@ -251,8 +238,4 @@ function makeChangeFault(view: ClusterView, steps: readonly Voters[]): ResolvedF
 
 function haveSameMembers(some: readonly string[], others: readonly string[]): boolean {
   return some.length === others.length && some.every((node) => others.includes(node));
-}
-
-function excludeNodes(nodes: Voters, some: Voters): Voters {
-  return nodes.filter((node) => !some.includes(node));
 }

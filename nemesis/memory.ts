@@ -12,7 +12,7 @@ const SPARE_MEMORY_RANGE_KIB = { min: 512, max: 1024 };
 const SPARE_MEMORY_BYTES_MAX = 2 ** 40;
 
 /** The kernel charges memory in batches of this size, so a smaller remainder is unusable. */
-const CHARGE_BATCH_BYTES = 2 ** 18;
+const CGROUP_CHARGE_BATCH_BYTES = 2 ** 18;
 
 /**
  * Evidence that at least one victim hit its memory limit and that every victim runs after the heal.
@@ -28,34 +28,30 @@ const memoryLimitReached: Evidence = {
         observation.type === 'shortage' &&
         (observation.isKilled ||
           (observation.memoryLeftBytes !== null &&
-            observation.memoryLeftBytes < CHARGE_BATCH_BYTES)),
+            observation.memoryLeftBytes < CGROUP_CHARGE_BATCH_BYTES)),
     );
     if (!isShort) {
       const who = victims.length === 1 ? victims.join('') : `one of ${victims.join(', ')}`;
-      return `${who} to reach its memory limit, but none did: ${INCREASE_LOAD_HINT}`;
+      return `expected ${who} to reach its memory limit, but none did: ${INCREASE_LOAD_HINT}`;
     }
     return checkEveryVictim(fault, (node) => {
       const isOver = lastObservation(fault, 'shortage', node, 'healed') !== undefined;
       const isDown = processes.some((one) => one.node === node && one.pidAfter === null);
-      return isOver && isDown ? `${node} to be running after the heal, but it is down` : undefined;
+      return isOver && isDown
+        ? `expected ${node} to be running after the heal, but it is down`
+        : undefined;
     });
   },
   seen: ({ seen = [], victims }) =>
     victims.flatMap((node) => {
-      const observations = seen.filter(
-        (observation) => observation.type === 'shortage' && observation.node === node,
+      const shortages = seen.flatMap((one) =>
+        one.type === 'shortage' && one.node === node ? [one] : [],
       );
       // The kill may be detected only after the heal, so check all observations.
-      if (
-        observations.some((observation) => observation.type === 'shortage' && observation.isKilled)
-      ) {
-        return [`${node} was OOM-killed`];
-      }
-      const inForce = observations.findLast(
-        (observation) => observation.type === 'shortage' && observation.moment === 'in-force',
-      );
-      if (inForce?.type !== 'shortage' || inForce.memoryLeftBytes === null) return [];
-      return [`${node} had ${Math.floor(inForce.memoryLeftBytes / 1024)} KiB of memory left`];
+      if (shortages.some(({ isKilled }) => isKilled)) return [`${node} was OOM-killed`];
+      const leftBytes = shortages.findLast(({ moment }) => moment === 'in-force')?.memoryLeftBytes;
+      if (typeof leftBytes !== 'number') return [];
+      return [`${node} had ${Math.floor(leftBytes / BYTES_PER_KIB)} KiB of memory left`];
     }),
 };
 
@@ -70,9 +66,7 @@ export const memory: Nemesis = {
   band: { label: 'memory', light: '#86198f', dark: '#f0abfc' },
   shapes: nodeShapes({
     evidence: [memoryLimitReached],
-    deposesLeader: false,
-    nodesMin: 1,
-    valueOf: (victims, _nodes, random) => ({
+    valueOn: (victims, _nodes, random) => ({
       nodes: victims,
       spareBytes:
         random.integer(SPARE_MEMORY_RANGE_KIB.min, SPARE_MEMORY_RANGE_KIB.max) * BYTES_PER_KIB,
@@ -80,19 +74,14 @@ export const memory: Nemesis = {
   }),
   async inject(cluster, fault) {
     const resources = defined(cluster.resources, 'the memory fault requires resource control');
-    return resources.limitMemory(
-      requireVictims(cluster, memory.kind, fault),
-      readSpareBytes(fault.value),
-    );
+    const victims = requireVictims(cluster, memory.kind, fault);
+    return resources.limitMemory(victims, readSpareBytes(fault.value));
   },
   healAll: async (cluster) => cluster.resources?.healAll(),
   check: ({ value }) => void readSpareBytes(value),
 };
 
 function readSpareBytes(value: FaultValue): number {
-  return readInteger(memory.kind, value, {
-    name: 'spareBytes',
-    min: 0,
-    max: SPARE_MEMORY_BYTES_MAX,
-  });
+  const field = { name: 'spareBytes', min: 0, max: SPARE_MEMORY_BYTES_MAX };
+  return readInteger(memory.kind, value, field);
 }

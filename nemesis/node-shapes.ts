@@ -1,7 +1,6 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
-import type { ClusterView, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { ClusterView, NemesisShape } from '../src/contracts/nemesis.ts';
 import type { NodeId } from '../src/contracts/names.ts';
-import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { election } from './evidence.ts';
 
@@ -14,32 +13,40 @@ export function largestMinoritySize(nodes: number): number {
   return nodes - quorumSize(nodes);
 }
 
+/** Sorts `some` in the order of `nodes`, so that equivalent faults have equal values. */
+export function inNodeOrder(nodes: readonly NodeId[], some: readonly NodeId[]): NodeId[] {
+  return nodes.filter((node) => some.includes(node));
+}
+
+export function excludeNodes(nodes: readonly NodeId[], some: readonly NodeId[]): NodeId[] {
+  return nodes.filter((node) => !some.includes(node));
+}
+
 /** The properties of a fault kind that uses the standard victim selections. */
-export interface NodeShapesOptions {
+interface NodeShapesOptions {
   readonly evidence: readonly Evidence[];
   /** Whether a leader that is hit must be replaced. Such a fault lasts until the election. */
-  readonly deposesLeader: boolean;
-  /** The smallest cluster that the fault kind supports. */
-  readonly nodesMin: number;
-  valueOf(
-    victims: readonly NodeId[],
-    nodes: readonly NodeId[],
-    random: Random,
-  ): ResolvedFault['value'];
+  readonly deposesLeader?: boolean;
+  /** The smallest cluster that the fault kind supports; by default one node. */
+  readonly nodesMin?: number;
+  /** Builds the fault's value; by default it only lists the victims. */
+  readonly valueOn?: NemesisShape['valueOn'];
 }
+
+/** Chooses among the voters only, since the test is about how the remaining voters behave. */
+export type VictimChooser = (view: ClusterView, random: Random) => readonly NodeId[] | undefined;
 
 interface VictimSelection {
   readonly shape: string;
   readonly about: string;
   readonly nodesMin: number;
-  /** Chooses among the voters only, since the test is about how the remaining voters behave. */
-  readonly choose: (view: ClusterView, random: Random) => readonly NodeId[] | undefined;
+  readonly choose: VictimChooser;
 }
 
-const randomVoters =
-  (count: (nodes: number) => number): VictimSelection['choose'] =>
-  ({ voters }, random) =>
-    random.shuffle(voters).slice(0, count(voters.length));
+/** @param count - returns the number of victims for a number of voters */
+export function randomVoters(count: (voters: number) => number): VictimChooser {
+  return ({ voters }, random) => random.shuffle(voters).slice(0, count(voters.length));
+}
 
 const VICTIM_SELECTIONS: readonly VictimSelection[] = [
   { shape: 'one', about: 'one random node', nodesMin: 1, choose: randomVoters(() => 1) },
@@ -81,7 +88,8 @@ const FOLLOWER_SELECTION: VictimSelection = {
  * may be a follower.
  */
 export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] {
-  const { evidence, deposesLeader, nodesMin } = options;
+  const { evidence, deposesLeader = false, nodesMin = 1 } = options;
+  const { valueOn = (victims) => ({ nodes: victims }) } = options;
   const leader: VictimSelection = {
     shape: 'leader',
     about: 'the leader',
@@ -105,15 +113,11 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
       resolve(view, random) {
         const chosen = choice.choose(view, random);
         if (chosen === undefined) return undefined;
-        // Sort by node order so that equivalent faults have equal values.
-        const victims = view.voters.filter((node) => chosen.includes(node));
-        return {
-          victims,
-          leader: isLeader ? defined(victims[0], 'the leader is one of the nodes') : undefined,
-          value: options.valueOf(victims, view.nodes, random),
-        };
+        const victims = inNodeOrder(view.voters, chosen);
+        const value = valueOn(victims, view.nodes, random);
+        return { victims, leader: isLeader ? view.leader : undefined, value };
       },
-      valueOn: (victims, nodes, random) => options.valueOf(victims, nodes, random),
+      valueOn,
     };
   });
 }

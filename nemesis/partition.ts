@@ -1,11 +1,5 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Link, NodeId } from '../src/contracts/names.ts';
-import type {
-  ClusterView,
-  Nemesis,
-  NemesisShape,
-  ResolvedFault,
-} from '../src/contracts/nemesis.ts';
+import type { ClusterView, Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { sparesMajorityOfEachRole } from '../src/lib/roles.ts';
@@ -17,93 +11,97 @@ import {
   readClusterLinks,
   makeLinksValue,
 } from './fault-value.ts';
-import { largestMinoritySize, pickFollower, quorumSize } from './node-shapes.ts';
+import {
+  excludeNodes,
+  inNodeOrder,
+  largestMinoritySize,
+  pickFollower,
+  quorumSize,
+  randomVoters,
+  type VictimChooser,
+} from './node-shapes.ts';
 
-/** The shapes that cut the victims off from every quorum. */
-const ISOLATING_PARTITIONS: readonly NemesisShape[] = [
+/** A partition that cuts its victims off from every quorum. */
+interface IsolatingPartition extends Pick<
+  NemesisShape,
+  'shape' | 'about' | 'needsLeader' | 'isOnlyByName'
+> {
+  readonly hitsLeader?: boolean;
+  /** Whether the victims are cut off from each other too. By default they form one side. */
+  readonly isolatesEach?: boolean;
+  readonly choose: VictimChooser;
+}
+
+const ISOLATING_PARTITIONS: readonly IsolatingPartition[] = [
   {
     shape: 'one',
     about: 'isolates one random node',
-    hitsLeader: false,
-    nodesMin: 3,
-    evidence: [cutOffSide],
-    valueOn: twoSidesValue,
-    resolve: ({ nodes, voters }, random) => splitClusterInTwo(nodes, [random.pick(voters)]),
+    choose: ({ voters }, random) => [random.pick(voters)],
   },
   {
     shape: 'minority',
     about: 'isolates each node of a random minority',
-    hitsLeader: false,
-    nodesMin: 3,
-    evidence: [cutOffSide],
-    valueOn: isolationParameters,
-    resolve: (view, random) =>
-      isolateRandomVoters(view, random, largestMinoritySize(view.voters.length)),
+    isolatesEach: true,
+    choose: randomVoters(largestMinoritySize),
   },
   {
     shape: 'majority',
     about: 'isolates each node of a random majority, so no quorum remains',
-    hitsLeader: false,
-    nodesMin: 3,
-    evidence: [cutOffSide],
-    valueOn: isolationParameters,
+    isolatesEach: true,
     // The remaining nodes have no quorum either, but only the isolated nodes count as victims.
-    resolve: (view, random) => isolateRandomVoters(view, random, quorumSize(view.voters.length)),
+    choose: randomVoters(quorumSize),
   },
   {
     shape: 'halves',
     about: 'splits the nodes into two random sides, one with a quorum',
-    hitsLeader: false,
-    nodesMin: 3,
-    evidence: [cutOffSide],
-    valueOn: twoSidesValue,
     // With an even node count, the larger side gets half plus one. Equal halves would only show
     // that a store without a quorum waits.
-    resolve: ({ nodes, voters }, random) =>
-      splitClusterInTwo(nodes, random.shuffle(voters).slice(quorumSize(voters.length))),
+    choose: ({ voters }, random) => random.shuffle(voters).slice(quorumSize(voters.length)),
   },
   {
     shape: 'leader',
     about: 'isolates the leader',
     hitsLeader: true,
-    nodesMin: 3,
-    evidence: [cutOffSide, election],
-    valueOn: twoSidesValue,
-    resolve: ({ nodes, leader }) =>
-      leader === undefined ? undefined : splitClusterInTwo(nodes, [leader], leader),
+    choose: ({ leader }) => (leader === undefined ? undefined : [leader]),
   },
   {
     shape: 'leader-minority',
     about: 'cuts off the largest minority that includes the leader',
     hitsLeader: true,
-    nodesMin: 3,
-    evidence: [cutOffSide, election],
-    valueOn: twoSidesValue,
-    resolve(view, random) {
-      const { nodes, leader } = view;
-      if (leader === undefined) return undefined;
-      return splitClusterInTwo(
-        nodes,
-        [leader, ...pickLeaderCompanions(view, leader, random)],
-        leader,
-      );
-    },
+    choose: pickMinorityWithLeader,
   },
   {
     shape: 'follower',
     about: 'isolates one random follower',
-    hitsLeader: false,
     needsLeader: true,
     isOnlyByName: true,
-    nodesMin: 3,
-    evidence: [cutOffSide],
-    valueOn: twoSidesValue,
-    resolve(view, random) {
-      const follower = pickFollower(view, random);
-      return follower && splitClusterInTwo(view.nodes, follower);
-    },
+    choose: pickFollower,
   },
 ];
+
+function makeIsolatingShape(definition: IsolatingPartition): NemesisShape {
+  const { hitsLeader = false, isolatesEach = false, choose, ...named } = definition;
+  // Non-voters join the majority, so they cannot relay traffic.
+  const valueOn = (victims: readonly NodeId[], nodes: readonly NodeId[]) => ({
+    groups: isolatesEach
+      ? groupsIsolatingNodes(nodes, victims)
+      : [inNodeOrder(nodes, victims), excludeNodes(nodes, victims)],
+  });
+  return {
+    ...named,
+    hitsLeader,
+    nodesMin: 3,
+    evidence: hitsLeader ? [cutOffSide, election] : [cutOffSide],
+    valueOn,
+    resolve(view, random) {
+      const chosen = choose(view, random);
+      if (chosen === undefined) return undefined;
+      const victims = inNodeOrder(view.nodes, chosen);
+      const leader = hitsLeader ? view.leader : undefined;
+      return { victims, leader, value: valueOn(victims, view.nodes) };
+    },
+  };
+}
 
 /**
  * The shapes that leave indirect or one-way paths. The victims are the endpoints of the cut links,
@@ -133,14 +131,10 @@ const PARTIAL_PARTITIONS: readonly NemesisShape[] = [
       // try to cross the cut.
       if ((hasLeader || onlyFollowersDial) && leader === undefined) return undefined;
       const [bridge] = random.shuffle(voters.filter((node) => node !== leader));
-      const others = random.shuffle(voters.filter((node) => node !== bridge));
-      const half = new Set(others.slice(Math.floor(others.length / 2)));
       const ends = voters.filter((node) => node !== bridge);
-      const groups = [
-        ends.filter((node) => half.has(node)),
-        ends.filter((node) => !half.has(node)),
-      ];
-      const value = { groups, bridge: defined(bridge, 'a bridge has at least three nodes') };
+      const half = random.shuffle(ends).slice(Math.floor(ends.length / 2));
+      const groups = [inNodeOrder(ends, half), excludeNodes(ends, half)];
+      const value = { groups, bridge: defined(bridge, 'no voter can serve as the bridge') };
       return { victims: ends, leader: undefined, value };
     },
   },
@@ -173,78 +167,23 @@ export const partition: Nemesis = {
   requires: 'links',
   about: 'cuts links between nodes; clients still reach every node',
   band: { label: 'partition', light: '#b45309', dark: '#fbbf24' },
-  shapes: [...ISOLATING_PARTITIONS, ...PARTIAL_PARTITIONS],
-  inject: injectPartition,
-  async healAll(cluster) {
-    await cluster.links?.healAll();
+  shapes: [...ISOLATING_PARTITIONS.map(makeIsolatingShape), ...PARTIAL_PARTITIONS],
+  async inject(cluster, { value }) {
+    const control = defined(cluster.links, 'the partition fault requires link control');
+    return control.cut(readClusterLinks(cluster, partition.kind, value));
   },
+  healAll: async (cluster) => cluster.links?.healAll(),
   links: ({ value }) => readAffectedLinks(partition.kind, value),
 };
 
-async function injectPartition(
-  cluster: Cluster,
-  { value }: ResolvedFault,
-): Promise<AsyncDisposable> {
-  const control = defined(cluster.links, 'the partition fault requires link control');
-  return control.cut(readClusterLinks(cluster, partition.kind, value));
-}
-
-/** Picks the nodes that join the leader in the largest minority: one of 5 nodes, none of 3. */
-function pickLeaderCompanions(
-  { voters, roles }: ClusterView,
-  leader: NodeId,
-  random: Random,
-): NodeId[] {
-  const others = random.shuffle(voters.filter((node) => node !== leader));
-  const chosen: NodeId[] = [];
-  for (const node of others) {
+function pickMinorityWithLeader({ voters, roles, leader }: ClusterView, random: Random) {
+  if (leader === undefined) return undefined;
+  const others: NodeId[] = [];
+  for (const node of random.shuffle(excludeNodes(voters, [leader]))) {
     // An election may need a majority of each role.
-    if (sparesMajorityOfEachRole([leader, ...chosen, node], roles)) chosen.push(node);
+    if (sparesMajorityOfEachRole([leader, ...others, node], roles)) others.push(node);
   }
-  return chosen.slice(0, largestMinoritySize(voters.length) - 1);
-}
-
-/** Splits the nodes into two sides. Non-voters join the majority, so they cannot relay traffic. */
-function splitClusterInTwo(
-  nodes: readonly NodeId[],
-  minority: readonly NodeId[],
-  leader?: NodeId,
-): ResolvedFault {
-  // Sort by node order so that equivalent faults have equal values.
-  const cutOff = nodes.filter((node) => minority.includes(node));
-  const rest = nodes.filter((node) => !minority.includes(node));
-  return { victims: cutOff, leader, value: { groups: [cutOff, rest] } };
-}
-
-/** Returns the fault value that puts all victims on one side. */
-function twoSidesValue(
-  victims: readonly NodeId[],
-  nodes: readonly NodeId[],
-): ResolvedFault['value'] {
-  return splitClusterInTwo(nodes, victims).value;
-}
-
-/** Returns the fault value that isolates each victim. */
-function isolationParameters(
-  victims: readonly NodeId[],
-  nodes: readonly NodeId[],
-): ResolvedFault['value'] {
-  return { groups: groupsIsolatingNodes(nodes, victims) };
-}
-
-/** Isolates `count` random voters and leaves the other nodes connected. */
-function isolateRandomVoters(
-  { nodes, voters }: ClusterView,
-  random: Random,
-  count: number,
-): ResolvedFault {
-  const chosen = random.shuffle(voters).slice(0, count);
-  const alone = nodes.filter((node) => chosen.includes(node));
-  return {
-    victims: alone,
-    leader: undefined,
-    value: { groups: groupsIsolatingNodes(nodes, alone) },
-  };
+  return [leader, ...others.slice(0, largestMinoritySize(voters.length) - 1)];
 }
 
 /**

@@ -2,23 +2,23 @@ import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { awaitAllSettled } from '../src/lib/await-all-settled.ts';
 import { defined } from '../src/lib/assert.ts';
-import { haveNoClients, describeNoEffect } from './evidence.ts';
+import { serveNoClients, describeNoEffect } from './evidence.ts';
 import { requireVictims } from './fault-value.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** Evidence that the paused nodes sent no response and that a request was affected. */
-const stopped: Evidence = {
+const processesPaused: Evidence = {
   name: 'stopped',
   service: 'gone',
   missing(fault) {
     const { fail, info, delayed = 0, answered = 0 } = fault.victimOperations;
     if (answered > 0) {
       return (
-        `no response from the victims before the heal, but there were ${answered}: the paused ` +
-        'processes are not the ones that serve requests, see pid in cluster.jsonl'
+        `expected no response from the victims before the heal, but there were ${answered}: the ` +
+        'paused processes are not the ones that serve requests, see pid in cluster.jsonl'
       );
     }
-    return fail + info + delayed > 0 || haveNoClients(fault)
+    return fail + info + delayed > 0 || serveNoClients(fault)
       ? undefined
       : describeNoEffect('fail, time out or wait until the node resumed', fault);
   },
@@ -33,12 +33,7 @@ export const pause: Nemesis = {
   requires: 'processes',
   about: 'pauses processes (SIGSTOP) and resumes them',
   band: { label: 'pause', light: '#7e22ce', dark: '#c084fc' },
-  shapes: nodeShapes({
-    evidence: [stopped],
-    deposesLeader: true,
-    nodesMin: 1,
-    valueOf: (victims) => ({ nodes: victims }),
-  }),
+  shapes: nodeShapes({ evidence: [processesPaused], deposesLeader: true }),
   async inject(cluster, fault) {
     const processes = defined(cluster.processes, 'the pause fault requires process control');
     const victims = requireVictims(cluster, pause.kind, fault);
@@ -50,10 +45,7 @@ export const pause: Nemesis = {
     await awaitAllSettled(victims.map((victim) => processes.pause(victim)));
     return paused.move();
   },
-  async healAll(cluster) {
-    const { processes } = cluster;
-    if (processes !== undefined) {
-      await awaitAllSettled(cluster.nodes.map((node) => processes.resume(node)));
-    }
+  async healAll({ processes, nodes }) {
+    if (processes !== undefined) await awaitAllSettled(nodes.map((node) => processes.resume(node)));
   },
 };

@@ -12,7 +12,7 @@ import { newProcess } from './kill.ts';
 import { nodeShapes } from './node-shapes.ts';
 
 /** Evidence that every victim kept its synced data and lost its unsynced data. */
-const unsyncedLost: Evidence = {
+const unsyncedDataLost: Evidence = {
   name: 'unsynced-lost',
   missing: (fault) =>
     checkEveryVictim(
@@ -20,16 +20,16 @@ const unsyncedLost: Evidence = {
       (node) => {
         const observation = diskObservations(fault, 'power-failure', node).at(-1);
         if (observation === undefined) {
-          return `the disk of ${node} to be inspected afterwards, but it was not`;
+          return `expected the disk of ${node} to be inspected afterwards, but it was not`;
         }
         if (!observation.hasSynced) {
           return (
-            `the disk of ${node} to keep synced data, but it did not: the disk is at fault, ` +
-            'so the data loss is not a bug in the store'
+            `expected the disk of ${node} to keep synced data, but it did not: the disk is at ` +
+            'fault, so the data loss is not a bug in the store'
           );
         }
         return observation.hasUnsynced
-          ? `${node} to lose its unsynced data as in a power failure, but the data survived`
+          ? `expected ${node} to lose its unsynced data as in a power failure, but the data survived`
           : undefined;
       },
       SEE_DISK_LOGS_HINT,
@@ -50,12 +50,7 @@ export const power: Nemesis = {
   requires: 'disks',
   about: 'power failure: kills processes and discards unsynced data',
   band: { label: 'power', light: '#9d174d', dark: '#f9a8d4' },
-  shapes: nodeShapes({
-    evidence: [newProcess, unsyncedLost],
-    deposesLeader: true,
-    nodesMin: 1,
-    valueOf: (victims) => ({ nodes: victims }),
-  }),
+  shapes: nodeShapes({ evidence: [newProcess, unsyncedDataLost], deposesLeader: true }),
   async inject(cluster, fault) {
     const disks = defined(cluster.disks, 'the power fault requires disk control');
     return disks.failPower(requireVictims(cluster, power.kind, fault));

@@ -1,7 +1,7 @@
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
-import { readNanoseconds } from './fault-value.ts';
+import { readInteger } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
 const RESET_INTERVAL_RANGE_MS = { min: 200, max: 500 };
@@ -16,14 +16,14 @@ const connectionsReset: Evidence = {
     const { resets = 0, connections = 0 } = links ?? {};
     if (resets === 0) {
       return (
-        'connections between nodes to be reset, but there were none: the nodes bypass their ' +
-        'links or were not connected: see their logs'
+        'expected connections between nodes to be reset, but there were none: the nodes bypass ' +
+        'their links or were not connected: see their logs'
       );
     }
     return connections > 0
       ? undefined
-      : `new connections after ${resets} had been reset, but none was opened: use a longer ` +
-          '--nemesis-interval, and check in the node logs whether the nodes reconnect';
+      : `expected new connections after ${resets} had been reset, but none was opened: use a ` +
+          'longer --nemesis-interval, and check in the node logs whether the nodes reconnect';
   },
   seen: ({ links }) =>
     links === undefined
@@ -41,7 +41,6 @@ export const reset: Nemesis = linkNemesis({
   draw: (random) => ({
     everyNs: random.integer(RESET_INTERVAL_RANGE_MS.min, RESET_INTERVAL_RANGE_MS.max) * MILLISECOND,
   }),
-  read: (value) =>
-    readNanoseconds('reset', value, { name: 'everyNs', ...RESET_INTERVAL_LIMITS_NS }),
+  read: (value) => readInteger('reset', value, { name: 'everyNs', ...RESET_INTERVAL_LIMITS_NS }),
   apply: (control, links, everyNs) => control.resetEvery(links, everyNs),
 });

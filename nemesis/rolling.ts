@@ -1,11 +1,9 @@
-import type { Cluster } from '../src/contracts/cluster.ts';
 import type { Evidence, InjectedFault } from '../src/contracts/evidence.ts';
-import type { RestartKind, ObservedFault } from '../src/contracts/machine.ts';
+import type { RestartKind } from '../src/contracts/machine.ts';
 import type { NodeId } from '../src/contracts/names.ts';
-import type { Nemesis, NemesisShape, ResolvedFault } from '../src/contracts/nemesis.ts';
+import type { Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import { formatDuration } from '../src/lib/duration.ts';
-import type { Random } from '../src/lib/prng.ts';
 import { lastObservation, checkEveryVictim } from './evidence.ts';
 import { type FaultValue, readNodes, requireKnownNodes } from './fault-value.ts';
 
@@ -13,14 +11,14 @@ import { type FaultValue, readNodes, requireKnownNodes } from './fault-value.ts'
 function checkRestart(fault: InjectedFault, node: string): string | undefined {
   const observation = lastObservation(fault, 'restart', node);
   if (observation === undefined) {
-    return `${node} to be restarted, but its turn never came: a node is stopped only while all others are serving`;
+    return `expected ${node} to be restarted, but its turn never came: a node is stopped only while all others are serving`;
   }
   const { pidBefore, pidAfter, servesNs } = observation;
   if (pidBefore === null || pidAfter === null || pidBefore === pidAfter) {
-    return `${node} to have a new process, but it had pid ${pidBefore}, then ${pidAfter}`;
+    return `expected ${node} to have a new process, but it had pid ${pidBefore}, then ${pidAfter}`;
   }
   return servesNs === null
-    ? `${node} to serve again after its restart, but it did not in time`
+    ? `expected ${node} to serve again after its restart, but it did not in time`
     : undefined;
 }
 
@@ -34,7 +32,7 @@ const restartedInTurn: Evidence = {
     const { ok, fail, info } = fault.victimOperations;
     if (ok > 0) return undefined;
     return (
-      `the cluster to stay available during the restarts, but none of ${fail + info} ` +
+      `expected the cluster to stay available during the restarts, but none of ${fail + info} ` +
       'operations succeeded: see the node logs'
     );
   },
@@ -71,11 +69,11 @@ const versionChanged: Evidence = {
 function checkVersionChange(fault: InjectedFault, node: string): string | undefined {
   const version = lastObservation(fault, 'restart', node)?.version;
   if (version === undefined || version.before === version.after) {
-    return `${node} to change its version, but it was restarted with the same one`;
+    return `expected ${node} to change its version, but it was restarted with the same one`;
   }
   const { after, reportedBefore, reportedAfter } = version;
   return reportedAfter !== null && reportedAfter === reportedBefore
-    ? `${node} to run ${after}, but it still reports ${reportedAfter}`
+    ? `expected ${node} to run ${after}, but it still reports ${reportedAfter}`
     : undefined;
 }
 
@@ -96,16 +94,17 @@ export const rolling: Nemesis = {
     versionChangeShape('upgrade', 'each node restarts with a newer version (--from, --to)'),
     versionChangeShape('downgrade', 'each node restarts with an older version (--from, --to)'),
   ],
-  inject: injectRollingRestart,
+  async inject(cluster, { value }, shape) {
+    const restarts = defined(cluster.restarts, 'the rolling fault requires restart control');
+    const order = requireKnownNodes(cluster, rolling.kind, readRestartOrder(value));
+    return restarts.restartInOrder(order, RESTART_KINDS.find((kind) => kind === shape) ?? 'stop');
+  },
   healAll: async (cluster) => cluster.restarts?.healAll(),
   check: ({ value }) => void readRestartOrder(value),
   named: ({ value }) => readRestartOrder(value),
 };
 
 function rollingRestartShape(shape: 'stop' | 'kill', about: string): NemesisShape {
-  const valueOf = (victims: readonly NodeId[], random: Random): FaultValue => ({
-    order: random.shuffle(victims),
-  });
   return {
     shape,
     about,
@@ -116,9 +115,9 @@ function rollingRestartShape(shape: 'stop' | 'kill', about: string): NemesisShap
     resolve: ({ voters }, random) => ({
       victims: voters,
       leader: undefined,
-      value: valueOf(voters, random),
+      value: { order: random.shuffle(voters) },
     }),
-    valueOn: (victims, _nodes, random) => valueOf(victims, random),
+    valueOn: (victims, _nodes, random) => ({ order: random.shuffle(victims) }),
   };
 }
 
@@ -138,16 +137,6 @@ function versionChangeShape(shape: 'upgrade' | 'downgrade', about: string): Neme
     }),
     valueOn: (order) => ({ order }),
   };
-}
-
-async function injectRollingRestart(
-  cluster: Cluster,
-  fault: ResolvedFault,
-  shape: string,
-): Promise<ObservedFault> {
-  const restarts = defined(cluster.restarts, 'the rolling fault requires restart control');
-  const order = requireKnownNodes(cluster, rolling.kind, readRestartOrder(fault.value));
-  return restarts.restartInOrder(order, RESTART_KINDS.find((kind) => kind === shape) ?? 'stop');
 }
 
 function readRestartOrder(value: FaultValue): readonly NodeId[] {

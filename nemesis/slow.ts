@@ -2,8 +2,8 @@ import type { LinkDelay } from '../src/contracts/cluster.ts';
 import type { Evidence } from '../src/contracts/evidence.ts';
 import type { Nemesis } from '../src/contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../src/lib/duration.ts';
-import { isHiddenFromClients } from './evidence.ts';
-import { type FaultValue, readNanoseconds } from './fault-value.ts';
+import { mayGoUnnoticedByClients } from './evidence.ts';
+import { type FaultValue, readInteger } from './fault-value.ts';
 import { linkNemesis } from './link-nemesis.ts';
 
 /** A delayed round trip stays below a one-second election timeout, so it deposes no leader. */
@@ -19,16 +19,16 @@ const trafficDelayed: Evidence = {
     const { links, victimOperations } = fault;
     if ((links?.delayedBytes ?? 0) === 0) {
       return (
-        'traffic to be delayed on the links, but there was none: the nodes bypass their links ' +
-        'or send nothing to each other: see their logs'
+        'expected traffic to be delayed on the links, but there was none: the nodes bypass their ' +
+        'links or send nothing to each other: see their logs'
       );
     }
     const { ok, fail, info, slowed: slowedCount = 0 } = victimOperations;
-    if (slowedCount > 0 || isHiddenFromClients(fault)) return undefined;
+    if (slowedCount > 0 || mayGoUnnoticedByClients(fault)) return undefined;
     const found = ok + fail + info === 0 ? 'none was sent' : `all ${ok + fail + info} took less`;
     return (
-      `an operation on the victims to take at least the delay, but ${found}: use more clients ` +
-      '(--concurrency) than nodes and a longer --nemesis-interval'
+      `expected an operation on the victims to take at least the delay, but ${found}: use more ` +
+      'clients (--concurrency) than nodes and a longer --nemesis-interval'
     );
   },
   seen: ({ links }) =>
@@ -59,10 +59,10 @@ export const slow: Nemesis = linkNemesis({
 
 function readLinkDelay(value: FaultValue): LinkDelay {
   const max = LINK_DELAY_NS_MAX;
-  const delayNs = readNanoseconds(slow.kind, value, { name: 'delayNs', min: 1, max });
+  const delayNs = readInteger(slow.kind, value, { name: 'delayNs', min: 1, max });
   const half = Math.floor(delayNs / 2);
   return {
     delayNs,
-    jitterNs: readNanoseconds(slow.kind, value, { name: 'jitterNs', min: 0, max: half }),
+    jitterNs: readInteger(slow.kind, value, { name: 'jitterNs', min: 0, max: half }),
   };
 }

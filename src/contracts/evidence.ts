@@ -22,8 +22,8 @@ export interface Evidence {
   /** A stable id such as `packets-lost`, used in `cluster.jsonl` and in gate names. */
   readonly name: string;
   /**
-   * Returns undefined if the evidence is present. Otherwise completes the message "expected of
-   * fault 2 …" with what was expected, what was observed and what to change.
+   * Returns undefined if the evidence is present. Otherwise returns a message that starts with
+   * "expected" and states what was expected, what was observed and what to change.
    */
   missing(fault: InjectedFault, context: FaultContext): string | undefined;
   /**

@@ -1,6 +1,6 @@
-import type { Evidence, FaultContext, InjectedFault } from '../../contracts/evidence.ts';
+import type { Evidence, InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
-import { assertNever, defined } from '../../lib/assert.ts';
+import { defined } from '../../lib/assert.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
 import { isVersionStep } from '../faults/version-steps.ts';
@@ -69,49 +69,42 @@ function findExcusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlyS
 function checkFaultEvidence(record: FaultRecord, input: FaultGateInput): GateFailure[] {
   const name = `fault ${record.fault + 1} (${record.kind}:${record.shape})`;
   const gate = (what: string): string => `fault-${record.fault + 1}-${what}`;
-  switch (record.outcome) {
-    case 'skipped':
-      return [
-        {
-          gate: gate('injected'),
-          sentence:
-            input.isDiskSpent === true
-              ? `expected ${name} to be injected, but the disk limit was reached first: raise ` +
-                '--max-disk, or reduce --rate or --concurrency'
-              : `expected ${name} to be injected, but earlier faults were extended until no ` +
-                'time was left: increase --nemesis-interval',
-        },
-      ];
-    case 'unresolved':
-      return [
-        {
-          gate: gate('injected'),
-          sentence:
-            `expected ${name} to find its victims, but ` +
-            (record.voters === undefined
-              ? 'no leader was known'
-              : `the cluster had too few voters (${record.voters.join(', ')})`) +
-            ` for ${formatDuration(record.waitedNs)}: check the node statuses in cluster.jsonl, and ` +
-            'increase --nemesis-interval',
-        },
-      ];
-    case 'injected': {
-      const context = buildFaultContext(record, input);
-      return listRequiredEvidence(record, input.evidence).flatMap((one) => {
-        const missing = one.missing(record, context);
-        return missing === undefined
-          ? []
-          : [
-              {
-                gate: gate(one.name),
-                sentence: `${name} ${describeVictimsAndTime(record)}: expected ${missing}`,
-              },
-            ];
-      });
-    }
-    default:
-      return assertNever(record);
+  if (record.outcome !== 'injected') {
+    const sentence = explainNotInjected(record, name, input);
+    return [{ gate: gate('injected'), sentence }];
   }
+  const { promises, electionTimeoutNsMax = Infinity } = input;
+  const { spec: word, isScheduled = false } = promises?.[record.fault] ?? {};
+  return listRequiredEvidence(record, input.evidence).flatMap((one) => {
+    const missing = one.missing(record, { word, isScheduled, electionTimeoutNsMax });
+    if (missing === undefined) return [];
+    return {
+      gate: gate(one.name),
+      sentence: `${name} ${describeVictimsAndTime(record)}: ${missing}`,
+    };
+  });
+}
+
+function explainNotInjected(
+  record: Exclude<FaultRecord, InjectedFault>,
+  name: string,
+  { isDiskSpent }: FaultGateInput,
+): string {
+  if (record.outcome === 'skipped') {
+    return isDiskSpent === true
+      ? `expected ${name} to be injected, but the disk limit was reached first: raise ` +
+          '--max-disk, or reduce --rate or --concurrency'
+      : `expected ${name} to be injected, but earlier faults were extended until no time was ` +
+          'left: increase --nemesis-interval';
+  }
+  const cause =
+    record.voters === undefined
+      ? 'no leader was known'
+      : `the cluster had too few voters (${record.voters.join(', ')})`;
+  return (
+    `expected ${name} to find its victims, but ${cause} for ${formatDuration(record.waitedNs)}: ` +
+    'check the node statuses in cluster.jsonl, and increase --nemesis-interval'
+  );
 }
 
 /** Returns whether an active fault would pass its gates if it healed now, as far as is known. */
@@ -122,7 +115,6 @@ export function hasRequiredEvidence(record: InjectedFault, required: readonly Ev
   );
 }
 
-/** Appends the evidence that the given evidence implies, without repeating any. */
 function withImpliedEvidence(required: readonly Evidence[]): readonly Evidence[] {
   return [...new Set([...required, ...required.flatMap(({ implies = [] }) => implies)])];
 }
@@ -133,20 +125,8 @@ export function listRequiredEvidence(
   evidence: EvidenceByName,
 ): readonly Evidence[] {
   return withImpliedEvidence(
-    required.map((name) => defined(evidence.get(name), () => `the evidence ${name}`)),
+    required.map((name) => defined(evidence.get(name), () => `unknown evidence ${name}`)),
   );
-}
-
-function buildFaultContext(
-  { fault }: FaultRecord,
-  { promises, electionTimeoutNsMax = Infinity }: FaultGateInput,
-): FaultContext {
-  const promise = promises?.[fault];
-  return {
-    word: promise?.spec,
-    isScheduled: promise?.isScheduled === true,
-    electionTimeoutNsMax,
-  };
 }
 
 function describeVictimsAndTime({ victims, startedNs, healedNs }: InjectedFault): string {
