@@ -16,7 +16,6 @@ import {
 } from '../analysis/statistics/run-statistics.ts';
 import { StalenessTracker } from '../analysis/statistics/staleness.ts';
 import { KeyContentionCounter } from './contention.ts';
-import type { EvidenceByName, FaultExpectation } from './gates/faults.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
 import type { GateInput } from './gates/gates.ts';
 import { interpret } from './interpreter/interpreter.ts';
@@ -36,11 +35,11 @@ import { TransactionContention } from './transaction-contention.ts';
 
 const PROGRESS_INTERVAL_NS = 2_000_000_000;
 /** How long clients keep using a node after it was removed from the cluster. */
-const REMOVED_NODE_LINGER_NS = 1_000_000_000;
+const REMOVED_NODE_GRACE_NS = 1_000_000_000;
 /** The default if a target does not declare how long its nodes take to detect a dead leader. */
-const ELECTION_TIMEOUT_NS_MAX = 5_000_000_000;
+const DEFAULT_ELECTION_TIMEOUT_NS = 5_000_000_000;
 
-export interface ClientStageOptions {
+export interface WorkloadStageOptions {
   readonly options: RunOptions;
   readonly limits: RunTimeouts;
   readonly cluster: Cluster;
@@ -57,7 +56,7 @@ export interface ClientStageOptions {
 
 /** The stage of a run in which clients execute the workload while faults are injected. */
 export class WorkloadStage {
-  readonly #context: ClientStageOptions;
+  readonly #context: WorkloadStageOptions;
   readonly #beganNs: number;
   readonly #phases = new PhaseTracker(FINAL_RECOVERY_NS);
   readonly #statistics: RunStatistics;
@@ -78,9 +77,9 @@ export class WorkloadStage {
   /** When the clients stopped; undefined while they are running. */
   #endedNs: number | undefined;
 
-  constructor(context: ClientStageOptions) {
+  constructor(context: WorkloadStageOptions) {
     this.#context = context;
-    const { clock, durationNs, workload, load, isolation } = context.options;
+    const { clock, workload, load, isolation } = context.options;
     const { ratePerSecond } = load;
     const { nodes, processes } = context.cluster;
     // Creating the CPU meter takes milliseconds, so it comes before the clients' start time.
@@ -104,15 +103,7 @@ export class WorkloadStage {
     this.#staleness = workload.countsUp === true ? new StalenessTracker() : undefined;
     this.#mutations = new Set(workload.mutations);
     this.#nemesis = this.#createNemesisRunner();
-    this.#meter = new ProgressMeter({
-      clock,
-      beganNs: this.#beganNs,
-      totalNs: durationNs,
-      counts: () => this.#statistics.counts,
-      activeFault: () => this.#nemesis.active,
-      phase: () => this.#phases.phaseOf(clock.now()),
-      observer: context.observer,
-    });
+    this.#meter = new ProgressMeter(this.#beganNs);
   }
 
   /** Runs the clients and the faults to completion, and returns the first unused process id. */
@@ -162,7 +153,7 @@ export class WorkloadStage {
       readFrom: options.readFrom ?? 'any',
       isRead: (f) => !this.#mutations.has(f),
       nowNs: () => options.clock.now(),
-      lingerNs: REMOVED_NODE_LINGER_NS,
+      lingerNs: REMOVED_NODE_GRACE_NS,
     });
   }
 
@@ -190,21 +181,14 @@ export class WorkloadStage {
     this.#load.record(operation);
   }
 
-  #recordVersions({
-    invocation,
-    node,
-    invokedNs,
-    completedNs,
-    completion,
-  }: FinishedOperation): void {
+  #recordVersions(operation: FinishedOperation): void {
+    const { invocation, node, invokedNs, completedNs, completion } = operation;
     const watch = this.#staleness;
     if (watch === undefined || completion.type !== 'ok') return;
     const { key = '' } = invocation;
     const { servedBy = node } = completion;
-    for (const { type, value } of this.#context.options.workload.effects?.(
-      invocation,
-      completion,
-    ) ?? []) {
+    const { workload } = this.#context.options;
+    for (const { type, value } of workload.effects?.(invocation, completion) ?? []) {
       const version = Number(value);
       if (type === 'wrote') watch.recordWrite(key, version, completedNs);
       else watch.read({ key, version, node: servedBy, invokedNs });
@@ -255,33 +239,26 @@ export class WorkloadStage {
         nodes: cluster.nodes.length,
       },
       faults: this.faults(),
-      evidence: this.#requiredEvidenceByName(),
-      promises: this.#faultExpectations(),
+      ...this.#describePlannedFaults(),
       electionTimeoutNsMax: target.electionTimeoutNsMax?.(settings),
     };
   }
 
-  /** Returns all kinds of evidence that the planned faults may be required to show. */
-  #requiredEvidenceByName(): EvidenceByName {
+  /** Returns the evidence and the expectations against which the gates check the faults. */
+  #describePlannedFaults(): Pick<GateInput, 'evidence' | 'promises'> {
     const { plan, nemeses } = this.#context.options;
-    const required = plan.flatMap(({ kind, shape }) => {
+    const shapes = plan.map(({ kind, shape }) => {
       const nemesis = nemeses.get(kind);
-      return (nemesis && findShape(nemesis, shape)?.evidence) ?? [];
+      return nemesis && findShape(nemesis, shape);
     });
-    return new Map(required.map((one) => [one.name, one]));
-  }
-
-  #faultExpectations(): readonly FaultExpectation[] {
-    const { plan, nemeses } = this.#context.options;
-    return plan.map(({ kind, shape, word: spec = `${kind}:${shape}`, resolved }) => {
-      const nemesis = nemeses.get(kind);
-      const hitsLeader = nemesis !== undefined && findShape(nemesis, shape)?.hitsLeader === true;
+    const required = shapes.flatMap((shape) => shape?.evidence ?? []);
+    const promises = plan.map(({ kind, shape, word: spec = `${kind}:${shape}`, resolved }, i) => {
       const isScheduled = resolved !== undefined;
-      return { spec, hitsLeader: hitsLeader && !isScheduled, isScheduled };
+      return { spec, hitsLeader: shapes[i]?.hitsLeader === true && !isScheduled, isScheduled };
     });
+    return { evidence: new Map(required.map((one) => [one.name, one])), promises };
   }
 
-  /** The intervals in which faults were active so far. */
   get faultIntervals(): readonly FaultInterval[] {
     return this.#phases.intervals;
   }
@@ -329,7 +306,7 @@ export class WorkloadStage {
       log,
       answersAlone: target.answersAlone,
       windows: this.#victimOperations,
-      electionTimeoutNsMax: target.electionTimeoutNsMax?.(settings) ?? ELECTION_TIMEOUT_NS_MAX,
+      electionTimeoutNsMax: target.electionTimeoutNsMax?.(settings) ?? DEFAULT_ELECTION_TIMEOUT_NS,
       phases: this.#phases,
       beganNs: this.#beganNs,
       latestNs: this.#beganNs + durationNs + limits.extensionNs,
@@ -355,17 +332,24 @@ export class WorkloadStage {
   }
 
   async #reportProgress(end: AbortSignal): Promise<void> {
-    const { options } = this.#context;
+    const { options, observer } = this.#context;
     const { clock, onProgress, judge, progressIntervalNs = PROGRESS_INTERVAL_NS } = options;
     if (onProgress === undefined) return;
     for (;;) {
       await clock.sleep(progressIntervalNs, end);
       if (end.aborted) return;
-      const judged =
-        judge?.counts === undefined
-          ? undefined
-          : { judgedNs: Math.max(0, judge.counts.timeNs - this.#beganNs) };
-      onProgress({ ...this.#meter.take(), ...judged });
+      const nowNs = clock.now();
+      onProgress({
+        elapsedNs: nowNs - this.#beganNs,
+        totalNs: options.durationNs,
+        ...this.#meter.finishInterval(nowNs),
+        counts: this.#statistics.counts,
+        phase: this.#phases.phaseOf(nowNs),
+        activeFault: this.#nemesis.active,
+        leader: observer.leader(),
+        term: observer.termMax,
+        ...(judge?.counts && { judgedNs: Math.max(0, judge.counts.timeNs - this.#beganNs) }),
+      });
     }
   }
 }

@@ -54,7 +54,7 @@ export class FaultExposedKeys {
   }
 
   /** Reports that the workload will not use this key again. */
-  finish(key: string): void {
+  finishKey(key: string): void {
     const use = this.#active.get(key);
     this.#active.delete(key);
     if (use === undefined) this.#options.release(key);
@@ -63,7 +63,7 @@ export class FaultExposedKeys {
   }
 
   /** Returns the retained keys, newest first. Must be called after the last fault. */
-  take(): readonly string[] {
+  takeRetainedKeys(): readonly string[] {
     this.#retainOrReleaseKeys(Infinity);
     return Array.from(this.#exposed, ({ key }) => key).reverse();
   }

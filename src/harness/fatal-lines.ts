@@ -31,20 +31,19 @@ export interface FatalLine {
   readonly isFatal: boolean;
 }
 
-export interface FatalLineOptions {
+export interface FatalLineWatchOptions {
   readonly clock: Clock;
-  /** The log file of each node. */
   readonly logs: ReadonlyMap<string, string>;
   readonly patterns: readonly RegExp[];
 }
 
 /** Follows the logs of all nodes and collects the lines that indicate a crash. */
 export class FatalLineWatch {
-  readonly #options: FatalLineOptions;
+  readonly #options: FatalLineWatchOptions;
   readonly #followers: readonly (readonly [node: string, LogFollower])[];
   #lines: FatalLine[] = [];
 
-  constructor(options: FatalLineOptions) {
+  constructor(options: FatalLineWatchOptions) {
     this.#options = options;
     this.#followers = Array.from(options.logs, ([node, file]) => [node, new LogFollower(file)]);
   }
@@ -88,12 +87,8 @@ export class FatalLineWatch {
       }
       const line = fatal ?? assertion;
       if (line === undefined) continue;
-      this.#lines.push({
-        node,
-        text: sanitizeLine(line),
-        atNs: clock.now(),
-        isFatal: line === fatal,
-      });
+      const text = sanitizeLine(line);
+      this.#lines.push({ node, text, atNs: clock.now(), isFatal: line === fatal });
     }
   }
 }

@@ -6,7 +6,7 @@ import { LoadMeter } from './load-meter.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 const clock = { now: () => 0, sleep: async () => undefined };
-const cpu = { share: () => 0.25 };
+const cpu = (): number => 0.25;
 
 function finished(intendedNs: number, invokedNs: number, completedNs: number): FinishedOperation {
   return {

@@ -13,10 +13,9 @@ export interface LoadMeterOptions {
   readonly nodesCpuNs?: () => number | undefined;
 }
 
-/** Measures the share of a CPU core that the calling thread has used since the meter's creation. */
-interface CpuMeter {
-  share(): number;
-}
+type LoadAtEnd = Pick<LoadReport, 'due' | 'generatorCpuShare' | 'nodesCpuNs'> & {
+  readonly ns: number;
+};
 
 /**
  * Compares the requested load with the load that the clients achieved. If they fell behind, the
@@ -25,20 +24,13 @@ interface CpuMeter {
 export class LoadMeter {
   readonly #options: LoadMeterOptions;
   readonly #late = new LatencyHistogram();
-  readonly #cpu: CpuMeter;
+  readonly #cpuShare: () => number;
   #busyNs = 0;
-  #ended:
-    | {
-        readonly ns: number;
-        readonly due: number | null;
-        readonly cpu: number;
-        readonly nodesCpuNs: number | null;
-      }
-    | undefined;
+  #ended: LoadAtEnd | undefined;
 
-  constructor(options: LoadMeterOptions, cpu: CpuMeter = createThreadCpuMeter()) {
+  constructor(options: LoadMeterOptions, cpuShare: () => number = createThreadCpuMeter()) {
     this.#options = options;
-    this.#cpu = cpu;
+    this.#cpuShare = cpuShare;
   }
 
   record({ intendedNs, invokedNs, completedNs }: FinishedOperation): void {
@@ -47,20 +39,20 @@ export class LoadMeter {
   }
 
   /** Marks the time after which no operation starts. Only the first call counts. */
-  end(nowNs: number): void {
+  end(nowNs: number): LoadAtEnd {
     const { pace, nodesCpuNs } = this.#options;
     this.#ended ??= {
       ns: nowNs,
       due: pace.dueBy(nowNs) ?? null,
-      cpu: this.#cpu.share(),
+      generatorCpuShare: this.#cpuShare(),
       nodesCpuNs: nodesCpuNs?.() ?? null,
     };
+    return this.#ended;
   }
 
   /** @param nowNs - the time at which the last operation ended */
   report(nowNs: number): LoadReport {
-    this.end(nowNs);
-    const { ns = nowNs, due = null, cpu = 0, nodesCpuNs = null } = this.#ended ?? {};
+    const { ns, due, generatorCpuShare, nodesCpuNs = null } = this.end(nowNs);
     const { concurrency, ratePerSecond, beganNs } = this.#options;
     const started = this.#late.count;
     const perNs = (value: number, lengthNs: number): number =>
@@ -78,21 +70,19 @@ export class LoadMeter {
       },
       clientsBusyShare: Math.min(1, perNs(this.#busyNs, concurrency * (nowNs - beganNs))),
       concurrency,
-      generatorCpuShare: cpu,
+      generatorCpuShare,
       nodesCpuNs,
     };
   }
 }
 
-/** Measures only this thread, because background checker threads run on other cores. */
-function createThreadCpuMeter(): CpuMeter {
+/** Measures the share of a core that this thread uses. Checker threads run on other cores. */
+function createThreadCpuMeter(): () => number {
   const began = process.threadCpuUsage();
   const beganMs = performance.now();
-  return {
-    share() {
-      const { user, system } = process.threadCpuUsage(began);
-      const elapsedMs = performance.now() - beganMs;
-      return elapsedMs > 0 ? (user + system) / 1_000 / elapsedMs : 0;
-    },
+  return () => {
+    const { user, system } = process.threadCpuUsage(began);
+    const elapsedMs = performance.now() - beganMs;
+    return elapsedMs > 0 ? (user + system) / 1_000 / elapsedMs : 0;
   };
 }

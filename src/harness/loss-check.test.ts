@@ -149,9 +149,9 @@ test('a long fault retains only the newest 1,000 keys for the final reads', () =
       invokedNs: i,
       completedNs: i,
     });
-    keys.finish(`k${i}`);
+    keys.finishKey(`k${i}`);
   }
-  const taken = keys.take();
+  const taken = keys.takeRetainedKeys();
   expect(released).toEqual(['k0', 'k1']);
   expect([taken.length, taken[0]]).toEqual([1_000, 'k1001']);
 });

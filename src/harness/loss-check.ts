@@ -4,6 +4,7 @@ import { FINAL_READ_ROUNDS_MIN } from '../analysis/anomalies/convergence.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Workload } from '../contracts/workload.ts';
+import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { FaultExposedKeys, type ExposedKeysOptions } from './exposed-keys.ts';
 import { readFromEveryNode } from './interpreter/final-reads.ts';
@@ -18,11 +19,11 @@ const RETAINED_WRITES_MAX = 20_000;
 /** The time limit for reading the retained keys, and for repeated reads that make no progress. */
 const READ_PHASE_TIMEOUT_NS = 10 * SECOND;
 /** The time limit for repeated reads that keep returning new values. */
-const CONVERGENCE_NS_MAX = 30 * SECOND;
-const STALENESS_NS_MAX = 10 * SECOND;
+const CONVERGENCE_TIMEOUT_NS = 30 * SECOND;
+const STALENESS_WAIT_NS_MAX = 10 * SECOND;
 /** Reads are repeated for this many keys at a time, so that a slow store still gets a conclusion. */
 const KEYS_PER_READ_BATCH = 32;
-const CLIENTS_PER_NODE = 8;
+const READERS_PER_NODE = 8;
 const REREAD_PAUSE_NS = 20 * MILLISECOND;
 /** The number of dequeues sent to each node per round, until the queue is empty. */
 const DEQUEUES_PER_ROUND = 4;
@@ -79,12 +80,8 @@ export class LostWriteCheck {
     const { workload, hasFaults } = options;
     const model = workload.isolationBy === undefined ? MODELS.get(workload.model) : undefined;
     this.#isQueue = model?.structure === 'queue';
-    if (
-      model === undefined ||
-      !hasClassificationRules(model) ||
-      model.functions.includes('acquire')
-    )
-      return;
+    if (model === undefined || !hasClassificationRules(model)) return;
+    if (model.functions.includes('acquire')) return;
     if (!this.#isQueue) this.#writes = new WriteLog(model);
     if (!hasFaults) return;
     const release = (key: string): void => this.#retireKey(key);
@@ -102,7 +99,7 @@ export class LostWriteCheck {
   /** Reports that the workload will not use this key again. */
   finish(key: string): void {
     if (this.#exposed === undefined) this.#retireKey(key);
-    else this.#exposed.finish(key);
+    else this.#exposed.finishKey(key);
   }
 
   /** Must be called before the workload's final reads. */
@@ -115,7 +112,7 @@ export class LostWriteCheck {
     if (options.nodes.length === 0) return;
     const { finalReadsFor } = this.#options.workload;
     const { clock } = options;
-    const exposed = this.#exposed?.take() ?? [];
+    const exposed = this.#exposed?.takeRetainedKeys() ?? [];
     const reads = [...exposed, ...this.#suspects.keys].flatMap((key) => finalReadsFor(key));
     const readByNs = clock.now() + READ_PHASE_TIMEOUT_NS;
     await runWithDeadline(
@@ -126,9 +123,9 @@ export class LostWriteCheck {
     );
     const startNs = clock.now();
     const settledNs = (): number =>
-      Math.max(this.#advancedNs, startNs + Math.min(this.#stalenessNs, STALENESS_NS_MAX));
+      Math.max(this.#advancedNs, startNs + Math.min(this.#stalenessNs, STALENESS_WAIT_NS_MAX));
     const limitNs = (): number =>
-      Math.min(settledNs() + READ_PHASE_TIMEOUT_NS, startNs + CONVERGENCE_NS_MAX);
+      Math.min(settledNs() + READ_PHASE_TIMEOUT_NS, startNs + CONVERGENCE_TIMEOUT_NS);
     await runWithDeadline(limitNs, options, (step) => this.#awaitConvergence(settledNs, step));
   }
 
@@ -147,7 +144,7 @@ export class LostWriteCheck {
     for (let left = dequeues; left.length > 0 && !options.signal.aborted;) {
       this.#reads = [];
       const batch = left.flatMap((each) => Array.from({ length: DEQUEUES_PER_ROUND }, () => each));
-      await this.#readFromAllNodes(batch, options);
+      await readFromEveryNode({ ...options, invocations: batch, firstProcess: this.#nextProcess });
       const byKey = Map.groupBy(this.#reads, ({ invocation }) => invocation.key);
       const isEmpty = ({ completion }: FinishedOperation): boolean =>
         completion.type === 'ok' && completion.value === null;
@@ -166,10 +163,8 @@ export class LostWriteCheck {
       if (batch.length >= unfinished.length) await clock.sleep(REREAD_PAUSE_NS, signal);
       const beganNs = clock.now();
       for (const each of batch) each.rounds++;
-      await this.#readInParallel(
-        batch.map(({ read }) => read),
-        options,
-      );
+      const reads = batch.map(({ read }) => read);
+      await this.#readInParallel(reads, options);
       await this.#updateMissingWrites(options);
       const isLast =
         batch.length === all.length && all.every(({ rounds }) => rounds >= FINAL_READ_ROUNDS_MIN);
@@ -209,25 +204,16 @@ export class LostWriteCheck {
   }
 
   async #readInParallel(reads: readonly Invocation[], options: LossReadOptions): Promise<void> {
-    const shares = Map.groupBy(reads, (_, i) => i % CLIENTS_PER_NODE);
+    const shares = Map.groupBy(reads, (_, i) => i % READERS_PER_NODE);
     // A client takes a new process id after each read without a response.
-    const ids = options.nodes.length * (Math.ceil(reads.length / CLIENTS_PER_NODE) + 1);
+    const ids = options.nodes.length * (Math.ceil(reads.length / READERS_PER_NODE) + 1);
     const firstProcess = this.#nextProcess;
     // Wait for all clients even if one fails: none may still write to the history afterwards.
-    const results = await Promise.allSettled(
+    await awaitAllSettled(
       Array.from(shares, ([i, invocations]) =>
         readFromEveryNode({ ...options, invocations, firstProcess: firstProcess + i * ids }),
       ),
     );
-    for (const result of results) if (result.status === 'rejected') throw result.reason;
-  }
-
-  async #readFromAllNodes(
-    invocations: readonly Invocation[],
-    options: LossReadOptions,
-  ): Promise<void> {
-    if (invocations.length === 0) return;
-    await readFromEveryNode({ ...options, invocations, firstProcess: this.#nextProcess });
   }
 }
 

@@ -10,9 +10,7 @@ import type { ClusterEvent } from '../results/cluster-log.ts';
 
 const PROBE_INTERVAL_NS = 200 * MILLISECOND;
 const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
-/** A node's status expires after this time. */
 const STATUS_TTL_NS = SECOND;
-/** The polling interval while waiting for a condition. */
 const CONDITION_POLL_NS = 20 * MILLISECOND;
 const ROLE_CHANGES_KEPT_MAX = 10_000;
 
@@ -22,27 +20,6 @@ export interface NodeRoleChange {
   readonly node: NodeId;
   readonly term: number;
   readonly role: Role;
-}
-
-/** The observed cluster state that fault injection depends on. */
-export interface ClusterObservations {
-  view(): ClusterView;
-  /** The highest term seen so far, ignoring nodes that neither vote nor lead. */
-  readonly termMax: number;
-  /** The latest membership that a leader reported, if any. */
-  readonly members: Members | undefined;
-  status(node: NodeId): NodeStatus | undefined;
-  /**
-   * Returns true if every node responds, no membership change is in progress and, in a cluster with
-   * leaders, every voter is in the term of a known leader. Nodes that name their leader must name
-   * that one.
-   */
-  isSettled(): boolean;
-  /** Probes every node now. Resolves when all have responded or timed out. */
-  refresh(): Promise<void>;
-  election(query: ElectionQuery): ElectionEvidence | undefined;
-  /** Resolves to true as soon as the condition holds, or to false on a timeout or an abort. */
-  until(holds: () => boolean, withinNs: number, signal: AbortSignal): Promise<boolean>;
 }
 
 export interface ElectionQuery {
@@ -83,7 +60,7 @@ export interface ObserverOptions {
 }
 
 /** Probes each node about five times per second and records changes of leadership. */
-export class Observer implements ClusterObservations {
+export class Observer {
   readonly #options: ObserverOptions;
   readonly #latest = new Map<NodeId, NodeStatusSample>();
   /** Maps the ids that nodes report for themselves and their leader to Gong's node names. */
@@ -111,6 +88,7 @@ export class Observer implements ClusterObservations {
     await Promise.all([...observations, () => this.#refreshMembers()].map(repeat));
   }
 
+  /** The highest term seen so far, ignoring nodes that neither vote nor lead. */
   get termMax(): number {
     return this.#termMax;
   }
@@ -120,6 +98,7 @@ export class Observer implements ClusterObservations {
     return this.#voters;
   }
 
+  /** The latest membership that a leader reported, if any. */
   get members(): Members | undefined {
     return this.#members;
   }
@@ -142,10 +121,9 @@ export class Observer implements ClusterObservations {
 
   view(): ClusterView {
     const { nodes, hasLeader = true, first, roles, onlyFollowersDial } = this.#options;
-    const voters = this.#voters;
     return {
       nodes,
-      voters,
+      voters: this.#voters,
       leader: this.leader(),
       hasLeader,
       ...(first && { first }),
@@ -165,6 +143,11 @@ export class Observer implements ClusterObservations {
     });
   }
 
+  /**
+   * Returns true if every node responds, no membership change is in progress and, in a cluster with
+   * leaders, every voter is in the term of a known leader. Nodes that name their leader must name
+   * that one.
+   */
   isSettled(): boolean {
     const { nodes, hasLeader = true, roles } = this.#options;
     const statuses = nodes.map((node) => this.status(node));
@@ -193,6 +176,7 @@ export class Observer implements ClusterObservations {
     return found && { node: found.node, term: found.term, termBefore, atNs: found.atNs };
   }
 
+  /** Resolves to true as soon as the condition holds, or to false on a timeout or an abort. */
   async until(holds: () => boolean, withinNs: number, signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#options;
     const deadlineNs = clock.now() + withinNs;
@@ -204,6 +188,7 @@ export class Observer implements ClusterObservations {
     return true;
   }
 
+  /** Probes every node now. Resolves when all have responded or timed out. */
   async refresh(): Promise<void> {
     await Promise.all(this.#options.nodes.map((node) => this.#probeNodeStatus(node)));
     await this.#refreshMembers();
@@ -220,12 +205,11 @@ export class Observer implements ClusterObservations {
     const reported = await members(leader);
     // Ignore a leader that was deposed meanwhile: its change may never have been committed.
     if (reported === undefined || this.leader() !== leader) return;
-    const [voters, outgoing, learners] = [
-      reported.voters,
-      reported.outgoing,
-      reported.learners,
-    ].map((some) => this.#sortNodes(some));
-    const names = { voters: voters ?? [], outgoing: outgoing ?? [], learners: learners ?? [] };
+    const names = {
+      voters: this.#sortNodes(reported.voters),
+      outgoing: this.#sortNodes(reported.outgoing),
+      learners: this.#sortNodes(reported.learners),
+    };
     const { isCommitted: _, ...before } = this.#members ?? {};
     this.#members = { ...names, isCommitted: reported.isCommitted ?? true };
     this.#voters = names.voters;

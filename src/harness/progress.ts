@@ -1,8 +1,6 @@
-import type { Clock } from '../contracts/clock.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { OutcomeCounts, Phase } from '../analysis/statistics/run-statistics.ts';
 import type { ActiveFault } from './faults/runner.ts';
-import type { Observer } from './observer.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 /** The data for the progress line on the terminal. Times are in nanoseconds. */
@@ -26,49 +24,29 @@ export interface RunProgress {
   readonly judgedNs?: number;
 }
 
-export interface ProgressOptions {
-  readonly clock: Clock;
-  readonly beganNs: number;
-  readonly totalNs: number;
-  readonly counts: () => OutcomeCounts;
-  readonly phase: () => Phase;
-  readonly activeFault: () => ActiveFault | undefined;
-  readonly observer: Observer;
-}
-
+/** Measures the throughput and latencies of successful operations between two progress lines. */
 export class ProgressMeter {
-  readonly #options: ProgressOptions;
   readonly #interval = new LatencyHistogram();
   #intervalBeganNs: number;
 
-  constructor(options: ProgressOptions) {
-    this.#options = options;
-    this.#intervalBeganNs = options.beganNs;
+  constructor(beganNs: number) {
+    this.#intervalBeganNs = beganNs;
   }
 
   record({ completion, intendedNs, completedNs }: FinishedOperation): void {
     if (completion.type === 'ok') this.#interval.record(completedNs - intendedNs);
   }
 
-  /** Returns the progress of this interval and starts the next one. */
-  take(): RunProgress {
-    const { clock, beganNs, totalNs, counts, phase, activeFault, observer } = this.#options;
-    const nowNs = clock.now();
+  /** Returns the measurements of this interval and starts the next one. */
+  finishInterval(nowNs: number): Pick<RunProgress, 'okPerSecond' | 'p50Ns' | 'p99Ns'> {
     const seconds = (nowNs - this.#intervalBeganNs) / 1e9;
-    const progress: RunProgress = {
-      elapsedNs: nowNs - beganNs,
-      totalNs,
+    const measured = {
       okPerSecond: seconds > 0 ? this.#interval.count / seconds : 0,
       p50Ns: this.#interval.quantileNs(0.5),
       p99Ns: this.#interval.quantileNs(0.99),
-      counts: counts(),
-      phase: phase(),
-      activeFault: activeFault(),
-      leader: observer.view().leader,
-      term: observer.termMax,
     };
     this.#interval.reset();
     this.#intervalBeganNs = nowNs;
-    return progress;
+    return measured;
   }
 }

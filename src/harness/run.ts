@@ -1,7 +1,6 @@
 import { type Capability, type Cluster, hasCapability } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
-import type { Generator } from '../contracts/workload.ts';
 import { firstError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
 import { assignRoles, selectServingNodes } from '../lib/roles.ts';
@@ -54,7 +53,7 @@ export async function executeRun(options: RunOptions): Promise<RunResult> {
     files[Symbol.dispose]();
     return result;
   } catch (error) {
-    await session.abandon(error);
+    await session.cleanUpAfterError(error);
     throw firstError(error);
   }
 }
@@ -111,7 +110,6 @@ class RunSession {
 
   async run(): Promise<RunResult> {
     const { signal } = this.#options;
-    const { generator } = this.#keys;
     let settledAgain = false;
     let finalAnswers: readonly FinalReadResult[] = [];
     this.#recordPlantedBug();
@@ -119,22 +117,22 @@ class RunSession {
     if (cluster !== undefined) {
       const observer = this.#startClusterObserver(cluster);
       await this.#waitForStableCluster(cluster, observer);
-      await this.#runClients(cluster, observer, generator);
+      await this.#runClients(cluster, observer);
       settledAgain = await this.#healAndAwaitRecovery(cluster, observer);
-      finalAnswers = await this.#performFinalReads(cluster, observer, generator);
+      finalAnswers = await this.#performFinalReads(cluster, observer);
     }
     await this.#enterStage('down');
     await this.#owned.disposeAsync();
     this.#throwIfFailed();
-    const faults = this.#clients?.faults() ?? [];
     const input = this.#clients?.gateInput();
     // Gates are skipped after an interruption, and after a violation, which takes precedence.
-    const isSelected = input !== undefined && !signal.aborted && !this.#isViolated;
+    const isComplete = input !== undefined && !signal.aborted && !this.#hasFoundViolation;
     const isDiskSpent = this.#early.end?.type === 'disk';
-    const gateFailures = isSelected ? checkGates({ ...input, finalAnswers, isDiskSpent }) : [];
-    const passedGates = isSelected ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
-    const staleness = isSelected ? await this.#measureStaleness() : undefined;
-    const statistics = this.#computeStatistics({ isComplete: isSelected, staleness });
+    const gateFailures = isComplete ? checkGates({ ...input, finalAnswers, isDiskSpent }) : [];
+    const passedGates = isComplete ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
+    const measured = this.#clients?.snapshot();
+    // Thresholds are meaningless for a partial run.
+    const statistics = isComplete && measured ? await this.#addThresholds(measured) : measured;
     await this.#saveRunResults(gateFailures, statistics);
     return {
       interrupted: signal.aborted,
@@ -142,9 +140,9 @@ class RunSession {
       statistics,
       load: this.#clients?.loadReport(),
       events: this.#recorder.events,
-      faults,
+      faults: input?.faults ?? [],
       gateFailures,
-      passedGates: passedGates,
+      passedGates,
       unexpectedExits: this.#exits.all,
       settledAgain,
       silentNodes: finalAnswers.filter(({ ok, reads }) => ok < reads).map(({ node }) => node),
@@ -155,7 +153,7 @@ class RunSession {
    * Cleans up after an error: heals faults, stops the cluster and saves what it can. Further errors
    * are only logged, so that the user sees the first one.
    */
-  async abandon(error: unknown): Promise<void> {
+  async cleanUpAfterError(error: unknown): Promise<void> {
     const first = firstError(error);
     this.#failRun(first);
     const text = first instanceof Error ? (first.stack ?? first.message) : String(first);
@@ -163,7 +161,7 @@ class RunSession {
     const steps: (() => void | Promise<void>)[] = [
       () => this.#files.log.line(`error: ${text}`),
       () => this.#owned.disposeAsync(),
-      () => this.#saveRunResults([], this.#computeStatistics({ isComplete: false })),
+      () => this.#saveRunResults([], this.#clients?.snapshot()),
       () => this.#files[Symbol.dispose](),
     ];
     for (const step of steps) {
@@ -255,7 +253,7 @@ class RunSession {
     throw notSettledError({ cluster, observer, paths, waitedNs, exits: this.#exits.all, notes });
   }
 
-  async #runClients(cluster: Cluster, observer: Observer, generator: Generator): Promise<void> {
+  async #runClients(cluster: Cluster, observer: Observer): Promise<void> {
     await this.#enterStage('run');
     if (this.#stop.aborted) return;
     this.#clients = new WorkloadStage({
@@ -263,7 +261,7 @@ class RunSession {
       limits: this.#limits,
       cluster,
       observer,
-      generator,
+      generator: this.#keys.generator,
       recorder: this.#recorder,
       ports: this.#clientDependencies(cluster),
       log: (event) => this.#logEvent(event),
@@ -286,7 +284,7 @@ class RunSession {
     return plan.some(({ kind }) => nemeses.get(kind)?.requires === 'membership');
   }
 
-  get #isViolated(): boolean {
+  get #hasFoundViolation(): boolean {
     return this.#early.end?.type === 'violation';
   }
 
@@ -295,14 +293,11 @@ class RunSession {
     await this.#enterStage('heal');
     await this.#healAllFaultsOnce(cluster);
     // After a violation no final reads follow, so there is no need to wait for the cluster.
-    if (this.#isViolated) return observer.isSettled();
+    if (this.#hasFoundViolation) return observer.isSettled();
     // Probe again: statuses from before the heal may show a leader that the heal just removed.
     if (this.#isMembershipPlanned) await observer.refresh();
-    const settled = await observer.until(
-      () => observer.isSettled(),
-      this.#limits.settleAgainNs,
-      this.#stop,
-    );
+    const { settleAgainNs } = this.#limits;
+    const settled = await observer.until(() => observer.isSettled(), settleAgainNs, this.#stop);
     this.#throwIfFailed();
     if (!settled && !this.#stop.aborted)
       this.#files.log.line('the cluster did not settle again after the last heal');
@@ -329,15 +324,14 @@ class RunSession {
   async #performFinalReads(
     cluster: Cluster,
     observer: Observer,
-    generator: Generator,
   ): Promise<readonly FinalReadResult[]> {
-    if (this.#isViolated) return [];
+    if (this.#hasFoundViolation) return [];
     await this.#enterStage('final-reads');
     // The heal may have changed the membership since the last probe.
     if (this.#isMembershipPlanned) await observer.refresh();
     const { clock, target, readMode } = this.#options;
     const { voters, leader, roles } = observer.view();
-    const invocations = generator.finalReads();
+    const invocations = this.#keys.generator.finalReads();
     const needsLeader = invocations.every(({ f }) => target.needsLeader?.(f, readMode) === true);
     // A follower that gets no final reads must at least respond to probes.
     const isSelected = (node: NodeId): boolean =>
@@ -420,21 +414,11 @@ class RunSession {
     return measureRunStaleness(paths, { model: workload.model, config: { readMode } });
   }
 
-  /** Thresholds are evaluated only for a complete run. They are meaningless for a partial one. */
-  #computeStatistics({
-    isComplete,
-    staleness,
-  }: {
-    readonly isComplete: boolean;
-    readonly staleness?: StalenessReport | undefined;
-  }): RunStatisticsSnapshot | undefined {
-    const snapshot = this.#clients?.snapshot();
-    if (snapshot === undefined || !isComplete) return snapshot;
+  async #addThresholds(snapshot: RunStatisticsSnapshot): Promise<RunStatisticsSnapshot> {
     const { thresholds = [] } = this.#options;
-    return {
-      ...snapshot,
-      thresholds: thresholds.map((one) => evaluateThreshold(one, snapshot, staleness)),
-    };
+    const staleness = await this.#measureStaleness();
+    const results = thresholds.map((one) => evaluateThreshold(one, snapshot, staleness));
+    return { ...snapshot, thresholds: results };
   }
 
   async #saveRunResults(

@@ -1,8 +1,8 @@
 import type { Clock } from '../contracts/clock.ts';
+import { MILLISECOND } from '../lib/duration.ts';
 
-const MILLISECOND_NS = 1e6;
 /** The longest delay that `setTimeout` supports: 31 bits of milliseconds. */
-const TIMER_DELAY_NS_MAX = 0x7fff_ffff * MILLISECOND_NS;
+const TIMER_DELAY_NS_MAX = 0x7fff_ffff * MILLISECOND;
 
 /**
  * The machine's monotonic clock, counted from now. Its timers tick in milliseconds: on an idle
@@ -35,7 +35,7 @@ async function sleepWithTimer(ns: number, signal: AbortSignal | undefined): Prom
       resolve();
     };
     // Round up, because a timer that fires slightly early would have to be set again.
-    const timeout = setTimeout(end, Math.ceil(ns / MILLISECOND_NS));
+    const timeout = setTimeout(end, Math.ceil(ns / MILLISECOND));
     signal?.addEventListener('abort', end, { once: true });
   });
 }

@@ -27,11 +27,8 @@ export function evaluateThreshold(
 ): ThresholdResult {
   const { metric } = threshold;
   if (metric.type === 'staleness') return evaluateStaleness(threshold, metric, staleness);
-  return buildThresholdResult(
-    threshold,
-    formatMetricName(metric),
-    measureMetric(metric, statistics),
-  );
+  const measured = measureMetric(metric, statistics);
+  return buildThresholdResult(threshold, formatMetricName(metric), measured);
 }
 
 /**
@@ -44,11 +41,8 @@ export function evaluateStaleness(
   metric: StalenessMetric,
   staleness: StalenessReport | undefined,
 ): ThresholdResult {
-  return buildThresholdResult(
-    threshold,
-    `${metric.name}(${metric.statistic})`,
-    measureStaleness(metric, staleness),
-  );
+  const measured = measureStaleness(metric, staleness);
+  return buildThresholdResult(threshold, `${metric.name}(${metric.statistic})`, measured);
 }
 
 function measureStaleness(
@@ -57,9 +51,7 @@ function measureStaleness(
 ): Measurement {
   const [all] = staleness?.rows ?? [];
   const corrupt = staleness?.corrupt.length ?? 0;
-  if (corrupt > 0) {
-    return { why: `${plural(corrupt, 'read')} returned a corrupt value` };
-  }
+  if (corrupt > 0) return { why: `${plural(corrupt, 'read')} returned a corrupt value` };
   if (all === undefined || all.reads === 0) return { why: 'no read could be measured' };
   if (name === 'versions') {
     return { p50: all.versionsP50, p99: all.versionsP99, max: all.versionsMax }[statistic];
@@ -96,9 +88,9 @@ export function formatMeasuredValue({
       return isClose ? `${value / 1e6} ms` : formatDuration(value);
     }
     case 'ratio':
-      return `${roundUnlessAtLimit(value * 100, limit * 100, 2)} %`;
+      return `${roundDistinctFromLimit(value * 100, limit * 100, 2)} %`;
     case 'perSecond':
-      return `${roundUnlessAtLimit(value, limit, value < 10 ? 2 : 0)}/s`;
+      return `${roundDistinctFromLimit(value, limit, value < 10 ? 2 : 0)}/s`;
     case 'count':
       return String(value);
     default:
@@ -106,7 +98,7 @@ export function formatMeasuredValue({
   }
 }
 
-function roundUnlessAtLimit(value: number, limit: number, digits: number): string {
+function roundDistinctFromLimit(value: number, limit: number, digits: number): string {
   const short = value.toFixed(digits);
   return value !== limit && Number(short) === limit ? String(value) : short;
 }

@@ -9,7 +9,6 @@ export type LatencyStatistic = (typeof LATENCY_STATISTICS)[number];
 export const STALENESS_STATISTICS = ['p50', 'p99', 'max'] as const;
 export type StalenessStatistic = (typeof STALENESS_STATISTICS)[number];
 
-/** The wildcard for all operation types. */
 export const ANY_OPERATION_WILDCARD = '*';
 
 /**
@@ -103,7 +102,7 @@ export function parseMetric(text: string, functions: readonly string[]): Metric 
   const reader = new Tokenizer(text);
   try {
     const metric = readMetric(reader, functions);
-    return reader.take(/\S/y) === undefined ? metric : undefined;
+    return reader.consume(/\S/y) === undefined ? metric : undefined;
   } catch (thrown) {
     if (thrown instanceof ThresholdSyntaxError) return undefined;
     throw thrown;
@@ -118,21 +117,21 @@ export function metricUnit(metric: Metric): Threshold['unit'] {
 }
 
 function readMetric(reader: Tokenizer, functions: readonly string[]): Metric {
-  const name = reader.take(NAME_TOKEN_PATTERN);
+  const name = reader.consume(NAME_TOKEN_PATTERN);
   const statistic = LATENCY_STATISTICS.find((one) => one === name?.text);
   if (name === undefined || !METRIC_NAMES.includes(name.text)) {
-    throw reader.unexpected('grammar', `a metric: ${METRIC_NAMES.join(', ')}`, name);
+    throw reader.syntaxError('grammar', `a metric: ${METRIC_NAMES.join(', ')}`, name);
   }
   if (name.text === 'staleness' || name.text === 'versions')
     return readStalenessMetric(reader, name.text);
-  const hasArguments = reader.take(/\(/y) !== undefined;
+  const hasArguments = reader.consume(/\(/y) !== undefined;
   const isUnavailable = name.text === 'unavailable';
   const names = isUnavailable ? [...functions, 'mutations'] : functions;
   const f = hasArguments ? readOperationName(reader, names) : ANY_OPERATION_WILDCARD;
   const phase = hasArguments && !isUnavailable ? readPhase(reader) : undefined;
-  if (hasArguments && reader.take(/\)/y) === undefined) {
+  if (hasArguments && reader.consume(/\)/y) === undefined) {
     const more = isUnavailable || phase !== undefined ? '' : ', or a comma and a phase';
-    throw reader.unexpected('grammar', `a closing parenthesis${more}`);
+    throw reader.syntaxError('grammar', `a closing parenthesis${more}`);
   }
   if (isUnavailable) return { type: 'unavailable', f };
   const of = phase === undefined ? { f } : { f, phase };
@@ -142,38 +141,38 @@ function readMetric(reader: Tokenizer, functions: readonly string[]): Metric {
 
 function readStalenessMetric(reader: Tokenizer, metric: 'staleness' | 'versions'): Metric {
   const expected = `a statistic in parentheses: ${STALENESS_STATISTICS.join(', ')}`;
-  if (reader.take(/\(/y) === undefined) throw reader.unexpected('grammar', expected);
-  const name = reader.take(NAME_TOKEN_PATTERN);
+  if (reader.consume(/\(/y) === undefined) throw reader.syntaxError('grammar', expected);
+  const name = reader.consume(NAME_TOKEN_PATTERN);
   const statistic = STALENESS_STATISTICS.find((one) => one === name?.text);
-  if (statistic === undefined) throw reader.unexpected('grammar', expected, name);
-  if (reader.take(/\)/y) === undefined) {
-    throw reader.unexpected('grammar', 'a closing parenthesis');
+  if (statistic === undefined) throw reader.syntaxError('grammar', expected, name);
+  if (reader.consume(/\)/y) === undefined) {
+    throw reader.syntaxError('grammar', 'a closing parenthesis');
   }
   return { type: 'staleness', name: metric, statistic };
 }
 
 function readOperationName(reader: Tokenizer, names: readonly string[]): string {
-  const f = reader.take(NAME_TOKEN_PATTERN);
+  const f = reader.consume(NAME_TOKEN_PATTERN);
   if (f !== undefined && (f.text === ANY_OPERATION_WILDCARD || names.includes(f.text)))
     return f.text;
   const expected = `an operation of this workload: ${names.join(', ')}, or * for all`;
-  throw reader.unexpected(f === undefined ? 'grammar' : 'function', expected, f);
+  throw reader.syntaxError(f === undefined ? 'grammar' : 'function', expected, f);
 }
 
 function readPhase(reader: Tokenizer): Phase | undefined {
-  if (reader.take(/,/y) === undefined) return undefined;
-  const name = reader.take(NAME_TOKEN_PATTERN);
+  if (reader.consume(/,/y) === undefined) return undefined;
+  const name = reader.consume(NAME_TOKEN_PATTERN);
   const phase = RUN_PHASES.find((one) => one === name?.text);
   if (phase === undefined) {
-    throw reader.unexpected('grammar', `a phase: ${RUN_PHASES.join(', ')}`, name);
+    throw reader.syntaxError('grammar', `a phase: ${RUN_PHASES.join(', ')}`, name);
   }
   return phase;
 }
 
 function readComparator(reader: Tokenizer): Comparator {
-  const found = reader.take(/<=|>=|<|>/y)?.text;
+  const found = reader.consume(/<=|>=|<|>/y)?.text;
   if (found === '<' || found === '<=' || found === '>' || found === '>=') return found;
-  throw reader.unexpected('grammar', 'a comparison: <, <=, > or >=');
+  throw reader.syntaxError('grammar', 'a comparison: <, <=, > or >=');
 }
 
 const LIMIT_FORMATS = {
@@ -189,12 +188,12 @@ function readLimit(
   unit: keyof typeof LIMIT_FORMATS,
 ): number {
   // Read to the end, including line breaks, so that text after the limit is an error.
-  const value = reader.take(/\S.*/sy);
-  if (value === undefined) throw reader.unexpected('grammar', LIMIT_FORMATS[unit]);
+  const value = reader.consume(/\S.*/sy);
+  if (value === undefined) throw reader.syntaxError('grammar', LIMIT_FORMATS[unit]);
   const limit = parseLimit(value.text.trim(), unit);
-  if (limit === undefined) throw reader.unexpected('value', LIMIT_FORMATS[unit], value);
-  const bound = findRangeProblem(limit, comparator, unit);
-  if (bound !== undefined) throw reader.unexpected('value', bound, value);
+  if (limit === undefined) throw reader.syntaxError('value', LIMIT_FORMATS[unit], value);
+  const bound = checkLimitRange(limit, comparator, unit);
+  if (bound !== undefined) throw reader.syntaxError('value', bound, value);
   return limit;
 }
 
@@ -210,7 +209,7 @@ function parseLimit(text: string, unit: keyof typeof LIMIT_FORMATS): number | un
 }
 
 /** Describes the valid range if every run or no run would meet this limit. */
-function findRangeProblem(
+function checkLimitRange(
   limit: number,
   comparator: Comparator,
   unit: keyof typeof LIMIT_FORMATS,
@@ -227,7 +226,7 @@ function findRangeProblem(
   const isNever = comparator === (limit === 1 ? '>' : '<');
   const isAlways = comparator === (limit === 1 ? '<=' : '>=');
   if ((limit !== 0 && limit !== 1) || (!isNever && !isAlways)) return undefined;
-  return `a percentage that a run can both meet and miss: ${isNever ? 'no run' : 'every run'} meets this one`;
+  return `a percentage that a run can both meet and miss: ${isNever ? 'no run' : 'every run'} meets this limit`;
 }
 
 interface Token {
@@ -246,7 +245,7 @@ class Tokenizer {
   }
 
   /** Consumes the next token if it matches the sticky `pattern`. Otherwise returns undefined. */
-  take(pattern: RegExp): Token | undefined {
+  consume(pattern: RegExp): Token | undefined {
     this.#at += /^\s*/.exec(this.#text.slice(this.#at))?.[0].length ?? 0;
     const at = this.#at;
     pattern.lastIndex = at;
@@ -257,7 +256,7 @@ class Tokenizer {
   }
 
   /** @param token - the unexpected token; by default the rest of the text */
-  unexpected(
+  syntaxError(
     type: ThresholdProblem['type'],
     expected: string,
     token?: Token,

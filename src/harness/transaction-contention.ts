@@ -40,20 +40,16 @@ export class TransactionContention implements TransactionConflicts {
   record({ invocation, invokedNs, completedNs, completion, process }: CompletedTransaction): void {
     if (completion.type !== 'ok' || (this.hasOverlap && this.hasReadOfOther)) return;
     if (this.#keys.size > TRACKED_KEYS_MAX) this.#keys.clear();
-    const effects = (this.#effects?.(invocation, completion) ?? []).map(
-      ({ type, value, key = invocation.key ?? '' }) => ({
-        type,
-        value,
-        seen: this.#getKeyActivity(key),
-      }),
-    );
-    for (const { type, value, seen: activity } of effects) {
+    const effects = this.#effects?.(invocation, completion) ?? [];
+    for (const { type, value, key = invocation.key ?? '' } of effects) {
+      const activity = this.#getKeyActivity(key);
       this.hasOverlap ||= invokedNs < (type === 'wrote' ? activity.usedNs : activity.writtenNs);
       this.hasReadOfOther ||=
         type === 'read' && (activity.writers.get(value) ?? process) !== process;
     }
     // Update in a second loop, so that a transaction does not conflict with itself.
-    for (const { type, value, seen: activity } of effects) {
+    for (const { type, value, key = invocation.key ?? '' } of effects) {
+      const activity = this.#getKeyActivity(key);
       activity.usedNs = completedNs;
       if (type === 'read') continue;
       activity.writtenNs = completedNs;

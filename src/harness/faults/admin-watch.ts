@@ -1,8 +1,7 @@
-import type { Json } from '../../../checker/index.ts';
 import type { AdminRequest, AdminFault } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { JoinedNode, MembersEvidence } from '../../contracts/fault-record.ts';
-import type { ClusterObservations } from '../observer.ts';
+import type { Observer } from '../observer.ts';
 
 /** The evidence of a fault that changes the cluster's membership or leader. */
 export interface AdminChangeEvidence {
@@ -17,18 +16,14 @@ export function readAdminRequests(injected: AsyncDisposable): readonly AdminRequ
 
 /** Watches whether the cluster makes the membership or leader change that a fault requested. */
 export class AdminChangeWatcher {
-  readonly #observer: ClusterObservations;
+  readonly #observer: Observer;
   readonly #requests: readonly AdminRequest[];
   readonly #before: readonly NodeId[];
   /** The highest known commit index when the change completed; null if no node reported one. */
   #committed: number | null = null;
 
   /** @param requests - the requests of the injection; the heal may add more */
-  constructor(
-    observer: ClusterObservations,
-    requests: readonly AdminRequest[],
-    before: readonly NodeId[],
-  ) {
+  constructor(observer: Observer, requests: readonly AdminRequest[], before: readonly NodeId[]) {
     this.#observer = observer;
     this.#requests = requests;
     this.#before = before;
@@ -45,11 +40,14 @@ export class AdminChangeWatcher {
   /** Returns the evidence so far. Must be called before the heal. */
   evidence(): AdminChangeEvidence {
     const requests = [...this.#requests];
-    const changes = requests.flatMap((request) => readRequestedVoters(request.asked) ?? []);
+    // A membership request names a list of voters, and a leadership request a single node.
+    const changes = requests.flatMap(({ asked }) =>
+      Array.isArray(asked) ? [asked.map(String)] : [],
+    );
     const requested = changes.at(-1);
     if (requested === undefined) return { requests };
     const { members } = this.#observer;
-    const steps = [this.#before, ...changes];
+    const steps: (readonly string[])[] = [this.#before, ...changes];
     const joined = requested.filter((node) => steps.some((step) => !step.includes(node)));
     return {
       requests,
@@ -68,9 +66,4 @@ export class AdminChangeWatcher {
     const status = node === undefined ? undefined : this.#observer.status(node);
     return { node: name, lastApplied: status?.lastApplied ?? null };
   }
-}
-
-/** Returns the requested voters in a one-element list, or undefined for any other request. */
-function readRequestedVoters(payload: Json): readonly [readonly string[]] | undefined {
-  return Array.isArray(payload) ? [payload.map(String)] : undefined;
 }

@@ -1,14 +1,9 @@
 import type { Json } from '../../../checker/index.ts';
 import type { Clock } from '../../contracts/clock.ts';
-import type {
-  AdminRequest,
-  Cluster,
-  DiskFault,
-  DiskObservation,
-  HookCall,
-} from '../../contracts/cluster.ts';
+import type { PhaseTracker } from '../../analysis/statistics/phase.ts';
+import type { ActiveScriptFault, Cluster, DiskFault } from '../../contracts/cluster.ts';
+import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { ObservedFault } from '../../contracts/machine.ts';
-import type { NodeId } from '../../contracts/names.ts';
 import type {
   ClusterView,
   Nemesis,
@@ -18,18 +13,19 @@ import type {
 } from '../../contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { firstError } from '../../lib/first-error.ts';
+import { unlessAborted } from '../../lib/unless-aborted.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { ElectionEvidence, FaultRecord, LinkEvidence } from '../../contracts/fault-record.ts';
 import { hasRequiredEvidence } from '../gates/faults.ts';
-import type { VictimOperationCounter } from './victim-operations.ts';
+import type { FaultOperationCounts, VictimOperationCounter } from './victim-operations.ts';
 import { LinkTrafficWatcher } from './link-watch.ts';
-import type { ClusterObservations } from '../observer.ts';
+import type { Observer } from '../observer.ts';
 import { computeReachability } from './open-paths.ts';
 import { readAdminRequests, type AdminChangeEvidence, AdminChangeWatcher } from './admin-watch.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 /** How long a partition lasts after the election, so that clients can catch a stale old leader. */
-const BOTH_SIDES_SERVE_NS = 2 * SECOND;
+const PARTITION_AFTER_ELECTION_NS = 2 * SECOND;
 /** A scheduled fault that is injected late is shortened by at most this much to heal on time. */
 const LATE_START_CATCHUP_NS_MAX = 100 * MILLISECOND;
 /** The interval between checks for evidence once a fault has reached its planned duration. */
@@ -42,11 +38,10 @@ const FAULT_EXTENSION_MARGIN_NS = 200 * MILLISECOND;
 /** A fault is extended for at most this many election timeouts. Split votes may need several. */
 export const EVIDENCE_WAIT_ELECTIONS_MAX = 5;
 
-/** The dependencies for injecting a fault and collecting evidence that it works. */
 export interface InjectionDependencies {
   readonly clock: Clock;
   readonly cluster: Cluster;
-  readonly observer: ClusterObservations;
+  readonly observer: Observer;
   /** Writes a nemesis event to the history and returns its time. */
   readonly recordEvent: (f: string, value: Json) => number;
   readonly windows: VictimOperationCounter;
@@ -57,14 +52,7 @@ export interface InjectionDependencies {
   /** The start of the workload. The times in the plan are relative to it. */
   readonly beganNs: number;
   /** Notified just before a fault is injected and when its heal is complete. */
-  readonly phases?: FaultListener;
-}
-
-/** Receives the start and end of each fault, in nanoseconds since the start of the run. */
-export interface FaultListener {
-  /** @param name - the kind and shape of the fault, such as `partition:leader-minority` */
-  began(fault: number, name: string, timeNs: number): void;
-  healed(fault: number, timeNs: number): void;
+  readonly phases?: Pick<PhaseTracker, 'began' | 'healed'>;
 }
 
 /** A planned fault, and the nemesis that injects it. */
@@ -86,11 +74,10 @@ export interface FaultTarget {
 
 /** The record of an injected fault before the operations on its victims are counted. */
 export type PartialInjectionRecord = Omit<
-  Extract<FaultRecord, { outcome: 'injected' }>,
+  InjectedFault,
   'victimOperations' | 'otherOperations' | 'asked'
 >;
 
-/** The watchers that collect evidence while a fault is active. */
 interface EvidenceWatchers {
   readonly links: LinkTrafficWatcher | undefined;
   readonly admin: AdminChangeWatcher | undefined;
@@ -107,16 +94,21 @@ interface FaultTimeline {
   readonly admin: AdminChangeEvidence | undefined;
 }
 
-export function hasNonVictimNode(nodes: readonly NodeId[], victims: readonly string[]): boolean {
-  return nodes.some((node) => !victims.includes(node));
+export function withOperationCounts(
+  record: PartialInjectionRecord,
+  { victims, others, contactedNodes }: FaultOperationCounts,
+): InjectedFault {
+  const counted = { ...record, victimOperations: victims, asked: contactedNodes };
+  // Only voters count, because clients send no requests to other nodes.
+  const hasOtherVoter = record.voters?.some((node) => !record.victims.includes(node));
+  return hasOtherVoter === false ? counted : { ...counted, otherOperations: others };
 }
 
-export function identifyFault({ fault, planned: { kind, shape } }: PlannedFaultStep): {
-  readonly fault: number;
-  readonly kind: string;
-  readonly shape: string;
-} {
-  return { fault, kind, shape };
+export function identifyFault({
+  fault,
+  planned,
+}: PlannedFaultStep): Pick<FaultRecord, 'fault' | 'kind' | 'shape'> {
+  return { fault, kind: planned.kind, shape: planned.shape };
 }
 
 /** Manages one fault from its injection to its heal. */
@@ -124,25 +116,15 @@ export class FaultInjection {
   readonly #ports: InjectionDependencies;
   readonly #step: PlannedFaultStep;
   readonly #faultTarget: FaultTarget;
-  readonly #onActive: { readonly begin: () => void; readonly end: () => void };
   readonly #pidsBefore: readonly (number | undefined)[];
   readonly #before: ClusterView;
-  #seen: FaultTimeline | undefined;
-  #hook: readonly HookCall[] | undefined;
+  #timeline: FaultTimeline | undefined;
   /** The injected fault, if it can report observations of its victims. */
-  #witness: ObservedFault | undefined;
-  /** All admin requests that the fault sent to the cluster, including those of its heal. */
-  #requests: readonly AdminRequest[] | undefined;
-  #disks: readonly DiskObservation[] | undefined;
+  #observed: ObservedFault | undefined;
+  /** The script calls, admin requests and disk probes of the fault, including those of its heal. */
+  #actions: Pick<InjectedFault, 'hook' | 'requests' | 'disks'> = {};
 
-  /** @param onActive - notified when the fault takes effect and when its heal begins */
-  constructor(
-    ports: InjectionDependencies,
-    step: PlannedFaultStep,
-    faultTarget: FaultTarget,
-    onActive: { readonly begin: () => void; readonly end: () => void },
-  ) {
-    this.#onActive = onActive;
+  constructor(ports: InjectionDependencies, step: PlannedFaultStep, faultTarget: FaultTarget) {
     this.#ports = ports;
     this.#step = step;
     this.#faultTarget = faultTarget;
@@ -153,10 +135,11 @@ export class FaultInjection {
   /**
    * Injects the fault, holds it until its end or until `signal` aborts, and always heals it.
    *
+   * @param markActive - called when the fault takes effect; the result is disposed before the heal
    * @returns false if `signal` aborted before the injection
    * @throws UserError (`infrastructure`, GONG-E034) if the fault does not take effect or heal
    */
-  async run(signal: AbortSignal): Promise<boolean> {
+  async run(signal: AbortSignal, markActive: () => Disposable): Promise<boolean> {
     const { clock, cluster, observer, recordEvent, windows, phases } = this.#ports;
     const { resolved, notBeforeNs = 0 } = this.#faultTarget;
     const { fault, planned, nemesis } = this.#step;
@@ -171,21 +154,20 @@ export class FaultInjection {
     const injected = await this.#runFaultStep('take effect', () =>
       nemesis.inject(cluster, resolved, planned.shape, clock),
     );
-    if ('seen' in injected) this.#witness = injected as ObservedFault;
+    if ('seen' in injected) this.#observed = injected as ObservedFault;
     healing.defer(async () => {
-      const calls = 'calls' in injected ? (injected as ScriptFault).calls : undefined;
-      const requests = readAdminRequests(injected);
-      const observations = 'looks' in injected ? (injected as DiskFault).looks : undefined;
       try {
         await this.#runFaultStep('heal', async () => injected[Symbol.asyncDispose]());
       } finally {
-        if (calls !== undefined) this.#hook = [...calls];
-        if (requests !== undefined) this.#requests = [...requests];
-        if (observations !== undefined) this.#disks = [...observations];
+        const requests = readAdminRequests(injected);
+        this.#actions = {
+          ...('calls' in injected && { hook: [...(injected as ActiveScriptFault).calls] }),
+          ...(requests && { requests: [...requests] }),
+          ...('looks' in injected && { disks: [...(injected as DiskFault).looks] }),
+        };
       }
     });
-    this.#onActive.begin();
-    healing.defer(() => this.#onActive.end());
+    healing.use(markActive());
     const { victims, value } = resolved;
     const fields = isRecord(value) ? value : { value };
     const start = { phase: 'start', fault, shape: planned.shape, victims, ...fields };
@@ -203,13 +185,13 @@ export class FaultInjection {
     const healedNs = clock.now();
     windows.close(fault, healedNs);
     const seen = { requestedNs, startedNs, releasedNs, healedNs, election, links };
-    this.#seen = { ...seen, admin: admin?.evidence() };
+    this.#timeline = { ...seen, admin: admin?.evidence() };
     return true;
   }
 
   /** Returns the fault's record, even if it did not heal, or undefined if it never took effect. */
-  progress(): PartialInjectionRecord | undefined {
-    return this.#seen === undefined ? undefined : this.#buildFaultRecord(this.#seen);
+  partialRecord(): PartialInjectionRecord | undefined {
+    return this.#timeline === undefined ? undefined : this.#buildFaultRecord(this.#timeline);
   }
 
   #buildFaultRecord(seen: FaultTimeline): PartialInjectionRecord {
@@ -237,12 +219,10 @@ export class FaultInjection {
         pidBefore: this.#pidsBefore[i] ?? null,
         pidAfter: pidsAfter[i] ?? null,
       })),
-      ...(seen.links === undefined ? {} : { links: seen.links }),
-      ...(this.#hook === undefined ? {} : { hook: this.#hook }),
+      ...(seen.links && { links: seen.links }),
       ...seen.admin,
-      ...(this.#requests === undefined ? {} : { requests: this.#requests }),
-      ...(this.#disks === undefined ? {} : { disks: this.#disks }),
-      ...(this.#witness === undefined ? {} : { seen: [...this.#witness.seen] }),
+      ...this.#actions,
+      ...(this.#observed && { seen: [...this.#observed.seen] }),
     };
   }
 
@@ -261,15 +241,15 @@ export class FaultInjection {
     };
   }
 
-  /** Starts watching the links that the fault affects, if there are any. */
   async #watchLinks(): Promise<LinkTrafficWatcher | undefined> {
     const control = this.#ports.cluster.links;
     const links = this.#step.nemesis.links?.(this.#faultTarget.resolved);
     if (control === undefined || links === undefined) return undefined;
-    return this.#runFaultStep('take effect', () => LinkTrafficWatcher.begin(control, links));
+    const watch = new LinkTrafficWatcher(control, links);
+    await this.#runFaultStep('take effect', () => watch.readBaseline());
+    return watch;
   }
 
-  /** Starts watching the membership or leader change that the fault requests, if there is one. */
   async #watchAdminOperations(injected: AsyncDisposable): Promise<AdminChangeWatcher | undefined> {
     const requests = readAdminRequests(injected);
     if (requests === undefined) return undefined;
@@ -312,20 +292,15 @@ export class FaultInjection {
     const seen = election();
     if (seen === undefined) return null;
     if (required.some(({ isOfCut }) => isOfCut === true)) {
-      await clock.sleep(Math.max(0, seen.atNs + BOTH_SIDES_SERVE_NS - clock.now()), signal);
+      await clock.sleep(Math.max(0, seen.atNs + PARTITION_AFTER_ELECTION_NS - clock.now()), signal);
     }
     return seen;
   }
 
   /** Waits for the last step of a multi-step fault. */
   async #waitForLastStep(signal: AbortSignal): Promise<void> {
-    const done = this.#witness?.done;
-    if (done === undefined || signal.aborted) return;
-    const aborted = Promise.withResolvers<void>();
-    const abort = (): void => aborted.resolve();
-    signal.addEventListener('abort', abort, { once: true });
-    await Promise.race([done, aborted.promise]);
-    signal.removeEventListener('abort', abort);
+    const done = this.#observed?.done;
+    if (done !== undefined) await unlessAborted(done, signal);
   }
 
   /**
@@ -351,29 +326,20 @@ export class FaultInjection {
 
   async #hasEvidence(startedNs: number, watches: EvidenceWatchers): Promise<boolean> {
     const { clock, windows } = this.#ports;
-    const { fault } = this.#step;
     const links = await this.#readLinkEvidence(watches.links);
     const admin = watches.admin?.evidence();
     await this.#probeVictims();
     const nowNs = clock.now();
-    const {
-      victims: victimOperations,
-      others,
-      contactedNodes,
-    } = windows.interimCounts(fault, nowNs);
+    const counts = windows.interimCounts(this.#step.fault, nowNs);
     const seen = { requestedNs: startedNs, startedNs, releasedNs: nowNs, healedNs: nowNs };
     const shown = this.#buildFaultRecord({ ...seen, election: null, links, admin });
-    const record = { ...shown, victimOperations, asked: contactedNodes };
-    return hasRequiredEvidence(
-      hasNonVictimNode(this.#before.voters, record.victims)
-        ? { ...record, otherOperations: others }
-        : record,
-      requiredEvidence(this.#step),
-    );
+    return hasRequiredEvidence(withOperationCounts(shown, counts), requiredEvidence(this.#step));
   }
 
   async #probeVictims(): Promise<void> {
-    await this.#runFaultStep('show an effect on its victims', async () => this.#witness?.probe?.());
+    await this.#runFaultStep('show an effect on its victims', async () =>
+      this.#observed?.probe?.(),
+    );
   }
 
   #readLinkEvidence(watch: LinkTrafficWatcher | undefined): Promise<LinkEvidence | undefined> {
@@ -383,7 +349,7 @@ export class FaultInjection {
 
   #victimPids(): (number | undefined)[] {
     const { processes } = this.#ports.cluster;
-    return this.#faultTarget.resolved.victims.map((node: NodeId) => processes?.pid(node));
+    return this.#faultTarget.resolved.victims.map((node) => processes?.pid(node));
   }
 
   /** Runs a step of the fault, and wraps any error other than a `UserError` as GONG-E034. */
@@ -407,11 +373,6 @@ export class FaultInjection {
       });
     }
   }
-}
-
-/** A fault that runs a script and reports the script's calls and output. */
-interface ScriptFault {
-  readonly calls: readonly HookCall[];
 }
 
 /**

@@ -2,41 +2,34 @@ import type { LinkControl, LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import type { LinkEvidence } from '../../contracts/fault-record.ts';
 
-type TrafficCounter = keyof LinkTraffic;
-
 /** Reads the traffic counters of the links that a fault acts on, as evidence that it works. */
 export class LinkTrafficWatcher {
   readonly #control: LinkControl;
   readonly #links: readonly Link[];
   /** The counters before the fault. All traffic held, delayed or reset since then is evidence. */
-  readonly #before: readonly LinkTraffic[];
+  #before: readonly LinkTraffic[] = [];
   /** The counters when the fault took effect. Bytes that the kernel had by then are not a leak. */
   #atActivation: readonly LinkTraffic[] = [];
 
-  private constructor(
-    control: LinkControl,
-    links: readonly Link[],
-    before: readonly LinkTraffic[],
-  ) {
+  constructor(control: LinkControl, links: readonly Link[]) {
     this.#control = control;
     this.#links = links;
-    this.#before = before;
   }
 
   /** Takes the first reading of the counters. Must be called before the fault is injected. */
-  static async begin(control: LinkControl, links: readonly Link[]): Promise<LinkTrafficWatcher> {
-    return new LinkTrafficWatcher(control, links, await readLinkTraffic(control, links));
+  async readBaseline(): Promise<void> {
+    this.#before = await this.#readCounters();
   }
 
   /** Takes the second reading. Must be called when the fault has taken effect. */
   async markActive(): Promise<void> {
-    this.#atActivation = await readLinkTraffic(this.#control, this.#links);
+    this.#atActivation = await this.#readCounters();
   }
 
   /** Returns the traffic since the earlier readings. Must be called before the heal. */
   async evidence(victims: readonly NodeId[]): Promise<LinkEvidence> {
-    const after = await readLinkTraffic(this.#control, this.#links);
-    const since = (earlier: readonly LinkTraffic[], counter: TrafficCounter) => (i: number) =>
+    const after = await this.#readCounters();
+    const since = (earlier: readonly LinkTraffic[], counter: keyof LinkTraffic) => (i: number) =>
       (after[i]?.[counter] ?? 0) - (earlier[i]?.[counter] ?? 0);
     const forwarded = since(this.#atActivation, 'forwardedBytes');
     const held = since(this.#before, 'heldBytes');
@@ -58,11 +51,8 @@ export class LinkTrafficWatcher {
       connections: total(since(this.#before, 'connections')),
     };
   }
-}
 
-function readLinkTraffic(
-  control: LinkControl,
-  links: readonly Link[],
-): Promise<readonly LinkTraffic[]> {
-  return Promise.all(links.map((link) => control.traffic(link)));
+  #readCounters(): Promise<readonly LinkTraffic[]> {
+    return Promise.all(this.#links.map((link) => this.#control.traffic(link)));
+  }
 }

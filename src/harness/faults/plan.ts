@@ -42,12 +42,9 @@ export function planFaults(request: FaultPlanRequest): readonly PlannedFault[] {
   const { durationNs, intervalNs } = request;
   const shortestNs = FIRST_FAULT_DELAY_NS + faultSpanNsMax(intervalNs) + FINAL_RECOVERY_NS;
   const slots = Math.floor((durationNs - shortestNs) / intervalNs) + 1;
-  if (slots < selections.length) {
-    throw durationTooShortError(
-      request,
-      shortestNs + (selections.length - 1) * intervalNs,
-      selections.length,
-    );
+  const faults = selections.length;
+  if (slots < faults) {
+    throw durationTooShortError(request, shortestNs + (faults - 1) * intervalNs, faults);
   }
   const random = makeRandom(request.seed).fork('plan');
   return drawFaultShapes(selections, slots, random).map(({ spec, kind, shape }, i) => {
@@ -56,7 +53,7 @@ export function planFaults(request: FaultPlanRequest): readonly PlannedFault[] {
       kind,
       shape: shape.shape,
       atNs: Math.floor(FIRST_FAULT_DELAY_NS + i * intervalNs + jitterNs),
-      durationNs: drawFaultDuration({ shape, intervalNs, random }),
+      durationNs: drawFaultDuration(shape, intervalNs, random),
       seed: `${request.seed}/fault/${i}`,
       word: spec,
     };
@@ -67,12 +64,7 @@ export function planFaults(request: FaultPlanRequest): readonly PlannedFault[] {
  * Draws a log-uniform fault duration: as many faults last 15 to 30 % of the interval as 30 to 60 %.
  * Some end before a client times out, and others span many elections.
  */
-function drawFaultDuration(options: {
-  readonly shape: NemesisShape;
-  readonly intervalNs: number;
-  readonly random: Random;
-}): number {
-  const { shape, intervalNs, random } = options;
+function drawFaultDuration(shape: NemesisShape, intervalNs: number, random: Random): number {
   const shortest = Math.max(
     FAULT_DURATION_SHARE_MIN,
     Math.min(SHORT_INTERVAL_FAULT_SHARE, FAULT_DURATION_NS_MIN / intervalNs),
@@ -98,20 +90,19 @@ function drawFaultShapes(
   slots: number,
   random: Random,
 ): DrawnFault[] {
-  const decks = new Map(
-    selections.map((one) => [one, new ShuffledFaultShapes(one.shapes, random)]),
-  );
-  const withLeader = selections.filter(({ shapes }) => shapes.some((one) => one.hitsLeader));
+  const decks = selections.map((one) => ({
+    ...one,
+    deck: new ShuffledFaultShapes(one.shapes, random),
+  }));
+  const withLeader = decks.filter(({ shapes }) => shapes.some((one) => one.hitsLeader));
   if (withLeader.length > 0) {
     const chosen = random.pick(withLeader);
-    const leaderShape = random.pick(chosen.shapes.filter((one) => one.hitsLeader));
-    defined(decks.get(chosen), 'every selection has a deck').putOnTop(leaderShape);
+    chosen.deck.moveToFront(random.pick(chosen.shapes.filter((one) => one.hitsLeader)));
   }
   const drawn: DrawnFault[] = [];
   while (drawn.length < slots) {
-    for (const selection of random.shuffle(selections)) {
-      const shape = defined(decks.get(selection), 'every selection has a deck').draw();
-      drawn.push({ spec: selection.spec, kind: selection.nemesis.kind, shape });
+    for (const { spec, nemesis, deck } of random.shuffle(decks)) {
+      drawn.push({ spec, kind: nemesis.kind, shape: deck.draw() });
     }
   }
   return drawn.slice(0, slots);
@@ -129,13 +120,13 @@ class ShuffledFaultShapes {
     this.#left = random.shuffle(shapes);
   }
 
-  putOnTop(shape: NemesisShape): void {
+  moveToFront(shape: NemesisShape): void {
     this.#left = [...this.#left.filter((one) => one !== shape), shape];
   }
 
   draw(): NemesisShape {
     if (this.#left.length === 0) this.#left = this.#random.shuffle(this.#shapes);
-    return defined(this.#left.pop(), 'every selection has a shape');
+    return defined(this.#left.pop(), 'the --nemesis entry has no shapes');
   }
 }
 

@@ -327,8 +327,8 @@ test('an operation counts for a fault if it is sent to a victim while the fault 
   at(150, n1, 'n2');
   at(150, n1, 'n3');
   at(400);
-  expect(windows.operations(0)).toMatchObject({ ok: 2, fail: 0, info: 2, servedElsewhere: 1 });
-  expect(windows.operations(1)).toMatchObject({ ok: 0, fail: 0, info: 1, servedElsewhere: 0 });
+  expect(windows.counts(0).victims).toMatchObject({ ok: 2, fail: 0, info: 2, servedElsewhere: 1 });
+  expect(windows.counts(1).victims).toMatchObject({ ok: 0, fail: 0, info: 1, servedElsewhere: 0 });
 });
 
 test('a leader fault hits the current leader, not the leader at the last periodic probe', async () => {

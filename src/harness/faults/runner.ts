@@ -1,5 +1,5 @@
-import { nodeId, type NodeId } from '../../contracts/names.ts';
-import type { Nemesis, PlannedFault } from '../../contracts/nemesis.ts';
+import type { NodeId } from '../../contracts/names.ts';
+import type { Nemesis, PlannedFault, ResolvedFault } from '../../contracts/nemesis.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
@@ -7,7 +7,7 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import {
   FaultInjection,
-  hasNonVictimNode,
+  withOperationCounts,
   type FaultTarget,
   type PartialInjectionRecord,
   type InjectionDependencies,
@@ -17,9 +17,7 @@ import {
 import { findShape } from './selection.ts';
 import { isVersionStep } from './version-steps.ts';
 
-/** How long a fault waits until its victims can be chosen. */
 const VICTIM_CHOICE_TIMEOUT_NS = 10 * SECOND;
-/** The time between two attempts to choose victims. */
 const VICTIM_CHOICE_RETRY_NS = 20 * MILLISECOND;
 /** How long a fault waits for the cluster to recover from the previous fault. */
 const CLUSTER_SETTLE_TIMEOUT_NS = 10 * SECOND;
@@ -51,7 +49,7 @@ type PartialFaultRecord = Exclude<FaultRecord, { outcome: 'injected' }> | Partia
  */
 export class NemesisRunner {
   readonly #options: NemesisRunnerOptions;
-  readonly #progress: PartialFaultRecord[] = [];
+  readonly #records: PartialFaultRecord[] = [];
   #active: ActiveFault | undefined;
   /** When the last heal finished. */
   #healedNs: number;
@@ -81,7 +79,7 @@ export class NemesisRunner {
     for (const [fault, planned] of this.#options.plan.entries()) {
       const step = this.#buildFaultStep(fault, planned);
       if (planned.resolved !== undefined) {
-        scheduled.push(this.#runScheduledFault(step, stop).catch(abortOnError));
+        scheduled.push(this.#runScheduledFault(step, planned.resolved, stop).catch(abortOnError));
       } else {
         await Promise.all(scheduled);
         // An extended fault delays the following ones, so that faults never overlap.
@@ -98,27 +96,18 @@ export class NemesisRunner {
 
   /** Returns the record of every fault. The records are complete once the clients have stopped. */
   records(): readonly FaultRecord[] {
-    const { cluster, windows } = this.#options;
-    return this.#progress
+    const { windows } = this.#options;
+    return this.#records
       .toSorted((a, b) => a.fault - b.fault)
-      .map((one) => {
-        if (one.outcome !== 'injected') return one;
-        const contactedNodes = windows.contactedNodes(one.fault);
-        const record = {
-          ...one,
-          victimOperations: windows.operations(one.fault),
-          asked: contactedNodes,
-        };
-        // Only voters count, because clients send no requests to other nodes.
-        const voters = one.voters ?? cluster.nodes;
-        if (!hasNonVictimNode(voters.map(nodeId), one.victims)) return record;
-        return { ...record, otherOperations: windows.otherOperations(one.fault) };
-      });
+      .map((one) =>
+        one.outcome === 'injected' ? withOperationCounts(one, windows.counts(one.fault)) : one,
+      );
   }
 
   #buildFaultStep(fault: number, planned: PlannedFault): PlannedFaultStep {
-    const nemesis = defined(this.#options.nemeses.get(planned.kind), 'a plan names known kinds');
-    const shape = defined(findShape(nemesis, planned.shape), 'a plan names known shapes');
+    const { kind } = planned;
+    const nemesis = defined(this.#options.nemeses.get(kind), `unknown fault ${kind}`);
+    const shape = defined(findShape(nemesis, planned.shape), `unknown shape ${planned.shape}`);
     return { fault, planned, nemesis, shape };
   }
 
@@ -146,22 +135,20 @@ export class NemesisRunner {
     const waitedNs = clock.now() - resolveStartNs;
     const { voters } = observer.view();
     const tooFew = voters.length < step.shape.nodesMin ? { voters } : {};
-    this.#progress.push({ ...identifyFault(step), outcome: 'unresolved', waitedNs, ...tooFew });
+    this.#records.push({ ...identifyFault(step), outcome: 'unresolved', waitedNs, ...tooFew });
   }
 
   /** Runs a scheduled fault at its time, whatever state the cluster is in. */
-  async #runScheduledFault(step: PlannedFaultStep, signal: AbortSignal): Promise<void> {
+  async #runScheduledFault(
+    step: PlannedFaultStep,
+    resolved: ResolvedFault,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
-    const { atNs, resolved } = step.planned;
-    const notBeforeNs = beganNs + atNs;
+    const notBeforeNs = beganNs + step.planned.atNs;
     await clock.sleep(Math.max(0, notBeforeNs - FAULT_PREPARATION_LEAD_NS - clock.now()), signal);
     if (signal.aborted) return this.#recordSkippedFault(step);
-    const known = defined(resolved, 'a scheduled fault has resolved victims');
-    await this.#executeFault(
-      step,
-      { resolved: known, termBefore: observer.termMax, notBeforeNs },
-      signal,
-    );
+    await this.#executeFault(step, { resolved, termBefore: observer.termMax, notBeforeNs }, signal);
   }
 
   async #executeFault(
@@ -174,25 +161,30 @@ export class NemesisRunner {
     const { victims, value } = hit.resolved;
     log({ time: clock.now(), type: 'inject', ...identifyFault(step), victims, value });
     const active = { kind: planned.kind, shape: planned.shape, victims };
-    const injection = new FaultInjection(this.#options, step, hit, {
-      begin: () => (this.#active = active),
+    const markActive = (): Disposable => {
+      this.#active = active;
       // The next fault may already have begun while this one was healing.
-      end: () => (this.#active = this.#active === active ? undefined : this.#active),
-    });
+      return {
+        [Symbol.dispose]: () => {
+          if (this.#active === active) this.#active = undefined;
+        },
+      };
+    };
+    const injection = new FaultInjection(this.#options, step, hit);
     try {
-      const wasInjected = await injection.run(signal);
+      const wasInjected = await injection.run(signal, markActive);
       if (wasInjected) recordEvent(planned.kind, { phase: 'heal', fault });
       else this.#recordSkippedFault(step);
     } finally {
       // Record a fault that did not heal too, because its record helps to find the cause.
-      const progress = injection.progress();
-      if (progress !== undefined) this.#progress.push(progress);
+      const record = injection.partialRecord();
+      if (record !== undefined) this.#records.push(record);
     }
     this.#healedNs = Math.max(this.#healedNs, clock.now());
   }
 
   #recordSkippedFault(step: PlannedFaultStep): void {
-    this.#progress.push({ ...identifyFault(step), outcome: 'skipped' });
+    this.#records.push({ ...identifyFault(step), outcome: 'skipped' });
   }
 
   /**

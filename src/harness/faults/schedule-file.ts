@@ -19,8 +19,8 @@ export interface ScheduledFault {
   readonly shape: string;
   readonly atNs: number;
   readonly durationNs: number;
-  readonly seed: string | undefined;
-  readonly word: string | undefined;
+  readonly seed?: string | undefined;
+  readonly word?: string | undefined;
   /** The nodes to hit. Undefined if the shape chooses them. */
   readonly victims: readonly string[] | undefined;
   readonly value: Json | undefined;
@@ -127,7 +127,6 @@ function readInjectedFaults(path: string, text?: string): readonly ScheduledFaul
   );
 }
 
-/** Reads the `--duration` of the recorded run from its manifest. */
 function readRecordedDuration(manifest: string): number | undefined {
   try {
     const { config } = MANIFEST_SCHEMA.parse(JSON.parse(readFileSync(manifest, 'utf8')));
@@ -145,14 +144,11 @@ function parseScheduleJson(path: string, parsed: unknown): ScheduleFile {
   if (Array.isArray(plan))
     return { faults: parseFaults(path, 'plan', plan), recordedNs: undefined };
   if (!Array.isArray(faults)) {
-    throw invalidScheduleError(
-      path,
-      `the file has neither "faults" nor "plan"; expected ${SCHEDULE_FORMATS}`,
-    );
+    const why = `the file has neither "faults" nor "plan"; expected ${SCHEDULE_FORMATS}`;
+    throw invalidScheduleError(path, why);
   }
   // The output of `gong run --json` contains fault records and has its own schema version.
-  const records = faults.filter((one) => isRecord(one) && one['outcome'] !== undefined);
-  if (records.length > 0) {
+  if (faults.some((one) => isRecord(one) && one['outcome'] !== undefined)) {
     const injected = faults.flatMap((one, i) =>
       isRecord(one) && one['outcome'] === 'injected'
         ? [parseFault(one, `${path}, faults[${i}]`)]
@@ -237,15 +233,12 @@ function parseFault(input: unknown, location: string): ScheduledFault {
     const [issue] = error.issues;
     throw invalidScheduleError(`${location}.${String(issue?.path[0])}`, issue?.message ?? '');
   }
-  const { kind, shape, word, nodes: victims } = data;
-  const times = { atNs: data.at, durationNs: data.duration };
+  const { nodes: victims, at: startNs, duration: lengthNs, ...named } = data;
   return {
     location,
-    kind,
-    shape,
-    ...times,
-    seed: data.seed,
-    word,
+    ...named,
+    atNs: startNs,
+    durationNs: lengthNs,
     victims,
     value: target['value'],
   };

@@ -125,7 +125,7 @@ describe('a hand-written schedule', () => {
     expect(catchScheduleError({ value: { changes: [] } }, more)).toContain('"changes"');
     expect(catchScheduleError({ value: undefined, nodes: undefined }, more)).toBe('undefined');
     expect(catchScheduleError({ value: undefined, nodes: undefined })).toContain(
-      'GONG-E124 this fault needs at least 1',
+      'GONG-E124 this fault needs at least 1 spare node',
     );
   });
 });

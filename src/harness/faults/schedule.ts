@@ -9,6 +9,7 @@ import type {
 import { InvariantError } from '../../lib/assert.ts';
 import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
+import { plural } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { computeReachability } from './open-paths.ts';
 import { FINAL_RECOVERY_NS } from './plan.ts';
@@ -54,7 +55,6 @@ export function readSchedule(request: ScheduleRequest): readonly PlannedFault[] 
   return plan;
 }
 
-/** The nemesis, shape and seed of a scheduled fault. */
 interface FaultDefinition {
   readonly nemesis: Nemesis;
   readonly shape: NemesisShape;
@@ -71,32 +71,26 @@ function planScheduledFault(
   const known = requireShape(fault, nemesis);
   const seed = fault.seed ?? `${request.seed}/schedule/${position}`;
   const resolved = resolveScheduledVictims(fault, { nemesis, shape: known, seed }, request.nodes);
+  const planned = { kind, shape, atNs, durationNs, seed, ...(word !== undefined && { word }) };
+  if (resolved !== undefined) return { ...planned, resolved };
   const { nodes, spares = 0 } = request;
   const length = nodes.length - spares;
   const { nodesMin, sparesMin = 0 } = known;
-  if (resolved === undefined && sparesMin > spares) {
+  if (sparesMin > spares) {
     throw faultUsageError('GONG-E124', {
       what: `${fault.location}: too few spare nodes (${spares}) for ${kind}:${shape}`,
-      why: `this fault needs at least ${sparesMin}`,
+      why: `this fault needs at least ${plural(sparesMin, 'spare node')}`,
       fix: `pass --spares ${sparesMin}`,
     });
   }
-  if (resolved === undefined && nodesMin > length) {
+  if (nodesMin > length) {
     throw faultUsageError('GONG-E124', {
       what: `${fault.location}: too few nodes (${length}) for ${kind}:${shape}`,
-      why: `this fault needs at least ${nodesMin}`,
+      why: `this fault needs at least ${nodesMin} nodes`,
       fix: `pass --nodes ${nodesMin}`,
     });
   }
-  return {
-    kind,
-    shape,
-    atNs,
-    durationNs,
-    seed,
-    ...(word === undefined ? {} : { word }),
-    ...(resolved === undefined ? {} : { resolved }),
-  };
+  return planned;
 }
 
 function requireNemesis({ kind, location }: ScheduledFault, request: ScheduleRequest): Nemesis {
@@ -148,9 +142,9 @@ function resolveScheduledVictims(
     throw invalidScheduleError(`${location}.nodes`, why);
   }
   const value = given ?? shape.valueOn?.(victims, nodes, makeRandom(seed));
+  const invalidValue = (why: string): UserError => invalidScheduleError(`${location}.value`, why);
   if (value === undefined) {
-    throw invalidScheduleError(
-      `${location}.value`,
+    throw invalidValue(
       `${kind}:${shape.shape} needs a "value" in addition to its nodes; copy one from the ` +
         'cluster.jsonl of a run with this fault',
     );
@@ -163,35 +157,21 @@ function resolveScheduledVictims(
   requireKnownNodes(ends, nodes, `${location}.value`);
   const untouched = victims.filter((victim) => !ends.includes(victim));
   if (untouched.length > 0) {
-    throw invalidScheduleError(
-      `${location}.value`,
-      `the value does not affect the victims ${untouched.join(', ')}`,
-    );
+    throw invalidValue(`the value does not affect the victims ${untouched.join(', ')}`);
   }
-  const isCutOff = shape.evidence.some((one) => one.isOfCut === true && one.service === 'gone');
-  if (isCutOff) requireVictimsIsolated(resolved, { links, nodes, location });
-  return resolved;
-}
-
-/** Rejects a partition that tests nothing because a victim can still reach other nodes. */
-function requireVictimsIsolated(
-  { victims }: ResolvedFault,
-  {
-    links,
-    nodes,
-    location,
-  }: { links: readonly Link[]; nodes: readonly NodeId[]; location: string },
-): void {
+  if (!shape.evidence.some((one) => one.isOfCut === true && one.service === 'gone'))
+    return resolved;
+  // A partition tests nothing if a victim can still reach other nodes.
   const reaches = computeReachability(nodes, links);
   for (const victim of victims) {
     const other = nodes.find((node) => !victims.includes(node) && reaches(victim, node));
     if (other === undefined) continue;
-    throw invalidScheduleError(
-      `${location}.value`,
+    throw invalidValue(
       `${victim} should be isolated but can still reach ${other}; list every node of this run ` +
         'in the groups, or choose a partial partition such as bridge',
     );
   }
+  return resolved;
 }
 
 /** Returns the links that the fault affects. Throws if the nemesis rejects the fault's value. */

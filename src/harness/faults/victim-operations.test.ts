@@ -29,7 +29,7 @@ function countOneOperation(operation: {
     completedNs: completedMs * MILLISECOND,
     completion,
   });
-  const counts = Object.entries(windows.operations(0)).filter(([, count]) => count !== 0);
+  const counts = Object.entries(windows.counts(0).victims).filter(([, count]) => count !== 0);
   return Object.fromEntries(counts);
 }
 
@@ -78,7 +78,7 @@ test('a response from a node that is still reachable does not count as leaked', 
     const windows = new VictimOperationCounter();
     windows.open(0, { victims: [nodeId('n1')], startedNs: 0, reaches });
     windows.record({ ...operation('n1', 10, 20), completion: ok('n2') });
-    return windows.operations(0);
+    return windows.counts(0).victims;
   };
   expect(counts(() => true)).toMatchObject({ servedElsewhere: 1, leaked: 0 });
   expect(counts(() => false)).toMatchObject({ servedElsewhere: 1, leaked: 1 });
@@ -100,13 +100,13 @@ test('an operation counts as slowed when it spent at least the added delay withi
   windows.record(operation('n1', 90, 149));
   windows.record(operation('n1', 100, 149));
   windows.record(operation('n2', 100, 300));
-  expect(windows.operations(0).slowed).toBe(0);
+  expect(windows.counts(0).victims.slowed).toBe(0);
   windows.record(operation('n1', 90, 150));
   windows.close(0, 200);
   windows.record(operation('n1', 160, 300));
-  expect(windows.operations(0).slowed).toBe(1);
+  expect(windows.counts(0).victims.slowed).toBe(1);
   windows.record(operation('n1', 150, 300));
-  expect(windows.operations(0).slowed).toBe(2);
+  expect(windows.counts(0).victims.slowed).toBe(2);
 });
 
 test('operations on non-victim nodes are counted while the fault is active', () => {
@@ -114,13 +114,13 @@ test('operations on non-victim nodes are counted while the fault is active', () 
   windows.record(operation('n2', 10, 20));
   windows.open(0, { victims: [nodeId('n1')], startedNs: 100 });
   windows.record(operation('n2', 10, 99));
-  expect(windows.otherOperations(0)).toBe(0);
+  expect(windows.counts(0).others).toBe(0);
   windows.record(operation('n2', 10, 100));
   windows.close(0, 200);
   windows.record(operation('n2', 199, 300));
   windows.record(operation('n2', 200, 300));
-  expect(windows.otherOperations(0)).toBe(2);
-  expect(windows.contactedNodes(0)).toEqual(['n2']);
+  expect(windows.counts(0).others).toBe(2);
+  expect(windows.counts(0).contactedNodes).toEqual(['n2']);
 });
 
 test('a new fault does not stop the counting for an earlier one that is still healing', () => {
@@ -132,7 +132,7 @@ test('a new fault does not stop the counting for an earlier one that is still he
   windows.close(0, 200);
   windows.record(operation('n1', 190, 210));
   windows.record(operation('n1', 200, 210));
-  expect([windows.operations(0).ok, windows.operations(1).ok]).toEqual([2, 0]);
+  expect([windows.counts(0).victims.ok, windows.counts(1).victims.ok]).toEqual([2, 0]);
 });
 
 test('the interim counts treat an operation in flight as if the fault healed now', () => {
@@ -153,5 +153,5 @@ test('the interim counts treat an operation in flight as if the fault healed now
     others: 0,
     contactedNodes: [],
   });
-  expect(windows.operations(0)).toMatchObject({ ok: 0, delayed: 0, slowed: 0 });
+  expect(windows.counts(0).victims).toMatchObject({ ok: 0, delayed: 0, slowed: 0 });
 });

@@ -9,9 +9,9 @@ import type { FinishedOperation } from '../recorder.ts';
 /** An operation is delayed if it waited this long in a fault, or a quarter of a shorter fault. */
 const DELAY_THRESHOLD_NS = 250 * MILLISECOND;
 
-type Counts = Required<VictimOperationCounts>;
+type VictimCounts = Required<VictimOperationCounts>;
 
-const ZERO_COUNTS: Counts = {
+const ZERO_COUNTS: VictimCounts = {
   ok: 0,
   fail: 0,
   info: 0,
@@ -33,10 +33,12 @@ export interface StartedFault {
   readonly delayNs?: number | undefined;
 }
 
-/** The operation counts so far of a fault that is still active. */
-interface ActiveFaultCounts {
-  readonly victims: Counts;
+export interface FaultOperationCounts {
+  /** The operations that were sent to the victims. */
+  readonly victims: VictimCounts;
+  /** The number of operations that were in flight on other nodes during the fault. */
   readonly others: number;
+  /** The sorted nodes that had an operation in flight during the fault. */
   readonly contactedNodes: readonly string[];
 }
 
@@ -49,14 +51,13 @@ interface FaultWithCounts {
   healedNs: number;
   /** The time by which this fault and all earlier ones had healed. */
   healedUpToNs: number;
-  readonly counts: { -readonly [K in keyof Counts]: number };
+  readonly counts: { -readonly [K in keyof VictimCounts]: number };
   others: number;
-  /** The nodes that had an operation in flight during the fault. */
   readonly contactedNodes: Set<string>;
 }
 
 /**
- * Counts the operations that clients sent to the victims of a fault while it was active.
+ * VictimCounts the operations that clients sent to the victims of a fault while it was active.
  *
  * The time of sending decides: an operation that times out after the heal is still evidence. An
  * operation sent before the fault counts only if the fault delayed it. Such delays are the only
@@ -112,29 +113,17 @@ export class VictimOperationCounter {
     }
   }
 
-  /** Returns the counts of the operations that were sent to the victims of a fault. */
-  operations(fault: number): Counts {
-    return { ...(this.#findFault(fault)?.counts ?? ZERO_COUNTS) };
-  }
-
-  /** Returns how many operations were in flight on other nodes during the fault. */
-  otherOperations(fault: number): number {
-    return this.#findFault(fault)?.others ?? 0;
-  }
-
-  /** Returns the sorted nodes that had an operation in flight during the fault. */
-  contactedNodes(fault: number): readonly string[] {
-    return [...(this.#findFault(fault)?.contactedNodes ?? [])].toSorted();
+  counts(fault: number): FaultOperationCounts {
+    return copyCounts(this.#findFault(fault));
   }
 
   /**
    * Returns the counts that a fault would have if it healed now and every pending operation then
    * succeeded. The time that an operation has waited is known before it ends.
    */
-  interimCounts(fault: number, nowNs: number): ActiveFaultCounts {
+  interimCounts(fault: number, nowNs: number): FaultOperationCounts {
     const counted = this.#findFault(fault);
-    if (counted === undefined)
-      return { victims: { ...ZERO_COUNTS }, others: 0, contactedNodes: [] };
+    if (counted === undefined) return copyCounts(undefined);
     const { counts, contactedNodes } = counted;
     const trial = {
       ...counted,
@@ -145,16 +134,17 @@ export class VictimOperationCounter {
     for (const operation of this.#inFlight) {
       countOperation(trial, { ...operation, completedNs: nowNs, completion: OK_COMPLETION });
     }
-    return {
-      victims: trial.counts,
-      others: trial.others,
-      contactedNodes: [...trial.contactedNodes].toSorted(),
-    };
+    return copyCounts(trial);
   }
 
   #findFault(fault: number): FaultWithCounts | undefined {
     return this.#faults.find((one) => one.fault === fault);
   }
+}
+
+function copyCounts(counted: FaultWithCounts | undefined): FaultOperationCounts {
+  const { counts = ZERO_COUNTS, others = 0, contactedNodes = [] } = counted ?? {};
+  return { victims: { ...counts }, others, contactedNodes: [...contactedNodes].toSorted() };
 }
 
 function countOperation(counted: FaultWithCounts, operation: FinishedOperation): void {

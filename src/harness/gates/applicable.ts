@@ -1,8 +1,7 @@
+import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
 import { listRequiredEvidence } from './faults.ts';
 import type { GateInput } from './gates.ts';
-
-const PHASES = ['steady', 'fault', 'recovery'] as const;
 
 /**
  * Returns the names of the gates that passed, for CI reports. The gate of an operation type also
@@ -24,7 +23,6 @@ interface ApplicableGate {
   readonly names: readonly string[];
 }
 
-/** Returns all gates that apply to a run with this input. */
 export function listApplicableGates(input: GateInput): readonly ApplicableGate[] {
   const { functions, unappliedCount = () => 0, contention, finalAnswers = [], faults } = input;
   const gates: ApplicableGate[] = [];
@@ -32,10 +30,8 @@ export function listApplicableGates(input: GateInput): readonly ApplicableGate[]
     gates.push({ gate, names: [gate, ...alias] });
   };
   for (const f of functions) {
-    add(
-      `enough-${f}`,
-      PHASES.map((phase) => `enough-${f}-${phase}`),
-    );
+    const phaseGates = RUN_PHASES.map((phase) => `enough-${f}-${phase}`);
+    add(`enough-${f}`, phaseGates);
   }
   // This gate would check nothing for an operation type that was always applied.
   for (const f of functions) if (unappliedCount(f) > 0) add(`applied-${f}`);

@@ -49,7 +49,6 @@ export function checkGates(input: GateInput): readonly GateFailure[] {
     ...tooFew,
     ...checkPhaseGates({ ...input, functions: others }),
     ...checkContentionGates(input),
-    ...checkTransactionGates(input),
     ...checkFaultGates(input),
     ...checkFinalReadGate(input),
   ];
@@ -84,11 +83,9 @@ function checkOperationGates(input: GateInput): GateFailure[] {
   return [...tooFew, ...neverApplied];
 }
 
-function checkContentionGates({ contention }: GateInput): GateFailure[] {
-  if (contention === undefined) return [];
-  const { overlaps, readsOfOthers } = contention;
+function checkContentionGates({ contention, transactions }: GateInput): GateFailure[] {
   const failures: GateFailure[] = [];
-  if (overlaps === 0) {
+  if (contention?.overlaps === 0) {
     failures.push({
       gate: 'overlap',
       sentence:
@@ -96,7 +93,7 @@ function checkContentionGates({ contention }: GateInput): GateFailure[] {
         'sequential operations test little; increase --concurrency, --rate or --key-ops',
     });
   }
-  if (readsOfOthers === 0) {
+  if (contention?.readsOfOthers === 0) {
     failures.push({
       gate: 'reads-of-others',
       sentence:
@@ -104,11 +101,6 @@ function checkContentionGates({ contention }: GateInput): GateFailure[] {
         '--duration or --key-ops',
     });
   }
-  return failures;
-}
-
-function checkTransactionGates({ transactions }: GateInput): GateFailure[] {
-  const failures: GateFailure[] = [];
   if (transactions?.hasOverlap === false) {
     failures.push({
       gate: 'transactions-overlap',

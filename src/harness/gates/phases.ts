@@ -10,12 +10,11 @@ import { EVIDENCE_WAIT_ELECTIONS_MAX } from '../faults/injection.ts';
 /** In each phase, every operation type needs this share of what its average rate would yield. */
 const PHASE_THROUGHPUT_SHARE_MIN = 1 / 50;
 /** Phases in which the cluster could serve for less time than this are not checked. */
-const CHECKED_PHASE_NS_MIN = SECOND;
+const PHASE_SERVING_NS_MIN = SECOND;
 
 /** The operation counts of each phase. The phases add up to the duration of the workload. */
 export interface PhaseCounts {
   readonly okCount: (f: string, phase: Phase) => number;
-  /** Returns the total duration of a phase. */
   readonly lengthNs: (phase: Phase) => number;
   /** The duration of the recovery phase after each heal. */
   readonly recoveryNs: number;
@@ -48,20 +47,16 @@ export function checkPhaseGates(input: PhaseGateInput): readonly GateFailure[] {
   const totalNs = RUN_PHASES.reduce((sum, phase) => sum + phases.lengthNs(phase), 0);
   return RUN_PHASES.flatMap((phase) => {
     const servingNs = Math.min(phases.lengthNs(phase), expectedAvailableNs(phase, input, phases));
-    if (servingNs < CHECKED_PHASE_NS_MIN) return [];
+    if (servingNs < PHASE_SERVING_NS_MIN) return [];
     return functions.flatMap((f) => {
       const least = Math.floor(okCount(f) * (servingNs / totalNs) * PHASE_THROUGHPUT_SHARE_MIN);
       const seen = phases.okCount(f, phase);
       if (seen >= least) return [];
-      return [
-        {
-          gate: `enough-${f}-${phase}`,
-          sentence:
-            `expected at least ${least} successful ${f} operations ${PHASE_LABELS[phase]} (the ` +
-            `cluster could serve for ${formatDuration(servingNs)}), saw ${seen} of ` +
-            `${okCount(f)} in total: ${FIX_HINTS_BY_PHASE[phase]}`,
-        },
-      ];
+      const sentence =
+        `expected at least ${least} successful ${f} operations ${PHASE_LABELS[phase]} (the ` +
+        `cluster could serve for ${formatDuration(servingNs)}), saw ${seen} of ${okCount(f)} in ` +
+        `total: ${FIX_HINTS_BY_PHASE[phase]}`;
+      return { gate: `enough-${f}-${phase}`, sentence };
     });
   });
 }
@@ -114,13 +109,8 @@ function expectedAvailableNs(
  * Returns how long the cluster could serve during a membership change: from its completion or, if
  * the leader may have been removed, from the next election.
  */
-function servingNsAfterAdminChange({
-  leaderBefore = null,
-  victims,
-  members,
-  ...record
-}: InjectedFault): number {
-  const { election, startedNs, healedNs } = record;
+function servingNsAfterAdminChange(record: InjectedFault): number {
+  const { leaderBefore = null, victims, members, election, startedNs, healedNs } = record;
   const isDeposed =
     members !== undefined && leaderBefore !== null && victims.includes(leaderBefore);
   const fromNs = isDeposed ? (election?.atNs ?? healedNs) : startedNs;

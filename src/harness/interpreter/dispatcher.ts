@@ -4,7 +4,7 @@ import type { Draw, Generator } from '../../contracts/workload.ts';
 import { assert, assertNever, InvariantError } from '../../lib/assert.ts';
 
 /** The workload is deadlocked after this many rounds in which all clients wait for each other. */
-const IDLE_ROUNDS_MAX = 100;
+const DEADLOCK_POLL_ROUNDS = 100;
 
 export interface DispatchedOperation {
   readonly invocation: Invocation;
@@ -31,14 +31,10 @@ export class OperationDispatcher {
   #idleRounds = 0;
   #isClosed = false;
 
-  constructor(options: {
-    readonly generator: Generator;
-    readonly clock: Clock;
-    readonly clients: number;
-  }) {
-    this.#generator = options.generator;
-    this.#clock = options.clock;
-    this.#clients = options.clients;
+  constructor(generator: Generator, clock: Clock, clients: number) {
+    this.#generator = generator;
+    this.#clock = clock;
+    this.#clients = clients;
   }
 
   /**
@@ -117,7 +113,7 @@ export class OperationDispatcher {
    * poll by one client may have changed the result for another, for example by ending a phase.
    */
   #wakeIdleClientsToPoll(): void {
-    if (++this.#idleRounds > IDLE_ROUNDS_MAX) {
+    if (++this.#idleRounds > DEADLOCK_POLL_ROUNDS) {
       throw new InvariantError(
         'deadlock: every client waits for a completion, but no operation is in flight',
       );

@@ -1,7 +1,7 @@
 import type { Clock } from '../../contracts/clock.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { Generator } from '../../contracts/workload.ts';
-import { assert, assertNever, InvariantError } from '../../lib/assert.ts';
+import { assert, InvariantError } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { OperationDispatcher } from './dispatcher.ts';
 import { LogicalClient } from './logical-client.ts';
@@ -40,11 +40,7 @@ export async function interpret(options: InterpreterOptions): Promise<number> {
   const failed = new AbortController();
   const stop = AbortSignal.any([options.signal, failed.signal]);
   const done = new AbortController();
-  const dispatcher = new OperationDispatcher({
-    generator: options.generator,
-    clock,
-    clients: concurrency,
-  });
+  const dispatcher = new OperationDispatcher(options.generator, clock, concurrency);
   if (stop.aborted) dispatcher.close();
   else stop.addEventListener('abort', () => dispatcher.close(), { once: true });
   const chooseNode = options.chooseNode ?? assignRoundRobin(nodes);
@@ -53,16 +49,13 @@ export async function interpret(options: InterpreterOptions): Promise<number> {
   });
   const working = clients.map(async (client, slot) => {
     try {
-      await runClient({ client, slot, dispatcher, options, stop });
+      await runClient(client, slot, dispatcher, { ...options, signal: stop });
     } catch (error) {
       failed.abort(error);
     }
   });
-  const limit = enforceShutdownDeadline(deadlineNs + STUCK_CLIENT_GRACE_NS, {
-    clock,
-    stop,
-    done: done.signal,
-  });
+  const limitNs = deadlineNs + STUCK_CLIENT_GRACE_NS;
+  const limit = enforceShutdownDeadline(limitNs, { clock, stop, done: done.signal });
   try {
     await Promise.race([Promise.all(working), limit]);
   } finally {
@@ -73,19 +66,12 @@ export async function interpret(options: InterpreterOptions): Promise<number> {
   return Math.max(...clients.map((client) => client.process)) + 1;
 }
 
-async function runClient({
-  client,
-  slot,
-  dispatcher,
-  options: { pace, clock, pauseAfterFailNs },
-  stop,
-}: {
-  readonly client: LogicalClient;
-  readonly slot: number;
-  readonly dispatcher: OperationDispatcher;
-  readonly options: InterpreterOptions;
-  readonly stop: AbortSignal;
-}): Promise<void> {
+async function runClient(
+  client: LogicalClient,
+  slot: number,
+  dispatcher: OperationDispatcher,
+  { pace, clock, pauseAfterFailNs, signal: stop }: InterpreterOptions,
+): Promise<void> {
   await using owned = new AsyncDisposableStack();
   owned.use(client);
   for (;;) {
@@ -99,16 +85,7 @@ async function runClient({
     const intendedNs = turnNs === undefined ? undefined : Math.max(turnNs, heldUntilNs ?? 0);
     const completion = await client.perform(invocation, intendedNs);
     dispatcher.completed(process, invocation, completion);
-    switch (completion.type) {
-      case 'ok':
-      case 'info':
-        break;
-      case 'fail':
-        await clock.sleep(pauseAfterFailNs, stop);
-        break;
-      default:
-        assertNever(completion);
-    }
+    if (completion.type === 'fail') await clock.sleep(pauseAfterFailNs, stop);
   }
 }
 

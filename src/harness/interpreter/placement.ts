@@ -1,6 +1,6 @@
 import type { Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import { assertNever, defined } from '../../lib/assert.ts';
+import { defined } from '../../lib/assert.ts';
 
 /**
  * The node that a client reads from: its assigned node (`any`), the last known leader, or a
@@ -15,7 +15,6 @@ export type ClientNodeChooser = (client: number, invocation: Invocation) => Node
 export interface PlacementOptions {
   readonly nodes: readonly NodeId[];
   readonly members: () => readonly NodeId[];
-  /** Returns the current leader, if known. */
   readonly leader: () => NodeId | undefined;
   readonly readFrom: ReadRoutingMode;
   readonly isRead: (f: string) => boolean;
@@ -26,7 +25,7 @@ export interface PlacementOptions {
 
 /** Assigns clients to the nodes round-robin, whether or not the nodes are members. */
 export function assignRoundRobin(nodes: readonly NodeId[]): (client: number) => NodeId {
-  return (client) => defined(nodes[client % nodes.length], 'a node for every client');
+  return (client) => defined(nodes[client % nodes.length], 'there is no node to assign');
 }
 
 /**
@@ -50,17 +49,8 @@ export function createPlacement(options: PlacementOptions): ClientNodeChooser {
     if (readFrom === 'any' || !isRead(f)) return bound;
     lastLeader = leader() ?? lastLeader;
     if (lastLeader === undefined) return bound;
-    switch (readFrom) {
-      case 'leader':
-        return lastLeader;
-      case 'follower': {
-        const others = members().filter((node) => node !== lastLeader);
-        return bound !== lastLeader || others.length === 0
-          ? bound
-          : assignRoundRobin(others)(client);
-      }
-      default:
-        return assertNever(readFrom);
-    }
+    if (readFrom === 'leader') return lastLeader;
+    const others = members().filter((node) => node !== lastLeader);
+    return bound !== lastLeader || others.length === 0 ? bound : assignRoundRobin(others)(client);
   };
 }
