@@ -1,35 +1,29 @@
-import type { Clock } from '../contracts/clock.ts';
 import type {
   AdminOutcome,
   AdminRequest,
   Capability,
   Cluster,
-  LeadershipControl,
-  MembershipControl,
   Members,
 } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Target } from '../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { extendCluster } from './extend-cluster.ts';
+import {
+  extendCluster,
+  type ExtensionOptions,
+  PROBE_INTERVAL_NS,
+  PROBE_TIMEOUT_NS,
+  probeStatus,
+} from './extend-cluster.ts';
 
 /** A membership change may have to wait for an election and for new nodes to catch up. */
 const MEMBERSHIP_CHANGE_NS_MAX = 15 * SECOND;
 const LEADER_TRANSFER_NS_MAX = 10 * SECOND;
-/** Timeouts for a single admin request. */
-const MEMBERSHIP_REPLY_NS_MAX = 5 * SECOND;
-const TRANSFER_RESPONSE_NS_MAX = 2 * SECOND;
-const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
-/** The interval between checks of a request's effect, and the delay before a retry. */
-const PROBE_INTERVAL_NS = 20 * MILLISECOND;
+const MEMBERSHIP_REQUEST_TIMEOUT_NS = 5 * SECOND;
+const TRANSFER_REQUEST_TIMEOUT_NS = 2 * SECOND;
 const RETRY_DELAY_NS = 100 * MILLISECOND;
 
-export interface AdminOperationsOptions {
-  readonly target: Pick<Target, 'probe' | 'admin'>;
-  readonly clock: Clock;
-  /** Aborts the operation in progress. */
-  readonly signal: AbortSignal;
-}
+type AdminOperationsOptions = ExtensionOptions<'admin'>;
 
 /** Returns the admin capabilities (membership, leadership) that the target supports. */
 export function adminCapabilities({ admin }: Pick<Target, 'admin'>): readonly Capability[] {
@@ -44,9 +38,18 @@ export function adminCapabilities({ admin }: Pick<Target, 'admin'>): readonly Ca
 export function withAdminOperations(cluster: Cluster, options: AdminOperationsOptions): Cluster {
   const operations = new AdminOperations(cluster, options);
   const capabilities = adminCapabilities(options.target);
+  const { nodes, spares = [] } = cluster;
   return extendCluster(cluster, {
-    ...(capabilities.includes('membership') ? { membership: operations.membership } : {}),
-    ...(capabilities.includes('leadership') ? { leadership: operations.leadership } : {}),
+    ...(capabilities.includes('membership') && {
+      membership: {
+        first: nodes.filter((node) => !spares.includes(node)),
+        members: (node) => operations.fetchMembership(node),
+        change: (voters) => operations.changeMembership(voters),
+      },
+    }),
+    ...(capabilities.includes('leadership') && {
+      leadership: { transfer: (to) => operations.transferLeadership(to) },
+    }),
   });
 }
 
@@ -74,27 +77,14 @@ class AdminOperations {
     this.#options = options;
   }
 
-  get membership(): MembershipControl {
-    const { nodes, spares = [] } = this.#cluster;
-    return {
-      first: nodes.filter((node) => !spares.includes(node)),
-      members: (node) => this.#fetchMembership(node),
-      change: (voters) => this.#changeMembership(voters),
-    };
-  }
-
-  get leadership(): LeadershipControl {
-    return { transfer: (to) => this.#transferLeadership(to) };
-  }
-
-  #changeMembership(voters: readonly NodeId[]): Promise<AdminRequest> {
+  changeMembership(voters: readonly NodeId[]): Promise<AdminRequest> {
     const { admin } = this.#options.target;
     let known: Members | undefined;
     return this.#retryUntilApplied({
       requested: voters,
       limitNs: MEMBERSHIP_CHANGE_NS_MAX,
       isDone: async ({ node }) => {
-        known = await this.#fetchMembership(node);
+        known = await this.fetchMembership(node);
         return (
           known !== undefined && isMembershipStable(known) && haveSameNodes(known.voters, voters)
         );
@@ -102,13 +92,13 @@ class AdminOperations {
       send: async ({ node }, timeoutNs) => {
         // Do not send a request while a change is in progress: it may be this same change.
         if (known === undefined || !isMembershipStable(known)) return undefined;
-        const limitNs = Math.min(timeoutNs, MEMBERSHIP_REPLY_NS_MAX);
+        const limitNs = Math.min(timeoutNs, MEMBERSHIP_REQUEST_TIMEOUT_NS);
         return admin?.changeMembers?.(this.#cluster.url(node), voters, limitNs);
       },
     });
   }
 
-  async #transferLeadership(to: NodeId): Promise<AdminRequest> {
+  async transferLeadership(to: NodeId): Promise<AdminRequest> {
     const { admin } = this.#options.target;
     let led: AdminRequest['led'];
     let termBefore: number | undefined;
@@ -121,7 +111,7 @@ class AdminOperations {
         return led !== undefined;
       },
       send: async ({ node }, timeoutNs) => {
-        const limitNs = Math.min(timeoutNs, TRANSFER_RESPONSE_NS_MAX);
+        const limitNs = Math.min(timeoutNs, TRANSFER_REQUEST_TIMEOUT_NS);
         return admin?.transferLeadership?.(this.#cluster.url(node), to, limitNs);
       },
     });
@@ -147,30 +137,29 @@ class AdminOperations {
           const response = await send(leader, leftNs());
           if (response !== undefined) {
             attempts++;
-            outcome = shouldReplaceOutcome(response, outcome) ? response : outcome;
+            // A rejection must not replace the outcome of an attempt that may have taken effect.
+            if (outcome.type === 'refused' || response.type !== 'refused') outcome = response;
             notBeforeNs = clock.now() + RETRY_DELAY_NS;
             // The leader reported success, so verify the result immediately.
             if (response.type === 'done' && leftNs() > 0) continue;
           }
         }
       }
-      if (leftNs() <= 0 || signal.aborted) return ended(markUnconfirmed(outcome));
+      if (leftNs() <= 0 || signal.aborted) return ended(treatUnconfirmedAsUnknown(outcome));
       await clock.sleep(Math.min(PROBE_INTERVAL_NS, leftNs()), signal);
     }
   }
 
-  async #fetchMembership(node: NodeId): Promise<Members | undefined> {
+  async fetchMembership(node: NodeId): Promise<Members | undefined> {
     return this.#options.target.admin?.members?.(this.#cluster.url(node), PROBE_TIMEOUT_NS);
   }
 
   /** Returns the node that claims leadership in the highest term, if there is one. */
   async #findLeader(): Promise<Leader | undefined> {
-    const { nodes } = this.#cluster;
+    const { target } = this.#options;
     const leaders = await Promise.all(
-      nodes.map(async (node): Promise<readonly Leader[]> => {
-        const status = await this.#options.target.probe(this.#cluster.url(node), PROBE_TIMEOUT_NS);
-        if (status === undefined || 'failure' in status) return [];
-        const { role, term } = status;
+      this.#cluster.nodes.map(async (node): Promise<readonly Leader[]> => {
+        const { role, term } = (await probeStatus(target, this.#cluster.url(node))) ?? {};
         return role === 'leader' && term !== undefined ? [{ node, term }] : [];
       }),
     );
@@ -178,13 +167,8 @@ class AdminOperations {
   }
 }
 
-/** A later rejection must not replace the outcome of an attempt that may have taken effect. */
-function shouldReplaceOutcome(response: AdminOutcome, before: AdminOutcome): boolean {
-  return before.type === 'refused' || response.type !== 'refused';
-}
-
 /** An acknowledged request whose effect was not observed may still take effect later. */
-function markUnconfirmed(outcome: AdminOutcome): AdminOutcome {
+function treatUnconfirmedAsUnknown(outcome: AdminOutcome): AdminOutcome {
   return outcome.type === 'done'
     ? { type: 'unknown', error: 'the request was acknowledged, but no leader showed its effect' }
     : outcome;

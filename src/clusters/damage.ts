@@ -1,4 +1,3 @@
-import type { Clock } from '../contracts/clock.ts';
 import type {
   Cluster,
   DamageControl,
@@ -10,31 +9,27 @@ import type {
   UnexpectedExit,
 } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
-import type { DataFileDamage, DamageKind, Target } from '../contracts/target.ts';
+import type { DataFileDamage, DamageKind } from '../contracts/target.ts';
 import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { defined } from '../lib/assert.ts';
-import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { extendCluster } from './extend-cluster.ts';
+import { SECOND } from '../lib/duration.ts';
+import {
+  extendCluster,
+  type ExtensionOptions,
+  PROBE_INTERVAL_NS,
+  probeStatus,
+} from './extend-cluster.ts';
 
 /** Time limit for a restarted node to load its data and either respond or exit. */
 const RESTART_TIMEOUT_NS = 15 * SECOND;
-const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
-const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 /** The fallback kind of damage, which is possible with any data. */
 const FALLBACK_DAMAGE_KIND: DamageKind = 'bit-flip';
 const DATA_DAMAGE_KINDS: readonly DamageKind[] = [FALLBACK_DAMAGE_KIND, 'missing-file', 'snapshot'];
 /** Any bit would do; this one is in the middle of the byte. */
-const FLIPPED_BIT = 0x10;
-
-export interface DamageOptions {
-  readonly target: Pick<Target, 'probe' | 'damage'>;
-  readonly clock: Clock;
-  /** Aborts the operation in progress. */
-  readonly signal: AbortSignal;
-}
+const BIT_FLIP_MASK = 0x10;
 
 /** Adds the data corruption fault, if the target supports it and node files are accessible. */
-export function withDataCorruption(cluster: Cluster, options: DamageOptions): Cluster {
+export function withDataCorruption(cluster: Cluster, options: ExtensionOptions<'damage'>): Cluster {
   const { files, processes } = cluster;
   if (options.target.damage === undefined || files === undefined || processes === undefined) {
     return cluster;
@@ -46,30 +41,28 @@ export function withDataCorruption(cluster: Cluster, options: DamageOptions): Cl
   });
 }
 
-interface DamagedNode {
-  /** Restores the original data. */
-  readonly undo: (stored: NodeFiles) => Promise<void>;
-}
+/** Restores the original data of a damaged node. */
+type UndoDamage = (stored: NodeFiles) => Promise<void>;
 
 interface AppliedDamage {
   readonly done: DamageKind;
   readonly damage: DataFileDamage;
 }
 
-type DamagerOptions = DamageOptions & {
+type InjectorOptions = ExtensionOptions<'damage'> & {
   readonly cluster: Cluster;
   readonly files: FileControl;
   readonly processes: ProcessControl;
 };
 
 class DataDamageInjector implements DamageControl {
-  readonly #options: DamagerOptions;
-  readonly #damaged = new Map<NodeId, DamagedNode>();
+  readonly #options: InjectorOptions;
+  readonly #damaged = new Map<NodeId, UndoDamage>();
   /** Nodes with damaged data. Their exits are expected and are not reported as crashes. */
   readonly #expectedToExit = new Set<NodeId>();
   readonly #listeners: ((exit: UnexpectedExit) => void)[] = [];
 
-  constructor(options: DamagerOptions) {
+  constructor(options: InjectorOptions) {
     this.#options = options;
   }
 
@@ -105,15 +98,13 @@ class DataDamageInjector implements DamageControl {
     await processes.kill(node);
     // A restart may create another log file, so it is worth a retry. A snapshot takes longer.
     const mayComeSoon = wanted === 'missing-file';
-    let found = await this.#tryDamage(
-      node,
-      mayComeSoon ? [wanted] : [wanted, FALLBACK_DAMAGE_KIND],
-    );
+    const kinds = [wanted, FALLBACK_DAMAGE_KIND];
+    let found = await this.#tryDamage(node, mayComeSoon ? [wanted] : kinds);
     if (found === undefined && mayComeSoon) {
       await processes.start(node);
       await this.#waitForResponseOrExit(node);
       await processes.kill(node);
-      found = await this.#tryDamage(node, [wanted, FALLBACK_DAMAGE_KIND]);
+      found = await this.#tryDamage(node, kinds);
     }
     await processes.start(node);
     const response = await this.#waitForResponseOrExit(node);
@@ -132,7 +123,7 @@ class DataDamageInjector implements DamageControl {
     for (const done of kinds) {
       const damage = await target.damage?.(done, stored);
       if (damage === undefined) continue;
-      this.#damaged.set(node, { undo: await applyDamage(stored, damage) });
+      this.#damaged.set(node, await applyDamage(stored, damage));
       this.#expectedToExit.add(node);
       return { done, damage };
     }
@@ -144,8 +135,7 @@ class DataDamageInjector implements DamageControl {
     const deadlineNs = clock.now() + RESTART_TIMEOUT_NS;
     while (clock.now() < deadlineNs && !signal.aborted) {
       if (processes.pid(node) === undefined) return 'refused';
-      const status = await target.probe(cluster.url(node), PROBE_TIMEOUT_NS);
-      if (status !== undefined && !('failure' in status)) return 'served';
+      if ((await probeStatus(target, cluster.url(node))) !== undefined) return 'served';
       await clock.sleep(PROBE_INTERVAL_NS, signal);
     }
     return 'silent';
@@ -156,11 +146,11 @@ class DataDamageInjector implements DamageControl {
     const { processes } = this.#options;
     await awaitAllSettled(
       nodes.map(async (node) => {
-        const damaged = this.#damaged.get(node);
+        const undo = this.#damaged.get(node);
         if (processes.pid(node) === undefined) {
-          if (damaged !== undefined) {
+          if (undo !== undefined) {
             await using stored = await this.#options.files.open(node);
-            await damaged.undo(stored);
+            await undo(stored);
           }
           // From now on, an exit of the node counts as a crash.
           this.#expectedToExit.delete(node);
@@ -173,11 +163,7 @@ class DataDamageInjector implements DamageControl {
   }
 }
 
-/** Applies the damage and returns a function that reverts it. */
-async function applyDamage(
-  stored: NodeFiles,
-  damage: DataFileDamage,
-): Promise<DamagedNode['undo']> {
+async function applyDamage(stored: NodeFiles, damage: DataFileDamage): Promise<UndoDamage> {
   const { path } = damage;
   if (!('at' in damage)) {
     await stored.moveAside(path);
@@ -185,7 +171,7 @@ async function applyDamage(
   }
   const { at } = damage;
   const before = await stored.read(path, at, 1);
-  const byte = defined(before[0], `${path} has a byte at offset ${at}`);
-  await stored.write(path, at, Uint8Array.of(byte ^ FLIPPED_BIT));
+  const byte = defined(before[0], `${path} has no byte at offset ${at}`);
+  await stored.write(path, at, Uint8Array.of(byte ^ BIT_FLIP_MASK));
   return (later) => later.write(path, at, before);
 }

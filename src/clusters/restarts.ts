@@ -1,4 +1,3 @@
-import type { Clock } from '../contracts/clock.ts';
 import type { Cluster, ProcessControl } from '../contracts/cluster.ts';
 import type {
   RestartControl,
@@ -7,46 +6,31 @@ import type {
   ObservedFault,
 } from '../contracts/machine.ts';
 import type { NodeId } from '../contracts/names.ts';
-import type { Target } from '../contracts/target.ts';
 import { defined } from '../lib/assert.ts';
-import { MILLISECOND, SECOND } from '../lib/duration.ts';
-import { extendCluster } from './extend-cluster.ts';
+import { SECOND } from '../lib/duration.ts';
+import {
+  extendCluster,
+  type ExtensionOptions,
+  PROBE_INTERVAL_NS,
+  probeStatus,
+} from './extend-cluster.ts';
 
-/** Time limit for a graceful shutdown. */
 const SHUTDOWN_GRACE_NS = 5 * SECOND;
 /** Time limit for all nodes to serve again. If it expires, the remaining restarts are skipped. */
 const RECOVERY_TIMEOUT_NS = 60 * SECOND;
-const PROBE_TIMEOUT_NS = 500 * MILLISECOND;
-const PROBE_INTERVAL_NS = 20 * MILLISECOND;
 
-export interface RestartOptions {
-  readonly target: Pick<Target, 'probe' | 'hasLeader' | 'roles'>;
-  readonly clock: Clock;
-  /** Aborts the operation in progress. */
-  readonly signal: AbortSignal;
-}
+type RestartOptions = ExtensionOptions<'hasLeader' | 'roles'>;
 
 /** Adds rolling restarts to a cluster whose nodes support graceful shutdown. */
 export function withRestarts(cluster: Cluster, options: RestartOptions): Cluster {
   const { processes } = cluster;
   if (processes?.stop === undefined) return cluster;
-  const end = {
-    stop: async (node: NodeId) => (await processes.stop?.(node, SHUTDOWN_GRACE_NS)) === true,
-    kill: async (node: NodeId) => {
-      await processes.kill(node);
-      return false;
-    },
-  };
-  return extendCluster(cluster, {
-    restarts: new Restarter({ ...options, cluster, processes, end }),
-  });
+  return extendCluster(cluster, { restarts: new Restarter({ ...options, cluster, processes }) });
 }
 
 type RestarterOptions = RestartOptions & {
   readonly cluster: Cluster;
   readonly processes: ProcessControl;
-  /** Resolves once the node is down, to true if the node exited gracefully. */
-  readonly end: Readonly<Record<'stop' | 'kill', (node: NodeId) => Promise<boolean>>>;
 };
 
 class Restarter implements RestartControl {
@@ -87,7 +71,7 @@ class Restarter implements RestartControl {
     // An upgrade step restarts only some nodes, but waits for all of them.
     const all = how === 'stop' || how === 'kill' ? nodes : this.#options.cluster.nodes;
     // Wait before the first restart too, because some nodes may not know a new leader yet.
-    let areServing = await this.#untilAllServe(all, signal);
+    let areServing = await this.#waitUntilAllServe(all, signal);
     for (const node of nodes) {
       if (!areServing || signal.aborted) return;
       const observation = await this.#restartNodeByKind(node, how, all);
@@ -103,7 +87,7 @@ class Restarter implements RestartControl {
   ): Promise<RestartObservation> {
     if (how === 'stop' || how === 'kill')
       return (await this.#stopAndStartNode(node, how, all)).observation;
-    const versions = defined(this.#options.cluster.versions, 'the run has two versions');
+    const versions = defined(this.#options.cluster.versions, 'an upgrade needs two versions');
     const reportedBefore = await this.#reportedVersion(node);
     const names = versions.install(node, how === 'upgrade' ? 'newer' : 'older');
     const { observation, downNs } = await this.#stopAndStartNode(node, 'stop', all);
@@ -113,8 +97,7 @@ class Restarter implements RestartControl {
 
   async #reportedVersion(node: NodeId): Promise<string | null> {
     const { cluster, target } = this.#options;
-    const status = await target.probe(cluster.url(node), PROBE_TIMEOUT_NS);
-    return status === undefined || 'failure' in status ? null : (status.version ?? null);
+    return (await probeStatus(target, cluster.url(node)))?.version ?? null;
   }
 
   async #stopAndStartNode(
@@ -122,14 +105,16 @@ class Restarter implements RestartControl {
     how: 'stop' | 'kill',
     all: readonly NodeId[],
   ): Promise<{ readonly observation: RestartObservation; readonly downNs: number }> {
-    const { clock, processes, end } = this.#options;
+    const { clock, processes } = this.#options;
     const pidBefore = processes.pid(node) ?? null;
     const endedNs = clock.now();
-    const endedByItself = await end[how](node);
+    let endedByItself = false;
+    if (how === 'kill') await processes.kill(node);
+    else endedByItself = (await processes.stop?.(node, SHUTDOWN_GRACE_NS)) === true;
     const downNs = clock.now();
     await processes.start(node);
     const pidAfter = processes.pid(node) ?? null;
-    const servesNs = (await this.#untilAllServe(all)) ? clock.now() : null;
+    const servesNs = (await this.#waitUntilAllServe(all)) ? clock.now() : null;
     return {
       observation: { type: 'restart', node, pidBefore, pidAfter, endedByItself, endedNs, servesNs },
       downNs,
@@ -137,12 +122,12 @@ class Restarter implements RestartControl {
   }
 
   /** Returns true once all nodes serve, or false on timeout or abort. */
-  async #untilAllServe(nodes: readonly NodeId[], ended?: AbortSignal): Promise<boolean> {
+  async #waitUntilAllServe(nodes: readonly NodeId[], ended?: AbortSignal): Promise<boolean> {
     const { clock, processes } = this.#options;
     const signal = AbortSignal.any([this.#options.signal, ...(ended === undefined ? [] : [ended])]);
     const startedNs = clock.now();
     while (!signal.aborted && clock.now() - startedNs < RECOVERY_TIMEOUT_NS) {
-      if ((await this.#findUnavailableNodes(nodes)).length === 0) return true;
+      if (await this.#areAllServing(nodes)) return true;
       // A node that stays down has crashed and will not come back.
       const isDown = nodes.some((node) => processes.pid(node) === undefined);
       if (isDown && clock.now() - startedNs > SHUTDOWN_GRACE_NS) return false;
@@ -152,21 +137,18 @@ class Restarter implements RestartControl {
   }
 
   /**
-   * Returns the nodes that do not respond or, if the target has a leader, are not in the term of a
-   * current leader. The term matters because a node keeps reporting a stopped leader for a while.
+   * Returns whether all nodes respond and, if the target has a leader, are in the term of a current
+   * leader. The term matters because a node keeps reporting a stopped leader for a while.
    */
-  async #findUnavailableNodes(nodes: readonly NodeId[]): Promise<readonly NodeId[]> {
+  async #areAllServing(nodes: readonly NodeId[]): Promise<boolean> {
     const { cluster, target } = this.#options;
-    const responses = await Promise.all(
-      nodes.map((node) => target.probe(cluster.url(node), PROBE_TIMEOUT_NS)),
-    );
-    const statuses = responses.map((one) => (one && 'failure' in one ? undefined : one));
-    if (target.hasLeader !== true) return nodes.filter((_, i) => statuses[i] === undefined);
+    const statuses = await Promise.all(nodes.map((node) => probeStatus(target, cluster.url(node))));
+    if (target.hasLeader !== true) return !statuses.includes(undefined);
     const termMax = Math.max(...statuses.map((status) => status?.term ?? 0));
     const hasLeader = statuses.some((one) => one?.role === 'leader' && one.term === termMax);
     // Some roles do not take part in elections and report no term.
     const defaultTerm = target.roles === undefined ? undefined : termMax;
     const terms = statuses.map((status) => status && (status.term ?? defaultTerm));
-    return nodes.filter((_, i) => !hasLeader || terms[i] !== termMax);
+    return terms.every((term) => hasLeader && term === termMax);
   }
 }

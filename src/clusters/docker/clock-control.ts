@@ -37,13 +37,8 @@ export const CLOCK_FEATURE: PodFeature = {
   async open() {
     return {
       shared: [CLOCK_DIRECTORY],
-      adapt: async (_node, options) => ({
-        ...options,
-        Env: [...(options.Env ?? []), ...FAKETIME_ENV_VARS],
-      }),
+      env: FAKETIME_ENV_VARS,
       controls: async (pods) => ({ clocks: new PodClocks(pods) }),
-      // The shared directory is removed with the pods.
-      [Symbol.asyncDispose]: async () => {},
     };
   },
 };

@@ -3,7 +3,7 @@ import type Dockerode from 'dockerode';
 import { withTimeLimit } from '../local/time-limit.ts';
 
 /** Most scripts take milliseconds, but can be a thousand times slower on a busy machine. */
-const RESPONSE_LIMIT_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 
 /** Stdin closes when the harness detaches, which ends a process that reads it. */
 export const OPEN_STDIN_OPTIONS = {
@@ -66,7 +66,7 @@ export class ContainerShell {
    * @param limitMs - the timeout, excluding time in the queue
    * @throws when the exit code is not 0
    */
-  run(script: string, limitMs: number = RESPONSE_LIMIT_MS): Promise<string> {
+  run(script: string, limitMs: number = RESPONSE_TIMEOUT_MS): Promise<string> {
     const turn = this.#queueTail.then(() => this.#runScript(script, limitMs));
     this.#queueTail = turn.catch(() => {});
     return turn;

@@ -54,13 +54,10 @@ export const DISKS_FEATURE: PodFeature = {
         disks: new DiskFaults(manager, pods),
         files: createFileControl(manager),
       }),
-      // The devices disappear with the manager's container, which is removed by its run labels.
-      [Symbol.asyncDispose]: async () => {},
     };
   },
 };
 
-/** Injects faults into the disks that a `DiskManager` created. */
 export class DiskFaults implements DiskControl {
   readonly #manager: DiskManager;
   readonly #pods: Pods;

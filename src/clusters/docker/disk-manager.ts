@@ -7,10 +7,10 @@ import { ContainerShell, OPEN_STDIN_OPTIONS } from './container-shell.ts';
 import type { PodContext } from './pod-feature.ts';
 
 /** One script may mount and unmount the disks of several nodes on a busy machine. */
-const SCRIPT_LIMIT_MS = 60_000;
+const SCRIPT_TIMEOUT_MS = 60_000;
 
 /** The size of each node's disk. The image is sparse, so only written data uses memory. */
-const DISK_BYTES = 256 * 2 ** 20;
+const NODE_DISK_BYTES = 256 * 2 ** 20;
 
 /**
  * Shell functions shared by all scripts. Programs are called by absolute path, because the shell's
@@ -27,7 +27,7 @@ const SHELL_SCRIPT_PRELUDE = `
 mkdir -p /mnt /away
 mknod /dev/loop-control c 10 237
 make() {
-  truncate -s ${DISK_BYTES} /disks/$1.img
+  truncate -s ${NODE_DISK_BYTES} /disks/$1.img
   /usr/sbin/mke2fs -q -F -t ext4 -m 0 -E lazy_itable_init=0,lazy_journal_init=1 /disks/$1.img
   for attempt in 1 2 3 4 5 6 7 8 9 10; do
     device=$(/usr/sbin/losetup -f)
@@ -97,12 +97,12 @@ export class DiskManager {
       await shell.run(
         `mkdir -p /memory/${context.name}\nln -s /memory/${context.name} /disks${SHELL_SCRIPT_PRELUDE}`,
       );
-      for (const node of nodes) await shell.run(withErrexit(`make ${node}`), SCRIPT_LIMIT_MS);
+      for (const node of nodes) await shell.run(withErrexit(`make ${node}`), SCRIPT_TIMEOUT_MS);
       const found = await shell.run('cd /disks && grep -H . *.device');
       const devices = new Map(
         nodes.map((node) => {
           const device = new RegExp(`^${node}\\.device:(\\S+)$`, 'm').exec(found)?.[1];
-          return [node, defined(device, `the disk of ${node} has a device`)];
+          return [node, defined(device, `the disk of ${node} has no loop device`)];
         }),
       );
       await Promise.all(
@@ -133,13 +133,13 @@ export class DiskManager {
 
   /** Returns the `major:minor` device number that cgroups use, such as `7:3`. */
   deviceNumber(node: NodeId): string {
-    const device = defined(this.#devices.get(node), `${node} has a disk`);
+    const device = defined(this.#devices.get(node), `${node} has no disk`);
     return `7:${device.replace('/dev/loop', '')}`;
   }
 
   /** Runs a script with `set -e`. The script may call the functions in `SHELL_SCRIPT_PRELUDE`. */
   run(script: string): Promise<string> {
-    return this.#shell.run(withErrexit(script), SCRIPT_LIMIT_MS);
+    return this.#shell.run(withErrexit(script), SCRIPT_TIMEOUT_MS);
   }
 }
 
@@ -164,7 +164,7 @@ function managerContainerOptions(
     ...OPEN_STDIN_OPTIONS,
     HostConfig: {
       NetworkMode: 'none',
-      Tmpfs: { '/memory': `size=${context.nodes.length * DISK_BYTES}` },
+      Tmpfs: { '/memory': `size=${context.nodes.length * NODE_DISK_BYTES}` },
       CapDrop: ['ALL'],
       // Needed to mount, to create devices, and to access files that a node owns.
       CapAdd: ['SYS_ADMIN', 'MKNOD', 'DAC_OVERRIDE'],

@@ -23,9 +23,9 @@ interface TcpLocation {
   readonly certificates?: string | undefined;
 }
 
-const DEFAULT_PORT = '2375';
+const DOCKER_TCP_PORT = '2375';
 /** This port always implies TLS. */
-const TLS_PORT = '2376';
+const DOCKER_TLS_PORT = '2376';
 
 /**
  * Lists possible engine locations in order of preference. If `DOCKER_HOST` is set, it is the only
@@ -85,10 +85,10 @@ function parseLocation(
   // URL parsing drops a scheme's default port. The `tcp` scheme has no default port.
   const url = URL.parse(address.replace(/^(?:https?:\/\/|(?!.*\/\/))/, 'tcp://'));
   if (url?.protocol !== 'tcp:' || url.hostname === '') return undefined;
-  const isSecure = usesTls || address.startsWith('https:') || url.port === TLS_PORT;
+  const isSecure = usesTls || address.startsWith('https:') || url.port === DOCKER_TLS_PORT;
   return {
     host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
-    port: Number(url.port === '' ? DEFAULT_PORT : url.port),
+    port: Number(url.port === '' ? DOCKER_TCP_PORT : url.port),
     ...(isSecure ? { certificates } : {}),
   };
 }

@@ -4,7 +4,7 @@ import { claimPorts, listConsecutivePorts, requireFreePorts } from '../local/por
 
 /** One port on 127.0.0.1 per node, forwarded to the node's client port. */
 export interface HostPorts extends AsyncDisposable {
-  of(node: NodeId): number;
+  portOf(node: NodeId): number;
 }
 
 /**
@@ -21,15 +21,15 @@ export async function claimHostPorts(
   const ports =
     claimed?.ports ?? listConsecutivePorts(basePort ?? 0, nodes.length).slice(0, nodes.length);
   const layout = nodes.map((node, i) => {
-    const port = defined(ports[i], 'each node has a port');
+    const port = defined(ports[i], `no port was reserved for ${node}`);
     return { node, clientPort: port, peerPort: port };
   });
   // Only the client ports of the local cluster layout are used.
-  const dialerPort = defined(ports[0], 'a cluster has at least one node');
+  const dialerPort = defined(ports[0], 'the cluster has no nodes');
   if (claimed === undefined) await requireFreePorts({ nodes: layout, links: [], dialerPort });
   const byNode = new Map(layout.map(({ node, clientPort }) => [node, clientPort]));
   return {
-    of: (node) => defined(byNode.get(node), `unknown node ${node}`),
+    portOf: (node) => defined(byNode.get(node), `unknown node ${node}`),
     [Symbol.asyncDispose]: async () => claimed?.[Symbol.asyncDispose](),
   };
 }

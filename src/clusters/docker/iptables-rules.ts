@@ -73,24 +73,16 @@ export function packetFilterRules(
       // A two-way cut drops all ports and protocols.
       if (inward?.isCut === true && outward?.isCut === true) return [`${from} -j DROP`];
       const lose = (loss: number): string => `-m statistic --mode random --probability ${loss}`;
-      return [
-        ...(inward?.isCut === true
-          ? [`${from} -p tcp -m multiport --dports ${INTER_POD_PORTS} -j DROP`]
-          : []),
-        ...(outward?.isCut === true
-          ? [`${from} -p tcp -m multiport --sports ${INTER_POD_PORTS} -j DROP`]
-          : []),
-        ...(inward !== undefined && inward.loss > 0
-          ? [
-              `${from} -p tcp --dport ${PEER_PORT} ${lose(inward.loss)} -j ${inboundChainName(other)}`,
-            ]
-          : []),
-        ...(outward !== undefined && outward.loss > 0
-          ? [
-              `${from} -p tcp --sport ${PEER_PORT} ${lose(outward.loss)} -j ${outboundChainName(other)}`,
-            ]
-          : []),
-      ];
+      const tcp: string[] = [];
+      if (inward?.isCut === true) tcp.push(`-m multiport --dports ${INTER_POD_PORTS} -j DROP`);
+      if (outward?.isCut === true) tcp.push(`-m multiport --sports ${INTER_POD_PORTS} -j DROP`);
+      if (inward !== undefined && inward.loss > 0) {
+        tcp.push(`--dport ${PEER_PORT} ${lose(inward.loss)} -j ${inboundChainName(other)}`);
+      }
+      if (outward !== undefined && outward.loss > 0) {
+        tcp.push(`--sport ${PEER_PORT} ${lose(outward.loss)} -j ${outboundChainName(other)}`);
+      }
+      return tcp.map((rule) => `${from} -p tcp ${rule}`);
     });
   return joinLines('*filter', ':GONG - [0:0]', ...rules, 'COMMIT');
 }

@@ -71,7 +71,7 @@ const LAUNCH_ATTEMPTS_MAX = 3;
  *   `basePort` is out of range; or the signal's abort reason
  */
 export async function launchDockerCluster(options: DockerClusterOptions): Promise<Cluster> {
-  assert(options.nodes > 0, 'a cluster has at least one node');
+  assert(options.nodes > 0, 'a cluster needs at least one node');
   options.signal?.throwIfAborted();
   const engine = await connectEngine();
   requireLocalEngine(engine);
@@ -121,7 +121,7 @@ async function attemptClusterLaunch(
   const features: ActivePodFeature[] = [];
   for (const feature of ALL_POD_FEATURES) {
     if (!feature.capabilities.some((one) => uses.has(one))) continue;
-    features.push(opening.use(await feature.open(context)));
+    features.push(await feature.open(context));
   }
   signal?.throwIfAborted();
   const pods = new Pods(nodes);
@@ -182,21 +182,15 @@ async function createPods(start: LaunchContext): Promise<void> {
         // Inside a container, host ports are unreachable and Gong cannot know which are free.
         hostPort:
           engine.inside === undefined || options.basePort !== undefined
-            ? ports.of(node)
+            ? ports.portOf(node)
             : undefined,
         images: { tools, node: image },
         volume: context.volumeOf(node),
         shared: features.flatMap(({ shared = [] }) => shared),
-        spec: defined(specs[i], 'each node has a launch spec'),
+        spec: defined(specs[i], `${node} has no launch spec`),
         switchesUser: options.container.switchesUser === true,
         logFile: join(options.logDir, `${node}.log`),
-        adapt: async (creation) => {
-          let adapted = creation;
-          for (const feature of features) {
-            adapted = (await feature.adapt?.(node, adapted)) ?? adapted;
-          }
-          return adapted;
-        },
+        env: features.flatMap(({ env = [] }) => env),
         onExit: (exit) => pods.handleExit(exit),
       });
       pods.add(pod);
@@ -212,7 +206,7 @@ function launchSpec(
   { options, context: { nodes }, network }: LaunchContext,
   index: number,
 ): LaunchSpec {
-  const node = defined(nodes[index], 'the node index is in range');
+  const node = defined(nodes[index], 'the node index is out of range');
   return options.container.launch({
     node,
     clusterId: options.clusterId,

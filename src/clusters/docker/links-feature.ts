@@ -18,8 +18,6 @@ export const NETWORK_FAULTS_FEATURE: PodFeature = {
         const iptables = await findIptables(pods);
         return { links: (await PodLinks.open({ pods, agents, iptables })).control };
       },
-      // Agents and firewall rules are removed with their pods.
-      [Symbol.asyncDispose]: async () => {},
     };
   },
 };
@@ -55,7 +53,7 @@ const IPTABLES_TEST_RULES = [
  */
 async function findIptables(pods: Pods): Promise<string> {
   const [node] = pods.nodes;
-  if (node === undefined) throw new Error('a cluster has at least one node');
+  if (node === undefined) throw new Error('the cluster has no nodes');
   const { shell } = pods.pod(node);
   const failures: string[] = [];
   for (const program of ['xtables-nft-multi', 'xtables-legacy-multi']) {

@@ -19,8 +19,8 @@ export interface PodNetwork {
   join(containerId: string): Promise<AsyncDisposable>;
 }
 
-const GUEST_HOST_NUMBER = 2;
-/** Lower addresses are for the gateway and a guest container. Pod nN gets host number 10 + N. */
+const GONG_CONTAINER_HOST_NUMBER = 2;
+/** Lower addresses are for the gateway and Gong's own container. Pod nN gets host number 10 + N. */
 const FIRST_POD_HOST_NUMBER = 11;
 /** The engine may reject subnets that look free from here, but not this many by chance. */
 const SUBNET_ATTEMPTS_MAX = 16;
@@ -49,7 +49,7 @@ export async function createNetwork(
         name,
         addressOf: (pod) => subnetAddressAt(subnet, FIRST_POD_HOST_NUMBER + pod),
         join: async (Container) => {
-          const IPAMConfig = { IPv4Address: subnetAddressAt(subnet, GUEST_HOST_NUMBER) };
+          const IPAMConfig = { IPv4Address: subnetAddressAt(subnet, GONG_CONTAINER_HOST_NUMBER) };
           await network.connect({ Container, EndpointConfig: { IPAMConfig } });
           return { [Symbol.asyncDispose]: () => network.disconnect({ Container, Force: true }) };
         },

@@ -197,7 +197,7 @@ function isNotRunningError(error: unknown): boolean {
   return error instanceof Error && 'statusCode' in error && error.statusCode === 409;
 }
 
-const ATTEMPTS_MAX = 10;
+const FREEZE_ATTEMPTS_MAX = 10;
 
 /**
  * Pauses all processes of a container, with retries. With cgroup v1, freezing can fail on a busy
@@ -210,7 +210,7 @@ export async function freeze(container: Pick<Dockerode.Container, 'pause'>): Pro
       return;
     } catch (error) {
       const isBusy = error instanceof Error && error.message.includes('unable to freeze');
-      if (!isBusy || attempt === ATTEMPTS_MAX) throw error;
+      if (!isBusy || attempt === FREEZE_ATTEMPTS_MAX) throw error;
     }
   }
 }

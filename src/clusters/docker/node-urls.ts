@@ -11,7 +11,7 @@ import { subnetsOverlap, parseSubnet } from './subnets.ts';
 /** A local network responds in under a millisecond or not at all. */
 const REACHABILITY_TIMEOUT_MS = 500;
 /** The timeout when there is no fallback route. It allows for a busy machine. */
-const ONLY_ROUTE_TIMEOUT_MS = 30_000;
+const NO_FALLBACK_TIMEOUT_MS = 30_000;
 
 /**
  * Returns each node's client URL, preferring the pod's own address. There, a stopped node refuses
@@ -27,7 +27,7 @@ export async function resolveNodeUrls(
   inside?: EnclosingContainer,
 ): Promise<ReadonlyMap<NodeId, string>> {
   const addresses = pods.nodes.map((node) => pods.pod(node).address);
-  const limitMs = inside === undefined ? REACHABILITY_TIMEOUT_MS : ONLY_ROUTE_TIMEOUT_MS;
+  const limitMs = inside === undefined ? REACHABILITY_TIMEOUT_MS : NO_FALLBACK_TIMEOUT_MS;
   const isDirectlyReachable =
     addresses.every(isOnLocalSubnet) &&
     (await Promise.all(addresses.map((address) => isReachable(address, limitMs)))).every(Boolean);
@@ -37,7 +37,7 @@ export async function resolveNodeUrls(
       node,
       isDirectlyReachable
         ? `http://${pods.pod(node).address}:${CLIENT_PORT}`
-        : `http://127.0.0.1:${ports.of(node)}`,
+        : `http://127.0.0.1:${ports.portOf(node)}`,
     ]),
   );
 }

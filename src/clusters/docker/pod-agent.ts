@@ -17,7 +17,7 @@ import type { Pod } from './pods.ts';
 
 /** The timeouts allow for a busy machine. */
 const AGENT_START_TIMEOUT_MS = 60_000;
-const RESPONSE_LIMIT_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 
 /** The harness's client for the agent in a pod. */
 export class PodAgent {
@@ -86,7 +86,7 @@ export class PodAgent {
     try {
       const what = `a network agent did not respond to '${request.type}'`;
       // The protocol determines the response type from the request type.
-      return (await withTimeLimit(waiting.promise, RESPONSE_LIMIT_MS, what)) as AgentResultOf<R>;
+      return (await withTimeLimit(waiting.promise, RESPONSE_TIMEOUT_MS, what)) as AgentResultOf<R>;
     } finally {
       this.#waiting.delete(id);
     }

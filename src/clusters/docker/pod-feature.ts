@@ -2,14 +2,12 @@
  * A plug-in that adds one kind of fault (clock, disk, network, resource) to pods.
  *
  * A feature is opened before any container is created, and only if the plan uses one of its
- * capabilities. It may adapt each node's container (mounts, environment, limits) and then provides
- * controls for the cluster. It is disposed after the nodes stop and before their volumes are
- * removed.
+ * capabilities. It may add directories and variables to each node's container, and then provides
+ * controls for the cluster.
  *
- * Its Docker resources must carry the site's labels, so that they are removed if this process is
- * killed. Register a new feature in `FEATURES`.
+ * Its Docker resources must carry the cluster's labels, by which they are removed at the end, even
+ * if this process is killed. Register a new feature in `ALL_POD_FEATURES`.
  */
-import type Dockerode from 'dockerode';
 import type { Capability, Cluster } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { Engine } from './engine.ts';
@@ -34,14 +32,11 @@ export interface PodContext {
   image(name: string): Promise<string>;
 }
 
-export interface ActivePodFeature extends AsyncDisposable {
+export interface ActivePodFeature {
   /** Directories that are shared between a pod's shell and its node. */
   readonly shared?: readonly string[];
-  /** Modifies the creation options of a node's container. It may first create volumes to mount. */
-  adapt?(
-    node: NodeId,
-    options: Dockerode.ContainerCreateOptions,
-  ): Promise<Dockerode.ContainerCreateOptions>;
+  /** Additional environment variables of each node, as `NAME=VALUE`. */
+  readonly env?: readonly string[];
   /** Called once, after all pods are created and before any node starts. */
   controls(pods: Pods): Promise<Partial<Cluster>>;
 }

@@ -17,7 +17,7 @@ import type { Pods } from './pods.ts';
 /** A local pod responds in under a millisecond, so no response in this time means it is cut off. */
 const CUT_PROBE_TIMEOUT_MS = 25;
 /** Time limit for a healed link to accept connections on a busy machine. */
-const HEAL_LIMIT_MS = 10_000;
+const HEAL_TIMEOUT_MS = 10_000;
 
 /** A fault that the kernel applies to packets. */
 type PacketFault =
@@ -63,22 +63,11 @@ export class PodLinks {
   static async open(options: PodLinksOptions): Promise<PodLinks> {
     const links = new PodLinks(options);
     await links.#forEachNode(async (node) => {
-      await links.#getAgent(node).request({
-        type: 'open',
-        links: links.#addresses.flatMap(({ node: to, address }, i) =>
-          to === node
-            ? []
-            : [
-                {
-                  from: node,
-                  to,
-                  port: proxyPort(i),
-                  targetHost: address,
-                  targetPort: PEER_PORT,
-                },
-              ],
-        ),
+      const specs = links.#addresses.flatMap(({ node: to, address: targetHost }, i) => {
+        const spec = { from: node, to, port: proxyPort(i), targetHost, targetPort: PEER_PORT };
+        return to === node ? [] : [spec];
       });
+      await links.#getAgent(node).request({ type: 'open', links: specs });
       await links.#applyIptablesRules(node, initialRules(node, links.#addresses));
     });
     await links.#verifyLinksReachable(links.#listAllLinks());
@@ -223,7 +212,7 @@ export class PodLinks {
   }
 
   async #verifyLinksReachable(links: readonly Link[]): Promise<void> {
-    const open = new Set((await this.#findReachableLinks(links, HEAL_LIMIT_MS)).map(formatLink));
+    const open = new Set((await this.#findReachableLinks(links, HEAL_TIMEOUT_MS)).map(formatLink));
     const shut = links.map(formatLink).filter((name) => !open.has(name));
     if (shut.length > 0)
       throw new Error(`these links do not accept connections: ${shut.join(', ')}`);

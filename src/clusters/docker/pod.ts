@@ -34,9 +34,8 @@ export interface PodOptions {
   /** See `ContainerLaunch.switchesUser`. */
   readonly switchesUser: boolean;
   readonly logFile: string;
-  readonly adapt: (
-    options: Dockerode.ContainerCreateOptions,
-  ) => Promise<Dockerode.ContainerCreateOptions>;
+  /** Variables in addition to those of `spec`, as `NAME=VALUE`. */
+  readonly env: readonly string[];
   readonly onExit: (exit: NodeExit) => void;
 }
 
@@ -47,9 +46,7 @@ export async function createPod(setup: PodOptions): Promise<Pod> {
   const shell = await ContainerShell.attach(docker, pauseContainer);
   await pauseContainer.start();
   if (setup.hostPort !== undefined) await publishedPort(pauseContainer, `${CLIENT_PORT}/tcp`);
-  const container = await docker.createContainer(
-    await setup.adapt(nodeContainerOptions(setup, pauseContainer.id)),
-  );
+  const container = await docker.createContainer(nodeContainerOptions(setup, pauseContainer.id));
   const { node, address, logFile, onExit } = setup;
   const process = new NodeContainer({ node, docker, container, logFile, onExit });
   return { node, address, pauseContainerId: pauseContainer.id, shell, container, process };
@@ -91,7 +88,7 @@ function nodeContainerOptions(
     Image: setup.images.node,
     Entrypoint: [],
     Cmd: [command, ...args],
-    Env: Object.entries(env).map(([name, value]) => `${name}=${value}`),
+    Env: [...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...setup.env],
     Labels: setup.labels,
     ...OPEN_STDIN_OPTIONS,
     HostConfig: {

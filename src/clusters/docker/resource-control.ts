@@ -16,7 +16,7 @@ const CPU_PERIOD_US = 100_000;
 const MEMORY_BYTES_MIN = 6 * 2 ** 20;
 /** A node may grow between the measurement and the new limit, so retry with a higher limit. */
 const MEMORY_LIMIT_TRIES_MAX = 10;
-const MEMORY_STEP_BYTES = 2 ** 20;
+const MEMORY_RETRY_STEP_BYTES = 2 ** 20;
 /** The limit is not lowered for a gain smaller than this. */
 const MEMORY_SLACK_BYTES = 2 ** 17;
 
@@ -28,7 +28,6 @@ export const RESOURCE_FEATURE: PodFeature = {
     const { MemTotal } = (await engine.docker.info()) as { readonly MemTotal: number };
     return {
       controls: async (pods) => ({ resources: new PodResources(pods, MemTotal) }),
-      [Symbol.asyncDispose]: async () => {},
     };
   },
 };
@@ -123,7 +122,6 @@ class PodResources implements ResourceControl {
     await this.#pods.pod(node).container.update({ Memory: bytes, MemorySwap: bytes });
   }
 
-  /** Returns the strictest active limit on a node. */
   #strictestLimit(node: NodeId, what: keyof CpuAndMemoryLimits): number | undefined {
     const all = [...this.#limits].flatMap((limits) => limits.get(node)?.[what] ?? []);
     return all.length === 0 ? undefined : Math.min(...all);
@@ -147,7 +145,7 @@ class PodResources implements ResourceControl {
   ): Promise<void> {
     for (let tries = 1; ; tries++) {
       const { neededBytes } = await this.#readResourceUsage(node);
-      const wantedBytes = neededBytes + spareBytes + (tries - 1) * MEMORY_STEP_BYTES;
+      const wantedBytes = neededBytes + spareBytes + (tries - 1) * MEMORY_RETRY_STEP_BYTES;
       limits.set(node, { memoryBytes: Math.max(MEMORY_BYTES_MIN, wantedBytes) });
       try {
         await this.#applyMemoryLimit(node, this.#strictestLimit(node, 'memoryBytes'));

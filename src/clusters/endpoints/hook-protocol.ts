@@ -17,7 +17,6 @@ export type WatchdogRequest =
       readonly id: number;
       readonly script: string;
       readonly args: readonly string[];
-      readonly env: Readonly<Record<string, string>>;
     }
   /** Kills the running script. Its call gets a normal `ended` response. */
   | { readonly type: 'kill' }

@@ -24,19 +24,9 @@ function sendToHarness(message: WatchdogResponse): Promise<void> {
   return promise;
 }
 
-async function runRequestedScript(
-  message: Extract<WatchdogRequest, { type: 'call' }>,
-): Promise<void> {
-  const { id, script, args, env } = message;
-  const { limitMs, logFile } = options;
-  const running = callScript({
-    script,
-    args,
-    env: { ...options.env, ...env },
-    limitMs,
-    logFile,
-    announce: (pid) => sendToHarness({ type: 'called', id, pid }),
-  });
+async function runRequestedScript(id: number, script: string, args: readonly string[]) {
+  const announce = (pid: number): Promise<void> => sendToHarness({ type: 'called', id, pid });
+  const running = callScript({ ...options, script, args, announce });
   current = running;
   const end = await running.ended;
   if (current === running) current = undefined;
@@ -60,8 +50,7 @@ async function healFaultsAndExit(): Promise<void> {
     current?.kill();
     await current?.ended;
     for (const script of options.scripts) {
-      const { env, limitMs, logFile } = options;
-      const healing = callScript({ script, args: ['heal'], env, limitMs, logFile });
+      const healing = callScript({ ...options, script, args: ['heal'] });
       await healing.ended;
       trackBackgroundGroup(healing);
     }
@@ -90,7 +79,7 @@ process.on('message', (received) => {
   const message = received as WatchdogRequest;
   switch (message.type) {
     case 'call':
-      if (!isEnding) void runRequestedScript(message);
+      if (!isEnding) void runRequestedScript(message.id, message.script, message.args);
       break;
     case 'kill':
       current?.kill();

@@ -5,6 +5,8 @@ import type { Cluster, HookCall, HookControl, ActiveScriptFault } from '../../co
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { extendCluster } from '../extend-cluster.ts';
+import { SerialQueue } from '../serial-queue.ts';
+import type { WatchdogOptions } from './hook-protocol.ts';
 import { WatchdogClient, WatchdogLostError } from './watchdog-client.ts';
 import {
   callScript,
@@ -38,24 +40,20 @@ export interface HooksOptions {
  */
 export class FaultScriptRunner implements HookControl, AsyncDisposable {
   readonly #options: HooksOptions;
-  readonly #env: Readonly<Record<string, string>>;
+  readonly #setup: WatchdogOptions;
   readonly #watchdog: WatchdogClient;
   /** Process groups that scripts left running in the background after the watchdog was lost. */
   readonly #backgroundGroups = new Set<number>();
-  #queueTail: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   /** True if a final heal of all scripts has run since the last `start`. */
   #isHealed = false;
   /** Scripts that were started and have not been healed since. */
   readonly #activeScripts = new Set<string>();
   #disposal: Promise<void> | undefined;
 
-  private constructor(
-    options: HooksOptions,
-    env: Readonly<Record<string, string>>,
-    watchdog: WatchdogClient,
-  ) {
+  private constructor(options: HooksOptions, setup: WatchdogOptions, watchdog: WatchdogClient) {
     this.#options = options;
-    this.#env = env;
+    this.#setup = setup;
     this.#watchdog = watchdog;
   }
 
@@ -70,7 +68,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
     const absolute = scripts.map((script) => path.resolve(script));
     const setup = { scripts: absolute, env, limitMs: limitNs / 1e6, logFile };
     try {
-      return new FaultScriptRunner(options, env, await WatchdogClient.start(setup));
+      return new FaultScriptRunner(options, setup, await WatchdogClient.start(setup));
     } catch (error) {
       throw watchdogLostError(error, logFile);
     }
@@ -93,7 +91,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
     let failure: UserError | undefined;
     const calls: HookCall[] = [];
     try {
-      const { call, end } = await this.#enqueue(() =>
+      const { call, end } = await this.#queue.run('scripts', () =>
         this.#runAbortableScript(script, ['start', seed]),
       );
       calls.push(call);
@@ -143,7 +141,9 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
   }
 
   async #runHealScript(script: string, calls: HookCall[] = []): Promise<void> {
-    const { call, end } = await this.#enqueue(() => this.#callWithFallback(script, ['heal']));
+    const { call, end } = await this.#queue.run('scripts', () =>
+      this.#callWithFallback(script, ['heal']),
+    );
     calls.push(call);
     if (end.code !== 0) throw this.#scriptError(script, call, end);
     this.#activeScripts.delete(script);
@@ -170,9 +170,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
 
   /** Runs a script through the watchdog. @throws WatchdogLostError */
   #callViaWatchdog(script: string, args: readonly string[]): Promise<CompletedCall> {
-    return this.#timeScriptCall(args, () =>
-      this.#watchdog.call({ script: path.resolve(script), args, env: this.#env }),
-    );
+    return this.#timeScriptCall(args, () => this.#watchdog.call(path.resolve(script), args));
   }
 
   /** Runs a script and kills it on abort. Outside the queue, this could kill another script. */
@@ -198,15 +196,8 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
         if (!(error instanceof WatchdogLostError)) throw error;
       }
     }
-    const { limitNs, logFile } = this.#options;
     return this.#timeScriptCall(args, async () => {
-      const running = callScript({
-        script: path.resolve(script),
-        args,
-        env: this.#env,
-        limitMs: limitNs / 1e6,
-        logFile,
-      });
+      const running = callScript({ ...this.#setup, script: path.resolve(script), args });
       const end = await running.ended;
       if (running.pid !== undefined && isGroupAlive(running.pid))
         this.#backgroundGroups.add(running.pid);
@@ -229,12 +220,6 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
       endedNs: clock.now(),
     };
     return { call, end };
-  }
-
-  #enqueue<T>(act: () => Promise<T>): Promise<T> {
-    const turn = this.#queueTail.then(act, act);
-    this.#queueTail = turn.catch(() => {});
-    return turn;
   }
 
   #scriptError(script: string, call: HookCall, end: ScriptResult): UserError {

@@ -9,7 +9,7 @@ export const OUTPUT_BYTES_MAX: number = 64 * 1024;
 /** Output may still be in the pipe after the script has exited. */
 const OUTPUT_DRAIN_TIMEOUT_MS = 200;
 /** Waits for a line on descriptor 3 and then execs the script. Exits if the descriptor closes. */
-const START_GATE_SCRIPT = 'read -r _ <&3 && exec "$0" "$@" 3<&-';
+const WAIT_THEN_EXEC_SCRIPT = 'read -r _ <&3 && exec "$0" "$@" 3<&-';
 
 export interface ScriptRequest {
   readonly script: string;
@@ -40,7 +40,6 @@ export interface ScriptResult {
   readonly output: string;
 }
 
-/** A running script. */
 export interface ScriptCall {
   /** The pid and process group id, or undefined when the script did not start. */
   readonly pid: number | undefined;
@@ -57,23 +56,26 @@ export function callScript(request: ScriptRequest): ScriptCall {
     // `spawn` throws some system errors and emits others as events.
     const spawnError = errorMessage(error);
     const end = { code: null, signal: null, isTimedOut: false, spawnError, output: '' };
-    logCall(request.logFile, request, end);
+    logCall(request, end);
     return { pid: undefined, ended: Promise.resolve(end), kill: () => {} };
   }
 }
 
 function spawnScript(request: ScriptRequest): ScriptCall {
-  const { script, args, env, limitMs, logFile, announce = async () => {} } = request;
+  const { script, args, env, limitMs, announce = async () => {} } = request;
   accessSync(script, constants.X_OK);
-  const child = spawn('/bin/sh', ['-c', START_GATE_SCRIPT, script, ...args], {
+  const child = spawn('/bin/sh', ['-c', WAIT_THEN_EXEC_SCRIPT, script, ...args], {
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     env: { ...process.env, ...env },
   });
   const { pid, stdout, stderr } = child;
-  const output = new BoundedText(OUTPUT_BYTES_MAX);
+  let output = Buffer.alloc(0);
   for (const stream of [stdout, stderr]) {
-    stream?.on('data', (chunk: Buffer) => output.append(chunk));
+    stream?.on('data', (chunk: Buffer) => {
+      const leftBytes = OUTPUT_BYTES_MAX - output.length;
+      if (leftBytes > 0) output = Buffer.concat([output, chunk.subarray(0, leftBytes)]);
+    });
   }
   if (pid !== undefined) void announce(pid).then(() => signalScriptToStart(child));
   let isTimedOut = false;
@@ -87,8 +89,8 @@ function spawnScript(request: ScriptRequest): ScriptCall {
     for (const stream of [stdout, stderr]) {
       if (stream && 'unref' in stream && typeof stream.unref === 'function') stream.unref();
     }
-    const result = { ...end, isTimedOut, output: output.text() };
-    logCall(logFile, request, result);
+    const result = { ...end, isTimedOut, output: output.toString('utf8') };
+    logCall(request, result);
     return result;
   });
   return { pid, ended, kill: () => killGroup(pid) };
@@ -96,7 +98,7 @@ function spawnScript(request: ScriptRequest): ScriptCall {
 
 function signalScriptToStart({ stdio }: ChildProcess): void {
   const gate = stdio[3];
-  assert(gate instanceof Writable, 'descriptor 3 is a pipe');
+  assert(gate instanceof Writable, 'descriptor 3 is not a pipe');
   gate.on('error', () => {}); // The shell was killed before the script started.
   gate.end('\n');
 }
@@ -138,29 +140,8 @@ export function isGroupAlive(pid: number): boolean {
   }
 }
 
-class BoundedText {
-  readonly #bytesMax: number;
-  readonly #chunks: Buffer[] = [];
-  #bytes = 0;
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
-
-  append(chunk: Buffer): void {
-    const accepted = chunk.subarray(0, this.#bytesMax - this.#bytes);
-    if (accepted.length === 0) return;
-    this.#chunks.push(Buffer.from(accepted));
-    this.#bytes += accepted.length;
-  }
-
-  text(): string {
-    return Buffer.concat(this.#chunks).toString('utf8');
-  }
-}
-
 /** Appends a call to the log. Write errors are ignored, because they must not prevent a heal. */
-function logCall(logFile: string, { script, args }: ScriptRequest, end: ScriptResult): void {
+function logCall({ script, args, logFile }: ScriptRequest, end: ScriptResult): void {
   const { output } = end;
   const tail = output === '' || output.endsWith('\n') ? '' : '\n';
   const line = `${new Date().toISOString()} ${script} ${args.join(' ')}: ${formatScriptResult(end)}\n`;

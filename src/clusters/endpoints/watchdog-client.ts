@@ -78,16 +78,12 @@ export class WatchdogClient {
   }
 
   /** @throws WatchdogLostError */
-  async call(request: {
-    readonly script: string;
-    readonly args: readonly string[];
-    readonly env: Readonly<Record<string, string>>;
-  }): Promise<ScriptResult> {
+  async call(script: string, args: readonly string[]): Promise<ScriptResult> {
     if (this.#isLost) throw new WatchdogLostError('the watchdog has already exited');
     const id = this.#nextId++;
     const pending: PendingCall = { response: Promise.withResolvers<ScriptResult>() };
     this.#pending.set(id, pending);
-    this.#send({ type: 'call', id, ...request });
+    this.#send({ type: 'call', id, script, args });
     try {
       return await this.#withTimeout(pending.response.promise, this.#limitMs + RESPONSE_GRACE_MS);
     } finally {

@@ -56,7 +56,7 @@ const LAUNCH_ATTEMPTS_MAX = 3;
  *   command cannot run), GONG-E036 (supervisor failed), a target's error, or the abort reason
  */
 export async function launchLocalCluster(options: LocalClusterOptions): Promise<LocalCluster> {
-  assert(Number.isInteger(options.nodes) && options.nodes > 0, 'a cluster has at least one node');
+  assert(Number.isInteger(options.nodes) && options.nodes > 0, 'a cluster needs at least one node');
   const { nodes: members, spares = 0 } = options;
   const nodes = Array.from({ length: members + spares }, (_, i) => nodeId(`n${i + 1}`));
   options.signal?.throwIfAborted();
@@ -165,7 +165,7 @@ function launchSpecs(
 
 function linkPort(layout: PortLayout, from: NodeId, to: NodeId): number {
   const link = layout.links.find((entry) => entry.from === from && entry.to === to);
-  return defined(link, `the layout has a link ${from}->${to}`).port;
+  return defined(link, `no port is assigned to the link ${from}->${to}`).port;
 }
 
 /**

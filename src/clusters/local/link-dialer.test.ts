@@ -73,7 +73,7 @@ test("a SOCKS connection to a node's advertised address uses the link from the c
 
 test('a cut link accepts a SOCKS connection and holds its data until the heal', async () => {
   const { table, server, port } = await openTable();
-  table.cut(1, [{ from: n1, to: n2 }]);
+  table.inject(1, [{ from: n1, to: n2 }], { type: 'cut' });
   const from = await connectToLinkPort(port);
   await sendInOrder(from, [GREETING, LOGIN, connectTo(192, 0, 2, 2)]);
   from.socket.write('hello');

@@ -7,7 +7,7 @@ type TrafficCounter = Exclude<keyof LinkTraffic, 'lostPackets'>;
 
 /** One direction of a link, shared by all of its connections. */
 export interface LinkDirectionState {
-  /** On a throttled link, the `performance.now()` time at which the lane becomes idle. */
+  /** On a throttled link, the `performance.now()` time at which this direction becomes idle. */
   freeMs: number;
 }
 
@@ -52,7 +52,7 @@ export class LinkFaultState {
 
   /** Removes a cut. Returns whether the link is now open. */
   release(): boolean {
-    assert(this.#cutCount > 0, 'released a link that is not cut');
+    assert(this.#cutCount > 0, 'cannot heal a link that is not cut');
     this.#cutCount -= 1;
     return this.isOpen;
   }

@@ -18,7 +18,7 @@ export class Pipe {
   readonly #gate: LinkFaultState;
   readonly #lane: LinkDirectionState;
   readonly #pending: Buffer[] = [];
-  /** The time at which each pending chunk may be forwarded (see `LinkGate.dueMs`). */
+  /** The time at which each pending chunk may be forwarded (see `LinkFaultState.dueMs`). */
   readonly #dueMs: number[] = [];
   #pendingBytes = 0;
   #sink: Socket | undefined;

@@ -1,10 +1,16 @@
-import type { LinkDelay, LinkTraffic } from '../../contracts/cluster.ts';
+import type { LinkTraffic } from '../../contracts/cluster.ts';
 import type { Link } from '../../contracts/names.ts';
 import { assert, assertNever, defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { LinkSocksProxy } from './link-dialer.ts';
 import { LinkProxy } from './link-proxy.ts';
-import type { SocksProxySpec, LinkRequest, LinkSpec, SupervisorResult } from './protocol.ts';
+import type {
+  SocksProxySpec,
+  LinkFault,
+  LinkRequest,
+  LinkSpec,
+  SupervisorResult,
+} from './protocol.ts';
 
 /** The link proxies of a cluster and their active faults. */
 export class LinkTable implements AsyncDisposable {
@@ -19,16 +25,10 @@ export class LinkTable implements AsyncDisposable {
         await this.open(request.links, request.dialer);
         return null;
       case 'cut':
-        this.cut(request.fault, request.links);
-        return null;
       case 'slow':
-        this.slow(request.fault, request.links, request.delay);
-        return null;
       case 'throttle':
-        this.throttle(request.fault, request.links, request.bytesPerSecond);
-        return null;
       case 'reset-every':
-        this.resetEvery(request.fault, request.links, request.everyNs);
+        this.inject(request.fault, request.links, request);
         return null;
       case 'heal':
         this.heal(request.fault);
@@ -37,7 +37,7 @@ export class LinkTable implements AsyncDisposable {
         this.healAll();
         return null;
       case 'reset':
-        return this.reset(request.links);
+        return this.#proxiesOf(request.links).reduce((count, proxy) => count + proxy.reset(), 0);
       case 'traffic':
         return this.traffic(request.link);
       default:
@@ -57,52 +57,10 @@ export class LinkTable implements AsyncDisposable {
     });
   }
 
-  /** Cuts, delays and throttles are all active by the time their method returns. */
-  cut(fault: number, links: readonly Link[]): void {
-    const proxies = this.#proxiesOf(links);
-    this.#injectFault(fault, () => {
-      for (const proxy of proxies) proxy.hold();
-      return () => {
-        for (const proxy of proxies) proxy.release();
-      };
-    });
-  }
-
-  slow(fault: number, links: readonly Link[], delay: LinkDelay): void {
-    const proxies = this.#proxiesOf(links);
-    this.#injectFault(fault, () => {
-      // Delays are compared by identity, so each fault needs its own object.
-      const own = { ...delay };
-      for (const proxy of proxies) proxy.addDelay(own);
-      return () => {
-        for (const proxy of proxies) proxy.removeDelay(own);
-      };
-    });
-  }
-
-  throttle(fault: number, links: readonly Link[], bytesPerSecond: number): void {
-    const proxies = this.#proxiesOf(links);
-    this.#injectFault(fault, () => {
-      const own = { bytesPerSecond };
-      for (const proxy of proxies) proxy.addThrottle(own);
-      return () => {
-        for (const proxy of proxies) proxy.removeThrottle(own);
-      };
-    });
-  }
-
-  /** Resets the links immediately and then periodically. */
-  resetEvery(fault: number, links: readonly Link[], everyNs: number): void {
-    this.#injectFault(fault, () => {
-      this.reset(links);
-      const timer = setInterval(() => this.reset(links), everyNs / MILLISECOND);
-      return () => clearInterval(timer);
-    });
-  }
-
-  /** Returns the number of connections that were reset. */
-  reset(links: readonly Link[]): number {
-    return this.#proxiesOf(links).reduce((count, proxy) => count + proxy.reset(), 0);
+  /** The fault is active on all links by the time this returns. */
+  inject(fault: number, links: readonly Link[], what: LinkFault): void {
+    assert(!this.#heals.has(fault), `fault ${fault} is already active`);
+    this.#heals.set(fault, applyFault(this.#proxiesOf(links), what));
   }
 
   /** Has no effect if the fault is already healed. */
@@ -126,18 +84,40 @@ export class LinkTable implements AsyncDisposable {
     await Promise.all([...this.#proxies.values()].map((proxy) => proxy[Symbol.asyncDispose]()));
   }
 
-  /** @param begin - injects the fault and returns the function that heals it */
-  #injectFault(fault: number, begin: () => () => void): void {
-    assert(!this.#heals.has(fault), `fault ${fault} is already active`);
-    this.#heals.set(fault, begin());
-  }
-
   #proxiesOf(links: readonly Link[]): readonly LinkProxy[] {
     return links.map((link) => this.#getLinkProxy(link));
   }
 
   #getLinkProxy(link: Link): LinkProxy {
     return defined(this.#proxies.get(linkKey(link)), `unknown link ${linkKey(link)}`);
+  }
+}
+
+/** Returns the function that heals the fault. */
+function applyFault(proxies: readonly LinkProxy[], fault: LinkFault): () => void {
+  switch (fault.type) {
+    case 'cut':
+      for (const proxy of proxies) proxy.hold();
+      return () => proxies.forEach((proxy) => proxy.release());
+    case 'slow': {
+      // Delays and throttles are compared by identity, so each fault needs its own object.
+      const delay = { ...fault.delay };
+      for (const proxy of proxies) proxy.addDelay(delay);
+      return () => proxies.forEach((proxy) => proxy.removeDelay(delay));
+    }
+    case 'throttle': {
+      const throttle = { bytesPerSecond: fault.bytesPerSecond };
+      for (const proxy of proxies) proxy.addThrottle(throttle);
+      return () => proxies.forEach((proxy) => proxy.removeThrottle(throttle));
+    }
+    case 'reset-every': {
+      const resetAll = (): void => proxies.forEach((proxy) => proxy.reset());
+      resetAll();
+      const timer = setInterval(resetAll, fault.everyNs / MILLISECOND);
+      return () => clearInterval(timer);
+    }
+    default:
+      return assertNever(fault);
   }
 }
 

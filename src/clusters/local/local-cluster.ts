@@ -27,7 +27,6 @@ export interface LocalClusterSetup extends NodeCommands {
   readonly removeOnExit: readonly string[];
   /** The port reservation, which is released after all nodes have exited. */
   readonly claimed?: AsyncDisposable | undefined;
-  /** Access to the nodes' data files. */
   readonly files: FileControl;
 }
 
@@ -62,7 +61,7 @@ export class LocalCluster implements Cluster {
     if (options.versions !== undefined) this.versions = options.versions;
     this.processes = {
       pid: (node) => supervisor.pidOf(this.#checkNode(node)),
-      kill: (node) => this.#queue.run(node, () => this.#signalNode('kill', node)),
+      kill: (node) => this.#signalNode('kill', node),
       stop: (node, graceNs) => {
         const request = { type: 'end', graceMs: graceNs / MILLISECOND } as const;
         return this.#queue.run(node, () =>
@@ -70,8 +69,8 @@ export class LocalCluster implements Cluster {
         );
       },
       start: (node) => this.#queue.run(node, () => this.#startNode(node)),
-      pause: (node) => this.#queue.run(node, () => this.#signalNode('pause', node)),
-      resume: (node) => this.#queue.run(node, () => this.#signalNode('resume', node)),
+      pause: (node) => this.#signalNode('pause', node),
+      resume: (node) => this.#signalNode('resume', node),
     };
     this.links = {
       cut: (links) => this.#injectLinkFault(links, { type: 'cut' }),
@@ -109,7 +108,7 @@ export class LocalCluster implements Cluster {
     const peerPorts = new Map(options.layout.nodes.map(({ node, peerPort }) => [node, peerPort]));
     const links = options.layout.links.map((link) => ({
       ...link,
-      targetPort: defined(peerPorts.get(link.to), 'every link ends at a node'),
+      targetPort: defined(peerPorts.get(link.to), `unknown node ${link.to}`),
     }));
     try {
       await supervisor.request({ type: 'open', links, dialer: buildDialerSpec(options.layout) });
@@ -125,7 +124,6 @@ export class LocalCluster implements Cluster {
     return `http://${HOST}:${this.#portsOf(node).clientPort}`;
   }
 
-  /** The supervisor's pid, for the run manifest and for tests. */
   get supervisorPid(): number | undefined {
     return this.#supervisor.pid;
   }
@@ -155,7 +153,7 @@ export class LocalCluster implements Cluster {
       const cause = new Error(`another process is listening on ${HOST}:${port}`);
       throw await portInUseError(port, this.#options.layout, cause);
     }
-    const spec = defined(this.#options.specs.get(node), 'every node has a launch spec');
+    const spec = defined(this.#options.specs.get(node), `${node} has no launch spec`);
     const logFile = join(this.#options.logDir, `${node}.log`);
     try {
       await this.#supervisor.request({ type: 'start', node, spec, logFile });
@@ -174,7 +172,8 @@ export class LocalCluster implements Cluster {
   }
 
   async #signalNode(type: 'kill' | 'pause' | 'resume', node: NodeId): Promise<void> {
-    await this.#supervisor.request({ type, node: this.#checkNode(node) });
+    const send = () => this.#supervisor.request({ type, node: this.#checkNode(node) });
+    await this.#queue.run(node, send);
   }
 
   /** Injects a link fault, which stays active until the result is disposed. */

@@ -2,6 +2,7 @@ import { createServer, type Server } from 'node:net';
 import type { Link, NodeId } from '../../contracts/names.ts';
 import { assert, defined } from '../../lib/assert.ts';
 import { isBlockedByFetch } from '../../lib/blocked-ports.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { describePortOwner } from './port-owner.ts';
 import { HOST } from './protocol.ts';
@@ -28,7 +29,7 @@ export interface LinkPort extends Link {
 export interface PortLayout {
   readonly nodes: readonly NodePorts[];
   readonly links: readonly LinkPort[];
-  /** The port of the shared SOCKS proxy (see `LinkDialer`). */
+  /** The port of the shared SOCKS proxy (see `LinkSocksProxy`). */
   readonly dialerPort: number;
 }
 
@@ -39,8 +40,8 @@ export function portCount(nodes: number): number {
 
 /** Assigns ports in a fixed order: client ports, peer ports, links (by `from`, `to`), dialer. */
 export function assignPorts(nodes: readonly NodeId[], ports: readonly number[]): PortLayout {
-  assert(ports.length === portCount(nodes.length), 'the number of ports matches the layout');
-  const at = (index: number): number => defined(ports[index], 'the port index is in range');
+  assert(ports.length === portCount(nodes.length), 'wrong number of ports for the nodes');
+  const at = (index: number): number => defined(ports[index], 'the port index is out of range');
   const pairs = nodes.flatMap((from) =>
     nodes.filter((to) => to !== from).map((to) => ({ from, to })),
   );
@@ -52,7 +53,7 @@ export function assignPorts(nodes: readonly NodeId[], ports: readonly number[]):
 }
 
 /**
- * Returns the address that a node advertises when peers connect through `LinkDialer`. It is
+ * Returns the address that a node advertises when peers connect through `LinkSocksProxy`. It is
  * unroutable (RFC 5737), so bypassing the dialer fails. A host name would trigger a DNS lookup, and
  * programs skip their proxy for local addresses.
  */
@@ -68,8 +69,7 @@ export function advertisedPeerHost(nodes: readonly NodeId[], node: NodeId): stri
 export function listConsecutivePorts(basePort: number, nodes: number): readonly number[] {
   const count = portCount(nodes);
   if (!Number.isInteger(basePort) || basePort + 1 < PORT_MIN || basePort + count > PORT_MAX) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E032',
       what: `--base-port ${basePort} does not leave room for ${nodes} nodes`,
       why: `the next ${count} ports are needed, and all must be between ${PORT_MIN} and ${PORT_MAX}`,
@@ -150,10 +150,7 @@ function listPortRoles(
   layout: PortLayout,
 ): readonly { readonly port: number; readonly role: string }[] {
   return [
-    ...layout.nodes.map(({ node, clientPort }) => ({
-      port: clientPort,
-      role: `${node}'s clients`,
-    })),
+    ...layout.nodes.map(({ node, clientPort: port }) => ({ port, role: `${node}'s clients` })),
     ...layout.nodes.map(({ node, peerPort }) => ({ port: peerPort, role: `${node}'s peers` })),
     ...layout.links.map(({ from, to, port }) => ({ port, role: `the link ${from}->${to}` })),
     { port: layout.dialerPort, role: 'the SOCKS proxy between nodes' },

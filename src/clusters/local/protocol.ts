@@ -15,7 +15,7 @@ export interface LinkSpec extends Link {
   readonly targetHost?: string;
 }
 
-/** The configuration of the shared SOCKS proxy (see `LinkDialer`). */
+/** The configuration of the shared SOCKS proxy (see `LinkSocksProxy`). */
 export interface SocksProxySpec {
   readonly port: number;
   /** The node behind each advertised address. */

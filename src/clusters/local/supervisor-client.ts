@@ -18,9 +18,9 @@ import { withTimeLimit } from './time-limit.ts';
 
 const STARTUP_TIMEOUT_MS = 20_000;
 /** This must exceed the time that the supervisor allows a node to exit. */
-const RESPONSE_LIMIT_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 const STOP_GRACE_MS = 2_000;
-const LAST_RESORT_LIMIT_MS = 25_000;
+const PROCESS_EXIT_TIMEOUT_MS = 25_000;
 
 /** The supervisor responded to a request with an error. */
 export class SupervisorFailure extends Error {
@@ -87,9 +87,7 @@ export class SupervisorClient implements AsyncDisposable {
       this.#handleExit(signal === null ? `exited with code ${code}` : `was killed by ${signal}`);
     });
     // Messages may still arrive after the exit event, but not after the channel closes.
-    this.#child.on('disconnect', () => {
-      this.#handleSupervisorLoss();
-    });
+    this.#child.on('disconnect', () => this.#handleSupervisorLoss());
     this.#ready.promise.catch(() => {}); // `start` handles the rejection.
   }
 
@@ -97,11 +95,8 @@ export class SupervisorClient implements AsyncDisposable {
   static async start(options: SupervisorOptions): Promise<SupervisorClient> {
     const client = new SupervisorClient(options);
     try {
-      await withTimeLimit(
-        client.#ready.promise,
-        STARTUP_TIMEOUT_MS,
-        'the supervisor did not become ready',
-      );
+      const what = 'the supervisor did not become ready';
+      await withTimeLimit(client.#ready.promise, STARTUP_TIMEOUT_MS, what);
       return client;
     } catch (error) {
       await client[Symbol.asyncDispose]();
@@ -113,7 +108,6 @@ export class SupervisorClient implements AsyncDisposable {
     return this.#child.pid;
   }
 
-  /** True once disposal has started. */
   get isShuttingDown(): boolean {
     return this.#isShuttingDown;
   }
@@ -140,7 +134,11 @@ export class SupervisorClient implements AsyncDisposable {
     try {
       const what = `the supervisor did not respond to '${request.type}'`;
       // The protocol determines the response type from the request type.
-      return (await withTimeLimit(waiting.promise, RESPONSE_LIMIT_MS, what)) as ResultOfRequest<R>;
+      return (await withTimeLimit(
+        waiting.promise,
+        RESPONSE_TIMEOUT_MS,
+        what,
+      )) as ResultOfRequest<R>;
     } catch (error) {
       if (error instanceof SupervisorFailure || error instanceof UserError) throw error;
       throw this.#supervisorError(error);
@@ -162,7 +160,7 @@ export class SupervisorClient implements AsyncDisposable {
   async #dispose(): Promise<void> {
     this.#isShuttingDown = true;
     const waitForExit = (): Promise<void> =>
-      withTimeLimit(this.#exited.promise, LAST_RESORT_LIMIT_MS, 'the supervisor did not exit');
+      withTimeLimit(this.#exited.promise, PROCESS_EXIT_TIMEOUT_MS, 'the supervisor did not exit');
     try {
       await this.request({ type: 'stop', graceMs: STOP_GRACE_MS });
       await waitForExit();
@@ -215,7 +213,7 @@ export class SupervisorClient implements AsyncDisposable {
   async #killOrphanedNodes(): Promise<void> {
     const survivors: number[] = [];
     const kill = async (node: NodeId, identity: ProcessIdentity): Promise<void> => {
-      if (!(await killAndWait(identity, LAST_RESORT_LIMIT_MS))) {
+      if (!(await killAndWait(identity, PROCESS_EXIT_TIMEOUT_MS))) {
         survivors.push(identity.pid);
       } else if (this.#running.delete(node)) {
         const { pid } = identity;
@@ -230,7 +228,7 @@ export class SupervisorClient implements AsyncDisposable {
       kind: 'infrastructure',
       code: 'GONG-E036',
       what: `processes of the local cluster are still alive: pid ${survivors.join(', ')}`,
-      why: `they did not exit within ${LAST_RESORT_LIMIT_MS / 1000} s of SIGKILL`,
+      why: `the processes did not exit within ${PROCESS_EXIT_TIMEOUT_MS / 1000} s of SIGKILL`,
       fix: 'check their state with ps; a process in state D is waiting for disk I/O',
       log: this.#logFile,
     });

@@ -29,7 +29,7 @@ export async function bundleProgram(source: URL): Promise<string> {
       js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",
     },
   });
-  let { text } = defined(outputFiles[0], 'esbuild produces one file');
+  let { text } = defined(outputFiles[0], 'esbuild produced no output file');
   for (const name of Object.keys(metafile.inputs)) {
     text = text.replaceAll(name, () => portableSourceName(own, root + name));
   }

@@ -86,7 +86,7 @@ async function packagesLayer(
     await appendFile(path.join(to, 'etc/group'), `${user}:x:${id}:\n`);
   }
   const root = await RootFileSystem.open({ from, to });
-  await root.add(recipe.files);
+  await root.addMatchingFiles(recipe.files);
   if (recipe.hasNode) await root.addLibrariesOf(process.execPath);
   await linkBusyboxApplets(to);
   await mkdir(path.dirname(cachedFile), { recursive: true });
@@ -144,16 +144,16 @@ class RootFileSystem {
     assert(loader !== undefined, 'the packages contain no dynamic loader');
     const layer = new RootFileSystem(root, to, path.join(root, loader));
     // Programs refer to the loader through a symlink.
-    await layer.add(['usr/lib*/ld-linux*']);
+    await layer.addMatchingFiles(['usr/lib*/ld-linux*']);
     return layer;
   }
 
   /** @param patterns - globs relative to the root, such as `usr/sbin/mkfs.*`; each must match */
-  async add(patterns: readonly string[]): Promise<void> {
+  async addMatchingFiles(patterns: readonly string[]): Promise<void> {
     for (const pattern of patterns) {
       const found = globSync(pattern, { cwd: this.#from });
       assert(found.length > 0, `no package contains ${pattern}`);
-      for (const name of found) await this.#copy(name);
+      for (const name of found) await this.#copyEntry(name);
     }
   }
 
@@ -166,12 +166,12 @@ class RootFileSystem {
     assert(!list.includes('not found'), `${program} lacks libraries:\n${list}`);
     for (const [, file] of list.matchAll(/=> (\/\S+) \(/g)) {
       const name = path.relative(this.#from, file ?? '');
-      if (!name.startsWith('..')) await this.#copy(name, { isLibrary: true });
+      if (!name.startsWith('..')) await this.#copyEntry(name, { isLibrary: true });
     }
   }
 
   /** Copies a file, a symlink with its target, or a directory with its contents. */
-  async #copy(name: string, { isLibrary = false } = {}): Promise<void> {
+  async #copyEntry(name: string, { isLibrary = false } = {}): Promise<void> {
     if (this.#done.has(name)) return;
     this.#done.add(name);
     const [from, to] = [path.join(this.#from, name), path.join(this.#to, name)];
@@ -180,9 +180,9 @@ class RootFileSystem {
     if (kind.isSymbolicLink()) {
       const target = await readlink(from);
       await symlink(target, to);
-      await this.#copy(await this.#resolve(name, target), { isLibrary });
+      await this.#copyEntry(await this.#resolveSymlink(name, target), { isLibrary });
     } else if (kind.isDirectory()) {
-      for (const entry of await readdir(from)) await this.#copy(path.join(name, entry));
+      for (const entry of await readdir(from)) await this.#copyEntry(path.join(name, entry));
     } else {
       await copyFile(from, to);
       if (!isLibrary && (await isElf(from))) await this.addLibrariesOf(from);
@@ -190,7 +190,7 @@ class RootFileSystem {
   }
 
   /** Resolves a symlink target, which may start with `/lib`, to its path under `usr`. */
-  async #resolve(name: string, target: string): Promise<string> {
+  async #resolveSymlink(name: string, target: string): Promise<string> {
     const full = target.startsWith('/')
       ? path.join(this.#from, target)
       : path.join(this.#from, path.dirname(name), target);

@@ -50,7 +50,7 @@ export interface ImageInputs {
 }
 
 /** Increment this when the way images are assembled changes, to invalidate old tags. */
-const LAYOUT_VERSION = 2;
+const IMAGE_LAYOUT_VERSION = 2;
 
 const buildsByEngine = new WeakMap<Engine, Map<ImageName, Promise<Image>>>();
 
@@ -115,7 +115,7 @@ async function findOrBuildImage(
     return { name, tag, id: before, isNew: false };
   }
   await removeStaleScratchDirectories();
-  const scratch = await mkdtemp(path.join(tmpdir(), `${SCRATCH_PREFIX}${process.pid}-`));
+  const scratch = await mkdtemp(path.join(tmpdir(), `${SCRATCH_DIR_PREFIX}${process.pid}-`));
   try {
     await buildImage(engine, inputs, { ...options, scratch });
   } finally {
@@ -159,12 +159,12 @@ async function buildImage(
   await buildFromPackages(engine, inputs, context);
 }
 
-const SCRATCH_PREFIX = 'gong-image-';
+const SCRATCH_DIR_PREFIX = 'gong-image-';
 
 /** Removes the working directories of builds that were killed. */
 async function removeStaleScratchDirectories(): Promise<void> {
   for (const name of await readdir(tmpdir())) {
-    const pid = Number(new RegExp(`^${SCRATCH_PREFIX}(\\d+)-`).exec(name)?.[1]);
+    const pid = Number(new RegExp(`^${SCRATCH_DIR_PREFIX}(\\d+)-`).exec(name)?.[1]);
     if (pid > 0 && !isAlive({ pid, startTicks: undefined })) {
       await rm(path.join(tmpdir(), name), { recursive: true, force: true });
     }
@@ -182,7 +182,7 @@ async function readImageInputs({ architecture }: Engine, name: ImageName): Promi
   const hash = createHash('sha256');
   // Hash the programs' contents, not their source paths.
   const { programs: _sources, ...made } = recipe;
-  hash.update(JSON.stringify([LAYOUT_VERSION, architecture, made, [...programs], node]));
+  hash.update(JSON.stringify([IMAGE_LAYOUT_VERSION, architecture, made, [...programs], node]));
   const [repository = name, version] = name.split(':');
   const digest = hash.digest('hex').slice(0, 12);
   const tag = `gong/${repository}:${version === undefined ? '' : `${version}-`}${digest}`;

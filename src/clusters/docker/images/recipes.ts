@@ -66,7 +66,7 @@ function etcdRecipe(release: string, suite: string): Recipe {
     ),
   };
   return {
-    about: `etcd ${release}, etcdctl, and what has nodes join and leave`,
+    about: `etcd ${release}, etcdctl, and a wrapper for membership changes`,
     packages: {
       names: ['busybox-static', 'etcd-server', 'etcd-client', 'libstdc++6', 'libatomic1'],
       suite,
@@ -120,7 +120,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     ],
   },
   tools: {
-    about: 'what makes faults: iptables, ip, tc, mkfs.ext4, losetup, mount, xfs_io',
+    about: 'fault injection tools: iptables, ip, tc, mkfs.ext4, losetup, mount, xfs_io',
     packages: {
       names: ['busybox-static', 'iptables', 'iproute2', 'e2fsprogs', 'mount', 'xfsprogs'],
     },
@@ -187,7 +187,7 @@ export const RECIPES: Readonly<Record<ImageName, Recipe>> = {
     official: dockerfileWithNodeJs('postgres:15-bookworm'),
   },
   reaper: {
-    about: 'what removes the containers of a Gong that was killed',
+    about: 'removes the containers of a Gong process that was killed',
     ...NODEJS_RECIPE_BASE,
     programs: { 'gong/reaper.mjs': new URL('../reaper/main.ts', import.meta.url) },
     command: ['node', '/gong/reaper.mjs'],

@@ -48,7 +48,7 @@ export async function startReaper(engine: Engine, runId: string): Promise<AsyncD
         ? { host: LOOPBACK, port: await publishedPort(container, `${REAPER_PORT}/tcp`) }
         : { host: await containerIpOnNetwork(shared, container), port: REAPER_PORT };
     const connection = new ReaperConnection(address, `label=${LABEL.run}=${runId}\n`);
-    await connection.hold();
+    await connection.connectAndRegister();
     return {
       [Symbol.asyncDispose]: async () => {
         connection.stopReconnecting();
@@ -121,14 +121,14 @@ class ReaperConnection {
   }
 
   /** Resolves when the reaper has acknowledged the label filter. Reconnects later if needed. */
-  async hold(): Promise<void> {
+  async connectAndRegister(): Promise<void> {
     const deadline = performance.now() + REAPER_START_TIMEOUT_MS;
     while (!this.#isOver) {
       const socket = await this.#connect();
       if (socket !== undefined) {
         this.#socket = socket;
         // If the reaper is gone for good, the next run removes this run's leftovers.
-        socket.once('close', () => void this.hold().catch(() => {}));
+        socket.once('close', () => void this.connectAndRegister().catch(() => {}));
         return;
       }
       if (performance.now() > deadline) {
