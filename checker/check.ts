@@ -69,13 +69,7 @@ export function* unlikeOperations(columns: Columns): Generator<Operation> {
 export function partition(
   operations: readonly Operation[],
 ): ReadonlyMap<string | undefined, readonly Operation[]> {
-  const byKey = new Map<string | undefined, Operation[]>();
-  for (const operation of operations) {
-    const part = byKey.get(operation.key);
-    if (part === undefined) byKey.set(operation.key, [operation]);
-    else part.push(operation);
-  }
-  return byKey;
+  return Map.groupBy(operations, ({ key }) => key);
 }
 
 /** Options for checking one key. */

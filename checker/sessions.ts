@@ -4,11 +4,16 @@ import type { Columns } from './history/table.ts';
 /** The session of operations for which the history names no client. */
 export const NO_SESSION = -1;
 
-/** The last completed operation of a session. */
-interface SessionLastOperation {
+/** The interval of the last completed operation of a session. */
+interface LastSessionOperation {
   readonly session: number;
   start: number;
   end: number;
+}
+
+interface ClientSessions {
+  readonly name: string;
+  readonly tails: LastSessionOperation[];
 }
 
 /**
@@ -19,11 +24,8 @@ interface SessionLastOperation {
  */
 export class SessionAssigner {
   readonly #columns: Columns;
-  readonly #byName = new Map<string, SessionLastOperation[]>();
-  readonly #byProcess = new Map<
-    number,
-    { readonly name: string; readonly tails: SessionLastOperation[] }
-  >();
+  readonly #byName = new Map<string, LastSessionOperation[]>();
+  readonly #byProcess = new Map<number, ClientSessions>();
   /** The name of the client of each session, such as `process 3` or `alice`. */
   readonly names: string[] = [];
 
@@ -37,7 +39,7 @@ export class SessionAssigner {
    * @param end - Infinity if the operation did not complete; it then precedes no other operation
    */
   next(process: number, start: number, end: number): number {
-    const { name, tails } = this.#clientOf(process);
+    const { name, tails } = this.#getClientSessions(process);
     if (name === ANONYMOUS_PROCESS_NAME) return NO_SESSION;
     // In a log of events, the reader has checked that each client runs one operation at a time.
     const mayOverlap = this.#columns.furtherProcesses !== undefined;
@@ -50,7 +52,7 @@ export class SessionAssigner {
     return tail.session;
   }
 
-  #clientOf(process: number): { readonly name: string; readonly tails: SessionLastOperation[] } {
+  #getClientSessions(process: number): ClientSessions {
     const known = this.#byProcess.get(process);
     if (known !== undefined) return known;
     const name = clientNameOf(this.#columns, process);
@@ -66,12 +68,9 @@ export function withProcessPerSession(columns: Columns): Columns {
   if (columns.furtherProcesses === undefined && columns.processNames === undefined) return columns;
   const sessions = new SessionAssigner(columns);
   const firsts: number[] = [];
+  const { invokeTime, returnTime } = columns;
   const process = columns.process.map((own, row) => {
-    const session = sessions.next(
-      own,
-      columns.invokeTime[row] as number,
-      columns.returnTime[row] as number,
-    );
+    const session = sessions.next(own, invokeTime[row] as number, returnTime[row] as number);
     return session === NO_SESSION ? own : (firsts[session] ??= own);
   });
   return { ...columns, process };
@@ -82,14 +81,14 @@ export function withProcessPerSession(columns: Columns): Columns {
  * which the other one ends. Two operations without duration at the same time have no known order.
  */
 export function followsInSession(
-  earlier: Pick<SessionLastOperation, 'start' | 'end'>,
+  earlier: Pick<LastSessionOperation, 'start' | 'end'>,
   start: number,
   end: number,
 ): boolean {
   return earlier.end <= start && earlier.start < end;
 }
 
-/** The name of the client behind a process; ANONYMOUS if the history names none. */
+/** The name of the client behind a process; ANONYMOUS_PROCESS_NAME if the history names none. */
 function clientNameOf(columns: Columns, process: number): string {
   const further = columns.furtherProcesses;
   if (further?.of[process - further.from] === process) return ANONYMOUS_PROCESS_NAME;

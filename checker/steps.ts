@@ -5,8 +5,9 @@ import { canonicalJson, isArray } from './history/json.ts';
 export type RecordedTxnStep =
   readonly [verb: string, key: Json] | readonly [verb: string, key: Json, value: Json];
 
-const READ_STEP_NAMES: readonly Json[] = ['r', 'read'];
-const TXN_STEP_NAMES: readonly Json[] = [...READ_STEP_NAMES, 'w', 'write', 'append'];
+export const READ_STEP_NAMES: readonly Json[] = ['r', 'read'];
+export const WRITE_STEP_NAMES: readonly Json[] = ['w', 'write', 'append'];
+const TXN_STEP_NAMES: readonly Json[] = [...READ_STEP_NAMES, ...WRITE_STEP_NAMES];
 
 /** Whether a value lists the steps of a transaction. An empty list does not count. */
 export function isSteps(value: Json | undefined): value is readonly RecordedTxnStep[] {

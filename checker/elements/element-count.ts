@@ -15,7 +15,7 @@ export interface SomeElements {
 const EXAMPLE_ELEMENTS_MAX = 8;
 
 /** Counts elements and keeps the first few as examples. */
-export class ElementCount {
+export class ElementCounter {
   #count = 0;
   readonly #first: SomeElements['first'][number][] = [];
 
@@ -29,7 +29,7 @@ export class ElementCount {
     this.#first.push({ key: name, element: columns.values.value(id) });
   }
 
-  get found(): SomeElements {
+  get summary(): SomeElements {
     return { count: this.#count, first: this.#first };
   }
 }

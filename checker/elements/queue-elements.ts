@@ -2,7 +2,7 @@ import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
 import { Numbering } from '../engines/numbering.ts';
 import { NEVER, type Columns } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
-import { ElementCount, type SomeElements } from './element-count.ts';
+import { ElementCounter, type SomeElements } from './element-count.ts';
 
 /** The fate of queue elements, counted per queue and summed over all keys. */
 export interface QueueElements {
@@ -29,32 +29,31 @@ export interface QueueElements {
 export function queueElements({ columns, starts }: GroupedColumns): QueueElements {
   const sum = { attempted: 0, acknowledged: 0 };
   const kinds = {
-    lost: new ElementCount(),
-    left: new ElementCount(),
-    duplicated: new ElementCount(),
-    recovered: new ElementCount(),
-    unexpected: new ElementCount(),
+    lost: new ElementCounter(),
+    left: new ElementCounter(),
+    duplicated: new ElementCounter(),
+    recovered: new ElementCounter(),
+    unexpected: new ElementCounter(),
   };
   for (let part = 0; part < starts.length - 1; part++) {
     const queue = sliceColumns(columns, starts[part] as number, starts[part + 1] as number);
-    countSingleQueue(queue, sum, kinds);
+    countQueueElements(queue, sum, kinds);
   }
-  const { lost, left, duplicated, recovered, unexpected } = kinds;
   return {
     type: 'queue',
     ...sum,
-    lost: lost.found,
-    left: left.found,
-    duplicated: duplicated.found,
-    recovered: recovered.found,
-    unexpected: unexpected.found,
+    lost: kinds.lost.summary,
+    left: kinds.left.summary,
+    duplicated: kinds.duplicated.summary,
+    recovered: kinds.recovered.summary,
+    unexpected: kinds.unexpected.summary,
   };
 }
 
-function countSingleQueue(
+function countQueueElements(
   queue: Columns,
   sum: { attempted: number; acknowledged: number },
-  kinds: Readonly<Record<Exclude<keyof QueueElements, 'type' | keyof typeof sum>, ElementCount>>,
+  kinds: Readonly<Record<Exclude<keyof QueueElements, 'type' | keyof typeof sum>, ElementCounter>>,
 ): void {
   const { size, f, input, output, return: returns, invoke } = queue;
   const put = queue.functions.indexOf('enqueue');

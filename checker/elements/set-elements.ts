@@ -2,7 +2,7 @@ import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
 import { NONE, Numbering } from '../engines/numbering.ts';
 import { NEVER, type Columns } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
-import { ElementCount, type SomeElements } from './element-count.ts';
+import { ElementCounter, type SomeElements } from './element-count.ts';
 
 /** Latency quantiles, in nanoseconds. */
 export interface Latencies {
@@ -41,22 +41,20 @@ export interface SetElements {
  * linearizable set has no lost, stale or unexpected elements.
  */
 export function setElements({ columns, starts }: GroupedColumns): SetElements {
-  const counts: RunningSetCounts = {
+  const counts: SetElementCounters = {
     attempted: 0,
     acknowledged: 0,
     stable: 0,
-    stale: new ElementCount(),
-    lost: new ElementCount(),
-    neverRead: new ElementCount(),
-    unexpected: new ElementCount(),
+    stale: new ElementCounter(),
+    lost: new ElementCounter(),
+    neverRead: new ElementCounter(),
+    unexpected: new ElementCounter(),
     stableNs: [],
     lostNs: [],
   };
   for (let part = 0; part < starts.length - 1; part++) {
-    countSingleSet(
-      sliceColumns(columns, starts[part] as number, starts[part + 1] as number),
-      counts,
-    );
+    const set = sliceColumns(columns, starts[part] as number, starts[part + 1] as number);
+    countSetElements(set, counts);
   }
   const { attempted, acknowledged, stable, stableNs, lostNs } = counts;
   // A history without timestamps has positions in its time columns.
@@ -66,29 +64,29 @@ export function setElements({ columns, starts }: GroupedColumns): SetElements {
     attempted,
     acknowledged,
     stable,
-    stale: counts.stale.found,
-    lost: counts.lost.found,
-    neverRead: counts.neverRead.found,
-    unexpected: counts.unexpected.found,
-    stableLatency: hasTimes ? computeQuantiles(stableNs) : null,
-    lostLatency: hasTimes ? computeQuantiles(lostNs) : null,
+    stale: counts.stale.summary,
+    lost: counts.lost.summary,
+    neverRead: counts.neverRead.summary,
+    unexpected: counts.unexpected.summary,
+    stableLatency: hasTimes ? latencyQuantiles(stableNs) : null,
+    lostLatency: hasTimes ? latencyQuantiles(lostNs) : null,
   };
 }
 
-interface RunningSetCounts {
+interface SetElementCounters {
   attempted: number;
   acknowledged: number;
   stable: number;
-  readonly stale: ElementCount;
-  readonly lost: ElementCount;
-  readonly neverRead: ElementCount;
-  readonly unexpected: ElementCount;
+  readonly stale: ElementCounter;
+  readonly lost: ElementCounter;
+  readonly neverRead: ElementCounter;
+  readonly unexpected: ElementCounter;
   readonly stableNs: number[];
   readonly lostNs: number[];
 }
 
 /** The observations of one element. Operations are given as row numbers, or NONE. */
-interface ElementTrace {
+interface ElementObservations {
   readonly id: number;
   isAdded: boolean;
   isAcknowledged: boolean;
@@ -99,9 +97,9 @@ interface ElementTrace {
   lastMissed: number;
 }
 
-function countSingleSet(set: Columns, counts: RunningSetCounts): void {
+function countSetElements(set: Columns, counts: SetElementCounters): void {
   const { invoke, return: returns, invokeTime, returnTime } = set;
-  const traces = traceElements(set);
+  const traces = collectObservations(set);
   for (const { id, isAdded, isAcknowledged, known, lastSeen, lastMissed } of traces) {
     if (isAdded) counts.attempted++;
     else counts.unexpected.add(set, id);
@@ -128,7 +126,7 @@ function countSingleSet(set: Columns, counts: RunningSetCounts): void {
   }
 }
 
-function traceElements(set: Columns): readonly ElementTrace[] {
+function collectObservations(set: Columns): readonly ElementObservations[] {
   const { size, f, input, output, values, return: returns } = set;
   const add = set.functions.indexOf('add');
   const reads: number[] = [];
@@ -140,8 +138,8 @@ function traceElements(set: Columns): readonly ElementTrace[] {
   }
   const elementsOf = (id: number): Int32Array => values.elements(id) ?? new Int32Array(0);
   const numbers = new Numbering([input, ...Array.from(results, elementsOf)], NULL);
-  const traces: ElementTrace[] = [];
-  const getTrace = (id: number): ElementTrace => {
+  const traces: ElementObservations[] = [];
+  const getTrace = (id: number): ElementObservations => {
     const known = traces[numbers.add(id)];
     if (known !== undefined) return known;
     const unknown = { known: NONE, lastSeen: NONE, lastMissed: NONE };
@@ -149,7 +147,7 @@ function traceElements(set: Columns): readonly ElementTrace[] {
     traces.push(trace);
     return trace;
   };
-  const learn = (trace: ElementTrace, row: number): void => {
+  const markKnown = (trace: ElementObservations, row: number): void => {
     const isEarlier =
       trace.known === NONE || (returns[row] as number) < (returns[trace.known] as number);
     if (isEarlier) trace.known = row;
@@ -160,7 +158,7 @@ function traceElements(set: Columns): readonly ElementTrace[] {
     trace.isAdded = true;
     if (returns[row] === NEVER) continue;
     trace.isAcknowledged = true;
-    learn(trace, row);
+    markKnown(trace, row);
   }
   // Consecutive reads with the same result are handled together, which is common with few adds.
   for (let first = 0, next: number; first < reads.length; first = next) {
@@ -178,7 +176,7 @@ function traceElements(set: Columns): readonly ElementTrace[] {
       const trace = getTrace(id);
       if (trace.lastSeen !== before) trace.lastMissed = before;
       trace.lastSeen = last;
-      learn(trace, soonest);
+      markKnown(trace, soonest);
     }
   }
   const last = reads.at(-1) ?? NONE;
@@ -186,7 +184,7 @@ function traceElements(set: Columns): readonly ElementTrace[] {
   return traces;
 }
 
-function computeQuantiles(all: number[]): Latencies | null {
+function latencyQuantiles(all: number[]): Latencies | null {
   if (all.length === 0) return null;
   const sorted = Float64Array.from(all).sort();
   const at = (share: number): number =>

@@ -123,16 +123,14 @@ export class BracketedEntryReader implements EntryReader {
     const isOpen =
       this.#begin !== undefined || this.#state !== 'value' || this.#close !== undefined;
     if (!isOpen && this.#second !== undefined) {
-      return {
-        ...last,
-        error: new PositionedError(TRAILING_TEXT_MESSAGE, this.#second).error,
-        flaw: 'joined',
-      };
+      const { error } = new PositionedError(TRAILING_TEXT_MESSAGE, this.#second);
+      return { ...last, error, flaw: 'joined' };
     }
     if (!isOpen) return last;
-    const what =
-      this.#begin === undefined ? `the closing "${this.#close}"` : 'the end of this entry';
-    const message = `the input ends before ${what}`;
+    const message =
+      this.#begin === undefined
+        ? `the input ends before the closing "${this.#close}"`
+        : 'the input ends before the end of this entry';
     const { error } = new PositionedError(message, this.#begin ?? end);
     // An entry that began in an earlier line, or after another entry, may have swallowed whole entries.
     const isTorn =
@@ -181,21 +179,21 @@ export class BracketedEntryReader implements EntryReader {
         if (!isCharacterInTable(TOKEN_DELIMITER_TABLE, character)) break;
         if (this.#state === 'word') this.#endValue(this.#at, entries);
         this.#state = 'value';
-        this.#readValue(character, entries);
+        this.#scanValueCharacter(character, entries);
         break;
       case 'behind #':
         this.#state = 'value';
-        this.#readAfterHashSign(character, entries);
+        this.#scanDispatchCharacter(character, entries);
         break;
       case 'value':
-        this.#readValue(character, entries);
+        this.#scanValueCharacter(character, entries);
         break;
       default:
         assertNever(this.#state);
     }
   }
 
-  #readValue(character: string, entries: Entry[]): void {
+  #scanValueCharacter(character: string, entries: Entry[]): void {
     if (isCharacterInTable(WHITESPACE_TABLE, character)) return;
     if (character === ';') {
       this.#state = 'comment';
@@ -224,7 +222,7 @@ export class BracketedEntryReader implements EntryReader {
         this.#state = 'character';
         break;
       case '#':
-        if (!this.#isWithinWord()) this.#state = 'behind #';
+        if (!this.#isInsideSymbol()) this.#state = 'behind #';
         break;
       case '(':
       case '[':
@@ -249,14 +247,14 @@ export class BracketedEntryReader implements EntryReader {
   }
 
   /** Whether a `#` inside brackets is part of a symbol, judging by the previous character. */
-  #isWithinWord(): boolean {
+  #isInsideSymbol(): boolean {
     const before = this.#at === 0 ? this.#buffered.at(-1) : this.#text[this.#at - 1];
     return (
       this.#depth > 0 && before !== undefined && !isCharacterInTable(TOKEN_DELIMITER_TABLE, before)
     );
   }
 
-  #readAfterHashSign(character: string, entries: Entry[]): void {
+  #scanDispatchCharacter(character: string, entries: Entry[]): void {
     const isFirst = this.#buffered.length + this.#at - this.#from === 1;
     switch (character) {
       case '_':
@@ -277,7 +275,7 @@ export class BracketedEntryReader implements EntryReader {
         break;
       default:
         if (character === '^' || isCharacterInTable(TOKEN_DELIMITER_TABLE, character))
-          this.#readValue(character, entries);
+          this.#scanValueCharacter(character, entries);
         else if (this.#depth === 0) this.#state = 'tag';
     }
   }
@@ -319,7 +317,7 @@ export class BracketedEntryReader implements EntryReader {
   }
 
   #endEntry(end: number, entries: Entry[]): void {
-    const begin = defined(this.#begin, 'the start of the entry');
+    const begin = defined(this.#begin, 'an entry ended that had not begun');
     const text = this.#buffered + this.#text.slice(this.#from, end);
     this.#begin = undefined;
     this.#buffered = '';

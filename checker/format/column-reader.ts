@@ -1,20 +1,13 @@
 import { ColumnPairing } from '../history/column-pairing.ts';
-import { completionsOf, type Completions } from './completions.ts';
-import { orderEvents, type EventOrder } from './event-order.ts';
-import { EdnColumnReader } from './edn/edn-columns.ts';
-import {
-  finishColumnReading,
-  toColumnError,
-  type ColumnError,
-  type ColumnReader,
-  type ColumnResult,
-} from './column-result.ts';
-import type { HistoryReader } from './history-reader.ts';
+import { completionsOf } from './completions.ts';
+import { orderEvents } from './event-order.ts';
+import { EdnFastPath } from './edn/edn-columns.ts';
+import { finishColumnReading, toColumnError, type ColumnReader } from './column-result.ts';
 import { openHistory, type FormatName, type ReadOptions } from './formats.ts';
 import type { TimeOriginAndUnit } from './timestamps.ts';
-import { JsonColumnReader } from './json/json-columns.ts';
+import { JsonFastPath } from './json/json-columns.ts';
 import { HistoryScanner, type ScanOptions } from './json/scan.ts';
-import { CsvColumnReader } from './csv/table-columns.ts';
+import { openCsvColumns } from './csv/table-columns.ts';
 
 /** Opens a streaming reader that parses a history file of any format into columns. */
 export function openColumns(
@@ -22,16 +15,16 @@ export function openColumns(
   reading: ReadOptions,
   options: ScanOptions = {},
 ): ColumnReader {
-  if (format === 'jsonl' && canUseStrictReader(reading)) return new NativeColumnReader(options);
+  if (format === 'jsonl' && canUseStrictReader(reading)) return openStrictReader(options);
   if (reading.mapping === undefined && (format === 'json' || format === 'jsonl')) {
-    return new JsonColumnReader(format, reading, options);
+    return new JsonFastPath(format, reading, options).columnReader;
   }
   if (format === 'edn' && reading.mapping === undefined)
-    return new EdnColumnReader(reading, options);
+    return new EdnFastPath(reading, options).columnReader;
   const isOfObjects = (reading.initial ?? null) === null;
   if (format === 'csv' && isOfObjects && completionsOf(format, reading) === undefined)
-    return new CsvColumnReader(reading, options);
-  return new ForeignColumnReader(format, reading, options);
+    return openCsvColumns(reading, options);
+  return openGeneralReader(format, reading, options);
 }
 
 /** Whether the options leave Gong's format as it is defined, so that its strict reader applies. */
@@ -41,57 +34,38 @@ export function canUseStrictReader(reading: ReadOptions): boolean {
 }
 
 /** Gong's runs count nanoseconds from the start of the run. */
-const NATIVE_FORMAT_CLOCK: TimeOriginAndUnit = { zeroNs: 0n, nsPerUnit: 1, isTold: true };
+const NATIVE_TIME_BASE: TimeOriginAndUnit = { zeroNs: 0n, nsPerUnit: 1, isTold: true };
 
-class NativeColumnReader implements ColumnReader {
-  readonly #scanner: HistoryScanner;
-
-  constructor(options: ScanOptions) {
-    this.#scanner = new HistoryScanner({ ...options, refusesAliases: true });
-  }
-
-  push(chunk: Uint8Array): ColumnError | undefined {
-    return this.#scanner.push(chunk);
-  }
-
-  finish(): ColumnResult {
-    const scanned = this.#scanner.finish();
-    if (!scanned.ok) return scanned;
-    const history = {
-      lines: undefined,
-      ...scanned.history,
-      remarks: [],
-      clock: NATIVE_FORMAT_CLOCK,
-    };
-    return {
-      ok: true,
-      history: orderEvents(history, { infoPositions: this.#scanner.infoPositions }),
-    };
-  }
+function openStrictReader(options: ScanOptions): ColumnReader {
+  const scanner = new HistoryScanner({ ...options, refusesAliases: true });
+  return {
+    push: (chunk) => scanner.push(chunk),
+    finish() {
+      const scanned = scanner.finish();
+      if (!scanned.ok) return scanned;
+      const history = {
+        lines: undefined,
+        ...scanned.history,
+        remarks: [],
+        clock: NATIVE_TIME_BASE,
+      };
+      return { ok: true, history: orderEvents(history, { infoPositions: scanner.infoPositions }) };
+    },
+  };
 }
 
-class ForeignColumnReader implements ColumnReader {
-  readonly #completions: Completions | undefined;
-  readonly #pairing: ColumnPairing;
-  readonly #reader: HistoryReader;
-  readonly #order: EventOrder | undefined;
-
-  constructor(format: FormatName, reading: ReadOptions, { isShared = false }: ScanOptions) {
-    this.#completions = completionsOf(format, reading);
-    this.#pairing = new ColumnPairing(isShared, 0, this.#completions);
-    this.#reader = openHistory(format, reading, this.#pairing, isShared);
-    this.#order = reading.order;
-  }
-
-  push(chunk: Uint8Array): ColumnError | undefined {
-    return toColumnError(this.#reader.push(chunk));
-  }
-
-  finish(isWhole?: boolean): ColumnResult {
-    return finishColumnReading(this.#reader, this.#pairing, {
-      isWhole,
-      completions: this.#completions,
-      order: this.#order,
-    });
-  }
+/** Opens a reader without a fast path. */
+export function openGeneralReader(
+  format: FormatName,
+  reading: ReadOptions,
+  { isShared = false }: ScanOptions,
+): ColumnReader {
+  const completions = completionsOf(format, reading);
+  const pairing = new ColumnPairing(isShared, 0, completions);
+  const reader = openHistory(format, reading, pairing, isShared);
+  const options = { completions, order: reading.order };
+  return {
+    push: (chunk) => toColumnError(reader.push(chunk)),
+    finish: (isWhole) => finishColumnReading(reader, pairing, options, isWhole),
+  };
 }

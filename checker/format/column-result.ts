@@ -48,19 +48,18 @@ export function toColumnError(error: ReadError | undefined): ColumnError | undef
 }
 
 export interface FinishOptions {
-  /** False if the input was not read to its end. Defaults to true. */
-  readonly isWhole?: boolean | undefined;
   /** Supplies notes on the operations whose value was changed by their completion. */
-  readonly completions?: Completions | undefined;
+  readonly completions: Completions | undefined;
   /** Forces this event order, even if the other order contradicts it. */
-  readonly order?: EventOrder | undefined;
+  readonly order: EventOrder | undefined;
 }
 
 /** Finishes a reader that feeds `pairing`, and returns the history in columns. */
 export function finishColumnReading(
   reader: HistoryReader,
   pairing: ColumnPairing,
-  { isWhole, completions, order }: FinishOptions,
+  { completions, order }: FinishOptions,
+  isWhole?: boolean,
 ): ColumnResult {
   const { error: cause, history } = reader.endInColumns(isWhole);
   const error = toColumnError(cause);

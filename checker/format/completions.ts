@@ -1,11 +1,9 @@
 import type { Json } from '../history/history.ts';
 import { fieldsOf, isArray, sameJson } from '../history/json.ts';
+import { READ_STEP_NAMES, WRITE_STEP_NAMES } from '../steps.ts';
 import { FORMATS, type FormatName, type ReadOptions } from './formats.ts';
 import { WRITE_FUNCTIONS } from './functions.ts';
 
-/** The names of write and read steps within a transaction. */
-const WRITE_STEP_NAMES = ['write', 'w', 'append'];
-const READ_STEP_NAMES = ['read', 'r'];
 /** Jepsen's formats, in which the completion's value overrides the invocation's. */
 const JEPSEN_FORMATS: readonly FormatName[] = ['edn', 'txt', 'log'];
 /** Response values that only acknowledge a write. */
@@ -58,21 +56,14 @@ export class Completions {
   remarks(lines: Int32Array | undefined): readonly string[] {
     const line = lines?.[this.#first] ?? this.#first + 1;
     return [
-      ...(this.#changed > 0
-        ? [
-            'operations completed with a different value than they were invoked with ' +
-              `(${this.#changed}, the first in line ${line}): as in Knossos, the completion's ` +
-              'value counts as written',
-          ]
-        : []),
-      ...(this.#unknownReads > 0
-        ? [
-            'reads of nil within transactions are ignored, as in Knossos ' +
-              `(${this.#unknownReads}); if nil means that the key had no value, pass --nil ` +
-              'absent',
-          ]
-        : []),
-    ];
+      this.#changed > 0 &&
+        'operations completed with a different value than they were invoked with ' +
+          `(${this.#changed}, the first in line ${line}): as in Knossos, the completion's ` +
+          'value counts as written',
+      this.#unknownReads > 0 &&
+        'reads of nil within transactions are ignored, as in Knossos ' +
+          `(${this.#unknownReads}); if nil means that the key had no value, pass --nil absent`,
+    ].filter((note) => note !== false);
   }
 
   #countChangedValue(index: number): void {

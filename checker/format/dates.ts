@@ -1,6 +1,5 @@
 /** How to read an ambiguous date such as 1/2/2026. */
 export type DateOrder = 'day-first' | 'month-first';
-export const DATE_ORDERS: readonly DateOrder[] = ['day-first', 'month-first'];
 
 export interface ParsedDate {
   /** Nanoseconds since the Unix epoch. A date without an offset is taken as UTC. */

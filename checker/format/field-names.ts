@@ -76,7 +76,7 @@ export const SUCCESS_FLAG_FIELDS: readonly (readonly [field: FieldName, denial: 
 ];
 
 /** The fields that determine an operation's identity, object and time. */
-export const ESSENTIAL_FIELDS: readonly FieldName[] = [
+export const CORE_OPERATION_FIELDS: readonly FieldName[] = [
   'process',
   'type',
   'f',
@@ -118,7 +118,7 @@ export class FieldNames {
   }
 
   /** Assigns all columns at once, so that the best match for each field wins. */
-  learn(columns: readonly SampledColumn[]): void {
+  assignAll(columns: readonly SampledColumn[]): void {
     const isExact = (name: string): boolean => CANONICAL_FIELD_NAMES.some((ours) => ours === name);
     const first = columns.toSorted((a, b) => Number(isExact(b.name)) - Number(isExact(a.name)));
     for (const { name } of first) this.#matchCanonicalName(name);
@@ -129,7 +129,7 @@ export class FieldNames {
         const found = columns.find(
           ({ name }) => !this.#known.has(name) && matchesAlias(name, alias),
         );
-        if (found !== undefined && isPlausibleColumn(ours, found))
+        if (found !== undefined && doSamplesFitField(ours, found))
           this.#assignCanonicalName(found.name, ours);
       }
     }
@@ -145,8 +145,8 @@ export class FieldNames {
   }
 
   /** Returns the canonical name of a field, or undefined if it is not recognized. */
-  of(name: string): FieldName | undefined {
-    if (!this.#known.has(name)) this.learn([{ name, samples: [] }]);
+  canonicalName(name: string): FieldName | undefined {
+    if (!this.#known.has(name)) this.assignAll([{ name, samples: [] }]);
     return this.#known.get(name);
   }
 
@@ -155,8 +155,8 @@ export class FieldNames {
   }
 
   /** The essential fields that the mapping names but that the file has not contained so far. */
-  get missing(): readonly string[] {
-    return ESSENTIAL_FIELDS.flatMap((ours) => {
+  get missingMappedFields(): readonly string[] {
+    return CORE_OPERATION_FIELDS.flatMap((ours) => {
       const theirs = this.#mapping[ours];
       return theirs === undefined || this.has(ours) ? [] : [theirs];
     });
@@ -192,7 +192,7 @@ export class FieldNames {
     if (this.#taken.has('f')) return;
     const type = columns.find(({ name }) => this.#known.get(name) === 'type');
     if (type === undefined || this.#mapped.has(normalizeName(type.name))) return;
-    if (type.samples.length === 0 || isPlausibleColumn('type', type)) return;
+    if (type.samples.length === 0 || doSamplesFitField('type', type)) return;
     this.#taken.delete('type');
     this.#assignCanonicalName(type.name, 'f');
   }
@@ -207,7 +207,7 @@ export class FieldNames {
 
 /** The fields that affect the meaning of an operation, as opposed to metadata. */
 const SEMANTIC_FIELDS: readonly (FieldName | undefined)[] = [
-  ...ESSENTIAL_FIELDS,
+  ...CORE_OPERATION_FIELDS,
   'time',
   'input',
   'output',
@@ -217,7 +217,7 @@ const SEMANTIC_FIELDS: readonly (FieldName | undefined)[] = [
 
 /** Returns the canonical field for a name, or undefined if it cannot affect the operation. */
 export function findSemanticField(name: string): FieldName | undefined {
-  const meaning = new FieldNames().of(name);
+  const meaning = new FieldNames().canonicalName(name);
   return SEMANTIC_FIELDS.includes(meaning) ? meaning : undefined;
 }
 
@@ -230,7 +230,7 @@ function isNonEmpty(sample: Json): boolean {
 }
 
 /** Whether the sample values are plausible for the field, such as known outcomes for `type`. */
-function isPlausibleColumn(ours: FieldName, { name, samples }: SampledColumn): boolean {
+function doSamplesFitField(ours: FieldName, { name, samples }: SampledColumn): boolean {
   const present = samples.filter(isNonEmpty);
   if (SUCCESS_FLAG_FIELDS.some(([field]) => field === ours)) {
     // A numeric `timeout` is a duration, not a flag.

@@ -43,7 +43,7 @@ export const FORMATS: ReadonlyMap<FormatName, Format> = new Map<FormatName, Form
     {
       about: "Gong's format: one JSON event per line, with index, time, type, process, f and value",
       nil: 'absent',
-      fits: (head) => isNativeFormat(head),
+      fits: isNativeFormat,
       entries: () => new BracketedEntryReader(parseJson),
     },
   ],
@@ -182,16 +182,12 @@ export interface CsvPipeline {
 }
 
 export function openCsvPipeline(
-  { mapping, decimal, ...options }: ReadOptions,
+  options: ReadOptions,
   sink: EventSink,
   isShared: boolean,
 ): CsvPipeline {
-  const table = new CsvReader({ mapping, decimal });
-  const meaning = {
-    nil: 'absent',
-    ...options,
-    ...(mapping === undefined ? {} : { mapping }),
-  } as const;
+  const table = new CsvReader(options);
+  const meaning = { nil: 'absent', ...options } as const;
   const operations = new OperationInterpreter(meaning, { fields: () => table.names, isShared });
   return { reader: new HistoryReader(table, operations, sink), table, operations };
 }

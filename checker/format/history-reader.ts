@@ -64,12 +64,12 @@ export class HistoryReader {
 
   /** The 1-based line of each event; undefined if every event's line equals its position. */
   get lines(): Int32Array | undefined {
-    return this.#lines.all();
+    return this.#lines.toArray();
   }
 
   /** Like `lines`, but never undefined. */
   get allLines(): Int32Array {
-    return this.#lines.all() ?? consecutiveIntegers(this.#lines.length);
+    return this.#lines.toArray() ?? consecutiveIntegers(this.#lines.length);
   }
 
   /** Whether the reader is between entries and has nothing buffered. */
@@ -91,7 +91,7 @@ export class HistoryReader {
   /** Whether a rising `index` shows that the file is one log. */
   get isNumbered(): boolean {
     const { lastIndex = Number.NaN } = this.#interpreter;
-    // Gong's format requires each position as the index, and `gong convert` of 5246978a numbered joined logs too.
+    // Gong's format requires each position as the index, so even joined logs may be numbered.
     const isPosition = this.#isNativeFormat && lastIndex < this.#lines.length;
     return Number.isFinite(lastIndex) && !isPosition;
   }
@@ -175,7 +175,7 @@ export class HistoryReader {
     const error =
       this.#acceptEntries({ entries: last.entries }) ??
       (isWhole ? this.#flushBufferedEntries() : this.#finishSampling()) ??
-      (this.#toleratesLogFlaw(last)
+      (this.#acceptsTornOrJoinedEnd(last)
         ? undefined
         : isWhole && this.#rest.length > 0
           ? this.#encodingError()
@@ -186,7 +186,7 @@ export class HistoryReader {
   }
 
   /** Logs of transactions may be torn or joined. Gong's own logs may be torn. */
-  #toleratesLogFlaw({ flaw }: Entries): boolean {
+  #acceptsTornOrJoinedEnd({ flaw }: Entries): boolean {
     const isOfTransactions = this.shape?.isTransactional === true && this.#lines.length > 0;
     this.#isTorn = flaw === 'torn' && (isOfTransactions || this.#isNativeFormat);
     return this.#isTorn || (flaw === 'joined' && isOfTransactions);
@@ -310,7 +310,7 @@ class EventLineNumbers {
     return this.#lines === undefined ? index + 1 : (this.#lines[index] ?? 0);
   }
 
-  all(): Int32Array | undefined {
+  toArray(): Int32Array | undefined {
     return this.#lines?.slice(0, this.length);
   }
 }

@@ -92,7 +92,7 @@ function collectEvents(
   nsPerUnit: number,
 ): readonly (HistoryEvent & { line: number })[] {
   const events: (HistoryEvent & { line: number })[] = [];
-  buildIntervals(all).emit(nsPerUnit, (event, { line, column }) => {
+  buildIntervals(all).emitEvents(nsPerUnit, (event, { line, column }) => {
     expect(column).toBe(all[line - 1]?.location.column);
     events.push({ ...event, time: event.time ?? -1, index: events.length, line });
   });
@@ -159,7 +159,7 @@ test('intervals give the same history as columns and as events', () => {
       const events = collectEvents(all, nsPerUnit);
       for (const { line: _, ...event } of events) expect(pairing.add(event)).toBeUndefined();
       const expected = pairing.finish();
-      const { lines, ...history } = buildIntervals(all).columns(nsPerUnit);
+      const { lines, ...history } = buildIntervals(all).toColumns(nsPerUnit);
       expect(operationsOf(history)).toEqual(operationsOf(expected));
       expect(failedOperations(history)).toEqual(failedOperations(expected));
       expect(history.columns.functions).toEqual(expected.columns.functions);
@@ -173,7 +173,7 @@ test('intervals give the same history as columns and as events', () => {
 test('each operation keeps its process name, even if it gets a new process number', () => {
   fc.assert(
     fc.property(intervals, (all) => {
-      const { columns, lines } = buildIntervals(all).columns(1);
+      const { columns, lines } = buildIntervals(all).toColumns(1);
       const sources = new Map<number, Json>();
       for (const { id, process } of operationsOf({ columns })) {
         const source = all[(lines[id] as number) - 1]?.process ?? null;

@@ -1,20 +1,21 @@
 import {
-  FAILED_OPERATION_MARK,
+  DISTINCT_FUNCTIONS_MAX,
   NameNumberCache,
   type ColumnHistory,
 } from '../history/column-pairing.ts';
 import { DoubleColumn, IntegerColumn } from '../history/growable-columns.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
-import { canonicalJson, listOf } from '../history/json.ts';
-import { separateFailedOps } from '../history/failed.ts';
+import { listOf } from '../history/json.ts';
+import { FAILED_OPERATION_MARK, separateFailedOps } from '../history/failed.ts';
 import type { FurtherProcesses } from '../history/process-names.ts';
 import { ABSENT, allocateColumns, NameTable, NEVER, type Columns } from '../history/table.ts';
 import { eventsByTime } from '../history/time-order.ts';
 import { NULL, Values } from '../history/values.ts';
 import type { Position } from './entries.ts';
+import { NUMERIC_FIELDS, type EventMetadata } from './entry-fields.ts';
 import type { Timestamp } from './timestamps.ts';
 import type { Emit } from './interpreter.ts';
-import { ProcessNumbers } from './process-numbers.ts';
+import { formatProcessName, ProcessNumbers } from './process-numbers.ts';
 
 /** An operation recorded as one entry with a start and an end time. */
 export interface OperationInterval<Time = Timestamp> {
@@ -28,10 +29,7 @@ export interface OperationInterval<Time = Timestamp> {
   readonly output: Json;
   readonly common: Pick<HistoryEvent, 'f' | 'key' | 'node'>;
   /** The metadata of the completion. */
-  readonly more: Pick<
-    HistoryEvent,
-    'applied' | 'error' | 'servedBy' | 'intended' | 'term' | 'appliedIndex'
-  >;
+  readonly more: Omit<EventMetadata, 'node'>;
   readonly location: Position;
 }
 
@@ -41,7 +39,7 @@ export interface IntervalHistory extends ColumnHistory {
   readonly lines: Int32Array;
 }
 
-/** An interval for the fast path, with value ids from `Intervals.values` and split timestamps. */
+/** An interval for the fast path, with value ids from `IntervalStore.values` and split timestamps. */
 export interface FastPathInterval {
   readonly start: number;
   readonly startRest: number;
@@ -62,12 +60,10 @@ export interface FastPathInterval {
   readonly line: number;
 }
 
-export const OUTCOMES: readonly OperationInterval['outcome'][] = ['ok', 'fail', 'info'];
+const OUTCOMES: readonly OperationInterval['outcome'][] = ['ok', 'fail', 'info'];
 const [OK, FAIL, INFO] = [0, 1, 2];
 /** The three states of a completion's `applied` field. */
 const [APPLIED_UNSET, APPLIED, NOT_APPLIED] = [0, 1, 2];
-const NUMERIC_FIELDS = ['intended', 'term', 'appliedIndex'] as const;
-const DISTINCT_FUNCTIONS_MAX = 0x1_0000;
 
 /**
  * Stores operations with start and end times, in any order. It uses columns because objects may not
@@ -85,7 +81,7 @@ export class IntervalStore {
   readonly #whole = new DoubleColumn();
   readonly #rest = new DoubleColumn();
   readonly #outcome = new IntegerColumn(OK);
-  /** Whether `emit` gave a client more than one process number. */
+  /** Whether `emitEvents` gave a client more than one process number. */
   hasSplitClients = false;
   readonly #applied = new IntegerColumn(APPLIED_UNSET);
   // The following columns hold ids from `values`.
@@ -112,18 +108,8 @@ export class IntervalStore {
     return this.#size;
   }
 
-  /** Copies an interval into the columns. */
-  add({
-    start,
-    end,
-    outcome,
-    process,
-    input,
-    output,
-    common,
-    more,
-    location,
-  }: OperationInterval): void {
+  add(interval: OperationInterval): void {
+    const { start, end, outcome, process, input, output, common, more, location } = interval;
     const { values } = this;
     const row = this.#size;
     this.addFastPath({
@@ -170,7 +156,7 @@ export class IntervalStore {
   }
 
   /** Emits the events of all operations in time order. */
-  emit(nsPerUnit: number, emit: Emit): void {
+  emitEvents(nsPerUnit: number, emit: Emit): void {
     const { values } = this;
     const events = this.#sortEventsByTime();
     const { processes, furtherProcesses } = this.#assignProcessNumbers(events);
@@ -200,8 +186,8 @@ export class IntervalStore {
     }
   }
 
-  /** Returns the history that `emit` would produce, as columns. Nothing may be added afterwards. */
-  columns(nsPerUnit: number): IntervalHistory {
+  /** Returns the history that `emitEvents` would produce, as columns. Nothing may be added afterwards. */
+  toColumns(nsPerUnit: number): IntervalHistory {
     const events = this.#sortEventsByTime();
     const { processes, ...names } = this.#assignProcessNumbers(events);
     const timeOf = this.#createEventTimeLookup(events, nsPerUnit);
@@ -237,10 +223,8 @@ export class IntervalStore {
         const at = next++;
         resultRows[row] = at;
         // No model has this many functions, so an earlier one is already reported as unknown.
-        columns.f[at] = Math.min(
-          numberOf(functionOf, this.#f.get(row)),
-          DISTINCT_FUNCTIONS_MAX - 1,
-        );
+        const f = numberOf(functionOf, this.#f.get(row));
+        columns.f[at] = Math.min(f, DISTINCT_FUNCTIONS_MAX - 1);
         columns.input[at] = this.#input.get(row);
         columns.invoke[at] = position;
         columns.process[at] = processes[row] as number;
@@ -259,7 +243,7 @@ export class IntervalStore {
       }
     }
     return {
-      columns: this.#failed === 0 ? columns : separateFailedOps(columns, FAILED_OPERATION_MARK),
+      columns: this.#failed === 0 ? columns : separateFailedOps(columns),
       failed: this.#failed,
       nemesis: [],
       events: events.length,
@@ -288,14 +272,12 @@ export class IntervalStore {
 
   #sortEventsByTime(): Int32Array {
     const count = 2 * this.#size;
-    return eventsByTime(
-      this.#whole.first(count),
-      this.#rest.isUsed ? this.#rest.first(count) : undefined,
-    );
+    const fractions = this.#rest.hasNonZeroValue ? this.#rest.viewOfFirst(count) : undefined;
+    return eventsByTime(this.#whole.viewOfFirst(count), fractions);
   }
 
-  /** The earliest start time, which is the origin of the times in `columns`. */
-  get first(): Timestamp {
+  /** The earliest start time, which is the origin of the times in `toColumns`. */
+  get earliestStart(): Timestamp {
     let first = 0;
     for (let row = 1; row < this.#size; row++) {
       const whole = this.#whole.get(2 * row) - this.#whole.get(2 * first);
@@ -321,15 +303,17 @@ export class IntervalStore {
   } {
     const sources = new ProcessAllocator(this.values);
     const sourceOf = new Int32Array(this.#size);
-    for (let row = 0; row < this.#size; row++) sourceOf[row] = sources.of(this.#source.get(row));
+    for (let row = 0; row < this.#size; row++)
+      sourceOf[row] = sources.registerClient(this.#source.get(row));
     const processes = new Float64Array(this.#size);
     for (const event of events) {
       const row = event >>> 1;
       const source = sourceOf[row] as number;
-      if ((event & 1) === 0) processes[row] = sources.begin(source);
-      else if (this.#outcome.get(row) !== INFO) sources.end(source, processes[row] as number);
+      if ((event & 1) === 0) processes[row] = sources.acquireProcess(source);
+      else if (this.#outcome.get(row) !== INFO)
+        sources.releaseProcess(source, processes[row] as number);
     }
-    return { processes, processNames: sources.names, furtherProcesses: sources.further };
+    return { processes, processNames: sources.names, furtherProcesses: sources.extraProcesses };
   }
 }
 
@@ -357,12 +341,12 @@ class ProcessAllocator {
     this.#values = values;
   }
 
-  /** Registers a client by the value id of its name. All must be registered before `begin`. */
-  of(id: number): number {
+  /** Takes the value id of a client's name. Register all clients before `acquireProcess`. */
+  registerClient(id: number): number {
     const known = this.#known.get(id);
     if (known !== undefined) return known;
     const name = this.#values.value(id);
-    const process = this.#numbers.of(name);
+    const process = this.#numbers.numberFor(name);
     if (process !== name) this.names.set(process, formatProcessName(name));
     this.#known.set(id, this.#primary.length);
     this.#isBusy.push(false);
@@ -370,20 +354,18 @@ class ProcessAllocator {
   }
 
   /** Returns the process for an operation of the client that starts now. */
-  begin(source: number): number {
+  acquireProcess(source: number): number {
     if (source === ANONYMOUS_CLIENT) return this.#allocateExtraProcess();
     const own = this.#primary[source] as number;
     if (this.#isBusy[source] === true) {
-      const idle = this.#idle.get(source)?.pop();
-      if (idle !== undefined) return idle;
-      return this.#allocateExtraProcess(own);
+      return this.#idle.get(source)?.pop() ?? this.#allocateExtraProcess(own);
     }
     this.#isBusy[source] = true;
     return own;
   }
 
-  get further(): FurtherProcesses {
-    return { from: this.#from ?? 0, of: this.#primaryByProcess.first(this.#count) };
+  get extraProcesses(): FurtherProcesses {
+    return { from: this.#from ?? 0, of: this.#primaryByProcess.viewOfFirst(this.#count) };
   }
 
   /** Allocates an extra process, which shares the name of `namesake` if that is given. */
@@ -395,7 +377,7 @@ class ProcessAllocator {
     return process;
   }
 
-  end(source: number, process: number): void {
+  releaseProcess(source: number, process: number): void {
     if (source === ANONYMOUS_CLIENT) return;
     if (process === this.#primary[source]) {
       this.#isBusy[source] = false;
@@ -405,22 +387,4 @@ class ProcessAllocator {
     if (idle === undefined) this.#idle.set(source, [process]);
     else idle.push(process);
   }
-}
-
-function formatProcessName(process: Json): string {
-  return typeof process === 'string' ? process : `process ${canonicalJson(process)}`;
-}
-
-/** Emits the events of intervals whose times are in nanoseconds. */
-export function emitIntervals(intervals: readonly OperationInterval<number>[], emit: Emit): void {
-  const instant = (time: number): Timestamp => {
-    const whole = Math.floor(time);
-    return { whole, rest: time - whole };
-  };
-  const all = new IntervalStore();
-  for (const interval of intervals) {
-    const { start, end } = interval;
-    all.add({ ...interval, start: instant(start), end: end === undefined ? end : instant(end) });
-  }
-  all.emit(1, emit);
 }

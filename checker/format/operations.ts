@@ -1,18 +1,25 @@
 import type { EventType, HistoryEvent, Json } from '../history/history.ts';
-import { canonicalJson, isArray, sameJson, type Fields } from '../history/json.ts';
+import { canonicalJson, sameJson, type Fields } from '../history/json.ts';
 import { ANONYMOUS_PROCESS_NAME } from '../history/process-names.ts';
 import { isSteps, resolveRequestedSteps } from '../steps.ts';
 import type { DateOrder } from './dates.ts';
-import { extractMetadata, extractNodeField } from './event-metadata.ts';
+import { EntryCounts } from './entry-counts.ts';
+import {
+  checkCasOutput,
+  extractMetadata,
+  extractNodeField,
+  isErrorFieldSet,
+  isNewestFirst,
+  isObject,
+  parseProcessName,
+  suggestFunctionMapping,
+  valueForEventType,
+} from './entry-fields.ts';
 import { EntryError, formatValue, type Entry } from './entries.ts';
 import { FieldNames, SUCCESS_FLAG_FIELDS } from './field-names.ts';
 import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from './functions.ts';
-import {
-  TimestampParser,
-  type TimeOriginAndUnit,
-  lacksEndTime,
-  type TimeUnit,
-} from './timestamps.ts';
+import { compareTimestamps, lacksEndTime, TimestampParser } from './timestamps.ts';
+import type { TimeOriginAndUnit, TimeUnit } from './timestamps.ts';
 import type { Emit, EntryInterpreter, ParsedEvent } from './interpreter.ts';
 import { IntervalStore, type IntervalHistory } from './intervals.ts';
 import { KeyNameAssigner } from './key-names.ts';
@@ -26,7 +33,6 @@ import {
 } from './shape.ts';
 import { EntryNameTranslator } from './translation.ts';
 import { parseBoolean } from './csv/booleans.ts';
-import { eventTypeOf } from './event-type-aliases.ts';
 
 export interface OperationOptions extends ShapeOptions {
   /** The meaning of a read of nil: the key was absent, or the result is unknown (as in Knossos). */
@@ -43,7 +49,7 @@ export interface OperationOptions extends ShapeOptions {
 }
 
 /** Describes how the entries name their fields and where the columns are allocated. */
-export interface EntrySource {
+export interface InterpreterOptions {
   /**
    * - `exact`: fields have Gong's names.
    * - `own`: Gong's format, with additional fields that may have other names.
@@ -62,7 +68,7 @@ const EVENT_TYPE_NAMES: readonly EventType[] = ['invoke', 'ok', 'fail', 'info'];
 /** The functions of key-value stores, whose initial value is set with `put` instead of `write`. */
 const KEY_VALUE_FUNCTIONS = ['get', 'put', 'append', 'delete'];
 
-type FieldsWithFunction = Fields & { readonly f: string };
+type OperationFields = Fields & { readonly f: string };
 type KeyedValue = { readonly key: string | undefined; readonly value: Json };
 
 /**
@@ -94,100 +100,36 @@ export class OperationInterpreter implements EntryInterpreter {
   readonly #invoked = new Set<Json | undefined>(['txn']);
   /** The `index` of the last event. NaN once an event has no index, or none above the previous one. */
   #index = -Infinity;
-  /** Completed reads without a value field. */
-  #valueless = 0;
-  /** The numbers of operations with and without a key. */
-  #keyed = 0;
-  #keyless = 0;
-  /** The number of operations with neither an end time nor a type. */
-  #withoutEnd = 0;
-  /** The number of operations with an error but no type. */
-  #erroneous = 0;
-  /** Operations whose success a boolean field denies. */
-  #denied = 0;
-  /** The number of reads of nil whose result counts as unknown. */
-  unknownReads = 0;
+  readonly counts: EntryCounts = new EntryCounts();
 
-  constructor(options: OperationOptions, { fields, isShared }: EntrySource = { fields: 'exact' }) {
+  constructor(options: OperationOptions, { fields, isShared }: InterpreterOptions) {
     this.#options = options;
     this.intervals = new IntervalStore(isShared);
     const { mapping, timeUnit = mapping?.timeUnit, dates } = options;
     const names = fields === 'fields' || fields === 'own' ? new FieldNames(mapping) : undefined;
     this.#names = typeof fields === 'function' ? fields : () => names;
     this.#isNativeFormat = fields === 'own';
-    this.#translation = new EntryNameTranslator(
-      mapping,
-      typeof fields === 'function' ? 'renamed' : fields,
-      names,
-    );
+    const source = typeof fields === 'function' ? 'renamed' : fields;
+    this.#translation = new EntryNameTranslator(mapping, source, names);
     this.#probe = new ValueShapeDetector(options);
     this.#shape = this.#probe.shape;
     this.instants = new TimestampParser({ unit: timeUnit, dates });
     if (fields !== 'exact' || mapping !== undefined)
-      this.learn = (entries) => this.#learnFromSample(entries);
+      this.learn = (entries) => this.#inferFromSample(entries);
   }
 
   get remarks(): readonly string[] {
-    const { unknownReads } = this;
-    const remarks: string[] = [...this.instants.remarks];
-    if (unknownReads > 0) {
-      remarks.push(
-        `reads of nil are ignored, as in Knossos, and count as failed (${unknownReads}); if ` +
-          'nil means that the key had no value, pass --nil absent',
-      );
-    }
-    if (this.#shape.isIndependent && this.#options.isIndependent === 'auto') {
-      remarks.push(
-        'values are [key value] pairs, so each key is checked as an independent object; ' +
-          '--no-independent treats the pairs as values of one object',
-      );
-    }
-    if (this.#probe.hasUnexplainedPairs) {
-      remarks.push(
-        'all values are pairs and are treated as values of one object; if they are [key ' +
-          'value] pairs, pass --independent',
-      );
-    }
-    if (this.#valueless > 0) {
-      remarks.push(`reads without a value (${this.#valueless}) count as reads of an absent key`);
-    }
-    if (this.#keyless > 0 && this.#keyed > 0) {
-      remarks.push(
-        `operations without a key (${this.#keyless}) are treated as one additional object`,
-      );
-    }
-    const [likeKey] = this.#keyed > 0 ? [] : (this.#names()?.keyLikeNames ?? []);
-    if (likeKey !== undefined) {
-      remarks.push(
-        `all operations are treated as one object; if ${likeKey} is the key, pass --mapping ` +
-          `FILE with {"fields":{"key":${JSON.stringify(likeKey)}}}`,
-      );
-    }
-    if (this.#withoutEnd > 0) {
-      remarks.push(
-        `operations without an end time (${this.#withoutEnd}) count as info: they may or may ` +
-          'not have taken effect',
-      );
-    }
-    if (this.#erroneous > 0) {
-      remarks.push(
-        `operations with an error but no type (${this.#erroneous}) count as info: they may or ` +
-          'may not have taken effect',
-      );
-    }
-    if (this.#denied > 0) {
-      remarks.push(
-        `operations that a boolean field marks as unsuccessful (${this.#denied}) count as info, because they may ` +
-          'have taken effect; the type fail marks an operation that certainly had no effect',
-      );
-    }
-    return remarks;
+    const isDetected = this.#shape.isIndependent && this.#options.isIndependent === 'auto';
+    const [keyField] = this.#names()?.keyLikeNames ?? [];
+    const { hasAmbiguousPairs } = this.#probe;
+    const findings = { hasDetectedPairs: isDetected, hasAmbiguousPairs, keyField };
+    return [...this.instants.remarks, ...this.counts.describeAssumptions(findings)];
   }
 
   get clock(): TimeOriginAndUnit | undefined {
     if (this.intervals.size === 0) return this.hasTimes ? this.instants.clock : undefined;
     const { clock } = this.instants;
-    const { whole, rest } = this.intervals.first;
+    const { whole, rest } = this.intervals.earliestStart;
     const since =
       BigInt(whole) * BigInt(clock.nsPerUnit) + BigInt(Math.round(rest * clock.nsPerUnit));
     return { ...clock, zeroNs: clock.zeroNs + since };
@@ -206,70 +148,71 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   /** Whether a fast reader may take the value field of an entry as it is. */
-  get hasPlainValues(): boolean {
+  get hasUnwrappedValues(): boolean {
     const { isIndependent, hasCompletionsOnly } = this.#shape;
     return !isIndependent && !hasCompletionsOnly;
   }
 
   /** Whether the file has an `input` or `output` field that may have to be ignored. */
-  get mayIgnoreFields(): boolean {
-    return this.#translation.guessed.some((ours) => this.#names()?.has(ours));
+  get hasShadowedValueFields(): boolean {
+    return this.#translation.unmappedValueFields.some((ours) => this.#names()?.has(ours));
   }
 
   get lastIndex(): number {
     return this.#index;
   }
 
-  /** Registers the `index` of an event. @param index - NaN if the event has none */
-  number(index: number): void {
+  /** @param index - NaN if the event has none */
+  trackEventIndex(index: number): void {
     this.#index = index > this.#index ? index : Number.NaN;
   }
 
   probe({ value }: Entry): boolean {
     if (!isObject(value)) return true;
-    this.#probe.add(this.#translation.of(value));
+    this.#probe.observeEntry(this.#translation.translate(value));
     this.#shape = this.#probe.shape;
-    return this.#probe.isSettled;
+    return this.#probe.isFinal;
   }
 
   /**
    * A read without a result is an error, because a misspelled field name would otherwise turn every
    * read into one of an absent key. The user can allow it with a flag, or by mapping the field.
    */
-  #lacksResult({ f, value, output }: FieldsWithFunction): boolean {
+  #checkResult(fields: OperationFields): string | undefined {
+    const { f, value, output } = fields;
     const { nil, isMissingValueNil = false } = this.#options;
-    if (value !== undefined || output !== undefined) return false;
-    if (!READ_FUNCTIONS.includes(f) || nil !== 'absent') return false;
-    if (!isMissingValueNil && this.#translation.resultField === undefined) return true;
-    this.#valueless++;
-    return false;
+    if (value !== undefined || output !== undefined) return checkCasOutput(fields);
+    if (!READ_FUNCTIONS.includes(f) || nil !== 'absent') return undefined;
+    if (isMissingValueNil || this.#translation.resultField !== undefined) {
+      this.counts.readsWithoutValue++;
+      return undefined;
+    }
+    return (
+      'the read has no value, expected its result (null or nil for an absent key); if such reads ' +
+      'omit the value field, pass --nil absent'
+    );
   }
 
   /** Returns the canonical name of a field, or undefined if it is ignored. */
-  meaningOf(field: string): string | undefined {
+  canonicalFieldName(field: string): string | undefined {
     const names = this.#names();
-    return names === undefined ? field : names.of(field);
-  }
-
-  /** Counts an invocation. The fast paths call this too. */
-  count(hasKey: boolean): void {
-    if (hasKey) this.#keyed++;
-    else this.#keyless++;
+    return names === undefined ? field : names.canonicalName(field);
   }
 
   /** Translates a type and a function name in the same way as `take`. */
-  translate(names: { readonly type?: string; readonly f?: string }): Fields {
-    return this.#translation.of(names);
+  translateNames(names: { readonly type?: string; readonly f?: string }): Fields {
+    return this.#translation.translate(names);
   }
 
-  #learnFromSample(entries: readonly Entry[]): void {
+  #inferFromSample(entries: readonly Entry[]): void {
     const objects = entries.flatMap(({ value }) => (isObject(value) ? [value] : []));
-    this.#translation.learn(objects);
+    this.#translation.inferFields(objects);
     const names = this.#names();
     if (names === undefined) return;
     const { units } = names;
-    const named = objects.map((each) => this.#translation.of(each));
-    this.#isNewestFirst = this.#detectNewestFirst(named);
+    const { timeUnit: unit, dates } = this.#options;
+    const named = objects.map((each) => this.#translation.translate(each));
+    this.#isNewestFirst = isNewestFirst(named, new TimestampParser({ unit, dates }));
     const areIntervals =
       named.some(({ start }) => start !== undefined) &&
       named.every(({ type }) => type !== 'invoke');
@@ -278,25 +221,7 @@ export class OperationInterpreter implements EntryInterpreter {
     const declared = [...fields, 'time' as const].map((field) => units.get(field)).find(Boolean);
     // Only Gong writes `appliedIndex`, and Gong's times are in nanoseconds.
     const isOwn = this.#isNativeFormat || names.has('appliedIndex');
-    this.instants.learn(times, declared ?? (isOwn ? 'ns' : undefined));
-  }
-
-  /** Detects a newest-first log export: it starts with a completion, and its times decrease. */
-  #detectNewestFirst(named: readonly Fields[]): boolean {
-    if (named[0]?.['type'] === 'invoke' || named.length < 2) return false;
-    const { timeUnit: unit, dates } = this.#options;
-    const instants = new TimestampParser({ unit, dates });
-    try {
-      const times = named.map(({ time }) => instants.of(time));
-      return times.every((time, i) => {
-        const before = i === 0 ? time : times[i - 1];
-        if (time === undefined || before === undefined) return false;
-        return i === 0 || (time.whole - before.whole || time.rest - before.rest) < 0;
-      });
-    } catch (error) {
-      if (error instanceof EntryError) return false;
-      throw error;
-    }
+    this.instants.inferFormat(times, declared ?? (isOwn ? 'ns' : undefined));
   }
 
   take(entry: Entry, emit: Emit): string | undefined {
@@ -304,8 +229,8 @@ export class OperationInterpreter implements EntryInterpreter {
     if (!isObject(value)) {
       return `${formatValue(value)} is not an operation, expected process, type, f and value`;
     }
-    const translate = this.#translation.of(value);
-    const fields = this.#shape.isTransactional ? this.#asTransaction(translate) : translate;
+    const translate = this.#translation.translate(value);
+    const fields = this.#shape.isTransactional ? this.#normalizeTxnEntry(translate) : translate;
     const { f } = fields;
     if (typeof f !== 'string')
       return `f is ${formatValue(f)}, expected a name${suggestFunctionMapping(f)}`;
@@ -326,14 +251,14 @@ export class OperationInterpreter implements EntryInterpreter {
       return `applied is ${formatValue(applied)}, expected true or false`;
     }
     // A literal type `ok` is unambiguous and overrides any flags.
-    const isDenied = value['type'] !== 'ok' && this.#isSuccessDenied(fields);
+    const isDenied = value['type'] !== 'ok' && this.#isMarkedUnsuccessful(fields);
     const named = isDenied ? { ...fields, f, type: 'info' } : { ...fields, f };
     try {
       if (isInterval) return this.#interpretInterval(named, entry);
       if (fields['process'] === 'nemesis') return this.#interpretEvent(named, entry, emit);
-      this.number(typeof value['index'] === 'number' ? value['index'] : Number.NaN);
+      this.trackEventIndex(typeof value['index'] === 'number' ? value['index'] : Number.NaN);
       return this.#shape.hasCompletionsOnly
-        ? this.#interpretCompletion(named, entry, emit)
+        ? this.#interpretLoneCompletion(named, entry, emit)
         : this.#interpretEvent(named, entry, emit);
     } catch (error) {
       // The timestamp was ambiguous.
@@ -343,7 +268,7 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   /** Whether a field such as `success` or `timed_out` denies the success of a completion. */
-  #isSuccessDenied(fields: Fields): boolean {
+  #isMarkedUnsuccessful(fields: Fields): boolean {
     const isTypeFixed = this.#options.mapping?.fields?.['type'] !== undefined;
     if (isTypeFixed || this.#names() === undefined || (fields['type'] ?? 'ok') !== 'ok')
       return false;
@@ -351,7 +276,7 @@ export class OperationInterpreter implements EntryInterpreter {
     const isDenied = SUCCESS_FLAG_FIELDS.some(
       ([field, denial]) => parseBoolean(fields[field] ?? null) === denial,
     );
-    if (isDenied) this.#denied++;
+    if (isDenied) this.counts.unsuccessful++;
     return isDenied;
   }
 
@@ -359,7 +284,7 @@ export class OperationInterpreter implements EntryInterpreter {
    * The steps say what a transaction does, so its function and its process may be missing. An `info`
    * with a function that no client invoked is a fault, whatever its process is called.
    */
-  #asTransaction(fields: Fields): Fields {
+  #normalizeTxnEntry(fields: Fields): Fields {
     const { type, f, process = null, start } = fields;
     if (type === 'invoke') this.#invoked.add(f);
     const isOfClient =
@@ -372,9 +297,9 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   /** An entry of a history without invocations stands for both events. */
-  #interpretCompletion(fields: FieldsWithFunction, entry: Entry, emit: Emit): string | undefined {
+  #interpretLoneCompletion(fields: OperationFields, entry: Entry, emit: Emit): string | undefined {
     if (fields['type'] === 'invoke') {
-      return 'an invocation follows completions that have none, expected an invocation for each transaction or for none';
+      return 'this transaction has an invocation but earlier ones do not, expected invocations for all transactions or for none';
     }
     const { output, ...request } = fields;
     const invocation = { ...request, type: 'invoke', input: output ?? null };
@@ -384,9 +309,10 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   check(): string | undefined {
-    const isGuarded = this.#valueless > 0 && this.#options.isMissingValueNil !== true;
-    const missing =
-      this.#keyed + this.#keyless === 0 ? undefined : this.#translation.missing(isGuarded);
+    const { withKey, withoutKey, readsWithoutValue } = this.counts;
+    if (withKey + withoutKey === 0) return undefined;
+    const needsResult = readsWithoutValue > 0 && this.#options.isMissingValueNil !== true;
+    const missing = this.#translation.findMissingField(needsResult);
     if (missing === undefined) return undefined;
     return (
       `no operation has the field ${missing}, which the mapping names; without it, keys or ` +
@@ -395,7 +321,7 @@ export class OperationInterpreter implements EntryInterpreter {
   }
 
   end(emit: Emit): void {
-    this.intervals.emit(this.instants.nsPerUnit, (event, location) => {
+    this.intervals.emitEvents(this.instants.nsPerUnit, (event, location) => {
       if (event.type === 'invoke') this.#emitInitialWrite(event, (first) => emit(first, location));
       emit(event, location);
     });
@@ -405,10 +331,10 @@ export class OperationInterpreter implements EntryInterpreter {
     const hasInitial = (this.#options.initial ?? null) !== null;
     return this.intervals.size === 0 || hasInitial
       ? undefined
-      : this.intervals.columns(this.instants.nsPerUnit);
+      : this.intervals.toColumns(this.instants.nsPerUnit);
   }
 
-  #interpretEvent(fields: FieldsWithFunction, entry: Entry, emit: Emit): string | undefined {
+  #interpretEvent(fields: OperationFields, entry: Entry, emit: Emit): string | undefined {
     const { f } = fields;
     const declared = EVENT_TYPE_NAMES.find((one) => one === fields['type']);
     // Jepsen's formats record an observed CAS mismatch as `fail` with `applied` false.
@@ -430,12 +356,12 @@ export class OperationInterpreter implements EntryInterpreter {
     if (process === undefined) {
       return `process is ${formatValue(fields['process'])}, expected a number or a name`;
     }
-    if (type === 'ok' && this.#lacksResult(fields)) return MISSING_RESULT_MESSAGE;
-    if (type === 'ok' && isAmbiguousCasOutput(fields)) return ambiguousCasMessage(fields);
+    const problem = type === 'ok' ? this.#checkResult(fields) : undefined;
+    if (problem !== undefined) return problem;
     const needsPair = type === 'invoke' || (type === 'ok' && NULLARY_FUNCTIONS.includes(f));
     const object = this.#splitKeyAndValue(fields, value, needsPair);
     if (typeof object === 'string') return object;
-    if (type === 'invoke') this.count(object.key !== undefined);
+    if (type === 'invoke') this.counts.countInvocation(object.key !== undefined);
     const event = {
       time,
       ...extractMetadata(fields, type),
@@ -450,33 +376,33 @@ export class OperationInterpreter implements EntryInterpreter {
     return undefined;
   }
 
-  #interpretInterval(fields: FieldsWithFunction, { line, column }: Entry): string | undefined {
+  #interpretInterval(fields: OperationFields, { line, column }: Entry): string | undefined {
     const { f, start, end, process = null } = fields;
     const isEndless = lacksEndTime(start, end);
     const isErroneous = isErrorFieldSet(fields['error']);
-    if (fields['type'] === undefined && isEndless) this.#withoutEnd++;
-    else if (fields['type'] === undefined && isErroneous) this.#erroneous++;
+    if (fields['type'] === undefined && isEndless) this.counts.withoutEnd++;
+    else if (fields['type'] === undefined && isErroneous) this.counts.withError++;
     const type = fields['type'] ?? (isEndless || isErroneous ? 'info' : 'ok');
     const outcome = EVENT_TYPE_NAMES.find((one) => one === type);
     if (outcome === undefined || outcome === 'invoke') {
       return `type is ${formatValue(type)}, expected an outcome: ok, fail or info${this.#suggestTypeMapping(type)}`;
     }
-    const from = this.instants.of(start);
+    const from = this.instants.parse(start);
     if (from === undefined) return `start is ${formatValue(start)}, expected a number or a date`;
     // The end time of an indeterminate operation is irrelevant.
-    const to = outcome === 'info' ? undefined : this.instants.of(end);
+    const to = outcome === 'info' ? undefined : this.instants.parse(end);
     if (to === undefined && outcome !== 'info') {
       return `end is ${formatValue(end)}, expected a number or a date (none where type is info)`;
     }
-    if (to !== undefined && (to.whole - from.whole || to.rest - from.rest) < 0)
+    if (to !== undefined && compareTimestamps(to, from) < 0)
       return `end is ${formatValue(end)}, before start (${formatValue(start)})`;
-    if (outcome === 'ok' && this.#lacksResult(fields)) return MISSING_RESULT_MESSAGE;
-    if (outcome === 'ok' && isAmbiguousCasOutput(fields)) return ambiguousCasMessage(fields);
+    const problem = outcome === 'ok' ? this.#checkResult(fields) : undefined;
+    if (problem !== undefined) return problem;
     const { value = null, input = null, output = null } = fields;
     const isIdle = outcome !== 'ok' && READ_FUNCTIONS.includes(f);
     const object = this.#splitKeyAndValue(fields, input ?? value ?? output, !isIdle);
     if (typeof object === 'string') return object;
-    this.count(object.key !== undefined);
+    this.counts.countInvocation(object.key !== undefined);
     this.hasTimes = true;
     const key = this.#shape.isIndependent
       ? parseTuple(input ?? value ?? output, f)?.key
@@ -491,10 +417,7 @@ export class OperationInterpreter implements EntryInterpreter {
       start: from,
       end: to,
       outcome: answer.type === 'fail' ? 'fail' : outcome,
-      process:
-        typeof process === 'string' && INTEGER_PATTERN.test(process)
-          ? Number.parseInt(process, 10)
-          : process,
+      process: typeof process === 'string' ? parseProcessName(process) : process,
       input:
         f === 'txn' ? resolveRequestedSteps(requested, answer.value, outcome === 'ok') : requested,
       output: answer.value,
@@ -521,21 +444,19 @@ export class OperationInterpreter implements EntryInterpreter {
 
   /** An event's time is only metadata, so an unreadable time is treated as missing. */
   #parseEventTime(time: Json | undefined): number | undefined {
-    const instant = this.instants.of(time);
+    const instant = this.instants.parse(time);
     if (instant === undefined) return undefined;
     this.hasTimes = true;
-    return this.instants.ns(instant);
+    return this.instants.toNs(instant);
   }
 
   #resolveProcessNumber(process: Json | undefined): number | undefined {
     if (process === null && this.#shape.isTransactional)
-      return this.processes.of(ANONYMOUS_PROCESS_NAME);
-    if (typeof process === 'string' && process !== '') {
-      const isNumber = INTEGER_PATTERN.test(process);
-      return this.processes.of(isNumber ? Number.parseInt(process, 10) : process);
-    }
+      return this.processes.numberFor(ANONYMOUS_PROCESS_NAME);
+    if (typeof process === 'string' && process !== '')
+      return this.processes.numberFor(parseProcessName(process));
     return typeof process === 'number' && Number.isSafeInteger(process)
-      ? this.processes.of(process)
+      ? this.processes.numberFor(process)
       : undefined;
   }
 
@@ -551,17 +472,16 @@ export class OperationInterpreter implements EntryInterpreter {
     needsPair: boolean,
   ): KeyedValue | string {
     if (!this.#shape.isIndependent) {
-      return { key: key === null ? undefined : this.keys.of(key), value };
+      return { key: key === null ? undefined : this.keys.nameFor(key), value };
     }
     const tuple = parseTuple(value, f);
-    if (tuple !== undefined) return { key: this.keys.of(tuple.key), value: tuple.value };
+    if (tuple !== undefined) return { key: this.keys.nameFor(tuple.key), value: tuple.value };
     if (!needsPair) return { key: undefined, value };
     const expected = f === 'cas' ? '[key [from to]]' : '[key value]';
-    const choice =
-      this.#options.isIndependent === 'auto'
-        ? ', as in earlier operations; --no-independent treats pairs as values of one object'
-        : ' of an independent object';
-    return `value is ${formatValue(value)}, expected a pair ${expected}${choice}`;
+    const found = formatValue(value);
+    return this.#options.isIndependent === 'auto'
+      ? `value is ${found}, expected a pair ${expected}, as in earlier operations; --no-independent treats pairs as values of one object`
+      : `value is ${found}, expected a pair ${expected} of an independent object`;
   }
 
   #interpretResult(
@@ -579,7 +499,7 @@ export class OperationInterpreter implements EntryInterpreter {
     }
     const isUnknown = isRead && type === 'ok' && value === null && this.#options.nil === 'unknown';
     if (!isUnknown) return { type, value };
-    this.unknownReads++;
+    this.counts.unknownReads++;
     return { type: 'fail', value };
   }
 
@@ -609,42 +529,4 @@ export class OperationInterpreter implements EntryInterpreter {
     emit({ ...write, type: 'invoke' });
     emit({ ...write, type: 'ok' });
   }
-}
-
-const MISSING_RESULT_MESSAGE =
-  'the read has no value, expected its result (null or nil for an absent key); if such reads ' +
-  'omit the value field, pass --nil absent';
-/** Matches an integer, including the form 1.0 that spreadsheets and data frames write. */
-export const INTEGER_PATTERN: RegExp = /^-?\d{1,15}(?:\.0*)?$/;
-
-/** Whether a CAS output could be either the observed value or a success code. */
-function isAmbiguousCasOutput({ f, output = null, applied }: FieldsWithFunction): boolean {
-  if (f !== 'cas' || typeof applied === 'boolean') return false;
-  return typeof output === 'number' || (typeof output === 'string' && eventTypeOf(output) !== 'ok');
-}
-
-function ambiguousCasMessage({ output }: FieldsWithFunction): string {
-  return `output of cas is ${formatValue(output)}, expected true or false to indicate whether it swapped the value`;
-}
-
-/** Whether an error field is set. Go, Python and JavaScript write a string or an (empty) object. */
-function isErrorFieldSet(error: Json | undefined): boolean {
-  if (error === undefined || error === null || error === false || error === 0) return false;
-  return typeof error !== 'string' || (error.trim() !== '' && eventTypeOf(error) !== 'ok');
-}
-
-function isObject(value: Json): value is Fields {
-  return value !== null && typeof value === 'object' && !isArray(value);
-}
-
-/** Selects `input` for an invocation and `output` for an `ok`, with `value` as the fallback. */
-function valueForEventType(type: EventType, { value = null, input, output }: Fields): Json {
-  return (type === 'invoke' ? input : type === 'ok' ? output : undefined) ?? value;
-}
-
-function suggestFunctionMapping(f: Json | undefined): string {
-  if (f === undefined)
-    return '; to select the function field, pass --mapping FILE with {"fields":{"f":"NAME"}}';
-  if (typeof f !== 'number' && typeof f !== 'boolean') return '';
-  return `; to name this code, pass --mapping FILE with ${JSON.stringify({ functions: { [String(f)]: 'read' } })}`;
 }

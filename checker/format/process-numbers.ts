@@ -16,8 +16,7 @@ export class ProcessNumbers {
   /** Whether a client has continued under a new number. */
   hasSplitClients = false;
 
-  /** Whether any process has been renumbered. */
-  get hasNames(): boolean {
+  get hasRenumbered(): boolean {
     return this.#numbers.size > 0;
   }
 
@@ -26,7 +25,7 @@ export class ProcessNumbers {
     return this.#names;
   }
 
-  of(process: Json): number {
+  numberFor(process: Json): number {
     if (
       typeof process === 'number' &&
       !this.#assigned.has(process) &&
@@ -43,7 +42,7 @@ export class ProcessNumbers {
     const number = this.allocate();
     this.#numbers.set(name, number);
     this.#assigned.add(number);
-    this.#names.set(number, typeof process === 'string' ? process : `process ${name}`);
+    this.#names.set(number, formatProcessName(process));
     return number;
   }
 
@@ -61,4 +60,8 @@ export class ProcessNumbers {
   allocate(): number {
     return this.#next++;
   }
+}
+
+export function formatProcessName(process: Json): string {
+  return typeof process === 'string' ? process : `process ${canonicalJson(process)}`;
 }

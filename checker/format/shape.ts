@@ -27,9 +27,9 @@ const NON_TRANSACTIONAL_FUNCTIONS: readonly (Json | undefined)[] = [
   'cas',
 ];
 /** A history is not transactional if this many entries show no steps. */
-const ENTRIES_WITHOUT_STEPS_MAX = 1000;
+const ENTRIES_WITHOUT_TXN_STEPS_MAX = 1000;
 /** Steps under the name `read` or `write` count after this many entries without a contradiction. */
-const CONFIRMING_ENTRIES_MIN = 64;
+const TXN_CONFIRMING_ENTRIES_MIN = 64;
 
 /**
  * Decides the shape of a history from its first entries. The decision depends only on the form of
@@ -51,7 +51,7 @@ export class ValueShapeDetector {
   }
 
   /** Whether further entries can no longer change `shape`. */
-  get isSettled(): boolean {
+  get isFinal(): boolean {
     if (this.#isIndependent === undefined || this.#isTransactional === undefined) return false;
     return !this.#isTransactional || this.#hasInvocations !== undefined;
   }
@@ -66,12 +66,12 @@ export class ValueShapeDetector {
   }
 
   /** Whether all values were pairs, without any sign of what the pairs mean. */
-  get hasUnexplainedPairs(): boolean {
+  get hasAmbiguousPairs(): boolean {
     return this.#isIndependent === undefined && this.#pairs > 0;
   }
 
   /** @param fields - one entry, with Gong's field names */
-  add(fields: Fields): void {
+  observeEntry(fields: Fields): void {
     const { type, f, process, start, key = null, input, output, value = null } = fields;
     if (process === 'nemesis') return;
     const isRequest = type === 'invoke' || start !== undefined;
@@ -88,7 +88,7 @@ export class ValueShapeDetector {
       this.#observeTxnSteps(f, inner, type !== 'invoke');
     } else if (isRequest || type === 'ok') {
       const isEmpty = inner === null || (isArray(inner) && inner.length === 0);
-      const isOpen = isEmpty && this.#entries < ENTRIES_WITHOUT_STEPS_MAX;
+      const isOpen = isEmpty && this.#entries < ENTRIES_WITHOUT_TXN_STEPS_MAX;
       if (!isOpen && (isRequest || f !== 'txn')) this.#isTransactional ??= false;
     }
     this.#entries++;
@@ -130,7 +130,7 @@ export class ValueShapeDetector {
       (isRead && !steps.every(isReadStep))
     ) {
       this.#isTransactional ??= false;
-    } else if (this.#entriesWithSteps === CONFIRMING_ENTRIES_MIN) {
+    } else if (this.#entriesWithSteps === TXN_CONFIRMING_ENTRIES_MIN) {
       this.#isTransactional ??= true;
     }
   }

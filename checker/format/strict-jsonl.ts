@@ -14,7 +14,7 @@ const MEANING_CHANGING_FIELDS: readonly (FieldName | undefined)[] = [
 ];
 
 /** A head of this many characters may be only the start of its file. */
-const TRUNCATED_HEAD_CHARS = 1 << 14;
+const TRUNCATED_SAMPLE_CHARS_MIN = 1 << 14;
 /** Bounds the cache, because a file may contain any number of field names. */
 const CACHED_FIELD_NAMES_MAX = 1000;
 const overriding = new Map<string, boolean>();
@@ -52,12 +52,12 @@ export function isStrictJsonl(head: string, options: ShapeOptions): boolean {
     if (isFirst && !isNativeEvent(fields)) return false;
     isFirst = false;
     hasClients ||= fields['process'] !== 'nemesis';
-    if (!probe.isSettled) probe.add(fields);
+    if (!probe.isFinal) probe.observeEntry(fields);
   }
   // The first operation lies beyond the head, which therefore does not show the shape.
-  if (!hasClients && !probe.isSettled && head.length >= TRUNCATED_HEAD_CHARS) return false;
+  if (!hasClients && !probe.isFinal && head.length >= TRUNCATED_SAMPLE_CHARS_MIN) return false;
   const { isIndependent, isTransactional } = probe.shape;
-  return !isIndependent && !isTransactional && !probe.hasUnexplainedPairs;
+  return !isIndependent && !isTransactional && !probe.hasAmbiguousPairs;
 }
 
 /** Gong counts from the start of a run. Nanoseconds since 1970 need the exact arithmetic of the general reader. */

@@ -4,8 +4,8 @@ export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 /** The number of leading bytes that determine the encoding. */
 const ENCODING_SNIFF_BYTES = 4;
 /** A UTF-8 lead byte without continuation, emitted to mark a truncated character. */
-const TRUNCATED_CHAR_MARKER = 0xef;
-const NONE = -1;
+const TRUNCATED_UTF8_LEAD_BYTE = 0xef;
+const NOTHING_PENDING = -1;
 
 /**
  * Detects the encoding from the byte-order mark or else from zero bytes: every history format
@@ -35,8 +35,8 @@ export class PlainText {
   /** The bytes buffered until the encoding is known. */
   #head: Uint8Array = new Uint8Array(0);
   /** The pending first byte of a code unit, and the pending high surrogate. */
-  #byte = NONE;
-  #high = NONE;
+  #byte = NOTHING_PENDING;
+  #high = NOTHING_PENDING;
 
   /** Returns the characters that this chunk completes. The result may alias the chunk. */
   push(chunk: Uint8Array): Uint8Array {
@@ -52,10 +52,10 @@ export class PlainText {
   /** Ends the input and returns the remaining bytes. */
   end(): Uint8Array {
     if (this.#encoding === undefined) return this.#detectAndTranscode(this.#head);
-    const isCut = this.#byte !== NONE || this.#high !== NONE;
-    this.#byte = NONE;
-    this.#high = NONE;
-    return isCut ? Uint8Array.of(TRUNCATED_CHAR_MARKER) : new Uint8Array(0);
+    const isCut = this.#byte !== NOTHING_PENDING || this.#high !== NOTHING_PENDING;
+    this.#byte = NOTHING_PENDING;
+    this.#high = NOTHING_PENDING;
+    return isCut ? Uint8Array.of(TRUNCATED_UTF8_LEAD_BYTE) : new Uint8Array(0);
   }
 
   #detectAndTranscode(head: Uint8Array): Uint8Array {
@@ -73,12 +73,12 @@ export class PlainText {
     let end = 0;
     let first = this.#byte;
     for (const byte of chunk) {
-      if (first === NONE) {
+      if (first === NOTHING_PENDING) {
         first = byte;
         continue;
       }
       end = this.#writeCodeUnit(isLittle ? first | (byte << 8) : (first << 8) | byte, plain, end);
-      first = NONE;
+      first = NOTHING_PENDING;
     }
     this.#byte = first;
     return plain.subarray(0, end);
@@ -87,9 +87,9 @@ export class PlainText {
   /** Encodes one UTF-16 code unit and returns the next output offset. */
   #writeCodeUnit(codeUnit: number, plain: Uint8Array, start: number): number {
     let at = start;
-    if (this.#high !== NONE) {
+    if (this.#high !== NOTHING_PENDING) {
       const high = this.#high;
-      this.#high = NONE;
+      this.#high = NOTHING_PENDING;
       if (codeUnit >= 0xdc00 && codeUnit < 0xe000) {
         const character = 0x10000 + ((high - 0xd800) << 10) + (codeUnit - 0xdc00);
         plain[at++] = 0xf0 | (character >>> 18);
@@ -98,7 +98,7 @@ export class PlainText {
         plain[at++] = 0x80 | (character & 0x3f);
         return at;
       }
-      at = writeThreeBytes(high, plain, at);
+      at = writeThreeByteUtf8(high, plain, at);
     }
     if (codeUnit >= 0xd800 && codeUnit < 0xdc00) {
       this.#high = codeUnit;
@@ -108,14 +108,14 @@ export class PlainText {
       plain[at++] = 0xc0 | (codeUnit >>> 6);
       plain[at++] = 0x80 | (codeUnit & 0x3f);
     } else {
-      at = writeThreeBytes(codeUnit, plain, at);
+      at = writeThreeByteUtf8(codeUnit, plain, at);
     }
     return at;
   }
 }
 
 /** A lone surrogate becomes three bytes that are invalid UTF-8 (RFC 3629, section 3). */
-function writeThreeBytes(codeUnit: number, plain: Uint8Array, at: number): number {
+function writeThreeByteUtf8(codeUnit: number, plain: Uint8Array, at: number): number {
   plain[at] = 0xe0 | (codeUnit >>> 12);
   plain[at + 1] = 0x80 | ((codeUnit >>> 6) & 0x3f);
   plain[at + 2] = 0x80 | (codeUnit & 0x3f);

@@ -1,9 +1,8 @@
 import type { Json } from '../history/history.ts';
 import { textOf } from '../history/json.ts';
-import { DATE_ORDERS, parseDate, type DateOrder } from './dates.ts';
+import { parseDate, type DateOrder } from './dates.ts';
 import { EntryError, formatValue } from './entries.ts';
 
-/** The length of each time unit in nanoseconds. */
 const NS_PER_TIME_UNIT = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 } as const;
 export type TimeUnit = keyof typeof NS_PER_TIME_UNIT;
 export const TIME_UNITS: readonly TimeUnit[] = ['ns', 'us', 'ms', 's'];
@@ -48,7 +47,7 @@ const NS_PER_DURATION_UNIT: Readonly<Record<string, bigint>> = {
 const TIME_OF_DAY_PATTERN = /^(\d{1,3}):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?$/;
 
 /** Unix timestamps from 2001 to 2033, whose magnitude reveals their unit. */
-const UNIX_TIME_RANGES = [
+const UNIX_TIME_RANGE_PER_UNIT = [
   { unit: 1e9, least: 1e9, spread: 1e6 },
   { unit: 1e6, least: 1e12, spread: 1e9 },
   { unit: 1e3, least: 1e15, spread: 1e12 },
@@ -108,25 +107,20 @@ export class TimestampParser {
   }
 
   get remarks(): readonly string[] {
+    const unit = this.#nsPerNumber === DAY_LENGTH_NS ? 'days' : 'seconds';
     return [
-      ...(this.#isGuess && this.#isNumber === true
-        ? [
-            'times have fractions but no unit: assuming ' +
-              `${this.#nsPerNumber === DAY_LENGTH_NS ? 'days' : 'seconds'} (override with --time-unit; ` +
-              'the verdict does not depend on it)',
-          ]
-        : []),
-      ...(this.#passesMidnight
-        ? ['times have no date and cross midnight: later times are assigned to the next day']
-        : []),
-      ...(this.#hasMinutes
-        ? ['dates have no seconds: operations within the same minute count as concurrent']
-        : []),
-    ];
+      this.#isGuess &&
+        this.#isNumber === true &&
+        `times have fractions but no unit: assuming ${unit} (override with --time-unit; the verdict does not depend on it)`,
+      this.#passesMidnight &&
+        'times have no date and cross midnight: later times are assigned to the next day',
+      this.#hasMinutes &&
+        'dates have no seconds: operations within the same minute count as concurrent',
+    ].filter((note) => note !== false);
   }
 
   /** Infers the unit and date order from sample times. `unit` is the unit in the field name. */
-  learn(samples: readonly Json[], unit?: TimeUnit): void {
+  inferFormat(samples: readonly Json[], unit?: TimeUnit): void {
     this.#inferDateOrder(samples);
     if (this.#unit !== undefined) return;
     if (unit !== undefined) {
@@ -137,13 +131,13 @@ export class TimestampParser {
     const numbers = samples.flatMap((sample) => {
       const text = typeof sample === 'number' ? String(sample) : sample;
       // Placeholder end times of unfinished operations would distort the sample.
-      if (typeof text !== 'string' || isNoEndPlaceholder(text) || !isNumberText(text)) return [];
-      return [Number(text.trim().replace(',', '.'))];
+      if (typeof text !== 'string' || isNoEndPlaceholder(text)) return [];
+      return parseDecimal(text.trim()) === undefined ? [] : [Number(text.trim().replace(',', '.'))];
     });
     if (numbers.length === 0) return;
     const least = numbers.reduce((a, b) => Math.min(a, b));
     const spread = numbers.reduce((a, b) => Math.max(a, b)) - least;
-    const epoch = UNIX_TIME_RANGES.find(
+    const epoch = UNIX_TIME_RANGE_PER_UNIT.find(
       (each) => least >= each.least && least < 2.1 * each.least && spread < each.spread,
     );
     if (epoch !== undefined) {
@@ -163,7 +157,7 @@ export class TimestampParser {
    *
    * @throws EntryError if the value is ambiguous; the message names the option to set
    */
-  of(value: Json | undefined): Timestamp | undefined {
+  parse(value: Json | undefined): Timestamp | undefined {
     const absolute = this.#parseAbsoluteTime(value);
     if (absolute === undefined) return undefined;
     const { whole, rest, isNumber } = absolute;
@@ -183,14 +177,14 @@ export class TimestampParser {
   }
 
   /** Converts billions·10⁹ + rest to units since the origin; NaN if it needs the full parser. */
-  wholeOf(billions: number, rest: number): number {
+  unitsSinceOrigin(billions: number, rest: number): number {
     if (this.#isNumber !== true) return Number.NaN;
     const whole = (billions - this.#originBillions) * 1e9 + (rest - this.#originRest);
     return Number.isSafeInteger(whole) ? whole : Number.NaN;
   }
 
   /** Converts a timestamp to nanoseconds since the origin. */
-  ns({ whole, rest }: Timestamp): number {
+  toNs({ whole, rest }: Timestamp): number {
     return (whole + rest) * this.nsPerUnit;
   }
 
@@ -201,7 +195,7 @@ export class TimestampParser {
     if (number !== undefined) return { ...number, isNumber: true };
     if (DURATION_PATTERN.test(text)) return { ...parseDuration(text), isNumber: false };
     const clock = TIME_OF_DAY_PATTERN.exec(text);
-    if (clock !== null) return { ...this.#parseTimeOfDay(clock), isNumber: false };
+    if (clock !== null) return { whole: this.#parseTimeOfDay(clock), rest: 0, isNumber: false };
     const date = parseDate(text, this.#order);
     if (date === undefined) return undefined;
     if (date.ambiguous !== undefined) this.#requireDateOrder(date.ambiguous, text);
@@ -209,23 +203,20 @@ export class TimestampParser {
     return { whole: date.ns, rest: 0, isNumber: false };
   }
 
-  #parseTimeOfDay([, hours, minutes, seconds, fraction = '']: RegExpExecArray): Omit<
-    AbsoluteTime,
-    'isNumber'
-  > {
+  #parseTimeOfDay([, hours, minutes, seconds, fraction = '']: RegExpExecArray): bigint {
     this.#hasMinutes ||= seconds === undefined;
     const whole = BigInt(3600 * Number(hours) + 60 * Number(minutes) + Number(seconds ?? 0));
     const ns = whole * NS_PER_SECOND + BigInt(fraction.slice(0, 9).padEnd(9, '0'));
-    return { whole: this.#addDayRollover(ns), rest: 0 };
+    return this.#addDayRollover(ns);
   }
 
   /** Adds the date to a time of day. A jump of more than 18 hours is taken to cross midnight. */
   #addDayRollover(clock: bigint): bigint {
     const last = this.#lastClock ?? clock;
-    const day = ((last - (last % NS_PER_DAY)) / NS_PER_DAY) * NS_PER_DAY;
+    const day = last - (last % NS_PER_DAY);
     const near = [day + clock, day + NS_PER_DAY + clock, day - NS_PER_DAY + clock];
     const its = near.find(
-      (each) => each - last < DAY_ROLLOVER_GAP_NS && last - each < DAY_ROLLOVER_GAP_NS,
+      (each) => each - last < MIDNIGHT_JUMP_NS_MIN && last - each < MIDNIGHT_JUMP_NS_MIN,
     );
     this.#lastClock = its ?? clock;
     this.#passesMidnight ||= this.#lastClock !== clock;
@@ -238,7 +229,7 @@ export class TimestampParser {
     this.#ambiguousDay ??= day;
     if (this.#ambiguousDay === day) return;
     throw new EntryError(
-      `day and month are ambiguous in ${formatValue(text)}: pass --dates ${DATE_ORDERS.join(' or --dates ')}`,
+      `day and month are ambiguous in ${formatValue(text)}: pass --dates day-first or --dates month-first`,
       0,
     );
   }
@@ -260,7 +251,7 @@ const DATE_ORDER_KNOWN = 'learnt';
 const NS_PER_SECOND = 1_000_000_000n;
 
 const NS_PER_DAY = 86_400n * NS_PER_SECOND;
-const DAY_ROLLOVER_GAP_NS = 18n * 3600n * NS_PER_SECOND;
+const MIDNIGHT_JUMP_NS_MIN = 18n * 3600n * NS_PER_SECOND;
 /** Larger numbers are stored relative to the first one, because a double would lose precision. */
 const EXACT_TIMESTAMP_MAX = 10n ** 15n;
 
@@ -280,10 +271,6 @@ export function lacksEndTime(start: Json | undefined, end: Json | undefined): bo
     typeof time === 'number' ? time : Number(textOf(time).trim() || Number.NaN),
   );
   return !(from !== undefined && to !== undefined && from <= to && to <= 0);
-}
-
-function isNumberText(text: string): boolean {
-  return parseDecimal(text.trim()) !== undefined;
 }
 
 /** Parses a decimal number with optional fraction and exponent, keeping the integer part exact. */
@@ -316,4 +303,9 @@ function parseDuration(text: string): Omit<AbsoluteTime, 'isNumber'> {
   }
   const carried = Math.floor(rest);
   return { whole: whole + BigInt(carried), rest: rest - carried };
+}
+
+/** Returns a negative number if `a` is earlier than `b`. */
+export function compareTimestamps(a: Timestamp, b: Timestamp): number {
+  return a.whole - b.whole || a.rest - b.rest;
 }

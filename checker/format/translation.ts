@@ -2,7 +2,7 @@ import type { Json } from '../history/history.ts';
 import { isArray, type Fields } from '../history/json.ts';
 import { VOCABULARY } from '../models/vocabulary.ts';
 import { isReadStep, isSteps } from '../steps.ts';
-import { FieldNames, ESSENTIAL_FIELDS, type FieldName } from './field-names.ts';
+import { FieldNames, CORE_OPERATION_FIELDS, type FieldName } from './field-names.ts';
 import { NULLARY_FUNCTIONS } from './functions.ts';
 import type { Mapping } from './mapping.ts';
 import { normalizeName } from './normalize-name.ts';
@@ -38,7 +38,7 @@ export class EntryNameTranslator {
   #status: Json | undefined;
 
   /**
-   * @param source - as `Source.fields`; `renamed` if the entries already have Gong's field names
+   * @param source - as `InterpreterOptions.fields`; `renamed` if the entries already have Gong's field names
    * @param names - for `own` and `fields`
    */
   constructor(
@@ -62,13 +62,13 @@ export class EntryNameTranslator {
   }
 
   /** Fields that Gong recognizes by name, and that must not hide a value field chosen by the user or the format. */
-  get guessed(): readonly FieldName[] {
+  get unmappedValueFields(): readonly FieldName[] {
     const guessed = (['input', 'output'] as const).filter((ours) => !this.#isFieldMapped(ours));
     return this.#isValueFixed ? guessed : [];
   }
 
   /** Returns a required mapped field that no entry had. `needsResult` adds `resultField`. */
-  missing(needsResult: boolean): string | undefined {
+  findMissingField(needsResult: boolean): string | undefined {
     const isFound = (ours: FieldName, theirs: string): boolean =>
       this.#paths.some(([its]) => its === ours)
         ? this.#found.has(theirs)
@@ -76,15 +76,15 @@ export class EntryNameTranslator {
     const fields = Object.entries(this.#mapping.fields ?? {}) as [FieldName, string][];
     return fields.find(
       ([ours, theirs]) =>
-        (ESSENTIAL_FIELDS.includes(ours) || (needsResult && theirs === this.resultField)) &&
+        (CORE_OPERATION_FIELDS.includes(ours) || (needsResult && theirs === this.resultField)) &&
         !isFound(ours, theirs),
     )?.[1];
   }
 
   /** Infers the meaning of the fields from the first entries of a file. */
-  learn(entries: readonly Fields[]): void {
-    this.#learnFieldNames(entries);
-    const named = entries.map((entry) => this.of(entry));
+  inferFields(entries: readonly Fields[]): void {
+    this.#inferFieldNames(entries);
+    const named = entries.map((entry) => this.translate(entry));
     const hasSteps = named.some(({ value }) => isSteps(value));
     if (!this.#isValueFixed && !hasSteps) return;
     const isHiding = (ours: FieldName, isUsed: (fields: Fields) => boolean): boolean =>
@@ -93,7 +93,7 @@ export class EntryNameTranslator {
       ...(isHiding('input', hasArgumentInValue) ? (['input'] as const) : []),
       ...(isHiding('output', hasResultInValue) ? (['output'] as const) : []),
     ];
-    this.#status = findSharedStatus(named);
+    this.#status = findConstantOutput(named);
   }
 
   #isFieldMapped(ours: FieldName): boolean {
@@ -108,7 +108,7 @@ export class EntryNameTranslator {
     return this.#isValueFixed && (hasResultInValue(fields) || output === this.#status);
   }
 
-  #learnFieldNames(entries: readonly Fields[]): void {
+  #inferFieldNames(entries: readonly Fields[]): void {
     if (this.#names === undefined) return;
     const samples = new Map<string, Json[]>();
     for (const entry of entries) {
@@ -118,11 +118,10 @@ export class EntryNameTranslator {
         else its.push(entry[name] ?? null);
       }
     }
-    this.#names.learn(Array.from(samples, ([name, its]) => ({ name, samples: its })));
+    this.#names.assignAll(Array.from(samples, ([name, its]) => ({ name, samples: its })));
   }
 
-  /** Returns the entry with Gong's names. */
-  of(entry: Fields): Fields {
+  translate(entry: Fields): Fields {
     const fields = this.#renameFields(entry);
     for (const [ours, path] of this.#paths) {
       delete fields[ours];
@@ -155,7 +154,7 @@ export class EntryNameTranslator {
     if (names === undefined) return { ...entry };
     const fields: Record<string, Json> = {};
     for (const name in entry) {
-      const ours = names.of(name);
+      const ours = names.canonicalName(name);
       // The canonical name wins over an alias.
       if (ours === undefined || (ours !== name && Object.hasOwn(entry, ours))) continue;
       fields[ours] = entry[name] ?? null;
@@ -208,7 +207,7 @@ function hasResultInValue({ type = 'ok', f, value }: Fields): boolean {
 }
 
 /** The output that all successful entries share, provided that it is not the value of a write. */
-function findSharedStatus(entries: readonly Fields[]): Json | undefined {
+function findConstantOutput(entries: readonly Fields[]): Json | undefined {
   const completions = entries.filter(({ type = 'ok' }) => type === 'ok');
   const status = completions[0]?.['output'];
   const isOfWrite = ({ f, value }: Fields): boolean =>

@@ -27,7 +27,7 @@ export const WRITERS: ReadonlyMap<WritableFormat, () => HistoryWriter> = new Map
 >([
   ['jsonl', () => ({ head: '', write: writeJsonlLine, losses: [] })],
   ['edn', () => ({ head: `${NIL_IS_ABSENT_COMMENT}\n`, write: writeEdnLine, losses: [] })],
-  ['csv', () => ({ head: `${CSV_COLUMN_NAMES.join(',')}\n`, write: csvRow, losses: [] })],
+  ['csv', () => ({ head: `${CSV_COLUMN_NAMES.join(',')}\n`, write: formatCsvRow, losses: [] })],
   ['txt', () => new TxtWriter()],
 ]);
 
@@ -47,27 +47,27 @@ const CSV_COLUMN_NAMES = [
   'appliedIndex',
 ] as const satisfies readonly (keyof HistoryEvent)[];
 
-function csvRow(event: HistoryEvent): string {
+function formatCsvRow(event: HistoryEvent): string {
   const fields = CSV_COLUMN_NAMES.map((column) => {
-    if (column === 'value') return csvValue(event.value);
+    if (column === 'value') return formatCsvValue(event.value);
     const its = event[column];
     if (its === undefined) return '';
     return typeof its === 'string'
-      ? quoteCsvText(escapeAmbiguous(its, parseCellName))
+      ? quoteCsvText(escapeAmbiguousText(its, parseCellName))
       : String(its);
   });
   return `${fields.join(',')}\n`;
 }
 
-function csvValue(value: Json): string {
+function formatCsvValue(value: Json): string {
   if (value === null) return '';
   return quoteCsvText(
-    typeof value === 'string' ? escapeAmbiguous(value, parseCellValue) : JSON.stringify(value),
+    typeof value === 'string' ? escapeAmbiguousText(value, parseCellValue) : JSON.stringify(value),
   );
 }
 
 /** Encodes a string as JSON if it would otherwise be read as another value or as a formula. */
-function escapeAmbiguous(text: string, read: (cell: string) => Json | undefined): string {
+function escapeAmbiguousText(text: string, read: (cell: string) => Json | undefined): string {
   return read(text) === text && !/^[=+\-@\t\r]/.test(text) ? text : JSON.stringify(text);
 }
 
@@ -80,7 +80,7 @@ function quoteCsvText(text: string): string {
 class TxtWriter implements HistoryWriter {
   readonly head = '';
   readonly hasTimes = false;
-  #observations = 0;
+  #unappliedOps = 0;
   #keys = 0;
   #absent = 0;
   /** The value of the pending invocation of each process. */
@@ -88,23 +88,13 @@ class TxtWriter implements HistoryWriter {
 
   get losses(): readonly string[] {
     return [
-      ...(this.#keys > 0
-        ? ['keys are written as [key value] pairs: read the file with --independent']
-        : []),
-      ...(this.#absent > 0
-        ? [
-            'reads of an absent key are written as nil, which defaults to unknown: read the ' +
-              'file with --nil absent',
-          ]
-        : []),
-      ...(this.#observations > 0
-        ? [
-            `${this.#observations} operations whose condition did not hold are written as ` +
-              'failed, so their observations are lost',
-          ]
-        : []),
+      this.#keys > 0 && 'keys are written as [key value] pairs: read the file with --independent',
+      this.#absent > 0 &&
+        'reads of an absent key are written as nil, which defaults to unknown: read the file with --nil absent',
+      this.#unappliedOps > 0 &&
+        `${this.#unappliedOps} operations whose condition did not hold are written as failed, so their observations are lost`,
       'times and nodes are not written',
-    ];
+    ].filter((loss) => loss !== false);
   }
 
   write({ process, type, f, key, applied, error, ...event }: HistoryEvent): string {
@@ -115,8 +105,8 @@ class TxtWriter implements HistoryWriter {
     if (type === 'invoke') this.#arguments.set(process, value);
     else this.#arguments.delete(process);
     if (key !== undefined) this.#keys++;
-    if (applied === false) this.#observations++;
-    if (type === 'ok' && value === null && (f === 'read' || f === 'get')) this.#absent++;
+    if (applied === false) this.#unappliedOps++;
+    if (type === 'ok' && value === null && READ_FUNCTIONS.includes(f)) this.#absent++;
     const pair = key === undefined ? value : [key, value];
     const fields = [
       typeof process === 'string' ? `:${process}` : String(process),

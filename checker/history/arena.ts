@@ -119,7 +119,7 @@ export class Arena {
     const own = this.#findByteEntry(hash, kind, source, begin, end);
     if (own >= 0) return this.#baseCount + own;
     let word = this.#appendEntryHeader(hash, kind, end - begin, (end - begin + 3) >>> 2);
-    for (let at = begin; at < end; at += 4) this.#words[word++] = wordAt(source, at, end);
+    for (let at = begin; at < end; at += 4) this.#words[word++] = readWordAt(source, at, end);
     return this.#baseCount + this.#count - 1;
   }
 
@@ -132,11 +132,8 @@ export class Arena {
     end: number,
   ): number {
     const size = (end - begin) * ENTRY_KIND_COUNT + kind;
-    for (
-      let slot = this.#nextMatchingSlot(hash, size, -1);
-      slot >= 0;
-      slot = this.#nextMatchingSlot(hash, size, slot)
-    ) {
+    let slot = -1;
+    while ((slot = this.#nextMatchingSlot(hash, size, slot)) >= 0) {
       const start = (this.#table[slot] as number) - 1;
       let word = start + ENTRY_HEADER_WORDS;
       let at = begin;
@@ -154,15 +151,12 @@ export class Arena {
     end: number,
   ): number {
     const size = (end - begin) * ENTRY_KIND_COUNT + kind;
-    for (
-      let slot = this.#nextMatchingSlot(hash, size, -1);
-      slot >= 0;
-      slot = this.#nextMatchingSlot(hash, size, slot)
-    ) {
+    let slot = -1;
+    while ((slot = this.#nextMatchingSlot(hash, size, slot)) >= 0) {
       const start = (this.#table[slot] as number) - 1;
       let word = start + ENTRY_HEADER_WORDS;
       let at = begin;
-      for (; at < end; at += 4) if (this.#words[word++] !== wordAt(source, at, end)) break;
+      for (; at < end; at += 4) if (this.#words[word++] !== readWordAt(source, at, end)) break;
       if (at >= end) return this.#words[start] as number;
     }
     return -1;
@@ -184,7 +178,7 @@ export class Arena {
 
   /** Adds an entry's header and returns the offset for its content. */
   #appendEntryHeader(hash: number, kind: number, length: number, wordsNeeded: number): number {
-    assert(length < ENTRY_SIZE_MAX, 'a value must have fewer than 2^28 elements');
+    assert(length < ENTRY_SIZE_MAX, 'a value has 2^28 elements or more');
     const own = this.#count++;
     if (own === this.#starts.length)
       this.#starts = growArray(this.#starts, 2 * own, this.#isShared);
@@ -218,9 +212,8 @@ export class Arena {
 
   #entrySize(index: number): number {
     if (index < this.#baseCount && this.#base !== undefined) return this.#base.#entrySize(index);
-    return this.#words[
-      (this.#starts[index - this.#baseCount] as number) + HEADER_SIZE_OFFSET
-    ] as number;
+    const start = this.#starts[index - this.#baseCount] as number;
+    return this.#words[start + HEADER_SIZE_OFFSET] as number;
   }
 }
 
@@ -245,13 +238,13 @@ function hashOfWords(kind: number, source: Int32Array, begin: number, end: numbe
 function hashOfBytes(kind: number, source: Uint8Array, begin: number, end: number): number {
   let hash = kind;
   for (let at = begin; at < end; at += 4) {
-    hash = Math.imul(((hash << 5) | (hash >>> 27)) ^ wordAt(source, at, end), 0x9e3779b1);
+    hash = Math.imul(((hash << 5) | (hash >>> 27)) ^ readWordAt(source, at, end), 0x9e3779b1);
   }
   return finalizeHash(hash);
 }
 
 /** Reads four bytes as a little-endian word, padded with zeros at the end. */
-function wordAt(source: Uint8Array, at: number, end: number): number {
+function readWordAt(source: Uint8Array, at: number, end: number): number {
   if (at + 4 > end) return readPaddedLastWord(source, at, end);
   return (
     (source[at] as number) |

@@ -11,7 +11,7 @@ export interface GroupedColumns {
 
 /** Returns the ascending row numbers of each key, with keys in order of first invocation. */
 export function rowsByKey(columns: Columns): readonly Int32Array[] {
-  const { starts, targets } = partition(columns);
+  const { starts, targets } = computeKeyOrder(columns);
   const all = new Int32Array(columns.size);
   for (let row = 0; row < columns.size; row++) all[targets[row] as number] = row;
   return Array.from({ length: starts.length - 1 }, (_, part) =>
@@ -25,7 +25,7 @@ export function rowsByKey(columns: Columns): readonly Int32Array[] {
  * if the original is.
  */
 export function groupByKey(columns: Columns): GroupedColumns {
-  const { starts, targets } = partition(columns);
+  const { starts, targets } = computeKeyOrder(columns);
   return { columns: starts.length <= 2 ? columns : permuteRows(columns, targets), starts };
 }
 
@@ -33,18 +33,18 @@ export function groupByKey(columns: Columns): GroupedColumns {
 export function permuteRows(columns: Columns, targets: Int32Array): Columns {
   return {
     ...columns,
-    f: permuteShorts(columns.f, targets),
-    input: permuteIntegers(columns.input, targets),
-    output: permuteIntegers(columns.output, targets),
-    applied: permuteBytes(columns.applied, targets),
-    invoke: permuteIntegers(columns.invoke, targets),
-    return: permuteIntegers(columns.return, targets),
-    process: permuteDoubles(columns.process, targets),
-    invokeTime: permuteDoubles(columns.invokeTime, targets),
-    returnTime: permuteDoubles(columns.returnTime, targets),
-    key: permuteIntegers(columns.key, targets),
-    node: permuteIntegers(columns.node, targets),
-    servedBy: permuteIntegers(columns.servedBy, targets),
+    f: permuteUint16Column(columns.f, targets),
+    input: permuteInt32Column(columns.input, targets),
+    output: permuteInt32Column(columns.output, targets),
+    applied: permuteUint8Column(columns.applied, targets),
+    invoke: permuteInt32Column(columns.invoke, targets),
+    return: permuteInt32Column(columns.return, targets),
+    process: permuteFloat64Column(columns.process, targets),
+    invokeTime: permuteFloat64Column(columns.invokeTime, targets),
+    returnTime: permuteFloat64Column(columns.returnTime, targets),
+    key: permuteInt32Column(columns.key, targets),
+    node: permuteInt32Column(columns.node, targets),
+    servedBy: permuteInt32Column(columns.servedBy, targets),
   };
 }
 
@@ -73,7 +73,6 @@ export function withKeys(columns: Columns, keyOf: (operation: Operation) => stri
 
 /** Returns a view of the rows from `begin` up to, but excluding, `end`. */
 export function sliceColumns(columns: Columns, begin: number, end: number): Columns {
-  const { process: processes } = columns;
   return {
     ...columns,
     size: end - begin,
@@ -83,7 +82,7 @@ export function sliceColumns(columns: Columns, begin: number, end: number): Colu
     applied: columns.applied.subarray(begin, end),
     invoke: columns.invoke.subarray(begin, end),
     return: columns.return.subarray(begin, end),
-    process: processes.subarray(begin, end),
+    process: columns.process.subarray(begin, end),
     invokeTime: columns.invokeTime.subarray(begin, end),
     returnTime: columns.returnTime.subarray(begin, end),
     key: columns.key.subarray(begin, end),
@@ -93,10 +92,8 @@ export function sliceColumns(columns: Columns, begin: number, end: number): Colu
 }
 
 /** Computes the start of each partition and the position of each row after grouping. */
-function partition({ key, keys, size }: Columns): {
-  readonly starts: Int32Array;
-  readonly targets: Int32Array;
-} {
+function computeKeyOrder(columns: Columns): { starts: Int32Array; targets: Int32Array } {
+  const { key, keys, size } = columns;
   const partOf = new Int32Array(keys.length + 1).fill(-1);
   const counts = new Int32Array(keys.length + 1);
   let parts = 0;
@@ -123,25 +120,25 @@ function partition({ key, keys, size }: Columns): {
 
 // There is one function per array type, so that each loop stays monomorphic.
 
-function permuteIntegers(from: Int32Array, targets: Int32Array): Int32Array {
+function permuteInt32Column(from: Int32Array, targets: Int32Array): Int32Array {
   const placed = new Int32Array(allocateLike(from));
   for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
-function permuteDoubles(from: Float64Array, targets: Int32Array): Float64Array {
+function permuteFloat64Column(from: Float64Array, targets: Int32Array): Float64Array {
   const placed = new Float64Array(allocateLike(from));
   for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
-function permuteShorts(from: Uint16Array, targets: Int32Array): Uint16Array {
+function permuteUint16Column(from: Uint16Array, targets: Int32Array): Uint16Array {
   const placed = new Uint16Array(allocateLike(from));
   for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;
 }
 
-function permuteBytes(from: Uint8Array, targets: Int32Array): Uint8Array {
+function permuteUint8Column(from: Uint8Array, targets: Int32Array): Uint8Array {
   const placed = new Uint8Array(allocateLike(from));
   for (let row = 0; row < from.length; row++) placed[targets[row] as number] = from[row] as number;
   return placed;

@@ -6,9 +6,11 @@ import {
 } from './history-error.ts';
 import { assertNever, defined } from '../assert.ts';
 import type { HistoryEvent, Json } from './history.ts';
-import { separateFailedOps } from './failed.ts';
+import { FAILED_OPERATION_MARK, separateFailedOps } from './failed.ts';
 import { resolveRequestedSteps } from '../steps.ts';
-import { ABSENT, allocateBuffer, NameTable, NEVER, type Columns } from './table.ts';
+import { sliceColumns } from './by-key.ts';
+import { ABSENT, allocateColumns, NameTable, NEVER } from './table.ts';
+import type { ArrayColumnName, ColumnArrays, Columns } from './table.ts';
 import { NULL, Values } from './values.ts';
 
 /** A history stored in columns. */
@@ -39,13 +41,10 @@ const PROCESS_STATE_RETIRED = -1;
 /** Processes below this number have their state in an array instead of a map. */
 const DENSE_PROCESS_ID_LIMIT = 1 << 22;
 
-/** Marks a failed operation in the `return` column. */
-export const FAILED_OPERATION_MARK: number = -1;
-
-/** The limit on the number of rows to preallocate. */
 const PREALLOCATED_ROWS_MAX = 1 << 22;
 
-const DISTINCT_FUNCTIONS_MAX = 0x1_0000;
+/** `Columns.f` holds 16 bits. */
+export const DISTINCT_FUNCTIONS_MAX = 0x1_0000;
 
 /** Format-specific rules for how a completion changes its operation; see `Completions`. */
 export interface CompletionRules {
@@ -63,9 +62,9 @@ export interface CompletionRules {
  */
 export class ColumnPairing {
   readonly #isShared: boolean;
-  readonly #settling: CompletionRules | undefined;
+  readonly #rules: CompletionRules | undefined;
   /** Caches `concerns` by function number. */
-  readonly #isSettled: boolean[] = [];
+  readonly #hasRules: boolean[] = [];
   readonly values: Values;
   readonly #functions = new NameTable();
   readonly #keys = new NameTable();
@@ -82,44 +81,20 @@ export class ColumnPairing {
   readonly #sparse = new Map<number, number>();
 
   #size = 0;
-  #capacity: number;
-  #f: Uint16Array;
-  #input: Int32Array;
-  #output: Int32Array;
-  #applied: Uint8Array;
-  #invoke: Int32Array;
-  #return: Int32Array;
-  #processes: Float64Array;
-  #invokeTime: Float64Array;
-  #returnTime: Float64Array;
-  #key: Int32Array;
-  #node: Int32Array;
-  #servedBy: Int32Array;
+  /** The first `#size` rows are in use. */
+  #rows: ColumnArrays;
 
   /**
    * @param isShared - allocates the columns in shared memory, for use by other threads
    * @param expected - the approximate number of operations, used to preallocate
-   * @param settling - needed if completions can change an operation's input
+   * @param rules - needed if completions can change an operation's input
    */
-  constructor(isShared: boolean, expected: number = 0, settling?: CompletionRules) {
+  constructor(isShared: boolean, expected: number = 0, rules?: CompletionRules) {
     this.#isShared = isShared;
-    this.#settling = settling;
-    this.#capacity = Math.ceil(Math.max(1024, Math.min(expected, PREALLOCATED_ROWS_MAX)));
+    this.#rules = rules;
     this.values = new Values(isShared);
-    const empty = new Int32Array(0);
-    const capacity = this.#capacity;
-    this.#f = new Uint16Array(this.#allocateBuffer(2 * capacity));
-    this.#applied = new Uint8Array(this.#allocateBuffer(capacity));
-    this.#input = this.#growIntegers(empty);
-    this.#output = this.#growIntegers(empty);
-    this.#invoke = this.#growIntegers(empty);
-    this.#return = this.#growIntegers(empty);
-    this.#key = this.#growIntegers(empty);
-    this.#node = this.#growIntegers(empty);
-    this.#servedBy = this.#growIntegers(empty);
-    this.#processes = new Float64Array(this.#allocateBuffer(8 * capacity));
-    this.#invokeTime = new Float64Array(this.#allocateBuffer(8 * capacity));
-    this.#returnTime = new Float64Array(this.#allocateBuffer(8 * capacity));
+    const capacity = Math.ceil(Math.max(1024, Math.min(expected, PREALLOCATED_ROWS_MAX)));
+    this.#rows = allocateColumns(capacity, isShared);
   }
 
   /** The number of events added, which is the index of the next event. */
@@ -160,19 +135,20 @@ export class ColumnPairing {
     if (state !== PROCESS_STATE_IDLE)
       return state === PROCESS_STATE_RETIRED ? REJECTED_PROCESS_RETIRED : REJECTED_PROCESS_BUSY;
     const row = this.#size++;
-    if (row === this.#capacity) this.#growColumns();
-    this.#f[row] = f;
-    this.#input[row] = input;
-    this.#output[row] = NULL;
-    this.#applied[row] = 1;
-    this.#invoke[row] = this.#position++;
-    this.#return[row] = NEVER;
-    this.#processes[row] = process;
-    this.#invokeTime[row] = time;
-    this.#returnTime[row] = Infinity;
-    this.#key[row] = key;
-    this.#node[row] = node;
-    this.#servedBy[row] = ABSENT;
+    if (row === this.#rows.size) this.#growColumns();
+    const rows = this.#rows;
+    rows.f[row] = f;
+    rows.input[row] = input;
+    rows.output[row] = NULL;
+    rows.applied[row] = 1;
+    rows.invoke[row] = this.#position++;
+    rows.return[row] = NEVER;
+    rows.process[row] = process;
+    rows.invokeTime[row] = time;
+    rows.returnTime[row] = Infinity;
+    rows.key[row] = key;
+    rows.node[row] = node;
+    rows.servedBy[row] = ABSENT;
     this.#setProcessState(process, row + 1);
     return ACCEPTED;
   }
@@ -187,40 +163,41 @@ export class ColumnPairing {
     servedBy: number,
     time: number,
   ): PairingResult {
-    const step = this.#checkCompletionMatch(process, f, key);
-    if (step !== ACCEPTED) return step;
+    const result = this.#checkCompletionMatch(process, f, key);
+    if (result !== ACCEPTED) return result;
     const row = this.#getProcessState(process) - 1;
-    this.#output[row] = output;
-    this.#applied[row] = applied;
-    this.#adoptCompletionSteps(row, output, true);
-    if (this.#settling !== undefined && applied === 1)
-      this.#applyCompletionRules(row, this.#settling);
-    this.#return[row] = this.#position++;
-    this.#returnTime[row] = time;
-    this.#servedBy[row] = servedBy;
+    const rows = this.#rows;
+    rows.output[row] = output;
+    rows.applied[row] = applied;
+    this.#copyTxnStepsToInput(row, output, true);
+    if (this.#rules !== undefined && applied === 1) this.#applyCompletionRules(row, this.#rules);
+    rows.return[row] = this.#position++;
+    rows.returnTime[row] = time;
+    rows.servedBy[row] = servedBy;
     this.#setProcessState(process, PROCESS_STATE_IDLE);
     return ACCEPTED;
   }
 
   /** Adds a `fail`. `value` is a value id. */
   fail(process: number, f: number, key: number, value: number): PairingResult {
-    const step = this.#checkCompletionMatch(process, f, key);
-    if (step !== ACCEPTED) return step;
-    this.#adoptCompletionSteps(this.#getProcessState(process) - 1, value, false);
+    const result = this.#checkCompletionMatch(process, f, key);
+    if (result !== ACCEPTED) return result;
+    const row = this.#getProcessState(process) - 1;
+    this.#copyTxnStepsToInput(row, value, false);
     this.#position++;
     this.#failed++;
-    this.#return[this.#getProcessState(process) - 1] = FAILED_OPERATION_MARK;
+    this.#rows.return[row] = FAILED_OPERATION_MARK;
     this.#setProcessState(process, PROCESS_STATE_IDLE);
     return ACCEPTED;
   }
 
   /** Adds an `info`, which leaves the operation open and retires the process. */
   info(process: number, f: number, key: number, value: number): PairingResult {
-    const step = this.#checkCompletionMatch(process, f, key);
-    if (step !== ACCEPTED) return step;
+    const result = this.#checkCompletionMatch(process, f, key);
+    if (result !== ACCEPTED) return result;
     const row = this.#getProcessState(process) - 1;
-    this.#adoptCompletionSteps(row, value, false);
-    this.infoPositions.set(this.#invoke[row] as number, this.#position++);
+    this.#copyTxnStepsToInput(row, value, false);
+    this.infoPositions.set(this.#rows.invoke[row] as number, this.#position++);
     this.#setProcessState(process, PROCESS_STATE_RETIRED);
     return ACCEPTED;
   }
@@ -235,36 +212,24 @@ export class ColumnPairing {
       this.#position++;
       return undefined;
     }
-    const step = this.#addOperation(event, event.process);
-    return step === ACCEPTED
+    const result = this.#addOperation(event, event.process);
+    return result === ACCEPTED
       ? undefined
-      : this.#buildHistoryError(step, event, event.process, lineOf);
+      : this.#buildHistoryError(result, event, event.process, lineOf);
   }
 
   /** Ends the history. Pending operations become `info`, because they may have taken effect. */
   finish(): ColumnHistory {
-    const size = this.#size;
-    const columns: Columns = {
-      size,
+    const allocated: Columns = {
+      ...this.#rows,
       functions: this.#functions.texts,
-      f: this.#f.subarray(0, size),
-      input: this.#input.subarray(0, size),
-      output: this.#output.subarray(0, size),
-      applied: this.#applied.subarray(0, size),
-      invoke: this.#invoke.subarray(0, size),
-      return: this.#return.subarray(0, size),
-      process: this.#processes.subarray(0, size),
-      invokeTime: this.#invokeTime.subarray(0, size),
-      returnTime: this.#returnTime.subarray(0, size),
       keys: this.#keys.texts,
-      key: this.#key.subarray(0, size),
       nodes: this.#nodes.texts,
-      node: this.#node.subarray(0, size),
-      servedBy: this.#servedBy.subarray(0, size),
       values: this.values,
     };
+    const columns = sliceColumns(allocated, 0, this.#size);
     return {
-      columns: this.#failed === 0 ? columns : separateFailedOps(columns, FAILED_OPERATION_MARK),
+      columns: this.#failed === 0 ? columns : separateFailedOps(columns),
       failed: this.#failed,
       nemesis: this.#nemesis,
       events: this.#position,
@@ -272,7 +237,8 @@ export class ColumnPairing {
   }
 
   #addOperation(event: HistoryEvent, process: number): PairingResult {
-    const { type, time, applied } = event;
+    const { type, time } = event;
+    const applied = event.applied === false ? 0 : 1;
     const f = this.functionNumber(this.values.id(event.f));
     const key = event.key === undefined ? ABSENT : this.keyNumber(this.values.id(event.key));
     const node = (name: string | undefined): number =>
@@ -282,15 +248,7 @@ export class ColumnPairing {
         return this.invoke(process, f, key, this.values.id(event.value), node(event.node), time);
       case 'ok': {
         const output = this.values.id(event.value);
-        return this.ok(
-          process,
-          f,
-          key,
-          output,
-          applied === false ? 0 : 1,
-          node(event.servedBy),
-          time,
-        );
+        return this.ok(process, f, key, output, applied, node(event.servedBy), time);
       }
       case 'fail':
         return this.fail(process, f, key, this.#internTxnSteps(event));
@@ -307,56 +265,57 @@ export class ColumnPairing {
   }
 
   /** See `resolveRequestedSteps`. @param value - the id of the value of the completion */
-  #adoptCompletionSteps(row: number, value: number, isCommitted: boolean): void {
-    if (value >= NULL || this.#functions.texts[this.#f[row] as number] !== 'txn') return;
+  #copyTxnStepsToInput(row: number, value: number, isCommitted: boolean): void {
+    if (value >= NULL || this.#functions.texts[this.#rows.f[row] as number] !== 'txn') return;
     const { values } = this;
-    const input = this.#input[row] as number;
+    const input = this.#rows.input[row] as number;
     if (value === input || (isCommitted && (values.elements(input)?.length ?? 0) > 0)) return;
-    this.#input[row] = values.id(
+    this.#rows.input[row] = values.id(
       resolveRequestedSteps(values.value(input), values.value(value), isCommitted),
     );
   }
 
-  #applyCompletionRules(row: number, settling: CompletionRules): void {
-    const number = this.#f[row] as number;
+  #applyCompletionRules(row: number, rules: CompletionRules): void {
+    const number = this.#rows.f[row] as number;
     const f = this.#functions.texts[number] as string;
-    if (!(this.#isSettled[number] ??= settling.concerns(f))) return;
-    const input = this.values.value(this.#input[row] as number);
-    const output = this.values.value(this.#output[row] as number);
-    const settled = settling.settle(f, { input, output }, this.#position);
+    if (!(this.#hasRules[number] ??= rules.concerns(f))) return;
+    const input = this.values.value(this.#rows.input[row] as number);
+    const output = this.values.value(this.#rows.output[row] as number);
+    const settled = rules.settle(f, { input, output }, this.#position);
     if (settled === undefined) return;
-    this.#input[row] = this.values.id(settled.input);
-    this.#output[row] = this.values.id(settled.output);
+    this.#rows.input[row] = this.values.id(settled.input);
+    this.#rows.output[row] = this.values.id(settled.output);
   }
 
   /** Whether the process has an operation pending that such a completion can end. */
   #checkCompletionMatch(process: number, f: number, key: number): PairingResult {
     const state = this.#getProcessState(process);
     if (state <= PROCESS_STATE_IDLE) return REJECTED_NO_INVOCATION;
-    if (this.#f[state - 1] !== f) return REJECTED_WRONG_FUNCTION;
-    return key === ABSENT || this.#key[state - 1] === key ? ACCEPTED : REJECTED_WRONG_KEY;
+    if (this.#rows.f[state - 1] !== f) return REJECTED_WRONG_FUNCTION;
+    return key === ABSENT || this.#rows.key[state - 1] === key ? ACCEPTED : REJECTED_WRONG_KEY;
   }
 
   #buildHistoryError(
-    step: PairingResult,
+    result: PairingResult,
     event: HistoryEvent,
     process: number,
     lineOf: LineOfEvent,
   ): HistoryError {
     const position = this.#position;
-    if (step === REJECTED_PROCESS_RETIRED) return historyError('process-retired', position, event);
-    if (step === REJECTED_NO_INVOCATION)
+    if (result === REJECTED_PROCESS_RETIRED)
+      return historyError('process-retired', position, event);
+    if (result === REJECTED_NO_INVOCATION)
       return historyError('completion-without-invoke', position, event);
     const row = this.#getProcessState(process) - 1;
-    const key = this.#keys.texts[this.#key[row] as number];
+    const key = this.#keys.texts[this.#rows.key[row] as number];
     const pending = {
-      line: lineOf(this.#invoke[row] as number),
-      f: defined(this.#functions.texts[this.#f[row] as number], 'a function'),
+      line: lineOf(this.#rows.invoke[row] as number),
+      f: defined(this.#functions.texts[this.#rows.f[row] as number], 'a row has no function name'),
       ...(key === undefined ? undefined : { key }),
     };
-    if (step === REJECTED_PROCESS_BUSY)
+    if (result === REJECTED_PROCESS_BUSY)
       return historyError('process-busy', position, event, pending);
-    const code = step === REJECTED_WRONG_FUNCTION ? 'wrong-function' : 'wrong-key';
+    const code = result === REJECTED_WRONG_FUNCTION ? 'wrong-function' : 'wrong-key';
     return historyError(code, position, event, pending);
   }
 
@@ -378,40 +337,10 @@ export class ColumnPairing {
     this.#dense = dense;
   }
 
-  #allocateBuffer(bytes: number): ArrayBufferLike {
-    return allocateBuffer(bytes, this.#isShared);
-  }
-
-  #growIntegers(column: Int32Array): Int32Array {
-    const grown = new Int32Array(this.#allocateBuffer(4 * this.#capacity));
-    grown.set(column);
-    return grown;
-  }
-
-  #growDoubles(column: Float64Array): Float64Array {
-    const grown = new Float64Array(this.#allocateBuffer(8 * this.#capacity));
-    grown.set(column);
-    return grown;
-  }
-
   #growColumns(): void {
-    this.#capacity *= 2;
-    const f = new Uint16Array(this.#allocateBuffer(2 * this.#capacity));
-    f.set(this.#f);
-    this.#f = f;
-    const applied = new Uint8Array(this.#allocateBuffer(this.#capacity));
-    applied.set(this.#applied);
-    this.#applied = applied;
-    this.#input = this.#growIntegers(this.#input);
-    this.#output = this.#growIntegers(this.#output);
-    this.#invoke = this.#growIntegers(this.#invoke);
-    this.#return = this.#growIntegers(this.#return);
-    this.#processes = this.#growDoubles(this.#processes);
-    this.#invokeTime = this.#growDoubles(this.#invokeTime);
-    this.#returnTime = this.#growDoubles(this.#returnTime);
-    this.#key = this.#growIntegers(this.#key);
-    this.#node = this.#growIntegers(this.#node);
-    this.#servedBy = this.#growIntegers(this.#servedBy);
+    const { size, ...arrays } = this.#rows;
+    this.#rows = allocateColumns(2 * size, this.#isShared);
+    for (const name of Object.keys(arrays) as ArrayColumnName[]) this.#rows[name].set(arrays[name]);
   }
 }
 

@@ -1,10 +1,6 @@
 import { ABSENT, NEVER, pickColumns, Table, type Columns } from './table.ts';
 import { NULL } from './values.ts';
 
-const DRAIN_FUNCTION_NAME = 'drain';
-const DEQUEUE_FUNCTION_NAME = 'dequeue';
-const ENQUEUE_FUNCTION_NAME = 'enqueue';
-
 /** A history in which every drain has been replaced by dequeues. */
 export interface Undrained {
   readonly type: 'undrained';
@@ -40,21 +36,16 @@ export function withoutDrains(
   columns: Columns,
   events: number,
 ): Undrained | MalformedDrain | undefined {
-  const drain = columns.functions.indexOf(DRAIN_FUNCTION_NAME);
+  const drain = columns.functions.indexOf('drain');
   if (drain < 0) return undefined;
   const malformed = findMalformedDrain(columns, drain);
   if (malformed !== undefined) return malformed;
   const isOverlapping = findOverlappingDrains(columns, drain);
   const dequeues = countDequeues(columns, drain);
-  const startOf = computeEventPositions(columns, { events, isOverlapping, dequeues });
-  const rows: number[] = [];
-  for (let row = 0; row < columns.size; row++) {
-    const times = columns.f[row] === drain ? (dequeues[row] as number) : 1;
-    for (let i = 0; i < times; i++) rows.push(row);
-  }
+  const startOf = computeEventPositions(columns, { drain, isOverlapping, dequeues }, events);
   return {
     type: 'undrained',
-    columns: expandDrains(columns, { drain, rows, isOverlapping, dequeues, startOf }),
+    columns: expandDrains(columns, { drain, isOverlapping, dequeues }, startOf),
     startOf,
     crowded: isOverlapping.reduce((sum, one) => sum + one, 0),
   };
@@ -95,7 +86,7 @@ function findOverlappingDrains(columns: Columns, drain: number): Uint8Array {
 function countDequeues(columns: Columns, drain: number): Int32Array {
   const { f, key, keys, size, functions } = columns;
   const dequeues = new Int32Array(size);
-  const put = functions.indexOf(ENQUEUE_FUNCTION_NAME);
+  const put = functions.indexOf('enqueue');
   /** The number of enqueues per queue, reset to 0 by the first crashed drain. */
   const puts = new Int32Array(keys.length + 1);
   for (let row = 0; row < size; row++) {
@@ -122,6 +113,8 @@ function drainedElements({ output, values }: Columns, row: number): Int32Array {
 }
 
 interface DrainExpansion {
+  /** The function number of `drain`. */
+  readonly drain: number;
   readonly isOverlapping: Uint8Array;
   readonly dequeues: Int32Array;
 }
@@ -129,9 +122,9 @@ interface DrainExpansion {
 /** Computes the new event positions, leaving space for the dequeues of each drain. */
 function computeEventPositions(
   columns: Columns,
-  parts: DrainExpansion & { readonly events: number },
+  { isOverlapping, dequeues }: DrainExpansion,
+  events: number,
 ): Int32Array {
-  const { isOverlapping, dequeues, events } = parts;
   const slots = new Int32Array(events).fill(1);
   for (let row = 0; row < columns.size; row++) {
     const count = dequeues[row] as number;
@@ -149,21 +142,17 @@ function computeEventPositions(
   return startOf;
 }
 
-function expandDrains(
-  columns: Columns,
-  parts: DrainExpansion & {
-    readonly drain: number;
-    /** The original row of each resulting operation. */
-    readonly rows: readonly number[];
-    readonly startOf: Int32Array;
-  },
-): Columns {
-  const { drain, rows, isOverlapping, dequeues, startOf } = parts;
-  const functions = columns.functions.filter((f) => f !== DRAIN_FUNCTION_NAME);
-  if (!functions.includes(DEQUEUE_FUNCTION_NAME)) functions.push(DEQUEUE_FUNCTION_NAME);
-  const numbers = columns.functions.map((f) =>
-    functions.indexOf(f === DRAIN_FUNCTION_NAME ? DEQUEUE_FUNCTION_NAME : f),
-  );
+function expandDrains(columns: Columns, expansion: DrainExpansion, startOf: Int32Array): Columns {
+  const { drain, isOverlapping, dequeues } = expansion;
+  /** The original row of each resulting operation. */
+  const rows: number[] = [];
+  for (let row = 0; row < columns.size; row++) {
+    const times = columns.f[row] === drain ? (dequeues[row] as number) : 1;
+    for (let i = 0; i < times; i++) rows.push(row);
+  }
+  const functions = columns.functions.filter((f) => f !== 'drain');
+  if (!functions.includes('dequeue')) functions.push('dequeue');
+  const numbers = columns.functions.map((f) => functions.indexOf(f === 'drain' ? 'dequeue' : f));
   const picked = pickColumns(columns, rows);
   let i = 0;
   let taken = new Int32Array(0);
@@ -196,13 +185,13 @@ function expandDrains(
   return {
     ...picked,
     functions,
-    ...(refused === undefined ? {} : { refused: remapInvocations(refused, startOf) }),
+    ...(refused === undefined ? {} : { refused: shiftInvocationPositions(refused, startOf) }),
     ...(linesForTimes === undefined ? {} : { linesForTimes: spread(linesForTimes, startOf) }),
   };
 }
 
 /** Updates the invocation positions of operations without a completion. */
-function remapInvocations(columns: Columns, startOf: Int32Array): Columns {
+function shiftInvocationPositions(columns: Columns, startOf: Int32Array): Columns {
   return { ...columns, invoke: columns.invoke.map((at) => startOf[at] as number) };
 }
 

@@ -2,11 +2,14 @@ import { lowerBound } from '../lower-bound.ts';
 import { sliceColumns, firstRowOfEachKey } from './by-key.ts';
 import { ABSENT, NameTable, NEVER, type Columns } from './table.ts';
 
+/** Marks a failed operation in the `return` column. */
+export const FAILED_OPERATION_MARK: number = -1;
+
 /** The functions that are read-only in every model. */
 const READ_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
-/** Whether to keep a failed operation. A failed write that took effect may explain a violation. */
-export function isRetainedOnFailure(f: string): boolean {
+/** Failed operations are kept only if this holds: one that took effect may explain a violation. */
+export function mayChangeState(f: string): boolean {
   return !READ_ONLY_FUNCTIONS.has(f);
 }
 
@@ -14,34 +17,31 @@ export function isRetainedOnFailure(f: string): boolean {
  * Moves the failed operations into `refused`. It works in place, since there may be millions: the
  * other operations move to the front in order, and the failed ones follow.
  *
- * @param columns - consumed; failed operations have `mark` as their completion
+ * @param columns - consumed; failed operations have FAILED_OPERATION_MARK as their completion
  * @returns columns whose `functions` omit those that only failed; `refused.functions` has all
  */
-export function separateFailedOps(columns: Columns, mark: number): Columns {
+export function separateFailedOps(columns: Columns): Columns {
   const { size, functions, f, key, return: returns } = columns;
-  const isKept = functions.map((name) => isRetainedOnFailure(name));
+  const isKept = functions.map((name) => mayChangeState(name));
   const others = new Int32Array(size);
   const failed = new Int32Array(size);
   let count = 0;
   let refused = 0;
   for (let row = 0; row < size; row++) {
-    if (returns[row] !== mark) {
+    if (returns[row] !== FAILED_OPERATION_MARK) {
       others[count++] = row;
     } else if (isKept[f[row] as number] === true) {
       failed[refused++] = row;
       returns[row] = NEVER;
     }
   }
-  const front = others.subarray(0, count);
-  const behind = failed.subarray(0, refused);
-  const move = { front, behind };
-  splitUint16Column(f, move);
-  splitUint8Column(columns.applied, move);
-  for (const column of [columns.input, columns.output, columns.invoke, returns, key])
-    splitInt32Column(column, move);
-  for (const column of [columns.node, columns.servedBy]) splitInt32Column(column, move);
-  for (const column of [columns.process, columns.invokeTime, columns.returnTime])
-    splitFloat64Column(column, move);
+  const split = { front: others.subarray(0, count), behind: failed.subarray(0, refused) };
+  const { input, output, invoke, node, servedBy, process, invokeTime, returnTime } = columns;
+  splitUint16Column(f, split);
+  splitUint8Column(columns.applied, split);
+  for (const column of [input, output, invoke, returns, key, node, servedBy])
+    splitInt32Column(column, split);
+  for (const column of [process, invokeTime, returnTime]) splitFloat64Column(column, split);
   const names = new NameTable();
   const numbers = new Int32Array(functions.length).fill(ABSENT);
   for (let row = 0; row < count; row++) {

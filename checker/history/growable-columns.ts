@@ -28,8 +28,7 @@ export class IntegerColumn {
 export class DoubleColumn {
   #all = new Float64Array(0);
 
-  /** Whether any non-zero value was stored. */
-  get isUsed(): boolean {
+  get hasNonZeroValue(): boolean {
     return this.#all.length > 0;
   }
 
@@ -40,21 +39,21 @@ export class DoubleColumn {
   set(row: number, value: number): void {
     if (row >= this.#all.length) {
       if (value === 0) return;
-      const grown = new Float64Array(capacityFor(row));
-      grown.set(this.#all);
-      this.#all = grown;
+      this.#grow(capacityFor(row));
     }
     this.#all[row] = value;
   }
 
-  /** Returns a read-only view of the first `count` values. */
-  first(count: number): Float64Array {
-    if (count > this.#all.length) {
-      const grown = new Float64Array(count);
-      grown.set(this.#all);
-      this.#all = grown;
-    }
+  /** The view must not be written to. */
+  viewOfFirst(count: number): Float64Array {
+    if (count > this.#all.length) this.#grow(count);
     return this.#all.subarray(0, count);
+  }
+
+  #grow(capacity: number): void {
+    const grown = new Float64Array(capacity);
+    grown.set(this.#all);
+    this.#all = grown;
   }
 }
 

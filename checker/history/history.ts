@@ -6,7 +6,7 @@ import {
   type LineOfEvent,
   type PendingInvoke,
 } from './history-error.ts';
-import { isRetainedOnFailure } from './failed.ts';
+import { mayChangeState } from './failed.ts';
 import { ProcessSet } from './process-set.ts';
 import { resolveRequestedSteps } from '../steps.ts';
 
@@ -153,7 +153,7 @@ export class Matching<Handle> {
   /** Yields the pending operations in invocation order, with the outcome `info`. */
   *pending(): Generator<{ readonly handle: Handle; readonly operation: Operation }> {
     for (const [process, { handle, event }] of this.#pending) {
-      yield { handle, operation: buildOperation(process, event, undefined) };
+      yield { handle, operation: buildOperation(process, event) };
     }
   }
 
@@ -184,29 +184,25 @@ export class Matching<Handle> {
     if (event.key !== undefined && event.key !== key) {
       return historyError('wrong-key', position, event, withLineNumber(pending.event, lineOf));
     }
-    const invoke =
-      f === 'txn'
-        ? {
-            ...pending.event,
-            value: resolveRequestedSteps(pending.event.value, event.value, event.type === 'ok'),
-          }
-        : pending.event;
+    let invoke = pending.event;
+    if (f === 'txn') {
+      const value = resolveRequestedSteps(invoke.value, event.value, event.type === 'ok');
+      invoke = { ...invoke, value };
+    }
     this.#pending.delete(process);
     const { handle } = pending;
     switch (event.type) {
       case 'ok':
         this.#sink.ended(handle, buildOperation(process, invoke, event));
         break;
-      case 'fail':
-        this.#sink.ended(
-          handle,
-          undefined,
-          isRetainedOnFailure(event.f) ? buildOperation(process, invoke, undefined) : undefined,
-        );
+      case 'fail': {
+        const refused = mayChangeState(f) ? buildOperation(process, invoke) : undefined;
+        this.#sink.ended(handle, undefined, refused);
         break;
+      }
       case 'info':
         this.#retired.add(process);
-        this.#sink.ended(handle, buildOperation(process, invoke, undefined));
+        this.#sink.ended(handle, buildOperation(process, invoke));
         break;
       default:
         assertNever(event.type);
@@ -256,11 +252,7 @@ function withLineNumber(invoke: HistoryEvent, lineOf: LineOfEvent): PendingInvok
   return { ...invoke, line: lineOf(invoke.index) };
 }
 
-function buildOperation(
-  process: number,
-  invoke: HistoryEvent,
-  ok: HistoryEvent | undefined,
-): Operation {
+function buildOperation(process: number, invoke: HistoryEvent, ok?: HistoryEvent): Operation {
   return {
     id: invoke.index,
     process,

@@ -1,5 +1,6 @@
 import { ANONYMOUS_PROCESS_NAME, processNameOf } from './process-names.ts';
-import { ABSENT, allocateColumns, NameTable, NEVER, type Columns } from './table.ts';
+import { ABSENT, allocateColumns, NameTable, NEVER } from './table.ts';
+import type { Columns, SharedDictionaries } from './table.ts';
 import { NULL, Values } from './values.ts';
 
 /** One of several logs to merge into a history. */
@@ -28,7 +29,7 @@ export function joinColumns(logs: readonly LogToJoin[]): Columns {
     processNames: new Map<number, string>(),
     isShared,
   };
-  // `Sessions` must know that operations of one process may overlap, as they may in a table.
+  // `SessionAssigner` must know that operations of one process may overlap, as they may in a table.
   const mayOverlap = logs.some(({ columns }) => columns.furtherProcesses !== undefined);
   const further = mayOverlap ? { furtherProcesses: { from: 0, of: new Float64Array(0) } } : {};
   const joined = { ...concatenateLogs(logs, names), ...further };
@@ -40,11 +41,8 @@ export function joinColumns(logs: readonly LogToJoin[]): Columns {
   return refused.length === 0 ? joined : { ...joined, refused: concatenateLogs(refused, names) };
 }
 
-interface SharedDictionaries {
-  readonly values: Values;
+interface JoinedDictionaries extends SharedDictionaries {
   readonly functions: NameTable;
-  readonly keys: NameTable;
-  readonly nodes: NameTable;
   readonly processes: NameTable;
   readonly processNames: Map<number, string>;
   readonly isShared: boolean;
@@ -53,7 +51,7 @@ interface SharedDictionaries {
 /** Concatenates logs. `from` overrides the position of a log's first event. */
 function concatenateLogs(
   logs: readonly (LogToJoin & { readonly from?: number })[],
-  common: SharedDictionaries,
+  common: JoinedDictionaries,
 ): Columns {
   const size = logs.reduce((sum, { columns }) => sum + columns.size, 0);
   const joined: Columns = {
@@ -72,12 +70,10 @@ function concatenateLogs(
       number === ABSENT ? ABSENT : names.number(texts[number] as string);
     const processOf = (process: number): number => {
       const client = processNameOf(columns, process) ?? `process ${process}`;
-      const its = common.processes.number(`${client} of ${name}`);
-      common.processNames.set(
-        its,
-        client === ANONYMOUS_PROCESS_NAME ? ANONYMOUS_PROCESS_NAME : `${client} of ${name}`,
-      );
-      return its;
+      const qualified = `${client} of ${name}`;
+      const number = common.processes.number(qualified);
+      common.processNames.set(number, client === ANONYMOUS_PROCESS_NAME ? client : qualified);
+      return number;
     };
     const returns = columns.return;
     for (let i = 0; i < columns.size; i++, row++) {

@@ -91,30 +91,27 @@ function computeTimeOrder(
     };
   });
   const times = new Float64Array(2 * rows);
-  for (const { columns, firstRow } of moved) fillEventTimes(times, columns, firstRow, slackNs);
+  for (const reordering of moved) fillEventTimes(times, reordering, slackNs);
   const events = eventsByTime(times);
   const positions = new Int32Array(events.length + nemesis.length);
   const nemesisPositions = new Int32Array(nemesis.length);
-  const nemesisOrder = [...nemesis.keys()].toSorted(
-    (a, b) => eventTimeAt(nemesis, a) - eventTimeAt(nemesis, b),
-  );
+  const faults = [...nemesis.entries()].toSorted(([, a], [, b]) => a.time - b.time);
   let position = 0;
   let at = 0;
   /** On a tie, a fault goes between invocations and completions, so that it overlaps both. */
   const addNemesis = (until: number, isEnd: boolean): void => {
-    for (; at < nemesisOrder.length; at++) {
-      const event = nemesisOrder[at] as number;
-      const time = eventTimeAt(nemesis, event);
+    for (let next = faults[at]; next !== undefined; next = faults[++at]) {
+      const [i, { time, index }] = next;
       if (isEnd ? time > until : time >= until) return;
-      nemesisPositions[event] = position;
-      positions[position++] = nemesis[event]?.index ?? 0;
+      nemesisPositions[i] = position;
+      positions[position++] = index;
     }
   };
   const [first, second] = moved;
   const secondRow = second?.firstRow ?? Infinity;
   for (let i = 0; i < events.length; i++) {
     const event = events[i] as number;
-    if (at < nemesisOrder.length) addNemesis(times[event] as number, (event & 1) === 1);
+    if (at < faults.length) addNemesis(times[event] as number, (event & 1) === 1);
     const its = ((event >>> 1 < secondRow ? first : second) ?? first) as ColumnReordering;
     const row = (event >>> 1) - its.firstRow;
     if ((event & 1) === 0) {
@@ -140,13 +137,9 @@ function computeTimeOrder(
   return { ordered, positions, nemesisPositions };
 }
 
-function fillEventTimes(
-  times: Float64Array,
-  columns: Columns,
-  firstRow: number,
-  slackNs: number,
-): void {
-  const { size, invokeTime, returnTime, return: returns } = columns;
+function fillEventTimes(times: Float64Array, reordering: ColumnReordering, slackNs: number): void {
+  const { firstRow } = reordering;
+  const { size, invokeTime, returnTime, return: returns } = reordering.columns;
   for (let row = 0; row < size; row++) {
     const began = invokeTime[row] as number;
     const ended = returnTime[row] as number;
@@ -155,10 +148,6 @@ function fillEventTimes(
     times[at] = (isOpen || began < ended ? began : ended) - slackNs;
     times[at + 1] = isOpen ? Infinity : (began < ended ? ended : began) + slackNs;
   }
-}
-
-function eventTimeAt(events: readonly HistoryEvent[], at: number): number {
-  return events[at]?.time ?? 0;
 }
 
 function pickLineNumbers(lines: Int32Array | undefined, positions: Int32Array): Int32Array {
@@ -195,12 +184,12 @@ export function joinedLogs(
   columns: Columns,
   { isNumbered = false, infoPositions }: LogOrderHints = {},
 ): TimesRunBack | undefined {
-  if (areTimesSurelySorted(columns)) return undefined;
+  if (areTimesProvablySorted(columns)) return undefined;
   const times = timesByPosition(columns);
-  const position = nextBackwardJump(times, 0);
+  const position = findNextTimeDecrease(times, 0);
   if (position === times.length) return undefined;
   let count = 0;
-  for (let at = position; at < times.length; at = nextBackwardJump(times, at)) count++;
+  for (let at = position; at < times.length; at = findNextTimeDecrease(times, at)) count++;
   return !isNumbered && isConcatenatedLog(columns, times, position, infoPositions)
     ? { type: 'joined', logs: count + 1, position }
     : { type: 'mixed', times: count, position };
@@ -209,8 +198,8 @@ export function joinedLogs(
 /** The longest operation, in events, that the quick check supports. A power of two. */
 const ORDER_CHECK_WINDOW_SIZE = 1 << 15;
 
-/** A low-memory check that times never decrease. An operation longer than WINDOW fails it. */
-function areTimesSurelySorted(columns: Columns): boolean {
+/** A low-memory check that times never decrease. An operation longer than the window fails it. */
+function areTimesProvablySorted(columns: Columns): boolean {
   const { size, invoke, return: returns, invokeTime, returnTime } = columns;
   /** A ring buffer of the times of upcoming completions, indexed by position. */
   const ends = new Float64Array(ORDER_CHECK_WINDOW_SIZE).fill(Number.NaN);
@@ -256,7 +245,7 @@ function timesByPosition(columns: Columns): Float64Array {
 }
 
 /** Returns the next position at which time goes backwards, or the length if there is none. */
-function nextBackwardJump(times: Float64Array, from: number): number {
+function findNextTimeDecrease(times: Float64Array, from: number): number {
   let last = -Infinity;
   for (let position = from; position < times.length; position++) {
     const time = times[position] as number;
@@ -278,7 +267,7 @@ function isConcatenatedLog(
   let log = 0;
   let end = first;
   for (let row = 0; row < size; row++) {
-    for (; (invoke[row] as number) >= end; log++) end = nextBackwardJump(times, end);
+    for (; (invoke[row] as number) >= end; log++) end = findNextTimeDecrease(times, end);
     const process = processes[row] as number;
     const begin = invoke[row] as number;
     const position =

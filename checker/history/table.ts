@@ -65,14 +65,15 @@ export function columnsOf(
   return { ...columns, refused: buildColumns(sorted, common) };
 }
 
-function buildColumns(
-  operations: readonly Operation[],
-  {
-    keys,
-    nodes,
-    values,
-  }: { readonly keys: NameTable; readonly nodes: NameTable; readonly values: Values },
-): Columns {
+/** The dictionaries that the failed operations share with the others. */
+export interface SharedDictionaries {
+  readonly keys: NameTable;
+  readonly nodes: NameTable;
+  readonly values: Values;
+}
+
+function buildColumns(operations: readonly Operation[], shared: SharedDictionaries): Columns {
+  const { keys, nodes, values } = shared;
   const size = operations.length;
   const functions = new NameTable();
   const name = (names: NameTable, text: string | undefined): number =>
@@ -162,11 +163,11 @@ export class Table {
       const event = this.events[rank] as number;
       const row = event >>> 1;
       if ((event & 1) === 0) {
-        assert(row === invoked, 'operations are ordered by invocation');
+        assert(row === invoked, 'the rows are not ordered by invocation');
         this.invoke[row] = rank;
         invoked++;
       } else {
-        assert(row < invoked, 'an operation returns after it was invoked');
+        assert(row < invoked, 'an operation completes before its invocation');
         this.return[row] = rank;
       }
     }
@@ -178,8 +179,7 @@ export class Table {
   }
 
   get key(): string | undefined {
-    const key = this.columns.key[0] ?? ABSENT;
-    return key === ABSENT ? undefined : this.columns.keys[key];
+    return lookUpName(this.columns.keys, this.columns.key[0]);
   }
 
   /** Whether the row's operation completed (`ok`). */
@@ -331,7 +331,7 @@ export class Cursor implements Operation {
     return this.#columns.functions[this.#columns.f[this.#row] as number] as string;
   }
   get key(): string | undefined {
-    return lookUpNameByNumber(this.#columns.keys, this.#columns.key[this.#row]);
+    return lookUpName(this.#columns.keys, this.#columns.key[this.#row]);
   }
   get input(): Operation['input'] {
     return this.#columns.values.value(this.#columns.input[this.#row] as number);
@@ -359,17 +359,14 @@ export class Cursor implements Operation {
     return this.#columns.returnTime[this.#row] as number;
   }
   get node(): string | undefined {
-    return lookUpNameByNumber(this.#columns.nodes, this.#columns.node[this.#row]);
+    return lookUpName(this.#columns.nodes, this.#columns.node[this.#row]);
   }
   get servedBy(): string | undefined {
-    return lookUpNameByNumber(this.#columns.nodes, this.#columns.servedBy[this.#row]);
+    return lookUpName(this.#columns.nodes, this.#columns.servedBy[this.#row]);
   }
 }
 
-function lookUpNameByNumber(
-  names: readonly string[],
-  number: number | undefined,
-): string | undefined {
+function lookUpName(names: readonly string[], number: number | undefined): string | undefined {
   return number === undefined || number === ABSENT ? undefined : names[number];
 }
 
@@ -409,7 +406,7 @@ function eventsInOrder({ size, invoke, return: returns }: Columns): Int32Array {
     const slot = slots[i] as number;
     if (slot !== 0) events[next++] = slot - 1;
   }
-  assert(next === events.length, 'events have distinct positions');
+  assert(next === events.length, 'two events have the same position');
   return events;
 }
 
@@ -435,11 +432,12 @@ export function allocateBuffer(bytes: number, isShared: boolean): ArrayBufferLik
   return isShared ? new SharedArrayBuffer(bytes) : new ArrayBuffer(bytes);
 }
 
+/** The names of the columns that are typed arrays with one element per row. */
+export type ArrayColumnName = Exclude<keyof Operation, 'id' | 'outcome'>;
+export type ColumnArrays = Pick<Columns, 'size' | ArrayColumnName>;
+
 /** Allocates the zeroed arrays for `size` rows. */
-export function allocateColumns(
-  size: number,
-  isShared: boolean,
-): Pick<Columns, 'size' | ArrayColumn> {
+export function allocateColumns(size: number, isShared: boolean): ColumnArrays {
   const integers = (): Int32Array => new Int32Array(allocateBuffer(4 * size, isShared));
   const doubles = (): Float64Array => new Float64Array(allocateBuffer(8 * size, isShared));
   return {
@@ -458,6 +456,3 @@ export function allocateColumns(
     servedBy: integers(),
   };
 }
-
-/** The names of the columns that are typed arrays with one element per row. */
-export type ArrayColumn = Exclude<keyof Operation, 'id' | 'outcome'>;

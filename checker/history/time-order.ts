@@ -1,5 +1,5 @@
 /** Events within this distance of their sorted position are moved by insertion sort. */
-const INSERTION_DISTANCE_MAX = 32;
+const INSERTION_SORT_SHIFT_MAX = 32;
 
 /**
  * Sorts the events of operations by time. At equal timestamps, invocations come before completions:
@@ -26,7 +26,7 @@ export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int
     if (((one | other) & 1) === 1) return (one & 1) > (other & 1);
     return hasZeroDuration(other) && !hasZeroDuration(one);
   };
-  let events: Int32Array = startsThenEnds(times);
+  let events: Int32Array = listStartsThenEnds(times);
   let starts = buildSortedRuns(events, isAfter);
   if (starts.length <= 2) return events;
   let merged: Int32Array = new Int32Array(events.length);
@@ -39,7 +39,7 @@ export function eventsByTime(times: Float64Array, fractions?: Float64Array): Int
 
 type EventOrderPredicate = (one: number, other: number) => boolean;
 
-function startsThenEnds(times: Float64Array): Int32Array {
+function listStartsThenEnds(times: Float64Array): Int32Array {
   let ends = 0;
   for (let end = 1; end < times.length; end += 2) if (times[end] !== Infinity) ends++;
   const events = new Int32Array(times.length / 2 + ends);
@@ -56,8 +56,8 @@ function buildSortedRuns(events: Int32Array, isAfter: EventOrderPredicate): read
   for (let i = 1; i < events.length; i++) {
     const event = events[i] as number;
     if (
-      i - start > INSERTION_DISTANCE_MAX &&
-      isAfter(events[i - INSERTION_DISTANCE_MAX] as number, event)
+      i - start > INSERTION_SORT_SHIFT_MAX &&
+      isAfter(events[i - INSERTION_SORT_SHIFT_MAX] as number, event)
     ) {
       start = i;
       starts.push(i);

@@ -20,7 +20,7 @@ const ENTRY_KIND_NUMBER = 2;
 /** A string in UTF-8, four bytes per word. */
 const ENTRY_KIND_STRING = 3;
 /** A string in UTF-16, used only if it has a lone surrogate, which UTF-8 cannot encode. */
-const ILL_FORMED_TEXT = 4;
+const ENTRY_KIND_UTF16_STRING = 4;
 /** The ids of the elements. */
 const ENTRY_KIND_ARRAY = 5;
 /** Alternating ids of member names and values, in the order in which the names were interned. */
@@ -161,7 +161,7 @@ export class Values {
   #storeStringInArena(value: string): number {
     if (!value.isWellFormed()) {
       const units = Int32Array.from({ length: value.length }, (_, i) => value.charCodeAt(i));
-      return this.#arena.entry(ILL_FORMED_TEXT, units, 0, units.length);
+      return this.#arena.entry(ENTRY_KIND_UTF16_STRING, units, 0, units.length);
     }
     if (this.#bytes.length < 3 * value.length) this.#bytes = new Uint8Array(3 * value.length);
     const { written } = encoder.encodeInto(value, this.#bytes);
@@ -180,7 +180,7 @@ export class Values {
         return double[0] as number;
       case ENTRY_KIND_STRING:
         return decoder.decode(this.#arena.bytes(index));
-      case ILL_FORMED_TEXT:
+      case ENTRY_KIND_UTF16_STRING:
         return Array.from(this.#arena.words(index), (unit) => String.fromCharCode(unit)).join('');
       case ENTRY_KIND_ARRAY:
         return Array.from(this.#arena.words(index), (id) => this.value(id));

@@ -8,12 +8,14 @@ export interface CellAccess extends RegisterAccess {
   readonly cell: Json;
 }
 
+type CellValue = readonly [cell: Json, value: Json];
+
 /** The initial states of a multi-register: `{"x": 0}`, `[["x", 0]]`, or one value for all cells. */
 export function cellInitialStates(
   accessesOf: (operation: Operation) => readonly CellAccess[],
   hasDelete: boolean,
 ): Beginnings {
-  const txn = (cells: readonly (readonly [Json, Json])[]): FirstOperation => {
+  const txn = (cells: readonly CellValue[]): FirstOperation => {
     const parts = cells.map(([cell, value]) =>
       value === null ? ['delete', cell, null] : ['write', cell, value],
     );
@@ -26,7 +28,7 @@ export function cellInitialStates(
     return [...demands.values()].map((its) => [its[0]?.cell ?? null, its]);
   };
   const ofCells: NonNullable<Beginnings['ofCells']> = (stateOf, operations) => {
-    const known: (readonly [Json, Json])[] = [];
+    const known: CellValue[] = [];
     const open: FirstOperation[] = [];
     for (const [cell, demands] of byCell(operations)) {
       const state = stateOf(cell);
@@ -41,9 +43,8 @@ export function cellInitialStates(
   return {
     ofCells,
     at(state, operations) {
-      const all = (value: Json): readonly (readonly [Json, Json])[] =>
-        byCell(operations()).map(([cell]) => [cell, value]);
-      const cells = parseCells(state) ?? all(state);
+      const cells =
+        parseCellValues(state) ?? byCell(operations()).map(([cell]): CellValue => [cell, state]);
       const held = cells.filter(([, value]) => value !== null);
       return held.length === 0 ? [] : [[txn(held)]];
     },
@@ -52,14 +53,9 @@ export function cellInitialStates(
 }
 
 /** Parses a state as [cell, value] pairs. Returns undefined if it is one value for all cells. */
-function parseCells(state: Json): readonly (readonly [Json, Json])[] | undefined {
+function parseCellValues(state: Json): readonly CellValue[] | undefined {
   if (state === null) return [];
   if (!isArray(state)) return typeof state === 'object' ? Object.entries(state) : undefined;
-  const cells = state.map((each) => {
-    if (!isArray(each) || each.length !== 2) return undefined;
-    const [cell = null, value = null] = each;
-    return [cell, value] as const;
-  });
-  const whole = cells.filter((each) => each !== undefined);
-  return whole.length === cells.length ? whole : undefined;
+  const isPair = (each: Json): each is CellValue => isArray(each) && each.length === 2;
+  return state.every(isPair) ? state : undefined;
 }

@@ -1,5 +1,5 @@
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, isArray } from '../history/json.ts';
+import { canonicalJson, isArray, listOf } from '../history/json.ts';
 import { Tally } from '../models/elements.ts';
 import {
   INITIAL_STATES_MAX,
@@ -11,33 +11,27 @@ import {
 } from './setup.ts';
 import { lowerBound } from '../lower-bound.ts';
 
-function parseElements(state: Json): readonly Json[] | string {
+function buildInsertion(f: string, element: Json): FirstOperation {
+  return { f, input: element, output: element };
+}
+
+function insertInOrder(f: string, elements: readonly Json[]): Beginning {
+  return sequentialSetup(elements.map((element) => buildInsertion(f, element)));
+}
+
+/** Returns the setup for the elements that the user declared, or an error message. */
+function setupFromDeclaredState(f: string, state: Json): Beginning | string {
   if (state === null) return [];
   if (!isArray(state)) return 'expected an array of the initial elements, such as [1,2]';
-  return state.includes(null) ? 'null is not a valid element' : state;
+  return state.includes(null) ? 'null is not a valid element' : insertInOrder(f, state);
 }
 
-function setupFromElements(
-  state: Json,
-  put: (element: Json) => FirstOperation,
-): Beginning | string {
-  const elements = parseElements(state);
-  return typeof elements === 'string' ? elements : sequentialSetup(elements.map(put));
-}
-
-function insertionFactory(f: string): (element: Json) => FirstOperation {
-  return (element) => ({ f, input: element, output: element });
-}
-
-/** Returns the completed reads with their elements. */
-function completedReads(operations: readonly Operation[]): readonly (Operation & {
-  readonly seen: readonly Json[];
-})[] {
-  return operations.flatMap((operation) => {
-    const { f, output, outcome } = operation;
-    if ((f !== 'read' && f !== 'watch') || outcome !== 'ok') return [];
-    return [{ ...operation, seen: isArray(output) ? output : [] }];
-  });
+function completedReads(
+  operations: readonly Operation[],
+): (Operation & { seen: readonly Json[] })[] {
+  return operations
+    .filter(({ f, outcome }) => (f === 'read' || f === 'watch') && outcome === 'ok')
+    .map((read) => ({ ...read, seen: listOf(read.output) }));
 }
 
 /**
@@ -46,7 +40,7 @@ function completedReads(operations: readonly Operation[]): readonly (Operation &
  * therefore suffices. It omits elements that were added before the first read.
  */
 export const setInitialStates: Beginnings = {
-  at: (state) => setupFromElements(state, insertionFactory('add')),
+  at: (state) => setupFromDeclaredState('add', state),
   any(operations) {
     const [first, ...others] = completedReads(operations);
     if (first === undefined) return [[]];
@@ -69,7 +63,7 @@ export const setInitialStates: Beginnings = {
       reads++;
     }
     const inAll = [...streaks.entries()].filter(([, streak]) => streak === reads);
-    return [sequentialSetup(inAll.map(([element]) => insertionFactory('add')(element)))];
+    return [sequentialSetup(inAll.map(([element]) => buildInsertion('add', element)))];
   },
 };
 
@@ -78,7 +72,7 @@ export const setInitialStates: Beginnings = {
  * length. A read includes all appends acknowledged before it and none invoked after it.
  */
 export const listInitialStates: Beginnings = {
-  at: (state) => setupFromElements(state, insertionFactory('append')),
+  at: (state) => setupFromDeclaredState('append', state),
   any(operations) {
     const reads = completedReads(operations);
     const shortest = reads.toSorted((a, b) => a.seen.length - b.seen.length)[0]?.seen ?? [];
@@ -93,9 +87,7 @@ export const listInitialStates: Beginnings = {
     }
     if (most - least >= INITIAL_STATES_MAX) return undefined;
     const lengths = Array.from({ length: Math.max(1, most - least + 1) }, (_, i) => least + i);
-    return lengths.map((length) =>
-      sequentialSetup(shortest.slice(0, length).map(insertionFactory('append'))),
-    );
+    return lengths.map((length) => insertInOrder('append', shortest.slice(0, length)));
   },
 };
 
@@ -125,22 +117,20 @@ interface ElementPutsAndTakes {
  * valid, but a stack still has to return the newest element first.
  */
 export function queueInitialStates(put: string, take: string): Beginnings {
-  const putFirst = insertionFactory(put);
+  const insertInAnyOrder = (elements: readonly Json[]): Beginning =>
+    concurrentSetup(elements.map((element) => buildInsertion(put, element)));
   return {
-    at: (state) => setupFromElements(state, putFirst),
+    at: (state) => setupFromDeclaredState(put, state),
     any(operations) {
-      const { traffic, empties, crashed } = groupByElement(operations, put, take);
+      const { traffic, empties, crashed } = groupOpsByElement(operations, put, take);
       if (empties.length === 0) {
         const least = traffic.flatMap((each) => repeatElement(each.element, minInitialCount(each)));
         const taken = traffic.flatMap(({ element, takes }) =>
           takes.map((each) => ({ element, end: each.return })),
         );
         const all = taken.toSorted((a, b) => a.end - b.end).map(({ element }) => element);
-        const isAny = put === 'push';
-        const most = isAny
-          ? concurrentSetup(all.map(putFirst))
-          : sequentialSetup(all.map(putFirst));
-        return least.length === all.length ? [most] : [concurrentSetup(least.map(putFirst)), most];
+        const most = put === 'push' ? insertInAnyOrder(all) : insertInOrder(put, all);
+        return least.length === all.length ? [most] : [insertInAnyOrder(least), most];
       }
       const lost = crashed.map(({ invoke }) => invoke);
       let choices: readonly Json[][] = [[]];
@@ -154,17 +144,17 @@ export function queueInitialStates(put: string, take: string): Beginnings {
           choices.map((inside) => [...inside, ...repeatElement(each.element, more)]),
         ).flat();
       }
-      return choices.map((inside) => concurrentSetup(inside.map(putFirst)));
+      return choices.map(insertInAnyOrder);
     },
     likely(operations) {
-      const { traffic } = groupByElement(operations, put, take);
+      const { traffic } = groupOpsByElement(operations, put, take);
       const least = traffic.flatMap((each) => repeatElement(each.element, minInitialCount(each)));
-      return least.length === 0 ? [] : [concurrentSetup(least.map(putFirst))];
+      return least.length === 0 ? [] : [insertInAnyOrder(least)];
     },
   };
 }
 
-function groupByElement(
+function groupOpsByElement(
   operations: readonly Operation[],
   put: string,
   take: string,

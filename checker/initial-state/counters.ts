@@ -2,7 +2,7 @@ import type { Operation } from '../history/history.ts';
 import { INITIAL_STATES_MAX, type Beginning, type Beginnings } from './setup.ts';
 
 /** Any one result gives all possible sums. Further results only narrow them down, up to this cost. */
-const ADDS_EXAMINED_MAX = 2_000_000;
+const SCANNED_ADD_OPS_MAX = 2_000_000;
 
 /**
  * The initial states of a counter. Any observed sum determines the initial value, except that any
@@ -22,7 +22,7 @@ export function counterInitialStates(isGrowing: boolean): Beginnings {
       if (sums !== undefined) fewest = sums;
       const later = adds.findIndex(({ invoke }) => invoke > each.return);
       examined += later < 0 ? adds.length : later;
-      if (fewest?.size === 1 || examined > ADDS_EXAMINED_MAX) break;
+      if (fewest?.size === 1 || examined > SCANNED_ADD_OPS_MAX) break;
     }
     if (fewest === undefined) return undefined;
     const possible = [...fewest].filter((sum) => !isGrowing || sum >= 0);

@@ -17,7 +17,7 @@ export interface RegisterAccess {
 }
 
 /** Returns a value that no operation requires. */
-function unusedValue(accesses: readonly RegisterAccess[]): string {
+function pickUnobservedValue(accesses: readonly RegisterAccess[]): string {
   const named = JSON.stringify(accesses.map(({ wants }) => wants ?? []));
   let name = 'something else';
   while (named.includes(name)) name += '!';
@@ -65,5 +65,5 @@ export function candidateInitialValues(accesses: readonly RegisterAccess[]): rea
   if (certain !== undefined) return [...certain.values()];
   const isOther = early.some((each) => each.isOther === true);
   if (possible.size === 0 && !isOther) return [null];
-  return [...possible.values(), ...(isOther ? [unusedValue(accesses)] : [])];
+  return [...possible.values(), ...(isOther ? [pickUnobservedValue(accesses)] : [])];
 }

@@ -2,7 +2,7 @@ import type { Json, Operation } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
 import type { Beginnings, FirstOperation } from './setup.ts';
 
-function createAcquireOperation(process?: number, token: Json = null): FirstOperation {
+function buildAcquire(process?: number, token: Json = null): FirstOperation {
   const by = process === undefined ? {} : { process };
   return { f: 'acquire', input: null, output: token, ...by };
 }
@@ -16,10 +16,10 @@ export const mutexInitialStates: Beginnings = {
   at(state) {
     if (isLockFree(state)) return [];
     return state === true || state === 'held'
-      ? [[createAcquireOperation()]]
+      ? [[buildAcquire()]]
       : 'expected true (held) or false (free)';
   },
-  any: () => [[], [[createAcquireOperation()]]],
+  any: () => [[], [[buildAcquire()]]],
 };
 
 /**
@@ -34,7 +34,7 @@ export const reentrantInitialStates: Beginnings = {
     if (!Number.isSafeInteger(process) || !Number.isSafeInteger(depth) || Number(depth) < 1) {
       return 'expected the process number of the owner, or [owner, depth]';
     }
-    return Array.from({ length: Number(depth) }, () => [createAcquireOperation(Number(process))]);
+    return Array.from({ length: Number(depth) }, () => [buildAcquire(Number(process))]);
   },
   any(operations) {
     const depths = new Map<number, { now: number; least: number }>();
@@ -48,7 +48,7 @@ export const reentrantInitialStates: Beginnings = {
     const [holder] = [...depths].filter(([, { least }]) => least < 0);
     if (holder === undefined) return [[]];
     const [process, { least }] = holder;
-    return [Array.from({ length: -least }, () => [createAcquireOperation(process)])];
+    return [Array.from({ length: -least }, () => [buildAcquire(process)])];
   },
 };
 
@@ -63,17 +63,14 @@ export const fencedInitialStates: Beginnings = {
     const [owner = null, token = null] = isArray(state) ? state : [null, state];
     const isKnown = owner === null || Number.isSafeInteger(owner);
     if (!isKnown || !Number.isSafeInteger(token) || Number(token) < -1) {
-      return 'expected the last token, or [owner, token]';
+      return 'expected the last fencing token, or [owner, token]';
     }
     if (owner !== null)
       return Number(token) < 0
         ? 'expected a non-negative token'
-        : [[createAcquireOperation(Number(owner), token)]];
+        : [[buildAcquire(Number(owner), token)]];
     if (Number(token) < 0) return [];
-    return [
-      [createAcquireOperation(undefined, token)],
-      [{ f: 'release', input: null, output: null }],
-    ];
+    return [[buildAcquire(undefined, token)], [{ f: 'release', input: null, output: null }]];
   },
   any(operations) {
     const seen = new Set<number>();
@@ -82,6 +79,6 @@ export const fencedInitialStates: Beginnings = {
       seen.add(process);
       return isFirst && f === 'release' && outcome === 'ok';
     });
-    return first === undefined ? [[]] : [[], [[createAcquireOperation(first.process, 0)]]];
+    return first === undefined ? [[]] : [[], [[buildAcquire(first.process, 0)]]];
   },
 };

@@ -1,6 +1,6 @@
 import type { GroupedColumns } from '../history/by-key.ts';
 import type { Operation } from '../history/history.ts';
-import { ABSENT, allocateColumns, type ArrayColumn, type Columns } from '../history/table.ts';
+import { ABSENT, allocateColumns, type ArrayColumnName, type Columns } from '../history/table.ts';
 import type { Beginning } from './setup.ts';
 
 /**
@@ -68,7 +68,7 @@ export function beginParts(
   const combined: Columns = { ...columns, ...allocateColumns(size, isShared), functions };
   /** Copies one column and fills in the values of the setup operations. */
   const fillColumn = (
-    name: ArrayColumn,
+    name: ArrayColumnName,
     valueOf: (operation: Operation, part: number) => number,
   ) => {
     const [from, to] = [columns[name], combined[name]];
@@ -85,7 +85,7 @@ export function beginParts(
   for (const name of ['invoke', 'return', 'process', 'invokeTime', 'returnTime'] as const) {
     fillColumn(name, (operation) => operation[name]);
   }
-  fillColumn('key', (_, part) => columns.key[starts[part] as number] as number);
+  fillColumn('key', (_, part) => columns.key[starts[part] as number] ?? ABSENT);
   fillColumn('node', () => ABSENT);
   fillColumn('servedBy', () => ABSENT);
   return { columns: combined, starts: newStarts };

@@ -43,7 +43,9 @@ export function kvInitialStates(overwriteOf: OperationEffectLookup): Beginnings 
           operation,
           isEmpty ? { requires: '' } : overwriteOf(operation),
         );
-        const wants = demand.wants?.flatMap((value) => stripAppends(value, operation, appends));
+        const wants = demand.wants?.flatMap((value) =>
+          stripAppendedSuffixes(value, operation, appends),
+        );
         return {
           ...demand,
           ...(wants === undefined ? {} : { wants: isEmpty ? [null, ...wants] : wants }),
@@ -95,7 +97,11 @@ function toRegisterAccess(operation: Operation, effect: Overwrite | undefined): 
  * Returns the initial values that could lead to `found` through appends. The value includes all
  * appends acknowledged before the operation and none invoked after it.
  */
-function stripAppends(found: Json, by: Operation, appends: readonly Operation[]): readonly Json[] {
+function stripAppendedSuffixes(
+  found: Json,
+  by: Operation,
+  appends: readonly Operation[],
+): readonly Json[] {
   if (typeof found !== 'string' || appends.length === 0) return [found];
   const before = appends.filter(({ invoke }) => invoke < by.return);
   const texts = new Set(before.map(({ input }) => textOf(input)));

@@ -4,7 +4,6 @@ import { EntryError } from '../entries.ts';
 import { parseJson } from '../json/json-value.ts';
 import { parseLocalizedBoolean } from './booleans.ts';
 
-/** The decimal separator. */
 export type DecimalSign = '.' | ',';
 
 /** The spellings of null in programs and spreadsheets. */

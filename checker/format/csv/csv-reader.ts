@@ -17,6 +17,16 @@ import {
 /** The columns that hold JSON values. All others hold names or timestamps. */
 const VALUE_FIELDS: readonly FieldName[] = ['value', 'input', 'output', 'applied'];
 const TIME_FIELDS: readonly FieldName[] = ['start', 'end', 'time', 'intended'];
+/** A row that lacks one of these cells is an error. */
+const REQUIRED_FIELDS: readonly FieldName[] = [
+  'process',
+  'type',
+  'f',
+  'value',
+  'start',
+  'end',
+  'time',
+];
 /** The number of leading characters used to find the header and infer the columns. */
 const HEADER_SAMPLE_CHARS = 1 << 15;
 
@@ -57,13 +67,10 @@ export class CsvReader implements EntryReader {
     const titles = this.#table?.titles ?? 0;
     const comments = this.#table?.commentedRows ?? 0;
     return [
-      ...(titles === 0 ? [] : [`skipped rows above the header (${titles})`]),
-      ...(comments === 0
-        ? []
-        : [
-            `rows that start with # were skipped as comments (${comments}); if they are operations, quote their first cell`,
-          ]),
-    ];
+      titles > 0 && `skipped rows above the header (${titles})`,
+      comments > 0 &&
+        `rows that start with # were skipped as comments (${comments}); if they are operations, quote their first cell`,
+    ].filter((note) => note !== false);
   }
 
   get isBetween(): boolean {
@@ -94,31 +101,47 @@ export class CsvReader implements EntryReader {
     const { mapping, decimal } = this.#options;
     const shape = detectTableShape(head, mapping) ?? looksLikeTable(head);
     if (shape === undefined) {
-      if (head.trim() === '') return { entries: [] };
-      return {
-        entries: [],
-        error: errorAtLine(1, 'no table found, expected a header row with column names'),
-      };
+      const error = errorAtLine(1, 'no table found, expected a header row with column names');
+      return head.trim() === '' ? { entries: [] } : { entries: [], error };
     }
     const rows = new RowSplitter(shape.separator);
     const first: CsvRow[] = [];
     const error = rows.push(head, first);
     const begin = first.findIndex(({ line }) => line === shape.header.line);
     // The header can only be missing here because of an error in an earlier row.
-    if (begin < 0)
-      return {
-        entries: [],
-        error: errorAtLine(error?.line ?? 1, error?.message ?? 'no table found'),
-      };
+    if (begin < 0) return { entries: [], error: error ?? errorAtLine(1, 'no table found') };
     const data = first.slice(begin + 1);
-    const table = RowConverter.of(shape, rows, data, this.names, decimal);
-    if (!(table instanceof RowConverter)) return { entries: [], error: table };
-    this.#table = table;
-    return table.toEntries(
-      data,
-      error === undefined ? undefined : errorAtLine(error.line, error.message),
-    );
+    const layout = inferLayout(shape, data, this.names, decimal);
+    if ('message' in layout) return { entries: [], error: layout };
+    this.#table = new RowConverter(shape, layout, rows);
+    return this.#table.toEntries(data, error);
   }
+}
+
+function inferLayout(
+  { header, separator }: TableShape,
+  data: readonly CsvRow[],
+  names: FieldNames,
+  decimal: DecimalSign | undefined,
+): TableLayout | InputError {
+  const columns = identifyColumns(header, data, names);
+  const headings = header.cells.map(({ text }) => text.trim());
+  const twice = headings.find((name, i) => name !== '' && headings.indexOf(name) !== i);
+  if (twice !== undefined) return errorAtLine(header.line, `duplicate column name ${twice}`);
+  const [missing] = names.missingMappedFields;
+  if (missing !== undefined || !columns.includes('f')) {
+    const problem =
+      missing === undefined ? 'no column holds the function (f)' : `column ${missing} not found`;
+    return errorAtLine(header.line, `${problem}; the columns are ${headings.join(', ')}`);
+  }
+  const found =
+    decimal === undefined ? detectTableDecimal(data, columns, separator) : { sign: decimal };
+  if ('sign' in found) return { separator, columns, decimal: found.sign };
+  const number = found.ambiguous;
+  return errorAtLine(
+    data.find(({ cells }) => cells.some(({ text }) => text.trim() === number))?.line ?? header.line,
+    `${number} may contain a decimal or a thousands separator: pass --decimal point or --decimal comma`,
+  );
 }
 
 /** Converts CSV rows to entries once the header is known. */
@@ -129,84 +152,34 @@ class RowConverter {
   readonly layout: TableLayout;
   readonly rows: RowSplitter;
   readonly #header: CsvRow;
-  readonly #columns: readonly (FieldName | undefined)[];
-  readonly #decimal: DecimalSign;
   /** If every header cell is quoted, quotes do not make surrounding spaces significant. */
   readonly #areAllQuoted: boolean;
 
-  private constructor(
-    { header, titles, separator }: TableShape,
-    rows: RowSplitter,
-    columns: readonly (FieldName | undefined)[],
-    decimal: DecimalSign,
-  ) {
+  constructor({ header, titles }: TableShape, layout: TableLayout, rows: RowSplitter) {
     this.titles = titles;
-    this.layout = { separator, columns, decimal };
+    this.layout = layout;
     this.rows = rows;
     this.#header = header;
-    this.#columns = columns;
-    this.#decimal = decimal;
     this.#areAllQuoted = header.cells.every(({ isQuoted }) => isQuoted);
-  }
-
-  static of(
-    shape: TableShape,
-    rows: RowSplitter,
-    data: readonly CsvRow[],
-    names: FieldNames,
-    decimal: DecimalSign | undefined,
-  ): RowConverter | InputError {
-    const { header, separator } = shape;
-    const columns = identifyColumns(header, data, names);
-    const called = header.cells.map(({ text }) => text.trim());
-    const twice = called.find((name, i) => name !== '' && called.indexOf(name) !== i);
-    if (twice !== undefined) return errorAtLine(header.line, `duplicate column name ${twice}`);
-    const [missing] = names.missing;
-    if (missing !== undefined) {
-      return errorAtLine(
-        header.line,
-        `column ${missing} not found; the columns are ${called.join(', ')}`,
-      );
-    }
-    if (!columns.includes('f')) {
-      const message = `no column holds the function (f); the columns are ${called.join(', ')}`;
-      return errorAtLine(header.line, message);
-    }
-    const found =
-      decimal === undefined ? detectTableDecimal(data, columns, separator) : { sign: decimal };
-    if ('ambiguous' in found) {
-      return errorAtLine(
-        findLineOfCell(data, found.ambiguous) ?? header.line,
-        `${found.ambiguous} may contain a decimal or a thousands separator: pass --decimal ` +
-          'point or --decimal comma',
-      );
-    }
-    return new RowConverter(shape, rows, columns, found.sign);
   }
 
   push(text: string): Entries {
     const rows: CsvRow[] = [];
     const error = this.rows.push(text, rows);
-    return this.toEntries(
-      rows,
-      error === undefined ? undefined : errorAtLine(error.line, error.message),
-    );
+    return this.toEntries(rows, error);
   }
 
   end(): Entries {
     const rows: CsvRow[] = [];
     const error = this.rows.end(rows);
-    return this.toEntries(
-      rows,
-      error === undefined ? undefined : errorAtLine(error.line, error.message),
-    );
+    return this.toEntries(rows, error);
   }
 
   /** @param error - an error that follows these rows */
   toEntries(rows: readonly CsvRow[], error: InputError | undefined): Entries {
     const entries: Entry[] = [];
     for (const row of rows) {
-      if (isComment(row) && row.cells.length === this.#columns.length) this.commentedRows++;
+      if (isComment(row) && row.cells.length === this.layout.columns.length) this.commentedRows++;
       if (isSkippedRow(row) || this.#isHeader(row)) continue;
       const value = this.#rowToEntry(row);
       if (typeof value === 'string') return { entries, error: errorAtLine(row.line, value) };
@@ -227,10 +200,10 @@ class RowConverter {
 
   /** Returns the entry, or an error message. */
   #rowToEntry(row: CsvRow): { readonly [name: string]: Json } | string {
-    const columns = this.#columns;
+    const { columns } = this.layout;
     const cells =
       row.cells.length > columns.length ? repairExtraCells(row.cells, columns.length) : row.cells;
-    if (cells.length !== columns.length && !this.#canRowEndEarly(cells.length)) {
+    if (cells.length !== columns.length && !this.#areRemainingCellsOptional(cells.length)) {
       return `the row has ${row.cells.length} fields, expected ${columns.length} as in the first row`;
     }
     const value: Record<string, Json> = {};
@@ -243,9 +216,9 @@ class RowConverter {
     return value;
   }
 
-  /** Whether a row may end early. Spreadsheets omit empty optional cells at the end. */
-  #canRowEndEarly(length: number): boolean {
-    return this.#columns
+  /** Spreadsheets omit empty optional cells at the end. */
+  #areRemainingCellsOptional(length: number): boolean {
+    return this.layout.columns
       .slice(length)
       .every((name) => name === undefined || !REQUIRED_FIELDS.includes(name));
   }
@@ -254,28 +227,18 @@ class RowConverter {
     if (TIME_FIELDS.includes(name)) {
       return parseCellName(text) === undefined
         ? undefined
-        : normalizeNumber(text.trim(), this.#decimal);
+        : normalizeNumber(text.trim(), this.layout.decimal);
     }
     if (!VALUE_FIELDS.includes(name)) return parseCellName(text);
     const isAnswer = name === 'value' || name === 'output';
     if (text === '' && isQuoted && isAnswer) return null;
-    const value = parseCellValue(text, this.#decimal);
+    const value = parseCellValue(text, this.layout.decimal);
     if (isQuoted && typeof value === 'string' && !this.#areAllQuoted) {
       return value === text.trim() ? text : value;
     }
     return value === null && !isAnswer && text.trim() === '' ? undefined : value;
   }
 }
-
-const REQUIRED_FIELDS: readonly FieldName[] = [
-  'process',
-  'type',
-  'f',
-  'value',
-  'start',
-  'end',
-  'time',
-];
 
 /** Tries to repair a row with extra cells: drops empty ones or rejoins an unquoted list. */
 function repairExtraCells(cells: readonly CsvCell[], count: number): readonly CsvCell[] {
@@ -292,10 +255,6 @@ function repairExtraCells(cells: readonly CsvCell[], count: number): readonly Cs
     }
   }
   return joined.length === count ? joined : cells;
-}
-
-function findLineOfCell(rows: readonly CsvRow[], text: string): number | undefined {
-  return rows.find(({ cells }) => cells.some((cell) => cell.text.trim() === text))?.line;
 }
 
 function errorAtLine(line: number, message: string): InputError {

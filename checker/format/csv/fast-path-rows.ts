@@ -9,8 +9,8 @@ import { SUCCESS_FLAG_FIELDS, type FieldName } from '../field-names.ts';
 import type { CsvPipeline } from '../formats.ts';
 import { NULLARY_FUNCTIONS, CONDITIONAL_FUNCTIONS, READ_FUNCTIONS } from '../functions.ts';
 import { lacksEndTime } from '../timestamps.ts';
-import { UNKNOWN as NOT_TAKEN } from '../json/json-bytes.ts';
-import { INTEGER_PATTERN } from '../operations.ts';
+import { UNKNOWN } from '../json/json-bytes.ts';
+import { parseProcessName } from '../entry-fields.ts';
 import { FastPathTimes, decodeAsciiRange } from './fast-path-times.ts';
 import { RowCellLocator } from './row-cells.ts';
 import { parseBoolean } from './booleans.ts';
@@ -26,7 +26,6 @@ const EXACT_DIGITS_MAX = 15;
 const EVENT_TYPE_NAMES: readonly (Json | undefined)[] = ['invoke', 'ok', 'fail', 'info'];
 const [INVOKE, OK, FAIL, INFO] = [0, 1, 2, 3];
 
-/** Cached properties of a function name. */
 interface FunctionInfo {
   /** The string id of the name. */
   readonly id: number;
@@ -87,16 +86,14 @@ export class FastPathRows {
         const name = parseCellName(text);
         return name === undefined ? NULL : meaningOf(name);
       });
-    this.#f = named((name) => this.#registerFunction(operations.translate({ f: name })['f']));
+    this.#f = named((name) => this.#registerFunction(operations.translateNames({ f: name })['f']));
     this.#type = named((name) => {
-      const type = EVENT_TYPE_NAMES.indexOf(operations.translate({ type: name })['type']);
+      const type = EVENT_TYPE_NAMES.indexOf(operations.translateNames({ type: name })['type']);
       return type < 0 ? NEEDS_GENERAL_READER : type;
     });
-    this.#key = named((name) => values.id(operations.keys.of(name)));
+    this.#key = named((name) => values.id(operations.keys.nameFor(name)));
     this.#name = named((name) => values.id(name));
-    this.#process = named((name) =>
-      values.id(INTEGER_PATTERN.test(name) ? Number.parseInt(name, 10) : name),
-    );
+    this.#process = named((name) => values.id(parseProcessName(name)));
     this.#flags = SUCCESS_FLAG_FIELDS.map(([field, denial]) => ({
       column: columns.indexOf(field),
       isDenial: named((name) => Number(parseBoolean(name) === denial)),
@@ -104,23 +101,23 @@ export class FastPathRows {
     this.#value = new CellCache(values, (text) => values.id(parseCellValue(text, decimal)));
   }
 
-  /** Parses one row. Returns the start of the next, or NOT_TAKEN without side effects. */
-  take(bytes: Uint8Array, start: number): number {
-    const next = this.#cells.find(bytes, start);
-    if (next === NOT_TAKEN || !this.#isCellEmpty(this.#columns.applied)) return NOT_TAKEN;
+  /** Parses one row. Returns the start of the next, or UNKNOWN without side effects. */
+  parseRow(bytes: Uint8Array, start: number): number {
+    const next = this.#cells.locateCells(bytes, start);
+    if (next === UNKNOWN || !this.#isCellEmpty(this.#columns.applied)) return UNKNOWN;
     for (const { column, isDenial } of this.#flags) {
-      if (this.#lookUpCellMeaning(isDenial, column, bytes) === 1) return NOT_TAKEN;
+      if (this.#lookUpCell(isDenial, column, bytes) === 1) return UNKNOWN;
     }
     const isTaken =
       this.#columns.start < 0 ? this.#readEventRow(bytes) : this.#readIntervalRow(bytes);
-    return isTaken ? next : NOT_TAKEN;
+    return isTaken ? next : UNKNOWN;
   }
 
   #readIntervalRow(bytes: Uint8Array): boolean {
     const { operations, reader } = this.#pipeline;
     const columns = this.#columns;
-    const f = this.#functions[this.#lookUpCellMeaning(this.#f, columns.f, bytes)];
-    const type = this.#lookUpCellMeaning(this.#type, columns.type, bytes);
+    const f = this.#functions[this.#lookUpCell(this.#f, columns.f, bytes)];
+    const type = this.#lookUpCell(this.#type, columns.type, bytes);
     if (f === undefined || operations.hasEvents) return false;
     if (type === NEEDS_GENERAL_READER || type === INVOKE || !this.#readTime(columns.start, bytes))
       return false;
@@ -136,13 +133,13 @@ export class FastPathRows {
         return false;
       if (type === NULL && !this.#isCellEmpty(columns.error)) return false;
     }
-    const key = this.#lookUpCellMeaning(this.#key, columns.key, bytes);
+    const key = this.#lookUpCell(this.#key, columns.key, bytes);
     const value = this.#cellValueId(columns.value, bytes);
     const input = this.#cellValueId(columns.input, bytes);
     const answer = this.#cellValueId(columns.output, bytes);
     const output = answer === NULL ? value : answer;
     const isOk = type === OK || type === NULL;
-    if (isOk && (this.#needsGeneralReader(f, output) || (f.isConditional && answer !== NULL)))
+    if (isOk && (this.#isAmbiguousResult(f, output) || (f.isConditional && answer !== NULL)))
       return false;
     operations.intervals.addFastPath({
       start,
@@ -150,16 +147,16 @@ export class FastPathRows {
       end,
       endRest,
       outcome: isOk ? 0 : type === FAIL ? 1 : 2,
-      process: this.#processNameId(bytes),
+      process: this.#processValueId(bytes),
       f: f.id,
       key,
       input: input === NULL && !f.isNullary ? value : input,
       output,
-      node: this.#lookUpCellMeaning(this.#name, columns.node, bytes),
-      servedBy: this.#lookUpCellMeaning(this.#name, columns.servedBy, bytes),
+      node: this.#lookUpCell(this.#name, columns.node, bytes),
+      servedBy: this.#lookUpCell(this.#name, columns.servedBy, bytes),
       line: reader.line,
     });
-    operations.count(key !== NULL);
+    operations.counts.countInvocation(key !== NULL);
     operations.hasTimes = true;
     reader.skipLine(false);
     return true;
@@ -169,25 +166,22 @@ export class FastPathRows {
     const { operations, reader } = this.#pipeline;
     const pairing = this.#pairing;
     const columns = this.#columns;
-    const its = this.#functions[this.#lookUpCellMeaning(this.#f, columns.f, bytes)];
-    const type = this.#lookUpCellMeaning(this.#type, columns.type, bytes);
+    const its = this.#functions[this.#lookUpCell(this.#f, columns.f, bytes)];
+    const type = this.#lookUpCell(this.#type, columns.type, bytes);
     if (its === undefined || type === NEEDS_GENERAL_READER || type === NULL) return false;
     const hasTime = columns.time >= 0;
     if (hasTime && !this.#readTime(columns.time, bytes)) return false;
-    const time = hasTime ? operations.instants.ns(this.#times) : pairing.position;
+    const time = hasTime ? operations.instants.toNs(this.#times) : pairing.position;
     const valueColumn = type === INVOKE ? columns.input : type === OK ? columns.output : -1;
     const own = this.#cellValueId(valueColumn, bytes);
     const value = own === NULL ? this.#cellValueId(columns.value, bytes) : own;
     // The argument of a read may reveal the shape of the history.
     if (type === INVOKE && its.isRead && value < NULL) return false;
-    if (
-      type === OK &&
-      (this.#needsGeneralReader(its, value) || (its.isConditional && own !== NULL))
-    )
+    if (type === OK && (this.#isAmbiguousResult(its, value) || (its.isConditional && own !== NULL)))
       return false;
     const process = this.#processNumber(bytes);
     if (process === NEEDS_GENERAL_READER) return false;
-    const named = this.#lookUpCellMeaning(this.#key, columns.key, bytes);
+    const named = this.#lookUpCell(this.#key, columns.key, bytes);
     const key = named === NULL ? ABSENT : pairing.keyNumber(named);
     const f = pairing.functionNumber(its.id);
     let step: PairingResult;
@@ -202,7 +196,7 @@ export class FastPathRows {
         type === FAIL ? pairing.fail(process, f, key, value) : pairing.info(process, f, key, value);
     }
     if (step !== ACCEPTED) return false;
-    if (type === INVOKE) operations.count(key !== ABSENT);
+    if (type === INVOKE) operations.counts.countInvocation(key !== ABSENT);
     if (type === INFO) {
       operations.processes.retire(process);
       this.#processes.clear();
@@ -213,8 +207,7 @@ export class FastPathRows {
     return true;
   }
 
-  /** Whether the response needs the general reader. */
-  #needsGeneralReader({ isRead, isConditional }: FunctionInfo, answer: number): boolean {
+  #isAmbiguousResult({ isRead, isConditional }: FunctionInfo, answer: number): boolean {
     const isNil = isRead && answer === NULL && !(this.#isNilKnown && this.#columns.value >= 0);
     return isNil || (isConditional && this.#booleans.includes(answer));
   }
@@ -236,10 +229,10 @@ export class FastPathRows {
   }
 
   /** Returns NULL for an empty cell or a missing column. */
-  #lookUpCellMeaning(meanings: CellCache, column: number, bytes: Uint8Array): number {
+  #lookUpCell(meanings: CellCache, column: number, bytes: Uint8Array): number {
     if (this.#isCellEmpty(column)) return NULL;
     const { begins, ends } = this.#cells;
-    return meanings.of(bytes, begins[column] as number, ends[column] as number);
+    return meanings.lookUp(bytes, begins[column] as number, ends[column] as number);
   }
 
   #cellText(column: number, bytes: Uint8Array): string {
@@ -250,7 +243,7 @@ export class FastPathRows {
   #readTime(column: number, bytes: Uint8Array): boolean {
     if (this.#isCellEmpty(column)) return false;
     const { begins, ends } = this.#cells;
-    return this.#times.read(bytes, begins[column] as number, ends[column] as number);
+    return this.#times.parseTimestamp(bytes, begins[column] as number, ends[column] as number);
   }
 
   /** Returns the value id of a cell, with shortcuts for integers and names such as `x12`. */
@@ -262,36 +255,35 @@ export class FastPathRows {
     if (integer !== NEEDS_GENERAL_READER) return this.#values.number(integer);
     return isWordWithDigit(bytes, begin, end)
       ? this.#values.ascii(bytes, begin, end)
-      : this.#value.of(bytes, begin, end);
+      : this.#value.lookUp(bytes, begin, end);
   }
 
-  /** Returns the value id of the process cell. */
-  #processNameId(bytes: Uint8Array): number {
+  #processValueId(bytes: Uint8Array): number {
     const { process } = this.#columns;
     if (this.#isCellEmpty(process)) return NULL;
     const { begins, ends } = this.#cells;
     const integer = parseIntegerAt(bytes, begins[process] as number, ends[process] as number);
     return integer === NEEDS_GENERAL_READER
-      ? this.#lookUpCellMeaning(this.#process, process, bytes)
+      ? this.#lookUpCell(this.#process, process, bytes)
       : this.#values.number(integer);
   }
 
-  /** Returns the process number, or UNKNOWN for an empty cell or the nemesis. */
+  /** Returns the process number, or NEEDS_GENERAL_READER for an empty cell or the nemesis. */
   #processNumber(bytes: Uint8Array): number {
-    const name = this.#processNameId(bytes);
+    const name = this.#processValueId(bytes);
     const { processes } = this.#pipeline.operations;
-    if (name >= 0) return processes.of(name);
+    if (name >= 0) return processes.numberFor(name);
     const known = this.#processes.get(name);
     if (known !== undefined) return known;
     const its = this.#values.value(name);
     if (its === null || its === 'nemesis') return NEEDS_GENERAL_READER;
-    const number = processes.of(its);
+    const number = processes.numberFor(its);
     this.#processes.set(name, number);
     return number;
   }
 
   #nodeNumber(column: number, bytes: Uint8Array): number {
-    const name = this.#lookUpCellMeaning(this.#name, column, bytes);
+    const name = this.#lookUpCell(this.#name, column, bytes);
     return name === NULL ? ABSENT : this.#pairing.nodeNumber(name);
   }
 }
@@ -317,7 +309,7 @@ function findColumnIndexes(columns: TableLayout['columns']) {
   };
 }
 
-/** Parses a short JSON integer. Returns UNKNOWN for anything else. */
+/** Parses a short JSON integer. Returns NEEDS_GENERAL_READER for anything else. */
 function parseIntegerAt(bytes: Uint8Array, begin: number, end: number): number {
   const first = bytes[begin] === ASCII_MINUS ? begin + 1 : begin;
   const digits = end - first;
@@ -349,14 +341,14 @@ class CellCache {
   /** Indexed by -2 - id, where id is the string id of the text. */
   readonly #known = new IntegerColumn(NOT_CACHED);
 
-  /** @param interpret - returns an id, or UNKNOWN */
+  /** @param interpret - returns an id, or NEEDS_GENERAL_READER */
   constructor(values: Values, interpret: (text: string) => number) {
     this.#values = values;
     this.#interpret = interpret;
   }
 
   /** @param end - exclusive; all bytes are ASCII */
-  of(bytes: Uint8Array, begin: number, end: number): number {
+  lookUp(bytes: Uint8Array, begin: number, end: number): number {
     const text = this.#values.ascii(bytes, begin, end);
     const known = this.#known.get(-2 - text);
     if (known !== NOT_CACHED) return known;

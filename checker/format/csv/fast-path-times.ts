@@ -1,5 +1,6 @@
 import { parseCellName, normalizeNumber, type DecimalSign } from './cells.ts';
 import { EntryError } from '../entries.ts';
+import { parseDigits } from '../json/json-bytes.ts';
 import type { TimestampParser } from '../timestamps.ts';
 
 const ASCII_ZERO = 0x30;
@@ -24,7 +25,7 @@ export class FastPathTimes {
   }
 
   /** Returns false if the cell is not a valid, unambiguous timestamp. */
-  read(bytes: Uint8Array, begin: number, end: number): boolean {
+  parseTimestamp(bytes: Uint8Array, begin: number, end: number): boolean {
     let point = begin;
     while (point < end && isDigit(bytes[point])) point++;
     const digits = point - begin;
@@ -37,16 +38,14 @@ export class FastPathTimes {
     if (!isPlain || !this.#isFractionOrEmpty(bytes, point, end))
       return this.#parseTimestampText(bytes, begin, end);
     const middle = Math.max(begin, point - LOW_ORDER_DIGITS);
-    this.whole = this.#instants.wholeOf(
-      parseDigitsAt(bytes, begin, middle),
-      parseDigitsAt(bytes, middle, point),
+    this.whole = this.#instants.unitsSinceOrigin(
+      parseDigits(bytes, begin, middle),
+      parseDigits(bytes, middle, point),
     );
     if (Number.isNaN(this.whole)) return this.#parseTimestampText(bytes, begin, end);
     // Both operands are exact, so the quotient equals the result of parsing the text.
     this.rest =
-      fraction === 0
-        ? 0
-        : parseDigitsAt(bytes, point + 1, end) / (POWERS_OF_TEN[fraction] as number);
+      fraction === 0 ? 0 : parseDigits(bytes, point + 1, end) / (POWERS_OF_TEN[fraction] as number);
     return true;
   }
 
@@ -62,7 +61,7 @@ export class FastPathTimes {
     const text = decodeAsciiRange(bytes, begin, end);
     if (parseCellName(text) === undefined) return false;
     try {
-      const instant = this.#instants.of(normalizeNumber(text, this.#decimal));
+      const instant = this.#instants.parse(normalizeNumber(text, this.#decimal));
       if (instant === undefined) return false;
       this.whole = instant.whole;
       this.rest = instant.rest;
@@ -81,10 +80,4 @@ export function decodeAsciiRange(bytes: Uint8Array, begin: number, end: number):
 
 function isDigit(byte: number | undefined): boolean {
   return ((byte as number) - ASCII_ZERO) >>> 0 <= 9;
-}
-
-function parseDigitsAt(bytes: Uint8Array, begin: number, end: number): number {
-  let number = 0;
-  for (let at = begin; at < end; at++) number = 10 * number + (bytes[at] as number) - ASCII_ZERO;
-  return number;
 }

@@ -29,7 +29,7 @@ export class RowCellLocator {
   }
 
   /** Scans a newline-terminated row. Returns the start of the next, or UNKNOWN if not simple. */
-  find(bytes: Uint8Array, start: number): number {
+  locateCells(bytes: Uint8Array, start: number): number {
     const separator = this.#separator;
     const last = this.#count - 1;
     let at = start;

@@ -1,4 +1,5 @@
 import { assertNever } from '../../assert.ts';
+import type { InputError } from '../entries.ts';
 import { LINE_BYTES_MAX } from '../json/jsonl.ts';
 
 export interface CsvCell {
@@ -10,11 +11,6 @@ export interface CsvRow {
   readonly cells: readonly CsvCell[];
   /** The 1-based line on which the row starts. */
   readonly line: number;
-}
-
-export interface RowError {
-  readonly line: number;
-  readonly message: string;
 }
 
 /**
@@ -31,15 +27,12 @@ export class RowSplitter {
   #state: 'begin' | 'plain' | 'quoted' | 'after-quote' | 'after-cell' = 'begin';
   /** Whether the last character was a carriage return, which a line feed may follow. */
   #isAfterCarriageReturn = false;
-  #line: number;
-  #rowLine: number;
+  #line = 1;
+  #rowLine = 1;
 
-  /** @param line - the line number of the first row */
-  constructor(separator: string, line: number = 1) {
+  constructor(separator: string) {
     this.#separator = separator;
     this.#special = new RegExp(`[\\n\\r"${separator === '|' ? '\\|' : separator}]`, 'g');
-    this.#line = line;
-    this.#rowLine = line;
   }
 
   get isBetweenRows(): boolean {
@@ -56,7 +49,7 @@ export class RowSplitter {
   }
 
   /** Appends the completed rows to `rows`. Returns the first error, which is final. */
-  push(text: string, rows: CsvRow[]): RowError | undefined {
+  push(text: string, rows: CsvRow[]): InputError | undefined {
     for (let at = 0; at < text.length;) {
       const next =
         this.#state === 'quoted'
@@ -71,7 +64,7 @@ export class RowSplitter {
     );
   }
 
-  end(rows: CsvRow[]): RowError | undefined {
+  end(rows: CsvRow[]): InputError | undefined {
     if (this.#state === 'quoted') return this.#createRowError('unterminated quoted field');
     return this.isBetweenRows ? undefined : this.push('\n', rows);
   }
@@ -88,7 +81,7 @@ export class RowSplitter {
     return quote + 1;
   }
 
-  #consumeUnquotedText(text: string, at: number, rows: CsvRow[]): number | RowError {
+  #consumeUnquotedText(text: string, at: number, rows: CsvRow[]): number | InputError {
     const character = text[at] ?? '';
     if (this.#isAfterCarriageReturn) {
       // Classic Mac OS ends lines with a carriage return alone.
@@ -124,7 +117,7 @@ export class RowSplitter {
     return end;
   }
 
-  #consumeQuoteMark(at: number): number | RowError {
+  #consumeQuoteMark(at: number): number | InputError {
     switch (this.#state) {
       case 'begin':
         // Spaces before the opening quote are not part of the cell.
@@ -171,7 +164,7 @@ export class RowSplitter {
     this.#rowLine = ++this.#line;
   }
 
-  #createRowError(message: string): RowError {
-    return { line: this.#rowLine, message };
+  #createRowError(message: string): InputError {
+    return { line: this.#rowLine, column: 1, message };
   }
 }

@@ -1,32 +1,14 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { groupByKey, sliceColumns } from '../../history/by-key.ts';
-import { ColumnPairing } from '../../history/column-pairing.ts';
 import type { Operation } from '../../history/history.ts';
 import { Table, type Columns } from '../../history/table.ts';
 import { mulberry32 } from '../../testing/generate.ts';
 import { scaleRuns } from '../../testing/runs.ts';
-import {
-  finishColumnReading,
-  toColumnError,
-  type ColumnReader,
-  type ColumnResult,
-} from '../column-result.ts';
-import { completionsOf } from '../completions.ts';
-import { openHistory, type ReadOptions } from '../formats.ts';
-import { CsvColumnReader } from './table-columns.ts';
-
-/** Returns a reader without the fast path. */
-function openGeneralReader(options: ReadOptions): ColumnReader {
-  const completions = completionsOf('csv', options);
-  const pairing = new ColumnPairing(false, 0, completions);
-  const reader = openHistory('csv', options, pairing);
-  return {
-    push: (chunk) => toColumnError(reader.push(chunk)),
-    finish: (isWhole) =>
-      finishColumnReading(reader, pairing, { isWhole, completions, order: options.order }),
-  };
-}
+import { openGeneralReader } from '../column-reader.ts';
+import type { ColumnReader, ColumnResult } from '../column-result.ts';
+import type { ReadOptions } from '../formats.ts';
+import { openCsvColumns } from './table-columns.ts';
 
 /** @param size - the chunk size in bytes */
 function read(reader: ColumnReader, text: string, size: number): object {
@@ -133,8 +115,8 @@ function compare(tableOf: (random: Random, odd: number) => string): void {
       const options = pick(random, OPTIONS);
       const text = tableOf(random, pick(random, [0, 0.005, 0.02]));
       const size = pick(random, [100, 4096, 1 << 20]);
-      const expected = read(openGeneralReader(options), text, size);
-      expect(read(new CsvColumnReader(options, {}), text, size)).toEqual(expected);
+      const expected = read(openGeneralReader('csv', options, {}), text, size);
+      expect(read(openCsvColumns(options, {}), text, size)).toEqual(expected);
       if ('error' in expected) seen.errors++;
       else seen.histories++;
     }),

@@ -1,7 +1,7 @@
 import { ColumnPairing } from '../../history/column-pairing.ts';
-import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
-import { completionsOf, type Completions } from '../completions.ts';
-import { openCsvPipeline, type CsvPipeline, type ReadOptions } from '../formats.ts';
+import type { ColumnReader } from '../column-result.ts';
+import { completionsOf } from '../completions.ts';
+import { openCsvPipeline, type ReadOptions } from '../formats.ts';
 import { UNKNOWN } from '../json/json-bytes.ts';
 import { FastPathLines } from '../fast-path-lines.ts';
 import { FastPathRows } from './fast-path-rows.ts';
@@ -10,51 +10,30 @@ import type { ScanOptions } from '../json/scan.ts';
 /**
  * Reads CSV into columns. Simple rows are converted from bytes to numbers without intermediate
  * strings or objects. All other rows, including invalid ones, go to the general reader.
+ *
+ * @param options - must not set an initial value
  */
-export class CsvColumnReader implements ColumnReader {
-  readonly #completions: Completions | undefined;
-  readonly #pairing: ColumnPairing;
-  readonly #pipeline: CsvPipeline;
-  readonly #options: ReadOptions;
-  readonly #lines: FastPathLines;
-  /** Created once the header has been read. */
-  #rows: FastPathRows | undefined;
-  /** False if all rows need the general reader. */
-  #canUseFastPath: boolean | undefined;
-
-  /** @param options - must not set an initial value */
-  constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
-    this.#options = options;
-    this.#completions = completionsOf('csv', options);
-    this.#pairing = new ColumnPairing(isShared, 0, this.#completions);
-    this.#pipeline = openCsvPipeline(options, this.#pairing, isShared);
-    this.#lines = new FastPathLines(this.#pipeline.reader, (bytes, at) =>
-      this.#parseRow(bytes, at),
-    );
-  }
-
-  push(chunk: Uint8Array): ColumnError | undefined {
-    return this.#lines.push(chunk);
-  }
-
-  finish(isWhole?: boolean): ColumnResult {
-    const options = { isWhole, completions: this.#completions, order: this.#options.order };
-    return this.#lines.finish(this.#pairing, options);
-  }
-
-  #parseRow(bytes: Uint8Array, at: number): number {
-    const { layout } = this.#pipeline.table;
+export function openCsvColumns(
+  options: ReadOptions,
+  { isShared = false }: ScanOptions,
+): ColumnReader {
+  const { order, nil } = options;
+  const completions = completionsOf('csv', options);
+  const pairing = new ColumnPairing(isShared, 0, completions);
+  const pipeline = openCsvPipeline(options, pairing, isShared);
+  const { reader, table, operations } = pipeline;
+  // Both are set once the header has been read.
+  let canUseFastPath: boolean | undefined;
+  let rows: FastPathRows | undefined;
+  return new FastPathLines(reader, pairing, { completions, order }, (bytes, at) => {
+    const { layout } = table;
     if (layout === undefined) return UNKNOWN;
-    const { operations } = this.#pipeline;
-    this.#canUseFastPath ??=
-      operations.hasPlainValues && !operations.mayIgnoreFields && !operations.shape.isTransactional;
-    if (!this.#canUseFastPath) return UNKNOWN;
-    this.#rows ??= new FastPathRows(
-      layout,
-      this.#pipeline,
-      this.#pairing,
-      this.#options.nil !== 'unknown',
-    );
-    return this.#rows.take(bytes, at);
-  }
+    canUseFastPath ??=
+      operations.hasUnwrappedValues &&
+      !operations.hasShadowedValueFields &&
+      !operations.shape.isTransactional;
+    if (!canUseFastPath) return UNKNOWN;
+    rows ??= new FastPathRows(layout, pipeline, pairing, nil !== 'unknown');
+    return rows.parseRow(bytes, at);
+  });
 }

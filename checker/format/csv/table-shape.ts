@@ -12,9 +12,8 @@ export interface TableShape {
 }
 
 const CELL_SEPARATORS = [',', ';', '\t', '|'];
-/** The header must be within this many rows. */
+/** The header must be within this many leading rows and characters. */
 const HEADER_SEARCH_ROWS = 60;
-/** The number of leading characters that are searched for the header. */
 const HEADER_SEARCH_CHARS = 1 << 15;
 /** Matches the row count that database clients print below a table. */
 const ROW_COUNT_FOOTER = /^\s*\(\d+ rows?\)\s*$/;
@@ -56,11 +55,9 @@ export function isComment({ cells: [first] }: Pick<CsvRow, 'cells'>): boolean {
 export function isSkippedRow({ cells }: CsvRow): boolean {
   const [first] = cells;
   if (isComment({ cells })) return true;
-  if (
-    cells.length <= 2 &&
-    SEPARATOR_DIRECTIVE.test(`${first?.text}${cells.length === 2 ? ',' : ''}`)
-  )
-    return true;
+  // `sep=,` is split into two cells.
+  const directive = `${first?.text}${cells.length === 2 ? ',' : ''}`;
+  if (cells.length <= 2 && SEPARATOR_DIRECTIVE.test(directive)) return true;
   if (cells.length === 1 && ROW_COUNT_FOOTER.test(first?.text ?? '')) return true;
   return cells.every(({ text }) => text.trim() === '') || isHeaderUnderline(cells);
 }
@@ -122,6 +119,6 @@ export function identifyColumns(
     name: text.trim(),
     samples: rows.flatMap(({ cells }) => cells[i]?.text.trim() ?? []),
   }));
-  names.learn(named.filter(({ name }) => name !== ''));
-  return named.map(({ name }) => (name === '' ? undefined : names.of(name)));
+  names.assignAll(named.filter(({ name }) => name !== ''));
+  return named.map(({ name }) => (name === '' ? undefined : names.canonicalName(name)));
 }

@@ -2,10 +2,9 @@ import { ColumnPairing, ACCEPTED, type PairingResult } from '../../history/colum
 import { ABSENT } from '../../history/table.ts';
 import { NULL } from '../../history/values.ts';
 import { BracketedEntryReader } from '../bracket-reader.ts';
-import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
-import { completionsOf, type Completions } from '../completions.ts';
+import type { ColumnReader } from '../column-result.ts';
+import { completionsOf } from '../completions.ts';
 import { parseEdnOperation } from './edn-operation.ts';
-import type { EventOrder } from '../event-order.ts';
 import { HistoryReader } from '../history-reader.ts';
 import { UNKNOWN } from '../json/json-bytes.ts';
 import { OperationInterpreter } from '../operations.ts';
@@ -50,17 +49,15 @@ const [TYPE, PROCESS, F, VALUE, KEY, TIME, INDEX] = [0, 1, 2, 3, 4, 5, 6];
  * bytes to numbers without intermediate strings or objects. All other lines, including invalid
  * ones, go to the general reader.
  */
-export class EdnColumnReader implements ColumnReader {
-  readonly #completions: Completions | undefined;
+export class EdnFastPath {
+  readonly columnReader: ColumnReader;
   readonly #pairing: ColumnPairing;
   readonly #reader: HistoryReader;
   readonly #operations: OperationInterpreter;
   readonly #isNilKnown: boolean;
   /** Whether an initial value must be written before the first operation on each key. */
   readonly #hasInitial: boolean;
-  readonly #known = new Set<number>();
-  readonly #order: EventOrder | undefined;
-  readonly #lines: FastPathLines;
+  readonly #initializedKeys = new Set<number>();
   /** For each key id, whether the number (true) or the string (false) owns the unqualified name. */
   readonly #isNumber = new Map<number, boolean>();
   /** Whether the general reader has parsed a timestamp and so fixed their kind. */
@@ -68,29 +65,20 @@ export class EdnColumnReader implements ColumnReader {
   #end = 0;
 
   constructor(options: ReadOptions, { isShared = false }: ScanOptions) {
-    this.#completions = completionsOf('edn', options);
-    this.#pairing = new ColumnPairing(isShared, 0, this.#completions);
+    const completions = completionsOf('edn', options);
+    this.#pairing = new ColumnPairing(isShared, 0, completions);
     this.#operations = new OperationInterpreter(
       { nil: 'unknown', ...options },
       { fields: 'exact', isShared },
     );
     const entries = new BracketedEntryReader(parseEdnOperation);
     this.#reader = new HistoryReader(entries, this.#operations, this.#pairing);
-    this.#lines = new FastPathLines(this.#reader, (bytes, at) =>
+    const finishing = { completions, order: options.order };
+    this.columnReader = new FastPathLines(this.#reader, this.#pairing, finishing, (bytes, at) =>
       this.#parseLine(bytes, at) ? bytes.indexOf(NEWLINE, at) + 1 : UNKNOWN,
     );
     this.#isNilKnown = options.nil === 'absent';
-    this.#order = options.order;
     this.#hasInitial = (options.initial ?? null) !== null;
-  }
-
-  push(chunk: Uint8Array): ColumnError | undefined {
-    return this.#lines.push(chunk);
-  }
-
-  finish(isWhole?: boolean): ColumnResult {
-    const options = { isWhole, completions: this.#completions, order: this.#order };
-    return this.#lines.finish(this.#pairing, options);
   }
 
   /** Parses one newline-terminated line. Returns false if it needs the general reader. */
@@ -98,7 +86,7 @@ export class EdnColumnReader implements ColumnReader {
     const pairing = this.#pairing;
     const { processes, shape } = this.#operations;
     let at = skipWhitespace(bytes, start);
-    if (bytes[at] !== OPEN_BRACE || processes.hasNames || shape.isTransactional) return false;
+    if (bytes[at] !== OPEN_BRACE || processes.hasRenumbered || shape.isTransactional) return false;
     at = skipWhitespace(bytes, at + 1);
     let seen = 0;
     let type = UNKNOWN;
@@ -166,25 +154,25 @@ export class EdnColumnReader implements ColumnReader {
       this.#hasTime = true;
       return false;
     }
-    if (key !== NULL && !this.#keepsUnqualifiedName(key, isNumberKey)) return false;
+    if (key !== NULL && !this.#ownsPlainKeyName(key, isNumberKey)) return false;
     const keyNumber = key === NULL ? ABSENT : pairing.keyNumber(key);
-    if (this.#hasInitial && !this.#known.has(keyNumber)) {
+    if (this.#hasInitial && !this.#initializedKeys.has(keyNumber)) {
       // The general reader now emits the initial write for this key.
-      this.#known.add(keyNumber);
+      this.#initializedKeys.add(keyNumber);
       return false;
     }
     if ((seen & (1 << TIME)) !== 0) this.#operations.hasTimes = true;
     if (!this.#addParsedEvent({ type, process, f, isRead, keyNumber, value, time })) return false;
-    this.#operations.number(index);
+    this.#operations.trackEventIndex(index);
     return true;
   }
 
   /** Whether a key keeps its unqualified name. If both 7 and "7" occur, only one of them does. */
-  #keepsUnqualifiedName(key: number, isNumber: boolean): boolean {
+  #ownsPlainKeyName(key: number, isNumber: boolean): boolean {
     const owner = this.#isNumber.get(key);
     if (owner !== undefined) return owner === isNumber;
     const name = this.#pairing.values.value(key) as string;
-    const isPlain = this.#operations.keys.of(isNumber ? Number(name) : name) === name;
+    const isPlain = this.#operations.keys.nameFor(isNumber ? Number(name) : name) === name;
     this.#isNumber.set(key, isPlain === isNumber);
     return isPlain;
   }
@@ -219,8 +207,8 @@ export class EdnColumnReader implements ColumnReader {
       step = pairing.info(process, f, keyNumber, value);
     }
     if (step !== ACCEPTED) return false;
-    if (type === INVOKE) this.#operations.count(keyNumber !== ABSENT);
-    if (isUnknown) this.#operations.unknownReads++;
+    if (type === INVOKE) this.#operations.counts.countInvocation(keyNumber !== ABSENT);
+    if (isUnknown) this.#operations.counts.unknownReads++;
     this.#operations.processes.reserve(process);
     if (type === INFO) this.#operations.processes.retire(process);
     this.#reader.skipLine();

@@ -42,8 +42,8 @@ const NAMED_CHARACTERS: ReadonlyMap<string, string> = new Map([
  */
 export function parseEdn(text: string): Json | undefined {
   const parser = new EdnParser(text);
-  const value = parser.next(0);
-  const second = value === undefined ? undefined : parser.next(0);
+  const value = parser.parseNext(0);
+  const second = value === undefined ? undefined : parser.parseNext(0);
   if (second !== undefined) throw new EntryError('unexpected second value', parser.at);
   parser.expectEnd();
   return value;
@@ -54,7 +54,7 @@ export function parseFirstEdn(
   text: string,
 ): { readonly value: Json; readonly end: number } | undefined {
   const parser = new EdnParser(text);
-  const value = parser.next(0);
+  const value = parser.parseNext(0);
   return value === undefined ? undefined : { value, end: parser.at };
 }
 
@@ -72,7 +72,7 @@ class EdnParser {
   }
 
   /** Returns the next value, or undefined at a closing bracket or the end of the text. */
-  next(depth: number): Json | undefined {
+  parseNext(depth: number): Json | undefined {
     for (;;) {
       this.#skipWhitespace();
       const first = this.#text[this.at];
@@ -80,13 +80,13 @@ class EdnParser {
       if (first !== '#' || this.#text[this.at + 1] !== '_') return this.#parseValue(first, depth);
       this.#checkDepth(depth);
       this.at += 2;
-      this.#parseRequiredValue(depth + 1, 'a value to discard after #_');
+      this.#parseRequiredValue(depth + 1, 'expected a value to discard after #_');
     }
   }
 
-  #parseRequiredValue(depth: number, what: string): Json {
-    const value = this.next(depth);
-    if (value === undefined) throw new EntryError(`expected ${what}`, this.at);
+  #parseRequiredValue(depth: number, message: string): Json {
+    const value = this.parseNext(depth);
+    if (value === undefined) throw new EntryError(message, this.at);
     return value;
   }
 
@@ -133,7 +133,11 @@ class EdnParser {
   #parseSequence(close: string, depth: number): Json[] {
     const begin = this.at++;
     const values: Json[] = [];
-    for (let value = this.next(depth + 1); value !== undefined; value = this.next(depth + 1)) {
+    for (
+      let value = this.parseNext(depth + 1);
+      value !== undefined;
+      value = this.parseNext(depth + 1)
+    ) {
       values.push(value);
     }
     this.#expectClosingBracket(close, begin);
@@ -147,14 +151,14 @@ class EdnParser {
     for (;;) {
       this.#skipWhitespace();
       const keyBegin = this.at;
-      const key = this.next(depth + 1);
+      const key = this.parseNext(depth + 1);
       if (key === undefined) break;
       const keyEnd = this.at;
       const kind =
         this.#text[keyBegin] === ':' ? ':' : mapKeyKindOf(this.#text.slice(keyBegin, keyEnd));
       let name = typeof key === 'string' ? key : canonicalJson(key);
       if (namespace !== '' && (kind === ':' || kind === "'")) name = qualifyName(namespace, name);
-      const value = this.#parseRequiredValue(depth + 1, `a value for the key ${name}`);
+      const value = this.#parseRequiredValue(depth + 1, `expected a value for the key ${name}`);
       if (!members.add(name, kind, value)) {
         throw new EntryError(`duplicate map key ${name}`, keyEnd);
       }
@@ -183,7 +187,6 @@ class EdnParser {
     }
   }
 
-  /** Returns the offset of the next quote or backslash. */
   #findQuoteOrBackslash(): number {
     let end = this.at;
     for (; end < this.#text.length; end++) {
@@ -260,7 +263,7 @@ class EdnParser {
       this.#skipWhitespace();
       if (this.#text[this.at] === '{') return this.#parseMap(depth, `${tag.replace(/^:+/, '')}/`);
     }
-    return this.#parseRequiredValue(depth + 1, `a value after #${tag}`);
+    return this.#parseRequiredValue(depth + 1, `expected a value after #${tag}`);
   }
 
   #parseSet(depth: number): Json {
@@ -276,11 +279,8 @@ class EdnParser {
   #parseRegexLiteral(): string {
     const begin = this.at++;
     const first = this.at;
-    for (
-      let end = this.#findQuoteOrBackslash();
-      end < this.#text.length;
-      end = this.#findQuoteOrBackslash()
-    ) {
+    let end: number;
+    while ((end = this.#findQuoteOrBackslash()) < this.#text.length) {
       const isOver = this.#text[end] === '"';
       this.at = end + (isOver ? 1 : 2);
       if (isOver) return this.#text.slice(first, end);
@@ -301,14 +301,14 @@ class EdnParser {
 
   #parseWithMetadata(depth: number): Json {
     this.at++;
-    this.#parseRequiredValue(depth + 1, 'metadata');
-    return this.#parseRequiredValue(depth + 1, 'a value after the metadata');
+    this.#parseRequiredValue(depth + 1, 'expected metadata');
+    return this.#parseRequiredValue(depth + 1, 'expected a value after the metadata');
   }
 
   #parseQuotedForm(depth: number): Json {
     const quote = this.#text[this.at++];
     if (quote === '~' && this.#text[this.at] === '@') this.at++;
-    return this.#parseRequiredValue(depth + 1, `a value after ${quote}`);
+    return this.#parseRequiredValue(depth + 1, `expected a value after ${quote}`);
   }
 
   #readToken(): string {

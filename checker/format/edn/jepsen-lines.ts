@@ -1,17 +1,15 @@
 import type { Json } from '../../history/history.ts';
-import { fieldsOf, textOf } from '../../history/json.ts';
+import { fieldsOf, textOf, type Fields } from '../../history/json.ts';
 import { parseFirstEdn } from './edn-value.ts';
 import { EntryError, formatValue } from '../entries.ts';
 
 const ANSI_ESCAPE_CHARACTER = '\u001B';
-/** Matches ANSI escape sequences. */
 const ANSI_COLOUR_PATTERN = new RegExp(`${ANSI_ESCAPE_CHARACTER}\\[[\\d;]*[A-Za-z]`, 'g');
 /** Matches the process and type. Files separate them by tabs, pasted logs by any whitespace. */
 const PROCESS_AND_TYPE = /^\s*(-?\d+|:[^\s:]+)\s+:([^\s:]+)\s+(?=\S)/;
 /** Matches an operation without a logger prefix. */
 const UNPREFIXED_OP_PATTERN = /^\s*(?:-?\d+|:nemesis)\s+:(?:invoke|ok|fail|info)\s/;
 const STRING_LITERALS = /"(?:[^"\\]|\\.)*"/g;
-/** Matches an operation anywhere in a line. */
 const OP_ANYWHERE_PATTERN = /(?:\d|:nemesis)\s+:(?:invoke|ok|fail|info)\s+:/;
 /**
  * Matches the name of the logger that prints operations. The layouts are ` %-5p %c - %m`
@@ -28,8 +26,6 @@ const ANY_LOGGER_PATTERN =
 /** Matches a line from a test that ran with `:logging-json?`. */
 const JSON_LOG_LINE_PATTERN = /^\s*\{.*"logger_name"\s*:\s*"jepsen\./;
 const LOG_TIMESTAMP = /(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)[.,](\d+)/;
-
-type Operation = { readonly [name: string]: Json };
 
 /**
  * Returns a parser for the lines of Jepsen's `history.txt`, as `prn-op` prints them: process, type,
@@ -76,14 +72,10 @@ export function createJepsenLogParser(): (line: string) => Json | undefined {
   };
 }
 
-/** Whether a line comes from Jepsen's log. */
 export function isJepsenLogLine(line: string): boolean {
   const text = normalizeLine(line);
-  return (
-    ANY_LOGGER_PATTERN.test(text) ||
-    OP_LOGGER_PATTERN.test(text) ||
-    UNPREFIXED_OP_PATTERN.test(text)
-  );
+  const patterns = [ANY_LOGGER_PATTERN, OP_LOGGER_PATTERN, UNPREFIXED_OP_PATTERN];
+  return patterns.some((pattern) => pattern.test(text));
 }
 
 /** Whether a text contains lines of Jepsen's JSON log. */
@@ -107,14 +99,12 @@ function normalizeLine(line: string): string {
   }
 }
 
-function parseOperation(line: string, begin: number): Operation {
+function parseOperation(line: string, begin: number): Fields {
   const text = line.slice(begin);
   const [before, who = '', type = ''] = PROCESS_AND_TYPE.exec(text) ?? [];
   if (before === undefined) {
-    throw new EntryError(
-      `${formatValue(text)} is not an operation, expected PROCESS :TYPE :F VALUE`,
-      begin,
-    );
+    const message = `${formatValue(text)} is not an operation, expected PROCESS :TYPE :F VALUE`;
+    throw new EntryError(message, begin);
   }
   const process = /^-?\d+$/.test(who) ? Number(who) : who.slice(1);
   const f = parseValueAt(text, before.length, begin);

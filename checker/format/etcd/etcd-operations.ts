@@ -1,4 +1,3 @@
-import type { Json } from '../../history/history.ts';
 import { fieldsOf, type Fields } from '../../history/json.ts';
 import { formatValue, type Entry } from '../entries.ts';
 import {
@@ -11,7 +10,7 @@ import {
 } from './etcd-requests.ts';
 import { TimestampParser } from '../timestamps.ts';
 import type { Emit, EntryInterpreter } from '../interpreter.ts';
-import { emitIntervals, type OperationInterval } from '../intervals.ts';
+import { IntervalStore, type OperationInterval } from '../intervals.ts';
 
 /** The largest int64 as a double, which marks an unknown end time. */
 const UNKNOWN_END_TIME = 2 ** 63;
@@ -38,27 +37,20 @@ export class EtcdOperationConverter implements EntryInterpreter {
   #skipped = 0;
 
   get remarks(): readonly string[] {
-    const remarks: string[] = [];
-    if (this.#skipped > 0) {
-      remarks.push(`compactions and defragmentations are not checked (${this.#skipped})`);
-    }
-    if (this.#historicalReads > 0) {
-      remarks.push(
+    return [
+      this.#skipped > 0 && `compactions and defragmentations are not checked (${this.#skipped})`,
+      this.#historicalReads > 0 &&
         'reads of old revisions are checked only for the current revision that they report, ' +
           `not for their results (${this.#historicalReads})`,
-      );
-    }
-    if (this.#lowest > FIRST_WRITE_REVISION && this.#lowest < Infinity) {
-      remarks.push(
+      this.#lowest > FIRST_WRITE_REVISION &&
+        this.#lowest < Infinity &&
         `no response has a revision below ${this.#lowest}, but the store is assumed to start empty`,
-      );
-    }
-    return remarks;
+    ].filter((note) => note !== false);
   }
 
   take({ value, line, column }: Entry): string | undefined {
     const { ClientId: client, Input: input, Output: output, Call: call, Return } = fieldsOf(value);
-    const [start, end] = [call, Return].map((time) => this.#instants.of(time)?.whole);
+    const [start, end] = [call, Return].map((time) => this.#instants.parse(time)?.whole);
     if (typeof client !== 'number' || start === undefined || end === undefined) {
       return `${formatValue(value)} is not an operation, expected ClientId, Input, Call, Output and Return`;
     }
@@ -77,27 +69,30 @@ export class EtcdOperationConverter implements EntryInterpreter {
       input: request.input,
       common: { f: request.f },
       location: { line, column },
-      ...this.#buildCompletion(request, fieldsOf(output), {
-        start,
-        end: isEnded ? end : undefined,
-      }),
+      ...this.#buildCompletion(request, fieldsOf(output), start, isEnded ? end : undefined),
     });
     return undefined;
   }
 
   end(emit: Emit): void {
-    const last = this.#last + 1;
-    const all = this.#intervals.map((each) =>
-      each.end === Infinity ? { ...each, end: last } : each,
-    );
-    emitIntervals(all, emit);
+    const store = new IntervalStore();
+    for (const { start, end, ...interval } of this.#intervals) {
+      const known = end === Infinity ? this.#last + 1 : end;
+      store.add({
+        ...interval,
+        start: { whole: start, rest: 0 },
+        end: known === undefined ? undefined : { whole: known, rest: 0 },
+      });
+    }
+    store.emitEvents(1, emit);
   }
 
   /** The end is Infinity for an operation that took effect at an unknown time. */
   #buildCompletion(
     request: EtcdRequest,
     output: Fields,
-    { start, end }: Pick<OperationInterval<number>, 'start' | 'end'>,
+    start: number,
+    end: number | undefined,
   ): Pick<OperationInterval<number>, 'end' | 'outcome' | 'output' | 'more'> {
     const failure = errorMessageOf(output);
     if (failure !== undefined) {
@@ -120,11 +115,8 @@ export class EtcdOperationConverter implements EntryInterpreter {
 }
 
 /** Returns the error message, an empty string for an unnamed error, or undefined on success. */
-function errorMessageOf({
-  Error: error,
-  ClientError: refusal,
-  Err: older,
-}: Fields): string | undefined {
+function errorMessageOf(output: Fields): string | undefined {
+  const { Error: error, ClientError: refusal, Err: older } = output;
   const named = [error, refusal].find((text) => typeof text === 'string' && text !== '');
   if (typeof named === 'string') return named;
   // Go serializes an error as an empty object.
@@ -139,13 +131,7 @@ function persistedOutputOf(output: Fields): Fields | undefined {
   return isPartial ? revisionField(output['Revision']) : undefined;
 }
 
-/** Whether the output contains any response data. */
 function hasResponse(output: Fields): boolean {
-  const parts: readonly (Json | undefined)[] = [
-    output['Range'],
-    output['Txn'],
-    output['LeaseGrant'],
-    output['LeaseRevoke'],
-  ];
+  const parts = ['Range', 'Txn', 'LeaseGrant', 'LeaseRevoke'].map((name) => output[name]);
   return parts.some(isPresent) || 'revision' in revisionField(output['Revision']);
 }

@@ -103,12 +103,7 @@ function parseRange(range: Fields): Fields {
   // If both are set, etcd returns only the count (tests/integration/clientv3/kv_test.go).
   const only = range['CountOnly'] === true ? 'count' : range['KeysOnly'] === true ? 'keys' : '';
   const behind = range['WithPrefix'] === true ? prefixRangeEnd(textOf(start)) : end;
-  return {
-    start,
-    end: behind === '' ? null : behind,
-    limit,
-    ...(only === '' ? {} : { only }),
-  };
+  return { start, end: behind === '' ? null : behind, limit, ...(only === '' ? {} : { only }) };
 }
 
 /** Returns the exclusive end of a prefix range. `\0` is etcd's marker for an unbounded range. */

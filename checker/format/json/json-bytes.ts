@@ -138,3 +138,10 @@ export function digitsEnd(bytes: Uint8Array, start: number): number {
   while (((bytes[at] as number) - ASCII_ZERO) >>> 0 <= 9) at++;
   return at;
 }
+
+/** Parses at most 15 digits, without a sign. */
+export function parseDigits(bytes: Uint8Array, start: number, end: number): number {
+  let number = 0;
+  for (let at = start; at < end; at++) number = 10 * number + (bytes[at] as number) - ASCII_ZERO;
+  return number;
+}

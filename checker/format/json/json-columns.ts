@@ -2,9 +2,8 @@ import { ColumnPairing, ACCEPTED } from '../../history/column-pairing.ts';
 import type { HistoryEvent } from '../../history/history.ts';
 import { NULL } from '../../history/values.ts';
 import { BracketedEntryReader } from '../bracket-reader.ts';
-import type { ColumnError, ColumnReader, ColumnResult } from '../column-result.ts';
-import { completionsOf, type Completions } from '../completions.ts';
-import type { EventOrder } from '../event-order.ts';
+import type { ColumnReader } from '../column-result.ts';
+import { completionsOf } from '../completions.ts';
 import type { ReadOptions } from '../formats.ts';
 import { HistoryReader, type EventSink } from '../history-reader.ts';
 import { UNKNOWN } from './json-bytes.ts';
@@ -36,13 +35,11 @@ const REQUIRED_FIELDS_MASK = (FIELD_TYPE | FIELD_PROCESS | FIELD_FUNCTION) & 0xf
  * general reader interprets the first line of each kind and every complex line. Later lines that
  * differ only in their values take the fast path.
  */
-export class JsonColumnReader implements ColumnReader {
-  readonly #completions: Completions | undefined;
-  readonly #order: EventOrder | undefined;
+export class JsonFastPath {
+  readonly columnReader: ColumnReader;
   readonly #pairing: ColumnPairing;
   readonly #operations: OperationInterpreter;
   readonly #reader: HistoryReader;
-  readonly #lines: FastPathLines;
   readonly #others = new UnknownFieldNames();
   readonly #line: LineScanner;
   readonly #isNilUnknown: boolean;
@@ -73,13 +70,9 @@ export class JsonColumnReader implements ColumnReader {
     options: ReadOptions,
     { isShared = false, bytesExpected = 0 }: ScanOptions,
   ) {
-    this.#completions = completionsOf(format, options);
-    this.#order = options.order;
-    const pairing = new ColumnPairing(
-      isShared,
-      bytesExpected / BYTES_PER_OP_ESTIMATE,
-      this.#completions,
-    );
+    const completions = completionsOf(format, options);
+    const expected = bytesExpected / BYTES_PER_OP_ESTIMATE;
+    const pairing = new ColumnPairing(isShared, expected, completions);
     this.#pairing = pairing;
     this.#operations = new OperationInterpreter(
       { nil: 'absent', ...options },
@@ -92,25 +85,19 @@ export class JsonColumnReader implements ColumnReader {
     };
     const entries = new BracketedEntryReader(parseJson);
     this.#reader = new HistoryReader(entries, this.#operations, { add }, format === 'jsonl');
-    this.#lines = new FastPathLines(this.#reader, (bytes, at) => this.#tryParseLine(bytes, at));
+    const finishing = { completions, order: options.order };
+    this.columnReader = new FastPathLines(this.#reader, pairing, finishing, (bytes, at) =>
+      this.#tryParseLine(bytes, at),
+    );
     this.#line = new LineScanner(pairing.values, this.#others, false);
     this.#booleans = [pairing.values.boolean(true), pairing.values.boolean(false)];
     this.#isNilUnknown = options.nil === 'unknown';
     this.#hasInitial = (options.initial ?? null) !== null;
   }
 
-  push(chunk: Uint8Array): ColumnError | undefined {
-    return this.#lines.push(chunk);
-  }
-
-  finish(isWhole?: boolean): ColumnResult {
-    const options = { isWhole, completions: this.#completions, order: this.#order };
-    return this.#lines.finish(this.#pairing, options);
-  }
-
   #tryParseLine(bytes: Uint8Array, start: number): number {
-    if (!this.#operations.hasPlainValues) return UNKNOWN;
-    if (this.#wasDeferred) this.#cacheLineMeaning();
+    if (!this.#operations.hasUnwrappedValues) return UNKNOWN;
+    if (this.#wasDeferred) this.#cacheGeneralReaderResult();
     const line = this.#line;
     const next = line.scan(bytes, start);
     if (next === UNKNOWN) {
@@ -141,17 +128,17 @@ export class JsonColumnReader implements ColumnReader {
       if (key === undefined) return false;
       line.key = key;
     }
-    return !hasTime(line) || this.#hasKnownTime(line);
+    return !hasTime(line) || this.#tryConvertTime(line);
   }
 
-  #hasKnownTime(line: LineScanner): boolean {
+  #tryConvertTime(line: LineScanner): boolean {
     if (this.#referenceTime === undefined || line.time < 0) return false;
     const { instants } = this.#operations;
     if (line.timeText !== '') {
       const { time, timeText } = line;
-      const instant = instants.of(isExactAsDouble(time, timeText) ? time : timeText);
+      const instant = instants.parse(isExactAsDouble(time, timeText) ? time : timeText);
       if (instant === undefined) return false;
-      line.time = instants.ns(instant);
+      line.time = instants.toNs(instant);
       return true;
     }
     const { high, low, whole } = this.#referenceTime;
@@ -171,7 +158,7 @@ export class JsonColumnReader implements ColumnReader {
     if (!hasTime(line)) line.time = this.#pairing.position;
     if (line.processName === NULL) {
       if (line.process < 0) return false;
-      line.process = processes.of(line.process);
+      line.process = processes.numberFor(line.process);
     }
     let isUnknown = false;
     if (type === EVENT_TYPE_INVOKE) {
@@ -190,9 +177,9 @@ export class JsonColumnReader implements ColumnReader {
       if (isUnknown) line.type = EVENT_TYPE_FAIL;
     } else if ((seen & FIELD_APPLIED & 0xffff) !== 0) return false;
     if (addScannedEvent(this.#pairing, line, bytes) !== ACCEPTED) return false;
-    this.#operations.number(line.index);
-    if (type === EVENT_TYPE_INVOKE) this.#operations.count(line.key !== NULL);
-    if (isUnknown) this.#operations.unknownReads++;
+    this.#operations.trackEventIndex(line.index);
+    if (type === EVENT_TYPE_INVOKE) this.#operations.counts.countInvocation(line.key !== NULL);
+    if (isUnknown) this.#operations.counts.unknownReads++;
     if (hasTime(line)) this.#operations.hasTimes = true;
     if (type === EVENT_TYPE_INFO) {
       processes.retire(line.process);
@@ -211,13 +198,13 @@ export class JsonColumnReader implements ColumnReader {
   }
 
   /** Caches how the general reader interpreted the last scanned line. */
-  #cacheLineMeaning(): void {
+  #cacheGeneralReaderResult(): void {
     this.#wasDeferred = false;
     const line = this.#line;
     const event = this.#deferredEvent;
     if (event === undefined || event.process === 'nemesis') return;
     const { values } = this.#pairing;
-    this.#learnFieldNames(line.names);
+    this.#cacheFieldAliases(line.names);
     // Functions that need translation always go to the general reader.
     if (event.f !== values.value(line.f) || (line.names & ~this.#plainNames) !== 0) return;
     this.#functions.set(line.f, READ_FUNCTIONS.includes(event.f));
@@ -231,26 +218,26 @@ export class JsonColumnReader implements ColumnReader {
     if (this.#referenceTime === undefined && hasTime(line) && line.time >= 0) {
       const [high, low] = [line.timeHigh, lowTimeDigitsOf(line)];
       const text = high === 0 ? String(low) : `${high}${String(low).padStart(9, '0')}`;
-      const instant = this.#operations.instants.of(text);
+      const instant = this.#operations.instants.parse(text);
       if (instant !== undefined) this.#referenceTime = { high, low, whole: instant.whole };
     }
   }
 
   /** Looks up the meaning of the field names that the general reader has seen by now. */
-  #learnFieldNames(names: number): void {
+  #cacheFieldAliases(names: number): void {
     const operations = this.#operations;
     const unknown = names & ~this.#plainNames;
     if (unknown === 0) return;
     for (const [name, field] of FIELD_CODE_BY_NAME) {
       const bit = field & 0xffff & unknown;
-      if (bit !== 0 && (name === 'index' || operations.meaningOf(name) === name)) {
+      if (bit !== 0 && (name === 'index' || operations.canonicalFieldName(name) === name)) {
         this.#plainNames |= bit;
       }
     }
     const { fields } = this.#others;
     for (let i = 0; i < fields.length; i++) {
       if ((unknown & unknownFieldBit(i)) === 0) continue;
-      const meaning = operations.meaningOf(this.#others.name(i));
+      const meaning = operations.canonicalFieldName(this.#others.nameAt(i));
       if (meaning === undefined) this.#plainNames |= unknownFieldBit(i);
       else fields[i] = FIELD_CODE_BY_NAME.get(meaning) ?? 0;
     }

@@ -20,7 +20,6 @@ export const FIELD_SERVED_BY: number = 0x800 | (10 << NAME_LENGTH_SHIFT);
 export const FIELD_TERM: number = 0x1000 | (6 << NAME_LENGTH_SHIFT);
 const FIELD_APPLIED_INDEX = 0x2000 | (14 << NAME_LENGTH_SHIFT);
 
-/** The field constants, by name. */
 export const FIELD_CODE_BY_NAME: ReadonlyMap<string, number> = new Map([
   ['index', FIELD_INDEX],
   ['time', FIELD_TIME],
@@ -41,20 +40,16 @@ export const FIELD_CODE_BY_NAME: ReadonlyMap<string, number> = new Map([
 /** The presence bits of all of Gong's fields. */
 export const NATIVE_FIELD_BITS: number = 0x3fff;
 
-/** Event type codes. */
 export const EVENT_TYPE_INVOKE = 0;
 export const EVENT_TYPE_OK = 1;
 export const EVENT_TYPE_FAIL = 2;
 export const EVENT_TYPE_INFO = 3;
 
+const IGNORED_FIELDS = FIELD_INTENDED_TIME | FIELD_ERROR | FIELD_TERM | FIELD_APPLIED_INDEX;
+
 /** Whether a field is not stored in columns, so that its value is irrelevant. */
 export function isFieldIgnored(field: number): boolean {
-  return (
-    (field &
-      (FIELD_INTENDED_TIME | FIELD_ERROR | FIELD_TERM | FIELD_APPLIED_INDEX) &
-      FIELD_PRESENCE_MASK) !==
-    0
-  );
+  return (field & IGNORED_FIELDS & FIELD_PRESENCE_MASK) !== 0;
 }
 
 /** Returns the field whose quoted name starts at `at`, comparing all of its bytes. */

@@ -6,6 +6,7 @@ import {
   digitsEnd,
   UNESCAPED_BYTE_TABLE,
   literalEnd,
+  parseDigits,
   UNKNOWN,
   valueEnd,
 } from './json-bytes.ts';
@@ -55,7 +56,7 @@ const INT32_DIGITS = 9;
 const EXACT_DIGITS_MAX = 15;
 const POWERS_OF_10 = Float64Array.from({ length: EXACT_DIGITS_MAX + 1 }, (_, i) => 10 ** i);
 /** The limit for the digits above the last nine, so that their product with 10⁹ is exact. */
-const TIME_HIGH_PART_MAX = 2 ** 53 / 5 ** 9;
+const TIMESTAMP_BILLIONS_MAX = 2 ** 53 / 5 ** 9;
 
 /** Arrays nested more deeply go to the general parser. */
 const ARRAY_NESTING_MAX = 16;
@@ -66,7 +67,7 @@ const INVALID_ARRAY_ID = 0;
 const INVALID_ELEMENT_ID = 0x7fff_ffff;
 
 /** 1 for each byte that can start a JSON value other than a string. */
-const STARTS_NON_STRING = Uint8Array.from({ length: 256 }, (_, byte) =>
+const NON_STRING_START_BYTES = Uint8Array.from({ length: 256 }, (_, byte) =>
   /[-\d[{tfn]/.test(String.fromCharCode(byte)) ? 1 : 0,
 );
 
@@ -163,7 +164,7 @@ export class LineScanner {
         do at++;
         while (UNESCAPED_BYTE_TABLE[bytes[at] as number] === 1);
         if (bytes[at] !== ASCII_DOUBLE_QUOTE) return UNKNOWN;
-        const number = others.number(bytes, begin, at);
+        const number = others.internName(bytes, begin, at);
         if (number < 0) return UNKNOWN;
         const its = others.fields[number] as number;
         if (its === 0) names |= unknownFieldBit(number);
@@ -275,7 +276,7 @@ export class LineScanner {
           case FIELD_KEY:
             if (kind === JSON_TYPE_STRING) {
               key = values.ascii(bytes, begin + 1, at - 1);
-              this.isKeyAmbiguous = STARTS_NON_STRING[bytes[begin + 1] as number] === 1;
+              this.isKeyAmbiguous = NON_STRING_START_BYTES[bytes[begin + 1] as number] === 1;
             } else if (kind === JSON_TYPE_NUMBER && !isNativeFormat) {
               key = values.number(number);
               this.isKeyAmbiguous = true;
@@ -322,14 +323,14 @@ export class LineScanner {
     return at + 1;
   }
 
-  /** Parses a time with a fraction or more than DIGITS_MAX digits. Returns its end, or UNKNOWN. */
+  /** Parses a time with a fraction or more than 15 digits. Returns its end, or UNKNOWN. */
   #parseLongTimestamp(bytes: Uint8Array, start: number): number {
     const point = digitsEnd(bytes, start);
     if (point === start) return UNKNOWN;
     if (bytes[point] !== ASCII_DECIMAL_POINT) {
-      const high = parseIntegerAt(bytes, start, point - INT32_DIGITS);
-      if (high >= TIME_HIGH_PART_MAX) return UNKNOWN;
-      const low = parseIntegerAt(bytes, point - INT32_DIGITS, point);
+      const high = parseDigits(bytes, start, point - INT32_DIGITS);
+      if (high >= TIMESTAMP_BILLIONS_MAX) return UNKNOWN;
+      const low = parseDigits(bytes, point - INT32_DIGITS, point);
       this.time = high * 1e9 + low;
       if (this.time > Number.MAX_SAFE_INTEGER) {
         this.timeHigh = high;
@@ -342,8 +343,8 @@ export class LineScanner {
     if (decimals === 0 || decimals > EXACT_DIGITS_MAX || point - start > EXACT_DIGITS_MAX)
       return UNKNOWN;
     const unit = POWERS_OF_10[decimals] as number;
-    const whole = parseIntegerAt(bytes, start, point);
-    const part = parseIntegerAt(bytes, point + 1, end);
+    const whole = parseDigits(bytes, start, point);
+    const part = parseDigits(bytes, point + 1, end);
     if (end - start - 1 <= EXACT_DIGITS_MAX) {
       this.timeRest = part / unit;
       // Dividing two exact numbers rounds once, just as parsing does.
@@ -355,7 +356,7 @@ export class LineScanner {
     return end;
   }
 
-  /** Returns the array's id, or NO_ARRAY, and stores its end offset in `#end`. */
+  /** Returns the array's id, or INVALID_ARRAY_ID, and stores its end offset in `#end`. */
   #parseArray(bytes: Uint8Array, start: number, depth: number): number {
     const values = this.#values;
     const array = values.beginArray();
@@ -392,7 +393,7 @@ export class LineScanner {
     return values.endArray(array);
   }
 
-  /** Parses any element but a small integer. Returns its id, or NO_ELEMENT, and sets `#end`. */
+  /** Parses any element but a small integer, and sets `#end`. Returns an id or INVALID_ELEMENT_ID. */
   #parseArrayElement(bytes: Uint8Array, start: number, depth: number): number {
     const values = this.#values;
     const byte = bytes[start] as number;
@@ -435,11 +436,4 @@ export function addScannedEvent(
   return type === EVENT_TYPE_FAIL
     ? pairing.fail(process, f, key, value)
     : pairing.info(process, f, key, value);
-}
-
-/** Parses an integer of at most 15 digits. */
-function parseIntegerAt(bytes: Uint8Array, start: number, end: number): number {
-  let number = 0;
-  for (let at = start; at < end; at++) number = 10 * number + (bytes[at] as number) - ASCII_ZERO;
-  return number;
 }

@@ -27,12 +27,35 @@ export interface Lines {
   readonly error?: LineError;
 }
 
+/** The incomplete last line of a chunk: the first `length` of `bytes`. */
+export class PartialLine {
+  bytes: Uint8Array = new Uint8Array(1024);
+  length = 0;
+
+  append(chunk: Uint8Array): void {
+    const length = this.length + chunk.length;
+    // One byte stays free for a newline.
+    if (length >= this.bytes.length) {
+      const grown = new Uint8Array(2 * length + 1);
+      grown.set(this.bytes.subarray(0, this.length));
+      this.bytes = grown;
+    }
+    this.bytes.set(chunk, this.length);
+    this.length = length;
+  }
+
+  /** Empties the line and returns its length. The bytes stay valid until the next `append`. */
+  clear(): number {
+    const { length } = this;
+    this.length = 0;
+    return length;
+  }
+}
+
 /** A linear-time streaming parser for `history.jsonl` that buffers at most one line. */
 export class JsonlReader {
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-  /** The chunks of the incomplete last line. */
-  #partial: Uint8Array[] = [];
-  #partialBytes = 0;
+  readonly #partial = new PartialLine();
   #line = 1;
 
   /** Parses a chunk, which the caller may then reuse. */
@@ -42,16 +65,12 @@ export class JsonlReader {
     for (;;) {
       const end = chunk.indexOf(NEWLINE, start);
       const segment = chunk.subarray(start, end < 0 ? chunk.length : end);
-      if (this.#partialBytes + segment.length > LINE_BYTES_MAX) {
+      if (this.#partial.length + segment.length > LINE_BYTES_MAX) {
         const message = `the line is longer than ${LINE_BYTES_MAX} bytes, expected one event`;
         return { events, error: { line: this.#line, message } };
       }
       if (end < 0) {
-        if (segment.length > 0) {
-          // `Buffer.slice` would share the memory instead of copying it.
-          this.#partial.push(new Uint8Array(segment));
-          this.#partialBytes += segment.length;
-        }
+        this.#partial.append(segment);
         return { events };
       }
       const parsed = parseLine(this.#decoder, this.#completePartialLine(segment));
@@ -65,23 +84,15 @@ export class JsonlReader {
 
   /** Ends the input. An unterminated last line is `torn`: used if complete, never an error. */
   end(): Lines & { readonly torn: boolean } {
-    if (this.#partialBytes === 0) return { events: [], torn: false };
+    if (this.#partial.length === 0) return { events: [], torn: false };
     const parsed = parseLine(this.#decoder, this.#completePartialLine(new Uint8Array(0)));
     return { events: typeof parsed === 'object' ? [parsed] : [], torn: parsed !== undefined };
   }
 
   #completePartialLine(segment: Uint8Array): Uint8Array {
-    if (this.#partialBytes === 0) return segment;
-    const whole = new Uint8Array(this.#partialBytes + segment.length);
-    let offset = 0;
-    for (const part of this.#partial) {
-      whole.set(part, offset);
-      offset += part.length;
-    }
-    whole.set(segment, offset);
-    this.#partial = [];
-    this.#partialBytes = 0;
-    return whole;
+    if (this.#partial.length === 0) return segment;
+    this.#partial.append(segment);
+    return this.#partial.bytes.subarray(0, this.#partial.clear());
   }
 }
 
@@ -183,24 +194,23 @@ export function toEvent(fields: Readonly<Record<string, Json | undefined>>): His
   const { index, time, type, process, f, key, value, node } = fields as RawEventFields;
   const { intended, applied, error, servedBy, term, appliedIndex } = fields as RawEventFields;
   const wrong = (field: string, expected: string): string =>
-    `"${field}" is ${formatValue(fields[field])}, expected ${expected}`;
-  if (!isInteger(index) || index < 0) return wrong('index', 'a non-negative integer');
-  if (typeof time !== 'number') return wrong('time', 'a number of nanoseconds');
-  if (!isEventType(type)) return wrong('type', 'invoke, ok, fail or info');
+    `"${field}" is ${formatValue(fields[field])}, ${expected}`;
+  if (!isInteger(index) || index < 0) return wrong('index', 'expected a non-negative integer');
+  if (typeof time !== 'number') return wrong('time', 'expected a number of nanoseconds');
+  if (!isEventType(type)) return wrong('type', 'expected invoke, ok, fail or info');
   if (process !== 'nemesis' && !isInteger(process))
-    return wrong('process', 'an integer or "nemesis"');
-  if (typeof f !== 'string') return wrong('f', 'a string');
-  if (value === undefined) return wrong('value', 'a JSON value (null for none)');
-  if (!isAbsentOrOfType(key, 'string')) return wrong('key', 'a string if present');
-  if (!isAbsentOrOfType(node, 'string')) return wrong('node', 'a string if present');
-  if (!isAbsentOrOfType(intended, 'number')) return wrong('intended', 'a number if present');
-  if (!isAbsentOrOfType(applied, 'boolean')) return wrong('applied', 'true or false if present');
-  if (!isAbsentOrOfType(error, 'string')) return wrong('error', 'a string if present');
-  if (!isAbsentOrOfType(servedBy, 'string')) return wrong('servedBy', 'a string if present');
-  if (!isAbsentOrOfType(term, 'number')) return wrong('term', 'a number if present');
-  if (!isAbsentOrOfType(appliedIndex, 'number')) {
-    return wrong('appliedIndex', 'a number if present');
-  }
+    return wrong('process', 'expected an integer or "nemesis"');
+  if (typeof f !== 'string') return wrong('f', 'expected a string');
+  if (value === undefined) return wrong('value', 'expected a JSON value (null for none)');
+  if (!isAbsentOr(key, 'string')) return wrong('key', 'expected a string if present');
+  if (!isAbsentOr(node, 'string')) return wrong('node', 'expected a string if present');
+  if (!isAbsentOr(intended, 'number')) return wrong('intended', 'expected a number if present');
+  if (!isAbsentOr(applied, 'boolean')) return wrong('applied', 'expected true or false if present');
+  if (!isAbsentOr(error, 'string')) return wrong('error', 'expected a string if present');
+  if (!isAbsentOr(servedBy, 'string')) return wrong('servedBy', 'expected a string if present');
+  if (!isAbsentOr(term, 'number')) return wrong('term', 'expected a number if present');
+  if (!isAbsentOr(appliedIndex, 'number'))
+    return wrong('appliedIndex', 'expected a number if present');
   // Assignment is several times faster than object spread, and live checking creates tens of
   // thousands of events per second.
   const event: Writable<HistoryEvent> = { index, time, type, process, f, value };
@@ -219,16 +229,16 @@ type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
 type RawEventFields = Readonly<Partial<Record<keyof HistoryEvent, Json>>>;
 
-interface TypeByName {
+interface TypeByTypeofName {
   readonly string: string;
   readonly number: number;
   readonly boolean: boolean;
 }
 
-function isAbsentOrOfType<T extends keyof TypeByName>(
+function isAbsentOr<T extends keyof TypeByTypeofName>(
   value: Json | undefined,
   type: T,
-): value is TypeByName[T] | undefined {
+): value is TypeByTypeofName[T] | undefined {
   return value === undefined || typeof value === type;
 }
 

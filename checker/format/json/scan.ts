@@ -13,7 +13,7 @@ import {
   FIELD_VALUE,
 } from './json-fields.ts';
 import { addScannedEvent, LineScanner } from './json-line.ts';
-import { LINE_BYTES_MAX, parseLine, type LineError } from './jsonl.ts';
+import { LINE_BYTES_MAX, parseLine, PartialLine, type LineError } from './jsonl.ts';
 import { unknownFieldBit, UnknownFieldNames } from './unknown-field-names.ts';
 import { findIgnoredField, isMeaningChangingField } from '../strict-jsonl.ts';
 
@@ -46,7 +46,7 @@ export type ScanResult =
 
 const NEWLINE = 0x0a;
 /** A shorter blank line counts as this long, which allows 32,768 of them in sequence. */
-const BLANK_LINE_BYTES_MIN = 256;
+const BLANK_LINE_CHARGED_BYTES_MIN = 256;
 
 /** The size of two short lines. Overestimating is free, because untouched pages use no memory. */
 export const BYTES_PER_OP_ESTIMATE = 128;
@@ -65,9 +65,7 @@ export class HistoryScanner {
   readonly #pairing: ColumnPairing;
   readonly #scanner: LineScanner;
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-  /** The incomplete last line of the previous chunk. */
-  #partial = new Uint8Array(1024);
-  #partialBytes = 0;
+  readonly #partial = new PartialLine();
   readonly #others = new UnknownFieldNames();
   readonly #objection: ((fields: Fields) => string | undefined) | undefined;
   /** Whether the last line was a complete event with an alias. Such a line is not torn. */
@@ -91,7 +89,7 @@ export class HistoryScanner {
     const last = chunk.lastIndexOf(NEWLINE);
     if (last < 0) return this.#bufferPartialLine(chunk);
     let at = 0;
-    if (this.#partialBytes > 0) {
+    if (this.#partial.length > 0) {
       at = chunk.indexOf(NEWLINE) + 1;
       const error = this.#bufferPartialLine(chunk.subarray(0, at - 1)) ?? this.#flushPartialLine();
       if (error !== undefined) return error;
@@ -103,7 +101,7 @@ export class HistoryScanner {
   /** Ends the input. An unterminated last line is `torn`: used if complete, never malformed. */
   finish(): ScanResult {
     const blanks = this.#blanks.length;
-    const hasRest = this.#partialBytes > 0;
+    const hasRest = this.#partial.length > 0;
     const error = hasRest ? this.#flushPartialLine() : undefined;
     if (error?.type === 'history' || (error !== undefined && this.#isRefused))
       return { ok: false, error };
@@ -131,23 +129,15 @@ export class HistoryScanner {
     position + 1 + this.#blanks.findLastIndex((next) => next <= position) + 1;
 
   #bufferPartialLine(chunk: Uint8Array): ScanError | undefined {
-    const length = this.#partialBytes + chunk.length;
-    if (length > LINE_BYTES_MAX) return this.#lineTooLongError();
-    if (length >= this.#partial.length) {
-      const grown = new Uint8Array(2 * length + 1);
-      grown.set(this.#partial.subarray(0, this.#partialBytes));
-      this.#partial = grown;
-    }
-    this.#partial.set(chunk, this.#partialBytes);
-    this.#partialBytes = length;
+    if (this.#partial.length + chunk.length > LINE_BYTES_MAX) return this.#lineTooLongError();
+    this.#partial.append(chunk);
     return undefined;
   }
 
   #flushPartialLine(): ScanError | undefined {
-    const length = this.#partialBytes;
-    this.#partial[length] = NEWLINE;
-    this.#partialBytes = 0;
-    return this.#parseCompleteLines(this.#partial, 0, length + 1);
+    const length = this.#partial.clear();
+    this.#partial.bytes[length] = NEWLINE;
+    return this.#parseCompleteLines(this.#partial.bytes, 0, length + 1);
   }
 
   /** Parses complete lines. `end` must follow a newline, which stops the scanner. */
@@ -167,7 +157,6 @@ export class HistoryScanner {
     return undefined;
   }
 
-  /** Parses a line with the general parser. */
   #parseLineSlowPath(line: Uint8Array): ScanError | undefined {
     // The fast path may have stopped inside an array.
     this.#pairing.values.abandonArrays();
@@ -185,7 +174,7 @@ export class HistoryScanner {
   #skipBlankLine(length: number): ScanError | undefined {
     const { position } = this.#pairing;
     const before = this.#blanks.at(-1) === position ? this.#blankBytes : 0;
-    this.#blankBytes = before + Math.max(length, BLANK_LINE_BYTES_MIN);
+    this.#blankBytes = before + Math.max(length, BLANK_LINE_CHARGED_BYTES_MIN);
     this.#blanks.push(position);
     if (this.#blankBytes <= LINE_BYTES_MAX) return undefined;
     const message = 'too many consecutive blank lines, expected an event';
@@ -197,7 +186,7 @@ export class HistoryScanner {
     return { type: 'line', line: this.#lineOf(this.#pairing.position), message };
   }
 
-  /** The fast path. Returns the start of the next line, or UNKNOWN without side effects. */
+  /** Returns the start of the next line, or UNKNOWN without side effects. */
   #parseLineFastPath(bytes: Uint8Array, start: number): number {
     const pairing = this.#pairing;
     const line = this.#scanner;
@@ -222,7 +211,7 @@ export class HistoryScanner {
   #canIgnoreExtraFields({ names, type, applied }: LineScanner): boolean {
     if ((names & ~this.#harmless) !== 0) {
       for (const number of this.#others.fields.keys()) {
-        if (!isMeaningChangingField(this.#others.name(number)))
+        if (!isMeaningChangingField(this.#others.nameAt(number)))
           this.#harmless |= unknownFieldBit(number);
       }
     }

@@ -9,7 +9,7 @@ export class UnknownFieldNames {
   readonly fields: number[] = [];
 
   /** Returns the number of the name in the byte range, or -1 if there are too many names. */
-  number(bytes: Uint8Array, start: number, end: number): number {
+  internName(bytes: Uint8Array, start: number, end: number): number {
     const length = end - start;
     const { length: known } = this.#names;
     for (let i = 0; i < known; i++) {
@@ -25,7 +25,7 @@ export class UnknownFieldNames {
     return known;
   }
 
-  name(number: number): string {
+  nameAt(number: number): string {
     return new TextDecoder().decode(this.#names[number]);
   }
 }

@@ -15,6 +15,7 @@ import {
   spreadsheetTimestamps,
   durationTimestamps,
   numericTimestamps,
+  type DateStyle,
   type TimestampFormat,
 } from './timestamp-formats.ts';
 
@@ -86,8 +87,9 @@ const SPREADSHEET_HEADINGS: ColumnNames = {
 
 /** The formatting of a CSV file. */
 interface CsvDialect {
-  readonly separator: string;
-  readonly end: string;
+  /** By default a comma and a line feed. */
+  readonly separator?: string;
+  readonly end?: string;
   readonly cell: (value: Json) => string;
   readonly isQuoted?: (text: string) => boolean;
   /** Padding after each separator, as in handwritten files. */
@@ -95,14 +97,15 @@ interface CsvDialect {
   readonly isDecimalComma?: boolean;
 }
 
-function formatCsvTable(
-  rows: readonly LogRow[],
-  names: ColumnNames,
-  times: TimestampFormat,
-  dialect: CsvDialect,
-): string {
+interface LogContent {
+  readonly rows: readonly LogRow[];
+  readonly names: ColumnNames;
+  readonly times: TimestampFormat;
+}
+
+function formatCsvTable({ rows, names, times }: LogContent, dialect: CsvDialect): string {
   const columns = [...new Set(rows.flatMap((row) => Object.keys(row) as LogColumnName[]))];
-  const { separator, end, cell, blank = '', isDecimalComma = false } = dialect;
+  const { separator = ',', end = '\n', cell, blank = '', isDecimalComma = false } = dialect;
   const isQuoted = dialect.isQuoted ?? ((text) => text.includes(separator) || /["\r\n]/.test(text));
   const quoted = (text: string): string =>
     isQuoted(text) ? `"${text.replaceAll('"', '""')}"` : text;
@@ -120,44 +123,52 @@ function formatCsvTable(
 
 function appendTimeUnit(name: string, column: LogColumnName, { unit }: TimestampFormat): string {
   if (unit === '' || !['start', 'end', 'time'].includes(column)) return name;
-  if (name.includes('_')) return `${name}_${unit}`;
-  return /^[a-z]+$/.test(name)
-    ? `${name}_${unit}`
-    : /^[a-z]/.test(name)
-      ? `${name}${unit.charAt(0).toUpperCase()}${unit.slice(1)}`
-      : `${name} (${unit})`;
+  if (name.includes('_') || /^[a-z]+$/.test(name)) return `${name}_${unit}`;
+  const isCamelCase = /^[a-z]/.test(name);
+  return isCamelCase ? name + unit.charAt(0).toUpperCase() + unit.slice(1) : `${name} (${unit})`;
 }
 
-/** @param one - formats an object from its serialized fields */
+type SerializedFields = readonly (readonly [name: string, json: string])[];
+
 function formatRowsAsObjects(
-  rows: readonly LogRow[],
-  names: ColumnNames,
-  times: TimestampFormat,
-  one: (fields: readonly (readonly [string, string])[]) => string,
-  nothing: string | undefined = 'null',
+  { rows, names, times }: LogContent,
+  formatObject: (fields: SerializedFields) => string,
 ): readonly string[] {
-  return rows.map((row) => {
-    const fields = Object.entries(row).flatMap(([column, field]): [string, string][] => {
-      const name = appendTimeUnit(names[column as LogColumnName], column as LogColumnName, times);
-      if (field === undefined) return nothing === undefined ? [] : [[name, nothing]];
-      if (!(field instanceof FormattedTime)) return [[name, JSON.stringify(field)]];
-      return [[name, field.isNumber ? field.text : JSON.stringify(field.text)]];
-    });
-    return one(fields);
-  });
+  const toJson = (field: LogFieldValue = null): string => {
+    if (!(field instanceof FormattedTime)) return JSON.stringify(field);
+    return field.isNumber ? field.text : JSON.stringify(field.text);
+  };
+  return rows.map((row) =>
+    formatObject(
+      (Object.keys(row) as LogColumnName[]).map((column) => [
+        appendTimeUnit(names[column], column, times),
+        toJson(row[column]),
+      ]),
+    ),
+  );
 }
 
-const formatSpacedObject = (fields: readonly (readonly [string, string])[]): string =>
+const formatSpacedObject = (fields: SerializedFields): string =>
   `{${fields.map(([name, text]) => `${JSON.stringify(name)}: ${text}`).join(', ')}}`;
-const formatCompactObject = (fields: readonly (readonly [string, string])[]): string =>
+const formatCompactObject = (fields: SerializedFields): string =>
   `{${fields.map(([name, text]) => `${JSON.stringify(name)}:${text}`).join(',')}}`;
+const formatIndentedObject = (fields: SerializedFields): string =>
+  `    {\n${fields.map(([name, text]) => `        ${JSON.stringify(name)}: ${text}`).join(',\n')}\n    }`;
 
-const rowsOf = (
-  recording: RecordedHistory,
-  times: TimestampFormat,
-  dice: SeededRandom,
-): readonly LogRow[] =>
-  dice.chance(0.6) ? operationRows(recording, times, dice) : eventRows(recording, times, dice);
+/** Returns a writer that draws its timestamps, its rows and its column names, in that order. */
+function defineWriter(
+  name: string,
+  drawTimes: (dice: SeededRandom) => TimestampFormat,
+  naming: ColumnNames | readonly ColumnNames[],
+  format: (log: LogContent) => string,
+): ThirdPartyLogWriter {
+  const write: ThirdPartyLogWriter['write'] = (recording, dice) => {
+    const times = drawTimes(dice);
+    const rows = (dice.chance(0.6) ? operationRows : eventRows)(recording, times, dice);
+    return format({ rows, times, names: 'f' in naming ? naming : dice.pick(naming) });
+  };
+  return { name, write };
+}
 
 /** Writes strings unquoted and all other values as JSON. */
 const plainCell = (value: Json): string =>
@@ -197,11 +208,7 @@ function pythonRepr(value: Json): string {
 }
 
 /** Formats like pandas, which adds an index column and turns integers with gaps into floats. */
-function formatPandasCsv(
-  rows: readonly LogRow[],
-  names: ColumnNames,
-  times: TimestampFormat,
-): string {
+function formatPandasCsv({ rows, names, times }: LogContent): string {
   const isGapped = (['value', 'input', 'output'] as const).filter((column) => {
     const all = rows.map((row) => row[column] ?? null);
     return all.includes(null) && all.every((each) => each === null || typeof each === 'number');
@@ -215,11 +222,7 @@ function formatPandasCsv(
     });
     return { ...row, ...Object.fromEntries(its) } as LogRow;
   });
-  const text = formatCsvTable(floats, names, times, {
-    separator: ',',
-    end: '\n',
-    cell: formatPythonCell,
-  });
+  const text = formatCsvTable({ rows: floats, names, times }, { cell: formatPythonCell });
   const isRow = /^(?=(?:[^"]*"[^"]*")*[^"]*$)/;
   let index = -1;
   return text
@@ -243,7 +246,7 @@ const edn = (value: Json): string =>
       : JSON.stringify(value);
 
 /** Formats events like Jepsen, with keys as [key value] pairs. */
-function jepsenRows({ events }: RecordedHistory): readonly (readonly [string, string])[][] {
+function toJepsenFields({ events }: RecordedHistory): readonly SerializedFields[] {
   return events.map(({ process, type, f, key, value, applied, time }) => {
     const its = applied === false ? 'fail' : type;
     const fieldsText = key === undefined ? edn(value) : `[${edn(key)} ${edn(value)}]`;
@@ -257,6 +260,42 @@ function jepsenRows({ events }: RecordedHistory): readonly (readonly [string, st
   });
 }
 
+function formatRCell(value: Json): string {
+  if (value === null) return 'NA';
+  return typeof value === 'boolean' ? String(value).toUpperCase() : plainCell(value);
+}
+
+function formatJsonLines(log: LogContent, formatObject = formatCompactObject): string {
+  return `${formatRowsAsObjects(log, formatObject).join('\n')}\n`;
+}
+
+/** Draws numbers, or dates with this precision and style. */
+function numbersOrDates(
+  unit: 'us' | 'ms',
+  style: DateStyle,
+): (dice: SeededRandom) => TimestampFormat {
+  return (dice) => dice.pick([numericTimestamps(dice), dateTimestamps(dice, unit, style)]);
+}
+
+const PYTHON_TIMES = numbersOrDates('us', DATE_STYLES.python);
+const PYTHON_NAMES = [GONG_COLUMN_NAMES, SNAKE_CASE_NAMES];
+const JAVASCRIPT_TIMES = numbersOrDates('ms', DATE_STYLES.iso);
+const SPREADSHEET_NAMES = [GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS];
+const ENGLISH_EXCEL_DIALECT: CsvDialect = {
+  end: '\r\n',
+  cell: (value) => formatExcelCell(value, ['TRUE', 'FALSE'], '.'),
+};
+const GERMAN_EXCEL_DIALECT: CsvDialect = {
+  separator: ';',
+  end: '\r\n',
+  cell: (value) => formatExcelCell(value, ['WAHR', 'FALSCH'], ','),
+  isDecimalComma: true,
+};
+const R_DIALECT: CsvDialect = {
+  cell: formatRCell,
+  isQuoted: (text) => text !== 'NA' && !/^(?:-?[\d.e-]+|TRUE|FALSE|)$/.test(text),
+};
+
 /** One writer for each common way to produce a history file. */
 export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
   {
@@ -264,196 +303,102 @@ export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
     write: (recording, dice) => {
       const times = numericTimestamps(dice, 3);
       const rows = operationRows(recording, times, dice);
-      const dialect = { separator: ',', end: '\n', cell: plainCell, blank: dice.pick(['', ' ']) };
-      return `${dice.pick(['', '# second try, three clients\n'])}${formatCsvTable(rows, dice.pick([GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS]), times, dialect)}\n`;
+      const dialect = { cell: plainCell, blank: dice.pick(['', ' ']) };
+      const comment = dice.pick(['', '# second try, three clients\n']);
+      const names = dice.pick(SPREADSHEET_NAMES);
+      return `${comment}${formatCsvTable({ rows, names, times }, dialect)}\n`;
     },
   },
-  {
-    name: 'Excel, English',
-    write: (recording, dice) => {
-      const times = dice.pick([
+  defineWriter(
+    'Excel, English',
+    (dice) =>
+      dice.pick([
         numericTimestamps(dice, 3),
         spreadsheetTimestamps(),
         dateTimestamps(dice, 's', DATE_STYLES.excelEnglish),
-      ]);
-      return formatCsvTable(
-        rowsOf(recording, times, dice),
-        dice.pick([GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS]),
-        times,
-        {
-          separator: ',',
-          end: '\r\n',
-          cell: (value) => formatExcelCell(value, ['TRUE', 'FALSE'], '.'),
-        },
-      );
-    },
-  },
-  {
-    name: 'Excel, German',
-    write: (recording, dice) => {
-      const times = dice.pick([
+      ]),
+    SPREADSHEET_NAMES,
+    (log) => formatCsvTable(log, ENGLISH_EXCEL_DIALECT),
+  ),
+  defineWriter(
+    'Excel, German',
+    (dice) =>
+      dice.pick([
         numericTimestamps(dice, 3),
         spreadsheetTimestamps(),
         dateTimestamps(dice, 's', DATE_STYLES.excelGerman),
         dateTimestamps(dice, 'ms', DATE_STYLES.excelGermanMillis),
-      ]);
-      return formatCsvTable(
-        rowsOf(recording, times, dice),
-        dice.pick([GONG_COLUMN_NAMES, SPREADSHEET_HEADINGS]),
-        times,
-        {
-          separator: ';',
-          end: '\r\n',
-          cell: (value) => formatExcelCell(value, ['WAHR', 'FALSCH'], ','),
-          isDecimalComma: true,
-        },
-      );
-    },
-  },
-  {
-    name: 'a spreadsheet, as text with tabs',
-    write: (recording, dice) => {
-      const times = numericTimestamps(dice, 6);
-      return formatCsvTable(rowsOf(recording, times, dice), SPREADSHEET_HEADINGS, times, {
-        separator: '\t',
-        end: '\r\n',
-        cell: (value) => formatExcelCell(value, ['TRUE', 'FALSE'], '.'),
-      });
-    },
-  },
-  {
-    name: "Python's csv module",
-    write: (recording, dice) => {
-      const times = dice.pick([
-        numericTimestamps(dice),
-        dateTimestamps(dice, 'us', DATE_STYLES.python),
-      ]);
-      return formatCsvTable(
-        rowsOf(recording, times, dice),
-        dice.pick([GONG_COLUMN_NAMES, SNAKE_CASE_NAMES]),
-        times,
-        {
-          separator: ',',
-          end: '\r\n',
-          cell: formatPythonCell,
-        },
-      );
-    },
-  },
-  {
-    name: 'pandas',
-    write: (recording, dice) => {
-      const times = dice.pick([
-        numericTimestamps(dice),
-        dateTimestamps(dice, 'us', DATE_STYLES.python),
-      ]);
-      return formatPandasCsv(
-        rowsOf(recording, times, dice),
-        dice.pick([GONG_COLUMN_NAMES, SNAKE_CASE_NAMES]),
-        times,
-      );
-    },
-  },
-  {
-    name: "Python's json, one object a line",
-    write: (recording, dice) => {
-      const times = dice.pick([
-        numericTimestamps(dice),
-        dateTimestamps(dice, 'us', DATE_STYLES.pythonIso),
-      ]);
-      const rows = rowsOf(recording, times, dice);
-      return `${formatRowsAsObjects(rows, dice.pick([GONG_COLUMN_NAMES, SNAKE_CASE_NAMES]), times, formatSpacedObject).join('\n')}\n`;
-    },
-  },
-  {
-    name: "Python's json, indented",
-    write: (recording, dice) => {
-      const times = dice.pick([
-        numericTimestamps(dice),
-        dateTimestamps(dice, 'us', DATE_STYLES.python),
-      ]);
-      const rows = rowsOf(recording, times, dice);
-      const one = (fields: readonly (readonly [string, string])[]): string =>
-        `    {\n${fields.map(([name, text]) => `        ${JSON.stringify(name)}: ${text}`).join(',\n')}\n    }`;
-      return `[\n${formatRowsAsObjects(rows, dice.pick([GONG_COLUMN_NAMES, SNAKE_CASE_NAMES]), times, one).join(',\n')}\n]`;
-    },
-  },
-  {
-    name: "Go's encoding/csv",
-    write: (recording, dice) => {
-      const times = dice.pick([
+      ]),
+    SPREADSHEET_NAMES,
+    (log) => formatCsvTable(log, GERMAN_EXCEL_DIALECT),
+  ),
+  defineWriter(
+    'a spreadsheet, as text with tabs',
+    (dice) => numericTimestamps(dice, 6),
+    SPREADSHEET_HEADINGS,
+    (log) => formatCsvTable(log, { ...ENGLISH_EXCEL_DIALECT, separator: '\t' }),
+  ),
+  defineWriter("Python's csv module", PYTHON_TIMES, PYTHON_NAMES, (log) =>
+    formatCsvTable(log, { end: '\r\n', cell: formatPythonCell }),
+  ),
+  defineWriter('pandas', PYTHON_TIMES, PYTHON_NAMES, formatPandasCsv),
+  defineWriter(
+    "Python's json, one object a line",
+    numbersOrDates('us', DATE_STYLES.pythonIso),
+    PYTHON_NAMES,
+    (log) => formatJsonLines(log, formatSpacedObject),
+  ),
+  defineWriter(
+    "Python's json, indented",
+    PYTHON_TIMES,
+    PYTHON_NAMES,
+    (log) => `[\n${formatRowsAsObjects(log, formatIndentedObject).join(',\n')}\n]`,
+  ),
+  defineWriter(
+    "Go's encoding/csv",
+    (dice) =>
+      dice.pick([
         numericTimestamps(dice, 0),
         dateTimestamps(dice, dice.pick(['ns', 'us']), DATE_STYLES.go),
         dateTimestamps(dice, 'ns', DATE_STYLES.rfc3339Nano),
         durationTimestamps(dice),
-      ]);
-      return formatCsvTable(
-        rowsOf(recording, times, dice),
-        dice.pick([GO_COLUMN_NAMES, GONG_COLUMN_NAMES]),
-        times,
-        {
-          separator: ',',
-          end: '\n',
-          cell: plainCell,
-        },
-      );
-    },
-  },
-  {
-    name: "Go's encoding/json",
-    write: (recording, dice) => {
-      const times = dice.pick([
+      ]),
+    [GO_COLUMN_NAMES, GONG_COLUMN_NAMES],
+    (log) => formatCsvTable(log, { cell: plainCell }),
+  ),
+  defineWriter(
+    "Go's encoding/json",
+    (dice) =>
+      dice.pick([
         numericTimestamps(dice, 0),
         dateTimestamps(dice, dice.pick(['ns', 'us']), DATE_STYLES.rfc3339Nano),
-      ]);
-      const rows = rowsOf(recording, times, dice);
-      return `${formatRowsAsObjects(rows, GO_COLUMN_NAMES, times, formatCompactObject).join('\n')}\n`;
-    },
-  },
-  {
-    name: 'JavaScript, one object a line',
-    write: (recording, dice) => {
-      const times = dice.pick([
-        numericTimestamps(dice),
-        dateTimestamps(dice, 'ms', DATE_STYLES.iso),
-      ]);
-      const rows = rowsOf(recording, times, dice);
-      return `${formatRowsAsObjects(rows, CAMEL_CASE_NAMES, times, formatCompactObject, undefined).join('\n')}\n`;
-    },
-  },
-  {
-    name: 'JavaScript, one array',
-    write: (recording, dice) => {
-      const times = dice.pick([
-        numericTimestamps(dice),
-        dateTimestamps(dice, 'ms', DATE_STYLES.iso),
-      ]);
-      const rows = rowsOf(recording, times, dice);
-      return `[${formatRowsAsObjects(rows, dice.pick([CAMEL_CASE_NAMES, GONG_COLUMN_NAMES]), times, formatCompactObject, undefined).join(',')}]`;
-    },
-  },
-  {
-    name: 'R',
-    write: (recording, dice) => {
-      const times = numericTimestamps(dice, 3);
-      return formatCsvTable(rowsOf(recording, times, dice), GONG_COLUMN_NAMES, times, {
-        separator: ',',
-        end: '\n',
-        cell: (value) =>
-          value === null
-            ? 'NA'
-            : typeof value === 'boolean'
-              ? String(value).toUpperCase()
-              : plainCell(value),
-        isQuoted: (text) => text !== 'NA' && !/^(?:-?[\d.e-]+|TRUE|FALSE|)$/.test(text),
-      });
-    },
-  },
+      ]),
+    GO_COLUMN_NAMES,
+    formatJsonLines,
+  ),
+  defineWriter(
+    'JavaScript, one object a line',
+    JAVASCRIPT_TIMES,
+    CAMEL_CASE_NAMES,
+    formatJsonLines,
+  ),
+  defineWriter(
+    'JavaScript, one array',
+    JAVASCRIPT_TIMES,
+    [CAMEL_CASE_NAMES, GONG_COLUMN_NAMES],
+    (log) => `[${formatRowsAsObjects(log, formatCompactObject).join(',')}]`,
+  ),
+  defineWriter(
+    'R',
+    (dice) => numericTimestamps(dice, 3),
+    GONG_COLUMN_NAMES,
+    (log) => formatCsvTable(log, R_DIALECT),
+  ),
   {
     name: "Jepsen's history.edn",
     options: { nil: 'absent' },
     write: (recording) =>
-      jepsenRows(recording)
+      toJepsenFields(recording)
         .map((fields) => `{${fields.map(([name, text]) => `:${name} ${text}`).join(', ')}}\n`)
         .join(''),
   },
@@ -461,7 +406,7 @@ export const THIRD_PARTY_LOG_WRITERS: readonly ThirdPartyLogWriter[] = [
     name: "Jepsen's history.txt",
     options: { nil: 'absent' },
     write: (recording) =>
-      jepsenRows(recording)
+      toJepsenFields(recording)
         .map((fields) => {
           const its = new Map(fields);
           const fieldsText = ['process', 'type', 'f', 'value'].map((name) => its.get(name));

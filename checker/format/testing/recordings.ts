@@ -5,23 +5,22 @@ import { simulateEvents } from '../../testing/simulate.ts';
 
 /** A seeded random source: the same seed gives the same file. */
 export class SeededRandom {
-  readonly random: () => number;
+  readonly #random: () => number;
 
   constructor(seed: number) {
-    this.random = mulberry32(seed);
+    this.#random = mulberry32(seed);
   }
 
-  /** Returns an integer in [0, bound). */
-  below(bound: number): number {
-    return Math.floor(this.random() * bound);
+  integerBelow(bound: number): number {
+    return Math.floor(this.#random() * bound);
   }
 
   chance(share: number): boolean {
-    return this.random() < share;
+    return this.#random() < share;
   }
 
   pick<T>(from: readonly T[]): T {
-    return from[this.below(from.length)] as T;
+    return from[this.integerBelow(from.length)] as T;
   }
 }
 
@@ -100,9 +99,9 @@ export function generateRecording({
   changes,
 }: RecordOptions): RecordedHistory {
   const dice = new SeededRandom(seed);
-  const common = { seed, operations, processes: 1 + dice.below(4), values: 4 } as const;
+  const common = { seed, operations, processes: 1 + dice.integerBelow(4), values: 4 } as const;
   const more = { crashRate: dice.pick([0, 0.1, 0.3]), isCasObserved: dice.chance(0.5) };
-  const keys = KEYED_MODELS.includes(model) && dice.chance(0.7) ? 1 + dice.below(3) : 0;
+  const keys = KEYED_MODELS.includes(model) && dice.chance(0.7) ? 1 + dice.integerBelow(3) : 0;
   const simulated =
     keys > 0
       ? generateHistory({ ...common, ...more, keys, model: model as 'kv' })
@@ -113,7 +112,7 @@ export function generateRecording({
       : VALUE_STYLES[0];
   const events = corruptResults(simulated, changes, dice).map((event) => ({
     ...event,
-    value: substituteValues(event.value, defined(valueOf, 'a way to name values')),
+    value: substituteValues(event.value, defined(valueOf, 'no value style was chosen')),
   }));
   return { model, events, calls: eventsToClientCalls(events, dice) };
 }
@@ -135,7 +134,10 @@ function corruptResults(
   );
   for (let i = 0; i < changes && answers.length > 1; i++) {
     const { index } = dice.pick(answers);
-    all[index] = { ...defined(all[index], 'an event'), value: dice.pick(answers).value };
+    all[index] = {
+      ...defined(all[index], 'a response has no event'),
+      value: dice.pick(answers).value,
+    };
   }
   return all;
 }
@@ -148,7 +150,7 @@ function eventsToClientCalls(
   const pending = new Map<HistoryEvent['process'], number>();
   let tick = 0;
   for (const { type, process, f, key, value, applied } of events) {
-    tick += 1 + dice.below(30);
+    tick += 1 + dice.integerBelow(30);
     if (type === 'invoke') {
       const call = { client: Number(process), f, key, input: value, output: null, applied: true };
       pending.set(
@@ -157,9 +159,9 @@ function eventsToClientCalls(
       );
       continue;
     }
-    const at = defined(pending.get(process), 'the pending invocation');
+    const at = defined(pending.get(process), 'a completion has no invocation');
     const output = type === 'ok' ? value : null;
-    const call = defined(calls[at], 'a call');
+    const call = defined(calls[at], 'an invocation has no call');
     calls[at] = { ...call, outcome: type, output, applied: applied ?? true, end: tick };
   }
   return calls;

@@ -1,0 +1,86 @@
+import type { EventType, HistoryEvent, Json } from '../history/history.ts';
+import { canonicalJson, isArray, type Fields } from '../history/json.ts';
+import { EntryError, formatValue } from './entries.ts';
+import { eventTypeOf } from './event-type-aliases.ts';
+import { compareTimestamps, type TimestampParser } from './timestamps.ts';
+
+/** The optional numeric fields of a Gong event. */
+export const NUMERIC_FIELDS = ['intended', 'term', 'appliedIndex'] as const;
+
+/** The metadata of an event, such as the serving node, its term and any error. */
+export type EventMetadata = Omit<
+  HistoryEvent,
+  'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value'
+>;
+
+export function extractMetadata(fields: Fields, type: EventType): EventMetadata {
+  const { servedBy, applied, error } = fields;
+  const numbers = NUMERIC_FIELDS.flatMap((name) => {
+    const number = Number(fields[name] ?? Number.NaN);
+    return Number.isFinite(number) ? [[name, number] as const] : [];
+  });
+  const hasError = error !== undefined && error !== null && (type === 'fail' || type === 'info');
+  return {
+    ...extractNodeField(fields),
+    ...Object.fromEntries(numbers),
+    ...(typeof servedBy === 'string' ? { servedBy } : {}),
+    ...(type === 'ok' && typeof applied === 'boolean' ? { applied } : {}),
+    ...(hasError ? { error: typeof error === 'string' ? error : canonicalJson(error) } : {}),
+  };
+}
+
+export function extractNodeField({ node }: Fields): Pick<HistoryEvent, 'node'> {
+  return typeof node === 'string' ? { node } : {};
+}
+
+/** Converts a process such as "3" to a number. Spreadsheets and data frames also write "3.0". */
+export function parseProcessName(name: string): string | number {
+  return /^-?\d{1,15}(?:\.0*)?$/.test(name) ? Number.parseInt(name, 10) : name;
+}
+
+/** Returns an error message if a CAS output could be the observed value or a success code. */
+export function checkCasOutput({ f, output = null, applied }: Fields): string | undefined {
+  if (f !== 'cas' || typeof applied === 'boolean') return undefined;
+  const isAmbiguous =
+    typeof output === 'number' || (typeof output === 'string' && eventTypeOf(output) !== 'ok');
+  return isAmbiguous
+    ? `output of cas is ${formatValue(output)}, expected true or false to indicate whether it swapped the value`
+    : undefined;
+}
+
+/** Whether an error field is set. Go, Python and JavaScript write a string or an (empty) object. */
+export function isErrorFieldSet(error: Json | undefined): boolean {
+  if (error === undefined || error === null || error === false || error === 0) return false;
+  return typeof error !== 'string' || (error.trim() !== '' && eventTypeOf(error) !== 'ok');
+}
+
+export function isObject(value: Json): value is Fields {
+  return value !== null && typeof value === 'object' && !isArray(value);
+}
+
+/** Selects `input` for an invocation and `output` for an `ok`, with `value` as the fallback. */
+export function valueForEventType(type: EventType, { value = null, input, output }: Fields): Json {
+  return (type === 'invoke' ? input : type === 'ok' ? output : undefined) ?? value;
+}
+
+export function suggestFunctionMapping(f: Json | undefined): string {
+  if (f === undefined)
+    return '; to select the function field, pass --mapping FILE with {"fields":{"f":"NAME"}}';
+  if (typeof f !== 'number' && typeof f !== 'boolean') return '';
+  return `; to name this code, pass --mapping FILE with ${JSON.stringify({ functions: { [String(f)]: 'read' } })}`;
+}
+
+/** Detects a newest-first log export: it starts with a completion, and its times decrease. */
+export function isNewestFirst(entries: readonly Fields[], parser: TimestampParser): boolean {
+  if (entries[0]?.['type'] === 'invoke' || entries.length < 2) return false;
+  try {
+    const times = entries.map(({ time }) => parser.parse(time));
+    return times.slice(1).every((time, i) => {
+      const before = times[i];
+      return time !== undefined && before !== undefined && compareTimestamps(time, before) < 0;
+    });
+  } catch (error) {
+    if (error instanceof EntryError) return false;
+    throw error;
+  }
+}
