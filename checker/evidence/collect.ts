@@ -32,7 +32,7 @@ export function* collectEvidence(
   const stuck = yield* locateFirstViolation(table, model, budget, { ...refuted, byRank: proof });
   // The prefix that ends with this completion has no legal order, so later events are irrelevant.
   const byRank = completionRank(table, stuck.operation.id) ?? table.events.length - 1;
-  const effort = WorkBudget.of(budget, table.size);
+  const effort = WorkBudget.forCounterexample(budget, table.size);
   const stale = staleReads.find(({ read }) => read.id === stuck.operation.id);
   const wanted = model.overwrite?.(stuck.operation)?.requires;
   const known = { ...refuted, byRank, stale, wanted };

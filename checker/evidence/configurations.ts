@@ -1,5 +1,6 @@
 import { NONE } from '../engines/numbering.ts';
 import type { Json } from '../history/history.ts';
+import type { Table } from '../history/table.ts';
 import type { StateGraph } from './state-graph.ts';
 
 /**
@@ -17,8 +18,7 @@ export interface KnownStateCut {
   readonly maybe: readonly number[];
 }
 
-/** The maximum number of configurations to track before giving up. */
-const TRACKED_CONFIGS_MAX = 2_000;
+const TRACKED_CONFIGURATIONS_MAX = 2_000;
 /** The maximum number of pending operations to track. Each takes one bit of an integer. */
 const PENDING_OPERATIONS_MAX = 31;
 
@@ -48,6 +48,7 @@ interface ExecutionConfiguration {
  * - If two configurations have the same state and one subsumes the other, only the former is kept.
  */
 export class ConfigurationTracker {
+  readonly #table: Table;
   readonly #states: StateGraph;
   /** The row of the pending operation for each bit, or undefined if the bit is free. */
   readonly #slots: (number | undefined)[] = [];
@@ -59,12 +60,20 @@ export class ConfigurationTracker {
   readonly #supply = new Map<number, number>();
   #all: readonly ExecutionConfiguration[] = [{ state: 0, placed: 0, open: 0 }];
 
-  constructor(states: StateGraph) {
+  constructor(table: Table, states: StateGraph) {
+    this.#table = table;
     this.#states = states;
   }
 
-  /** Handles the invocation of a completed operation. Returns false if too many are pending. */
-  invoke(row: number, isRead: boolean): boolean {
+  /** Returns false if too many operations are pending. */
+  trackInvocation(row: number): boolean {
+    const isRead = this.#states.isReadOnly(row);
+    if (!this.#table.isCompleted(row)) {
+      if (isRead) return true;
+      this.#crashed.push(row);
+      this.#supply.set(this.#states.effectId(row), row);
+      return true;
+    }
     const free = this.#slots.indexOf(undefined);
     const slot = free < 0 ? this.#slots.length : free;
     if (slot >= PENDING_OPERATIONS_MAX) return false;
@@ -79,32 +88,35 @@ export class ConfigurationTracker {
     return true;
   }
 
-  /** Handles a mutation that never returns. */
-  crash(row: number): void {
-    this.#crashed.push(row);
-    this.#supply.set(this.#states.effect(row), row);
-  }
-
-  /** Assumes that any state is possible, and that any pending operation may have taken effect. */
-  resetToUnknown(states: number): void {
+  /**
+   * Starts at a rank, assuming that any enumerated state is possible and that any pending operation
+   * may have taken effect. Returns false if too many operations are pending.
+   */
+  startMidHistory(rank: number): boolean {
+    const { invoke, return: returns, size } = this.#table;
+    for (let row = 0; row < size && (invoke[row] as number) < rank; row++) {
+      if ((returns[row] as number) >= rank && !this.trackInvocation(row)) return false;
+    }
     let mutations = 0;
     for (const [slot, row] of this.#slots.entries()) if (row !== undefined) mutations |= 1 << slot;
     mutations &= ~this.#reads;
     // Pending reads count as placed, because that allows more continuations.
     const placed = this.#reads;
-    this.#all = Array.from({ length: states }, (_, state) => ({ state, placed, open: mutations }));
+    const length = this.#states.stateCount;
+    this.#all = Array.from({ length }, (_, state) => ({ state, placed, open: mutations }));
+    return true;
   }
 
-  /** Handles a completion. Returns false if too many configurations are possible, or none. */
-  complete(row: number): boolean {
-    if (this.#supply.size > TRACKED_CONFIGS_MAX) return false;
+  /** Returns false if too many configurations are possible, or none. */
+  trackCompletion(row: number): boolean {
+    if (this.#supply.size > TRACKED_CONFIGURATIONS_MAX) return false;
     const slot = this.#slots.indexOf(row);
     const bit = 1 << slot;
-    const found = new ConfigurationAntichain(this.#reads);
-    const after = new ConfigurationAntichain(this.#reads);
+    const found = new UnsubsumedConfigurations(this.#reads);
+    const after = new UnsubsumedConfigurations(this.#reads);
     for (const each of this.#all) found.add(each);
     for (let i = 0; i < found.items.length; i++) {
-      if (found.items.length > TRACKED_CONFIGS_MAX) return false;
+      if (found.items.length > TRACKED_CONFIGURATIONS_MAX) return false;
       const each = found.items[i] as ExecutionConfiguration;
       const { state, placed, open } = each;
       if (((placed | open) & bit) !== 0)
@@ -176,7 +188,7 @@ export class ConfigurationTracker {
 }
 
 /** A set of configurations that rejects any configuration subsumed by a member. */
-class ConfigurationAntichain {
+class UnsubsumedConfigurations {
   readonly #reads: number;
   readonly items: ExecutionConfiguration[] = [];
   readonly #byState = new Map<number, ExecutionConfiguration[]>();

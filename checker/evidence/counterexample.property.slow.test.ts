@@ -145,7 +145,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
         const random = mulberry32(seed);
         const last = Math.floor(table.events.length * random());
         const first = seed % 2 === 0 ? 0 : Math.floor(last * random());
-        const effort = WorkBudget.of(UNLIMITED, 1e6);
+        const effort = WorkBudget.forCounterexample(UNLIMITED, 1e6);
         const states = new StateGraph(table, model);
         for (const found of runToEnd(findKnownStateCuts(table, states, { first, last }, effort))) {
           for (const begin of [suffixAfterCut, suffixWithOverlappingWrite]) {

@@ -4,20 +4,17 @@ import type { Table } from '../history/table.ts';
 import type { WorkBudget } from './work-budget.ts';
 import {
   CounterexampleMinimizer,
-  OPERATIONS_PER_SCREEN,
+  SMALL_COUNTEREXAMPLE_OPS_MAX,
   type CounterexampleCandidate,
   type CounterexampleResult,
 } from './minimization.ts';
-import { listStartStrategies, type ViolationFacts } from './starting-points.ts';
+import { listMinimizerInputSources, type ViolationFacts } from './starting-points.ts';
 
-/**
- * The maximum size of a reported counterexample, since a larger one is unreadable. The limit is
- * lower if the counterexample is not proven minimal.
- */
-const COUNTEREXAMPLE_SIZE_MAX = 2_000;
-const NON_MINIMAL_SIZE_MAX = 200;
+/** Larger counterexamples are unreadable and are not reported. */
+const MINIMAL_RESULT_OPS_MAX = 2_000;
+const NON_MINIMAL_RESULT_OPS_MAX = 200;
 /** A counterexample with at most this many completed operations can hardly be improved. */
-const GOOD_STRONG_COUNT = 4;
+const GOOD_ENOUGH_COMPLETED_OPS_MAX = 4;
 /** The maximum number of counterexamples per stage before the search for a smaller one moves on. */
 const MINIMIZE_ATTEMPTS_MAX = 16;
 /** The share of the remaining work budget that one minimization attempt may use. */
@@ -34,32 +31,27 @@ export function* findCounterexample(
   effort: WorkBudget,
 ): Generator<Slice, CounterexampleResult | undefined> {
   let best: CounterexampleCandidate | undefined;
-  const stages = listStartStrategies(table, model, known);
+  const isDone = (): boolean =>
+    effort.isExhausted || (best !== undefined && isCandidateGoodEnough(best, model));
+  const stages = listMinimizerInputSources(table, model, known);
   for (const [i, stage] of stages.entries()) {
-    if (effort.isExhausted || (best !== undefined && isCandidateGoodEnough(best, model))) break;
+    if (isDone()) break;
     let tried = 0;
     for (const start of yield* stage(effort)) {
       const isLast = i === stages.length - 1;
       const part = isLast ? effort : effort.subBudget(ATTEMPT_BUDGET_SHARE);
-      const found = yield* new CounterexampleMinimizer(start, part).run();
+      const found = yield* new CounterexampleMinimizer(start, part).minimize();
       if (found !== undefined) {
         best = pickBetterCandidate(best, found);
         tried++;
       }
-      if (
-        effort.isExhausted ||
-        tried === MINIMIZE_ATTEMPTS_MAX ||
-        (best !== undefined && isCandidateGoodEnough(best, model))
-      )
-        break;
+      if (isDone() || tried === MINIMIZE_ATTEMPTS_MAX) break;
     }
   }
-  if (
-    best === undefined ||
-    best.size > (best.isMinimal ? COUNTEREXAMPLE_SIZE_MAX : NON_MINIMAL_SIZE_MAX)
-  )
+  if (best === undefined) return undefined;
+  if (best.size > (best.isMinimal ? MINIMAL_RESULT_OPS_MAX : NON_MINIMAL_RESULT_OPS_MAX))
     return undefined;
-  return yield* effort.complete(best.build());
+  return yield* effort.runWithinGracePeriod(best.build());
 }
 
 function isCandidateGoodEnough(
@@ -67,10 +59,10 @@ function isCandidateGoodEnough(
   model: Model,
 ): boolean {
   if (!isMinimal) return false;
-  if (size <= OPERATIONS_PER_SCREEN) return true;
+  if (size <= SMALL_COUNTEREXAMPLE_OPS_MAX) return true;
   // Some objects have no write that can summarize a prefix, so starting later saves little: every
   // element that a read of a large set returned must be added, wherever the history starts.
-  return model.assign === undefined && strong <= GOOD_STRONG_COUNT;
+  return model.assign === undefined && strong <= GOOD_ENOUGH_COMPLETED_OPS_MAX;
 }
 
 function pickBetterCandidate(

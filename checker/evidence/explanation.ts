@@ -4,14 +4,13 @@ import type { Model } from '../models/model.ts';
 import { show } from '../models/register.ts';
 import { Table } from '../history/table.ts';
 import type { Counterexample, Stuck } from '../verdict.ts';
-import { describePriorState, formatKeySuffix, Phrases, type Source } from './phrases.ts';
+import { describeStateAtCut, formatKeySuffix, Phrases, type Source } from './phrases.ts';
 import { explainRevisionViolation } from './explanations/revision.ts';
 import type { StaleRead } from './stale-read.ts';
-import { explainStructureViolation } from './explanations/structure.ts';
+import { explainDataStructureViolation } from './explanations/structure.ts';
 import { explainRegisterViolation } from './explanations/value.ts';
-import { WholeHistory } from './whole-history.ts';
+import { FullKeyHistory } from './full-key-history.ts';
 
-/** The maximum number of operations that the generic explanation lists. */
 const LISTED_OPERATIONS_MAX = 6;
 
 /**
@@ -28,7 +27,7 @@ export interface ExplanationContext {
   readonly synthetic: readonly Operation[];
   /** The state before the first operation, if the counterexample starts mid-history. */
   readonly before: Counterexample['before'];
-  readonly whole: WholeHistory;
+  readonly history: FullKeyHistory;
   readonly phrases: Phrases;
 }
 
@@ -53,24 +52,21 @@ export function sentenceOf(
   }
   if (counterexample === undefined) return explainFirstViolation(stuck, model, phrases);
   const { operations } = counterexample;
-  const known = table ?? Table.of(operations.map((each) => each.operation));
+  const all = operations.map((each) => each.operation);
+  const strong = operations.filter(({ isWeak }) => !isWeak);
   const context: ExplanationContext = {
     model,
-    strong: operations
-      .filter(({ isWeak, isOwn }) => !isWeak && !isOwn)
-      .map((each) => each.operation),
-    all: operations.map((each) => each.operation),
-    synthetic: operations
-      .filter(({ isOwn, isWeak }) => isOwn && !isWeak)
-      .map((each) => each.operation),
+    strong: strong.filter(({ isOwn }) => !isOwn).map((each) => each.operation),
+    all,
+    synthetic: strong.filter(({ isOwn }) => isOwn).map((each) => each.operation),
     before: counterexample.before,
-    whole: new WholeHistory(known, model),
+    history: new FullKeyHistory(table ?? Table.of(all), model),
     phrases,
   };
   return (
     explainRegisterViolation(context) ??
-    explainStructureViolation(context) ??
-    explainGenerically(context)
+    explainDataStructureViolation(context) ??
+    explainByListingOperations(context)
   );
 }
 
@@ -84,22 +80,16 @@ export function staleSentence(stale: StaleRead, source?: Source): string {
   const { read, value, overwrittenBy, newerValue } = stale;
   const phrases = new Phrases(source);
   const returned = value === null ? 'found no value' : `returned ${show(value)}`;
-  const newer = newerValue === null ? 'a deletion' : show(newerValue);
+  const newerText = newerValue === null ? 'a deletion' : show(newerValue);
   return (
-    `${phrases.named(read)} ${returned}, but ${newer} had been acknowledged ` +
+    `${phrases.named(read)} ${returned}, but ${newerText} had been acknowledged ` +
     `${phrases.completedBy(overwrittenBy)}${phrases.earlier(overwrittenBy, read)}`
   );
 }
 
-/** Returns the fallback explanation, which lists the operations that have no legal order. */
-function explainGenerically({
-  model,
-  strong,
-  all,
-  synthetic,
-  before,
-  phrases,
-}: ExplanationContext): string {
+/** The fallback if no specific explanation applies. */
+function explainByListingOperations(context: ExplanationContext): string {
+  const { model, strong, all, synthetic, before, phrases } = context;
   const key = all[0] === undefined ? '' : formatKeySuffix(all[0]);
   const strongIds = new Set([...strong, ...synthetic].map(({ id }) => id));
   const weak = all.filter(({ id }) => !strongIds.has(id)).length;
@@ -110,7 +100,7 @@ function explainGenerically({
   });
   const more = strong.length - listed.length;
   const rest = more > 0 ? `, and ${more} more` : '';
-  const from = before === undefined ? '' : `; ${describePriorState(before.state, model, phrases)}`;
+  const from = before === undefined ? '' : `; ${describeStateAtCut(before.state, model, phrases)}`;
 
   const others =
     weak === 0
@@ -123,12 +113,12 @@ function explainGenerically({
 
 function explainFirstViolation(stuck: Stuck, model: Model, phrases: Phrases): string {
   const { operation } = stuck;
-  const what = `${phrases.named(operation)} ${phrases.result(operation)}`;
+  const operationText = `${phrases.named(operation)} ${phrases.result(operation)}`;
   if (!stuck.isExact) {
-    return `${what}: the history up to this completion is not linearizable, but the first violation may be earlier`;
+    return `${operationText}: the history up to this completion is not linearizable, but the first violation may be earlier`;
   }
   const note = stuck.note === undefined ? '' : `: ${stuck.note}`;
-  const claim = `${what}${note}; this operation cannot be linearized, although the history before its completion is linearizable`;
+  const claim = `${operationText}${note}; this operation cannot be linearized, although the history before its completion is linearizable`;
   // The budget may have run out before a legal order of the prefix was found.
   if (stuck.placed === 0 && stuck.rejection === undefined) return claim;
   return `${claim} (one legal order ends in state ${phrases.ofModel(model.describeState(stuck.state), model)})`;

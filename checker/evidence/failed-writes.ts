@@ -1,8 +1,7 @@
 import type { Operation } from '../history/history.ts';
 import type { Phrases } from './phrases.ts';
 
-/** The past participle of each mutating function. */
-const PAST_PARTICIPLES: Readonly<Record<string, string>> = {
+const PAST_PARTICIPLE_BY_FUNCTION: Readonly<Record<string, string>> = {
   add: 'added',
   append: 'appended',
   delete: 'deleted',
@@ -13,7 +12,7 @@ const PAST_PARTICIPLES: Readonly<Record<string, string>> = {
  * The two causes of an observed failed write: the store exposed a value that it later rolled back,
  * or the client recorded a failure although the outcome was unknown.
  */
-export const FAILED_WRITE_CAUSES =
+const VISIBLE_FAILED_WRITE_HINT =
   ': either a dirty read, or a timeout that was recorded as a failure';
 
 /**
@@ -27,15 +26,15 @@ export function formatOnlyFailedWriters(
   phrases: Phrases,
   what?: string,
 ): string {
-  const done = PAST_PARTICIPLES[failed[0]?.f ?? ''] ?? 'written';
-  return `only ${describeFailedWrites(failed)} had ${done}${what === undefined ? '' : ` ${what}`}${formatFirstInvoker(failed, phrases)}${FAILED_WRITE_CAUSES}`;
+  const done = PAST_PARTICIPLE_BY_FUNCTION[failed[0]?.f ?? ''] ?? 'written';
+  return `only ${describeFailedWrites(failed)} had ${done}${what === undefined ? '' : ` ${what}`}${formatFirstInvocation(failed, phrases)}${VISIBLE_FAILED_WRITE_HINT}`;
 }
 
 /** Returns `, not counting 1 that failed (by process 3 at 0.002 s): …`, or an empty string. */
-export function formatUncountedFailures(failed: readonly Operation[], phrases: Phrases): string {
+export function formatFailedWritesSuffix(failed: readonly Operation[], phrases: Phrases): string {
   const { length } = failed;
   if (length === 0) return '';
-  return `, not counting ${length} that failed${formatFirstInvoker(failed, phrases)}${FAILED_WRITE_CAUSES}`;
+  return `, not counting ${length} that failed${formatFirstInvocation(failed, phrases)}${VISIBLE_FAILED_WRITE_HINT}`;
 }
 
 /** Returns `a failed write`, `failed write operations` or `an unapplied cas`. */
@@ -47,7 +46,7 @@ export function describeFailedWrites(failed: readonly Operation[]): string {
 }
 
 /** Returns ` (by process 3 at 0.002 s)` for the first of the operations. */
-export function formatFirstInvoker(
+export function formatFirstInvocation(
   [first, ...others]: readonly Operation[],
   phrases: Phrases,
 ): string {

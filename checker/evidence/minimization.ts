@@ -1,7 +1,7 @@
 import { runInSlices, type Slice } from '../engines/run.ts';
 import type { Counterexample, CounterexampleOperation } from '../verdict.ts';
 import type { WorkBudget } from './work-budget.ts';
-import type { MinimizationStart } from './starting-points.ts';
+import type { MinimizerInput } from './starting-points.ts';
 import { asOpen, type WeakenedHistory } from './weakening.ts';
 
 /** A counterexample in two forms: one to display and one to derive the explanation from. */
@@ -23,7 +23,7 @@ export interface CounterexampleCandidate {
   readonly build: () => Generator<Slice, CounterexampleResult>;
 }
 
-/** The maximum number of weak operations for which minimization tries to omit some. */
+/** With more weak operations than this, minimization does not try to omit any. */
 const PRUNABLE_WEAK_OPS_MAX = 40;
 
 interface SubsetCheckResult {
@@ -33,7 +33,7 @@ interface SubsetCheckResult {
 }
 
 /** A counterexample up to this size fits on a screen, so all relevant operations are shown. */
-export const OPERATIONS_PER_SCREEN = 12;
+export const SMALL_COUNTEREXAMPLE_OPS_MAX = 12;
 
 /**
  * Shrinks a refutation to a minimal set of *strong* operations: the history stays refuted if all
@@ -49,7 +49,7 @@ export class CounterexampleMinimizer {
   #weakening: WeakenedHistory;
   #pool: number[];
   readonly #isKnown: boolean;
-  readonly #before: MinimizationStart['before'];
+  readonly #before: MinimizerInput['before'];
   readonly #effort: WorkBudget;
   #kept: number[] = [];
   /** False once a subset could not be decided. The result may then not be minimal. */
@@ -57,7 +57,7 @@ export class CounterexampleMinimizer {
   /** The rows of the weak operations that some legal order needed. */
   readonly #needed = new Set<number>();
 
-  constructor({ weakening, pool, isKnown, before }: MinimizationStart, effort: WorkBudget) {
+  constructor({ weakening, pool, isKnown, before }: MinimizerInput, effort: WorkBudget) {
     this.#before = before;
     this.#weakening = weakening;
     this.#pool = pool;
@@ -65,7 +65,7 @@ export class CounterexampleMinimizer {
     this.#effort = effort;
   }
 
-  *run(): Generator<Slice, CounterexampleCandidate | undefined> {
+  *minimize(): Generator<Slice, CounterexampleCandidate | undefined> {
     if (!this.#isKnown && !(yield* this.#isSubsetRefuted(this.#pool))) return undefined;
     const isMinimal =
       (yield* this.#keepNecessaryOps()) && (yield* this.#verifyMinimality()) && this.#isCertain;
@@ -78,7 +78,7 @@ export class CounterexampleMinimizer {
    */
   *#keepNecessaryOps(): Generator<Slice, boolean> {
     while (this.#pool.length > 0) {
-      this.#switchToSmallerHistory();
+      this.#dropIrrelevantRows();
       if (!(yield* this.#truncateToRefutingPrefix())) return false;
       const last = this.#pool.pop();
       if (last !== undefined) this.#kept.push(last);
@@ -112,11 +112,10 @@ export class CounterexampleMinimizer {
     return true;
   }
 
-  /** Switches to a smaller history if one suffices. */
-  #switchToSmallerHistory(): void {
+  #dropIrrelevantRows(): void {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);
     this.#effort.spend(this.#weakening.table.size >>> 2);
-    const narrowed = this.#weakening.narrow(strong);
+    const narrowed = this.#weakening.withoutIrrelevantRows(strong);
     if (narrowed === undefined) return;
     const numbers = new Map(narrowed.rows.map((row, i) => [row, i]));
     const renumbered = (rows: readonly number[]): number[] =>
@@ -134,16 +133,16 @@ export class CounterexampleMinimizer {
     const orders = new Map<number, readonly number[]>();
     const kept = this.#kept;
     for (const row of kept) {
-      if (this.#effort.isOverdue) return false;
+      if (this.#effort.isPastGracePeriod) return false;
       const others = this.#kept.filter((each) => each !== row);
-      const decided = yield* this.#decideSubset(others);
+      const decided = yield* this.#checkSubset(others);
       if (decided === undefined) return false;
       if (decided.isRefuted) this.#kept = others;
       else orders.set(row, decided.used);
     }
     const used = new Set([...orders.values()].flat());
     for (const row of this.#kept) used.delete(row);
-    const isTooLarge = this.#kept.length + used.size > OPERATIONS_PER_SCREEN;
+    const isTooLarge = this.#kept.length + used.size > SMALL_COUNTEREXAMPLE_OPS_MAX;
     if (isTooLarge && used.size <= PRUNABLE_WEAK_OPS_MAX) yield* this.#pruneWeakOperations(orders);
     else for (const row of used) this.#needed.add(row);
     return true;
@@ -158,51 +157,50 @@ export class CounterexampleMinimizer {
    */
   *#pruneWeakOperations(orders: ReadonlyMap<number, readonly number[]>): Generator<Slice, void> {
     for (const row of this.#kept) {
-      if (this.#effort.isOverdue) {
+      if (this.#effort.isPastGracePeriod) {
         this.#isCertain = false;
         return;
       }
       const others = this.#kept.filter((each) => each !== row);
       const own = this.#weakening.relevantWeakRows(others).filter((each) => each === row);
-      const isEnough = function* (
-        this: CounterexampleMinimizer,
-        weak: Iterable<number>,
-      ): Generator<Slice, boolean> {
-        const all = new Set([...this.#needed, ...weak, ...own]);
-        for (const each of others) all.delete(each);
-        const decided = yield* this.#decideWithWeakOps(others, [...all]);
-        return decided?.isRefuted === false;
-      }.bind(this);
-      if (yield* isEnough([])) continue;
+      if (yield* this.#hasLegalOrder(others, own)) continue;
       const used = new Set(orders.get(row));
       used.delete(row);
       for (const each of orders.get(row) ?? []) {
         if (!used.delete(each)) continue;
-        if (!(yield* isEnough(used))) used.add(each);
+        if (!(yield* this.#hasLegalOrder(others, [...used, ...own]))) used.add(each);
       }
       for (const each of used) this.#needed.add(each);
     }
   }
 
+  /** Whether a legal order exists that uses only these weak operations and those already needed. */
+  *#hasLegalOrder(strong: readonly number[], weak: readonly number[]): Generator<Slice, boolean> {
+    const all = new Set([...this.#needed, ...weak]);
+    for (const row of strong) all.delete(row);
+    const decided = yield* this.#checkWithWeakOps(strong, [...all]);
+    return decided?.isRefuted === false;
+  }
+
   *#isSubsetRefuted(strong: readonly number[]): Generator<Slice, boolean> {
-    const decided = yield* this.#decideSubset(strong);
+    const decided = yield* this.#checkSubset(strong);
     if (decided === undefined) this.#isCertain = false;
     return decided?.isRefuted === true;
   }
 
-  *#decideSubset(strong: readonly number[]): Generator<Slice, SubsetCheckResult | undefined> {
+  *#checkSubset(strong: readonly number[]): Generator<Slice, SubsetCheckResult | undefined> {
     const sorted = [...strong].sort((a, b) => a - b);
-    return yield* this.#decideWithWeakOps(sorted, this.#weakening.relevantWeakRows(sorted));
+    return yield* this.#checkWithWeakOps(sorted, this.#weakening.relevantWeakRows(sorted));
   }
 
   /** Returns undefined if the subset could not be decided within the budget. */
-  *#decideWithWeakOps(
+  *#checkWithWeakOps(
     strong: readonly number[],
     weak: readonly number[],
   ): Generator<Slice, SubsetCheckResult | undefined> {
     const weakening = this.#weakening;
-    const table = weakening.selectTable(strong, weak);
-    const decided = yield* this.#effort.decide(table, weakening.model);
+    const table = weakening.buildSubhistory(strong, weak);
+    const decided = yield* this.#effort.checkHistory(table, weakening.model);
     if (decided.type === 'unknown') return undefined;
     if (decided.type === 'not-linearizable') return { isRefuted: true, used: [] };
     const used: number[] = [];
@@ -221,7 +219,7 @@ export class CounterexampleMinimizer {
     const strong = [...this.#kept, ...this.#pool].sort((a, b) => a - b);
     const relevant = this.#weakening.relevantWeakRows(strong);
     const needed = [...this.#needed];
-    const isScreenful = strong.length + relevant.length <= OPERATIONS_PER_SCREEN;
+    const isScreenful = strong.length + relevant.length <= SMALL_COUNTEREXAMPLE_OPS_MAX;
     const shown = isScreenful || !isMinimal ? [...relevant, ...needed] : needed;
     const size = strong.length + new Set(shown).difference(new Set(this.#kept)).size;
     const build = (): Generator<Slice, CounterexampleResult> =>
@@ -235,7 +233,7 @@ export class CounterexampleMinimizer {
     shown: readonly number[],
     relevant: readonly number[],
   ): Generator<Slice, CounterexampleResult> {
-    const direct = this.#weakening.directProducers(strong, relevant);
+    const direct = this.#weakening.writersOfObservedValues(strong, relevant);
     const counterexample = yield* this.#toCounterexample(isMinimal, strong, shown);
     const extended = yield* this.#toCounterexample(isMinimal, strong, [...shown, ...direct]);
     return { counterexample, extended };
@@ -258,20 +256,11 @@ export class CounterexampleMinimizer {
         const isWeak = !isStrong.has(row);
         const recorded = table.operation(row);
         const isOwn = before?.syntheticIds.has(recorded.id) === true;
-        operations.push({
-          operation: isWeak ? asOpen(recorded) : recorded,
-          recorded,
-          isWeak,
-          isOwn,
-        });
+        const operation = isWeak ? asOpen(recorded) : recorded;
+        operations.push({ operation, recorded, isWeak, isOwn });
       }
     });
-    return {
-      isMinimal,
-      ...(before === undefined
-        ? undefined
-        : { before: { state: before.state, position: before.position } }),
-      operations,
-    };
+    if (before === undefined) return { isMinimal, operations };
+    return { isMinimal, before: { state: before.state, position: before.position }, operations };
   }
 }

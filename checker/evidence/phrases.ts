@@ -159,6 +159,6 @@ function formatDuration(ns: number): string {
 }
 
 /** Formats the state at the start of a counterexample that begins mid-history. */
-export function describePriorState(state: Json, model: Model, phrases: Phrases): string {
+export function describeStateAtCut(state: Json, model: Model, phrases: Phrases): string {
   return `earlier operations had ended in state ${phrases.ofModel(model.describeState(state), model)}`;
 }

@@ -6,7 +6,7 @@ import { txnKv } from '../models/txn-kv.ts';
 import { Cursor, type Table } from '../history/table.ts';
 
 /** The insert and remove functions of each container. A removal returns null if it is empty. */
-export const CONTAINER_FUNCTIONS: Partial<
+export const QUEUE_AND_STACK_FUNCTIONS: Partial<
   Record<string, { readonly put: string; readonly take: string }>
 > = {
   queue: { put: 'enqueue', take: 'dequeue' },
@@ -15,7 +15,7 @@ export const CONTAINER_FUNCTIONS: Partial<
 };
 
 /** The insert and read-all functions of each grow-only collection. */
-export const COLLECTION_FUNCTIONS: Partial<
+export const SET_AND_LIST_FUNCTIONS: Partial<
   Record<string, { readonly put: string; readonly read: string }>
 > = {
   set: { put: 'add', read: 'read' },
@@ -49,12 +49,11 @@ export function findRelevantMutations(
   weak: number[],
 ): number[] {
   const structure = model.structure ?? '';
-  const collection = COLLECTION_FUNCTIONS[structure];
-  if (collection !== undefined) return relevantCollectionOps(table, strong, weak);
+  if (structure in SET_AND_LIST_FUNCTIONS) return relevantSetOrListOps(table, strong, weak);
   if (structure === 'ids') return [];
-  if (model.name === multiRegister.name) return relevantRegisterOps(table, strong, weak);
-  const container = CONTAINER_FUNCTIONS[structure];
-  if (container !== undefined) return relevantContainerOps(table, strong, weak, container.put);
+  if (model.name === multiRegister.name) return relevantMultiRegisterOps(table, strong, weak);
+  const container = QUEUE_AND_STACK_FUNCTIONS[structure];
+  if (container !== undefined) return relevantQueueOrStackOps(table, strong, weak, container.put);
   return weak;
 }
 
@@ -74,12 +73,12 @@ export function findRelevantProducers(
   }
   const structure = model.structure ?? '';
   if (structure === 'counter' || structure === 'grow-counter') return relevant;
-  const put = (CONTAINER_FUNCTIONS[structure] ?? COLLECTION_FUNCTIONS[structure])?.put;
+  const put = (QUEUE_AND_STACK_FUNCTIONS[structure] ?? SET_AND_LIST_FUNCTIONS[structure])?.put;
   const { f, functions } = table.columns;
   return relevant.filter((row) => functions[f[row] as number] === put);
 }
 
-function relevantCollectionOps(table: Table, strong: readonly number[], weak: number[]): number[] {
+function relevantSetOrListOps(table: Table, strong: readonly number[], weak: number[]): number[] {
   const { output, input, values } = table.columns;
   const seen = new Set<number>();
   for (const row of strong) {
@@ -88,7 +87,11 @@ function relevantCollectionOps(table: Table, strong: readonly number[], weak: nu
   return weak.filter((row) => seen.has(input[row] as number));
 }
 
-function relevantRegisterOps(table: Table, strong: readonly number[], weak: number[]): number[] {
+function relevantMultiRegisterOps(
+  table: Table,
+  strong: readonly number[],
+  weak: number[],
+): number[] {
   const cursor = new Cursor(table.columns);
   const registers = (row: number, isWrite: boolean): readonly string[] =>
     parseMicroOperations(cursor.at(row))
@@ -98,7 +101,7 @@ function relevantRegisterOps(table: Table, strong: readonly number[], weak: numb
   return weak.filter((row) => registers(row, true).some((written) => read.has(written)));
 }
 
-function relevantContainerOps(
+function relevantQueueOrStackOps(
   table: Table,
   strong: readonly number[],
   weak: number[],

@@ -5,7 +5,7 @@ import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { NEVER, Table } from '../history/table.ts';
 
-const INITIAL_VALUE = 0;
+const INITIAL_VALUE_NUMBER = 0;
 
 /** A read that returned a value that was certainly overwritten before the read was invoked. */
 export interface StaleRead {
@@ -69,7 +69,7 @@ export function findStaleReads(
   const operation = (row: number): Operation =>
     history instanceof Table
       ? table.operation(row)
-      : defined(history[row], 'the operation of a row');
+      : defined(history[row], 'a row has no operation');
   const lifetimes = indexValueLifetimes(table, overwrites, values.id(model.initial));
   return findStaleRows(table, overwrites, lifetimes).map(([row, by]) => {
     const read = operation(row);
@@ -130,7 +130,7 @@ function indexValueLifetimes(
     // A read that completed before the write of its value was invoked proves nothing: its result is
     // fabricated or from the future.
     const start =
-      lifetime === INITIAL_VALUE ? NONE : (invoke[writer[lifetime] as number] as number);
+      lifetime === INITIAL_VALUE_NUMBER ? NONE : (invoke[writer[lifetime] as number] as number);
     if (start < (returns[row] as number)) shown[row] = lifetime;
   }
   return { count: lifetimes.size, shown, expected, writer, isUnique };
@@ -189,7 +189,7 @@ function computeLifetimeBounds(table: Table, lifetimes: ValueLifetimes): Lifetim
   const { count, shown, expected, writer, isUnique } = lifetimes;
   const invokedSince = new Int32Array(count).fill(NONE);
   const endedBy = new Int32Array(count).fill(NONE);
-  invokedSince[INITIAL_VALUE] = 0;
+  invokedSince[INITIAL_VALUE_NUMBER] = 0;
   let invoked = 0;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;

@@ -17,11 +17,11 @@ import { WeakenedHistory } from './weakening.ts';
  * The numbers of final events that are searched for cuts (points where the state is certain). Small
  * windows come first, because late cuts give smaller counterexamples.
  */
-const CUT_SEARCH_WINDOWS = [256, 2_048, 16_384, Infinity] as const;
+const CUT_SEARCH_WINDOW_SIZES = [256, 2_048, 16_384, Infinity] as const;
 /** The share of the remaining work budget that the search for cuts may use. */
 const CUT_SEARCH_BUDGET_SHARE = 0.4;
 /** A cut with the preferred state is tried first if it is fewer than this many events away. */
-const NEARBY_CUT_EVENTS = 200;
+const PREFERRED_CUT_DISTANCE_MAX = 200;
 
 /** The known facts about a violation, which guide the search for a counterexample. */
 export interface ViolationFacts extends Pick<NotLinearizable, 'conflict'> {
@@ -34,7 +34,7 @@ export interface ViolationFacts extends Pick<NotLinearizable, 'conflict'> {
 }
 
 /** A starting point for minimization: an illegal history and its candidate operations. */
-export interface MinimizationStart {
+export interface MinimizerInput {
   readonly weakening: WeakenedHistory;
   /** The rows of the operations that may keep their outcomes, in order of preference. */
   readonly pool: number[];
@@ -52,10 +52,9 @@ export interface MinimizationStart {
   };
 }
 
-/** A strategy that finds starting points for minimization. */
-export type StartingPointStrategy = (
+export type MinimizerInputSource = (
   effort: WorkBudget,
-) => Generator<Slice, Iterable<MinimizationStart>>;
+) => Generator<Slice, Iterable<MinimizerInput>>;
 
 /**
  * Returns the strategies for finding starting points, from the cheapest to the fallback:
@@ -66,14 +65,14 @@ export type StartingPointStrategy = (
  *   read of it, so a counterexample from the start of the history would keep almost everything.
  * - All completed operations.
  */
-export function listStartStrategies(
+export function listMinimizerInputSources(
   table: Table,
   model: Model,
   known: ViolationFacts,
-): readonly StartingPointStrategy[] {
+): readonly MinimizerInputSource[] {
   const { conflict, stale, byRank } = known;
   const states = new StateGraph(table, model);
-  const stages: StartingPointStrategy[] = [];
+  const stages: MinimizerInputSource[] = [];
   const fromWhole = (pool: (whole: WeakenedHistory) => number[], isKnown: boolean): void => {
     stages.push(function* (effort) {
       effort.spend(table.size);
@@ -87,17 +86,13 @@ export function listStartStrategies(
     fromWhole(() => conflict.filter((row) => table.isCompleted(row)), false);
   }
   // A kubernetes state contains all earlier operations, so a cut would summarize nothing.
-  for (const window of model === kubernetes ? [] : CUT_SEARCH_WINDOWS) {
+  for (const window of model === kubernetes ? [] : CUT_SEARCH_WINDOW_SIZES) {
     const first = Math.max(0, byRank + 1 - window);
     stages.push(function* (effort) {
       const range = { first, last: byRank };
-      const found = yield* findKnownStateCuts(
-        table,
-        states,
-        range,
-        effort.subBudget(CUT_SEARCH_BUDGET_SHARE),
-      );
-      return startingPointsAfterCuts(found, table, model, known);
+      const share = effort.subBudget(CUT_SEARCH_BUDGET_SHARE);
+      const found = yield* findKnownStateCuts(table, states, range, share);
+      return minimizerInputsAfterCuts(found, table, model, known);
     });
     if (first === 0) break;
   }
@@ -106,14 +101,14 @@ export function listStartStrategies(
 }
 
 /** Yields the history after each cut: nearby cuts with the preferred state, then the latest. */
-function* startingPointsAfterCuts(
+function* minimizerInputsAfterCuts(
   cuts: readonly KnownStateCut[],
   table: Table,
   model: Model,
   { byRank, wanted }: ViolationFacts,
-): Generator<MinimizationStart> {
+): Generator<MinimizerInput> {
   const isMatch = ({ rank, state }: KnownStateCut): boolean =>
-    wanted !== undefined && byRank - rank < NEARBY_CUT_EVENTS && sameJson(state, wanted);
+    wanted !== undefined && byRank - rank < PREFERRED_CUT_DISTANCE_MAX && sameJson(state, wanted);
   const sorted = cuts
     .filter(({ rank }) => rank <= byRank)
     .toSorted((a, b) => Number(isMatch(b)) - Number(isMatch(a)) || b.rank - a.rank);
@@ -122,7 +117,7 @@ function* startingPointsAfterCuts(
       const rest = begin(cut, table, model, byRank);
       if (rest === undefined) continue;
       const isOwn = (row: number): boolean => rest.syntheticIds.has(rest.table.id(row));
-      const rows = rowsCompletedByRank(rest.table, undefined).filter((row) => !rest.isWeak(row));
+      const rows = rowsCompletedByRank(rest.table).filter((row) => !rest.isWeak(row));
       // Synthetic operations have the lowest preference.
       const pool = [...rows.filter((row) => !isOwn(row)), ...rows.filter(isOwn)];
       const position = historyPositionOfRank(table, cut.rank - 1);
@@ -157,7 +152,7 @@ function rowsAroundStaleRead({ table, overwrites }: WeakenedHistory, stale: Stal
 }
 
 /** Returns the operations that had completed by a rank, latest first. */
-function rowsCompletedByRank(table: Table, byRank: number | undefined): number[] {
+function rowsCompletedByRank(table: Table, byRank?: number): number[] {
   const { events } = table;
   const rows: number[] = [];
   for (let rank = byRank ?? events.length - 1; rank >= 0; rank--) {

@@ -23,25 +23,25 @@ export class StateGraph {
     this.#model = model;
     this.#cursor = new Cursor(table.columns);
     this.#effectOf = new Int32Array(table.size).fill(-1);
-    this.number(model.initial);
+    this.#internState(model.initial);
   }
 
-  get count(): number {
+  get stateCount(): number {
     return this.#states.length;
   }
 
   /** Returns the work done since the last call, in the units of `WorkBudget`. */
-  takeWork(): number {
+  takeAccruedCost(): number {
     const work = this.#work;
     this.#work = 0;
     return work;
   }
 
-  value(state: number): Json {
+  stateValue(state: number): Json {
     return this.#states[state] ?? null;
   }
 
-  number(state: Json): number {
+  #internState(state: Json): number {
     const key = canonicalJson(state);
     this.#work += 1 + (key.length >>> 5);
     const known = this.#numbers.get(key);
@@ -51,7 +51,7 @@ export class StateGraph {
   }
 
   /** Returns the number of an operation's effect. Equal numbers mean equal effects. */
-  effect(row: number): number {
+  effectId(row: number): number {
     const seen = this.#effectOf[row] as number;
     if (seen >= 0) return seen;
     const key = this.#model.effectKey(this.#cursor.at(row));
@@ -72,31 +72,31 @@ export class StateGraph {
 
   /** Returns the state after an operation, or NONE if the model rejects it. */
   step(state: number, row: number): number {
-    const effect = this.effect(row);
+    const effect = this.effectId(row);
     let next = this.#next[effect];
     if (next === undefined) this.#next[effect] = next = [];
     this.#work++;
     const known = next[state];
     if (known !== undefined) return known;
-    const reached = this.#model.step(this.value(state), this.#cursor.at(row));
-    return (next[state] = reached === REJECTED ? NONE : this.number(reached));
+    const reached = this.#model.step(this.stateValue(state), this.#cursor.at(row));
+    return (next[state] = reached === REJECTED ? NONE : this.#internState(reached));
   }
 
   /** Enumerates all reachable states. Returns false if there are too many states or effects. */
   enumerateStates(statesMax: number, effectsMax: number): boolean {
-    return (this.#isClosed ??= this.#enumerateStates(statesMax, effectsMax));
+    return (this.#isClosed ??= this.#visitReachableStates(statesMax, effectsMax));
   }
 
-  #enumerateStates(statesMax: number, effectsMax: number): boolean {
+  #visitReachableStates(statesMax: number, effectsMax: number): boolean {
     const rows: number[] = [];
     for (let row = 0; row < this.#table.size; row++) {
       const effects = this.#effects.size;
-      if (this.effect(row) < effects) continue;
+      if (this.effectId(row) < effects) continue;
       rows.push(row);
       if (rows.length > effectsMax) return false;
     }
-    for (let state = 0; state < this.count; state++) {
-      if (this.count > statesMax) return false;
+    for (let state = 0; state < this.stateCount; state++) {
+      if (this.stateCount > statesMax) return false;
       for (const row of rows) this.step(state, row);
     }
     return true;

@@ -14,14 +14,13 @@ import { SHOWN_LINEARIZED_OPS_MAX, type Budget, type Candidate, type Stuck } fro
 import { WorkBudget } from './work-budget.ts';
 import { Phrases } from './phrases.ts';
 import { formatOnlyFailedWriters } from './failed-writes.ts';
-import { REPLAYED_PER_SLICE } from './verify-witness.ts';
+import { REPLAYED_OPS_PER_YIELD } from './verify-witness.ts';
 import { asOpen, takeHistoryPrefix } from './weakening.ts';
-import { WholeHistory } from './whole-history.ts';
+import { FullKeyHistory } from './full-key-history.ts';
 
-/** The maximum number of concurrent operations that a verdict lists. */
-const LISTED_CANDIDATES_MAX = 50;
+const LISTED_CONCURRENT_OPS_MAX = 50;
 /** Past this many events, optional details are skipped: other final states and unwritten values. */
-const EVENTS_FOR_DETAILS_MAX = 40_000;
+const DETAILED_PREFIX_EVENTS_MAX = 40_000;
 
 /**
  * Finds where a history stops being linearizable. Every prefix of a linearizable history is
@@ -37,28 +36,22 @@ export function* locateFirstViolation(
   table: Table,
   model: Model,
   budget: Budget,
-  { byRank: provedBy, orderBefore, provenRank = 0 }: ViolationBounds,
+  { byRank: provedBy, orderBefore, provenRank = 0 }: ViolationRankBounds,
 ): Generator<Slice, Stuck> {
-  const effort = WorkBudget.forLocating(budget, table.size);
+  const effort = WorkBudget.forBisection(budget, table.size);
+  const context = { table, model, effort };
   if (provedBy !== undefined && orderBefore !== undefined) {
-    const states = yield* findFinalStates(table, provedBy + 1, model, budget);
+    const states = yield* sampleFinalStates(table, provedBy + 1, model, budget);
     const order = { table, rows: orderBefore() };
-    const row = (table.events[provedBy] as number) >>> 1;
-    return yield* describeStuckOperation({
-      table,
-      row,
-      order,
-      states,
-      isExact: true,
-      model,
-      effort,
-    });
+    return yield* describeStuckOperation(context, provedBy, order, states);
   }
   const completions = completionRanks(table);
+  const rankOfCompletion = (count: number): number =>
+    defined(completions[count - 1], 'a non-linearizable history has no completion');
   function* decidePrefix(count: number): Generator<Slice, { prefix: Table; decided: Decision }> {
-    if (effort.isOverdue) return { prefix: table, decided: unknownDecision('time') };
-    const prefix = takeHistoryPrefix(table, rankAfterCompletions(completions, count), model);
-    return { prefix, decided: yield* effort.decide(prefix, model) };
+    if (effort.isPastGracePeriod) return { prefix: table, decided: unknownDecision('time') };
+    const prefix = takeHistoryPrefix(table, rankOfCompletion(count) + 1, model);
+    return { prefix, decided: yield* effort.checkHistory(prefix, model) };
   }
   // Invariant: the first `low` completions are linearizable (see `order`), the first `high` are
   // not.
@@ -72,16 +65,8 @@ export function* locateFirstViolation(
   while (high - low > 1) {
     const { prefix, decided } = yield* decidePrefix(middle);
     if (decided.type === 'unknown') {
-      const row = rowOfNthCompletion(table, completions, high);
-      return yield* describeStuckOperation({
-        table,
-        row,
-        order,
-        states: [],
-        isExact: false,
-        model,
-        effort,
-      });
+      const stuck = yield* describeStuckOperation(context, rankOfCompletion(high), order, []);
+      return { ...stuck, isExact: false };
     }
     if (decided.type === 'linearizable') {
       low = middle;
@@ -97,18 +82,13 @@ export function* locateFirstViolation(
     const { prefix, decided } = yield* decidePrefix(low);
     if (decided.type === 'linearizable') order = { table: prefix, rows: decided.order };
   }
-  const states = yield* findFinalStates(
-    table,
-    rankAfterCompletions(completions, high),
-    model,
-    budget,
-  );
-  const row = rowOfNthCompletion(table, completions, high);
-  return yield* describeStuckOperation({ table, row, order, states, isExact: true, model, effort });
+  const rank = rankOfCompletion(high);
+  const states = yield* sampleFinalStates(table, rank + 1, model, budget);
+  return yield* describeStuckOperation(context, rank, order, states);
 }
 
 /** An engine's bounds on where the history stops being linearizable. */
-type ViolationBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'>;
+type ViolationRankBounds = Pick<NotLinearizable, 'byRank' | 'orderBefore' | 'provenRank'>;
 
 /** A legal order, as rows of a table that may hold only a prefix of the history. */
 interface PrefixLinearization {
@@ -125,25 +105,14 @@ function completionRanks(table: Table): Int32Array {
   return ranks;
 }
 
-/** Returns the rank that follows the first `count` completions. */
-function rankAfterCompletions(completions: Int32Array, count: number): number {
-  return (
-    defined(completions[count - 1], 'a completion, which every non-linearizable history has') + 1
-  );
-}
-
-function rowOfNthCompletion(table: Table, completions: Int32Array, count: number): number {
-  return (table.events[rankAfterCompletions(completions, count) - 1] as number) >>> 1;
-}
-
 /** Samples the states in which legal orders of all but the last completion end. */
-function* findFinalStates(
+function* sampleFinalStates(
   table: Table,
   end: number,
   model: Model,
   budget: Budget,
 ): Generator<Slice, readonly Json[]> {
-  if (end > EVENTS_FOR_DETAILS_MAX || budget.now() >= budget.deadlineNs + GRACE_NS) return [];
+  if (end > DETAILED_PREFIX_EVENTS_MAX || budget.now() >= budget.deadlineNs + GRACE_NS) return [];
   const prefix = takeHistoryPrefix(table, end, model);
   const problem = compileSearchProblem(prefix, model);
   const search = new WglSearch(problem, { isLookingAhead: false });
@@ -156,74 +125,61 @@ function* findFinalStates(
   }
   const states: Json[] = [];
   for (const order of search.ends) {
-    const replaying = replayLinearization(
-      { table: prefix, rows: operationsToRows(problem, order) },
-      model,
-    );
-    const replayed = yield* within(withGrace(budget), replaying);
+    const linearization = { table: prefix, rows: operationsToRows(problem, order) };
+    const replayed = yield* within(withGrace(budget), replayLinearization(linearization, model));
     if (replayed !== undefined) states.push(replayed.result);
   }
   return states;
 }
 
-function* describeStuckOperation(options: {
-  readonly table: Table;
-  /** The row of the stuck operation. Operations that complete later count as pending. */
-  readonly row: number;
-  readonly order: PrefixLinearization | undefined;
-  readonly states: readonly Json[];
-  readonly isExact: boolean;
-  readonly model: Model;
-  readonly effort: WorkBudget;
-}): Generator<Slice, Stuck> {
-  const { table, row, isExact, model, effort } = options;
+/** @param rank - the stuck operation's completion. Operations that complete later are pending. */
+function* describeStuckOperation(
+  { table, model, effort }: { table: Table; model: Model; effort: WorkBudget },
+  rank: number,
+  found: PrefixLinearization | undefined,
+  finalStates: readonly Json[],
+): Generator<Slice, Stuck> {
+  const row = (table.events[rank] as number) >>> 1;
   const operation = table.operation(row);
   const phrases = new Phrases(table.columns);
-  const reached =
-    options.order && (yield* effort.complete(replayLinearization(options.order, model)));
-  const order = reached === undefined ? undefined : options.order;
+  const reached = found && (yield* effort.runWithinGracePeriod(replayLinearization(found, model)));
+  const order = reached === undefined ? undefined : found;
   const state = reached === undefined ? model.initial : reached;
   // Without an order, the state is known only if no operation had completed earlier.
-  const isKnown = order !== undefined || isFirstCompletion(table, row);
+  const isKnown =
+    order !== undefined ||
+    table.events.findIndex((event) => (event & 1) === 1) === table.return[row];
   const reject = (each: Operation): string | undefined =>
-    isKnown && !effort.isOverdue ? explainRejection(state, each, model, phrases) : undefined;
-  const rows = order?.rows ?? new Int32Array(0);
-  const states = [state, ...options.states].filter(
+    isKnown && !effort.isPastGracePeriod && model.step(state, each) === REJECTED
+      ? phrases.ofModel(model.explainRejection(state, each), model)
+      : undefined;
+  const states = [state, ...finalStates].filter(
     (each, i, all) => all.findIndex((other) => sameJson(each, other)) === i,
   );
   yield 'running';
   return {
     operation,
-    isExact,
-    placed: rows.length,
-    order: Array.from(rows.subarray(-SHOWN_LINEARIZED_OPS_MAX), (each) =>
-      defined(order, 'it').table.id(each),
-    ),
+    isExact: true,
+    placed: order?.rows.length ?? 0,
+    order: order ? [...rowsToIds(order.table, order.rows.subarray(-SHOWN_LINEARIZED_OPS_MAX))] : [],
     state,
     rejection: reject(operation),
     states,
-    candidates: yield* findConcurrentOps({ table, row, order, model, reject }),
+    candidates: yield* describeConcurrentOps(findConcurrentOps(table, row, model), order, reject),
     note: explainUnwrittenValue(table, row, model, phrases),
   };
 }
 
-function isFirstCompletion(table: Table, row: number): boolean {
-  return table.events.findIndex((event) => (event & 1) === 1) === table.return[row];
-}
-
 /** Returns the operations concurrent with the stuck one. Later completions count as pending. */
-function* findConcurrentOps(options: {
-  readonly table: Table;
-  readonly row: number;
-  readonly order: PrefixLinearization | undefined;
-  readonly model: Model;
-  readonly reject: (operation: Operation) => string | undefined;
-}): Generator<Slice, readonly Candidate[]> {
-  const { table, row, order, model, reject } = options;
+function findConcurrentOps(table: Table, row: number, model: Model): readonly Operation[] {
   const { invoke, return: returns } = table;
   const end = returns[row] as number;
   const concurrent: Operation[] = [];
-  for (let each = table.size - 1; each >= 0 && concurrent.length < LISTED_CANDIDATES_MAX; each--) {
+  for (
+    let each = table.size - 1;
+    each >= 0 && concurrent.length < LISTED_CONCURRENT_OPS_MAX;
+    each--
+  ) {
     if (each === row || (invoke[each] as number) > end) continue;
     if ((returns[each] as number) < (invoke[row] as number)) continue;
     const operation = table.operation(each);
@@ -231,10 +187,18 @@ function* findConcurrentOps(options: {
     if (!isOpen) concurrent.push(operation);
     else if (!model.isReadOnly(operation)) concurrent.push(asOpen(operation));
   }
+  return concurrent.reverse();
+}
+
+function* describeConcurrentOps(
+  concurrent: readonly Operation[],
+  order: PrefixLinearization | undefined,
+  reject: (operation: Operation) => string | undefined,
+): Generator<Slice, readonly Candidate[]> {
   const isPlaced = new Uint8Array(order?.table.size ?? 0);
   for (const each of order?.rows ?? []) isPlaced[each] = 1;
   const found: Candidate[] = [];
-  for (const operation of concurrent.toReversed()) {
+  for (const operation of concurrent) {
     const at = order?.table.rowOf(operation.id);
     const isIn = at !== undefined && isPlaced[at] === 1;
     found.push({ operation, isPlaced: isIn, rejection: isIn ? undefined : reject(operation) });
@@ -254,7 +218,7 @@ function explainUnwrittenValue(
   const required = model.overwrite?.(cursor.at(row))?.requires;
   if (required === undefined || sameJson(required, model.initial)) return undefined;
   const end = table.return[row] as number;
-  if (end > EVENTS_FOR_DETAILS_MAX) return undefined;
+  if (end > DETAILED_PREFIX_EVENTS_MAX) return undefined;
   for (let each = 0; each < table.size && (table.invoke[each] as number) < end; each++) {
     if (model.isReadOnly(cursor.at(each))) continue;
     const effect = model.overwrite?.(cursor);
@@ -262,24 +226,13 @@ function explainUnwrittenValue(
     if (effect === undefined) return undefined;
     if (effect.produces !== undefined && sameJson(effect.produces, required)) return undefined;
   }
-  const failed = new WholeHistory(table, model).failedOperations(
+  const failed = new FullKeyHistory(table, model).failedOperations(
     (each) => sameJson(model.overwrite?.(each)?.produces ?? null, required),
     { until: table.columns.return[row] as number },
   );
   return failed.length > 0
     ? formatOnlyFailedWriters(failed, phrases, show(required))
     : `no write of ${show(required)} had been invoked by then`;
-}
-
-function explainRejection(
-  state: Json,
-  operation: Operation,
-  model: Model,
-  phrases: Phrases,
-): string | undefined {
-  return model.step(state, operation) === REJECTED
-    ? phrases.ofModel(model.explainRejection(state, operation), model)
-    : undefined;
 }
 
 /** Returns the state after a legal order. */
@@ -299,7 +252,7 @@ function* replayLinearization(
   }
   const object = createReplay(model);
   for (let i = 0; i < rows.length; i++) {
-    if ((i + 1) % REPLAYED_PER_SLICE === 0) yield 'running';
+    if ((i + 1) % REPLAYED_OPS_PER_YIELD === 0) yield 'running';
     object.apply(cursor.at(rows[i] as number));
   }
   return object.state();

@@ -31,70 +31,26 @@ export function* findKnownStateCuts(
   { first, last }: RankRange,
   effort: WorkBudget,
 ): Generator<Slice, readonly KnownStateCut[]> {
-  const trace = new CutTracker(table, states);
-  const isStarted = first === 0 || trace.startMidHistory(first);
-  effort.spend(states.takeWork());
+  const tracker = new ConfigurationTracker(table, states);
+  const isStarted =
+    first === 0 ||
+    (states.enumerateStates(ENUMERATED_STATES_MAX, ENUMERATED_EFFECTS_MAX) &&
+      tracker.startMidHistory(first));
+  effort.spend(states.takeAccruedCost());
   const cuts: KnownStateCut[] = [];
   if (!isStarted) return cuts;
   for (let rank = first; rank <= last; rank++) {
     if ((rank & 0xff) === 0xff) yield 'running';
-    const isFollowed = trace.handleEvent(table.events[rank] as number);
-    effort.spend(states.takeWork());
-    if (!isFollowed || effort.isExhausted) break;
-    const cut = trace.cut(rank + 1);
-    if (cut === undefined) continue;
-    cuts.push(cut);
+    const event = table.events[rank] as number;
+    const isCompletion = (event & 1) === 1;
+    const row = event >>> 1;
+    const isTracked = isCompletion ? tracker.trackCompletion(row) : tracker.trackInvocation(row);
+    effort.spend(states.takeAccruedCost());
+    if (!isTracked || effort.isExhausted) break;
+    const state = isCompletion ? tracker.agreedState() : undefined;
+    if (state === undefined) continue;
+    cuts.push({ rank: rank + 1, state: states.stateValue(state), ...tracker.pendingOperations() });
     if (cuts.length > RETAINED_CUTS_MAX) cuts.shift();
   }
   return cuts;
-}
-
-class CutTracker {
-  readonly #table: Table;
-  readonly #states: StateGraph;
-  readonly #configurations: ConfigurationTracker;
-  #hasCompleted = false;
-
-  constructor(table: Table, states: StateGraph) {
-    this.#table = table;
-    this.#states = states;
-    this.#configurations = new ConfigurationTracker(states);
-  }
-
-  /** Handles an event. Returns false if too many configurations are possible, or none. */
-  handleEvent(event: number): boolean {
-    this.#hasCompleted = (event & 1) === 1;
-    return this.#hasCompleted
-      ? this.#configurations.complete(event >>> 1)
-      : this.#trackInvocation(event >>> 1);
-  }
-
-  /**
-   * Returns the cut before the event at `rank`, if the last event was a completion and all
-   * configurations agree on the state.
-   */
-  cut(rank: number): KnownStateCut | undefined {
-    if (!this.#hasCompleted) return undefined;
-    const state = this.#configurations.agreedState();
-    if (state === undefined) return undefined;
-    return { rank, state: this.#states.value(state), ...this.#configurations.pendingOperations() };
-  }
-
-  #trackInvocation(row: number): boolean {
-    const isRead = this.#states.isReadOnly(row);
-    if (this.#table.isCompleted(row)) return this.#configurations.invoke(row, isRead);
-    if (!isRead) this.#configurations.crash(row);
-    return true;
-  }
-
-  /** Starts mid-history. Returns false if there are too many states or pending operations. */
-  startMidHistory(first: number): boolean {
-    if (!this.#states.enumerateStates(ENUMERATED_STATES_MAX, ENUMERATED_EFFECTS_MAX)) return false;
-    const { invoke, return: returns, size } = this.#table;
-    for (let row = 0; row < size && (invoke[row] as number) < first; row++) {
-      if ((returns[row] as number) >= first && !this.#trackInvocation(row)) return false;
-    }
-    this.#configurations.resetToUnknown(this.#states.count);
-    return true;
-  }
 }

@@ -5,7 +5,7 @@ import { createReplay } from '../models/replay.ts';
 import { Cursor, Table } from '../history/table.ts';
 
 /** The number of operations replayed between yields. It is low because large states are slow. */
-export const REPLAYED_PER_SLICE = 256;
+export const REPLAYED_OPS_PER_YIELD = 256;
 
 /**
  * Verifies a witness (a claimed legal order) by replaying it. The order must contain every
@@ -60,12 +60,12 @@ export function* verifyInSlices(
   };
   // The loop is in a plain function, because V8 optimizes loops in generators later.
   const replaySlice = (from: number): string | undefined => {
-    const to = Math.min(order.length, from + REPLAYED_PER_SLICE);
+    const to = Math.min(order.length, from + REPLAYED_OPS_PER_YIELD);
     let wrong: string | undefined;
     for (let i = from; i < to && wrong === undefined; i++) wrong = replayOne(order[i] as number);
     return wrong;
   };
-  for (let from = 0; from < order.length; from += REPLAYED_PER_SLICE) {
+  for (let from = 0; from < order.length; from += REPLAYED_OPS_PER_YIELD) {
     if (from > 0) yield 'running';
     const wrong = replaySlice(from);
     if (wrong !== undefined) return wrong;

@@ -14,7 +14,8 @@ import { findRelevantProducers, findRelevantMutations } from './relevance.ts';
 export class WeakenedHistory {
   readonly table: Table;
   readonly model: Model;
-  readonly #overwrites: Overwrites | undefined;
+  /** The value that each row requires and produces, unless an effect depends on the state. */
+  readonly overwrites: Overwrites | undefined;
   readonly #isReadOnly: Uint8Array;
   /** Scratch space that marks the rows selected during one call. */
   readonly #isTaken: Uint8Array;
@@ -23,8 +24,8 @@ export class WeakenedHistory {
   constructor(table: Table, model: Model) {
     this.table = table;
     this.model = model;
-    this.#overwrites = collectRowEffects(table, model);
-    this.#isReadOnly = this.#overwrites?.isReadOnly ?? readOnlyRows(table, model);
+    this.overwrites = collectRowEffects(table, model);
+    this.#isReadOnly = this.overwrites?.isReadOnly ?? readOnlyRows(table, model);
     this.#isTaken = new Uint8Array(table.size);
   }
 
@@ -34,7 +35,7 @@ export class WeakenedHistory {
    *
    * - A mutation invoked after all strong operations returned follows them all, so it can be cut
    *   off.
-   * - For mutations invoked earlier, see `#relevantWrites` and `findRelevantMutations`.
+   * - For mutations invoked earlier, see `#relevantRegisterWrites` and `findRelevantMutations`.
    *
    * @param strong - ascending rows of completed operations
    */
@@ -45,9 +46,9 @@ export class WeakenedHistory {
       end = Math.max(end, this.table.return[row] as number);
     }
     const weak =
-      this.#overwrites === undefined
+      this.overwrites === undefined
         ? this.#relevantMutations(strong, end)
-        : this.#relevantWrites(strong, end);
+        : this.#relevantRegisterWrites(strong, end);
     for (const row of strong) this.#isTaken[row] = 0;
     for (const row of weak) this.#isTaken[row] = 0;
     return weak.sort((a, b) => a - b);
@@ -57,21 +58,16 @@ export class WeakenedHistory {
    * Returns the relevant weak operations that could have produced a value that a strong one saw. An
    * explanation needs them to claim that no other operation wrote the value.
    */
-  directProducers(strong: readonly number[], weak: readonly number[]): readonly number[] {
-    const overwrites = this.#overwrites;
+  writersOfObservedValues(strong: readonly number[], weak: readonly number[]): readonly number[] {
+    const { overwrites } = this;
     if (overwrites === undefined) return findRelevantProducers(this.table, this.model, weak);
     const required = new Set(strong.map((row) => overwrites.requires[row] as number));
     required.delete(NO_VALUE);
     return weak.filter((row) => required.has(overwrites.produces[row] as number));
   }
 
-  /** The value that each row requires and produces, unless an effect depends on the state. */
-  get overwrites(): Overwrites | undefined {
-    return this.#overwrites;
-  }
-
   /** Returns the history of only these operations, with unknown outcomes for the weak ones. */
-  selectTable(strong: readonly number[], weak: readonly number[]): Table {
+  buildSubhistory(strong: readonly number[], weak: readonly number[]): Table {
     const rows = [...strong, ...weak].sort((a, b) => a - b);
     for (const row of weak) this.#isTaken[row] = 1;
     const table = this.table.select(rows, (row) => this.#isTaken[row] === 1);
@@ -85,10 +81,10 @@ export class WeakenedHistory {
    * operations never makes more weak ones relevant. Returns undefined if the history would not
    * shrink by half.
    */
-  narrow(
+  withoutIrrelevantRows(
     strong: readonly number[],
   ): { weakening: WeakenedHistory; rows: readonly number[] } | undefined {
-    if (this.#overwrites === undefined) return undefined;
+    if (this.overwrites === undefined) return undefined;
     const chosen = new Set([...strong, ...this.relevantWeakRows(strong)]);
     const rows = [...chosen].sort((a, b) => a - b);
     if (rows.length * 2 > this.table.size) return undefined;
@@ -100,8 +96,8 @@ export class WeakenedHistory {
    * that a strong operation requires, or may end a state that it forbids. Their own requirements
    * are added transitively. `findRelevantCrashed` in engines/wgl/problem.ts has the proof.
    */
-  #relevantWrites(strong: readonly number[], end: number): number[] {
-    const { requires, forbids, produces, isReadOnly } = this.#overwrites as Overwrites;
+  #relevantRegisterWrites(strong: readonly number[], end: number): number[] {
+    const { requires, forbids, produces, isReadOnly } = this.overwrites as Overwrites;
     const { invoke, size } = this.table;
     const required = new Set<number>();
     const forbidden = new Set<number>();

@@ -4,12 +4,8 @@ import { show } from '../../models/register.ts';
 import type { ExplanationContext } from '../explanation.ts';
 
 /** Explains a bank read with a wrong total, or with a missing, new or overdrawn account. */
-export function explainBankViolation({
-  model,
-  strong,
-  before,
-  phrases,
-}: ExplanationContext): string | undefined {
+export function explainBankViolation(context: ExplanationContext): string | undefined {
+  const { model, strong, before, phrases } = context;
   const [first, second, ...others] = strong.toSorted((a, b) => a.return - b.return);
   if (first === undefined || others.length > 0 || before !== undefined) return undefined;
   if (strong.some(({ f }) => f !== 'read')) return undefined;
@@ -22,19 +18,16 @@ export function explainBankViolation({
   const reference = isInitial
     ? 'the initial balances'
     : `the read completed ${phrases.completedBy(first)}`;
+  const readText = phrases.named(read);
   if (finding.type === 'total') {
-    return (
-      `${phrases.named(read)} returned a total of ${finding.sum}, but the total must be ${finding.expected}` +
-      (isInitial ? '' : `, as in ${reference}`)
-    );
+    const source = isInitial ? '' : `, as in ${reference}`;
+    return `${readText} returned a total of ${finding.sum}, but the total must be ${finding.expected}${source}`;
   }
+  const account = show(finding.account);
   if (finding.type === 'overdrawn') {
-    return (
-      `${phrases.named(read)} returned the balance ${show(finding.balance)} for account ` +
-      `${show(finding.account)}, but overdrafts are not allowed`
-    );
+    return `${readText} returned the balance ${show(finding.balance)} for account ${account}, but overdrafts are not allowed`;
   }
   return finding.isNew
-    ? `${phrases.named(read)} returned account ${show(finding.account)}, which is missing from ${reference}`
-    : `${phrases.named(read)} did not return account ${show(finding.account)}, which is present in ${reference}`;
+    ? `${readText} returned account ${account}, which is missing from ${reference}`
+    : `${readText} did not return account ${account}, which is present in ${reference}`;
 }

@@ -1,27 +1,22 @@
 import type { Operation } from '../../history/history.ts';
 import { show } from '../../models/register.ts';
 import { counted } from '../../models/describe.ts';
-import type { Phrases } from '../phrases.ts';
-import { formatUncountedFailures } from '../failed-writes.ts';
+import { formatFailedWritesSuffix } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
-import type { WholeHistory } from '../whole-history.ts';
+import type { FullKeyHistory } from '../full-key-history.ts';
 
 /**
  * Explains a result of a grow-only counter that is below the sum of the acknowledged additions,
  * above the sum of all invoked additions, or the same for two different increments.
  */
-export function explainCounterViolation({
-  strong,
-  all,
-  whole,
-  phrases,
-}: ExplanationContext): string | undefined {
+export function explainCounterViolation(context: ExplanationContext): string | undefined {
+  const { strong, all } = context;
   if (all.some(({ f, input }) => f !== 'read' && Number(input) < 0)) return undefined;
   const observers = strong.filter(({ f }) => f !== 'add');
   return (
-    explainSumTooLow(observers, whole, phrases) ??
-    explainSumTooHigh(observers, whole, phrases) ??
-    explainDuplicateSum(observers, phrases)
+    explainSumTooLow(context, observers) ??
+    explainSumTooHigh(context, observers) ??
+    explainDuplicateSum(context, observers)
   );
 }
 
@@ -34,14 +29,14 @@ interface AdditionTotals {
 
 /** Sums the additions invoked before `until` and, if given, completed before `acknowledgedBy`. */
 function sumAdditions(
-  whole: WholeHistory,
+  history: FullKeyHistory,
   until: number,
   acknowledgedBy: number = Infinity,
 ): AdditionTotals {
   let count = 0;
   let sum = 0;
   let last: Operation | undefined;
-  for (const each of whole.invokedBefore(until)) {
+  for (const each of history.invokedBefore(until)) {
     if (each.f === 'read' || (acknowledgedBy < Infinity && each.return >= acknowledgedBy)) continue;
     count++;
     sum += Number(each.input);
@@ -51,17 +46,16 @@ function sumAdditions(
 }
 
 function explainSumTooLow(
+  { history, phrases }: ExplanationContext,
   observers: readonly Operation[],
-  whole: WholeHistory,
-  phrases: Phrases,
 ): string | undefined {
-  for (const one of observers) {
-    const { count, sum, last } = sumAdditions(whole, one.invoke, one.invoke);
-    const own = one.f === 'read' ? 0 : Number(one.input);
-    if (typeof one.output !== 'number' || sum + own <= one.output || last === undefined) continue;
+  for (const read of observers) {
+    const { count, sum, last } = sumAdditions(history, read.invoke, read.invoke);
+    const own = read.f === 'read' ? 0 : Number(read.input);
+    if (typeof read.output !== 'number' || sum + own <= read.output || last === undefined) continue;
     const ownClause = own === 0 ? '' : `, and this operation added ${own}`;
     return (
-      `${phrases.named(one)} returned ${one.output}, but ${counted(count, 'addition')} totalling ${sum} ` +
+      `${phrases.named(read)} returned ${read.output}, but ${counted(count, 'addition')} totalling ${sum} ` +
       `had been acknowledged earlier, the last ${phrases.completedBy(last)}${ownClause}`
     );
   }
@@ -69,21 +63,20 @@ function explainSumTooLow(
 }
 
 function explainSumTooHigh(
+  { history, phrases }: ExplanationContext,
   observers: readonly Operation[],
-  whole: WholeHistory,
-  phrases: Phrases,
 ): string | undefined {
-  for (const one of observers) {
-    const { count, sum } = sumAdditions(whole, one.return);
-    if (typeof one.output !== 'number' || one.output <= sum) continue;
-    const failed = whole.failedOperations(({ f, input }) => f !== 'read' && Number(input) > 0, {
-      until: one.return,
+  for (const read of observers) {
+    const { count, sum } = sumAdditions(history, read.return);
+    if (typeof read.output !== 'number' || read.output <= sum) continue;
+    const failed = history.failedOperations(({ f, input }) => f !== 'read' && Number(input) > 0, {
+      until: read.return,
     });
-    const which =
+    const additions =
       count === 0 ? 'no addition' : `only ${counted(count, 'addition')} totalling ${sum}`;
     return (
-      `${phrases.named(one)} returned ${one.output}, but ${which} had been invoked by then` +
-      formatUncountedFailures(failed, phrases)
+      `${phrases.named(read)} returned ${read.output}, but ${additions} had been invoked by then` +
+      formatFailedWritesSuffix(failed, phrases)
     );
   }
   return undefined;
@@ -91,15 +84,15 @@ function explainSumTooHigh(
 
 /** Explains two increments by a positive amount that returned the same sum. */
 function explainDuplicateSum(
+  { phrases }: ExplanationContext,
   observers: readonly Operation[],
-  phrases: Phrases,
 ): string | undefined {
   const incrs = observers.filter(({ f, input }) => f === 'incr' && Number(input) > 0);
-  for (const [i, one] of incrs.entries()) {
-    const other = incrs.slice(i + 1).find(({ output }) => output === one.output);
+  for (const [i, increment] of incrs.entries()) {
+    const other = incrs.slice(i + 1).find(({ output }) => output === increment.output);
     if (other === undefined) continue;
     return (
-      `${phrases.named(one)} returned ${show(one.output)}, and so did ${phrases.named(other)}: one ` +
+      `${phrases.named(increment)} returned ${show(increment.output)}, and so did ${phrases.named(other)}: one ` +
       'increment was lost'
     );
   }

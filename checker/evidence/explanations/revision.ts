@@ -22,6 +22,6 @@ export function explainRevisionViolation(
   if (breach === undefined) return undefined;
   return explainRuleViolation(breach, (operation) => {
     const found = checked.find((one) => one === operation);
-    return phrases.named(defined(found, 'an operation of the rule violation').call);
+    return phrases.named(defined(found, 'the violation cites an unknown operation').call);
   });
 }

@@ -8,7 +8,7 @@ import { ABSENT, Cursor, type Columns, type Table } from '../history/table.ts';
  * The complete history of an object. A counterexample omits irrelevant operations, so universal
  * claims ("no write of 4 had been invoked") are checked against this history.
  */
-export class WholeHistory {
+export class FullKeyHistory {
   readonly #columns: Columns;
   readonly #model: Model;
 
@@ -42,11 +42,11 @@ export class WholeHistory {
       if (each.applied || each.invoke < from) continue;
       if (matches(asOpen(each.copy()))) found.push(each.copy());
     }
-    const { refused: failedOperations } = this.#columns;
-    if (failedOperations === undefined) return found;
-    const cursor = new Cursor(failedOperations);
-    for (const row of failedRowsOfKey(failedOperations, this.#columns.key[0] ?? ABSENT)) {
-      const at = failedOperations.invoke[row] as number;
+    const { refused } = this.#columns;
+    if (refused === undefined) return found;
+    const cursor = new Cursor(refused);
+    for (const row of failedRowsOfKey(refused, this.#columns.key[0] ?? ABSENT)) {
+      const at = refused.invoke[row] as number;
       if (at < from) continue;
       if (at >= until) break;
       // Failed operations have not been validated against the model yet.
