@@ -18,10 +18,7 @@ export function assert(condition: boolean, message: AssertionMessage): asserts c
   if (!condition) throw invariantError(message);
 }
 
-/**
- * Returns the value, or throws `InvariantError` if it is undefined. `message` says why it must
- * exist.
- */
+/** Returns the value, or throws `InvariantError` with the message if it is undefined. */
 export function defined<T>(value: T | undefined, message: AssertionMessage): T {
   if (value === undefined) throw invariantError(message);
   return value;

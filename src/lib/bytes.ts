@@ -121,10 +121,7 @@ export class ByteWriter {
     return true;
   }
 
-  /**
-   * Reserves bytes and returns their offset. May replace `#view` and `#bytes`, so read those
-   * afterwards.
-   */
+  /** Returns the offset. May replace `#view` and `#bytes`, so read those afterwards. */
   #reserveBytes(size: number): number {
     const at = this.#end;
     if (at + size <= this.#bytes.length) {

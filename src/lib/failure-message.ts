@@ -1,14 +1,9 @@
 import { escapeToOneLine } from './one-line.ts';
-import { UserError } from './user-error.ts';
+import { UserError, type UserErrorParts } from './user-error.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 
-/** Creates the error for an invalid command line. */
-export function usageError(parts: {
-  readonly code: string;
-  readonly what: string;
-  readonly why: string;
-  readonly fix: string;
-}): UserError {
+/** Creates the error for invalid usage, configuration or input. */
+export function usageError(parts: Omit<UserErrorParts, 'kind'>): UserError {
   return new UserError({ kind: 'usage', ...parts });
 }
 

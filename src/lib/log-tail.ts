@@ -5,14 +5,10 @@ import { escapeToOneLine } from './one-line.ts';
 const TAIL_BYTES_MAX = 16 * 1024;
 const TAIL_LINES_MAX = 15;
 const LINE_LENGTH_MAX = 200;
-/**
- * Matches a JavaScript or Java stack frame. Frames follow the error message and would crowd it out.
- */
+/** JavaScript and Java stack frames follow the error message and would crowd it out. */
 const STACK_FRAME_PATTERN = /^\s+at /;
 
-/**
- * Returns the size of a log in bytes, which is where new output will start; 0 if it does not exist.
- */
+/** Returns the byte offset at which new output will start; 0 if the log does not exist. */
 export function logSize(logFile: string): number {
   return withOpenFile(logFile, (file) => fstatSync(file).size) ?? 0;
 }
@@ -42,7 +38,9 @@ export function lastLines(logFile: string, fromByte = 0): readonly string[] {
 
 /** Truncates and escapes a log line for display on a terminal. */
 export function sanitizeLine(line: string): string {
-  return escapeToOneLine(truncateLine(line.trimEnd()));
+  const text = line.trimEnd();
+  if (text.length <= LINE_LENGTH_MAX) return escapeToOneLine(text);
+  return escapeToOneLine(`${text.slice(0, LINE_LENGTH_MAX)}…`);
 }
 
 /** Follows a growing log file, which need not exist yet. */
@@ -72,10 +70,6 @@ export class LogFollower {
       yield* text.split(/[\r\n]+/).filter((line) => line !== '');
     }
   }
-}
-
-function truncateLine(line: string): string {
-  return line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX).toWellFormed()}…` : line;
 }
 
 function withOpenFile<T>(path: string, act: (file: number) => T): T | undefined {

@@ -22,12 +22,8 @@ export interface Random {
 
 /** @param seed - any string, or a number, which is converted to its decimal string */
 export function makeRandom(seed: string | number): Random {
-  return randomFromSeedText(String(seed));
-}
-
-function randomFromSeedText(text: string): Random {
-  // The state is seeded from FNV-1a hashes with different offsets, then mixed by discarding
-  // outputs.
+  const text = String(seed);
+  // The state starts as FNV-1a hashes with different offsets, and is mixed by discarding outputs.
   const word = (start: number): number => {
     let hash = (0x811c9dc5 ^ start) >>> 0;
     for (let i = 0; i < text.length; i++) {
@@ -66,11 +62,11 @@ function randomFromSeedText(text: string): Random {
       for (let i = copy.length - 1; i > 0; i--) {
         const j = integer(0, i);
         const item = copy[i];
-        copy[i] = defined(copy[j], 'in range');
-        copy[j] = defined(item, 'in range');
+        copy[i] = defined(copy[j], 'the shuffled list has an undefined item');
+        copy[j] = defined(item, 'the shuffled list has an undefined item');
       }
       return copy;
     },
-    fork: (label) => randomFromSeedText(`${text}/${label}`),
+    fork: (label) => makeRandom(`${text}/${label}`),
   };
 }

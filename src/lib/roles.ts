@@ -35,11 +35,9 @@ export function distributeRoles(roles: readonly NodeRole[], nodes: number): read
 /** Maps nodes to roles, like `distributeRoles`. Spares get the role without a fixed count. */
 export function assignRoles(
   roles: readonly NodeRole[] | undefined,
-  {
-    nodes,
-    spares = [],
-  }: { readonly nodes: readonly string[]; readonly spares?: readonly string[] | undefined },
+  cluster: { readonly nodes: readonly string[]; readonly spares?: readonly string[] | undefined },
 ): RolesByNode {
+  const { nodes, spares = [] } = cluster;
   const open = roles?.find((role) => role.nodes === undefined);
   if (roles === undefined || open === undefined) return undefined;
   const members = nodes.filter((node) => !spares.includes(node));

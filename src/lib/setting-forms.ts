@@ -1,4 +1,4 @@
-import { parseDuration, parseDurationRange } from './duration.ts';
+import { type DurationRange, parseDuration, parseDurationRange } from './duration.ts';
 import { parseSize } from './size.ts';
 
 /** Describes and parses the valid values of a setting. */
@@ -25,10 +25,7 @@ export function integer(min: number, max: number): Form<number> {
   return boundedNumberParser('a whole number', parse, String(min), String(max));
 }
 
-export function durationRangeParser(
-  min: string,
-  max: string,
-): Form<{ readonly minNs: number; readonly maxNs: number }> {
+export function durationRangeParser(min: string, max: string): Form<DurationRange> {
   const low = parseDuration(min) ?? 0;
   const high = parseDuration(max) ?? Infinity;
   return {

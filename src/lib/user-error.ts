@@ -1,6 +1,16 @@
 /** The category of a user error, which determines the exit code. */
 export type UserErrorKind = 'usage' | 'infrastructure';
 
+export interface UserErrorParts {
+  readonly kind: UserErrorKind;
+  readonly code: string;
+  readonly what: string;
+  readonly why: string;
+  readonly fix: string;
+  readonly log?: string | undefined;
+  readonly cause?: unknown;
+}
+
 /**
  * An error that a user can act on: a code, what happened, why, and the next step. Shells throw it;
  * the command line prints it and exits 64 (`usage`) or 75 (`infrastructure`).
@@ -17,15 +27,7 @@ export class UserError extends Error {
   /** The path of a log with more details, if there is one. */
   readonly log: string | undefined;
 
-  constructor(parts: {
-    readonly kind: UserErrorKind;
-    readonly code: string;
-    readonly what: string;
-    readonly why: string;
-    readonly fix: string;
-    readonly log?: string | undefined;
-    readonly cause?: unknown;
-  }) {
+  constructor(parts: UserErrorParts) {
     super(parts.what, { cause: parts.cause });
     this.kind = parts.kind;
     this.code = parts.code;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { Json } from '../../checker/index.ts';
 import type { FaultIdentity, FaultRecord } from '../contracts/fault-record.ts';
-import { UserError } from '../lib/user-error.ts';
+import { usageError } from '../lib/failure-message.ts';
 import type { FoundAnomaly } from './anomalies.ts';
 import type { AppliedExpectations } from './expectations.ts';
 import { LineWriter } from './line-writer.ts';
@@ -173,8 +173,7 @@ function parseClusterEvent(line: string, number: number, path: string): ClusterE
   } catch (error) {
     cause = error;
   }
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E044',
     what: `${path}, line ${number} is not a valid cluster log event`,
     why: cause instanceof Error ? cause.message : 'the event lacks "time" or "type"',

@@ -1,5 +1,6 @@
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { systemErrorCode } from '../lib/text.ts';
 
 /** Returns the total size of files and directory trees. Missing or vanishing files count as 0. */
 export async function measureDiskUsage(paths: readonly string[]): Promise<number> {
@@ -14,7 +15,7 @@ async function diskUsageBytes(path: string): Promise<number> {
     const names = await readdir(path);
     return await measureDiskUsage(names.map((name) => join(path, name)));
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return 0;
+    if (systemErrorCode(error) === 'ENOENT') return 0;
     throw error;
   }
 }

@@ -92,9 +92,7 @@ export class LineWriter implements Disposable {
     throw this.#failure;
   }
 
-  /**
-   * Flushes from the timer, where no caller could catch an error; the next call throws it instead.
-   */
+  /** No caller could catch an error in the timer, so the next call throws it instead. */
   #flushWithoutThrowing(): void {
     try {
       this.flush();

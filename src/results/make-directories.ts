@@ -1,5 +1,6 @@
 import { mkdir, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { systemErrorCode } from '../lib/text.ts';
 
 /**
  * Creates a directory and its missing parents. Node's recursive `mkdir` loops forever if an
@@ -10,7 +11,7 @@ export async function makeDirectories(directory: string): Promise<void> {
   const failure = await tryMakeDirectory(absolute);
   if (failure === undefined) return;
   const parent = path.dirname(absolute);
-  if (errorCodeOf(failure) !== 'ENOENT' || parent === absolute) throw failure;
+  if (systemErrorCode(failure) !== 'ENOENT' || parent === absolute) throw failure;
   // Create the parent without checking first, because another process may be creating it.
   await makeDirectories(parent);
   const again = await tryMakeDirectory(absolute);
@@ -23,17 +24,8 @@ async function tryMakeDirectory(absolute: string): Promise<unknown> {
     await mkdir(absolute);
     return undefined;
   } catch (error) {
-    return errorCodeOf(error) === 'EEXIST' && (await isDirectory(absolute)) ? undefined : error;
+    if (systemErrorCode(error) !== 'EEXIST') return error;
+    const existing = await stat(absolute).catch(() => undefined);
+    return existing?.isDirectory() === true ? undefined : error;
   }
-}
-
-function errorCodeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
-}
-
-async function isDirectory(name: string): Promise<boolean> {
-  return stat(name).then(
-    (found) => found.isDirectory(),
-    () => false,
-  );
 }

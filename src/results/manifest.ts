@@ -99,7 +99,7 @@ export function parseManifest(path: string, text: string): Manifest {
     throw invalidManifestError(path, 'the field "schema" is missing');
   }
   if (parsed.schema !== MANIFEST_SCHEMA_VERSION) {
-    const why = `its schema version is ${JSON.stringify(parsed.schema)}, but this version of Gong reads ${MANIFEST_SCHEMA_VERSION}`;
+    const why = `the manifest has the schema version ${JSON.stringify(parsed.schema)}, but this version of Gong reads ${MANIFEST_SCHEMA_VERSION}`;
     throw invalidManifestError(path, why);
   }
   for (const name of ['seed', 'target', 'workload', 'model', 'startedAt'] as const) {

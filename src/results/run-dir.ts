@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readlink, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
+import { systemErrorCode } from '../lib/text.ts';
 import { type RunPaths, runPaths } from './paths.ts';
 import { makeDirectories } from './make-directories.ts';
 import { writeError } from './write-error.ts';
@@ -114,7 +115,7 @@ async function tryCreateDirectory(path: string): Promise<boolean> {
     await mkdir(path);
     return true;
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'EEXIST') return false;
+    if (systemErrorCode(error) === 'EEXIST') return false;
     throw error;
   }
 }
@@ -132,9 +133,7 @@ async function updateLatestLink(resultsDir: string, root: string): Promise<void>
   }
 }
 
-/**
- * Formats a time as `20261121T082207Z`, which sorts correctly and is safe in shells and file names.
- */
+/** `20261121T082207Z` sorts correctly and is safe in shells and file names. */
 function formatUtcDirName(date: Date): string {
   return date.toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '');
 }

@@ -45,9 +45,7 @@ export async function annotateVersions(
   };
 }
 
-/**
- * Labels each transaction of an anomaly with a version, using the node and time of its invocation.
- */
+/** The version is the one that the node ran when the transaction was invoked. */
 async function labelTransactions(
   result: RunIsolation,
   history: VersionHistory,

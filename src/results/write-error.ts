@@ -1,4 +1,4 @@
-import { errorMessage } from '../lib/text.ts';
+import { errorMessage, systemErrorCode } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 
 /** The suggested fix for each system error code. */
@@ -8,10 +8,10 @@ const FIX_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   EROFS: 'the file system is read-only; pass a writable directory with --results-dir',
   ENOSPC: 'free some space, or pass --results-dir on another disk',
   EDQUOT: 'free some space, or pass --results-dir on another disk',
-  ENOTDIR: 'a file is in place of a needed directory; move it away, or pass another --results-dir',
+  ENOTDIR: 'a file exists where a directory is needed; move the file, or pass another --results-dir',
   EISDIR:
-    'a directory is in place of a needed file or link; move it away, or pass another --results-dir',
-  EEXIST: 'a file is in place of a needed directory; move it away, or pass another --results-dir',
+    'a directory exists where a file or link is needed; move the directory, or pass another --results-dir',
+  EEXIST: 'a file exists where a directory is needed; move the file, or pass another --results-dir',
 };
 
 /**
@@ -19,8 +19,7 @@ const FIX_BY_ERROR_CODE: Readonly<Record<string, string>> = {
  * results.
  */
 export function writeError(path: string, cause: unknown, fix?: string): UserError {
-  const code =
-    cause instanceof Error && 'code' in cause && typeof cause.code === 'string' ? cause.code : '';
+  const code = systemErrorCode(cause) ?? '';
   return new UserError({
     kind: 'infrastructure',
     code: 'GONG-E041',

@@ -44,10 +44,7 @@ export function hasClassificationRules({ name }: Model): boolean {
   return ANOMALY_RULES_BY_MODEL.has(name);
 }
 
-/**
- * Returns the model whose rules classify this model's histories: `lagging-register` is a relaxed
- * `cas-register`.
- */
+/** Maps `lagging-register` to the `cas-register` that it relaxes, whose rules classify it. */
 export function toStrictModel(model: Model): Model {
   if (model.name !== 'lagging-register') return model;
   return defined(MODELS.get('cas-register'), 'cas-register is a built-in model');

@@ -28,11 +28,8 @@ export function checkLock(
     const same = byToken.get(grant.output);
     byToken.set(grant.output, grant);
     // Two grants overlap only if neither can be ordered before the other.
-    if (
-      holder &&
-      heldUntil(holder) > grant.return &&
-      isLockHeldPastGrant(grant, holder, heldUntil)
-    ) {
+    const isHeld = holder !== undefined && heldUntil(holder) > grant.return;
+    if (isHeld && (holder.return < grant.invoke || heldUntil(grant) > holder.return)) {
       evidence.add('two-holders', grant, () => `overlaps ${evidence.describe(holder)}`);
     } else if (same !== undefined) {
       evidence.add('duplicate', grant, () => `repeats the token of ${evidence.describe(same)}`);
@@ -40,14 +37,6 @@ export function checkLock(
   }
   // A store that forgets a holder behaves as if the lock had expired.
   return evidence.has('two-holders') ? operations.map(makeLockExpiring) : operations;
-}
-
-function isLockHeldPastGrant(
-  grant: Operation,
-  holder: Operation,
-  heldUntil: (grant: Operation) => number,
-): boolean {
-  return holder.return < grant.invoke || heldUntil(grant) > holder.return;
 }
 
 function mayEndGrant({ f, input, applied }: Operation): boolean {

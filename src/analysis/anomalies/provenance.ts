@@ -59,11 +59,8 @@ function splitIntoWrittenChunks(text: string, writers: FirstWriteByValue): reado
   if (writers.has(canonicalJson(text))) return [text];
   const splits = new Map<number, readonly string[]>([[0, []]]);
   for (const [start, chunks] of splits) {
-    for (
-      let end = start + 1;
-      end <= Math.min(text.length, start + APPEND_CHUNK_LENGTH_MAX);
-      end++
-    ) {
+    const endMax = Math.min(text.length, start + APPEND_CHUNK_LENGTH_MAX);
+    for (let end = start + 1; end <= endMax; end++) {
       const chunk = text.slice(start, end);
       if (!splits.has(end) && writers.has(canonicalJson(chunk)))
         splits.set(end, [...chunks, chunk]);

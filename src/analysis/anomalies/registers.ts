@@ -17,7 +17,7 @@ interface WriteWithObservers {
 }
 
 /** An operation that observed a value. Any write invoked after `appliedBy` replaced the value. */
-interface DiskObservationOfType {
+interface ValueObservation {
   readonly operation: Operation;
   readonly appliedBy: number;
   /** Like `appliedBy`, but for an acknowledged write, its completion, regardless of other reads. */
@@ -62,12 +62,8 @@ export function checkRegister(
     if (isWriteRolledBack(missed, operation, evidence)) {
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
         dirtyReads.add(read);
-        const by = evidence.describe(operation);
-        evidence.add(
-          'dirty-read',
-          read,
-          () => `observed an unacknowledged write that ${by} missed`,
-        );
+        const what = `observed an unacknowledged write that ${evidence.describe(operation)} missed`;
+        evidence.add('dirty-read', read, () => what);
       }
     } else if (!isRead(operation)) evidence.add('lost-update', operation, predicate);
     else {
@@ -97,7 +93,7 @@ function isWriteRolledBack(
  */
 function findLostWrites(
   writes: readonly WriteWithObservers[],
-  observations: readonly DiskObservationOfType[],
+  observations: readonly ValueObservation[],
   evidence: KeyEvidence,
 ): ReadonlySet<WriteWithObservers> {
   const observers = observations.map(({ operation }) => operation);
@@ -127,7 +123,7 @@ function matchWritesToReads(
   model: Model,
 ): {
   readonly writes: readonly WriteWithObservers[];
-  readonly observations: readonly DiskObservationOfType[];
+  readonly observations: readonly ValueObservation[];
 } {
   const group = (valueOf: (operation: Operation) => Json | undefined): Map<string, Operation[]> =>
     Map.groupBy(
@@ -157,7 +153,7 @@ function matchWritesToReads(
       (write) => write.operation.invoke,
       (write) => write.appliedBy,
     );
-    return observers.map((operation): DiskObservationOfType => {
+    return observers.map((operation): ValueObservation => {
       const source = sources.before(operation.return);
       const appliedBy = source?.appliedBy ?? -1;
       const completedBy = source?.operation.outcome === 'ok' ? source.operation.return : appliedBy;

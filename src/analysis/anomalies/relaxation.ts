@@ -2,6 +2,7 @@ import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { decideKey, type Model, type Operation } from '../../../checker/index.ts';
 import { listOf } from '../../../checker/internal.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { YIELD_INTERVAL_NS } from '../judge/analysis-budget.ts';
 
 /** The time and memory that remain for searches. */
 export interface SearchLimits {
@@ -14,7 +15,6 @@ export interface SearchLimits {
 /** Each search has a time limit so that one hard key leaves time for the others. */
 const SEARCH_TIMEOUT_NS_MIN = 5 * SECOND;
 const SEARCH_NS_PER_OPERATION = MILLISECOND / 10;
-const SEARCH_SLICE_NS = 20 * MILLISECOND;
 
 const READ_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
@@ -54,7 +54,7 @@ export async function isLinearizable(
   const searchNs = SEARCH_TIMEOUT_NS_MIN + SEARCH_NS_PER_OPERATION * operations.length;
   const budget = { now, memoryBytesMax, deadlineNs: now() + Math.min(leftNs, searchNs) };
   const search = decideKey(renumberEventPositions(operations), model, budget);
-  let yieldAtNs = now() + SEARCH_SLICE_NS;
+  let yieldAtNs = now() + YIELD_INTERVAL_NS;
   for (;;) {
     const step = search.next();
     if (step.done === true) return step.value.valid === 'unknown' ? undefined : step.value.valid;
@@ -62,7 +62,7 @@ export async function isLinearizable(
     if (step.value === 'refuted') return false;
     if (now() < yieldAtNs) continue;
     await yieldToEventLoop();
-    yieldAtNs = now() + SEARCH_SLICE_NS;
+    yieldAtNs = now() + YIELD_INTERVAL_NS;
     if (signal?.aborted === true) return undefined;
   }
 }

@@ -1,3 +1,5 @@
+import { countValuesBelow } from '../../lib/binary-search.ts';
+
 /** Finds the highest-ranked item among all items before a given history position. */
 export class RunningMaximum<T> {
   readonly #positions: number[] = [];
@@ -15,12 +17,6 @@ export class RunningMaximum<T> {
   }
 
   before(position: number): T | undefined {
-    let [low, high] = [0, this.#positions.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#positions[middle] ?? Infinity) < position) low = middle + 1;
-      else high = middle;
-    }
-    return this.#items[low - 1];
+    return this.#items[countValuesBelow(this.#positions, position) - 1];
   }
 }

@@ -93,8 +93,8 @@ export function classifyTransactions(
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
 }
 
-/** One step of a transaction that writes or observes a value. Key and value are in canonical form. */
-interface TransactionKeyAccess extends Pick<Operation, 'id' | 'invoke' | 'return' | 'node'> {
+/** Key and value are canonical JSON. */
+interface TransactionWrite extends Pick<Operation, 'id' | 'invoke' | 'return'> {
   readonly key: string;
   readonly value: string;
 }
@@ -112,8 +112,8 @@ function toCanonicalValues(value: Json | undefined = null): readonly string[] {
 function findLostWrites(
   columns: Columns,
   { finalReadsNs, hasWeakReads }: FinalReadOptions,
-): { readonly lost: readonly TransactionKeyAccess[]; readonly gone: ReadonlySet<string> } {
-  const writes: TransactionKeyAccess[] = [];
+): { readonly lost: readonly TransactionWrite[]; readonly gone: ReadonlySet<string> } {
+  const writes: TransactionWrite[] = [];
   const finals = new Map<string, { nodes: Set<string | undefined>; values: Set<string> }>();
   let hasLists = false;
   const cursor = new Cursor(columns);
@@ -123,7 +123,7 @@ function findLostWrites(
       const key = canonicalJson(name);
       hasLists ||= stepType === 'append';
       if (stepType !== 'r')
-        writes.push({ id, invoke, return: end, node, key, value: canonicalJson(value) });
+        writes.push({ id, invoke, return: end, key, value: canonicalJson(value) });
       else if (outcome === 'ok' && invokeTime >= finalReadsNs) {
         const final = finals.get(key) ?? { nodes: new Set(), values: new Set() };
         final.nodes.add(node);

@@ -16,6 +16,12 @@ export interface Violation {
   readonly followsLeaderKill?: true;
 }
 
+type KeyEvidenceOptions = Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
+  /** The start of the final reads; Infinity if the run had none. */
+  readonly finalReadsNs: number;
+  readonly followsLeaderKill?: LeaderKillTest;
+};
+
 /** The history of a key that is not linearizable, and the violations that were found in it so far. */
 export class KeyEvidence {
   readonly model: Model;
@@ -24,23 +30,15 @@ export class KeyEvidence {
   readonly failed: readonly Operation[];
   /** Whether the target admits that its reads may be stale. */
   readonly hasWeakReads: boolean;
-  readonly #finalReadsNs: number;
-  readonly #followsLeaderKill: LeaderKillTest | undefined;
+  readonly #options: KeyEvidenceOptions;
   readonly #violations = new Map<string, Violation>();
 
-  /** @param options.finalReadsNs - the start of the final reads; Infinity if the run had none */
-  constructor(
-    options: Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
-      readonly finalReadsNs: number;
-      readonly followsLeaderKill?: LeaderKillTest;
-    },
-  ) {
+  constructor(options: KeyEvidenceOptions) {
     this.model = options.model;
     this.key = options.key;
     this.failed = options.failed;
     this.hasWeakReads = options.hasWeakReads;
-    this.#finalReadsNs = options.finalReadsNs;
-    this.#followsLeaderKill = options.followsLeaderKill;
+    this.#options = options;
   }
 
   get violations(): readonly Violation[] {
@@ -49,14 +47,7 @@ export class KeyEvidence {
 
   /** Returns empty evidence for the same key, in which no final read is assumed to be stale. */
   withStrongReads(): KeyEvidence {
-    const { model, key, failed } = this;
-    return new KeyEvidence({
-      model,
-      key,
-      failed,
-      hasWeakReads: false,
-      finalReadsNs: this.#finalReadsNs,
-    });
+    return new KeyEvidence({ ...this.#options, hasWeakReads: false });
   }
 
   has(kind: AnomalyKind): boolean {
@@ -64,7 +55,7 @@ export class KeyEvidence {
   }
 
   isFinal({ invokeTime, outcome }: Operation): boolean {
-    return outcome === 'ok' && invokeTime >= this.#finalReadsNs;
+    return outcome === 'ok' && invokeTime >= this.#options.finalReadsNs;
   }
 
   describe(operation: Operation): string {
@@ -74,7 +65,8 @@ export class KeyEvidence {
   /** Records violations shown by the operation `observer`; `predicate` describes what it did. */
   add(kind: AnomalyKind, observer: Operation, predicate: () => string, count: number = 1): void {
     const explain = (): string => `${this.describe(observer)} ${predicate()}`;
-    this.#countViolation(kind, observer.f, explain, count, this.#followsLeaderKill?.(observer));
+    const followsLeaderKill = this.#options.followsLeaderKill?.(observer);
+    this.#countViolation(kind, observer.f, explain, count, followsLeaderKill);
   }
 
   /** Counts one violation that the search proved without naming an operation. */

@@ -1,3 +1,4 @@
+import { createReadStream } from 'node:fs';
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -5,7 +6,12 @@ import { crc32 } from 'node:zlib';
 import { formatSize } from '../../lib/size.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { readLeadingBytes, openFile, openUnbufferedFile, type ByteSource } from './byte-source.ts';
+import {
+  readLeadingBytes,
+  openFile,
+  byteSourceFromStream,
+  type ByteSource,
+} from './byte-source.ts';
 import type { ArchivePath } from './find-history.ts';
 import { detectArchiveKind, archiveError } from './compression.ts';
 import { findEtcdReportDirectory } from './run-names.ts';
@@ -28,7 +34,7 @@ const UNPACKED_BYTES_MAX = 8 * 2 ** 30;
  * compress better, so the first GiB is allowed at any ratio.
  */
 const COMPRESSION_RATIO_MAX = 500;
-const ANY_RATIO_BYTES_MAX = 2 ** 30;
+const RATIO_EXEMPT_BYTES = 2 ** 30;
 const ARCHIVE_FILES_MAX = 200_000;
 const EXTRACT_ARCHIVE_HINT = 'extract the archive and pass the history file';
 
@@ -105,10 +111,8 @@ function normalizeEntryPath(archive: string, name: string): string {
 
 /** Throws GONG-E274 if the unpacked size or the compression ratio exceeds its limit. */
 function enforceUnpackLimits(archive: string, unpacked: number, packed: number): void {
-  if (
-    unpacked <= Math.min(UNPACKED_BYTES_MAX, ANY_RATIO_BYTES_MAX + COMPRESSION_RATIO_MAX * packed)
-  )
-    return;
+  const bytesMax = RATIO_EXEMPT_BYTES + COMPRESSION_RATIO_MAX * packed;
+  if (unpacked <= Math.min(UNPACKED_BYTES_MAX, bytesMax)) return;
   throw archiveError(`${archive} unpacks to more than ${formatSize(unpacked - 1)}`, {
     why: `this exceeds the size limit for ${formatSize(packed)} of compressed data`,
     fix: EXTRACT_ARCHIVE_HINT,
@@ -159,7 +163,8 @@ async function* iterateZipFiles(archive: string): AsyncGenerator<ArchivedFile, v
 
 async function* iterateTarFiles(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   const { extract } = await import('tar-stream');
-  await using source = await openUnbufferedFile(archive);
+  // Unlike `openFile`, a stream gives every chunk its own buffer.
+  await using source = await byteSourceFromStream(createReadStream(archive));
   const tar = extract();
   const piping = pipeline(
     Readable.from(readLimitedChunks(archive, source)),

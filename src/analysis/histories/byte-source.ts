@@ -1,4 +1,4 @@
-import { createReadStream, open as openDescriptor, statSync } from 'node:fs';
+import { open as openDescriptor, statSync } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { pipeline, type Readable } from 'node:stream';
 import { promisify } from 'node:util';
@@ -8,10 +8,7 @@ import { ARCHIVE_SNIFF_BYTES, createDecompressor } from './compression.ts';
 /** The number of leading bytes used to detect the format. Logs may start with unrelated lines. */
 export const FORMAT_SNIFF_BYTES: number = 1 << 16;
 
-/**
- * A read of this size takes a few ms. Smaller chunks add overhead; larger ones block the event
- * loop.
- */
+/** A read takes a few ms. Smaller chunks add overhead; larger ones block the event loop. */
 const READ_CHUNK_BYTES = 2 << 20;
 
 /** A stream of decompressed bytes from a file, a pipe or an archive. */
@@ -44,24 +41,15 @@ export async function openFile(path: string): Promise<ByteSource> {
     throw error;
   }
   // Continue with the same handle: a device cannot be opened a second time.
-  return byteSourceFromStream(
-    file.createReadStream({ start: size === undefined ? undefined : 0 }),
-    size,
-  );
+  const stream = file.createReadStream({ start: size === undefined ? undefined : 0 });
+  return byteSourceFromStream(stream, size);
 }
 
-/**
- * Reads a FIFO through a socket, because a blocked file read would keep the process from exiting.
- */
+/** Uses a socket, because a blocked file read would keep the process from exiting. */
 async function openFifo(path: string): Promise<ByteSource> {
   const { Socket } = await import('node:net');
   const fd = await promisify(openDescriptor)(path, 'r');
-  return byteSourceFromStream(new Socket({ fd, readable: true, writable: false }), undefined);
-}
-
-/** Like `openFile`, but every chunk has its own buffer. */
-export function openUnbufferedFile(path: string): Promise<ByteSource> {
-  return byteSourceFromStream(createReadStream(path), undefined);
+  return byteSourceFromStream(new Socket({ fd, readable: true, writable: false }));
 }
 
 /** An uncompressed file that prefetches the next chunk while the caller uses the current one. */
@@ -102,10 +90,7 @@ class FileSource implements ByteSource {
 }
 
 /** @param size - the length of the stream in bytes, if known */
-export async function byteSourceFromStream(
-  stream: Readable,
-  size: number | undefined,
-): Promise<ByteSource> {
+export async function byteSourceFromStream(stream: Readable, size?: number): Promise<ByteSource> {
   const chunks = stream.iterator({ destroyOnReturn: false });
   let position = 0;
   const takeChunk = async (): Promise<Buffer | undefined> => {
@@ -169,6 +154,10 @@ export async function readLeadingBytes(
     head = await source.next();
   }
   return Buffer.concat(chunks);
+}
+
+export function decodeHead(head: Uint8Array): string {
+  return new TextDecoder().decode(head.subarray(0, FORMAT_SNIFF_BYTES));
 }
 
 /** Converts a system or decompression error to GONG-E101. Returns undefined for other errors. */

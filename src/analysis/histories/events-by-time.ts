@@ -1,5 +1,5 @@
 import { columnsOf, joinedLogs, pair, type HistoryEvent } from '../../../checker/index.ts';
-import type { EventStreamSummary } from './events.ts';
+import { collectEvents, type EventStream } from './events.ts';
 import type { HistoryReadSettings } from './read.ts';
 
 /**
@@ -9,19 +9,13 @@ import type { HistoryReadSettings } from './read.ts';
  * @param order - `time` always sorts; undefined sorts only concatenated logs
  */
 export async function* sortEventsByTime(
-  events: AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void>,
+  stream: EventStream,
   order: HistoryReadSettings['order'],
-): AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void> {
-  const all: HistoryEvent[] = [];
-  for (;;) {
-    const step = await events.next();
-    if (step.done === true) {
-      const isByTime = order === 'time' || (order === undefined && areConcatenatedLogs(all));
-      yield isByTime ? sortByTime(all) : all;
-      return step.value;
-    }
-    for (const event of step.value) all.push(event);
-  }
+): EventStream {
+  const { events, ...summary } = await collectEvents(stream);
+  const isByTime = order === 'time' || (order === undefined && areConcatenatedLogs(events));
+  yield isByTime ? sortByTime(events) : events;
+  return summary;
 }
 
 function areConcatenatedLogs(events: readonly HistoryEvent[]): boolean {

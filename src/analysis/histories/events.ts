@@ -4,23 +4,21 @@ import {
   Matching,
   openHistory,
   SettledEvents,
-  type Completions,
   plainTexts,
   type FormatName,
   type HistoryEvent,
-  type ReadError,
+  type ReadOptions,
 } from '../../../checker/index.ts';
 import { canUseStrictReader } from '../../../checker/internal.ts';
 import { usesElleWriteNotation } from '../../../checker/startup.ts';
-import { FORMAT_SNIFF_BYTES, readLeadingBytes } from './byte-source.ts';
+import { decodeHead, FORMAT_SNIFF_BYTES, readLeadingBytes, toReadError } from './byte-source.ts';
 import {
   resolveNilMeaning,
   malformedHistoryError,
   resolveReadOptions,
-  decodeHead,
   type HistoryReadSettings,
 } from './read.ts';
-import { openHistorySource, toReadError } from './source.ts';
+import { openHistorySource } from './source.ts';
 
 /** The information that is available only after the complete history has been read. */
 export interface EventStreamSummary {
@@ -29,11 +27,14 @@ export interface EventStreamSummary {
 }
 
 /** Decodes the bytes of a history into events. A decoder may buffer events between calls. */
-interface HistoryEventDecoder {
-  push(chunk: Uint8Array): readonly HistoryEvent[];
-  end(): readonly HistoryEvent[];
+interface EventDecoder {
+  /** @param chunk - undefined at the end of the input */
+  decode(chunk: Uint8Array | undefined): readonly HistoryEvent[];
   readonly remarks: readonly string[];
 }
+
+/** The events of a history in batches. */
+export type EventStream = AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void>;
 
 /**
  * Streams the events of a history in any supported format. Memory grows with the history only if
@@ -45,7 +46,7 @@ interface HistoryEventDecoder {
 export async function* streamHistoryEvents(
   path: string,
   reading: HistoryReadSettings = {},
-): AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void> {
+): EventStream {
   try {
     await using source = await openHistorySource(path);
     const head = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
@@ -54,116 +55,79 @@ export async function* streamHistoryEvents(
     const isElle =
       usesElleWriteNotation(text) && resolveNilMeaning(path, text, reading) === 'unknown';
     const chosen: HistoryReadSettings = isElle ? { nil: 'absent', ...reading } : reading;
-    const { format, options, afterwards } = resolveReadOptions(path, text, chosen);
+    const { format, options } = resolveReadOptions(path, text, chosen);
     const isNative = format === 'jsonl' && canUseStrictReader(options);
-    const decoder = isNative
-      ? new NativeEventDecoder(path)
-      : new ForeignEventDecoder(path, { format, ...options });
-    const normalizeValues = (events: readonly HistoryEvent[]): readonly HistoryEvent[] =>
-      afterwards.values === 'text'
-        ? events.map((event) => ({ ...event, value: plainTexts(event.value) }))
-        : events;
-    for (let chunk = head; chunk.length > 0; chunk = await source.next()) {
-      yield normalizeValues(decoder.push(chunk));
-    }
-    yield normalizeValues(decoder.end());
+    const decoder = isNative ? makeNativeDecoder(path) : makeForeignDecoder(path, format, options);
+    const decode = (chunk: Uint8Array | undefined): readonly HistoryEvent[] =>
+      reading.values === 'text'
+        ? decoder.decode(chunk).map((event) => ({ ...event, value: plainTexts(event.value) }))
+        : decoder.decode(chunk);
+    for (let chunk = head; chunk.length > 0; chunk = await source.next()) yield decode(chunk);
+    yield decode(undefined);
     return { remarks: decoder.remarks };
   } catch (cause) {
     throw toReadError(path, cause) ?? cause;
   }
 }
 
+export async function collectEvents(
+  stream: EventStream,
+): Promise<EventStreamSummary & { readonly events: readonly HistoryEvent[] }> {
+  const events: HistoryEvent[] = [];
+  for (;;) {
+    const step = await stream.next();
+    if (step.done === true) return { ...step.value, events };
+    for (const event of step.value) events.push(event);
+  }
+}
+
 /** Returns a validator that checks that events pair up into operations, without storing them. */
 function makePairingValidator(): Matching<undefined> {
-  return new Matching({
-    began: () => undefined,
-    ended: () => undefined,
-    nemesis: () => undefined,
-  });
+  return new Matching({ began: () => undefined, ended: () => undefined, nemesis: () => undefined });
 }
 
-class NativeEventDecoder implements HistoryEventDecoder {
-  readonly remarks = [];
-  readonly #path: string;
-  readonly #reader = new JsonlReader();
-  readonly #matching = makePairingValidator();
-
-  constructor(path: string) {
-    this.#path = path;
-  }
-
-  push(chunk: Uint8Array): readonly HistoryEvent[] {
-    const { events, error } = this.#reader.push(chunk);
-    this.#validateEventPairing(events);
-    if (error !== undefined) throw malformedHistoryError(this.#path, { type: 'line', ...error });
-    return events;
-  }
-
-  end(): readonly HistoryEvent[] {
-    const { events } = this.#reader.end();
-    this.#validateEventPairing(events);
-    return events;
-  }
-
-  #validateEventPairing(events: readonly HistoryEvent[]): void {
-    for (const event of events) {
-      const error = this.#matching.add(event);
-      if (error !== undefined)
-        throw malformedHistoryError(this.#path, { type: 'history', ...error });
-    }
-  }
+function makeNativeDecoder(path: string): EventDecoder {
+  const reader = new JsonlReader();
+  const validator = makePairingValidator();
+  return {
+    remarks: [],
+    decode(chunk) {
+      const { events, error } =
+        chunk === undefined ? { ...reader.end(), error: undefined } : reader.push(chunk);
+      for (const event of events) {
+        const unpaired = validator.add(event);
+        if (unpaired !== undefined) throw malformedHistoryError(path, unpaired);
+      }
+      if (error !== undefined) throw malformedHistoryError(path, error);
+      return events;
+    },
+  };
 }
 
-const SPLIT_CLIENTS_NOTE =
+const PROCESS_RENUMBERING_NOTE =
   'a client gets a new process number after an info event and wherever its operations overlap ' +
   'or touch in time; check session guarantees on the original file';
 
-class ForeignEventDecoder implements HistoryEventDecoder {
-  readonly #path: string;
-  readonly #reader: ReturnType<typeof openHistory>;
-  readonly #completions: Completions | undefined;
-  readonly #events: SettledEvents;
-
-  constructor(
-    path: string,
-    { format, ...options }: HistoryReadSettings & { readonly format: FormatName },
-  ) {
-    this.#path = path;
-    this.#completions = completionsOf(format, options);
-    this.#events = new SettledEvents(this.#completions);
-    const validator = makePairingValidator();
-    const add: typeof validator.add = (event, lineOf) => {
+function makeForeignDecoder(path: string, format: FormatName, options: ReadOptions): EventDecoder {
+  const completions = completionsOf(format, options);
+  const settled = new SettledEvents(completions);
+  const validator = makePairingValidator();
+  const reader = openHistory(format, options, {
+    add(event, lineOf) {
       const error = validator.add(event, lineOf);
-      if (error === undefined) this.#events.add(event);
+      if (error === undefined) settled.add(event);
       return error;
-    };
-    this.#reader = openHistory(format, options, { add });
-  }
-
-  get remarks(): readonly string[] {
-    const { remarks, lines, hasSplitClients } = this.#reader;
-    return [
-      ...remarks,
-      ...(this.#completions?.remarks(lines) ?? []),
-      ...(hasSplitClients ? [SPLIT_CLIENTS_NOTE] : []),
-    ];
-  }
-
-  push(chunk: Uint8Array): readonly HistoryEvent[] {
-    return this.#takeDecodedEvents(this.#reader.push(chunk), false);
-  }
-
-  end(): readonly HistoryEvent[] {
-    return this.#takeDecodedEvents(this.#reader.end(), true);
-  }
-
-  #takeDecodedEvents(error: ReadError | undefined, isAll: boolean): readonly HistoryEvent[] {
-    if (error !== undefined) {
-      throw malformedHistoryError(this.#path, {
-        ...error,
-        type: error.code === undefined ? 'line' : 'history',
-      });
-    }
-    return this.#events.take(isAll);
-  }
+    },
+  });
+  return {
+    get remarks() {
+      const notes = [...reader.remarks, ...(completions?.remarks(reader.lines) ?? [])];
+      return reader.hasSplitClients ? [...notes, PROCESS_RENUMBERING_NOTE] : notes;
+    },
+    decode(chunk) {
+      const error = chunk === undefined ? reader.end() : reader.push(chunk);
+      if (error !== undefined) throw malformedHistoryError(path, error);
+      return settled.take(chunk === undefined);
+    },
+  };
 }

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import { detectFormat, openHistory, PlainText, type FormatName } from '../../../checker/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { iterateArchive, type ArchivedFile } from './archive.ts';
-import { byteSourceFromStream } from './byte-source.ts';
+import { byteSourceFromStream, FORMAT_SNIFF_BYTES } from './byte-source.ts';
 import {
   singleClientError,
   severalHistoriesError,
@@ -19,9 +19,6 @@ import {
   findEtcdReportDirectory,
   splitPath,
 } from './run-names.ts';
-
-/** The number of leading bytes that are inspected to decide whether a file is a history. */
-const HISTORY_SNIFF_BYTES = 1 << 16;
 
 interface ArchiveListing {
   readonly names: ReadonlySet<string>;
@@ -113,7 +110,7 @@ async function readHeadAndChecksum(
   let sum = 0;
   let isComplete = true;
   for await (const chunk of file.read()) {
-    if (length < HISTORY_SNIFF_BYTES) chunks.push(chunk);
+    if (length < FORMAT_SNIFF_BYTES) chunks.push(chunk);
     else isComplete = false;
     if (!isComplete && file.crc !== undefined) break;
     length += chunk.length;
@@ -143,7 +140,7 @@ function hasOperations(format: FormatName, bytes: Uint8Array, isComplete: boolea
 async function decompressHead(head: Uint8Array): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   try {
-    await using source = await byteSourceFromStream(Readable.from([head]), undefined);
+    await using source = await byteSourceFromStream(Readable.from([head]));
     for (let chunk = await source.next(); chunk.length > 0; chunk = await source.next()) {
       chunks.push(chunk);
     }
@@ -194,35 +191,23 @@ function noHistoryError(archive: string, inner: string, names: readonly string[]
   const error = (what: string, why: string, fix: string): UserError =>
     new UserError({ kind: 'usage', code: 'GONG-E273', what, why, fix });
   if (names.length === 0) {
-    return error(
-      `${archive} is an empty archive`,
-      'the archive contains no files',
-      'create the archive again',
-    );
+    const fix = 'create the archive again';
+    return error(`${archive} is an empty archive`, 'the archive contains no files', fix);
   }
   if (!exists) {
     const why = `the archive contains ${formatFileNames(names)}`;
-    return error(
-      `${archive} does not contain ${inner}`,
-      why,
-      `pass ${archive} alone to list the histories in it`,
-    );
+    const fix = `pass ${archive} alone to list the histories in it`;
+    return error(`${archive} does not contain ${inner}`, why, fix);
   }
   if (names.some((name) => SPREADSHEET_PART_PATTERN.test(name))) {
     const why = 'the file is a spreadsheet, which Gong cannot read';
-    return error(
-      `${archive} is not a history`,
-      why,
-      'save the sheet as CSV (UTF-8) and pass the CSV file',
-    );
+    const fix = 'save the sheet as CSV (UTF-8) and pass the CSV file';
+    return error(`${archive} is not a history`, why, fix);
   }
   if (nested !== undefined) {
     const why = `it contains the archive ${nested}, and Gong does not read nested archives`;
-    return error(
-      `no history in ${archive}`,
-      why,
-      'extract the outer archive and pass the inner one',
-    );
+    const fix = 'extract the outer archive and pass the inner one';
+    return error(`no history in ${archive}`, why, fix);
   }
   return error(
     `no history in ${archive}`,

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, statSync, type Dirent } from 'node:fs';
 import path from 'node:path';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import { readLeadingBytes, openFile, toReadError } from './byte-source.ts';
 import { detectArchiveKind, ARCHIVE_SNIFF_BYTES } from './compression.ts';
 import { selectHistoryFile } from './run-names.ts';
@@ -60,8 +61,8 @@ async function resolveHistoryPath(name: string): Promise<HistoryLocation> {
   const archived =
     stats === undefined ? await parseArchivePath(name) : { archive: name, inner: '.' };
   if (archived === undefined) return { path: name };
-  const { findHistoryInArchive: findArchived } = await import('./find-archived.ts');
-  return findArchived(archived);
+  const { findHistoryInArchive } = await import('./find-archived.ts');
+  return findHistoryInArchive(archived);
 }
 
 /** Parses `ARCHIVE:PATH`. Returns undefined if a file has that name or no prefix is an archive. */
@@ -80,10 +81,8 @@ export async function parseArchivePath(name: string): Promise<ArchivePath | unde
 async function isArchive(file: string): Promise<boolean> {
   try {
     await using source = await openFile(file);
-    return (
-      detectArchiveKind((await readLeadingBytes(source)).subarray(0, ARCHIVE_SNIFF_BYTES)) !==
-      undefined
-    );
+    const head = await readLeadingBytes(source);
+    return detectArchiveKind(head.subarray(0, ARCHIVE_SNIFF_BYTES)) !== undefined;
   } catch {
     return false;
   }
@@ -171,13 +170,9 @@ export function severalHistoriesError(
   histories: readonly string[],
   example: string = histories[0] ?? name,
 ): UserError {
-  const more = histories.length - LISTED_HISTORIES_MAX;
-  const listed = [
-    ...histories.slice(0, LISTED_HISTORIES_MAX),
-    ...(more > 0 ? [`and ${more} more`] : []),
-  ];
-  return new UserError({
-    kind: 'usage',
+  const listed = histories.slice(0, LISTED_HISTORIES_MAX);
+  if (listed.length < histories.length) listed.push(`and ${histories.length - listed.length} more`);
+  return usageError({
     code: 'GONG-E272',
     what: `${name} contains ${histories.length} histories`,
     why: `each history must be checked separately:${listed.map((each) => `\n          ${each}`).join('')}`,
@@ -186,8 +181,7 @@ export function severalHistoriesError(
 }
 
 function noHistoryError(directory: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E273',
     what: `${directory} is not a run directory`,
     why:
@@ -200,8 +194,7 @@ function noHistoryError(directory: string): UserError {
 
 /** Returns the error for one client's file, whose reads depend on the other clients' writes. */
 export function singleClientError(file: string, report: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E110',
     what: `${file} contains the operations of only one client`,
     why: 'the values that this client read were written by other clients, which have their own files',

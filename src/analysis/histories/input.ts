@@ -2,7 +2,12 @@ import { statSync } from 'node:fs';
 import { mayHaveTransactions } from '../../../checker/startup.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { FORMAT_SNIFF_BYTES, readLeadingBytes, type ByteSource } from './byte-source.ts';
+import {
+  decodeHead,
+  FORMAT_SNIFF_BYTES,
+  readLeadingBytes,
+  type ByteSource,
+} from './byte-source.ts';
 import { openHistorySource, STANDARD_INPUT, toReadError } from './source.ts';
 
 /** The limit for buffering a pipe whose first bytes show no transactions. */
@@ -32,7 +37,7 @@ export class HistoryInput implements AsyncDisposable {
     onWait: ((waitedNs: number) => void) | undefined,
   ) {
     this.path = path;
-    this.head = new TextDecoder().decode(head.subarray(0, FORMAT_SNIFF_BYTES));
+    this.head = decodeHead(head);
     this.mayHaveTransactions = mayHaveTransactions(this.head);
     this.#source = source;
     this.#isPipe = isPipe(path);
@@ -49,12 +54,8 @@ export class HistoryInput implements AsyncDisposable {
     let source: ByteSource | undefined;
     try {
       source = await openHistorySource(path);
-      const input = new HistoryInput(
-        path,
-        source,
-        await readLeadingBytes(source, FORMAT_SNIFF_BYTES),
-        onWait,
-      );
+      const head = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
+      const input = new HistoryInput(path, source, head, onWait);
       input.#reportPipeWaitTime(begin);
       return input;
     } catch (cause) {

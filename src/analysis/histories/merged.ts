@@ -6,7 +6,8 @@ import {
   type TimeUnit,
 } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import type { HistoryInput } from './input.ts';
 import {
   type ReadHistory,
@@ -86,9 +87,9 @@ function mergeLogs(
       return { columns, events, name, offsetNs: Number((clock?.zeroNs ?? 0n) - first) };
     }),
   );
-  const events = logs.reduce((sum, { history }) => sum + history.events, 0);
   const sum = (count: (history: ReadHistory) => number): number =>
     logs.reduce((total, { history }) => total + count(history), 0);
+  const events = sum((history) => history.events);
   const history = {
     columns: joinedColumns,
     shape,
@@ -137,10 +138,7 @@ function readLog(
   return readHistoryWithFallback(input, { ...options, reading: { ...options.reading, ...more } });
 }
 
-/**
- * Reads all logs with the same shape: a write-only log alone may not reveal that values are
- * key-value pairs.
- */
+/** A write-only log alone may not reveal that values are key-value pairs. */
 async function readWithCommonShape(
   inputs: readonly HistoryInput[],
   options: LogReadOptions,
@@ -172,10 +170,8 @@ async function alignClocks(
     const timeUnit = correctTimeUnit(log, logs);
     if (timeUnit === undefined) continue;
     const isIndependent = log.history.shape?.isIndependent ?? false;
-    logs[i] = timed({
-      ...log,
-      history: await readLog(log.input, options, { timeUnit, isIndependent }),
-    });
+    const history = await readLog(log.input, options, { timeUnit, isIndependent });
+    logs[i] = timed({ ...log, history });
   }
   if (new Set(logs.map(hasRelativeClock)).size > 1) throw incomparableClocksError(logs);
   return logs;
@@ -227,8 +223,7 @@ function shortenPaths(paths: readonly string[]): readonly string[] {
 }
 
 function noTimestampsError(path: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E275',
     what: `${path} cannot be merged with other logs`,
     why: 'its operations have no timestamps that are comparable with those of the other logs',
@@ -239,8 +234,7 @@ function noTimestampsError(path: string): UserError {
 function incomparableClocksError(logs: readonly ClientLogWithClock[]): UserError {
   const late = logs.find((log) => !hasRelativeClock(log));
   const early = logs.find(hasRelativeClock);
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E275',
     what: `${early?.input.path} and ${late?.input.path} cannot be merged`,
     why: 'one log uses dates or Unix time, and the other counts from an unknown starting point',

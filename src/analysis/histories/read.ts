@@ -6,7 +6,6 @@ import {
   toldNil,
   withPlainTexts,
   type ColumnError,
-  type ColumnReader,
   type ColumnResult,
   type FormatName,
   type Json,
@@ -15,10 +14,16 @@ import {
 } from '../../../checker/linearizability.ts';
 import { canUseStrictReader, isStrictJsonl } from '../../../checker/internal.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { FORMAT_SNIFF_BYTES, readLeadingBytes } from './byte-source.ts';
+import {
+  type ByteSource,
+  decodeHead,
+  FORMAT_SNIFF_BYTES,
+  readLeadingBytes,
+  toReadError,
+} from './byte-source.ts';
 import { listEtcdClientFiles, singleClientError } from './find-history.ts';
 import type { HistoryInput } from './input.ts';
-import { openHistorySource, toReadError, type ByteSource } from './source.ts';
+import { openHistorySource } from './source.ts';
 
 /** A history read from a file, stored in columns that worker threads can share. */
 export interface ReadHistory extends Omit<ReadColumns, 'torn'> {
@@ -75,13 +80,22 @@ export async function readHistory(
   path: string,
   options: ReadHistoryOptions = {},
 ): Promise<ReadHistory> {
-  const { guard = (work) => work() } = options;
+  const { reading = {}, signal, onRead, guard = (work) => work() } = options;
   let isWhole: boolean;
   let result: ColumnResult;
   try {
     await using source = options.source ?? (await openHistorySource(path));
-    const { reader, head } = await openReader(path, source, options.reading);
-    isWhole = await feedSourceToReader(path, { source, reader, head }, options);
+    let chunk = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
+    const { format, options: chosen } = resolveReadOptions(path, decodeHead(chunk), reading);
+    const bytesExpected = source.isCompressed ? 0 : (source.size ?? 0);
+    const reader = openColumns(format, chosen, { isShared: true, bytesExpected });
+    for (; chunk.length > 0; chunk = await source.next()) {
+      if (signal?.aborted === true) break;
+      const error = reader.push(chunk);
+      if (error !== undefined) throw malformedHistoryError(path, error);
+      onRead?.({ position: source.position, size: source.size });
+    }
+    isWhole = chunk.length === 0;
     result = guard(() => reader.finish(isWhole));
   } catch (cause) {
     throw toReadError(path, cause) ?? cause;
@@ -89,7 +103,7 @@ export async function readHistory(
   if (!result.ok) throw malformedHistoryError(path, result.error);
   const { torn, ...history } = result.history;
   const read = { ...history, isTorn: torn && isWhole, isWhole };
-  if (options.reading?.values !== 'text') return read;
+  if (reading.values !== 'text') return read;
   return { ...read, columns: guard(() => withPlainTexts(read.columns)) };
 }
 
@@ -127,18 +141,6 @@ export async function readHistoryWithFallback(
   }
 }
 
-/** Reads the first bytes of a file and opens a reader for its format. */
-async function openReader(
-  path: string,
-  source: ByteSource,
-  reading: HistoryReadSettings = {},
-): Promise<{ readonly reader: ColumnReader; readonly head: Uint8Array }> {
-  const head = await readLeadingBytes(source, FORMAT_SNIFF_BYTES);
-  const { format, options } = resolveReadOptions(path, decodeHead(head), reading);
-  const bytesExpected = source.isCompressed ? 0 : (source.size ?? 0);
-  return { reader: openColumns(format, options, { isShared: true, bytesExpected }), head };
-}
-
 /**
  * Determines the format and read options from a file's first bytes and the flags.
  *
@@ -148,19 +150,10 @@ export function resolveReadOptions(
   path: string,
   head: string,
   reading: HistoryReadSettings,
-): {
-  readonly format: FormatName;
-  readonly options: ReadOptions;
-  /** Options that apply after reading. */
-  readonly afterwards: Pick<HistoryReadSettings, 'firstStates' | 'values'>;
-} {
-  const {
-    format = resolveFormat(path, head, reading),
-    nil,
-    firstStates,
-    values,
-    ...more
-  } = reading;
+): { readonly format: FormatName; readonly options: ReadOptions } {
+  // Initial states and `values` apply only after reading.
+  const { format: givenFormat, nil, firstStates: _states, values: _values, ...more } = reading;
+  const format = givenFormat ?? resolveFormat(path, head, reading);
   if (format === 'etcd') requireAllClients(path);
   const declaredNil = toldNil(head);
   const nilMeaning = nil ?? declaredNil;
@@ -169,12 +162,11 @@ export function resolveReadOptions(
     ...(nilMeaning === undefined ? {} : { nil: nilMeaning }),
     ...(declaredNil === undefined ? {} : { isAnswerApart: true }),
   };
-  const afterwards = { firstStates, values };
-  if (format !== 'jsonl') return { format, options, afterwards };
+  if (format !== 'jsonl') return { format, options };
   const { isIndependent, isTransactional, ...others } = options;
   const isStated = isIndependent === true || isTransactional === true;
   const isNative = !isStated && canUseStrictReader(others) && isStrictJsonl(head, options);
-  return { format, options: isNative ? others : { nil: 'absent', ...options }, afterwards };
+  return { format, options: isNative ? others : { nil: 'absent', ...options } };
 }
 
 /** Returns the meaning of a nil read in the file. Throws GONG-E108 if the format is unknown. */
@@ -195,18 +187,14 @@ function requireAllClients(path: string): void {
   throw singleClientError(path, report);
 }
 
-export function decodeHead(head: Uint8Array): string {
-  return new TextDecoder().decode(head.subarray(0, FORMAT_SNIFF_BYTES));
-}
-
 function resolveFormat(path: string, text: string, { mapping }: HistoryReadSettings): FormatName {
   // A damaged or empty `.jsonl` file is still read as JSONL, which gives a better error.
   const format = detectFormat(text) ?? (/\.jsonl(?:\.\w+)?$/i.test(path) ? 'jsonl' : undefined);
   // Other Porcupine-based tests use etcd's field names; a field mapping marks such a file.
   if (format === 'etcd' && mapping !== undefined) return 'json';
-  if (format !== undefined && !text.startsWith(JEPSEN_FILE_MAGIC)) return format;
-  if (text.trim() === '') return 'jsonl';
   const isJepsen = text.startsWith(JEPSEN_FILE_MAGIC);
+  if (format !== undefined && !isJepsen) return format;
+  if (text.trim() === '') return 'jsonl';
   throw new UserError({
     kind: 'usage',
     code: 'GONG-E108',
@@ -223,42 +211,19 @@ function resolveFormat(path: string, text: string, { mapping }: HistoryReadSetti
   });
 }
 
-/** Feeds the source to the reader. Returns false if aborted before the end of the file. */
-async function feedSourceToReader(
-  path: string,
-  parts: { readonly source: ByteSource; readonly reader: ColumnReader; readonly head: Uint8Array },
-  { signal, onRead }: ReadHistoryOptions,
-): Promise<boolean> {
-  const { source, reader } = parts;
-  let chunk = parts.head;
-  while (chunk.length > 0) {
-    if (signal?.aborted === true) return false;
-    const error = reader.push(chunk);
-    if (error !== undefined) throw malformedHistoryError(path, error);
-    onRead?.({ position: source.position, size: source.size });
-    chunk = await source.next();
-  }
-  return true;
-}
-
 /** A line is not a valid event, or an event is inconsistent with the preceding events. */
 class MalformedHistoryError extends UserError {
   problem: ColumnError['code'];
 }
 
-export function malformedHistoryError(path: string, error: ColumnError): UserError {
+export function malformedHistoryError(path: string, error: Omit<ColumnError, 'type'>): UserError {
   const column = error.column === undefined ? '' : `:${error.column}`;
   const what = `${path}:${error.line}${column}: ${error.message}`;
   if (error.code !== undefined) {
+    const why = PAIRING_ERROR_REASONS[error.code];
     const fix =
       'correct the history or the recorder that wrote it; for the logs of several clients, pass --merge';
-    const parts = {
-      kind: 'usage',
-      code: 'GONG-E103',
-      what,
-      why: PAIRING_ERROR_REASONS[error.code],
-      fix,
-    } as const;
+    const parts = { kind: 'usage', code: 'GONG-E103', what, why, fix } as const;
     return Object.assign(new MalformedHistoryError(parts), { problem: error.code });
   }
   return new MalformedHistoryError({

@@ -1,9 +1,8 @@
 /** The names of a run's history file in order of preference: Gong's, then Jepsen's. */
 const RUN_HISTORY_FILE_NAMES = ['history.jsonl', 'history.edn', 'history.txt', 'jepsen.log'];
-const COMPRESSION_SUFFIXES = ['', '.gz', '.zst'];
 const OPERATIONS_FILE_NAME = 'operations.json';
 /** Directories that hold partial histories: one per key in Jepsen, one per failure in Gong. */
-const PARTIAL_HISTORY_DIRECTORIES = /(?:^|\/)(?:independent|failure)\//;
+const PARTIAL_HISTORY_PATH = /(?:^|\/)(?:independent|failure)\//;
 const DERIVED_FILES = ['ops.csv', 'summary.csv', 'stale.csv', 'cluster.jsonl'];
 const HISTORY_EXTENSIONS = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?:\.gz|\.zst)?$/i;
 /** Matches the metadata files that macOS adds to archives. */
@@ -11,18 +10,18 @@ const MACOS_METADATA = /(?:^|\/)(?:__MACOSX\/|\._)/;
 
 /** The histories among the files of a directory or archive, as `/`-separated paths. */
 export interface HistoryPaths {
-  /**
-   * The history file of each run; for an etcd robustness report, its directory (`.` for the root).
-   */
+  /** Each run's history file; for an etcd robustness report, its directory (`.`: the root). */
   readonly runs: readonly string[];
   /** Files outside run directories whose names suggest a history. */
   readonly standalone: readonly string[];
 }
 
+function withCompressedNames(names: readonly string[]): readonly string[] {
+  return names.flatMap((name) => [name, `${name}.gz`, `${name}.zst`]);
+}
+
 export function selectHistoryFile(names: readonly string[]): string | undefined {
-  return RUN_HISTORY_FILE_NAMES.flatMap((name) =>
-    COMPRESSION_SUFFIXES.map((ending) => name + ending),
-  )
+  return withCompressedNames(RUN_HISTORY_FILE_NAMES)
     .map((known) =>
       names.includes(known) ? known : names.find((name) => name.toLowerCase() === known),
     )
@@ -41,18 +40,12 @@ export function findEtcdReportDirectory(path: string): string | undefined {
 
 /** Finds histories by file name alone. */
 export function findHistoriesByName(files: readonly string[]): HistoryPaths {
-  const directories = new Map<string, string[]>();
-  for (const file of files.filter(
-    (path) => mayBeHistory(path) && !PARTIAL_HISTORY_DIRECTORIES.test(path),
-  )) {
-    const [directory, name] = splitPath(file);
-    const names = directories.get(directory);
-    if (names === undefined) directories.set(directory, [name]);
-    else names.push(name);
-  }
+  const candidates = files.filter((path) => mayBeHistory(path) && !PARTIAL_HISTORY_PATH.test(path));
+  const runFiles = withCompressedNames([...DERIVED_FILES, ...RUN_HISTORY_FILE_NAMES]);
   const runs = new Set<string>();
   const standalone: string[] = [];
-  for (const [directory, names] of directories) {
+  for (const [directory, paths] of Map.groupBy(candidates, (path) => splitPath(path)[0])) {
+    const names = paths.map((path) => splitPath(path)[1]);
     const prefix = directory === '.' ? '' : `${directory}/`;
     const history = selectHistoryFile(names);
     if (history !== undefined) runs.add(prefix + history);
@@ -61,17 +54,10 @@ export function findHistoriesByName(files: readonly string[]): HistoryPaths {
       if (names.includes(OPERATIONS_FILE_NAME)) runs.add(report);
       continue;
     }
-    const known = history === undefined ? [] : [...DERIVED_FILES, ...RUN_HISTORY_FILE_NAMES];
-    standalone.push(
-      ...names
-        .filter(
-          (name) =>
-            !known.some((its) =>
-              COMPRESSION_SUFFIXES.some((ending) => name.toLowerCase() === its + ending),
-            ),
-        )
-        .map((name) => prefix + name),
-    );
+    for (const name of names) {
+      const isRunFile = history !== undefined && runFiles.includes(name.toLowerCase());
+      if (!isRunFile) standalone.push(prefix + name);
+    }
   }
   return { runs: [...runs], standalone };
 }

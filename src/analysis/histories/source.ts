@@ -18,8 +18,7 @@ import {
 } from './find-history.ts';
 import { rejectUnsupportedFormat } from './compression.ts';
 
-export { listEtcdClientFiles, STANDARD_INPUT, toReadError };
-export type { ByteSource };
+export { STANDARD_INPUT, toReadError };
 
 /**
  * Opens the history at a path (see `findHistory`), or standard input (`-`). The source yields
@@ -44,14 +43,14 @@ export async function openHistorySource(path: string): Promise<ByteSource> {
 }
 
 async function openByteSource(name: string): Promise<ByteSource> {
-  if (name === STANDARD_INPUT) return byteSourceFromStream(process.stdin, undefined);
+  if (name === STANDARD_INPUT) return byteSourceFromStream(process.stdin);
   const clientPaths = listEtcdClientFiles(name);
   if (clientPaths.length > 0)
-    return byteSourceFromStream(Readable.from(concatenateFiles(clientPaths)), undefined);
+    return byteSourceFromStream(Readable.from(concatenateFiles(clientPaths)));
   const archived = await parseArchivePath(name);
   if (archived === undefined) return openFile(name);
-  const { readArchivedFile: readArchived } = await import('./archive.ts');
-  return byteSourceFromStream(Readable.from(readArchived(archived)), undefined);
+  const { readArchivedFile } = await import('./archive.ts');
+  return byteSourceFromStream(Readable.from(readArchivedFile(archived)));
 }
 
 async function* concatenateFiles(files: readonly string[]): AsyncGenerator<Buffer, void, void> {
@@ -134,22 +133,19 @@ class TextSource implements ByteSource {
     const line = before + countLines(text.subarray(0, at)) + 1;
     const begin = text.lastIndexOf(NEWLINE_BYTE, at - 1) + 1;
     const left = at === 0 ? '' : text.toString('utf8', Math.max(begin, at - 20), at);
-    const found = `0x${(text[at] ?? 0).toString(16).toUpperCase().padStart(2, '0')}`;
-    return invalidUtf8Error(`${this.#name}:${line}`, found, left);
+    const byte = `0x${(text[at] ?? 0).toString(16).toUpperCase().padStart(2, '0')}`;
+    const after = left.trim() === '' ? '' : ` after "${left.replace(/^\uFFFD+/, '').trimStart()}"`;
+    const location = `${this.#name}:${line}`;
+    return new UserError({
+      kind: 'usage',
+      code: 'GONG-E271',
+      what: `${location}: the byte ${byte}${after} is not valid UTF-8`,
+      why: 'the file is damaged, or uses a legacy encoding that Gong cannot detect',
+      fix:
+        'save the file as UTF-8 ("CSV UTF-8" in a spreadsheet), or run iconv -f WINDOWS-1252 -t ' +
+        'UTF-8 FILE > NEW',
+    });
   }
-}
-
-function invalidUtf8Error(location: string, byte: string, left: string): UserError {
-  const after = left.trim() === '' ? '' : ` after "${left.replace(/^\uFFFD+/, '').trimStart()}"`;
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E271',
-    what: `${location}: the byte ${byte}${after} is not valid UTF-8`,
-    why: 'the file is damaged, or uses a legacy encoding that Gong cannot detect',
-    fix:
-      'save the file as UTF-8 ("CSV UTF-8" in a spreadsheet), or run iconv -f WINDOWS-1252 -t ' +
-      'UTF-8 FILE > NEW',
-  });
 }
 
 /** Counts the lines in the first `end` bytes of a file's text. */
@@ -213,10 +209,7 @@ function findInvalidByte(text: Uint8Array): number {
   return completeBefore(right).length;
 }
 
-/**
- * Reads an entire small text file, such as a run's manifest. Throws like `openHistorySource`, or
- * GONG-E101.
- */
+/** Reads a small file, such as a manifest. Throws like `openHistorySource`, or GONG-E101. */
 export async function readText(path: string): Promise<string> {
   try {
     await using source = await openHistorySource(path);

@@ -3,6 +3,9 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 export const DEFAULT_TIME_BUDGET_NS: number = 60 * SECOND;
 export const MEMORY_BYTES_MAX: number = 2 * 1024 ** 3;
 
+/** Long-running work yields to the event loop this often, so that signals and messages arrive. */
+export const YIELD_INTERVAL_NS: number = 20 * MILLISECOND;
+
 /** Reading time that is not charged to the budget, so that a tiny budget can read a small file. */
 const UNBUDGETED_READ_NS = SECOND;
 /** Memory allowed beyond the budget for modules, buffers and garbage. */
@@ -19,9 +22,7 @@ export interface AnalysisLimits {
   readonly signal?: AbortSignal | undefined;
   /** Reading time that is not charged to the budget. Default 1 s. */
   readonly freeReadNs?: number | undefined;
-  /**
-   * True if other work shares this process, so its resident size must not count against the budget.
-   */
+  /** True if other work shares this process, so its resident size is not charged. */
   readonly isMemoryShared?: boolean;
   /** A monotonic clock in nanoseconds. Defaults to the system's. */
   readonly now?: (() => number) | undefined;

@@ -1,9 +1,4 @@
-import type {
-  EngineName,
-  IsolationResult,
-  QueueElements,
-  SetElements,
-} from '../../../checker/index.ts';
+import type { IsolationResult, QueueElements, SetElements } from '../../../checker/index.ts';
 import type { ReadHistoryOptions, HistoryReadSettings } from '../histories/read.ts';
 import type {
   HistoryInterpretation,
@@ -13,6 +8,7 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { StopReason, AnalysisLimits } from './analysis-budget.ts';
 import type { JudgeProgress } from './decide-all.ts';
 import type { RunCheckSettings } from './interpretation.ts';
+import type { KeyCheckOptions } from './prove.ts';
 
 /** The files of a history, with the user's options and the facts of the run that recorded it. */
 export interface HistoryRequest extends AnalysisLimits {
@@ -32,15 +28,9 @@ export interface HistoryRequest extends AnalysisLimits {
   readonly onRead?: ReadHistoryOptions['onRead'];
 }
 
-export interface AnalysisRequest extends HistoryRequest {
+export interface AnalysisRequest extends HistoryRequest, KeyCheckOptions {
   /** The maximum error of each client's clock. By default the clocks are assumed to agree. */
   readonly clockErrorNs?: number | undefined;
-  /** Forces a checking engine. By default the best engine is chosen for each key. */
-  readonly engine?: EngineName | undefined;
-  /** Whether an independent verifier replays witnesses and cycles. Default true. */
-  readonly isVerified?: boolean | undefined;
-  /** The time for minimizing each counterexample. Defaults to the remaining budget. */
-  readonly explainNs?: number | undefined;
   /** For register transactions, also compute the verdict of the model `multi-register`. */
   readonly needsModelVerdict?: boolean | undefined;
   /** Called after each key has been checked. */

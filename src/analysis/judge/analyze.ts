@@ -54,14 +54,14 @@ export async function analyzeWithSelection(
     );
     if (loaded === undefined) throw new ReadAbortedError('interrupted');
     allowance.endReading();
-    const analysis =
-      loaded.type === 'operations'
-        ? await (
-            await import('./analyze-operations.ts')
-          ).analyzeOperations(loaded, request, allowance)
-        : await (
-            await import('./isolation/analyze.ts')
-          ).analyzeTransactions(loaded, request, allowance);
+    let analysis: Analysis;
+    if (loaded.type === 'operations') {
+      const { analyzeOperations } = await import('./analyze-operations.ts');
+      analysis = await analyzeOperations(loaded, request, allowance);
+    } else {
+      const { analyzeTransactions } = await import('./isolation/analyze.ts');
+      analysis = await analyzeTransactions(loaded, request, allowance);
+    }
     if (paths.length === 1 || clockErrorNs !== undefined) return analysis;
     if (loaded.type === 'transactions' && !loaded.interpretation.hasRealTime) return analysis;
     return { ...analysis, remarks: [...analysis.remarks, SYNCHRONIZED_CLOCKS_NOTE] };
@@ -77,7 +77,7 @@ export async function analyzeWithSelection(
  * Loads a history like `analyze`, for callers that measure it without checking it.
  *
  * @returns the operations or, if no built-in model applies, the name of the kind of history
- * @throws UserError like `analyze`; ReadingStopped
+ * @throws UserError like `analyze`; ReadAbortedError
  */
 export async function loadOperations(request: HistoryRequest): Promise<LoadedOperations | string> {
   const { choice, known } = planAnalysis(request);
@@ -91,9 +91,7 @@ export async function loadOperations(request: HistoryRequest): Promise<LoadedOpe
 const SYNCHRONIZED_CLOCKS_NOTE =
   'the clocks of all logs are assumed to be synchronized; to allow for clock skew, pass --clock-error 5ms';
 
-/**
- * Chooses the user's model over the run's. `known` is set if the run determines the interpretation.
- */
+/** The user's model overrides the run's. `known` is set if the run decides the interpretation. */
 function planAnalysis(request: HistoryRequest): {
   readonly choice: CheckSelection;
   readonly known?: HistoryInterpretation;
@@ -113,7 +111,7 @@ function makeLoadRequest(request: AnalysisRequest, choice: LoadRequest['choice']
 /**
  * Reads a history and classifies it as operations or transactions, without checking it.
  *
- * @throws UserError if the input is invalid or ambiguous or the flags do not apply; ReadingStopped
+ * @throws UserError if the input is invalid or ambiguous or the flags do not apply; ReadAbortedError
  */
 async function loadHistory(
   logs: HistoryFiles,

@@ -1,6 +1,10 @@
 import { assertNever, assert } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
-import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX } from './analysis-budget.ts';
+import {
+  type AnalysisLimits,
+  DEFAULT_TIME_BUDGET_NS,
+  MEMORY_BYTES_MAX,
+} from './analysis-budget.ts';
 import { judgeFile } from './judge.ts';
 import type { LiveProgressCounts, Violation } from './live-judge.ts';
 import type { JudgeVerdict, ReportedFailure } from '../../results/verdict.ts';
@@ -52,21 +56,12 @@ export interface BackgroundJudgeOptions {
   readonly program?: URL;
   /** The heap limit of the thread. Default 512. */
   readonly heapMebibytesMax?: number;
-  /**
-   * How long the thread may be silent beyond its budget before it is considered stuck. Default 60
-   * s.
-   */
+  /** The silence beyond its budget after which the thread counts as stuck. Default 60 s. */
   readonly patienceNs?: number;
 }
 
-export interface VerdictOptions {
-  /** The time budget for the remaining keys. Default 60 s. */
-  readonly budgetNs?: number;
-  /** The memory budget for the search on one key. Default 2 GiB. */
-  readonly memoryBytesMax?: number;
-  /** On abort, the keys that are still unchecked become `unknown`. */
-  readonly signal?: AbortSignal | undefined;
-}
+/** The limits for checking the keys that remain at the end of the run. */
+export type VerdictOptions = Pick<AnalysisLimits, 'budgetNs' | 'memoryBytesMax' | 'signal'>;
 
 /**
  * Checks a history in a low-priority thread while it is being written, so that the verdict is ready
@@ -79,16 +74,14 @@ export class BackgroundJudge implements AsyncDisposable {
   /** The thread's verdict, or undefined if the thread failed. */
   readonly #judged: Promise<JudgeVerdict | undefined>;
   readonly #violated = new AbortController();
-  #violation: Violation | undefined;
+  /** Aborts when a violation is found. */
+  readonly violated: AbortSignal = this.#violated.signal;
+  /** The first violation that was found. Always undefined unless `isWatching` is set. */
+  violation: Violation | undefined;
   /** The first violation, recorded even if `isWatching` is false. */
   #failure: ReportedFailure | undefined;
-  #counts: LiveProgressCounts = {
-    lines: 0,
-    timeNs: 0,
-    keysDecided: 0,
-    keysInvalid: 0,
-    keysOpen: 0,
-  };
+  /** The checker's progress, up to half a second old. */
+  counts: LiveProgressCounts = { lines: 0, timeNs: 0, keysDecided: 0, keysInvalid: 0, keysOpen: 0 };
   /** How long the thread may be silent. There is no limit before `verdict` is called. */
   #silenceNsMax = Infinity;
 
@@ -105,36 +98,15 @@ export class BackgroundJudge implements AsyncDisposable {
     this.#judged = this.#requestVerdict();
   }
 
-  /** The first violation that was found. Always undefined unless `isWatching` is set. */
-  get violation(): Violation | undefined {
-    return this.#violation;
-  }
-
-  /** Aborts when a violation is found. */
-  get violated(): AbortSignal {
-    return this.#violated.signal;
-  }
-
-  /** The checker's progress, up to half a second old. */
-  get counts(): LiveProgressCounts {
-    return this.#counts;
-  }
-
   /** Reports that no operation on the key is invoked at or after this 0-based line. */
   keyFinished(key: string, line: number): void {
     this.#thread.notify({ type: 'finished', key, line });
   }
 
-  /**
-   * Returns the same verdict as `judgeFile` on the complete file, but sooner. Throws like
-   * `judgeFile`.
-   */
+  /** Returns or throws like `judgeFile` on the complete file, but sooner. */
   async verdict(options: VerdictOptions = {}): Promise<JudgeVerdict> {
-    const {
-      budgetNs = DEFAULT_TIME_BUDGET_NS,
-      memoryBytesMax = MEMORY_BYTES_MAX,
-      signal,
-    } = options;
+    const { budgetNs = DEFAULT_TIME_BUDGET_NS, memoryBytesMax = MEMORY_BYTES_MAX } = options;
+    const { signal } = options;
     const { patienceNs = STUCK_THREAD_GRACE_NS } = this.#options;
     const interrupt = (): void => {
       this.#thread.notify({ type: 'interrupt' });
@@ -186,12 +158,12 @@ export class BackgroundJudge implements AsyncDisposable {
     this.#thread.setResponseTimeout(this.#silenceNsMax);
     switch (progress.type) {
       case 'counts':
-        this.#counts = progress.counts;
+        this.counts = progress.counts;
         break;
       case 'violation':
         this.#failure = progress.failure;
         if (this.#options.isWatching !== true) break;
-        this.#violation = progress.violation;
+        this.violation = progress.violation;
         this.#violated.abort();
         break;
       default:
@@ -213,7 +185,6 @@ function addLiveViolation(verdict: JudgeVerdict, failure: ReportedFailure): Judg
     `the final check missed a violation that live checking found: ${failure.sentence}`,
   );
   const unknown = verdict.unknown.filter(({ key }) => key !== failure.key);
-  const { keys } = verdict;
   // When reading was interrupted, the key may be missing from the verdict.
   const isCounted = unknown.length < verdict.unknown.length;
   const selection = new FailureSelection();
@@ -224,18 +195,7 @@ function addLiveViolation(verdict: JudgeVerdict, failure: ReportedFailure): Judg
   }
   engines[failure.engine] = (engines[failure.engine] ?? 0) + 1;
   const { failures, stale } = selection.selected(failure.duringFaults);
-  return {
-    ...verdict,
-    valid: false,
-    keys: {
-      ...keys,
-      total: keys.total + (isCounted ? 0 : 1),
-      invalid: 1,
-      unknown: unknown.length,
-    },
-    engines,
-    failures,
-    stale,
-    unknown,
-  };
+  const total = verdict.keys.total + (isCounted ? 0 : 1);
+  const keys = { ...verdict.keys, total, invalid: 1, unknown: unknown.length };
+  return { ...verdict, valid: false, keys, engines, failures, stale, unknown };
 }

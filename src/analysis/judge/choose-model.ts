@@ -16,7 +16,8 @@ import { strictMultiRegister, withProcessPerSession } from '../../../checker/int
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
 import type { InitialStates, ReadHistory } from '../histories/read.ts';
 import { defined } from '../../lib/assert.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import { acceptsInitialStates } from './initial-states.ts';
 import { oneEventPerLine, type LineMapper } from './verdict.ts';
 
@@ -73,35 +74,27 @@ export function bindModel(
         'order of their elements',
     );
   }
-  const columns = catchModelFaults(name, read, model, () => {
-    const malformed = findMalformed(read.columns, model);
-    if (malformed !== undefined) {
-      throw malformedOperationError(
-        formatLocation(name, read, malformed.line - 1),
-        malformed.message,
-        model.name,
-      );
-    }
-    if (model.structure === 'reentrant-mutex') return withProcessPerSession(read.columns);
-    if (model.keyOf === undefined) return read.columns;
-    return withKeys(read.columns, (operation) => model.keyOf?.(operation) ?? '');
-  });
-  const history = { ...read, columns, remarks };
-  return { name, history, model, isGuessed, ...(drained && { recorded }) };
-}
-
-function catchModelFaults<T>(name: string, history: ReadHistory, model: Model, work: () => T): T {
   try {
-    return work();
+    const history = { ...read, columns: prepareColumns(name, read, model), remarks };
+    return { name, history, model, isGuessed, ...(drained && { recorded }) };
   } catch (cause) {
-    throw wrapModelFault(cause, { name, history, model });
+    throw wrapModelFault(cause, { name, history: read, model });
   }
 }
 
-/**
- * Converts a custom model's failure into an error that names the operation. Returns other errors as
- * is.
- */
+/** Validates the operations, and assigns their keys and processes as the model requires. */
+function prepareColumns(name: string, history: ReadHistory, model: Model): ReadHistory['columns'] {
+  const malformed = findMalformed(history.columns, model);
+  if (malformed !== undefined) {
+    const where = formatLocation(name, history, malformed.line - 1);
+    throw malformedOperationError(where, malformed.message, model.name);
+  }
+  if (model.structure === 'reentrant-mutex') return withProcessPerSession(history.columns);
+  if (model.keyOf === undefined) return history.columns;
+  return withKeys(history.columns, (operation) => model.keyOf?.(operation) ?? '');
+}
+
+/** Converts a custom model's failure, but no other error, into one that names the operation. */
 export function wrapModelFault(
   cause: unknown,
   { name, history, model }: Pick<HistoryWithModel, 'name' | 'history' | 'model'>,
@@ -121,8 +114,7 @@ function formatLocation(name: string, history: ReadHistory, index: number): stri
 }
 
 function malformedOperationError(where: string, message: string, model: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E104',
     what: `${where}: ${message}`,
     why: `the operation is not valid for the model ${model}`,
@@ -148,8 +140,7 @@ export function findModel(name: string): Model {
   const model = MODELS.values().find((its) => normalizeName(its.name) === plain);
   if (model !== undefined) return model;
   const level = parseLevel(name);
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E105',
     what: `unknown model "${name}"`,
     why: `known models: ${[...MODELS.keys()].join(', ')}; for transactions list-append, rw-register`,
@@ -187,8 +178,7 @@ export function guessModel(
   const found = [...functions].join(', ');
   const foreign = [...functions].filter((f) => !models.some((each) => each.functions.includes(f)));
   const isForeign = foreign.length > 0;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E106',
     what: `${path}: no model supports ${isForeign ? foreign.join(', ') : `all of ${found}`}`,
     why:
@@ -208,8 +198,7 @@ export function modelFaultError(parts: {
   readonly why: string;
   readonly cause?: unknown;
 }): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E109',
     what: `${parts.where}: the model ${parts.model} failed on this operation`,
     why: parts.why,

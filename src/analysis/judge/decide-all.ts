@@ -2,13 +2,14 @@ import { setImmediate } from 'node:timers/promises';
 import { GRACE_NS, type GroupedColumns, type Model } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { makeUnsearchedVerdict, type KeyPartition } from './key-partition.ts';
+import { YIELD_INTERVAL_NS } from './analysis-budget.ts';
+import type { KeyPartition } from './key-partition.ts';
 import type { CheckerThreadPool, PoolOptions } from './pool.ts';
 import {
   needsMoreTime,
   prove,
   mergeKeyResults,
-  makeResultWithoutSearch,
+  makeUnsearchedResult,
   type KeyResult,
   type KeyCheckOptions,
 } from './prove.ts';
@@ -51,8 +52,6 @@ export interface DecideOptions extends KeyCheckOptions {
   readonly sharing?: WorkerOptions | undefined;
 }
 
-/** The approximate interval at which the search yields to the event loop. */
-const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 /** The minimum work that justifies worker threads: about twice a thread's startup time. */
 const WORKER_START_DELAY_NS = 60 * MILLISECOND;
 /** The fraction of the time budget for the first round. A lone key gets the entire budget. */
@@ -120,21 +119,20 @@ class RoundScheduler implements Disposable {
   }
 
   async decide(): Promise<readonly KeyResult[]> {
-    const { now, deadlineNs } = this.#options;
+    const { now, deadlineNs, memoryBytesMax } = this.#options;
     const keys = this.#parts.map((_, key) => key);
     const isOnly = keys.length === 1;
     const first = isOnly
       ? deadlineNs
       : this.#begin + FIRST_ROUND_SHARE * (deadlineNs - this.#begin);
     const size = (key: number): number => this.#getKeyPartition(key).operations;
-    const { memoryBytesMax } = this.#options;
     const mostLanes = this.#isPoolPossible ? 1 + (this.#options.sharing?.threads ?? 0) : 1;
     const isCrowded = mostLanes > 1;
     const memory = memoryBytesMax / mostLanes;
     const bySize = keys.toSorted((a, b) => size(b) - size(a));
     await this.#runRound(bySize, { deadlineNs: first, memory, isBySize: true });
     const crowdedOut = (key: number): boolean =>
-      isCrowded && isShortOfMemory(defined(this.#proved[key], 'the key has a result'));
+      isCrowded && isShortOfMemory(this.#getKeyResult(key));
     for (;;) {
       const left = deadlineNs - now();
       if (this.#isInterrupted() || left <= 0) break;
@@ -142,10 +140,8 @@ class RoundScheduler implements Disposable {
       // Keys that need more time and keys that need more memory get about the same share.
       const crowded = bySize.filter(crowdedOut).length;
       const forThese = left * (unsettled.length / Math.max(1, unsettled.length + crowded));
-      const share = Math.min(
-        forThese,
-        (forThese * this.#countCheckingThreads()) / unsettled.length,
-      );
+      const lanes = this.#countCheckingThreads();
+      const share = Math.min(forThese, (forThese * lanes) / unsettled.length);
       const worthwhile = unsettled.filter(
         (key) => share > RETRY_TIME_FACTOR * (this.#shares[key] as number),
       );
@@ -158,16 +154,13 @@ class RoundScheduler implements Disposable {
       this.#isPoolPossible = false;
       await this.#runRound(alone, { deadlineNs, memory: memoryBytesMax, isBySize: false });
     }
-    return this.#proved.map((proved) => defined(proved, 'every key was decided'));
+    return keys.map((key) => this.#getKeyResult(key));
   }
 
   async #runRound(keys: readonly number[], limits: RoundLimits): Promise<void> {
     this.#open = new Set(keys);
-    this.#queue = createWorkQueue(
-      keys,
-      (key) => this.#getKeyPartition(key).operations,
-      limits.isBySize,
-    );
+    const size = (key: number): number => this.#getKeyPartition(key).operations;
+    this.#queue = createWorkQueue(keys, size, limits.isBySize);
     const left = limits.deadlineNs - this.#options.now();
     // These shares are estimates for the workers' keys; this thread overwrites those of its own.
     for (const [at, key] of keys.entries()) {
@@ -177,25 +170,17 @@ class RoundScheduler implements Disposable {
     await this.#checkQueuedKeys(this.#queue, limits);
     await this.#pool?.waitUntilIdle();
     for (const [key, reason] of this.#pool?.fatalKeys ?? []) {
-      this.#recordKeyResult(
-        key,
-        makeResultWithoutSearch(makeUnsearchedVerdict(this.#getKeyPartition(key), reason)),
-      );
+      this.#recordKeyResult(key, makeUnsearchedResult(this.#getKeyPartition(key), reason));
     }
     // The calling thread checks the keys that a crashed or failed worker left behind.
     if (this.#open.size > 0 && !this.#isInterrupted() && !this.#isOverdue()) {
-      this.#queue = createWorkQueue(
-        [...this.#open],
-        (key) => this.#getKeyPartition(key).operations,
-        limits.isBySize,
-      );
+      this.#queue = createWorkQueue([...this.#open], size, limits.isBySize);
       await this.#checkQueuedKeys(this.#queue, limits);
     }
     const reason = this.#isInterrupted() ? 'interrupted' : 'time';
-    for (const key of this.#open)
-      this.#proved[key] ??= makeResultWithoutSearch(
-        makeUnsearchedVerdict(this.#getKeyPartition(key), reason),
-      );
+    for (const key of this.#open) {
+      this.#proved[key] ??= makeUnsearchedResult(this.#getKeyPartition(key), reason);
+    }
   }
 
   /** Checks keys in the calling thread until the queue is empty. */
@@ -246,12 +231,12 @@ class RoundScheduler implements Disposable {
 
   async #startPool(): Promise<void> {
     const { sharing, engine, isVerified, explainNs } = this.#options;
-    const { history, ...rest } = defined(sharing, 'sharing is enabled');
-    const [{ CheckerThreadPool: Threads }, { shareHistory }] = await Promise.all([
+    const { history, ...rest } = defined(sharing, 'the thread pool has no worker options');
+    const [{ CheckerThreadPool }, { shareHistory }] = await Promise.all([
       import('./pool.ts'),
       import('./shared-history.ts'),
     ]);
-    this.#pool = new Threads({
+    this.#pool = new CheckerThreadPool({
       ...rest,
       engine,
       isVerified,
@@ -266,7 +251,7 @@ class RoundScheduler implements Disposable {
     if (this.#pool === undefined || this.#queue === undefined) return;
     const leftNs = deadlineNs - this.#options.now();
     const lanes = this.#countCheckingThreads();
-    this.#pool.begin({ queue: this.#queue, leftNs, lanes, memoryBytesMax: memory });
+    this.#pool.startWorkers({ queue: this.#queue, lanes, memoryBytesMax: memory }, leftNs);
   }
 
   #recordKeyResult(key: number, proved: KeyResult): void {
@@ -301,7 +286,7 @@ class RoundScheduler implements Disposable {
   }
 
   #getKeyResult(key: number): KeyResult {
-    return defined(this.#proved[key], 'every key was decided');
+    return defined(this.#proved[key], 'a key has no result after its checking round');
   }
 }
 

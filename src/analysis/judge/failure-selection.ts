@@ -17,11 +17,6 @@ interface StaleReadCandidate {
   readonly stale: ReportedStaleRead;
 }
 
-export interface SelectedFailures extends Pick<JudgeVerdict, 'failures' | 'stale'> {
-  /** The number of invalid keys, including those omitted from `failures`. */
-  readonly keys: number;
-}
-
 /**
  * Selects the invalid keys that the verdict lists: the `REPORTED_FAILURES_MAX` keys that failed earliest,
  * and the key with the worst stale read. Keys may be added in any order.
@@ -38,7 +33,7 @@ export class FailureSelection {
   #staleReads = 0;
   #keys = 0;
 
-  /** The number of invalid keys so far. */
+  /** The number of invalid keys so far, including those that the verdict omits. */
   get keys(): number {
     return this.#keys;
   }
@@ -69,20 +64,18 @@ export class FailureSelection {
   }
 
   /** @param windows - all faults of the history, with their final end times */
-  selected(windows: readonly FaultWindow[]): SelectedFailures {
+  selected(windows: readonly FaultWindow[]): Pick<JudgeVerdict, 'failures' | 'stale'> {
     const headline = this.#acrossPartition ?? this.#mostStale;
     const listed = [...this.#first];
     if (headline !== undefined && !listed.includes(headline.failure)) {
       listed.splice(-1, 1, headline.failure);
     }
-    return {
-      keys: this.#keys,
-      failures: listed.map((failure) => withFaultEndTimes(failure, windows)),
-      stale: {
-        total: this.#staleReads,
-        worst: headline === undefined ? null : staleWithFaultEndTimes(headline.stale, windows),
-      },
-    };
+    const failures = listed.map((failure) => ({
+      ...withFaultEndTimes(failure, windows),
+      staleReads: failure.staleReads.map((stale) => withFaultEndTimes(stale, windows)),
+    }));
+    const worst = headline === undefined ? null : withFaultEndTimes(headline.stale, windows);
+    return { failures, stale: { total: this.#staleReads, worst } };
   }
 }
 
@@ -133,34 +126,17 @@ function isStaleAcrossPartition(
   );
 }
 
-function withFaultEndTimes(
-  failure: ReportedFailure,
-  windows: readonly FaultWindow[],
-): ReportedFailure {
-  return {
-    ...failure,
-    duringFaults: fillFaultEndTimes(failure.duringFaults, windows),
-    staleReads: failure.staleReads.map((stale) => staleWithFaultEndTimes(stale, windows)),
-  };
-}
-
-function staleWithFaultEndTimes(
-  stale: ReportedStaleRead,
-  windows: readonly FaultWindow[],
-): ReportedStaleRead {
-  return { ...stale, duringFaults: fillFaultEndTimes(stale.duringFaults, windows) };
-}
-
 /**
  * Fills in the end times of faults that were still active when their key was checked. Such a fault
  * ends after all operations on the key, so it still overlaps them.
  */
-function fillFaultEndTimes(
-  faults: readonly FaultWindow[],
+function withFaultEndTimes<T extends Pick<ReportedFailure, 'duringFaults'>>(
+  violation: T,
   windows: readonly FaultWindow[],
-): readonly FaultWindow[] {
-  return faults.map((fault) => ({
+): T {
+  const duringFaults = violation.duringFaults.map((fault) => ({
     ...fault,
     ...windows.find(({ start }) => start === fault.start),
   }));
+  return { ...violation, duringFaults };
 }

@@ -10,16 +10,17 @@ import {
   rowsByKey,
   Table,
   withPlainTexts,
-  type Beginning,
   type Budget,
   type Columns,
   type Json,
   type Model,
   type Operation,
 } from '../../../checker/linearizability.ts';
-import { MILLISECOND, SECOND } from '../../lib/duration.ts';
+import { SECOND } from '../../lib/duration.ts';
 import { plural } from '../../lib/text.ts';
+import { YIELD_INTERVAL_NS } from './analysis-budget.ts';
 import { applyInitialStates, acceptsInitialStates } from './initial-states.ts';
+import type { KeyPartition } from './key-partition.ts';
 import type { InitialState, InitialStates, HistoryReadSettings } from '../histories/read.ts';
 
 /** For histories with more operations, only the invalid keys are rechecked. */
@@ -36,7 +37,6 @@ const SUGGESTED_KEYS_MAX = 3;
 /** The hint search may use this fraction of the time budget, up to an absolute limit. */
 const HINT_BUDGET_FRACTION = 0.05;
 const HINT_SEARCH_NS_MAX = 3 * SECOND;
-const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 
 /** The history that was checked, with its model, verdict and limits. */
 export interface HintContext {
@@ -56,7 +56,7 @@ export interface HintContext {
 }
 
 /** An alternative interpretation of the history, and the flags that select it. */
-interface AlternativeCheckOptions {
+interface AlternativeCheck {
   readonly flags: string;
   /** Completes the hint "linearizable …", for example `if every object starts as 0`. */
   readonly condition: string;
@@ -98,11 +98,7 @@ class HintSearch {
     const { guess, model, columns } = this.#judged;
     if (guess === undefined || columns.size > VALID_RECHECK_OPERATIONS_MAX) return [];
     for (const other of this.#findCompatibleModels()) {
-      const { illegal } = await this.#countKeysMadeValid({
-        flags: '',
-        condition: '',
-        model: other,
-      });
+      const { illegal } = await this.#countKeysMadeValid({ model: other });
       if (illegal > 0) {
         return [
           `the inferred model ${model.name} accepts this history, but ${other.name} ` +
@@ -122,7 +118,7 @@ class HintSearch {
       hints.push(hint);
       break;
     }
-    const others = this.#findCompatibleModels().map((model): AlternativeCheckOptions => {
+    const others = this.#findCompatibleModels().map((model): AlternativeCheck => {
       const condition = `as ${model.name} (${model.about ?? ''})`;
       return { flags: `--model ${model.name}`, condition, model };
     });
@@ -134,7 +130,7 @@ class HintSearch {
   }
 
   /** Describes how many invalid keys a change makes linearizable. Undefined if too few. */
-  async #describeChange(change: AlternativeCheckOptions): Promise<string | undefined> {
+  async #describeChange(change: AlternativeCheck): Promise<string | undefined> {
     const { failed } = this.#judged;
     const { legal, illegal, isAll } = await this.#countKeysMadeValid(change);
     const { condition, flags } = change;
@@ -144,10 +140,8 @@ class HintSearch {
     return `${keys} ${legal === 1 ? 'is' : 'are'} linearizable ${condition}: ${flags}`;
   }
 
-  /**
-   * Counts the invalid keys that a change makes valid. `isAll` means that every key is then valid.
-   */
-  async #countKeysMadeValid({ model, states, values }: AlternativeCheckOptions): Promise<{
+  /** `isAll` means that the change makes every key valid. */
+  async #countKeysMadeValid({ model, states, values }: Partial<AlternativeCheck>): Promise<{
     readonly legal: number;
     readonly illegal: number;
     readonly isAll: boolean;
@@ -167,27 +161,26 @@ class HintSearch {
         others.push(object);
         continue;
       }
-      const isLegal = await this.#isAnyLinearizable(
-        initialized.versions(object).map((part) => part.table()),
-        its,
-      );
+      const isLegal = await this.#isAnyLinearizable(initialized.versions(object), its);
       if (isLegal === true) legal++;
       if (isLegal === false) illegal++;
     }
     let isAll = legal > 0 && legal === initialized.objects - others.length;
     for (const object of others) {
       if (!isAll) break;
-      const tables = initialized.versions(object).map((part) => part.table());
-      isAll = (await this.#isAnyLinearizable(tables, its)) === true;
+      isAll = (await this.#isAnyLinearizable(initialized.versions(object), its)) === true;
     }
     return { legal, illegal, isAll };
   }
 
   /** Whether any version of an object is linearizable. Undefined if that could not be decided. */
-  async #isAnyLinearizable(tables: readonly Table[], model: Model): Promise<boolean | undefined> {
+  async #isAnyLinearizable(
+    parts: readonly KeyPartition[],
+    model: Model,
+  ): Promise<boolean | undefined> {
     let isOpen = false;
-    for (const table of tables) {
-      const order = await this.#findLinearization(table, model);
+    for (const part of parts) {
+      const order = await this.#findLinearization(part.table(), model);
       if (typeof order === 'object') return true;
       isOpen ||= order === undefined;
     }
@@ -223,11 +216,8 @@ class HintSearch {
     );
   }
 
-  /**
-   * Suggests `--values text` if the history has both numbers and numeric strings, as some stores
-   * return.
-   */
-  #suggestStringValues(): readonly AlternativeCheckOptions[] {
+  /** Suggests `--values text` if the history has both numbers and numeric strings. */
+  #suggestStringValues(): readonly AlternativeCheck[] {
     if (this.#judged.reading?.values === 'text') return [];
     const { input, output, values, size } = this.#columns;
     let hasNumbers = false;
@@ -244,11 +234,8 @@ class HintSearch {
     return [{ flags: '--values text', condition, values: 'text' }];
   }
 
-  /**
-   * Suggests initial states that make invalid keys valid: one for all keys, or one for each of a
-   * few.
-   */
-  async #suggestInitialStates(): Promise<readonly AlternativeCheckOptions[]> {
+  /** Suggests one initial state for all invalid keys, or one for each of a few. */
+  async #suggestInitialStates(): Promise<readonly AlternativeCheck[]> {
     const { model, reading, failed } = this.#judged;
     if (reading?.firstStates !== undefined || model.begins === undefined) return [];
     const states = new Map<string | undefined, Json>();
@@ -259,17 +246,12 @@ class HintSearch {
       if (state !== undefined) states.set(table.key, state);
       if (states.size === RECHECKED_KEYS_MAX) break;
     }
-    const counts = new Map<string, number>();
-    for (const state of states.values()) {
-      const text = JSON.stringify(state);
-      counts.set(text, (counts.get(text) ?? 0) + 1);
-    }
-    const [common] = [...counts].toSorted(([, a], [, b]) => b - a);
-    if (common === undefined) return [];
+    const byText = Map.groupBy(states.values(), (state) => JSON.stringify(state));
+    const [text] = [...byText].toSorted(([, a], [, b]) => b.length - a.length)[0] ?? [];
+    if (text === undefined) return [];
     const known = (state: Json): InitialState => ({ type: 'known', state });
-    const [text] = common;
     const object = failed.has(undefined) && failed.size === 1 ? 'the object' : 'every object';
-    const forAll: AlternativeCheckOptions = {
+    const forAll: AlternativeCheck = {
       flags: formatInitialFlag(text),
       condition: `if ${object} starts as ${text}`,
       states: { all: known(JSON.parse(text) as Json) },
@@ -279,7 +261,7 @@ class HintSearch {
     );
     if (named.length !== failed.size || named.length > SUGGESTED_KEYS_MAX) return [forAll];
     const texts = named.map(([key, state]) => `${key} starts as ${JSON.stringify(state)}`);
-    const forEach: AlternativeCheckOptions = {
+    const forEach: AlternativeCheck = {
       flags: named
         .map(([key, state]) => formatInitialFlag(`${key}=${JSON.stringify(state)}`))
         .join(' '),
@@ -296,7 +278,7 @@ class HintSearch {
     const likely = begins?.likely?.(operations) ?? begins?.any(operations) ?? [];
     const refused = collectFailedValues(table);
     for (const prefix of likely.slice(0, INITIAL_STATES_MAX)) {
-      const first = toPrefixOperations(prefix, operations);
+      const first = operations[0] === undefined ? [] : operationsOf(prefix, operations[0]);
       // Never suggest the value of a failed write: it most likely took effect, which is a
       // violation.
       if (first.length === 0 || first.some(({ input }) => refused.has(JSON.stringify(input)))) {
@@ -307,13 +289,6 @@ class HintSearch {
     }
     return undefined;
   }
-}
-
-function toPrefixOperations(
-  prefix: Beginning,
-  [operation]: readonly Operation[],
-): readonly Operation[] {
-  return operation === undefined ? [] : operationsOf(prefix, operation);
 }
 
 /** Returns the values that failed operations tried to write, as JSON. */

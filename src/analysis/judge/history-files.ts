@@ -6,10 +6,7 @@ import type { AnalysisBudget } from './analysis-budget.ts';
 import type { AnalysisRequest } from './analysis.ts';
 import { runInterruptibly } from './interruptible.ts';
 
-/**
- * The files of one history, which can be read several times with different options under one
- * budget.
- */
+/** The files of one history, which can be reread with different options under one budget. */
 export class HistoryFiles implements AsyncDisposable {
   readonly #inputs: HistoryInput[] = [];
   readonly #paths: readonly string[];
@@ -58,10 +55,7 @@ export class HistoryFiles implements AsyncDisposable {
     );
   }
 
-  /**
-   * Reads transactions with the fast reader. Returns undefined if it cannot handle the input or
-   * options.
-   */
+  /** Returns undefined if the fast reader cannot handle the input or the options. */
   async readFast(reading: HistoryReadSettings): Promise<TransactionReadResult | undefined> {
     const [input] = this.#inputs;
     const { firstStates: _, ...options } = reading;

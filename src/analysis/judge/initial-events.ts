@@ -10,7 +10,7 @@ import {
 } from '../../../checker/index.ts';
 import { applyInitialStates } from './initial-states.ts';
 import { decideAllKeys } from './decide-all.ts';
-import { streamHistoryEvents, type EventStreamSummary } from '../histories/events.ts';
+import { collectEvents, type EventStream, streamHistoryEvents } from '../histories/events.ts';
 import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
 import { guessModel } from './choose-model.ts';
 import { readHistory, type ReadHistory, type HistoryReadSettings } from '../histories/read.ts';
@@ -26,9 +26,10 @@ import { STANDARD_INPUT } from '../histories/source.ts';
 export async function* streamWithInitialStates(
   path: string,
   reading: HistoryReadSettings,
-): AsyncGenerator<readonly HistoryEvent[], EventStreamSummary, void> {
+): EventStream {
   // Standard input can be read only once, so its events are buffered.
-  const held = path === STANDARD_INPUT ? await readAllEvents(path, reading) : undefined;
+  const held =
+    path === STANDARD_INPUT ? await collectEvents(streamHistoryEvents(path, reading)) : undefined;
   const history =
     held === undefined ? await readHistory(path, { reading }) : pairEvents(held.events);
   const { first, remarks } = await makeInitialEvents(path, history, reading);
@@ -47,19 +48,6 @@ export async function* streamWithInitialStates(
   }
 }
 
-async function readAllEvents(
-  path: string,
-  reading: HistoryReadSettings,
-): Promise<EventStreamSummary & { readonly events: readonly HistoryEvent[] }> {
-  const all: HistoryEvent[] = [];
-  const events = streamHistoryEvents(path, reading);
-  for (;;) {
-    const step = await events.next();
-    if (step.done === true) return { ...step.value, events: all };
-    for (const event of step.value) all.push(event);
-  }
-}
-
 function pairEvents(events: readonly HistoryEvent[]): Pick<ReadHistory, 'columns' | 'events'> {
   const result = pair(events);
   // Pairing cannot fail here, because the reader has already validated the events.
@@ -71,7 +59,7 @@ async function makeInitialEvents(
   path: string,
   history: Pick<ReadHistory, 'columns' | 'events'>,
   { firstStates }: HistoryReadSettings,
-): Promise<EventStreamSummary & { readonly first: readonly HistoryEvent[] }> {
+): Promise<{ readonly first: readonly HistoryEvent[]; readonly remarks: readonly string[] }> {
   // Drains are expanded into dequeues so that the model is inferred as a queue.
   const apart = withoutDrains(history.columns, history.events);
   const columns = apart?.type === 'undrained' ? apart.columns : history.columns;
@@ -85,12 +73,8 @@ async function makeInitialEvents(
   ];
   let chosen = parts;
   if (parts.length > objects) {
-    const now = monotonicNs;
-    const limits = {
-      now,
-      deadlineNs: now() + DEFAULT_TIME_BUDGET_NS,
-      memoryBytesMax: MEMORY_BYTES_MAX,
-    };
+    const deadlineNs = monotonicNs() + DEFAULT_TIME_BUDGET_NS;
+    const limits = { now: monotonicNs, deadlineNs, memoryBytesMax: MEMORY_BYTES_MAX };
     const decided = initialized.choose(await decideAllKeys(parts, model, limits));
     chosen = decided.map(({ part }) => part);
     const open = decided.filter(({ proved }) => proved.verdict.valid === 'unknown');

@@ -8,17 +8,12 @@ import {
   type Operation,
 } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import type { InitialState, InitialStates } from '../histories/read.ts';
 import { MEMORY_BYTES_MAX } from './analysis-budget.ts';
 import { InitialCellStates, formatKeys, noteUnusedKeys } from './cell-states.ts';
-import {
-  partitionByKey,
-  getKeyTable,
-  makeUnsearchedVerdict,
-  type KeyPartition,
-} from './key-partition.ts';
-import { makeResultWithoutSearch, type KeyResult } from './prove.ts';
+import { partitionByKey, getKeyTable, type KeyPartition } from './key-partition.ts';
+import { makeUnsearchedResult, type KeyResult } from './prove.ts';
 
 /** The memory that one operation occupies in columnar storage. */
 const BYTES_PER_OPERATION = 56;
@@ -106,12 +101,9 @@ export function applyInitialStates(
           part,
           proved: defined(proved[from + i], 'every partition has a verdict'),
         }));
-        const best = all.reduce((one, other) => (takesPrecedence(other, one) ? other : one));
+        const best = all.reduce((a, b) => (verdictOutranks(b.proved, a.proved) ? b : a));
         if (!tooMany.has(object) || best.proved.verdict.valid !== false) return best;
-        return {
-          part: best.part,
-          proved: makeResultWithoutSearch(makeUnsearchedVerdict(best.part, 'memory')),
-        };
+        return { part: best.part, proved: makeUnsearchedResult(best.part, 'memory') };
       }),
   };
 }
@@ -136,8 +128,7 @@ function listInitialStates(
   if (state === undefined) return [[]];
   const { begins, name } = model;
   if (begins === undefined) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E276',
       what: `the model ${name} does not support --initial`,
       why: 'objects of this model have a fixed initial state',
@@ -147,8 +138,7 @@ function listInitialStates(
   if (state.type === 'unknown') return begins.any(operations());
   const prefix = begins.at(state.state, operations);
   if (typeof prefix !== 'string') return [prefix];
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E276',
     what: `--initial ${JSON.stringify(state.state)} is not a valid state of the model ${name}`,
     why: prefix,
@@ -160,10 +150,7 @@ function listInitialStates(
  * Whether the first version's verdict takes precedence: valid over unknown over invalid. Among
  * invalid versions, the one that failed latest in the history is reported.
  */
-function takesPrecedence(
-  { proved: a }: KeyVariantResult,
-  { proved: b }: KeyVariantResult,
-): boolean {
+function verdictOutranks(a: KeyResult, b: KeyResult): boolean {
   const rank = ({ verdict }: KeyResult): number =>
     verdict.valid === true ? 2 : verdict.valid === 'unknown' ? 1 : 0;
   if (rank(a) !== rank(b)) return rank(a) > rank(b);

@@ -1,7 +1,8 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
 import { ISOLATION_LEVELS, parseLevel, normalizeName } from '../../../checker/startup.ts';
 import { isModulePath } from '../../lib/module-path.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import type { HistoryInterpretation } from '../../results/interpretation.ts';
 import type { RunIsolation } from '../../results/run-isolation.ts';
 
@@ -83,8 +84,7 @@ export function chooseRunInterpretation(
 function parseIsolationLevel(name: string): IsolationLevel {
   const level = parseLevel(name);
   if (level !== undefined) return level;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E390',
     what: `unknown isolation level "${name}"`,
     why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
@@ -93,8 +93,7 @@ function parseIsolationLevel(name: string): IsolationLevel {
 }
 
 function isolationNotApplicableError(model: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E392',
     what: `--isolation does not apply to a history of the model ${model}`,
     why:

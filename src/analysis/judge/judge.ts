@@ -7,20 +7,19 @@ import {
   queueElements,
   setElements,
   type Columns,
-  type EngineName,
   type GroupedColumns,
   type Model,
   type QueueElements,
   type SetElements,
 } from '../../../checker/linearizability.ts';
-import {
-  type InitialStates,
-  readHistory,
-  type ReadHistoryOptions,
-  type HistoryReadSettings,
-} from '../histories/read.ts';
+import { type InitialStates, readHistory, type ReadHistoryOptions } from '../histories/read.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
+import {
+  type AnalysisLimits,
+  DEFAULT_TIME_BUDGET_NS,
+  MEMORY_BYTES_MAX,
+  monotonicNs,
+} from './analysis-budget.ts';
 import { applyInitialStates, type InitializedHistory } from './initial-states.ts';
 import {
   wrapModelFault,
@@ -34,51 +33,31 @@ import { decideAllKeys, type JudgeProgress, type WorkerOptions } from './decide-
 import { findFaultWindows } from './faults.ts';
 import { countCompletions } from './key-partition.ts';
 import { findHints } from './hints.ts';
+import type { KeyCheckOptions } from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
 
-export interface JudgeOptions {
+/** The time budget applies to checking only, and excludes reading. */
+export interface JudgeOptions
+  extends
+    KeyCheckOptions,
+    Pick<AnalysisLimits, 'budgetNs' | 'memoryBytesMax' | 'signal' | 'now'>,
+    Pick<ReadHistoryOptions, 'reading' | 'onRead'> {
   /** A model or its name. By default it is inferred from the functions in the history. */
   readonly model?: string | Model | undefined;
-  /** The time budget for checking, excluding reading. Default 60 s. */
-  readonly budgetNs?: number;
-  /** The memory budget shared by all concurrently checked keys. Default 2 GiB. */
-  readonly memoryBytesMax?: number;
-  /** Forces a checking engine. By default the best engine is chosen for each key. */
-  readonly engine?: EngineName | undefined;
-  /** Whether an independent verifier replays the witness of every valid key. Default true. */
-  readonly isVerified?: boolean | undefined;
-  /** The time for minimizing each counterexample. Defaults to the remaining budget. */
-  readonly explainNs?: number | undefined;
   /** The number of worker threads and when to start them. Default: one per additional core. */
   readonly threads?: Partial<Omit<WorkerOptions, 'history'>> | undefined;
-  /** How to read the file. By default its format is detected. */
-  readonly reading?: HistoryReadSettings | undefined;
-  /** On abort, the keys that are still unchecked become `unknown`. */
-  readonly signal?: AbortSignal | undefined;
-  /**
-   * Whether to suggest flags that would change the verdict, at up to 5 % extra time. Default true.
-   */
+  /** Whether to suggest flags that would change the verdict. Default true. */
   readonly isHinting?: boolean | undefined;
-  /** Called after each chunk of the file has been read. */
-  readonly onRead?: ReadHistoryOptions['onRead'];
   /** Called after each key has been checked. */
   readonly onProgress?: ((progress: JudgeProgress) => void) | undefined;
-  /** A monotonic clock in nanoseconds. Defaults to the system's. */
-  readonly now?: () => number;
 }
 
 export interface Judgement {
   readonly verdict: JudgeVerdict;
-  /** False when an interruption left the rest of the file unread. */
-  readonly isWhole: boolean;
   /** Notes on skipped or ambiguous input, and on flags that would change the verdict. */
   readonly remarks: readonly string[];
   /** For queues and sets, the accounting of which elements were delivered or lost. */
   readonly elements?: QueueElements | SetElements;
-  /**
-   * The operation ids of each valid key in linearization order. A keyless history uses `undefined`.
-   */
-  readonly witnesses: ReadonlyMap<string | undefined, Int32Array>;
 }
 
 /**
@@ -124,8 +103,8 @@ async function judgeHistory(
   { name, history, model, isGuessed, recorded }: HistoryWithModel,
   options: InMemoryJudgeOptions,
 ): Promise<Judgement> {
-  const { now = monotonicNs, readNs } = options;
-  const { columns } = history;
+  const { now = monotonicNs, budgetNs = DEFAULT_TIME_BUDGET_NS, readNs, reading, signal } = options;
+  const { columns, isWhole, isRearranged } = history;
   // Workers look up the model by name, so only built-in models can use them.
   const isBuiltIn = MODELS.get(model.name) === model;
   const threads = isBuiltIn
@@ -142,40 +121,33 @@ async function judgeHistory(
   const isSlow = firstStates !== undefined && columns.size > INTERRUPTIBLE_OPS_MIN;
   const initialized = isSlow && options.guard !== undefined ? options.guard(prepare) : prepare();
   const proved = await decideAllKeys(initialized.parts, model, {
+    ...options,
     now,
-    deadlineNs: begin + (options.budgetNs ?? DEFAULT_TIME_BUDGET_NS),
+    deadlineNs: begin + budgetNs,
     memoryBytesMax,
-    signal: options.signal,
-    onProgress: options.onProgress,
-    engine: options.engine,
-    isVerified: options.isVerified,
-    explainNs: options.explainNs,
     sharing: { ...threads, history: initialized.grouped },
   });
-  const witnesses = new Map<string | undefined, Int32Array>();
   const windows = findFaultWindows(history.nemesis);
   const tally = new VerdictBuilder(model, createLineMapper(history));
   const failed = new Set<string | undefined>();
   for (const { part, proved: its } of initialized.choose(proved)) {
     if (its.verdict.valid === false) failed.add(part.key);
-    const isProved = tally.add(its, part, windows);
-    if (isProved && its.verdict.valid === true) witnesses.set(part.key, its.verdict.witness);
+    tally.add(its, part, windows);
   }
   const counts = {
     operations: columns.size,
     completed: countCompletions(columns.return),
     failed: history.failed,
     torn: history.isTorn,
-    isWhole: history.isWhole,
+    isWhole,
     elapsedNs: now() - begin,
     readNs,
   };
-  const { isWhole, isRearranged } = history;
   const verdict = {
     ...tally.verdict(counts, windows),
     ...(isRearranged === undefined ? {} : { isRearranged }),
   };
-  const isClear = verdict.valid !== 'unknown' && isWhole && options.signal?.aborted !== true;
+  const isClear = verdict.valid !== 'unknown' && isWhole && signal?.aborted !== true;
   const hints =
     options.isHinting === false || !isClear
       ? []
@@ -183,13 +155,13 @@ async function judgeHistory(
           columns,
           model,
           guess: isGuessed ? (isGuessRepeatable ? guess : () => model) : undefined,
-          reading: options.reading,
+          reading,
           valid: verdict.valid === true,
           failed,
-          budgetNs: options.budgetNs ?? DEFAULT_TIME_BUDGET_NS,
+          budgetNs,
           memoryBytesMax,
           now,
-          signal: options.signal,
+          signal,
         });
   const ofTotal = firstStates === undefined ? describeInferredTotal(columns, model) : undefined;
   const totalNotes = ofTotal === undefined ? [] : [ofTotal];
@@ -197,7 +169,7 @@ async function judgeHistory(
   // With several candidate initial states, an object's initial elements are unknown.
   const isKnown = initialized.parts.length === initialized.objects;
   const elements = isKnown ? tallyCollectionElements(initialized.grouped, model) : {};
-  return { witnesses, verdict, isWhole, remarks, ...elements };
+  return { verdict, remarks, ...elements };
 }
 
 function tallyCollectionElements(

@@ -1,4 +1,4 @@
-import type { Operation } from '../../../checker/index.ts';
+import { type Operation, Table } from '../../../checker/index.ts';
 import type { KeyPartition } from './key-partition.ts';
 import type { KeyResult } from './prove.ts';
 
@@ -45,14 +45,17 @@ export class KeyHistory {
     this.hasNewCompletions = true;
   }
 
-  /** The failed operations whose effect another operation might have observed. */
-  get refused(): readonly Operation[] {
-    return this.#refused;
-  }
-
   /** @param pending - stand-ins for pending operations, by slot; those without one are omitted */
-  operations(pending?: ReadonlyMap<number, Operation>): readonly Operation[] {
+  toPartition(pending?: ReadonlyMap<number, Operation>): KeyPartition {
     const all = this.#slots.map((operation, slot) => operation ?? pending?.get(slot));
-    return all.filter((operation) => operation !== undefined);
+    const operations = all.filter((operation) => operation !== undefined);
+    return {
+      key: operations[0]?.key,
+      operations: operations.length,
+      firstId: operations[0]?.id ?? 0,
+      firstTime: operations[0]?.invokeTime ?? 0,
+      table: () => Table.of(operations, this.#refused),
+      completions: () => operations.filter((each) => each.outcome === 'ok').length,
+    };
   }
 }

@@ -3,8 +3,6 @@ import {
   sliceColumns,
   Table,
   type GroupedColumns,
-  type KeyVerdict,
-  type Operation,
 } from '../../../checker/linearizability.ts';
 
 /** The operations on one key. The table is built lazily, because most keys need it only once. */
@@ -46,32 +44,4 @@ export function countCompletions(returns: Int32Array): number {
   let count = 0;
   for (const position of returns) if (position !== NEVER) count++;
   return count;
-}
-
-/**
- * @param operations - the operations on one key (at least one), in invocation order
- * @param refused - the failed operations on the same key
- */
-export function makePartition(
-  operations: readonly Operation[],
-  refused: readonly Operation[] = [],
-): KeyPartition {
-  return {
-    key: operations[0]?.key,
-    operations: operations.length,
-    firstId: operations[0]?.id ?? 0,
-    firstTime: operations[0]?.invokeTime ?? 0,
-    table: () => Table.of(operations, refused),
-    completions: () => operations.filter((each) => each.outcome === 'ok').length,
-  };
-}
-
-/** Returns the verdict `unknown` for a key that was never searched. */
-export function makeUnsearchedVerdict(
-  part: KeyPartition,
-  reason: 'interrupted' | 'memory' | 'time',
-): Extract<KeyVerdict, { readonly valid: 'unknown' }> {
-  const progress = { completionsProven: 0, completions: part.completions() };
-  const { key, operations } = part;
-  return { valid: 'unknown', key, operations, engine: undefined, reason, progress };
 }

@@ -11,7 +11,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { decideAllKeys } from './decide-all.ts';
 import { findFaultWindows } from './faults.ts';
 import { KeyHistory } from './key-history.ts';
-import { makePartition, type KeyPartition } from './key-partition.ts';
+import type { KeyPartition } from './key-partition.ts';
 import {
   EXPLANATION_BUDGET_NS,
   needsMoreTime,
@@ -84,6 +84,8 @@ export interface FinishOptions {
   readonly isWhole?: boolean;
 }
 
+type OperationSlot = { readonly history: KeyHistory; readonly slot: number };
+
 /** The number of checked keys remembered in order to detect operations on a finished key. */
 const REMEMBERED_KEYS_MAX = 100_000;
 
@@ -98,7 +100,7 @@ export class LiveJudge {
   readonly #options: LiveJudgeOptions;
   readonly #limits: LiveLimits;
   readonly #reader = new JsonlReader();
-  readonly #matching: Matching<{ readonly history: KeyHistory; readonly slot: number }>;
+  readonly #matching: Matching<OperationSlot>;
   readonly #tally: VerdictBuilder;
   /** The undecided keys, in the order of their first invocations. */
   readonly #open = new Map<string | undefined, KeyHistory>();
@@ -121,9 +123,7 @@ export class LiveJudge {
     this.#tally = new VerdictBuilder(options.model);
     this.#matching = new Matching({
       began: (invoke) => this.#recordInvocation(invoke),
-      ended: ({ history, slot }, operation, refused) => {
-        this.#recordCompletion(history, slot, operation, refused);
-      },
+      ended: (handle, operation, refused) => this.#recordCompletion(handle, operation, refused),
       nemesis: (event) => {
         this.#nemesis.push(event);
         this.#windows = undefined;
@@ -154,14 +154,14 @@ export class LiveJudge {
   }
 
   /** Checks the finished keys with `keyNs` for each, yielding between slices of work. */
-  *decideFinished(keyNs: number): Generator<void, void> {
+  *decideFinished(keyNs: number): Generator<unknown, void> {
     for (const [key, line] of this.#finishing) {
       if (this.#matching.events < line) continue;
       const history = this.#open.get(key);
       if (history !== undefined && history.pending > 0) continue;
       this.#finishing.delete(key);
       if (history === undefined) continue;
-      const part = makePartition(history.operations(), history.refused);
+      const part = history.toPartition();
       const proved = yield* this.#decideKey(part, keyNs);
       if (proved.verdict.valid === false) this.#recordViolation(proved, history, part);
       // Undecided keys are retried at the end if there is enough memory to keep them.
@@ -175,13 +175,13 @@ export class LiveJudge {
    * Checks unfinished keys, treating pending operations as indeterminate. A violation found this
    * way is final, because every prefix of a linearizable history is linearizable.
    */
-  *decideUnfinished(): Generator<void, void> {
+  *decideUnfinished(): Generator<unknown, void> {
     const { now, isWatching = false } = this.#options;
     if (!isWatching) return;
     for (const history of this.#open.values()) {
       if (!history.hasNewCompletions || now() < history.nextCheckNs || history.known !== undefined)
         continue;
-      const part = makePartition(this.#snapshotOperations(history), history.refused);
+      const part = history.toPartition(this.#findPendingOperations(history));
       const begin = now();
       history.hasNewCompletions = false;
       const proved = yield* this.#decideKey(part, this.#limits.prefixNs);
@@ -201,13 +201,10 @@ export class LiveJudge {
     const last = this.#reader.end();
     this.#addEvents(last.events);
     for (const { handle, operation } of this.#matching.pending()) {
-      this.#recordCompletion(handle.history, handle.slot, operation);
+      this.#recordCompletion(handle, operation);
     }
     const open = [...this.#open.values()]
-      .map((history) => ({
-        history,
-        part: makePartition(history.operations(), history.refused),
-      }))
+      .map((history) => ({ history, part: history.toPartition() }))
       .filter(({ part }) => part.operations > 0);
     await setImmediate();
     const parts = open.map(({ part }) => part);
@@ -238,7 +235,7 @@ export class LiveJudge {
     this.#timeNs = events.at(-1)?.time ?? this.#timeNs;
   }
 
-  #recordInvocation(invoke: HistoryEvent): { readonly history: KeyHistory; readonly slot: number } {
+  #recordInvocation(invoke: HistoryEvent): OperationSlot {
     const { key } = invoke;
     let history = this.#open.get(key);
     if (history === undefined) {
@@ -254,8 +251,7 @@ export class LiveJudge {
   }
 
   #recordCompletion(
-    history: KeyHistory,
-    slot: number,
+    { history, slot }: OperationSlot,
     operation: Operation | undefined,
     refused?: Operation,
   ): void {
@@ -270,28 +266,23 @@ export class LiveJudge {
     else this.#crashed++;
   }
 
-  *#decideKey(part: KeyPartition, limitNs: number): Generator<void, KeyResult> {
+  *#decideKey(part: KeyPartition, limitNs: number): Generator<unknown, KeyResult> {
     const { now, model } = this.#options;
     const begin = now();
     const memoryBytesMax = this.#limits.keyMemoryBytes;
     const budget = { now, memoryBytesMax, deadlineNs: begin + limitNs };
-    const proving = prove(part.table(), model, budget, { explainNs: EXPLANATION_BUDGET_NS });
-    let step = proving.next();
-    while (step.done !== true) {
-      yield;
-      step = proving.next();
-    }
+    const result = yield* prove(part.table(), model, budget, { explainNs: EXPLANATION_BUDGET_NS });
     this.#workedNs += now() - begin;
     yield;
-    return step.value;
+    return result;
   }
 
-  #snapshotOperations(history: KeyHistory): readonly Operation[] {
+  #findPendingOperations(history: KeyHistory): ReadonlyMap<number, Operation> {
     const underWay = new Map<number, Operation>();
     for (const { handle, operation } of this.#matching.pending()) {
       if (handle.history === history) underWay.set(handle.slot, operation);
     }
-    return history.operations(underWay);
+    return underWay;
   }
 
   /** Stores a key's violation, and reports it immediately if it is the history's first. */
@@ -303,39 +294,25 @@ export class LiveJudge {
     this.#isViolationReported = true;
     const { key = null, sentence, stuck } = verdict;
     const { onViolation, model } = this.#options;
-    const failure = reportFailure(
-      verdict,
-      part.table(),
-      { model, lineOf: oneEventPerLine },
-      this.#getFaultWindows(),
-    );
+    const context = { model, lineOf: oneEventPerLine };
+    const failure = reportFailure(verdict, part.table(), context, this.#getFaultWindows());
     onViolation?.({ key, sentence, time: stuck.operation.returnTime }, failure);
   }
 
   /** Records the final verdict of a key. An earlier violation overrides the latest result. */
-  #finalizeKeyVerdict(history: KeyHistory, after: KeyResult, part: KeyPartition): void {
-    const { known } = history;
+  #finalizeKeyVerdict(history: KeyHistory, after: KeyResult, latest: KeyPartition): void {
+    const { key, known } = history;
     const best = mergeKeyResults(known?.proved, after);
     assert(known === undefined || best.verdict.valid === false, 'a violation is never retracted');
-    this.#recordKeyResult(
-      history,
-      best,
-      best.verdict === known?.proved.verdict ? known.part : part,
-    );
-  }
-
-  #recordKeyResult(history: KeyHistory, proved: KeyResult, part: KeyPartition): void {
-    const { key } = history;
-    if (part.operations > 0) this.#tally.add(proved, part, this.#getFaultWindows());
+    const part = best.verdict === known?.proved.verdict ? known.part : latest;
+    if (part.operations > 0) this.#tally.add(best, part, this.#getFaultWindows());
     this.#held -= history.invocations;
     this.#open.delete(key);
     if (key === undefined) return;
     this.#decided.add(key);
     if (this.#decided.size <= REMEMBERED_KEYS_MAX) return;
-    for (const oldest of this.#decided) {
-      this.#decided.delete(oldest);
-      return;
-    }
+    const [oldest = key] = this.#decided;
+    this.#decided.delete(oldest);
   }
 
   #getFaultWindows(): readonly FaultWindow[] {

@@ -6,7 +6,7 @@ import { assertNever, defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { Host } from '../../lib/threads/host.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { monotonicNs as now } from './analysis-budget.ts';
+import { monotonicNs as now, YIELD_INTERVAL_NS } from './analysis-budget.ts';
 import { findModel } from './choose-model.ts';
 import { LiveJudge } from './live-judge.ts';
 import type { LiveThread } from './background-judge.ts';
@@ -19,8 +19,6 @@ const UNFINISHED_CHECK_INTERVAL_NS = SECOND;
 const KEY_BUDGET_NS = SECOND;
 const BACKLOG_KEY_BUDGET_NS = 50 * MILLISECOND;
 const PROGRESS_INTERVAL_NS = 500 * MILLISECOND;
-/** The interval for yielding to the event loop, which bounds the delay of messages. */
-const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 /**
  * The checker runs at a lower priority so that it does not slow down the clients and the store. It
  * needs a seventh of a core to keep up with 30,000 requests per second, and at this nice value it
@@ -32,7 +30,7 @@ const OS_NICENESS_MAX = 19;
 const host = new Host<LiveThread>();
 const { path, model, isWatching } = host.data;
 const interruption = new AbortController();
-const woken = { end: undefined as Extract<LiveThread['notice'], { type: 'end' }> | undefined };
+const received: { end?: Extract<LiveThread['notice'], { type: 'end' }> } = {};
 let wake = new AbortController();
 
 const judge = new LiveJudge({
@@ -48,7 +46,7 @@ function handleNotice(notice: LiveThread['notice']): void {
       judge.finished(notice.key, notice.line);
       break;
     case 'end':
-      woken.end = notice;
+      received.end = notice;
       wake.abort();
       break;
     case 'interrupt':
@@ -71,13 +69,13 @@ function lowerThreadPriority(): void {
 
 async function waitForNextPoll(): Promise<void> {
   wake = new AbortController();
-  if (woken.end === undefined) {
+  if (received.end === undefined) {
     await setTimeout(FILE_POLL_INTERVAL_MS, undefined, { signal: wake.signal }).catch(() => {});
   }
 }
 
 /** Runs the work in slices, handling messages and reporting progress in between. */
-async function runInTimeSlices(work: Generator<void, void>): Promise<void> {
+async function runInTimeSlices(work: Generator<unknown, void>): Promise<void> {
   let turnEnds = now() + YIELD_INTERVAL_NS;
   for (const _ of work) {
     if (interruption.signal.aborted) return;
@@ -102,7 +100,7 @@ async function waitForFile(): Promise<number> {
     try {
       return openSync(path, 'r');
     } catch (error) {
-      if (woken.end !== undefined) throw error;
+      if (received.end !== undefined) throw error;
       await waitForNextPoll();
     }
   }
@@ -118,7 +116,7 @@ function reportCounts(): void {
 
 async function checkGrowingHistory(file: number): Promise<void> {
   let nextCheckNs = 0;
-  while (woken.end === undefined) {
+  while (received.end === undefined) {
     const isBehind = readNextChunk(file);
     await runInTimeSlices(judge.decideFinished(isBehind ? BACKLOG_KEY_BUDGET_NS : KEY_BUDGET_NS));
     if (isWatching && now() >= nextCheckNs) {
@@ -132,7 +130,7 @@ async function checkGrowingHistory(file: number): Promise<void> {
 }
 
 async function computeFinalVerdict(file: number): Promise<JudgeVerdict> {
-  const { budgetNs, memoryBytesMax } = defined(woken.end, 'the end notice was received');
+  const { budgetNs, memoryBytesMax } = defined(received.end, 'the end notice was received');
   const { signal } = interruption;
   let leftNs = budgetNs;
   let isWhole = false;

@@ -2,7 +2,8 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { ModelFault, modelOf, type Model, type ModelWatch } from '../../../checker/index.ts';
 import { errorMessage } from '../../lib/text.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 
 /** Resolves `gong/checker` to this installation, wherever the model file is located. */
@@ -79,8 +80,7 @@ function validateModelExport(exported: unknown): string | undefined {
 }
 
 function modelLoadError(modelPath: string, why: string, cause?: unknown): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E265',
     what: `cannot load the model ${modelPath}`,
     why,
@@ -90,8 +90,7 @@ function modelLoadError(modelPath: string, why: string, cause?: unknown): UserEr
 }
 
 function invalidModelError(modelPath: string, why: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E266',
     what: `${modelPath} does not export a valid model`,
     why,

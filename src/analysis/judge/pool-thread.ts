@@ -9,12 +9,12 @@ import {
   type PoolThreadProtocol,
   type PoolTask,
 } from './pool.ts';
-import { prove, makeResultWithoutSearch, type KeyResult } from './prove.ts';
+import { prove, makeUnsearchedResult, type KeyResult } from './prove.ts';
 import { restoreSharedHistory } from './shared-history.ts';
 import { isInterrupted, timeShareNs, claimNextKey } from './work-queue.ts';
 
 const host = new Host<PoolThreadProtocol>();
-const { history, busy, lane, engine, isVerified, explainNs, model: modelName } = host.data;
+const { history, busy, lane, model: modelName } = host.data;
 const grouped = restoreSharedHistory(history);
 const model = defined(MODELS.get(modelName), 'the model was looked up by this name');
 
@@ -40,14 +40,12 @@ function checkQueuedKey(
 ): KeyResult {
   const table = getKeyTable(grouped, key);
   const budget = { now, memoryBytesMax, deadlineNs: now() + limitNs };
-  const proving = prove(table, model, budget, { engine, isVerified, explainNs });
+  const proving = prove(table, model, budget, host.data);
   for (;;) {
     const step = proving.next();
     if (step.done === true) return step.value;
     if (!isInterrupted(queue)) continue;
-    const progress = { completionsProven: 0, completions: table.completed };
-    const common = { key: table.key, operations: table.size, progress };
-    const reason = 'interrupted';
-    return makeResultWithoutSearch({ ...common, valid: 'unknown', engine: undefined, reason });
+    const part = { key: table.key, operations: table.size, completions: () => table.completed };
+    return makeUnsearchedResult(part, 'interrupted');
   }
 }

@@ -30,7 +30,7 @@ function setUpPool({ model, parts, grouped }: KeyedHistory, change: Partial<Pool
   const keys = parts.map((_, key) => key);
   const queue = createWorkQueue(keys, (key) => parts[key]?.operations ?? 0, true);
   const begin = (leftNs: number): void =>
-    pool.begin({ queue, leftNs, lanes: 2, memoryBytesMax: GIBIBYTE });
+    pool.startWorkers({ queue, lanes: 2, memoryBytesMax: GIBIBYTE }, leftNs);
   return { pool, answers, queue, begin };
 }
 
@@ -91,7 +91,7 @@ test('a pool can process several queues in sequence', async () => {
   await pool.waitUntilIdle();
   answers.clear();
   const again: WorkQueue = createWorkQueue([3, 1], () => 1, false);
-  pool.begin({ queue: again, leftNs: 1_000 * SECOND, lanes: 2, memoryBytesMax: GIBIBYTE });
+  pool.startWorkers({ queue: again, lanes: 2, memoryBytesMax: GIBIBYTE }, 1_000 * SECOND);
   await pool.waitUntilIdle();
   expect(new Set(answers.keys())).toEqual(new Set([1, 3]));
 });

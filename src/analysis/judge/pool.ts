@@ -1,18 +1,14 @@
-import type { EngineName } from '../../../checker/index.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
-import type { KeyResult } from './prove.ts';
+import type { KeyCheckOptions, KeyResult } from './prove.ts';
 import type { SharedHistory } from './shared-history.ts';
 import type { WorkQueue } from './work-queue.ts';
 
 /** The protocol of a pool worker, which takes keys from a queue and responds when it is empty. */
 export interface PoolThreadProtocol extends ThreadProtocol {
-  readonly data: {
+  readonly data: KeyCheckOptions & {
     readonly history: SharedHistory;
     readonly model: string;
-    readonly engine: EngineName | undefined;
-    readonly isVerified: boolean;
-    readonly explainNs: number | undefined;
     /** The key that each worker is checking, or `IDLE_WORKER_MARKER`. */
     readonly busy: Int32Array;
     readonly lane: number;
@@ -46,13 +42,10 @@ const HEAP_MEBIBYTES_MAX = 512;
 const STUCK_WORKER_GRACE_NS = 30 * SECOND;
 const INTERRUPTED_GRACE_NS = SECOND;
 
-export interface PoolOptions {
+export interface PoolOptions extends KeyCheckOptions {
   readonly history: SharedHistory;
   readonly model: string;
   readonly threads: number;
-  readonly engine?: EngineName | undefined;
-  readonly isVerified?: boolean | undefined;
-  readonly explainNs?: number | undefined;
   readonly onProved: (key: number, proved: KeyResult) => void;
   /** The workers' entry module. Tests replace it. */
   readonly program?: URL | undefined;
@@ -63,12 +56,6 @@ export interface PoolOptions {
    * stuck.
    */
   readonly patienceNs?: number | undefined;
-}
-
-/** A queue of keys to check, with the limits that apply. */
-export interface PoolWork extends Omit<PoolTask, 'deadlineNs'> {
-  /** The remaining time for all keys. */
-  readonly leftNs: number;
 }
 
 /**
@@ -85,7 +72,7 @@ export class CheckerThreadPool implements Disposable {
 
   constructor(options: PoolOptions) {
     this.#options = options;
-    const { history, model, engine, isVerified = true, explainNs, onProved, threads } = options;
+    const { history, model, engine, isVerified, explainNs, onProved, threads } = options;
     const busy = new Int32Array(new SharedArrayBuffer(4 * threads)).fill(IDLE_WORKER_MARKER);
     this.#busy = busy;
     this.#threads = Array.from(
@@ -105,8 +92,8 @@ export class CheckerThreadPool implements Disposable {
     return this.#threads.filter(({ isAlive }) => isAlive).length;
   }
 
-  /** Starts all workers on a queue. */
-  begin({ leftNs, ...work }: PoolWork): void {
+  /** @param leftNs - the remaining time for all keys */
+  startWorkers(work: Omit<PoolTask, 'deadlineNs'>, leftNs: number): void {
     const task = { ...work, deadlineNs: sharedClockNs() + leftNs };
     const withinNs = leftNs + (this.#options.patienceNs ?? STUCK_WORKER_GRACE_NS);
     const working = this.#threads.map(async (thread, lane) => {

@@ -11,9 +11,11 @@ import {
   type Table,
 } from '../../../checker/linearizability.ts';
 import { SECOND } from '../../lib/duration.ts';
+import type { StopReason } from './analysis-budget.ts';
+import type { KeyPartition } from './key-partition.ts';
 
 export interface KeyCheckOptions {
-  /** Forces a checking engine. By default the best engine is chosen. */
+  /** Forces a checking engine. By default the best engine is chosen for each key. */
   readonly engine?: EngineName | undefined;
   /** Whether an independent verifier replays the witness of a valid key. Default true. */
   readonly isVerified?: boolean | undefined;
@@ -91,17 +93,23 @@ export function* prove(
   };
 }
 
-/** Wraps a verdict that was reached without a search. */
-export function makeResultWithoutSearch(verdict: KeyVerdict): KeyResult {
-  return {
-    verdict,
-    isVerified: false,
-    wrong: undefined,
-    decideNs: 0,
-    evidenceNs: 0,
-    verifyNs: 0,
-    isCutShort: false,
-  };
+/** Returns the result `unknown` for a key that was never searched. */
+export function makeUnsearchedResult(
+  part: Pick<KeyPartition, 'key' | 'operations' | 'completions'>,
+  reason: StopReason,
+): KeyResult {
+  const { key, operations } = part;
+  const progress = { completionsProven: 0, completions: part.completions() };
+  const verdict = {
+    valid: 'unknown',
+    key,
+    operations,
+    engine: undefined,
+    reason,
+    progress,
+  } as const;
+  const times = { decideNs: 0, evidenceNs: 0, verifyNs: 0 };
+  return { verdict, isVerified: false, wrong: undefined, ...times, isCutShort: false };
 }
 
 /** Whether more time could change the verdict or improve its evidence. */

@@ -21,7 +21,7 @@ export function shareHistory({ columns, starts }: GroupedColumns): SharedHistory
 }
 
 function sharedColumns(columns: Columns): Columns {
-  const { refused, linesForTimes, furtherProcesses } = columns;
+  const { refused, linesForTimes, furtherProcesses: further } = columns;
   return {
     ...columns,
     f: toSharedColumn(columns.f, Uint16Array),
@@ -36,18 +36,11 @@ function sharedColumns(columns: Columns): Columns {
     key: toSharedColumn(columns.key, Int32Array),
     node: toSharedColumn(columns.node, Int32Array),
     servedBy: toSharedColumn(columns.servedBy, Int32Array),
-    ...(refused === undefined ? {} : { refused: sharedColumns(refused) }),
-    ...(furtherProcesses === undefined
-      ? {}
-      : {
-          furtherProcesses: {
-            from: furtherProcesses.from,
-            of: toSharedColumn(furtherProcesses.of, Float64Array),
-          },
-        }),
-    ...(linesForTimes === undefined
-      ? {}
-      : { linesForTimes: toSharedColumn(linesForTimes, Int32Array) }),
+    ...(refused && { refused: sharedColumns(refused) }),
+    ...(further && {
+      furtherProcesses: { from: further.from, of: toSharedColumn(further.of, Float64Array) },
+    }),
+    ...(linesForTimes && { linesForTimes: toSharedColumn(linesForTimes, Int32Array) }),
   };
 }
 

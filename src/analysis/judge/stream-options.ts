@@ -44,12 +44,10 @@ async function isCheckedByIsolation(
   reading: HistoryReadSettings,
   signal: AbortSignal | undefined,
 ): Promise<boolean> {
-  const request = { name: path, paths: [path], reading, signal };
+  const limits = { budgetNs: Infinity, memoryBytesMax: Infinity, signal };
   try {
-    return (
-      (await loadOperations({ ...request, budgetNs: Infinity, memoryBytesMax: Infinity })) ===
-      'transactions'
-    );
+    const loaded = await loadOperations({ name: path, paths: [path], reading, ...limits });
+    return loaded === 'transactions';
   } catch (error) {
     // A history that `gong check` rejects can still be converted, with all of its reads.
     if (error instanceof UserError) return true;

@@ -1,7 +1,6 @@
 import type { EngineName, Model, Progress } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
 import { FailureSelection } from './failure-selection.ts';
-
 import type { KeyPartition } from './key-partition.ts';
 import type { KeyResult } from './prove.ts';
 import { oneEventPerLine, reportFailure, type LineMapper, type ReportContext } from './verdict.ts';
@@ -57,12 +56,8 @@ export class VerdictBuilder {
     return this.#valid + this.#failures.keys + this.#unknown.length;
   }
 
-  /**
-   * Adds a key's result. Returns true if the key is valid and its witness did not fail to replay.
-   *
-   * @param windows - must contain all faults that began before the key's last completion
-   */
-  add(proved: KeyResult, part: KeyPartition, windows: readonly FaultWindow[]): boolean {
+  /** @param windows - must contain all faults that began before the key's last completion */
+  add(proved: KeyResult, part: KeyPartition, windows: readonly FaultWindow[]): void {
     const { verdict, wrong } = proved;
     this.#decideNs += proved.decideNs;
     this.#evidenceNs += proved.evidenceNs;
@@ -70,45 +65,32 @@ export class VerdictBuilder {
     const { engine } = verdict;
     if (engine !== undefined) this.#engines.set(engine, (this.#engines.get(engine) ?? 0) + 1);
     if (verdict.valid === false) {
-      if (this.#failures.countIfOmitted(verdict)) return false;
+      if (this.#failures.countIfOmitted(verdict)) return;
       this.#failures.add(reportFailure(verdict, part.table(), this.#reportContext, windows));
     } else if (verdict.valid === 'unknown') {
-      this.#describeUndecidedKey(part, verdict, verdict.reason);
+      this.#addUndecidedKey(part, verdict, verdict.reason);
     } else if (wrong === undefined) {
       this.#valid++;
       if (proved.isVerified) this.#verified++;
-      return true;
     } else {
-      const completions = part.completions();
-      this.#describeUndecidedKey(
-        part,
-        { engine, progress: { completionsProven: 0, completions } },
-        'witness',
-      );
+      const progress = { completionsProven: 0, completions: part.completions() };
+      this.#addUndecidedKey(part, { engine, progress }, 'witness');
       if (this.#unproved.length < FAILED_WITNESSES_MAX) {
         const { key = '(none)' } = verdict;
         this.#unproved.push(`the witness of key ${key} does not replay: ${wrong}`);
       }
     }
-    return false;
   }
 
-  #describeUndecidedKey(
+  #addUndecidedKey(
     part: KeyPartition,
     { engine, progress }: { readonly engine: EngineName | undefined; readonly progress: Progress },
     reason: UndecidedReason,
   ): void {
     const { key = null, operations, firstId } = part;
     const { completionsProven, completions } = progress;
-    const entry = {
-      key,
-      reason,
-      operations,
-      engine: engine ?? null,
-      completionsProven,
-      completions,
-    };
-    this.#unknown.push({ entry, firstId });
+    const entry = { key, reason, operations, engine: engine ?? null };
+    this.#unknown.push({ entry: { ...entry, completionsProven, completions }, firstId });
   }
 
   /**
@@ -117,7 +99,8 @@ export class VerdictBuilder {
    * @throws InvariantError if a witness failed to replay (a bug in Gong) and no key is invalid
    */
   verdict(counts: HistoryCounts, windows: readonly FaultWindow[]): JudgeVerdict {
-    const { failures, stale, keys: invalid } = this.#failures.selected(windows);
+    const { failures, stale } = this.#failures.selected(windows);
+    const invalid = this.keysInvalid;
     // A witness that does not replay is a bug in Gong, and then no history can be called valid. A
     // violation still counts, because its proof does not depend on that witness. So throw only when
     // no key is invalid.

@@ -14,7 +14,6 @@ import {
   type Table,
 } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
-
 import { selectStaleReads } from './failure-selection.ts';
 import { findOverlappingFaults } from './faults.ts';
 import type {
@@ -69,6 +68,18 @@ export function reportFailure(
       return { ...fault, lines: { start: lineOf(fault.start), heal } };
     });
   };
+  const reportStaleRead = (stale: StaleRead): ReportedStaleRead => {
+    const isTimed = columns.linesForTimes === undefined && stale.overwrittenBy.id >= 0;
+    return {
+      read: report(stale.read),
+      value: stale.value,
+      overwrittenBy: report(stale.overwrittenBy),
+      newerValue: stale.newerValue,
+      staleByNs: isTimed ? stale.staleByNs : null,
+      sentence: staleSentence(stale, columns),
+      duringFaults: faultsDuring(stale.read),
+    };
+  };
   const form = instantForm(columns);
   const reported = (state: Json): Json => model.reportState?.(state) ?? state;
   return {
@@ -78,9 +89,7 @@ export function reportFailure(
     couldNotPlace: report(stuck.operation),
     counterexample:
       counterexample === undefined ? null : reportCounterexample(counterexample, context, columns),
-    staleReads: selectStaleReads(staleReads, windows).map((stale) =>
-      reportStaleRead(stale, { report, faultsDuring, columns }),
-    ),
+    staleReads: selectStaleReads(staleReads, windows).map(reportStaleRead),
     staleReadsTotal: staleReads.length,
     stuck: {
       isExact: stuck.isExact,
@@ -124,27 +133,6 @@ function reportCounterexample(
         ? null
         : new Phrases(columns).ofModel(model.describeState(before.state), model),
     operations: parts,
-  };
-}
-
-function reportStaleRead(
-  stale: StaleRead,
-  parts: {
-    readonly report: (operation: Operation) => ReportedOperation;
-    readonly faultsDuring: (operation: Operation) => readonly FaultWindow[];
-    readonly columns: Columns;
-  },
-): ReportedStaleRead {
-  const { report, faultsDuring, columns } = parts;
-  const isTimed = columns.linesForTimes === undefined && stale.overwrittenBy.id >= 0;
-  return {
-    read: report(stale.read),
-    value: stale.value,
-    overwrittenBy: report(stale.overwrittenBy),
-    newerValue: stale.newerValue,
-    staleByNs: isTimed ? stale.staleByNs : null,
-    sentence: staleSentence(stale, columns),
-    duringFaults: faultsDuring(stale.read),
   };
 }
 

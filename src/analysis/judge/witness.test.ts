@@ -57,7 +57,7 @@ test('a witness that fails to replay does not hide a violation on another key', 
     { bad: 1, good: 1, broken: 2 },
     { broken: 2, good: 1, bad: 1 },
   ]) {
-    const { verdict, witnesses } = await judgeFile(await history(reads));
+    const { verdict } = await judgeFile(await history(reads));
     expect(verdict).toMatchObject({
       valid: false,
       keys: { total: 3, valid: 1, invalid: 1, unknown: 1 },
@@ -65,7 +65,6 @@ test('a witness that fails to replay does not hide a violation on another key', 
       failures: [{ key: 'broken' }],
       unknown: [{ key: 'bad', reason: 'witness', operations: 2 }],
     });
-    expect([...witnesses.keys()]).toEqual(['good']);
     expect(explain(verdict)).toMatch(/^NOT LINEARIZABLE\n/);
     expect(explain(verdict)).toContain('bug in Gong');
   }

@@ -25,14 +25,8 @@ export interface VersionSpans {
   readonly lastReads: Int32Array;
 }
 
-export function computeVersionSpans({
-  table,
-  count,
-  writer,
-  of,
-  kind,
-  confirmedAt,
-}: Versions): VersionSpans {
+export function computeVersionSpans(versions: Versions): VersionSpans {
+  const { table, count, writer, of, kind, confirmedAt } = versions;
   const writeBegins = new Float64Array(count).fill(-Infinity);
   const firstEnds = new Float64Array(count).fill(Infinity);
   const lastReads = new Int32Array(count).fill(NONE);

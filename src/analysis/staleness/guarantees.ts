@@ -23,9 +23,7 @@ export type UndecidedGuaranteeReason =
   /** The search for a version order reached its limit. */
   | 'search-limit';
 
-/**
- * The result for one guarantee, which holds if `tested > 0`, `broken` is 0 and `undecided` is null.
- */
+/** The guarantee holds if `tested > 0`, `broken` is 0 and `undecided` is null. */
 export interface GuaranteeResult {
   /** The number of operations that could have violated the guarantee. */
   readonly tested: number;

@@ -105,15 +105,8 @@ function sortByConfirmation({ count, confirmedAt }: Versions): Int32Array {
 }
 
 /** Returns for each version the first confirmed version that is certainly newer, or NONE. */
-export function findOverwritingVersions({
-  table,
-  count,
-  from,
-  of,
-  kind,
-  confirmedAt,
-  invokedBefore,
-}: Versions): Int32Array {
+export function findOverwritingVersions(versions: Versions): Int32Array {
+  const { table, count, from, of, kind, confirmedAt, invokedBefore } = versions;
   const earlier = (a: number, b: number): number => {
     if (a === NONE || b === NONE) return a === NONE ? b : a;
     return (confirmedAt[a] as number) <= (confirmedAt[b] as number) ? a : b;

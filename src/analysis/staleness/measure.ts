@@ -26,9 +26,7 @@ export interface StaleRead {
   readonly versionsBehind: number;
   /** The invocation index of a mutation that had overwritten the value, and the value it wrote. */
   readonly newer: { readonly id: number; readonly value: Json };
-  /**
-   * The invocation index of the operation that proves the overwrite: the mutation or a read of it.
-   */
+  /** The invocation index of the mutation or read that proves the overwrite. */
   readonly proof: number;
   readonly missedOwnWrite: boolean;
   readonly wentBack: boolean;
@@ -60,10 +58,7 @@ export interface Staleness extends ConsistencyMeasures {
 export interface MeasureOptions {
   /** Returns a key's initial value, or undefined if it is unknown. Defaults to the model's. */
   readonly initialOf?: (key: string | undefined) => Json | undefined;
-  /**
-   * The fallback for registers that the built-in search cannot decide. By default they stay
-   * undecided.
-   */
+  /** Decides the registers that the built-in search cannot. By default they stay undecided. */
   readonly isLinearizable?: LinearizabilityCheck;
 }
 

@@ -11,9 +11,7 @@ import {
 export const BLIND_WRITES_LIST_ID = 0;
 /** The list id for read-only operations that accept more than one value. */
 export const READ_ONLY_LIST_ID = 1;
-/**
- * The list id for indeterminate writes whose values no operation expects. They are interchangeable.
- */
+/** The list id for indeterminate writes whose values nothing expects: all interchangeable. */
 export const UNREAD_WRITES_LIST_ID = 2;
 
 /**

@@ -20,11 +20,8 @@ export interface NodeStalenessRow {
 }
 
 /** Returns the total row, then one row per node. Reads without a node count only in the total. */
-export function buildStaleRows({
-  readsByNode,
-  stale,
-  hasTimes,
-}: Staleness): readonly NodeStalenessRow[] {
+export function buildStaleRows(staleness: Staleness): readonly NodeStalenessRow[] {
+  const { readsByNode, stale, hasTimes } = staleness;
   const all = readsByNode.values().reduce((sum, reads) => sum + reads, 0);
   const byNode = Map.groupBy(stale, ({ read }) => servingNodeOf(read));
   const nodes = [...readsByNode.keys()].filter((node) => node !== null).toSorted(compareNodeNames);

@@ -9,9 +9,7 @@ import {
 } from './pending.ts';
 import type { SessionPredecessors } from './session-order.ts';
 
-/**
- * The rules for placing reads in an order. Other operations stay between invocation and completion.
- */
+/** Operations other than reads always stay between their invocation and completion. */
 export interface ReadPlacementRules {
   /** Per row: the rank at which a read counts as invoked; ascending. Default: before all events. */
   readonly begins?: Int32Array | undefined;
@@ -281,9 +279,7 @@ class LegalOrderSearch {
     );
   }
 
-  /**
-   * Whether the search is at this configuration. Compares only the parts of the trails that differ.
-   */
+  /** Compares only the parts of the two trails that differ. */
   #isAtSearchState({ trail, current, previous }: SearchState): boolean {
     if (current !== this.#current || previous !== this.#previous) return false;
     if (trail?.length !== this.#trail?.length) return false;

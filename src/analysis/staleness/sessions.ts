@@ -91,7 +91,7 @@ export function findPossiblyInitialReads(
  * after that write still found the version. The store applied the two in the wrong order, or lost
  * the later one.
  *
- * @param sessions - from `numberSessions`
+ * @param sessions - from `assignSessionIds`
  */
 export function countWriteViolations(
   { table, count, kind, of, from, writer, confirmedAt }: Versions,

@@ -130,17 +130,9 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
   return { ...common, corrupt, notFound, unmeasured, isWhole, hasImpossibleValue, ...shown };
 }
 
-/** Gives each mutation a version. `byValue` holds the version of each value, NONE or REPEATED. */
-function assignWriteVersions({
-  table,
-  kind,
-  written,
-  initial,
-  valueCount,
-  valueIds,
-}: Effects): Pick<Versions, 'count' | 'writer' | 'value' | 'of'> & {
-  readonly byValue: Int32Array;
-} {
+/** Gives each mutation a version. `byValue` holds each value's version, or a sentinel. */
+function assignWriteVersions(effects: Effects) {
+  const { table, kind, written, initial, valueCount, valueIds } = effects;
   const writer = new Int32Array(table.size + 1).fill(NONE);
   const value = new Int32Array(table.size + 1);
   const of = new Int32Array(table.size).fill(NONE);

@@ -118,10 +118,7 @@ function classifyRatioInterval(
   return high < 0 ? 'less' : 'unknown';
 }
 
-/**
- * Returns the interval half-width at which the result will be conclusive, if the estimate stays
- * put.
- */
+/** Returns the half-width at which the result is conclusive, if the estimate does not move. */
 function targetHalfWidth(
   { estimate }: CenterEstimate,
   answer: PairedComparisonResult['answer'],
@@ -135,10 +132,7 @@ function targetHalfWidth(
   return Math.min(undecided, ofDifference);
 }
 
-/**
- * Estimates the remaining pairs, given that an interval narrows with the square root of their
- * number.
- */
+/** An interval narrows with the square root of the number of pairs. */
 function estimatePairsLeft(wanted: number, width: number, pairs: number): number {
   const total = Math.ceil(pairs * (width / wanted) ** 2);
   return Math.max(1, Math.min(total, INTERIM_ANALYSES_MAX) - pairs);

@@ -27,16 +27,12 @@ export interface LatencySummary {
  * Histograms of several runs can be merged exactly, whereas quantiles cannot be averaged.
  */
 export class LatencyHistogram {
-  readonly #histogram: Histogram;
-
-  constructor(histogram: Histogram = emptyHistogram()) {
-    this.#histogram = histogram;
-  }
+  readonly #histogram = emptyHistogram();
 
   static decode(text: string): LatencyHistogram {
-    const merged = emptyHistogram();
-    merged.add(decodeFromCompressedBase64(text));
-    return new LatencyHistogram(merged);
+    const decoded = new LatencyHistogram();
+    decoded.#histogram.add(decodeFromCompressedBase64(text));
+    return decoded;
   }
 
   get count(): number {
@@ -52,10 +48,7 @@ export class LatencyHistogram {
     this.#histogram.add(other.#histogram);
   }
 
-  /**
-   * Returns a latency quantile in nanoseconds (`fraction` is 0.99 for p99); 0 if the histogram is
-   * empty.
-   */
+  /** `fraction` is 0.99 for p99. Returns 0 if the histogram is empty. */
   quantileNs(fraction: number): number {
     if (this.count === 0) return 0;
     // The library returns a bucket's upper bound, which may exceed every recorded value.

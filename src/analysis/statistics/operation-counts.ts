@@ -85,12 +85,8 @@ export class OperationCounter {
   recordError(message: string, waitedNs: number): void {
     const isTimeout = waitedNs >= TIMEOUT_FRACTION_MIN * this.#timeoutNs;
     const kind = isTimeout ? 'timeout' : escapeToOneLine(message.slice(0, ERROR_KIND_LENGTH_MAX));
-    this.recordErrors({
-      outcome: isTimeout ? 'unanswered' : 'failed',
-      kind,
-      count: 1,
-      maxNs: Math.round(waitedNs),
-    });
+    const outcome = isTimeout ? 'unanswered' : 'failed';
+    this.recordErrors({ outcome, kind, count: 1, maxNs: Math.round(waitedNs) });
   }
 
   recordErrors(errors: ErrorKind): void {

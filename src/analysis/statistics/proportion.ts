@@ -10,10 +10,18 @@ export interface BinomialSample {
  * @see Clopper & Pearson 1934, The use of confidence or fiducial limits
  */
 export function shareAtMost({ count, of }: BinomialSample, confidence = 0.95): number {
-  validateSample({ count, of });
+  if (!(Number.isInteger(count) && Number.isInteger(of) && 0 <= count && count <= of)) {
+    throw new RangeError(`${count} of ${of} is not a valid proportion`);
+  }
   if (count === of) return 1;
-  // The probability of so few occurrences decreases as the proportion grows.
-  return bisectUnitInterval((share) => binomialCdf({ count, of }, share) > 1 - confidence);
+  // Bisect to machine precision: the probability of so few occurrences falls as the share grows.
+  let [low, high] = [0, 1];
+  for (let i = 0; i < 60; i++) {
+    const middle = (low + high) / 2;
+    if (binomialCdf({ count, of }, middle) > 1 - confidence) low = middle;
+    else high = middle;
+  }
+  return low;
 }
 
 /** Returns the one-sided lower confidence bound of a proportion. */
@@ -28,23 +36,6 @@ export function clopperPearsonInterval(
 ): { readonly low: number; readonly high: number } {
   const each = (1 + confidence) / 2;
   return { low: shareAtLeast(observed, each), high: shareAtMost(observed, each) };
-}
-
-function validateSample({ count, of }: BinomialSample): void {
-  if (!(Number.isInteger(count) && Number.isInteger(of) && 0 <= count && count <= of)) {
-    throw new RangeError(`${count} of ${of} is not a valid proportion`);
-  }
-}
-
-/** Bisects [0, 1] to machine precision for the point at which `is` changes from true to false. */
-function bisectUnitInterval(is: (share: number) => boolean): number {
-  let [low, high] = [0, 1];
-  for (let i = 0; i < 60; i++) {
-    const middle = (low + high) / 2;
-    if (is(middle)) low = middle;
-    else high = middle;
-  }
-  return low;
 }
 
 /** The binomial distribution function. Terms are computed as logarithms to avoid underflow. */

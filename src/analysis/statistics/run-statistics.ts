@@ -1,7 +1,12 @@
 import { LatencyHistogram } from './latency.ts';
-import { addCounts, type Outcome, type OutcomeCounts } from './outcome.ts';
-import { type Phase, phaseLengths, type PhaseLengths, PhaseTracker } from './phase.ts';
-import { functionSummary, okRatio, ratePerSecond, buildLatencyRows } from './rows.ts';
+import {
+  addCounts,
+  type Outcome,
+  type OutcomeCounts,
+  OUTCOMES,
+  sumOutcomeCounts,
+} from './outcome.ts';
+import { type Phase, phaseLengths, type PhaseLengths, PhaseTracker, RUN_PHASES } from './phase.ts';
 import {
   FunctionSeries,
   chooseIntervalNs,
@@ -9,7 +14,12 @@ import {
   DEFAULT_SERIES_BOUNDS,
   buildSeries,
 } from './series.ts';
-import { type RunStatisticsSnapshot, STATISTICS_SCHEMA } from './snapshot.ts';
+import {
+  type LatencyRow,
+  type PhaseRow,
+  type RunStatisticsSnapshot,
+  STATISTICS_SCHEMA,
+} from './snapshot.ts';
 import { UnavailabilityTracker } from './unavailability.ts';
 
 export type { Outcome, OutcomeCounts } from './outcome.ts';
@@ -90,24 +100,30 @@ export class RunStatistics {
     const startNs = this.#startNs;
     const span = { startNs, endNs, phaseNs: this.phaseNs(endNs) };
     const functions = [...this.#functions.entries()].toSorted(([a], [b]) => (a < b ? -1 : 1));
-    const rows = functions.map(([f, one]) => buildLatencyRows(f, one.histogram.bind(one), span));
+    const rows = functions.map(([f, one]) =>
+      one.buildLatencyRows(f, endNs - startNs, span.phaseNs),
+    );
     const intervalNs = chooseIntervalNs(span, this.#seriesBounds);
     const cells = functions.map(([f, one]) => [f, one.series.cells(intervalNs)] as const);
     const all = this.#all.snapshot(endNs, intervals);
     const mutations = this.#mutations.hasOperations
       ? this.#mutations.snapshot(endNs, intervals)
       : null;
-    const operations = this.counts;
+    const summarize = (operations: OutcomeCounts) => {
+      const total = sumOutcomeCounts(operations);
+      const okPerSecond = ratePerSecond(operations.ok, endNs - startNs);
+      return { operations, okPerSecond, okRatio: total === 0 ? null : operations.ok / total };
+    };
     return {
       schema: STATISTICS_SCHEMA,
       startNs,
       endNs,
-      operations,
-      okPerSecond: ratePerSecond(operations.ok, endNs - startNs),
-      okRatio: okRatio(operations),
-      functions: functions.map(([f, one]) =>
-        functionSummary(f, one.counts, one.watch.snapshot(endNs, intervals), span),
-      ),
+      ...summarize(this.counts),
+      functions: functions.map(([f, one]) => ({
+        f,
+        ...summarize(one.counts),
+        unavailability: one.watch.snapshot(endNs, intervals),
+      })),
       rows: rows.flatMap((one) => one.rows),
       phases: rows.flatMap((one) => one.phases),
       phaseNs: span.phaseNs,
@@ -153,4 +169,35 @@ class FunctionStatistics {
   histogram(outcome: Outcome, phase: Phase): LatencyHistogram | undefined {
     return this.#histograms[outcome][phase];
   }
+
+  /** Builds one latency row per outcome and one per outcome and phase, skipping empty ones. */
+  buildLatencyRows(f: string, runNs: number, phaseNs: PhaseLengths) {
+    const rows: LatencyRow[] = [];
+    const phases: PhaseRow[] = [];
+    for (const outcome of OUTCOMES) {
+      const makeRow = (histogram: LatencyHistogram, ns: number): LatencyRow => {
+        const perSecond = ratePerSecond(histogram.count, ns);
+        return {
+          f,
+          outcome,
+          perSecond,
+          latency: histogram.summary(),
+          histogram: histogram.encode(),
+        };
+      };
+      const all = new LatencyHistogram();
+      for (const phase of RUN_PHASES) {
+        const histogram = this.histogram(outcome, phase);
+        if (histogram === undefined || histogram.count === 0) continue;
+        all.merge(histogram);
+        phases.push({ phase, ...makeRow(histogram, phaseNs[phase]) });
+      }
+      if (all.count > 0) rows.push(makeRow(all, runNs));
+    }
+    return { rows, phases };
+  }
+}
+
+function ratePerSecond(count: number, ns: number): number {
+  return ns > 0 ? count / (ns / 1e9) : 0;
 }

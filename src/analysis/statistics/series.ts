@@ -35,6 +35,8 @@ export interface SeriesSnapshot {
   readonly points: readonly SeriesPoint[];
 }
 
+type RunSpan = { readonly startNs: number; readonly endNs: number };
+
 export interface SeriesBounds {
   /** The initial interval length. */
   readonly intervalNs: number;
@@ -58,9 +60,7 @@ export interface SeriesBucket {
   latency: SparseBucketCounts;
 }
 
-/**
- * Records the time series of one function in bounded memory. Operations arrive in completion order.
- */
+/** Records one function's operations, in completion order, in bounded memory. */
 export class FunctionSeries {
   readonly #intervalsMax: number;
   readonly #latencies = new IntervalHistogram();
@@ -140,7 +140,7 @@ function coarsenBuckets(cells: readonly SeriesBucket[], factor: number): SeriesB
 
 /** Returns the shortest interval length at which the run spans at most `intervalsMax` intervals. */
 export function chooseIntervalNs(
-  run: { readonly startNs: number; readonly endNs: number },
+  run: RunSpan,
   { intervalNs, intervalsMax }: SeriesBounds = DEFAULT_SERIES_BOUNDS,
 ): number {
   let chosenNs = intervalNs;
@@ -152,10 +152,7 @@ export function chooseIntervalNs(
 }
 
 /** Returns the first and last interval of a run. The last one includes a completion at `endNs`. */
-function findIntervalRange(
-  run: { readonly startNs: number; readonly endNs: number },
-  intervalNs: number,
-) {
+function findIntervalRange(run: RunSpan, intervalNs: number) {
   const firstIndex = Math.floor(run.startNs / intervalNs);
   return { firstIndex, lastIndex: Math.max(firstIndex, Math.floor(run.endNs / intervalNs)) };
 }
@@ -163,7 +160,7 @@ function findIntervalRange(
 /** @param cells - the buckets of each function, all with the length `intervalNs` */
 export function buildSeries(
   cells: ReadonlyMap<string, readonly SeriesBucket[]>,
-  run: { readonly startNs: number; readonly endNs: number },
+  run: RunSpan,
   intervalNs: number,
 ): SeriesSnapshot {
   const { firstIndex, lastIndex } = findIntervalRange(run, intervalNs);

@@ -1,4 +1,5 @@
 import { encodeIntoCompressedBase64 } from 'hdr-histogram-js';
+import { countValuesBelow } from '../../lib/binary-search.ts';
 import { emptyHistogram, LatencyHistogram, type LatencySummary } from './latency.ts';
 
 /** Quantiles of the number of versions that stale reads were behind. */
@@ -51,10 +52,7 @@ export class StalenessTracker {
   readonly #keys = new Map<string, AcknowledgedVersions>();
   readonly #nodes = new Map<string, StalenessHistograms>();
 
-  /**
-   * Records writes in acknowledgment order. Ignores a non-increasing version, which follows a lost
-   * write.
-   */
+  /** Call in acknowledgment order. Ignores a non-increasing version, as after a lost write. */
   recordWrite(key: string, version: number, acknowledgedNs: number): void {
     const its = this.#keys.get(key) ?? { versions: [], timesNs: [] };
     this.#keys.set(key, its);
@@ -107,30 +105,15 @@ class StalenessHistograms {
   summary(): Omit<StalenessRow, 'node' | 'readMode'> {
     const versions = this.#versions;
     const { totalCount: stale, maxValue } = versions;
+    const max = stale === 0 ? 0 : maxValue;
     const quantile = (percent: number): number =>
       stale === 0 ? 0 : Math.min(versions.getValueAtPercentile(percent), maxValue);
     return {
       reads: this.reads,
       stale,
       age: this.#age.summary(),
-      versions: {
-        p50: quantile(50),
-        p90: quantile(90),
-        p99: quantile(99),
-        max: stale === 0 ? 0 : maxValue,
-      },
+      versions: { p50: quantile(50), p90: quantile(90), p99: quantile(99), max },
       histograms: { age: this.#age.encode(), versions: encodeIntoCompressedBase64(versions) },
     };
   }
-}
-
-/** Counts the elements of an ascending array that are less than `bound`. */
-function countValuesBelow(growing: readonly number[], bound: number): number {
-  let [low, high] = [0, growing.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((growing[middle] ?? Infinity) < bound) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -65,9 +65,7 @@ export class UnavailabilityTracker {
   #gap: GapBetweenSuccesses;
   /** The closed gaps that may still be corrected, in time order. */
   readonly #recent: GapBetweenSuccesses[] = [];
-  /**
-   * The longest unavailable interval so far. A gap that is no longer cannot contain a longer one.
-   */
+  /** The longest unavailable interval so far. Only a longer gap can contain a longer one. */
   #longestKnownNs = 0;
   readonly #accumulator: WindowAccumulator;
   #hasOperations = false;
@@ -161,12 +159,8 @@ function extendGapWaitTime(gap: GapBetweenSuccesses, fromNs: number): boolean {
   return true;
 }
 
-function findUnavailableIntervals({
-  endNs,
-  failedFromNs,
-  failedToNs,
-  waitedFromNs,
-}: GapBetweenSuccesses): TimeInterval[] {
+function findUnavailableIntervals(gap: GapBetweenSuccesses): TimeInterval[] {
+  const { endNs, failedFromNs, failedToNs, waitedFromNs } = gap;
   const failed = failedFromNs < failedToNs ? makeInterval(failedFromNs, failedToNs) : undefined;
   const waited = waitedFromNs < endNs ? makeInterval(waitedFromNs, endNs) : undefined;
   if (failed === undefined || waited === undefined) {

@@ -57,10 +57,7 @@ async function loadWithTsx(file: string): Promise<LoadedModule> {
   return wasModule ? inner : loaded;
 }
 
-/**
- * Whether the file's package declares `"type": "commonjs"`, which Node applies regardless of
- * syntax.
- */
+/** Node applies a package's `"type": "commonjs"` regardless of the file's syntax. */
 function isInCommonJsPackage(url: string): boolean {
   const packageJson = findPackageJSON(url);
   if (packageJson === undefined) return false;

@@ -1,8 +1,6 @@
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 
-/**
- * A second signal within this time is treated as a duplicate: a terminal may deliver Ctrl-C twice.
- */
+/** A terminal may deliver Ctrl-C twice, so a second signal within this time is ignored. */
 const DUPLICATE_SIGNAL_WINDOW_MS = 1000;
 
 export interface Signals extends Disposable {

@@ -29,9 +29,7 @@ function childCpuSeconds(stat: readonly string[]): number {
   return (Number(stat[13]) + Number(stat[14])) / TICKS_PER_SECOND;
 }
 
-/**
- * Returns the user and system CPU time of a process in seconds, with 10 ms resolution. Linux only.
- */
+/** Returns the user and system CPU time of a process, with 10 ms resolution. Linux only. */
 export function readCpuSeconds(pid: number): number {
   return ownCpuSeconds(readStatFields(`/proc/${pid}/stat`));
 }
@@ -100,10 +98,8 @@ export function readUsage(pids: readonly number[]): ProcessUsage | undefined {
       if (stat[17] === '1') threadSeconds.set(String(pid), ownCpuSeconds(stat));
       else {
         for (const thread of readdirSync(`/proc/${pid}/task`)) {
-          threadSeconds.set(
-            thread,
-            ownCpuSeconds(readStatFields(`/proc/${pid}/task/${thread}/stat`)),
-          );
+          const threadStat = readStatFields(`/proc/${pid}/task/${thread}/stat`);
+          threadSeconds.set(thread, ownCpuSeconds(threadStat));
         }
       }
     } catch {

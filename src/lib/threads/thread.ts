@@ -3,8 +3,8 @@ import { dirname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { assert, assertNever } from '../assert.ts';
 import { MILLISECOND, SECOND } from '../duration.ts';
-import { errorMessage } from '../text.ts';
-import { UserError } from '../user-error.ts';
+import { errorMessage, systemErrorCode } from '../text.ts';
+import { UserError, type UserErrorParts } from '../user-error.ts';
 
 /** The longest delay of a Node timer (24 days). Longer limits are treated as infinite. */
 const TIMER_DELAY_MS_MAX = 0x7fff_ffff;
@@ -30,7 +30,7 @@ export type MessageFromWorker<C extends ThreadProtocol> =
   | { readonly type: 'progress'; readonly progress: C['progress'] }
   | { readonly type: 'threw'; readonly error: unknown }
   /** The fields of a UserError. Posting the error itself would keep only its message and stack. */
-  | { readonly type: 'refused'; readonly error: ConstructorParameters<typeof UserError>[0] };
+  | { readonly type: 'refused'; readonly error: UserErrorParts };
 
 export interface ThreadOptions<C extends ThreadProtocol> {
   /** The thread name shown in debuggers. */
@@ -99,14 +99,10 @@ export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
       }
     });
     this.#worker.on('error', (error) => {
-      const text = errorMessage(error);
-      const code = error instanceof Error && 'code' in error ? error.code : undefined;
-      if (code !== 'ERR_WORKER_OUT_OF_MEMORY') this.#terminateWith('ended', text);
-      else
-        this.#terminateWith(
-          'memory',
-          `the thread reached its memory limit of ${heapMebibytesMax} MiB`,
-        );
+      if (systemErrorCode(error) === 'ERR_WORKER_OUT_OF_MEMORY') {
+        const message = `the thread reached its memory limit of ${heapMebibytesMax} MiB`;
+        this.#terminateWith('memory', message);
+      } else this.#terminateWith('ended', errorMessage(error));
     });
     this.#worker.on('exit', (code) =>
       this.#terminateWith('ended', `the thread exited with code ${code}`),

@@ -12,14 +12,9 @@ import { canonicalJson } from '../../../../checker/history/json.ts';
 import { ABORTED } from '../../../../checker/transactions/history.ts';
 import { FastTransactionReader } from '../../../../checker/transactions/index.ts';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
-import { UserError } from '../../../lib/user-error.ts';
-import { type ByteSource, byteSourceFromStream } from '../byte-source.ts';
-import {
-  type ReadHistory,
-  type HistoryReadSettings,
-  readHistoryWithFallback,
-  decodeHead,
-} from '../read.ts';
+import { usageError } from '../../../lib/failure-message.ts';
+import { type ByteSource, byteSourceFromStream, decodeHead } from '../byte-source.ts';
+import { type ReadHistory, type HistoryReadSettings, readHistoryWithFallback } from '../read.ts';
 import { generateRecording, type Recording } from './generate-recording.ts';
 import { serializeRecording, type SerializedHistory } from './serialize.ts';
 
@@ -183,7 +178,7 @@ function extractTransactions(history: ReadHistory): TransactionHistory {
   const transactions = transactionsOf(history);
   if (!('message' in transactions)) return transactions;
   const what = `${transactions.line}: ${transactions.message}`;
-  throw new UserError({ kind: 'usage', code: 'GONG-E391', what, why: '', fix: '' });
+  throw usageError({ code: 'GONG-E391', what, why: '', fix: '' });
 }
 
 /** Returns a comparable view of each transaction: its description, session and real-time order. */

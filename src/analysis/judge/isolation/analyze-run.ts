@@ -1,5 +1,5 @@
 import { assert } from '../../../lib/assert.ts';
-import { UserError } from '../../../lib/user-error.ts';
+import { usageError } from '../../../lib/failure-message.ts';
 import type { IsolationInterpretation } from '../../../results/interpretation.ts';
 import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX } from '../analysis-budget.ts';
 import type { AnalysisRequest, ModelAnalysis } from '../analysis.ts';
@@ -27,8 +27,7 @@ export async function analyzeRun(
   };
   const [flag] = Object.entries(given).find(([, isGiven]) => isGiven) ?? [];
   if (flag !== undefined) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E392',
       what: `${flag} does not apply to ${name}, a run with transactions`,
       why: 'a run has one clock, its keys start empty, and its isolation is checked without a model',

@@ -21,31 +21,23 @@ export async function analyzeTransactions(
   const { name, isVerified, clockErrorNs = 0 } = request;
   const begin = allowance.now();
   const judge = async (read: TransactionReadResult): Promise<IsolationAnalysis> => {
+    const { history, isTorn: torn } = read;
     const { isolation } = interpretation;
     const { result, verifyNs } = await decideLevels(
       name,
-      read.history,
+      history,
       isolation,
       allowance,
       isVerified,
     );
     const times = { readNs: allowance.readNs, elapsedNs: allowance.now() - begin, verifyNs };
-    const hints = result.anomalies.some((anomaly) => anomaly.name === 'unwritten-element')
-      ? await (
-          await import('./unwritten.ts')
-        ).suggestFlagsForUnwritten(read.history, request, allowance)
-      : [];
+    const remarks = [...read.remarks];
+    if (result.anomalies.some((anomaly) => anomaly.name === 'unwritten-element')) {
+      const { suggestFlagsForUnwritten } = await import('./unwritten.ts');
+      remarks.push(...(await suggestFlagsForUnwritten(history, request, allowance)));
+    }
     const undecided = result.valid === 'unknown' && ({ undecided: 'budget' } as const);
-    const remarks = [...read.remarks, ...hints];
-    return {
-      type: 'isolation',
-      interpretation,
-      result,
-      torn: read.isTorn,
-      remarks,
-      ...times,
-      ...undecided,
-    };
+    return { type: 'isolation', interpretation, result, torn, remarks, ...times, ...undecided };
   };
   const exact = await judge(loaded.read);
   if (clockErrorNs > 0 && exact.result.valid === false) {

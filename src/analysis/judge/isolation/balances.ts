@@ -92,11 +92,8 @@ export class BalanceCheck {
     const anomalies = Object.keys(LEVELS_BROKEN_BY_ANOMALY).flatMap(
       (name) => this.#found.get(name) ?? [],
     );
-    const result = {
-      ...resultFromAnomalies({ ...this.#counts, anomalies }, isolation),
-      caveat: BALANCES_ONLY_CAVEAT,
-    };
-    return { ...result, valid: result.valid !== false };
+    const result = resultFromAnomalies({ ...this.#counts, anomalies }, isolation);
+    return { ...result, caveat: BALANCES_ONLY_CAVEAT, valid: result.valid !== false };
   }
 
   #recordInvocation(invoke: HistoryEvent): void {
@@ -106,12 +103,10 @@ export class BalanceCheck {
     const isOpening = selectBalanceSteps(invoke, 'if').some(([, , balance]) => balance === null);
     if (isOpening) this.#totals.set(invoke.key, sumBalances(writes));
     for (const part of writes) {
-      const written = this.#written.get(describeBalance(invoke, part)) ?? {
-        writers: 0,
-        replacers: [],
-      };
+      const balance = describeBalance(invoke, part);
+      const written = this.#written.get(balance) ?? { writers: 0, replacers: [] };
       written.writers++;
-      this.#written.set(describeBalance(invoke, part), written);
+      this.#written.set(balance, written);
     }
   }
 
@@ -140,13 +135,10 @@ export class BalanceCheck {
   #recordObservedBalance(reader: HistoryEvent, part: BalanceStep): WrittenBalance | undefined {
     const balance = describeBalance(reader, part);
     const written = this.#written.get(balance);
-    if (written !== undefined) written.reader ??= reader;
-    else
-      this.#recordAnomaly(
-        'unwritten-balance',
-        `T1 read ${balance}, which no transaction had written`,
-        [reader],
-      );
+    if (written === undefined) {
+      const explanation = `T1 read ${balance}, which no transaction had written`;
+      this.#recordAnomaly('unwritten-balance', explanation, [reader]);
+    } else written.reader ??= reader;
     return written;
   }
 
@@ -160,7 +152,7 @@ export class BalanceCheck {
       knownAs: null,
       breaks: LEVELS_BROKEN_BY_ANOMALY[name],
       transactions: events.map(describeTransaction),
-      lines: events.map(eventLineNumber),
+      lines: events.map(({ index }) => index + 1),
       sentences: [explanation],
       reasons: [],
       edges: [],
@@ -187,13 +179,9 @@ function describeBalance(event: HistoryEvent, part: BalanceStep): string {
   return `${JSON.stringify(part[2])} in ${describeAccount(event, part)}`;
 }
 
-function eventLineNumber({ index }: HistoryEvent): number {
-  return index + 1;
-}
-
 function describeTransaction(event: HistoryEvent): string {
   const parts = selectBalanceSteps(event).map(
     ([stepType, name, its]) => `${stepType} ${name} ${JSON.stringify(its)}`,
   );
-  return `line ${eventLineNumber(event)}, process ${event.process}: ${parts.join(', ')}`;
+  return `line ${event.index + 1}, process ${event.process}: ${parts.join(', ')}`;
 }

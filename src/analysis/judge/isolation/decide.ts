@@ -6,11 +6,7 @@ import type {
 } from '../../../../checker/index.ts';
 import { decideIsolation } from '../../../../checker/transactions/index.ts';
 import { notTransactionsError } from '../../histories/transactions.ts';
-import { MILLISECOND } from '../../../lib/duration.ts';
-import type { AnalysisBudget } from '../analysis-budget.ts';
-
-/** The interval for yielding to the event loop, so that signals are handled. */
-const YIELD_INTERVAL_NS = 20 * MILLISECOND;
+import { type AnalysisBudget, YIELD_INTERVAL_NS } from '../analysis-budget.ts';
 
 /** Runs a generator to completion, yielding to the event loop. The task must enforce the budget. */
 export async function runCooperatively<T>(

@@ -2,6 +2,7 @@ import { addAbortListener } from 'node:events';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { type ThreadProtocol, Thread, ThreadLostError } from '../../../lib/threads/thread.ts';
+import type { AnalysisLimits } from '../analysis-budget.ts';
 import { type TransactionCounts, type IsolationTask, partialVerdict } from './verdict.ts';
 
 const ISOLATION_THREAD_URL = new URL('./thread.ts', import.meta.url);
@@ -11,13 +12,9 @@ const HEAP_MEBIBYTES_MIN = 128;
 /** The thread is terminated if it overruns its budget by this much. */
 const BUDGET_OVERRUN_NS_MAX = 10 * SECOND;
 
-export interface IsolationBudget {
+export interface IsolationBudget extends Pick<AnalysisLimits, 'freeReadNs' | 'signal'> {
   readonly budgetNs: number;
-  /** Reading time that is not charged to the budget. Default 1 s. */
-  readonly freeReadNs?: number;
   readonly memoryBytesMax: number;
-  /** On abort, the verdict is `unknown`. */
-  readonly signal?: AbortSignal | undefined;
 }
 
 export interface IsolationThread extends ThreadProtocol {

@@ -6,7 +6,8 @@ import {
   type TransactionReadResult,
   convertToTransactions,
 } from '../../histories/transactions.ts';
-import { UserError } from '../../../lib/user-error.ts';
+import { usageError } from '../../../lib/failure-message.ts';
+import type { UserError } from '../../../lib/user-error.ts';
 import type { IsolationInterpretation } from '../../../results/interpretation.ts';
 import { STRICT_SERIALIZABLE } from '../interpretation.ts';
 import {
@@ -51,14 +52,10 @@ export async function loadTransactions(
     ...((await logs.isNilUnknown(reading)) && { nil: 'absent' }),
     ...(isRequired && { isTransactional: true }),
   });
-  const convert = (
-    merged: MergedHistory,
-    slackNs: number,
-  ): ReturnType<typeof convertToTransactions> =>
-    convertToTransactions(
-      guard(() => merged.ordered(slackNs)),
-      guard,
-    );
+  const convert = (merged: MergedHistory, slackNs: number) => {
+    const ordered = guard(() => merged.ordered(slackNs));
+    return convertToTransactions(ordered, guard);
+  };
   let hasEventKeys = false;
   let read = await logs.readFast(reading);
   if (read === undefined) {
@@ -78,7 +75,7 @@ export async function loadTransactions(
     const hasModelFlag = engine !== undefined || reading.nil === 'unknown';
     if (
       hasModelFlag ||
-      guard(() => needsMultiRegisterModel(name, history, { reading, hasEventKeys }))
+      guard(() => needsMultiRegisterModel(name, history, reading, hasEventKeys))
     ) {
       const isZeroValue =
         inferZeroMeaning(history) === 'value' && !(await logs.isNilUnknown(reading));
@@ -112,8 +109,7 @@ function chooseIsolationCheck(
   if (engine !== undefined) throw inapplicableFlagError('--engine', name);
   if (request.reading.nil === 'unknown') throw inapplicableFlagError('--nil unknown', name);
   if (history.appended.length > 0 && (choice.objects ?? objects) !== objects) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E392',
       what: `--model names a workload on ${choice.objects}, but ${name} has transactions on ${objects}`,
       why: 'list-append appends to lists, and rw-register writes registers',
@@ -124,18 +120,12 @@ function chooseIsolationCheck(
   if (!hasRealTime && includesIsolation(isolation, 'strong-snapshot-isolation')) {
     throw noRealTimeError(name, isolation);
   }
-  return {
-    type: 'isolation',
-    isolation,
-    objects,
-    hasRealTime,
-    decidedBy: isRequired ? 'user' : 'shape',
-  };
+  const decidedBy = isRequired ? 'user' : 'shape';
+  return { type: 'isolation', isolation, objects, hasRealTime, decidedBy };
 }
 
 function inapplicableFlagError(flag: string, name: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E392',
     what: `${flag} does not apply to ${name}, whose transactions are checked for isolation`,
     why: 'the flag applies only to linearizability checks',
@@ -170,19 +160,15 @@ function withInitialState(
     const { state } = first;
     if (!hasRegisters && !Array.isArray(state)) throw notAListError(state);
     const elements = hasRegisters ? [state] : (state as readonly Json[]);
-    if (elements.length > 0)
-      initial.set(
-        key,
-        elements.map((element) => values.id(element)),
-      );
+    const ids = elements.map((element) => values.id(element));
+    if (ids.length > 0) initial.set(key, ids);
   }
   const remarks = [...read.remarks, ...noteUnusedKeys(states, cells.used)];
   return { ...read, history: { ...history, initial }, remarks };
 }
 
 function notAListError(state: Json): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E276',
     what: `--initial ${JSON.stringify(state)} is not a list`,
     why: 'the transactions append to lists',

@@ -11,10 +11,7 @@ import { type FoundAnomalies, type IsolationTask, partialVerdict } from './verdi
 /** The pause between live checks, as a multiple of the duration of the last check. */
 const PAUSE_TO_CHECK_RATIO = 3;
 const CHECK_PAUSE_NS_MIN = 2 * SECOND;
-/**
- * A live check's budget is a constant plus this multiple of the read time, which grows with the
- * history.
- */
+/** A live check's budget is a constant plus this multiple of the history's read time. */
 const LIVE_CHECK_READ_FACTOR = 3;
 const LIVE_CHECK_BUDGET_NS = SECOND;
 
@@ -54,10 +51,7 @@ export class IsolationJudge implements AsyncDisposable {
     });
   }
 
-  /**
-   * Returns the verdict on the complete file. A violation found live counts even if the budget runs
-   * out.
-   */
+  /** Checks the complete file. A violation found live counts even if the budget runs out. */
   async verdict(budget: IsolationBudget): Promise<JudgeVerdict> {
     await this[Symbol.asyncDispose]();
     const verdict = await judgeRunIsolation(this.#task, budget);
@@ -86,10 +80,8 @@ export class IsolationJudge implements AsyncDisposable {
       const time = now();
       const verdict = await judgeRunIsolation(this.#task, { ...limits, budgetNs });
       budgetNs = LIVE_CHECK_BUDGET_NS + LIVE_CHECK_READ_FACTOR * verdict.readNs;
-      restNs = Math.max(
-        CHECK_PAUSE_NS_MIN,
-        PAUSE_TO_CHECK_RATIO * (verdict.readNs + verdict.elapsedNs),
-      );
+      const checkNs = verdict.readNs + verdict.elapsedNs;
+      restNs = Math.max(CHECK_PAUSE_NS_MIN, PAUSE_TO_CHECK_RATIO * checkNs);
       const sentence = formatWorstAnomaly(verdict.transactions);
       if (sentence === undefined) continue;
       this.#seen = verdict.transactions;

@@ -6,7 +6,7 @@ import {
   valueAt,
 } from '../../../../checker/transactions/index.ts';
 import type { HistoryReadSettings } from '../../histories/read.ts';
-import { UserError } from '../../../lib/user-error.ts';
+import { usageError } from '../../../lib/failure-message.ts';
 
 /**
  * What a read of 0 means in transactions on registers.
@@ -68,16 +68,13 @@ function mayReadInitialZero(history: RecordedTransactions): boolean {
 export function needsMultiRegisterModel(
   name: string,
   history: RecordedTransactions,
-  {
-    reading,
-    hasEventKeys,
-  }: { readonly reading: HistoryReadSettings; readonly hasEventKeys: boolean },
+  reading: HistoryReadSettings,
+  hasEventKeys: boolean,
 ): boolean {
   if (reading.firstStates !== undefined || !history.hasElleWrites || hasEventKeys) return true;
   const zero = inferZeroMeaning(history);
   if (zero === 'mixed') {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E416',
       what: `${name}: the meaning of a read of 0 is ambiguous`,
       why:

@@ -34,10 +34,7 @@ async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
   return isolationVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin });
 }
 
-/**
- * Checks the longest prefix that fits in memory. An anomaly in a prefix is an anomaly of the
- * history.
- */
+/** Checks the longest prefix that fits in memory; its anomalies are also the history's. */
 async function judgeDependencies(task: IsolationRequest): Promise<JudgeVerdict> {
   const begin = now();
   const perByte = MEMORY_PER_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];

@@ -4,7 +4,7 @@ import {
   type RecordedTransactions,
   findUnwrittenValues,
 } from '../../../../checker/transactions/index.ts';
-import { UserError } from '../../../lib/user-error.ts';
+import { usageError } from '../../../lib/failure-message.ts';
 import type { AnalysisBudget } from '../analysis-budget.ts';
 import type { HistoryRequest } from '../analysis.ts';
 import { runCooperatively } from './decide.ts';
@@ -22,8 +22,7 @@ export async function suggestFlagsForUnwritten(
   const { begin, end, line, outcome, values } = history;
   const silent = outcome.findIndex((its, row) => its === CRASHED && begin[row] === end[row]);
   if (silent >= 0) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E391',
       what: `${history.fileOf?.(silent) ?? name}:${line[silent]}: a transaction has an unknown outcome and no steps`,
       why: 'a read returned a value that no recorded step wrote, and this transaction may have written it',

@@ -69,18 +69,13 @@ export function partialVerdict(
   found: FoundAnomalies,
   { reason, ...reading }: VerdictTimings & { readonly reason: keyof typeof PARTIAL_CHECK_CAVEATS },
 ): JudgeVerdict {
-  const result = {
-    ...resultFromAnomalies(found, task.isolation),
-    caveat: PARTIAL_CHECK_CAVEATS[reason],
-  };
+  const caveat = PARTIAL_CHECK_CAVEATS[reason];
+  const result = { ...resultFromAnomalies(found, task.isolation), caveat };
   const verdict = isolationVerdict(task, result, reading);
   return { ...verdict, unknown: verdict.unknown.map((its) => ({ ...its, reason })) };
 }
 
-/**
- * Converts a result to a run's verdict. Transactions count as operations, and the history as one
- * key.
- */
+/** In a run's verdict, transactions count as operations, and the history as one key. */
 export function isolationVerdict(
   { model, by }: IsolationTask,
   result: IsolationResult,

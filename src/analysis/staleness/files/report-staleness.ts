@@ -35,10 +35,7 @@ export interface StalenessContext {
 const SEARCH_BUDGET_TICKS = 1_000;
 const SEARCH_MEMORY_BYTES_MAX = 512 * 1024 ** 2;
 
-/**
- * Returns the register model for measuring staleness, or undefined if the objects are not
- * registers.
- */
+/** Returns the model for measuring staleness; undefined if the objects are not registers. */
 export function findRegisterModel(model: Model): Model | undefined {
   // `lagging-register` accepts the stale reads that are to be measured, so use its strict version.
   if (model.name === 'lagging-register') return MODELS.get('cas-register');
