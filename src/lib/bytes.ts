@@ -76,7 +76,7 @@ export class ByteWriter {
 
   /** Writes a string as UTF-8 with a four-byte length prefix. */
   text(value: string): this {
-    if (value.length <= SHORT_STRING_MAX && this.#tryWriteShortAscii(value)) return this;
+    if (value.length <= SHORT_STRING_LENGTH_MAX && this.#tryWriteShortAscii(value)) return this;
     return this.block(encoder.encode(value));
   }
 
@@ -192,7 +192,7 @@ export class ByteReader {
     const length = this.u32();
     const at = this.#consumeBytes(length);
     const short =
-      length <= SHORT_STRING_MAX ? decodeShortAscii(this.#bytes, at, length) : undefined;
+      length <= SHORT_STRING_LENGTH_MAX ? decodeShortAscii(this.#bytes, at, length) : undefined;
     if (short !== undefined) return short;
     try {
       return decoder.decode(this.#bytes.subarray(at, at + length));
@@ -208,11 +208,11 @@ export class ByteReader {
 
   #consumeBytes(size: number): number {
     const at = this.#at;
-    const end = at + size;
-    if (end > this.#bytes.length) {
-      throw new DecodeError(`${end - this.#bytes.length} bytes are missing`);
+    const next = at + size;
+    if (next > this.#bytes.length) {
+      throw new DecodeError(`${next - this.#bytes.length} bytes are missing`);
     }
-    this.#at = end;
+    this.#at = next;
     return at;
   }
 }
@@ -263,7 +263,7 @@ function copyToPool(bytes: Uint8Array, start: number, length: number): Uint8Arra
 }
 
 /** ASCII strings up to this length take the fast path: names, keys and most values. */
-const SHORT_STRING_MAX = 64;
+const SHORT_STRING_LENGTH_MAX = 64;
 
 /** A hash-indexed cache of recently decoded short strings, because names and keys repeat often. */
 const STRING_CACHE: string[] = Array.from({ length: 512 }, () => '');
@@ -280,7 +280,7 @@ function decodeShortAscii(bytes: Uint8Array, at: number, length: number): string
   const recent = STRING_CACHE[slot] ?? '';
   if (equalsAscii(recent, bytes, at, length)) return recent;
   const text =
-    length <= CONCATENATED_STRING_MAX
+    length <= CONCAT_DECODE_LENGTH_MAX
       ? concatenateAscii(bytes, at, length)
       : decoder.decode(bytes.subarray(at, at + length));
   STRING_CACHE[slot] = text;
@@ -288,7 +288,7 @@ function decodeShortAscii(bytes: Uint8Array, at: number, length: number): string
 }
 
 /** Above this length, V8 stores a concatenated string as a rope, using several times the memory. */
-const CONCATENATED_STRING_MAX = 12;
+const CONCAT_DECODE_LENGTH_MAX = 12;
 
 function concatenateAscii(bytes: Uint8Array, at: number, length: number): string {
   let text = '';

@@ -45,7 +45,6 @@ export function assignRoles(
   return Object.fromEntries(nodes.map((node) => [node, dealt[members.indexOf(node)] ?? open]));
 }
 
-/** Returns the nodes that serve clients. */
 export function selectServingNodes<Node extends string>(
   nodes: readonly Node[],
   roles: RolesByNode,

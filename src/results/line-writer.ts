@@ -2,7 +2,6 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { assert } from '../lib/assert.ts';
 import { writeError } from './write-error.ts';
 
-/** The number of characters that are buffered before a write. */
 const WRITE_BUFFER_CHARS = 64 * 1024;
 const FLUSH_DELAY_MS = 20;
 

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 
-/** The paths of the files in a run directory. */
 export interface RunPaths {
   readonly root: string;
   readonly manifest: string;

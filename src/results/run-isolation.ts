@@ -15,7 +15,6 @@ export function forbiddenAnomalies(
   return result?.anomalies.filter(({ isAllowed }) => !isAllowed) ?? [];
 }
 
-/** Formats an anomaly on one line. */
 export function formatAnomaly({ name, sentences }: ReportedAnomaly): string {
   return `${name}: ${sentences.join('; ')}`;
 }

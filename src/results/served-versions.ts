@@ -5,7 +5,7 @@ import type { JudgeVerdict, ReportedOperation, ServedVersion } from './verdict.t
 import { readCompleteLines } from './complete-lines.ts';
 
 /** The data that determines which version each node ran at any time. */
-export interface VersionHistory {
+export interface NodeVersionTimeline {
   /** The version that all nodes started with. */
   readonly first: string;
   readonly faults: readonly FaultRecord[];
@@ -16,13 +16,13 @@ type ServedOperation = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime
 /** Annotates each violation and its explanation with the versions that served its operations. */
 export async function annotateVersions(
   verdict: JudgeVerdict,
-  history: VersionHistory,
+  history: NodeVersionTimeline,
   historyFile: string,
 ): Promise<JudgeVerdict> {
   if (verdict.transactions !== undefined) {
     return {
       ...verdict,
-      transactions: await labelTransactions(verdict.transactions, history, historyFile),
+      transactions: await labelTransactionVersions(verdict.transactions, history, historyFile),
     };
   }
   const annotate = <T extends { readonly sentence: string }>(
@@ -46,9 +46,9 @@ export async function annotateVersions(
 }
 
 /** The version is the one that the node ran when the transaction was invoked. */
-async function labelTransactions(
+async function labelTransactionVersions(
   result: RunIsolation,
-  history: VersionHistory,
+  history: NodeVersionTimeline,
   historyFile: string,
 ): Promise<RunIsolation> {
   const lines = new Set(result.anomalies.flatMap((anomaly) => anomaly.lines));
@@ -80,7 +80,7 @@ function formatVersions(versions: readonly ServedVersion[]): string {
  */
 export function servedVersions(
   operations: readonly ServedOperation[],
-  { first, faults }: VersionHistory,
+  { first, faults }: NodeVersionTimeline,
 ): readonly ServedVersion[] {
   const changes = faults
     .flatMap((fault) => (fault.outcome === 'injected' ? (fault.seen ?? []) : []))

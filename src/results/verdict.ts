@@ -116,7 +116,7 @@ export interface ReportedFailure {
   readonly couldNotPlace: ReportedOperation;
   /** Null if the budget left no time to compute a counterexample. */
   readonly counterexample: ReportedCounterexample | null;
-  /** The stalest reads in descending order, at most `STALE_READS_MAX`. */
+  /** The stalest reads in descending order, at most `LISTED_STALE_READS_MAX`. */
   readonly staleReads: readonly ReportedStaleRead[];
   readonly staleReadsTotal: number;
   readonly stuck: {
@@ -188,7 +188,7 @@ export interface JudgeVerdict {
    */
   readonly isRearranged?: boolean;
   /**
-   * At most `FAILURES_MAX` invalid keys, ordered by the position of their violation: the earliest
+   * At most `REPORTED_FAILURES_MAX` invalid keys, ordered by the position of their violation: the earliest
    * ones, and always the key of `stale.worst`.
    */
   readonly failures: readonly ReportedFailure[];

@@ -1,7 +1,6 @@
 import { errorMessage, systemErrorCode } from '../lib/text.ts';
 import { UserError } from '../lib/user-error.ts';
 
-/** The suggested fix for each system error code. */
 const FIX_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   EACCES: 'make the directory writable, or pass a writable directory with --results-dir',
   EPERM: 'make the directory writable, or pass a writable directory with --results-dir',

@@ -1,29 +1,29 @@
 import { type Model, MODELS, type Operation } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { checkCollection } from './collections.ts';
-import { allMissWrites, selectConclusiveReads } from './convergence.ts';
-import { checkCounter } from './counters.ts';
-import { checkLock } from './locks.ts';
+import { findCollectionViolations } from './collections.ts';
+import { allMissWrites, selectConclusiveFinalReads } from './convergence.ts';
+import { findCounterViolations } from './counters.ts';
+import { findLockViolations } from './locks.ts';
 import {
-  checkChunks,
+  findDuplicateAppends,
   makeUnwrittenValueRule,
   COLLECTION_EXTRACTOR,
   REGISTER_EXTRACTOR,
   TRANSACTION_EXTRACTOR,
 } from './provenance.ts';
-import { checkQueue } from './queues.ts';
-import { checkRegister, toUnconditionalWrites, isRegisterHistory } from './registers.ts';
+import { findQueueViolations } from './queues.ts';
+import { findRegisterViolations, toUnconditionalWrites, isRegisterHistory } from './registers.ts';
 import { allowStaleReads, isLinearizable, isRead, type SearchLimits } from './relaxation.ts';
 import type { KeyEvidence, ClassificationRule } from './violation.ts';
 
-const UNCONFIRMED_LOSS_MESSAGE =
+const POSSIBLE_LOST_WRITE_MESSAGE =
   'is a final read and misses a write that may be lost: the run ended before it could repeat the read often enough';
 
 const REGISTER_ANOMALY_RULES: readonly ClassificationRule[] = [
   makeUnwrittenValueRule(REGISTER_EXTRACTOR),
   (operations, evidence) =>
     isRegisterHistory(operations, evidence.model)
-      ? checkRegister(operations, evidence)
+      ? findRegisterViolations(operations, evidence)
       : operations,
 ];
 
@@ -31,13 +31,13 @@ const REGISTER_ANOMALY_RULES: readonly ClassificationRule[] = [
 const ANOMALY_RULES_BY_MODEL: ReadonlyMap<string, readonly ClassificationRule[]> = new Map([
   ['register', REGISTER_ANOMALY_RULES],
   ['cas-register', REGISTER_ANOMALY_RULES],
-  ['kv', [...REGISTER_ANOMALY_RULES, checkChunks]],
+  ['kv', [...REGISTER_ANOMALY_RULES, findDuplicateAppends]],
   ['txn-kv', [makeUnwrittenValueRule(TRANSACTION_EXTRACTOR)]],
-  ['set', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), checkCollection]],
-  ['append-list', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), checkCollection]],
-  ['queue', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), checkQueue]],
-  ['counter', [checkCounter]],
-  ['lease-lock', [checkLock]],
+  ['set', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), findCollectionViolations]],
+  ['append-list', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), findCollectionViolations]],
+  ['queue', [makeUnwrittenValueRule(COLLECTION_EXTRACTOR), findQueueViolations]],
+  ['counter', [findCounterViolations]],
+  ['lease-lock', [findLockViolations]],
 ]);
 
 export function hasClassificationRules({ name }: Model): boolean {
@@ -45,9 +45,9 @@ export function hasClassificationRules({ name }: Model): boolean {
 }
 
 /** Maps `lagging-register` to the `cas-register` that it relaxes, whose rules classify it. */
-export function toStrictModel(model: Model): Model {
+export function toUnrelaxedModel(model: Model): Model {
   if (model.name !== 'lagging-register') return model;
-  return defined(MODELS.get('cas-register'), 'cas-register is a built-in model');
+  return defined(MODELS.get('cas-register'), 'the built-in model cas-register is missing');
 }
 
 /**
@@ -64,7 +64,7 @@ export async function classifyKeyViolations(
 ): Promise<void> {
   const { model } = evidence;
   const rules = ANOMALY_RULES_BY_MODEL.get(model.name);
-  if (rules === undefined) return evidence.addForKey('other', null, 'is not linearizable');
+  if (rules === undefined) return evidence.addKeyViolation('other', null, 'is not linearizable');
   const known = operations.filter((each) => each.outcome === 'ok' || !isRead(each));
   const applyRules = async (to: KeyEvidence): Promise<readonly Operation[]> => {
     const left = rules.reduce<readonly Operation[]>((history, rule) => rule(history, to), known);
@@ -72,43 +72,54 @@ export async function classifyKeyViolations(
     return left;
   };
   const rest = await applyRules(evidence);
-  const finalRead = known.find((each) => evidence.isFinal(each) && isRead(each));
-  if (finalRead !== undefined && selectConclusiveReads(known, evidence).length === 0) {
+  const finalRead = known.find((each) => evidence.isInFinalReads(each) && isRead(each));
+  if (finalRead !== undefined && selectConclusiveFinalReads(known, evidence).length === 0) {
     const strong = evidence.withStrongReads();
     await applyRules(strong);
-    if (strong.has('lost-write')) evidence.add('other', finalRead, () => UNCONFIRMED_LOSS_MESSAGE);
+    if (strong.hasViolation('lost-write'))
+      evidence.addViolation('other', finalRead, () => POSSIBLE_LOST_WRITE_MESSAGE);
   }
   const decide = (history: readonly Operation[]): Promise<boolean | undefined> =>
     isLinearizable(history, model, limits);
   const isRegister = isRegisterHistory(rest, model);
 
   // Without conditional writes, stale reads can explain a read of any written value.
-  const isUnconditional = isRegister && rest.every((each) => isUnconditionalStep(each, model));
+  const isUnconditional = isRegister && rest.every((each) => isReadOrBlindWrite(each, model));
   const isOnlyStale = isUnconditional || (await decide(allowStaleReads(rest)));
   if (isOnlyStale === undefined) {
-    evidence.addForKey(
+    evidence.addKeyViolation(
       'other',
       null,
       'has violations that could not be classified within the budget',
     );
   } else if (isOnlyStale) {
     const isExplained = (['stale-read', 'stale-or-lost', 'lost-write'] as const).some((kind) =>
-      evidence.has(kind),
+      evidence.hasViolation(kind),
     );
     const read = rest.find(isRead);
     if (!isExplained && read !== undefined && (await decide(rest)) !== true) {
-      evidence.addForKey('stale-or-lost', read.f, 'is linearizable only if some reads are stale');
+      evidence.addKeyViolation(
+        'stale-or-lost',
+        read.f,
+        'is linearizable only if some reads are stale',
+      );
     }
   } else if (isRegister && (await decide(allowStaleReads(toUnconditionalWrites(rest, model))))) {
     // An operation that missed a lost write is not counted again as a lost update.
-    if (!evidence.has('lost-update') && !evidence.has('lost-write')) {
-      evidence.addForKey('lost-update', 'cas', 'has a conditional update that missed a write');
+    if (!evidence.hasViolation('lost-update') && !evidence.hasViolation('lost-write')) {
+      evidence.addKeyViolation(
+        'lost-update',
+        'cas',
+        'has a conditional update that missed a write',
+      );
     }
-  } else evidence.addForKey('other', null, 'has a violation of no known kind');
-  if (evidence.violations.length === 0) evidence.addForKey('other', null, 'is not linearizable');
+  } else
+    evidence.addKeyViolation('other', null, 'has a violation that matches no known anomaly kind');
+  if (evidence.violations.length === 0)
+    evidence.addKeyViolation('other', null, 'is not linearizable');
 }
 
-function isUnconditionalStep(operation: Operation, model: Model): boolean {
+function isReadOrBlindWrite(operation: Operation, model: Model): boolean {
   const { requires, forbids } = model.overwrite?.(operation) ?? {};
   return isRead(operation) || (requires === undefined && forbids === undefined);
 }
@@ -120,12 +131,16 @@ async function findLostWrite(
   limits: SearchLimits,
 ): Promise<void> {
   const { model } = evidence;
-  const reads = selectConclusiveReads(operations, evidence);
+  const reads = selectConclusiveFinalReads(operations, evidence);
   const [read] = reads;
   if (read === undefined || model.structure !== undefined) return;
   const mutations = operations.filter((each) => !isRead(each));
   if (!(await allMissWrites(reads, mutations, model, limits))) return;
   // If the mutations alone are not linearizable, every read fails the check and proves nothing.
   if ((await isLinearizable(mutations, model, limits)) !== true) return;
-  evidence.add('lost-write', read, () => 'is a final read and misses an acknowledged write');
+  evidence.addViolation(
+    'lost-write',
+    read,
+    () => 'is a final read and misses an acknowledged write',
+  );
 }

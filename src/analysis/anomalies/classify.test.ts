@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { EventType, HistoryEvent, Json } from '../../../checker/index.ts';
-import { classifyEvents, UNLIMITED_SEARCH } from './testing/simulated-run.ts';
+import { classifyEvents, UNBOUNDED_SEARCH_LIMITS } from './testing/simulated-run.ts';
 import { type Step, buildSequentialHistory } from './testing/steps.ts';
 
 const FINAL = 'final';
@@ -242,7 +242,7 @@ test('keys left unclassified when the budget expires get the anomaly kind `other
     'register',
     makeManyKeyHistory(),
     {},
-    { ...UNLIMITED_SEARCH, leftNs: 0 },
+    { ...UNBOUNDED_SEARCH_LIMITS, leftNs: 0 },
   );
   expect(violations).toMatchObject([{ kind: 'other', count: 300 }]);
 });

@@ -16,9 +16,9 @@ import { UserError } from '../../lib/user-error.ts';
 import { type ClusterEvent, parseClusterLog } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
 import { findCulprits, type JudgeVerdict } from '../../results/verdict.ts';
-import { classifyKeyViolations, toStrictModel } from './classify-key.ts';
+import { classifyKeyViolations, toUnrelaxedModel } from './classify-key.ts';
 import type { InjectedFault } from './excuses.ts';
-import { makeLeaderKillTest } from './leader-kills.ts';
+import { makeLeaderKillPredicate } from './leader-kills.ts';
 import { isLinearizable, type SearchLimits } from './relaxation.ts';
 import { classifyIsolation, classifyTransactions } from './transactions.ts';
 import { KeyEvidence, type Violation } from './violation.ts';
@@ -51,7 +51,7 @@ export async function classifyRunViolations(
   const run = {
     ...options,
     finalReadsNs: finalReads?.time ?? Infinity,
-    followsLeaderKill: makeLeaderKillTest(events),
+    followsLeaderKill: makeLeaderKillPredicate(events),
   };
   return {
     violations: await classifyHistory(paths.history, verdict, run),
@@ -102,8 +102,8 @@ export async function classifyInvalidKeys(
   };
   const classify = async (key: string | null, rows: Int32Array, options = run): Promise<void> => {
     const failed = failedOperations(columns, rows);
-    const evidence = new KeyEvidence({ ...options, model: toStrictModel(model), key, failed });
-    await classifyKeyViolations(operationsAt(columns, rows), evidence, limits);
+    const evidence = new KeyEvidence({ ...options, model: toUnrelaxedModel(model), key, failed });
+    await classifyKeyViolations(operationsInRows(columns, rows), evidence, limits);
     const violations = evidence.violations.filter(
       ({ kind }) =>
         model.allows === undefined || (kind !== 'stale-read' && kind !== 'stale-or-lost'),
@@ -111,11 +111,12 @@ export async function classifyInvalidKeys(
     if (violations.length > 0) found.set(key, { rows, violations });
   };
   for (const rows of rowsByKey(columns)) {
-    const key = columns.keys[keyNumberOfRows(columns, rows)] ?? null;
+    const key = columns.keys[keyIndexOfRows(columns, rows)] ?? null;
     if (!named.has(key) && (unnamed === 0 || undecided.has(key))) continue;
     if (!(await hasTime())) break;
     if (!named.has(key)) {
-      if ((await isLinearizable(operationsAt(columns, rows), model, limits)) !== false) continue;
+      if ((await isLinearizable(operationsInRows(columns, rows), model, limits)) !== false)
+        continue;
       unnamed--;
     }
     await classify(key, rows);
@@ -132,11 +133,11 @@ export async function classifyInvalidKeys(
   return [...violations, ...makeUnclassifiedViolations(verdict, new Set(found.keys()))];
 }
 
-function keyNumberOfRows({ key }: Columns, rows: Int32Array): number {
+function keyIndexOfRows({ key }: Columns, rows: Int32Array): number {
   return key[rows[0] ?? 0] ?? -1;
 }
 
-function operationsAt(columns: Columns, rows: Int32Array): readonly Operation[] {
+function operationsInRows(columns: Columns, rows: Int32Array): readonly Operation[] {
   return new Table(pickColumns(columns, rows)).operations();
 }
 
@@ -144,7 +145,7 @@ function operationsAt(columns: Columns, rows: Int32Array): readonly Operation[] 
 function failedOperations(columns: Columns, rows: Int32Array): readonly Operation[] {
   const { refused } = columns;
   if (refused === undefined) return [];
-  return operationsAt(refused, failedRowsOfKey(refused, keyNumberOfRows(columns, rows)));
+  return operationsInRows(refused, failedRowsOfKey(refused, keyIndexOfRows(columns, rows)));
 }
 
 /** Returns one violation of the kind `other` for each invalid key that is not in `classified`. */

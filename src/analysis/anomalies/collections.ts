@@ -1,11 +1,11 @@
 import type { Operation } from '../../../checker/index.ts';
 import { canonicalJson, listOf } from '../../../checker/internal.ts';
-import { selectConclusiveReads } from './convergence.ts';
+import { selectConclusiveFinalReads } from './convergence.ts';
 import { isRead } from './relaxation.ts';
 import type { KeyEvidence } from './violation.ts';
 
 /** Finds the duplicate, lost and missed elements of a set or a list whose elements are unique. */
-export function checkCollection(
+export function findCollectionViolations(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {
@@ -19,12 +19,12 @@ export function checkCollection(
   for (const read of reads) {
     const elements = elementsOf(read);
     if (elements.size < listOf(read.output).length) {
-      evidence.add('duplicate', read, () => 'returned an element twice');
+      evidence.addViolation('duplicate', read, () => 'returned an element twice');
     }
     for (const each of elements) lastSeen.set(each, Math.max(lastSeen.get(each) ?? 0, read.return));
   }
 
-  const finalReads = selectConclusiveReads(operations, evidence);
+  const finalReads = selectConclusiveFinalReads(operations, evidence);
   const survivors = new Set(finalReads.flatMap((read) => [...elementsOf(read)]));
   // The elements that no later read returns. The search for further violations ignores them.
   const gone = new Set<string>();
@@ -32,10 +32,14 @@ export function checkCollection(
   for (const [element, add] of adds) {
     if (finalRead === undefined || survivors.has(element)) continue;
     gone.add(element);
-    const predicate = (): string => `is a final read and misses ${evidence.describe(add)}`;
-    if (add.outcome === 'ok') evidence.add('lost-write', finalRead, predicate);
+    const predicate = (): string => `is a final read and misses ${evidence.describeOperation(add)}`;
+    if (add.outcome === 'ok') evidence.addViolation('lost-write', finalRead, predicate);
     else if (lastSeen.has(element)) {
-      evidence.add('dirty-read', finalRead, () => `${predicate()}, which an earlier read found`);
+      evidence.addViolation(
+        'dirty-read',
+        finalRead,
+        () => `${predicate()}, which an earlier read returned`,
+      );
     }
   }
 
@@ -49,7 +53,7 @@ export function checkCollection(
     const add = (unseen[0] ?? missed[0])?.[1];
     if (add === undefined) continue;
     const kind = unseen.length > 0 ? 'stale-or-lost' : 'stale-read';
-    evidence.add(kind, read, () => `missed ${evidence.describe(add)}`);
+    evidence.addViolation(kind, read, () => `missed ${evidence.describeOperation(add)}`);
     for (const [element] of unseen) gone.add(element);
   }
 

@@ -10,11 +10,11 @@ export const FINAL_READ_ROUNDS_MIN = 5;
  * target allows stale reads, a final read may itself be stale, so it counts only if the run
  * repeated it while waiting for the nodes to converge.
  */
-export function selectConclusiveReads(
+export function selectConclusiveFinalReads(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {
-  const reads = operations.filter((each) => evidence.isFinal(each) && isRead(each));
+  const reads = operations.filter((each) => evidence.isInFinalReads(each) && isRead(each));
   const byNode = Map.groupBy(reads, ({ node }) => node);
   const isRepeated = byNode.values().some(({ length }) => length >= FINAL_READ_ROUNDS_MIN);
   return isRepeated || !evidence.hasWeakReads ? reads : [];

@@ -1,6 +1,6 @@
 import type { Operation } from '../../../checker/index.ts';
-import { selectConclusiveReads } from './convergence.ts';
-import { reportFailedWrite, reportNeverWritten } from './provenance.ts';
+import { selectConclusiveFinalReads } from './convergence.ts';
+import { reportFailedWriteSeen, reportUnwrittenValue } from './provenance.ts';
 import { isRead } from './relaxation.ts';
 import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
@@ -9,7 +9,7 @@ import type { KeyEvidence } from './violation.ts';
  * Finds the violations of a counter whose increments all have the same step, so that each sum stands
  * for a number of increments.
  */
-export function checkCounter(
+export function findCounterViolations(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {
@@ -32,19 +32,23 @@ export function checkCounter(
     const count = countOf(operation);
     const isCount = Number.isInteger(count) && count >= (isRead(operation) ? 0 : 1);
     if (isCount && count <= started(operation.return)) return true;
-    if (isCount && !isTooHigh(operation)) reportFailedWrite(operation, evidence);
+    if (isCount && !isTooHigh(operation)) reportFailedWriteSeen(operation, evidence);
     else if (isCount && isRaised && count <= 2 * attempted(operation.return)) {
-      evidence.add('duplicate', operation, () => 'counts more increments than were sent');
-    } else reportNeverWritten(operation, evidence);
+      evidence.addViolation(
+        'duplicate',
+        operation,
+        () => 'returned a counter value above the number of increments sent',
+      );
+    } else reportUnwrittenValue(operation, evidence);
     return false;
   });
 
-  const finalReads = selectConclusiveReads(completed, evidence);
+  const finalReads = selectConclusiveFinalReads(completed, evidence);
   const finalCount = finalReads.reduce((max, read) => Math.max(max, countOf(read)), 0);
   const lost = increments.filter(({ outcome }) => outcome === 'ok').length - finalCount;
   if (finalReads[0] !== undefined && lost > 0) {
     const predicate = `is a final read and misses ${lost} of the acknowledged increments`;
-    evidence.add('lost-write', finalReads[0], () => predicate, lost);
+    evidence.addViolation('lost-write', finalReads[0], () => predicate, lost);
   }
 
   const highest = new RunningMaximum(possible, (each) => each.return, countOf);
@@ -52,22 +56,27 @@ export function checkCounter(
   const bySum = new Map<number, Operation>();
   for (const operation of possible) {
     const count = countOf(operation);
-    const earlier = highest.before(operation.invoke);
+    const earlier = highest.highestBefore(operation.invoke);
     const missed =
       earlier && countOf(earlier) > count - Number(!isRead(operation)) ? earlier : undefined;
     if (!isRead(operation)) {
       const other = missed ?? bySum.get(count);
       bySum.set(count, operation);
-      if (other) evidence.add('lost-update', operation, () => `missed ${evidence.describe(other)}`);
+      if (other)
+        evidence.addViolation(
+          'lost-update',
+          operation,
+          () => `missed ${evidence.describeOperation(other)}`,
+        );
     } else if (missed !== undefined && !(lost > 0 && finalReads.includes(operation))) {
-      const later = highestLater.before(-operation.return);
+      const later = highestLater.highestBefore(-operation.return);
       const kind = later && countOf(later) >= countOf(missed) ? 'stale-read' : 'stale-or-lost';
-      evidence.add(kind, operation, () => `missed ${evidence.describe(missed)}`);
+      evidence.addViolation(kind, operation, () => `missed ${evidence.describeOperation(missed)}`);
     }
   }
   // A lost or extra increment shifts every later sum, so a search would find nothing new.
   const isShifted = (['lost-update', 'duplicate', 'failed-write-visible'] as const).some((kind) =>
-    evidence.has(kind),
+    evidence.hasViolation(kind),
   );
   const impossible = new Set(completed).difference(new Set(possible));
   if (isShifted) return [];
@@ -85,5 +94,5 @@ function makeInvocationCounter(operations: readonly Operation[]): (position: num
     ({ invoke }) => invoke,
     ({ count }) => count,
   );
-  return (position) => latest.before(position)?.count ?? 0;
+  return (position) => latest.highestBefore(position)?.count ?? 0;
 }

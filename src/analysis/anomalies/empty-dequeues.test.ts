@@ -22,7 +22,7 @@ test.each([
   ['+1 - -1 -1', ['duplicate']],
   ['+1 -', ['other']],
 ])('an empty dequeue is stale only if the element is delivered later: %s', async (steps, kinds) => {
-  const model = defined(MODELS.get('queue'), 'a built-in model');
+  const model = defined(MODELS.get('queue'), 'the model is unknown');
   const options = { key: 'k', failed: [], hasWeakReads: false, finalReadsNs: Infinity };
   const evidence = new KeyEvidence({ model, ...options });
   const limits = { now: () => 0, leftNs: Infinity, memoryBytesMax: 2 ** 30 };

@@ -4,7 +4,7 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import type { ClusterEvent } from '../../results/cluster-log.ts';
 import { summarizeViolations } from './excuses.ts';
-import { makeLeaderKillTest } from './leader-kills.ts';
+import { makeLeaderKillPredicate } from './leader-kills.ts';
 import { KeyEvidence } from './violation.ts';
 
 type Fault = readonly [kind: string, victim: string, fromSeconds: number, toSeconds: number];
@@ -29,16 +29,16 @@ test.each<[string, boolean, ...Fault[]]>([
   ['after a kill and a pause', true, ['kill', 'n1', 1, 4], ['pause', 'n1', 7, 9]],
 ])('a deposed leader can explain a stale read %s: %s', (_, isExcused, ...faults) => {
   const evidence = new KeyEvidence({
-    model: defined(MODELS.get('register'), 'a built-in model'),
+    model: defined(MODELS.get('register'), 'the model is unknown'),
     key: 'k',
     failed: [],
     hasWeakReads: true,
     finalReadsNs: Infinity,
-    followsLeaderKill: makeLeaderKillTest(makeEvents(faults)),
+    followsLeaderKill: makeLeaderKillPredicate(makeEvents(faults)),
   });
   const times = { invokeTime: 10 * SECOND, returnTime: 10 * SECOND };
   const read = { id: 0, f: 'read', input: null, output: 1, outcome: 'ok', ...times } as Operation;
-  evidence.add('stale-read', read, () => 'missed a write');
+  evidence.addViolation('stale-read', read, () => 'missed a write');
   const excusedBy = (needsOldLeader: boolean) =>
     summarizeViolations(evidence.violations, {
       verdict: undefined,

@@ -8,13 +8,15 @@ const NODE_KILLING_FAULTS: ReadonlySet<string> = new Set(['kill', 'power']);
 const STEP_DOWN_GRACE_NS = 2 * SECOND;
 
 /** Whether a fault had killed the leader before the operation, and no other fault explains a second leader. */
-export type LeaderKillTest = (operation: Pick<Operation, 'invokeTime' | 'returnTime'>) => boolean;
+export type FollowsLeaderKill = (
+  operation: Pick<Operation, 'invokeTime' | 'returnTime'>,
+) => boolean;
 
 /**
  * A killed leader serves no reads, so a known weakness of deposed leaders cannot explain a stale
  * read after the kill.
  */
-export function makeLeaderKillTest(events: readonly ClusterEvent[]): LeaderKillTest {
+export function makeLeaderKillPredicate(events: readonly ClusterEvent[]): FollowsLeaderKill {
   const faults: { injectedNs: number; endNs: number; killsLeader: boolean }[] = [];
   const healedNs = new Map<number, number>();
   for (const event of events) {

@@ -7,14 +7,14 @@ import type { KeyEvidence } from './violation.ts';
 const DUMMY_LEASE_DURATION = 1;
 
 /** Finds the grants of a `lease-lock` that overlap another grant or repeat its fencing token. */
-export function checkLock(
+export function findLockViolations(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {
   const grants = operations.filter(
     ({ f, outcome, applied }) => f === 'acquire' && outcome === 'ok' && applied,
   );
-  const endings = Map.groupBy(operations.filter(mayEndGrant), fencingTokenOf);
+  const endings = Map.groupBy(operations.filter(mayReleaseLock), fencingTokenOf);
   /** Returns the history position until which the granted lock was certainly held. */
   const heldUntil = (grant: Operation): number => {
     if (grant.input !== null) return -1;
@@ -24,22 +24,30 @@ export function checkLock(
   const longest = new RunningMaximum(grants, (grant) => grant.return, heldUntil);
   const byToken = new Map<Json, Operation>();
   for (const grant of grants) {
-    const holder = longest.before(grant.return);
+    const holder = longest.highestBefore(grant.return);
     const same = byToken.get(grant.output);
     byToken.set(grant.output, grant);
     // Two grants overlap only if neither can be ordered before the other.
     const isHeld = holder !== undefined && heldUntil(holder) > grant.return;
     if (isHeld && (holder.return < grant.invoke || heldUntil(grant) > holder.return)) {
-      evidence.add('two-holders', grant, () => `overlaps ${evidence.describe(holder)}`);
+      evidence.addViolation(
+        'two-holders',
+        grant,
+        () => `overlaps ${evidence.describeOperation(holder)}`,
+      );
     } else if (same !== undefined) {
-      evidence.add('duplicate', grant, () => `repeats the token of ${evidence.describe(same)}`);
+      evidence.addViolation(
+        'duplicate',
+        grant,
+        () => `returned the same fencing token as ${evidence.describeOperation(same)}`,
+      );
     }
   }
   // A store that forgets a holder behaves as if the lock had expired.
-  return evidence.has('two-holders') ? operations.map(makeLockExpiring) : operations;
+  return evidence.hasViolation('two-holders') ? operations.map(makeLockExpiring) : operations;
 }
 
-function mayEndGrant({ f, input, applied }: Operation): boolean {
+function mayReleaseLock({ f, input, applied }: Operation): boolean {
   return applied && (f === 'release' || (f === 'renew' && listOf(input)[1] !== null));
 }
 

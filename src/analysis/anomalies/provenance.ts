@@ -73,8 +73,8 @@ function splitIntoWrittenChunks(text: string, writers: FirstWriteByValue): reado
 export function makeUnwrittenValueRule(flow: ValueExtractor): ClassificationRule {
   return (operations, evidence) => {
     const applied = operations.filter((each) => each.applied);
-    const written = indexWriters(applied, flow);
-    const attempted = indexWriters([...operations, ...evidence.failed], flow);
+    const written = indexFirstWrites(applied, flow);
+    const attempted = indexFirstWrites([...operations, ...evidence.failed], flow);
     return operations.flatMap((operation) => {
       if (operation.outcome !== 'ok') return [operation];
       const isMissing = (value: Json, writers: FirstWriteByValue): boolean =>
@@ -82,36 +82,47 @@ export function makeUnwrittenValueRule(flow: ValueExtractor): ClassificationRule
       const foreign = flow.observes(operation, attempted).filter((v) => isMissing(v, written));
       if (foreign.length === 0) return [operation];
       const invented = foreign.filter((value) => isMissing(value, attempted));
-      if (invented.length < foreign.length) reportFailedWrite(operation, evidence);
-      if (invented.length > 0) reportNeverWritten(operation, evidence);
+      if (invented.length < foreign.length) reportFailedWriteSeen(operation, evidence);
+      if (invented.length > 0) reportUnwrittenValue(operation, evidence);
       return isRead(operation) ? [] : [makeIndeterminate(operation)];
     });
   };
 }
 
 /** Finds the strings of the model `kv` that contain the chunk of one append twice. */
-export const checkChunks: ClassificationRule = (operations, evidence) => {
+export const findDuplicateAppends: ClassificationRule = (operations, evidence) => {
   const appends = operations.filter(({ f }) => f === 'append').map(({ input }) => input);
   if (appends.length === 0 || new Set(appends).size < appends.length) return operations;
-  const writers = indexWriters(operations, REGISTER_EXTRACTOR);
+  const writers = indexFirstWrites(operations, REGISTER_EXTRACTOR);
   return operations.flatMap((operation) => {
     const chunks =
       operation.outcome === 'ok' ? REGISTER_EXTRACTOR.observes(operation, writers) : [];
     if (new Set(chunks).size === chunks.length) return [operation];
-    evidence.add('duplicate', operation, () => 'observed a write that was applied twice');
+    evidence.addViolation('duplicate', operation, () => 'observed a write that was applied twice');
     return isRead(operation) ? [] : [makeIndeterminate(operation)];
   });
 };
 
-export function reportNeverWritten(observer: Operation, evidence: KeyEvidence): void {
-  evidence.add('value-never-written', observer, () => 'observed a value that was never written');
+export function reportUnwrittenValue(observer: Operation, evidence: KeyEvidence): void {
+  evidence.addViolation(
+    'value-never-written',
+    observer,
+    () => 'observed a value that was never written',
+  );
 }
 
-export function reportFailedWrite(observer: Operation, evidence: KeyEvidence): void {
-  evidence.add('failed-write-visible', observer, () => 'observed the effect of a failed write');
+export function reportFailedWriteSeen(observer: Operation, evidence: KeyEvidence): void {
+  evidence.addViolation(
+    'failed-write-visible',
+    observer,
+    () => 'observed the effect of a failed write',
+  );
 }
 
-function indexWriters(operations: readonly Operation[], flow: ValueExtractor): FirstWriteByValue {
+function indexFirstWrites(
+  operations: readonly Operation[],
+  flow: ValueExtractor,
+): FirstWriteByValue {
   const writers = new Map<string, number>();
   for (const operation of operations) {
     for (const value of flow.writes(operation).map(canonicalJson)) {

@@ -4,7 +4,7 @@ import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
 
 /** Finds the duplicate and the lost elements of a queue whose elements are unique. */
-export function checkQueue(
+export function findQueueViolations(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {
@@ -19,26 +19,29 @@ export function checkQueue(
   for (const [element, [first, second, ...more]] of deliveries) {
     if (first === undefined || second === undefined) continue;
     explained.add(element);
-    const predicate = (): string => `returned the same element as ${evidence.describe(first)}`;
-    evidence.add('duplicate', second, predicate, 1 + more.length);
+    const predicate = (): string =>
+      `returned the same element as ${evidence.describeOperation(first)}`;
+    evidence.addViolation('duplicate', second, predicate, 1 + more.length);
   }
 
-  const drained = dequeues.findLast((each) => evidence.isFinal(each) && each.output === null);
+  const drained = dequeues.findLast(
+    (each) => evidence.isInFinalReads(each) && each.output === null,
+  );
   const missing = enqueues.filter(
     (each) => each.outcome === 'ok' && !deliveries.has(elementOf(each)),
   );
   const lost = countLostElements(missing, enqueues, dequeues);
   if (drained !== undefined && lost > 0) {
     const predicate = `found the queue empty at the end, but ${lost} of its elements were never delivered`;
-    evidence.add('lost-write', drained, () => predicate, lost);
+    evidence.addViolation('lost-write', drained, () => predicate, lost);
     for (const enqueue of missing) explained.add(elementOf(enqueue));
   }
   const rest = operations.filter((each) => !explained.has(elementOf(each)));
-  return checkEmptyDequeues(rest, deliveries, evidence);
+  return findStaleEmptyDequeues(rest, deliveries, evidence);
 }
 
 /** Finds stale empty dequeues: those that missed an element that was delivered later. */
-function checkEmptyDequeues(
+function findStaleEmptyDequeues(
   operations: readonly Operation[],
   deliveries: ReadonlyMap<string, readonly Operation[]>,
   evidence: KeyEvidence,
@@ -50,12 +53,16 @@ function checkEmptyDequeues(
   const enqueues = operations.filter(({ f, outcome }) => f === 'enqueue' && outcome === 'ok');
   const longestWaiting = new RunningMaximum(enqueues, (each) => each.return, deliveredAt);
   for (const dequeue of operations.filter(isEmpty)) {
-    const missed = longestWaiting.before(dequeue.invoke);
+    const missed = longestWaiting.highestBefore(dequeue.invoke);
     if (missed === undefined || deliveredAt(missed) < dequeue.return) continue;
-    evidence.add('stale-read', dequeue, () => `missed ${evidence.describe(missed)}`);
+    evidence.addViolation(
+      'stale-read',
+      dequeue,
+      () => `missed ${evidence.describeOperation(missed)}`,
+    );
   }
-  if (!evidence.has('stale-read')) return operations;
-  return operations.filter((each) => !isEmpty(each) || evidence.isFinal(each));
+  if (!evidence.hasViolation('stale-read')) return operations;
+  return operations.filter((each) => !isEmpty(each) || evidence.isInFinalReads(each));
 }
 
 function elementOf({ f, input, output }: Operation): string {
@@ -78,7 +85,7 @@ function countLostElements(
     (each) => -each.return,
   );
   const deadlines = missing
-    .map((enqueue) => earliestPassing.before(-enqueue.return)?.return ?? Number.MAX_VALUE)
+    .map((enqueue) => earliestPassing.highestBefore(-enqueue.return)?.return ?? Number.MAX_VALUE)
     .toSorted((a, b) => a - b);
   const unanswered = dequeues.filter(({ outcome }) => outcome === 'info');
   let taken = 0;

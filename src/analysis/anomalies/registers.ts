@@ -1,6 +1,6 @@
 import type { Json, Model, Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
-import { selectConclusiveReads } from './convergence.ts';
+import { selectConclusiveFinalReads } from './convergence.ts';
 import { isRead } from './relaxation.ts';
 import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
@@ -43,7 +43,7 @@ export function toUnconditionalWrites(
 }
 
 /** Finds register operations that missed a write, and classifies each missed write. */
-export function checkRegister(
+export function findRegisterViolations(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {
@@ -55,20 +55,20 @@ export function checkRegister(
   const dirtyReads = new Set<Operation>();
   for (const { operation, appliedBy } of observations) {
     const missed = [acknowledged, visible]
-      .map((candidates) => candidates.before(operation.invoke))
+      .map((candidates) => candidates.highestBefore(operation.invoke))
       .find((write) => write !== undefined && write.operation.invoke > appliedBy);
     if (missed === undefined || lost.has(missed)) continue;
-    const predicate = (): string => `missed ${evidence.describe(missed.operation)}`;
+    const predicate = (): string => `missed ${evidence.describeOperation(missed.operation)}`;
     if (isWriteRolledBack(missed, operation, evidence)) {
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
         dirtyReads.add(read);
-        const what = `observed an unacknowledged write that ${evidence.describe(operation)} missed`;
-        evidence.add('dirty-read', read, () => what);
+        const what = `observed an unacknowledged write that ${evidence.describeOperation(operation)} missed`;
+        evidence.addViolation('dirty-read', read, () => what);
       }
-    } else if (!isRead(operation)) evidence.add('lost-update', operation, predicate);
+    } else if (!isRead(operation)) evidence.addViolation('lost-update', operation, predicate);
     else {
       const kind = missed.lastSeen > operation.return ? 'stale-read' : 'stale-or-lost';
-      evidence.add(kind, operation, predicate);
+      evidence.addViolation(kind, operation, predicate);
     }
   }
   return operations.filter((each) => !(dirtyReads.has(each) && isRead(each)));
@@ -97,7 +97,7 @@ function findLostWrites(
   evidence: KeyEvidence,
 ): ReadonlySet<WriteWithObservers> {
   const observers = observations.map(({ operation }) => operation);
-  const reads = new Set(selectConclusiveReads(observers, evidence));
+  const reads = new Set(selectConclusiveFinalReads(observers, evidence));
   const newest = observations
     .filter(({ operation }) => reads.has(operation))
     .toSorted(
@@ -112,8 +112,8 @@ function findLostWrites(
   const [first] = lost;
   if (first !== undefined) {
     const predicate = (): string =>
-      `is a final read and misses ${evidence.describe(first.operation)}`;
-    evidence.add('lost-write', newest.operation, predicate, lost.length);
+      `is a final read and misses ${evidence.describeOperation(first.operation)}`;
+    evidence.addViolation('lost-write', newest.operation, predicate, lost.length);
   }
   return new Set(lost);
 }
@@ -154,7 +154,7 @@ function matchWritesToReads(
       (write) => write.appliedBy,
     );
     return observers.map((operation): ValueObservation => {
-      const source = sources.before(operation.return);
+      const source = sources.highestBefore(operation.return);
       const appliedBy = source?.appliedBy ?? -1;
       const completedBy = source?.operation.outcome === 'ok' ? source.operation.return : appliedBy;
       return { operation, appliedBy, completedBy };

@@ -14,7 +14,7 @@ export interface SearchLimits {
 
 /** Each search has a time limit so that one hard key leaves time for the others. */
 const SEARCH_TIMEOUT_NS_MIN = 5 * SECOND;
-const SEARCH_NS_PER_OPERATION = MILLISECOND / 10;
+const TIMEOUT_NS_PER_OPERATION = MILLISECOND / 10;
 
 const READ_ONLY_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get', 'watch']);
 
@@ -51,7 +51,7 @@ export async function isLinearizable(
   if (operations.length === 0) return true;
   const { now, leftNs, memoryBytesMax, signal } = limits;
   if (leftNs <= 0) return undefined;
-  const searchNs = SEARCH_TIMEOUT_NS_MIN + SEARCH_NS_PER_OPERATION * operations.length;
+  const searchNs = SEARCH_TIMEOUT_NS_MIN + TIMEOUT_NS_PER_OPERATION * operations.length;
   const budget = { now, memoryBytesMax, deadlineNs: now() + Math.min(leftNs, searchNs) };
   const search = decideKey(renumberEventPositions(operations), model, budget);
   let yieldAtNs = now() + YIELD_INTERVAL_NS;

@@ -16,7 +16,7 @@ export class RunningMaximum<T> {
     }
   }
 
-  before(position: number): T | undefined {
+  highestBefore(position: number): T | undefined {
     return this.#items[countValuesBelow(this.#positions, position) - 1];
   }
 }

@@ -8,7 +8,7 @@ import {
   transactionsOf,
 } from '../../../checker/index.ts';
 import { assert } from '../../lib/assert.ts';
-import { UNLIMITED_SEARCH } from './testing/simulated-run.ts';
+import { UNBOUNDED_SEARCH_LIMITS } from './testing/simulated-run.ts';
 import { type Step, buildSequentialHistory } from './testing/steps.ts';
 import { classifyTransactions } from './transactions.ts';
 
@@ -33,7 +33,7 @@ function classifySteps(
 ): readonly string[] {
   const { events, finalReadsNs } = buildSequentialHistory(steps);
   const paired = pair(events);
-  assert(paired.ok, 'the events are a history');
+  assert(paired.ok, 'the events do not pair up into operations');
   const columns = columnsOf(paired.history.operations, paired.history.refused);
   const history = transactionsOf({ columns, lines: undefined });
   assert(!('message' in history), 'the operations are transactions');
@@ -43,7 +43,7 @@ function classifySteps(
     result,
     columns,
     { finalReadsNs, hasWeakReads },
-    UNLIMITED_SEARCH,
+    UNBOUNDED_SEARCH_LIMITS,
   ).map(({ kind, count }) => `${count} ${kind}`);
 }
 

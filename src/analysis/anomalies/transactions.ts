@@ -37,7 +37,7 @@ const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
 ]);
 
 /** The anomaly kinds that a lost transaction cannot cause. */
-const NON_DATA_LOSS_ANOMALIES: ReadonlySet<AnomalyKind> = new Set([
+const KINDS_UNRELATED_TO_LOST_WRITES: ReadonlySet<AnomalyKind> = new Set([
   'value-never-written',
   'duplicate',
   'failed-write-visible',
@@ -87,9 +87,9 @@ export function classifyTransactions(
     count: lost.length,
     explanation,
   };
-  const rest = recheckWithoutValues(gone, columns, result, limits);
+  const rest = recheckWithoutLostWrites(gone, columns, result, limits);
   if (rest === undefined) return [loss, ...reported];
-  const isIndependent = ({ kind }: Violation): boolean => NON_DATA_LOSS_ANOMALIES.has(kind);
+  const isIndependent = ({ kind }: Violation): boolean => KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
 }
 
@@ -158,7 +158,7 @@ function findLostWrites(
  * Rechecks the history with an unknown outcome for every transaction that wrote or read a value in
  * `gone`. Returns undefined if the check did not finish.
  */
-function recheckWithoutValues(
+function recheckWithoutLostWrites(
   gone: ReadonlySet<string>,
   columns: Columns,
   { isolation }: IsolationResult,

@@ -1,6 +1,6 @@
 import type { Model, Operation } from '../../../checker/index.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import type { LeaderKillTest } from './leader-kills.ts';
+import type { FollowsLeaderKill } from './leader-kills.ts';
 
 /** The violations of one kind that one operation type (`f`) observed on one key. */
 export interface Violation {
@@ -19,7 +19,7 @@ export interface Violation {
 type KeyEvidenceOptions = Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
   /** The start of the final reads; Infinity if the run had none. */
   readonly finalReadsNs: number;
-  readonly followsLeaderKill?: LeaderKillTest;
+  readonly followsLeaderKill?: FollowsLeaderKill;
 };
 
 /** The history of a key that is not linearizable, and the violations that were found in it so far. */
@@ -50,27 +50,32 @@ export class KeyEvidence {
     return new KeyEvidence({ ...this.#options, hasWeakReads: false });
   }
 
-  has(kind: AnomalyKind): boolean {
+  hasViolation(kind: AnomalyKind): boolean {
     return this.violations.some((violation) => violation.kind === kind);
   }
 
-  isFinal({ invokeTime, outcome }: Operation): boolean {
+  isInFinalReads({ invokeTime, outcome }: Operation): boolean {
     return outcome === 'ok' && invokeTime >= this.#options.finalReadsNs;
   }
 
-  describe(operation: Operation): string {
+  describeOperation(operation: Operation): string {
     return `${this.model.describe(operation)} (line ${operation.id + 1})`;
   }
 
   /** Records violations shown by the operation `observer`; `predicate` describes what it did. */
-  add(kind: AnomalyKind, observer: Operation, predicate: () => string, count: number = 1): void {
-    const explain = (): string => `${this.describe(observer)} ${predicate()}`;
+  addViolation(
+    kind: AnomalyKind,
+    observer: Operation,
+    predicate: () => string,
+    count: number = 1,
+  ): void {
+    const explain = (): string => `${this.describeOperation(observer)} ${predicate()}`;
     const followsLeaderKill = this.#options.followsLeaderKill?.(observer);
     this.#countViolation(kind, observer.f, explain, count, followsLeaderKill);
   }
 
   /** Counts one violation that the search proved without naming an operation. */
-  addForKey(kind: AnomalyKind, f: string | null, predicate: string): void {
+  addKeyViolation(kind: AnomalyKind, f: string | null, predicate: string): void {
     const subject = this.key === null ? 'the history' : `the history of ${this.key}`;
     this.#countViolation(kind, f, () => `${subject} ${predicate}`, 1);
   }

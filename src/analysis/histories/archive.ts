@@ -34,7 +34,7 @@ const UNPACKED_BYTES_MAX = 8 * 2 ** 30;
  * compress better, so the first GiB is allowed at any ratio.
  */
 const COMPRESSION_RATIO_MAX = 500;
-const RATIO_EXEMPT_BYTES = 2 ** 30;
+const RATIO_LIMIT_EXEMPT_BYTES = 2 ** 30;
 const ARCHIVE_FILES_MAX = 200_000;
 const EXTRACT_ARCHIVE_HINT = 'extract the archive and pass the history file';
 
@@ -46,19 +46,19 @@ const EXTRACT_ARCHIVE_HINT = 'extract the archive and pass the history file';
 export async function* iterateArchive(archive: string): AsyncGenerator<ArchivedFile, void, void> {
   let count = 0;
   const files = (await isZip(archive)) ? iterateZipFiles(archive) : iterateTarFiles(archive);
-  for await (const file of withUserErrors(archive, files)) {
+  for await (const file of translateArchiveErrors(archive, files)) {
     if (++count > ARCHIVE_FILES_MAX) {
       throw archiveError(`${archive} contains more than ${ARCHIVE_FILES_MAX} files`, {
         why: 'Gong does not search archives with that many files',
         fix: EXTRACT_ARCHIVE_HINT,
       });
     }
-    yield { ...file, read: () => withUserErrors(archive, file.read()) };
+    yield { ...file, read: () => translateArchiveErrors(archive, file.read()) };
   }
 }
 
 /** Forwards the items and converts errors of the archive libraries into user errors. */
-async function* withUserErrors<T>(
+async function* translateArchiveErrors<T>(
   archive: string,
   items: AsyncIterable<T>,
 ): AsyncGenerator<T, void, void> {
@@ -111,10 +111,10 @@ function normalizeEntryPath(archive: string, name: string): string {
 
 /** Throws GONG-E274 if the unpacked size or the compression ratio exceeds its limit. */
 function enforceUnpackLimits(archive: string, unpacked: number, packed: number): void {
-  const bytesMax = RATIO_EXEMPT_BYTES + COMPRESSION_RATIO_MAX * packed;
+  const bytesMax = RATIO_LIMIT_EXEMPT_BYTES + COMPRESSION_RATIO_MAX * packed;
   if (unpacked <= Math.min(UNPACKED_BYTES_MAX, bytesMax)) return;
   throw archiveError(`${archive} unpacks to more than ${formatSize(unpacked - 1)}`, {
-    why: `this exceeds the size limit for ${formatSize(packed)} of compressed data`,
+    why: `the unpacked size exceeds the limit for ${formatSize(packed)} of compressed data`,
     fix: EXTRACT_ARCHIVE_HINT,
   });
 }
@@ -142,7 +142,7 @@ async function* iterateZipFiles(archive: string): AsyncGenerator<ArchivedFile, v
           }
           if (!entry.canDecodeFileData()) {
             throw archiveError(`${name} in ${archive} uses an unsupported compression method`, {
-              why: `its compression method is ${entry.compressionMethod}, expected 8 (deflate)`,
+              why: `the file's compression method is ${entry.compressionMethod}, expected 8 (deflate)`,
               fix: EXTRACT_ARCHIVE_HINT,
             });
           }
@@ -167,7 +167,7 @@ async function* iterateTarFiles(archive: string): AsyncGenerator<ArchivedFile, v
   await using source = await byteSourceFromStream(createReadStream(archive));
   const tar = extract();
   const piping = pipeline(
-    Readable.from(readLimitedChunks(archive, source)),
+    Readable.from(readWithinUnpackLimits(archive, source)),
     tar as unknown as NodeJS.WritableStream,
   );
   // The loop over the entries throws the same error.
@@ -199,7 +199,7 @@ async function* iterateTarFiles(archive: string): AsyncGenerator<ArchivedFile, v
   }
 }
 
-async function* readLimitedChunks(
+async function* readWithinUnpackLimits(
   archive: string,
   source: ByteSource,
 ): AsyncGenerator<Uint8Array, void, void> {

@@ -73,7 +73,6 @@ export function rejectUnsupportedFormat(path: string, head: Uint8Array, isArchiv
   );
 }
 
-/** Returns the error for a file or archive that Gong cannot unpack. */
 export function archiveError(
   what: string,
   more: { readonly why: string; readonly fix: string; readonly cause?: unknown },

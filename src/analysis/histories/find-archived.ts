@@ -180,10 +180,9 @@ function dropDuplicateFiles(
     });
 }
 
-/** The maximum number of files listed in an error message. */
 const LISTED_FILES_MAX = 5;
 const ARCHIVE_NAME_PATTERN = /\.(?:zip|7z|rar|tar|tgz|tar\.\w+)$/i;
-const SPREADSHEET_PART_PATTERN = /^(?:xl\/workbook\.\w+|content\.xml)$/;
+const SPREADSHEET_ENTRY_PATTERN = /^(?:xl\/workbook\.\w+|content\.xml)$/;
 
 function noHistoryError(archive: string, inner: string, names: readonly string[]): UserError {
   const exists = inner === '.' || names.some((name) => name.startsWith(`${inner}/`));
@@ -199,13 +198,13 @@ function noHistoryError(archive: string, inner: string, names: readonly string[]
     const fix = `pass ${archive} alone to list the histories in it`;
     return error(`${archive} does not contain ${inner}`, why, fix);
   }
-  if (names.some((name) => SPREADSHEET_PART_PATTERN.test(name))) {
+  if (names.some((name) => SPREADSHEET_ENTRY_PATTERN.test(name))) {
     const why = 'the file is a spreadsheet, which Gong cannot read';
     const fix = 'save the sheet as CSV (UTF-8) and pass the CSV file';
     return error(`${archive} is not a history`, why, fix);
   }
   if (nested !== undefined) {
-    const why = `it contains the archive ${nested}, and Gong does not read nested archives`;
+    const why = `the archive contains the archive ${nested}, and Gong does not read nested archives`;
     const fix = 'extract the outer archive and pass the inner one';
     return error(`no history in ${archive}`, why, fix);
   }

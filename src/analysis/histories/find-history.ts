@@ -25,7 +25,6 @@ export interface ArchivePath {
   readonly inner: string;
 }
 
-/** The maximum number of histories listed in an error message. */
 const LISTED_HISTORIES_MAX = 10;
 /** Limits on the search of a large directory. Test names may contain slashes, hence the depth. */
 const SEARCH_DEPTH_MAX = 5;

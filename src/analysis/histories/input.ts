@@ -130,7 +130,7 @@ function cannotRewindError(path: string): UserError {
     kind: 'usage',
     code: 'GONG-E415',
     what: `cannot read the pipe ${path} a second time`,
-    why: 'the first transaction appears so late that the input was first read as another kind of history',
+    why: 'the first transaction appears late in the input, which was already read as a history without transactions',
     fix: 'save the history to a file, or pass --nil absent',
   });
 }

@@ -10,7 +10,7 @@ import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { HistoryInput } from './input.ts';
 import {
-  type ReadHistory,
+  type LoadedHistory,
   type ReadHistoryOptions,
   type HistoryReadSettings,
   readHistoryWithFallback,
@@ -26,7 +26,7 @@ export interface MergedHistory extends Pick<HistoryWithReadSettings, 'shape' | '
    *
    * @param slackNs - the maximum clock error; each operation is widened by it at both ends
    */
-  ordered(slackNs: number): ReadHistory;
+  orderByTime(slackNs: number): LoadedHistory;
 }
 
 interface ClientLog {
@@ -36,7 +36,7 @@ interface ClientLog {
 }
 
 interface ClientLogWithClock extends ClientLog {
-  readonly clock: NonNullable<ReadHistory['clock']>;
+  readonly clock: NonNullable<LoadedHistory['clock']>;
 }
 
 type LogReadOptions = Omit<ReadHistoryOptions, 'source'>;
@@ -52,13 +52,13 @@ export async function readLogs(
   isByTime: boolean,
   options: LogReadOptions,
 ): Promise<MergedHistory> {
-  const logs = await readWithCommonShape(inputs, options);
-  const first = defined(logs[0], 'a history has a file').history;
+  const logs = await readLogsWithSameShape(inputs, options);
+  const first = defined(logs[0], 'the history has no input file').history;
   const { reading } = first;
   const hasKeys = logs.some(({ history }) => history.columns.keys.length > 0);
   const active = logs.filter(({ history }) => history.events > 0);
   if (!isByTime || active.length === 0)
-    return { shape: first.shape, reading, hasKeys, ordered: () => first };
+    return { shape: first.shape, reading, hasKeys, orderByTime: () => first };
   const some = (flag: keyof HistoryShape): boolean =>
     logs.some(({ history }) => history.shape?.[flag]);
   // Most isolation levels ignore real time, so transaction logs can be merged without timestamps.
@@ -71,15 +71,15 @@ export async function readLogs(
     hasCompletionsOnly: isUntimed,
   };
   const timed = isUntimed ? undefined : await alignClocks(active, options);
-  return { shape, reading, hasKeys, ordered: mergeLogs(timed ?? active, shape) };
+  return { shape, reading, hasKeys, orderByTime: mergeLogs(timed ?? active, shape) };
 }
 
-type HistoryShape = NonNullable<ReadHistory['shape']>;
+type HistoryShape = NonNullable<LoadedHistory['shape']>;
 
 function mergeLogs(
   logs: readonly (ClientLog & Partial<ClientLogWithClock>)[],
   shape: HistoryShape,
-): MergedHistory['ordered'] {
+): MergedHistory['orderByTime'] {
   const zeros = logs.map(({ clock }) => clock?.zeroNs ?? 0n);
   const first = zeros.reduce((a, b) => (b < a ? b : a));
   const joinedColumns = joinColumns(
@@ -87,7 +87,7 @@ function mergeLogs(
       return { columns, events, name, offsetNs: Number((clock?.zeroNs ?? 0n) - first) };
     }),
   );
-  const sum = (count: (history: ReadHistory) => number): number =>
+  const sum = (count: (history: LoadedHistory) => number): number =>
     logs.reduce((total, { history }) => total + count(history), 0);
   const events = sum((history) => history.events);
   const history = {
@@ -139,7 +139,7 @@ function readLog(
 }
 
 /** A write-only log alone may not reveal that values are key-value pairs. */
-async function readWithCommonShape(
+async function readLogsWithSameShape(
   inputs: readonly HistoryInput[],
   options: LogReadOptions,
 ): Promise<readonly ClientLog[]> {
@@ -167,7 +167,7 @@ async function alignClocks(
   };
   const logs = read.map(timed);
   for (const [i, log] of logs.entries()) {
-    const timeUnit = correctTimeUnit(log, logs);
+    const timeUnit = inferBetterTimeUnit(log, logs);
     if (timeUnit === undefined) continue;
     const isIndependent = log.history.shape?.isIndependent ?? false;
     const history = await readLog(log.input, options, { timeUnit, isIndependent });
@@ -182,7 +182,7 @@ async function alignClocks(
  * names, and may be too small without such hints. A log adopts the unit of another log if that
  * brings their time ranges closer together.
  */
-function correctTimeUnit(
+function inferBetterTimeUnit(
   log: ClientLogWithClock,
   logs: readonly ClientLogWithClock[],
 ): TimeUnit | undefined {
@@ -226,7 +226,7 @@ function noTimestampsError(path: string): UserError {
   return usageError({
     code: 'GONG-E275',
     what: `${path} cannot be merged with other logs`,
-    why: 'its operations have no timestamps that are comparable with those of the other logs',
+    why: 'the log has no timestamps that are comparable with those of the other logs',
     fix: 'record the start and end time of each operation, or check the file separately',
   });
 }

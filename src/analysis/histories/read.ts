@@ -26,7 +26,7 @@ import type { HistoryInput } from './input.ts';
 import { openHistorySource } from './source.ts';
 
 /** A history read from a file, stored in columns that worker threads can share. */
-export interface ReadHistory extends Omit<ReadColumns, 'torn'> {
+export interface LoadedHistory extends Omit<ReadColumns, 'torn'> {
   /** True when the last line has no newline, because its writer was interrupted. */
   readonly isTorn: boolean;
   /** False if reading was aborted before the end of the file. */
@@ -79,7 +79,7 @@ const JEPSEN_FILE_MAGIC = 'JEPSEN';
 export async function readHistory(
   path: string,
   options: ReadHistoryOptions = {},
-): Promise<ReadHistory> {
+): Promise<LoadedHistory> {
   const { reading = {}, signal, onRead, guard = (work) => work() } = options;
   let isWhole: boolean;
   let result: ColumnResult;
@@ -108,7 +108,7 @@ export async function readHistory(
 }
 
 /** A history with the read options that reproduce the same operations. */
-export interface HistoryWithReadSettings extends ReadHistory {
+export interface HistoryWithReadSettings extends LoadedHistory {
   readonly reading: HistoryReadSettings;
 }
 
@@ -154,7 +154,7 @@ export function resolveReadOptions(
   // Initial states and `values` apply only after reading.
   const { format: givenFormat, nil, firstStates: _states, values: _values, ...more } = reading;
   const format = givenFormat ?? resolveFormat(path, head, reading);
-  if (format === 'etcd') requireAllClients(path);
+  if (format === 'etcd') rejectSingleEtcdClientFile(path);
   const declaredNil = toldNil(head);
   const nilMeaning = nil ?? declaredNil;
   const options = {
@@ -180,7 +180,7 @@ export function resolveNilMeaning(
 }
 
 /** Throws GONG-E110 for one client's file of an etcd report, which cannot be checked alone. */
-function requireAllClients(path: string): void {
+function rejectSingleEtcdClientFile(path: string): void {
   const report = dirname(dirname(path));
   if (!/client-\d+[/\\]operations\.json$/.test(path) || listEtcdClientFiles(report).length < 2)
     return;

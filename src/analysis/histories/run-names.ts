@@ -3,10 +3,10 @@ const RUN_HISTORY_FILE_NAMES = ['history.jsonl', 'history.edn', 'history.txt', '
 const OPERATIONS_FILE_NAME = 'operations.json';
 /** Directories that hold partial histories: one per key in Jepsen, one per failure in Gong. */
 const PARTIAL_HISTORY_PATH = /(?:^|\/)(?:independent|failure)\//;
-const DERIVED_FILES = ['ops.csv', 'summary.csv', 'stale.csv', 'cluster.jsonl'];
+const DERIVED_RESULT_FILE_NAMES = ['ops.csv', 'summary.csv', 'stale.csv', 'cluster.jsonl'];
 const HISTORY_EXTENSIONS = /\.(?:jsonl|ndjson|json|edn|csv|tsv|txt|log)(?:\.gz|\.zst)?$/i;
 /** Matches the metadata files that macOS adds to archives. */
-const MACOS_METADATA = /(?:^|\/)(?:__MACOSX\/|\._)/;
+const MACOS_METADATA_PATH = /(?:^|\/)(?:__MACOSX\/|\._)/;
 
 /** The histories among the files of a directory or archive, as `/`-separated paths. */
 export interface HistoryPaths {
@@ -29,7 +29,7 @@ export function selectHistoryFile(names: readonly string[]): string | undefined 
 }
 
 export function mayBeHistory(path: string): boolean {
-  return HISTORY_EXTENSIONS.test(path) && !MACOS_METADATA.test(path);
+  return HISTORY_EXTENSIONS.test(path) && !MACOS_METADATA_PATH.test(path);
 }
 
 /** Returns the directory of the etcd robustness report that a client's file belongs to. */
@@ -41,7 +41,7 @@ export function findEtcdReportDirectory(path: string): string | undefined {
 /** Finds histories by file name alone. */
 export function findHistoriesByName(files: readonly string[]): HistoryPaths {
   const candidates = files.filter((path) => mayBeHistory(path) && !PARTIAL_HISTORY_PATH.test(path));
-  const runFiles = withCompressedNames([...DERIVED_FILES, ...RUN_HISTORY_FILE_NAMES]);
+  const runFiles = withCompressedNames([...DERIVED_RESULT_FILE_NAMES, ...RUN_HISTORY_FILE_NAMES]);
   const runs = new Set<string>();
   const standalone: string[] = [];
   for (const [directory, paths] of Map.groupBy(candidates, (path) => splitPath(path)[0])) {

@@ -110,7 +110,7 @@ class TextSource implements ByteSource {
   /** Throws GONG-E271 if the text is not valid UTF-8. */
   async #validateUtf8(text: Uint8Array): Promise<void> {
     // A character truncated by the end of the file is accepted, because the last line may be torn.
-    const begin = this.#cut.length === 0 ? 0 : findFirstCharacter(text);
+    const begin = this.#cut.length === 0 ? 0 : skipContinuationBytes(text);
     const seam = begin === 0 ? this.#cut : Buffer.concat([this.#cut, text.subarray(0, begin)]);
     if (begin === text.length && seam.length < 4) {
       this.#cut = seam;
@@ -173,7 +173,7 @@ function countLines(text: Uint8Array): number {
 }
 
 /** Returns the offset of the first complete character, skipping continuation bytes. */
-function findFirstCharacter(text: Uint8Array): number {
+function skipContinuationBytes(text: Uint8Array): number {
   let at = 0;
   while (at < text.length && at < 3 && isContinuationByte(text[at])) at++;
   return at;

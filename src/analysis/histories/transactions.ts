@@ -5,7 +5,7 @@ import {
 } from '../../../checker/transactions/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { HistoryInput } from './input.ts';
-import type { ReadHistory, ReadHistoryOptions } from './read.ts';
+import type { LoadedHistory, ReadHistoryOptions } from './read.ts';
 import { toReadError } from './source.ts';
 
 export interface TransactionReadResult {
@@ -64,7 +64,7 @@ export async function readTransactionsFast(
 
 /** Converts the operations that the general reader returned to transactions. */
 export async function convertToTransactions(
-  read: ReadHistory,
+  read: LoadedHistory,
   guard: ReadHistoryOptions['guard'] = (work) => work(),
 ): Promise<TransactionReadResult | (TransactionError & { readonly hasLists: boolean })> {
   const { transactionsOf } = await import('../../../checker/index.ts');

@@ -7,7 +7,7 @@ export const MEMORY_BYTES_MAX: number = 2 * 1024 ** 3;
 export const YIELD_INTERVAL_NS: number = 20 * MILLISECOND;
 
 /** Reading time that is not charged to the budget, so that a tiny budget can read a small file. */
-const UNBUDGETED_READ_NS = SECOND;
+const UNCHARGED_READ_TIME_NS = SECOND;
 /** Memory allowed beyond the budget for modules, buffers and garbage. */
 const MEMORY_OVERHEAD_BYTES = 128 * 1024 ** 2;
 const MEMORY_PROBE_INTERVAL_NS = 10 * MILLISECOND;
@@ -62,7 +62,7 @@ export class AnalysisBudget {
     this.signal = limits.signal;
     this.now = limits.now ?? monotonicNs;
     this.#begin = this.now();
-    this.#freeReadNs = limits.freeReadNs ?? UNBUDGETED_READ_NS;
+    this.#freeReadNs = limits.freeReadNs ?? UNCHARGED_READ_TIME_NS;
     this.#grantedNs = this.#freeReadNs;
     this.#nextProbe = limits.isMemoryShared === true ? Infinity : 0;
   }
@@ -73,7 +73,7 @@ export class AnalysisBudget {
   }
 
   /** Excludes time spent waiting for the writer of a pipe from the budget. */
-  readonly exclude = (waitedNs: number): void => {
+  readonly excludeWaitTime = (waitedNs: number): void => {
     this.#waitedNs += waitedNs;
   };
 
@@ -83,7 +83,7 @@ export class AnalysisBudget {
   }
 
   /** Returns why work must stop, or undefined if it may continue. Cheap enough to poll often. */
-  exhaustion(): StopReason | undefined {
+  findStopReason(): StopReason | undefined {
     if (this.signal?.aborted === true) return 'interrupted';
     if (!this.#isFull && this.now() >= this.#nextProbe) {
       this.#nextProbe = this.now() + MEMORY_PROBE_INTERVAL_NS;
@@ -96,7 +96,7 @@ export class AnalysisBudget {
 
   /** Throws `ReadAbortedError` if the budget is exhausted or the signal has aborted. */
   throwIfExhausted(): void {
-    const reason = this.exhaustion();
+    const reason = this.findStopReason();
     if (reason !== undefined) throw new ReadAbortedError(reason);
   }
 }

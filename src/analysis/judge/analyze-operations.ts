@@ -29,7 +29,7 @@ export async function analyzeOperations(
   // Hints about the model or initial state are useless for a Gong run, where both are known.
   const exact = await judge(loaded.modelled, request.run === undefined);
   if (clockErrorNs === 0 || exact.verdict.valid !== false) return exact;
-  const withClockError = await judge(loaded.withSlack(clockErrorNs), false);
+  const withClockError = await judge(loaded.withClockError(clockErrorNs), false);
   if (withClockError.verdict.valid !== true) return withClockError;
   const note =
     'with synchronized clocks the history would not be linearizable: ' +

@@ -35,11 +35,11 @@ export async function analyzeHistory(request: AnalysisRequest): Promise<Analysis
     const { judgeWithCustomModel } = await import('./custom-model-judge.ts');
     return judgeWithCustomModel(choice.model, request);
   }
-  return analyzeWithSelection(choice, request);
+  return analyzeWithChosenCheck(choice, request);
 }
 
-/** Like `analyze`, for a model or isolation level that has already been chosen. */
-export async function analyzeWithSelection(
+/** Like `analyzeHistory`, for a model or isolation level that has already been chosen. */
+export async function analyzeWithChosenCheck(
   choice: LoadRequest['choice'],
   request: AnalysisRequest,
 ): Promise<Analysis> {
@@ -68,16 +68,16 @@ export async function analyzeWithSelection(
   } catch (error) {
     if (!(error instanceof ReadAbortedError)) throw error;
     allowance.endReading();
-    const { makeUnreadAnalysis } = await import('./unread.ts');
-    return makeUnreadAnalysis(choice, error.reason, allowance.readNs);
+    const { makeAbortedReadAnalysis } = await import('./unread.ts');
+    return makeAbortedReadAnalysis(choice, error.reason, allowance.readNs);
   }
 }
 
 /**
- * Loads a history like `analyze`, for callers that measure it without checking it.
+ * Loads a history like `analyzeHistory`, for callers that measure it without checking it.
  *
  * @returns the operations or, if no built-in model applies, the name of the kind of history
- * @throws UserError like `analyze`; ReadAbortedError
+ * @throws UserError like `analyzeHistory`; ReadAbortedError
  */
 export async function loadOperations(request: HistoryRequest): Promise<LoadedOperations | string> {
   const { choice, known } = planAnalysis(request);

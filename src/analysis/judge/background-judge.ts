@@ -188,13 +188,13 @@ function addLiveViolation(verdict: JudgeVerdict, failure: ReportedFailure): Judg
   // When reading was interrupted, the key may be missing from the verdict.
   const isCounted = unknown.length < verdict.unknown.length;
   const selection = new FailureSelection();
-  selection.add(failure);
+  selection.addFailure(failure);
   const engines = { ...verdict.engines };
   for (const { key, engine } of verdict.unknown) {
     if (key === failure.key && engine !== null) engines[engine] = (engines[engine] ?? 1) - 1;
   }
   engines[failure.engine] = (engines[failure.engine] ?? 0) + 1;
-  const { failures, stale } = selection.selected(failure.duringFaults);
+  const { failures, stale } = selection.buildSelection(failure.duringFaults);
   const total = verdict.keys.total + (isCounted ? 0 : 1);
   const keys = { ...verdict.keys, total, invalid: 1, unknown: unknown.length };
   return { ...verdict, valid: false, keys, engines, failures, stale, unknown };

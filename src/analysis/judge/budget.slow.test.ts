@@ -109,7 +109,7 @@ test('only the stale reads listed in the verdict are formatted', () => {
   const describe: Model['describe'] = (operation) => `${++described} ${operation.f}`;
   const tally = new VerdictBuilder({ ...register, describe });
   const part = defined(partitionByKey(groupByKey(columnsOf(operationsOf(calls))))[0], 'a key');
-  tally.add(runToCompletion(prove(part.table(), register, UNLIMITED, {})), part, []);
+  tally.addKeyResult(runToCompletion(prove(part.table(), register, UNLIMITED, {})), part, []);
   const counts = { operations: 0, completed: 0, failed: 0, torn: false, isWhole: true };
   expect(tally.verdict({ ...counts, elapsedNs: 0, readNs: 0 }, []).stale.total).toBe(5_000);
   expect(described).toBeLessThan(100);

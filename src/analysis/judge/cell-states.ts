@@ -17,8 +17,8 @@ export class InitialCellStates {
    * @param all - the database's state: one value for all cells, an object with a value per cell or,
    *   for registers, a list of `[cell, value]` pairs
    */
-  of(cell: Json, all: InitialState | undefined, isList = false): InitialState | undefined {
-    const names = listCellNames(cell);
+  stateOfCell(cell: Json, all: InitialState | undefined, isList = false): InitialState | undefined {
+    const names = listCellSpellings(cell);
     const name = names.find((its) => this.#byKey.has(its));
     if (name !== undefined) this.used.add(name);
     const own = name === undefined ? undefined : this.#byKey.get(name);
@@ -31,7 +31,7 @@ export class InitialCellStates {
 }
 
 /** Returns the names of a cell in `--initial`: its JSON and, for a string, its unquoted text. */
-function listCellNames(cell: Json): readonly string[] {
+function listCellSpellings(cell: Json): readonly string[] {
   return typeof cell === 'string' ? [JSON.stringify(cell), cell] : [JSON.stringify(cell)];
 }
 
@@ -56,7 +56,7 @@ function parseCellStatePairs(list: readonly Json[]): ReadonlyMap<string, Json> |
 }
 
 /** Returns a note on keys in `--initial KEY=VALUE` that do not occur in the history. */
-export function noteUnusedKeys(
+export function makeUnusedKeysNote(
   { byKey }: InitialStates,
   used: ReadonlySet<string | undefined>,
 ): readonly string[] {
@@ -66,7 +66,6 @@ export function noteUnusedKeys(
     : [`--initial names keys that do not occur in the history: ${formatKeys(missing)}`];
 }
 
-/** The maximum number of keys listed in a note. */
 const LISTED_KEYS_MAX = 5;
 
 export function formatKeys(keys: readonly string[]): string {

@@ -14,7 +14,7 @@ import {
 } from '../../../checker/linearizability.ts';
 import { strictMultiRegister, withProcessPerSession } from '../../../checker/internal.ts';
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
-import type { InitialStates, ReadHistory } from '../histories/read.ts';
+import type { InitialStates, LoadedHistory } from '../histories/read.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { UserError } from '../../lib/user-error.ts';
@@ -26,11 +26,11 @@ export interface HistoryWithModel {
   /** The name of the history in messages. */
   readonly name: string;
   /** The history, keyed as the model requires, with each drain expanded into dequeues. */
-  readonly history: ReadHistory;
+  readonly history: LoadedHistory;
   readonly model: Model;
   readonly isGuessed: boolean;
   /** The operations as recorded, if the history had drains. */
-  readonly recorded?: ReadHistory;
+  readonly recorded?: LoadedHistory;
 }
 
 export interface ModelChoice {
@@ -48,10 +48,10 @@ export interface ModelChoice {
  */
 export function bindModel(
   name: string,
-  recorded: ReadHistory,
+  recorded: LoadedHistory,
   choice: ModelChoice,
 ): HistoryWithModel {
-  const drained = expandDrains(recorded, choice.model);
+  const drained = expandDrainsToDequeues(recorded, choice.model);
   if (drained?.type === 'malformed') {
     const where = formatLocation(name, recorded, drained.position);
     throw malformedOperationError(where, drained.message, 'queue');
@@ -64,7 +64,7 @@ export function bindModel(
     model = strictMultiRegister;
   } else if (isGuessed && model.name === 'queue' && drained !== undefined) {
     // Jepsen drains a queue for its total-queue checker, which expects no order.
-    model = defined(MODELS.get('unordered-queue'), 'a built-in model');
+    model = defined(MODELS.get('unordered-queue'), 'the model unordered-queue is missing');
     remarks.push(
       'a queue history with drains is checked without ordering; to check FIFO order, pass --model queue',
     );
@@ -78,12 +78,16 @@ export function bindModel(
     const history = { ...read, columns: prepareColumns(name, read, model), remarks };
     return { name, history, model, isGuessed, ...(drained && { recorded }) };
   } catch (cause) {
-    throw wrapModelFault(cause, { name, history: read, model });
+    throw modelFaultToUserError(cause, { name, history: read, model });
   }
 }
 
 /** Validates the operations, and assigns their keys and processes as the model requires. */
-function prepareColumns(name: string, history: ReadHistory, model: Model): ReadHistory['columns'] {
+function prepareColumns(
+  name: string,
+  history: LoadedHistory,
+  model: Model,
+): LoadedHistory['columns'] {
   const malformed = findMalformed(history.columns, model);
   if (malformed !== undefined) {
     const where = formatLocation(name, history, malformed.line - 1);
@@ -95,7 +99,7 @@ function prepareColumns(name: string, history: ReadHistory, model: Model): ReadH
 }
 
 /** Converts a custom model's failure, but no other error, into one that names the operation. */
-export function wrapModelFault(
+export function modelFaultToUserError(
   cause: unknown,
   { name, history, model }: Pick<HistoryWithModel, 'name' | 'history' | 'model'>,
 ): unknown {
@@ -105,11 +109,11 @@ export function wrapModelFault(
   return modelFaultError({ where, model: model.name, why: cause.message, cause });
 }
 
-export function createLineMapper({ lines }: ReadHistory): LineMapper {
+export function createLineMapper({ lines }: LoadedHistory): LineMapper {
   return lines === undefined ? oneEventPerLine : (index) => lines[index] ?? oneEventPerLine(index);
 }
 
-function formatLocation(name: string, history: ReadHistory, index: number): string {
+function formatLocation(name: string, history: LoadedHistory, index: number): string {
   return `${history.fileOf?.(index) ?? name}:${createLineMapper(history)(index)}`;
 }
 
@@ -157,7 +161,7 @@ export function findModel(name: string): Model {
  */
 export function guessModel(
   path: string,
-  { columns }: Pick<ReadHistory, 'columns'>,
+  { columns }: Pick<LoadedHistory, 'columns'>,
   states?: InitialStates,
 ): Model {
   const functions = new Set(columns.functions);
@@ -208,9 +212,9 @@ export function modelFaultError(parts: {
 }
 
 /** A history in which each drain has been expanded into single dequeues. */
-interface DrainedHistory {
+interface HistoryWithExpandedDrains {
   readonly type: 'drained';
-  readonly history: ReadHistory;
+  readonly history: LoadedHistory;
   /** The number of drains that overlapped other operations on the same queue. */
   readonly overlappedDrains: number;
 }
@@ -219,10 +223,10 @@ interface DrainedHistory {
  * Expands each drain into dequeues. Returns undefined if there are no drains or `model` is not a
  * queue; `model` is undefined if it has yet to be inferred.
  */
-function expandDrains(
-  history: ReadHistory,
+function expandDrainsToDequeues(
+  history: LoadedHistory,
   model: Model | undefined,
-): DrainedHistory | MalformedDrain | undefined {
+): HistoryWithExpandedDrains | MalformedDrain | undefined {
   const isQueue = model?.structure === 'queue' || model?.structure === 'bag';
   if (model !== undefined && !isQueue) return undefined;
   const apart = withoutDrains(history.columns, history.events);

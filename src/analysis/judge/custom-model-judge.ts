@@ -43,10 +43,10 @@ export interface CustomModelOptions extends Omit<AnalysisRequest, 'now'> {
 }
 
 /**
- * Like `analyze`, with the custom model in the file `model`. The model runs in its own thread
+ * Like `analyzeHistory`, with the custom model in the file `model`. The model runs in its own thread
  * because it may throw, hang, exit or run out of memory.
  *
- * @throws UserError like `analyze` and `loadModelFile`; GONG-E109, naming the operation, if the
+ * @throws UserError like `analyzeHistory` and `loadModelFile`; GONG-E109, naming the operation, if the
  *   model fails
  */
 export async function judgeWithCustomModel(

@@ -1,7 +1,7 @@
 // Checks a history with a custom model, in a thread so that user code cannot crash the process.
 import { assert } from '../../lib/assert.ts';
 import { Host } from '../../lib/threads/host.ts';
-import { analyzeWithSelection } from './analyze.ts';
+import { analyzeWithChosenCheck } from './analyze.ts';
 import { loadModelFile } from './model-file.ts';
 import { WATCHDOG_SLOT_INDEXES, type CustomModelThread } from './custom-model-judge.ts';
 
@@ -31,7 +31,7 @@ async function checkWithCustomModel({
       Atomics.store(watch, WATCHDOG_SLOT_INDEXES.operation, 0);
     },
   });
-  const analysis = await analyzeWithSelection(
+  const analysis = await analyzeWithChosenCheck(
     { model: own },
     {
       ...request,
@@ -40,7 +40,7 @@ async function checkWithCustomModel({
       onProgress: (progress) => reportProgress({ type: 'decided', progress }),
     },
   );
-  assert(analysis.type === 'model', 'a history with a model is checked by that model');
+  assert(analysis.type === 'model', 'the custom model was not used for the check');
   return analysis;
 }
 

@@ -16,7 +16,7 @@ import {
 import {
   interruptQueue,
   operationsLeft,
-  timeShareNs,
+  keyTimeBudgetNs,
   claimNextKey,
   createWorkQueue,
   type WorkQueue,
@@ -28,7 +28,6 @@ export interface JudgeProgress {
   readonly keysInvalid: number;
 }
 
-/** The data and options that worker threads need to check some of the keys. */
 export interface WorkerOptions extends Pick<
   PoolOptions,
   'threads' | 'program' | 'heapMebibytesMax' | 'patienceNs'
@@ -55,9 +54,9 @@ export interface DecideOptions extends KeyCheckOptions {
 /** The minimum work that justifies worker threads: about twice a thread's startup time. */
 const WORKER_START_DELAY_NS = 60 * MILLISECOND;
 /** The fraction of the time budget for the first round. A lone key gets the entire budget. */
-const FIRST_ROUND_SHARE = 0.25;
+const FIRST_ROUND_BUDGET_SHARE = 0.25;
 /** A key is retried only if its new time share exceeds the previous one by this factor. */
-const RETRY_TIME_FACTOR = 1.5;
+const RETRY_BUDGET_GROWTH_MIN = 1.5;
 
 /**
  * Checks every key in rounds, without blocking the event loop. Returns one result per partition.
@@ -76,7 +75,7 @@ export async function decideAllKeys(
   options: DecideOptions,
 ): Promise<readonly KeyResult[]> {
   using rounds = new RoundScheduler(parts, model, options);
-  return await rounds.decide();
+  return await rounds.runAllRounds();
 }
 
 class RoundScheduler implements Disposable {
@@ -98,7 +97,7 @@ class RoundScheduler implements Disposable {
   #keysInvalid = 0;
   readonly #onAbort = (): void => {
     if (this.#queue !== undefined) interruptQueue(this.#queue);
-    this.#pool?.stopSoon();
+    this.#pool?.shortenWorkerTimeouts();
   };
 
   constructor(parts: readonly KeyPartition[], model: Model, options: DecideOptions) {
@@ -118,13 +117,13 @@ class RoundScheduler implements Disposable {
     this.#pool?.[Symbol.dispose]();
   }
 
-  async decide(): Promise<readonly KeyResult[]> {
+  async runAllRounds(): Promise<readonly KeyResult[]> {
     const { now, deadlineNs, memoryBytesMax } = this.#options;
     const keys = this.#parts.map((_, key) => key);
     const isOnly = keys.length === 1;
     const first = isOnly
       ? deadlineNs
-      : this.#begin + FIRST_ROUND_SHARE * (deadlineNs - this.#begin);
+      : this.#begin + FIRST_ROUND_BUDGET_SHARE * (deadlineNs - this.#begin);
     const size = (key: number): number => this.#getKeyPartition(key).operations;
     const mostLanes = this.#isPoolPossible ? 1 + (this.#options.sharing?.threads ?? 0) : 1;
     const isCrowded = mostLanes > 1;
@@ -132,7 +131,7 @@ class RoundScheduler implements Disposable {
     const bySize = keys.toSorted((a, b) => size(b) - size(a));
     await this.#runRound(bySize, { deadlineNs: first, memory, isBySize: true });
     const crowdedOut = (key: number): boolean =>
-      isCrowded && isShortOfMemory(this.#getKeyResult(key));
+      isCrowded && ranOutOfMemory(this.#getKeyResult(key));
     for (;;) {
       const left = deadlineNs - now();
       if (this.#isInterrupted() || left <= 0) break;
@@ -143,7 +142,7 @@ class RoundScheduler implements Disposable {
       const lanes = this.#countCheckingThreads();
       const share = Math.min(forThese, (forThese * lanes) / unsettled.length);
       const worthwhile = unsettled.filter(
-        (key) => share > RETRY_TIME_FACTOR * (this.#shares[key] as number),
+        (key) => share > RETRY_BUDGET_GROWTH_MIN * (this.#shares[key] as number),
       );
       if (worthwhile.length === 0) break;
       await this.#runRound(worthwhile, { deadlineNs: now() + forThese, memory, isBySize: false });
@@ -164,7 +163,7 @@ class RoundScheduler implements Disposable {
     const left = limits.deadlineNs - this.#options.now();
     // These shares are estimates for the workers' keys; this thread overwrites those of its own.
     for (const [at, key] of keys.entries()) {
-      this.#shares[key] = timeShareNs(this.#queue, at, left, this.#countCheckingThreads());
+      this.#shares[key] = keyTimeBudgetNs(this.#queue, at, left, this.#countCheckingThreads());
     }
     this.#dispatchToPool(limits);
     await this.#checkQueuedKeys(this.#queue, limits);
@@ -195,7 +194,12 @@ class RoundScheduler implements Disposable {
         return;
       }
       const begin = now();
-      const share = timeShareNs(queue, at, limits.deadlineNs - begin, this.#countCheckingThreads());
+      const share = keyTimeBudgetNs(
+        queue,
+        at,
+        limits.deadlineNs - begin,
+        this.#countCheckingThreads(),
+      );
       this.#shares[key] = share;
       const budget = { now, memoryBytesMax: limits.memory, deadlineNs: begin + share };
       const proving = prove(this.#getKeyPartition(key).table(), this.#model, budget, this.#options);
@@ -276,7 +280,6 @@ class RoundScheduler implements Disposable {
     return this.#options.now() >= this.#options.deadlineNs + GRACE_NS;
   }
 
-  /** Returns the number of keys that are checked concurrently. */
   #countCheckingThreads(): number {
     return 1 + (this.#pool?.threads ?? 0);
   }
@@ -297,6 +300,6 @@ interface RoundLimits {
   readonly isBySize: boolean;
 }
 
-function isShortOfMemory({ verdict }: KeyResult): boolean {
+function ranOutOfMemory({ verdict }: KeyResult): boolean {
   return verdict.valid === 'unknown' && verdict.reason === 'memory';
 }

@@ -38,7 +38,7 @@ export class FailureSelection {
     return this.#keys;
   }
 
-  /** Only counts an invalid key that the verdict would omit. Returns false if it needs `add`. */
+  /** Only counts an invalid key that the verdict would omit. Returns false if it needs `addFailure`. */
   countIfOmitted({ stuck, staleReads }: Extract<KeyVerdict, { readonly valid: false }>): boolean {
     const last = this.#first[REPORTED_FAILURES_MAX - 1]?.couldNotPlace.id ?? Infinity;
     if (stuck.operation.id < last || staleReads.length > 0) return false;
@@ -47,7 +47,7 @@ export class FailureSelection {
   }
 
   /** @param failure - must contain the `selectStaleReads` of its key */
-  add(failure: ReportedFailure): void {
+  addFailure(failure: ReportedFailure): void {
     this.#keys++;
     this.#staleReads += failure.staleReadsTotal;
     const bounded = { ...failure, staleReads: failure.staleReads.slice(0, LISTED_STALE_READS_MAX) };
@@ -64,7 +64,7 @@ export class FailureSelection {
   }
 
   /** @param windows - all faults of the history, with their final end times */
-  selected(windows: readonly FaultWindow[]): Pick<JudgeVerdict, 'failures' | 'stale'> {
+  buildSelection(windows: readonly FaultWindow[]): Pick<JudgeVerdict, 'failures' | 'stale'> {
     const headline = this.#acrossPartition ?? this.#mostStale;
     const listed = [...this.#first];
     if (headline !== undefined && !listed.includes(headline.failure)) {
@@ -97,7 +97,7 @@ export function selectStaleReads(
   return sorted.filter((_, rank) => rank < LISTED_STALE_READS_MAX || rank === across);
 }
 
-/** Equally stale reads are ranked by their position, so that the order of `add` does not matter. */
+/** Equally stale reads are ranked by their position, so that the order of `addFailure` does not matter. */
 function pickStalerRead(
   a: StaleReadCandidate | undefined,
   b: StaleReadCandidate,

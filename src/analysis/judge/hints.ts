@@ -27,11 +27,10 @@ import type { InitialState, InitialStates, HistoryReadSettings } from '../histor
 const FULL_RECHECK_OPERATIONS_MAX = 20_000;
 /** Limits on the number of invalid keys that are rechecked (smallest first) and on their size. */
 const RECHECKED_KEYS_MAX = 8;
-const RECHECKED_OPS_MAX = 5_000;
+const RECHECKED_KEY_OPERATIONS_MAX = 5_000;
 /** Valid histories with more operations are not rechecked with other models. */
-const VALID_RECHECK_OPERATIONS_MAX = 2_000;
-/** The maximum number of initial states tried per key. */
-const INITIAL_STATES_MAX = 16;
+const STRICTER_MODEL_OPERATIONS_MAX = 2_000;
+const TRIED_INITIAL_STATES_MAX = 16;
 /** The maximum number of keys for which a hint suggests individual initial states. */
 const SUGGESTED_KEYS_MAX = 3;
 /** The hint search may use this fraction of the time budget, up to an absolute limit. */
@@ -96,7 +95,7 @@ class HintSearch {
 
   async findStricterModel(): Promise<readonly string[]> {
     const { guess, model, columns } = this.#judged;
-    if (guess === undefined || columns.size > VALID_RECHECK_OPERATIONS_MAX) return [];
+    if (guess === undefined || columns.size > STRICTER_MODEL_OPERATIONS_MAX) return [];
     for (const other of this.#findCompatibleModels()) {
       const { illegal } = await this.#countKeysMadeValid({ model: other });
       if (illegal > 0) {
@@ -241,7 +240,7 @@ class HintSearch {
     const states = new Map<string | undefined, Json>();
     for (const rows of rowsByKey(this.#columns)) {
       const table = new Table(pickColumns(this.#columns, rows));
-      if (!failed.has(table.key) || table.size > RECHECKED_OPS_MAX) continue;
+      if (!failed.has(table.key) || table.size > RECHECKED_KEY_OPERATIONS_MAX) continue;
       const state = await this.#findInitialState(table, model);
       if (state !== undefined) states.set(table.key, state);
       if (states.size === RECHECKED_KEYS_MAX) break;
@@ -276,8 +275,8 @@ class HintSearch {
     const { begins } = model;
     const operations = table.operations();
     const likely = begins?.likely?.(operations) ?? begins?.any(operations) ?? [];
-    const refused = collectFailedValues(table);
-    for (const prefix of likely.slice(0, INITIAL_STATES_MAX)) {
+    const refused = collectFailedWriteValues(table);
+    for (const prefix of likely.slice(0, TRIED_INITIAL_STATES_MAX)) {
       const first = operations[0] === undefined ? [] : operationsOf(prefix, operations[0]);
       // Never suggest the value of a failed write: it most likely took effect, which is a
       // violation.
@@ -292,12 +291,12 @@ class HintSearch {
 }
 
 /** Returns the values that failed operations tried to write, as JSON. */
-function collectFailedValues({ columns }: Table): ReadonlySet<string> {
+function collectFailedWriteValues({ columns }: Table): ReadonlySet<string> {
   const { refused, values, key } = columns;
   const found = new Set<string>();
   if (refused === undefined) return found;
   for (let row = 0; row < refused.size; row++) {
-    if (refused.key[row] !== key[0] || found.size > RECHECKED_OPS_MAX) continue;
+    if (refused.key[row] !== key[0] || found.size > RECHECKED_KEY_OPERATIONS_MAX) continue;
     const value = values.value(refused.input[row] as number);
     found.add(JSON.stringify(value));
     // A compare-and-set writes the second value of its pair.
@@ -322,7 +321,7 @@ function computeFinalState(first: readonly Operation[], order: Int32Array, model
 /** Returns the operations of the smallest invalid keys. */
 function selectInvalidKeys({ columns, failed }: HintContext): Columns {
   const keys = rowsByKey(columns)
-    .filter((rows) => rows.length <= RECHECKED_OPS_MAX)
+    .filter((rows) => rows.length <= RECHECKED_KEY_OPERATIONS_MAX)
     .filter((rows) => failed.has(columns.keys[columns.key[rows[0] as number] as number]))
     .toSorted((a, b) => a.length - b.length)
     .slice(0, RECHECKED_KEYS_MAX);

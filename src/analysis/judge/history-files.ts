@@ -35,7 +35,7 @@ export class HistoryFiles implements AsyncDisposable {
 
   async open(): Promise<void> {
     for (const path of this.#paths) {
-      const input = await HistoryInput.open(path, this.#allowance.exclude);
+      const input = await HistoryInput.open(path, this.#allowance.excludeWaitTime);
       // After a signal, the caller may have disposed of this object while the file was opening.
       if (this.#isDisposed) await input[Symbol.asyncDispose]();
       else this.#inputs.push(input);
@@ -56,7 +56,7 @@ export class HistoryFiles implements AsyncDisposable {
   }
 
   /** Returns undefined if the fast reader cannot handle the input or the options. */
-  async readFast(reading: HistoryReadSettings): Promise<TransactionReadResult | undefined> {
+  async tryFastReader(reading: HistoryReadSettings): Promise<TransactionReadResult | undefined> {
     const [input] = this.#inputs;
     const { firstStates: _, ...options } = reading;
     const isPlain = Object.values(options).every((value) => value === undefined);

@@ -13,7 +13,7 @@ import { decideAllKeys } from './decide-all.ts';
 import { collectEvents, type EventStream, streamHistoryEvents } from '../histories/events.ts';
 import { DEFAULT_TIME_BUDGET_NS, MEMORY_BYTES_MAX, monotonicNs } from './analysis-budget.ts';
 import { guessModel } from './choose-model.ts';
-import { readHistory, type ReadHistory, type HistoryReadSettings } from '../histories/read.ts';
+import { readHistory, type LoadedHistory, type HistoryReadSettings } from '../histories/read.ts';
 import { STANDARD_INPUT } from '../histories/source.ts';
 
 /**
@@ -48,7 +48,7 @@ export async function* streamWithInitialStates(
   }
 }
 
-function pairEvents(events: readonly HistoryEvent[]): Pick<ReadHistory, 'columns' | 'events'> {
+function pairEvents(events: readonly HistoryEvent[]): Pick<LoadedHistory, 'columns' | 'events'> {
   const result = pair(events);
   // Pairing cannot fail here, because the reader has already validated the events.
   const { operations, refused } = result.ok ? result.history : { operations: [], refused: [] };
@@ -57,7 +57,7 @@ function pairEvents(events: readonly HistoryEvent[]): Pick<ReadHistory, 'columns
 
 async function makeInitialEvents(
   path: string,
-  history: Pick<ReadHistory, 'columns' | 'events'>,
+  history: Pick<LoadedHistory, 'columns' | 'events'>,
   { firstStates }: HistoryReadSettings,
 ): Promise<{ readonly first: readonly HistoryEvent[]; readonly remarks: readonly string[] }> {
   // Drains are expanded into dequeues so that the model is inferred as a queue.
@@ -69,13 +69,13 @@ async function makeInitialEvents(
   const { parts, objects } = initialized;
   const remarks = [
     ...initialized.remarks,
-    ...noteInferredModel(path, initialized.grouped.columns, model),
+    ...makeInferredModelNote(path, initialized.grouped.columns, model),
   ];
   let chosen = parts;
   if (parts.length > objects) {
     const deadlineNs = monotonicNs() + DEFAULT_TIME_BUDGET_NS;
     const limits = { now: monotonicNs, deadlineNs, memoryBytesMax: MEMORY_BYTES_MAX };
-    const decided = initialized.choose(await decideAllKeys(parts, model, limits));
+    const decided = initialized.chooseResults(await decideAllKeys(parts, model, limits));
     chosen = decided.map(({ part }) => part);
     const open = decided.filter(({ proved }) => proved.verdict.valid === 'unknown');
     if (open.length > 0) {
@@ -102,7 +102,7 @@ async function makeInitialEvents(
  * Returns a note that names the model if it was inferred from the initial states. A reader of the
  * converted history sees only the functions and could infer another model.
  */
-function noteInferredModel(path: string, columns: Columns, model: Model): readonly string[] {
+function makeInferredModelNote(path: string, columns: Columns, model: Model): readonly string[] {
   const inferred = guessModel(path, { columns });
   const areCounters = [inferred, model].every(({ functions }) => functions.includes('incr'));
   if (inferred.name === model.name || areCounters) return [];

@@ -11,7 +11,7 @@ import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { InitialState, InitialStates } from '../histories/read.ts';
 import { MEMORY_BYTES_MAX } from './analysis-budget.ts';
-import { InitialCellStates, formatKeys, noteUnusedKeys } from './cell-states.ts';
+import { InitialCellStates, formatKeys, makeUnusedKeysNote } from './cell-states.ts';
 import { partitionByKey, getKeyTable, type KeyPartition } from './key-partition.ts';
 import { makeUnsearchedResult, type KeyResult } from './prove.ts';
 
@@ -31,10 +31,10 @@ export interface InitializedHistory {
   versions(object: number): readonly KeyPartition[];
   readonly remarks: readonly string[];
   /** Selects the version whose verdict counts for each object, given one result per partition. */
-  choose(proved: readonly KeyResult[]): readonly KeyVariantResult[];
+  chooseResults(proved: readonly KeyResult[]): readonly PartitionWithResult[];
 }
 
-export interface KeyVariantResult {
+export interface PartitionWithResult {
   readonly part: KeyPartition;
   readonly proved: KeyResult;
 }
@@ -55,10 +55,17 @@ export function applyInitialStates(
 ): InitializedHistory {
   const objects = partitionByKey(grouped);
   if (states.all === undefined && (states.byKey?.size ?? 0) === 0) {
-    const choose = (proved: readonly KeyResult[]): readonly KeyVariantResult[] =>
-      objects.map((part, i) => ({ part, proved: defined(proved[i], 'every key has a verdict') }));
+    const chooseResults = (proved: readonly KeyResult[]): readonly PartitionWithResult[] =>
+      objects.map((part, i) => ({ part, proved: defined(proved[i], 'a key has no verdict') }));
     const versions = (object: number): readonly KeyPartition[] => objects.slice(object, object + 1);
-    return { grouped, parts: objects, objects: objects.length, versions, remarks: [], choose };
+    return {
+      grouped,
+      parts: objects,
+      objects: objects.length,
+      versions,
+      remarks: [],
+      chooseResults,
+    };
   }
   const versions: BegunPart[] = [];
   /** The end index of each object's versions in `versions`. */
@@ -70,7 +77,7 @@ export function applyInitialStates(
     const state = (key === undefined ? undefined : states.byKey?.get(key)) ?? states.all;
     const operations = (): readonly Operation[] => getKeyTable(grouped, part).operations();
     const ofCells = model.begins?.ofCells?.((cell) => {
-      const its = cells.of(cell, state) ?? { type: 'known', state: null };
+      const its = cells.stateOfCell(cell, state) ?? { type: 'known', state: null };
       return its.type === 'known' ? its.state : undefined;
     }, operations());
     const all = ofCells === undefined ? listInitialStates(model, state, operations) : [ofCells];
@@ -91,15 +98,15 @@ export function applyInitialStates(
     objects: objects.length,
     versions: (object) => parts.slice(object === 0 ? 0 : ends[object - 1], ends[object]),
     remarks: [
-      ...noteUnusedKeys(states, new Set([...objects.map(({ key }) => key), ...cells.used])),
-      ...noteTooManyStates(objects, tooMany),
+      ...makeUnusedKeysNote(states, new Set([...objects.map(({ key }) => key), ...cells.used])),
+      ...makeTooManyStatesNote(objects, tooMany),
     ],
-    choose: (proved) =>
+    chooseResults: (proved) =>
       objects.map((_, object) => {
         const from = object === 0 ? 0 : (ends[object - 1] ?? 0);
         const all = parts.slice(from, ends[object]).map((part, i) => ({
           part,
-          proved: defined(proved[from + i], 'every partition has a verdict'),
+          proved: defined(proved[from + i], 'a key partition has no verdict'),
         }));
         const best = all.reduce((a, b) => (verdictOutranks(b.proved, a.proved) ? b : a));
         if (!tooMany.has(object) || best.proved.verdict.valid !== false) return best;
@@ -158,7 +165,7 @@ function verdictOutranks(a: KeyResult, b: KeyResult): boolean {
   return a.verdict.stuck.operation.return > b.verdict.stuck.operation.return;
 }
 
-function noteTooManyStates(
+function makeTooManyStatesNote(
   objects: readonly KeyPartition[],
   tooMany: ReadonlySet<number>,
 ): readonly string[] {

@@ -22,7 +22,7 @@ import {
 } from './analysis-budget.ts';
 import { applyInitialStates, type InitializedHistory } from './initial-states.ts';
 import {
-  wrapModelFault,
+  modelFaultToUserError,
   guessModel,
   createLineMapper,
   type HistoryWithModel,
@@ -63,7 +63,7 @@ export interface Judgement {
 /**
  * Checks whether the history in a file is linearizable, key by key under one budget, and replays
  * the witness of every valid key. Does not block the event loop. Only the model is inferred; use
- * `analyze` for histories of unknown origin. The file may be growing or truncated.
+ * `analyzeHistory` for histories of unknown origin. The file may be growing or truncated.
  *
  * @throws UserError GONG-E101 to GONG-E106 if the file is unreadable or malformed, or the model
  *   unknown
@@ -82,7 +82,7 @@ type InMemoryJudgeOptions = Omit<JudgeOptions, 'model' | 'onRead'> &
   Pick<ReadHistoryOptions, 'guard'> & { readonly readNs: number };
 
 /** Below this size, preparing initial states takes under a second and need not be interruptible. */
-const INTERRUPTIBLE_OPS_MIN = 20_000;
+const INTERRUPTIBLE_SETUP_OPS_MIN = 20_000;
 
 /** Like `judgeFile`, for a history in memory. May also throw GONG-E109 and GONG-E276. */
 export async function judgeHistoryWithModel(
@@ -90,7 +90,7 @@ export async function judgeHistoryWithModel(
   options: InMemoryJudgeOptions,
 ): Promise<Judgement> {
   const judgement = await judgeHistory(modelled, options).catch((cause: unknown) => {
-    throw wrapModelFault(cause, modelled);
+    throw modelFaultToUserError(cause, modelled);
   });
   if (modelled.recorded === undefined) return judgement;
   const { size: operations, return: returns } = modelled.recorded.columns;
@@ -118,7 +118,7 @@ async function judgeHistory(
   const { memoryBytesMax = MEMORY_BYTES_MAX, reading: { firstStates } = {} } = options;
   const prepare = (): InitializedHistory =>
     applyInitialStates(grouped, model, firstStates, memoryBytesMax);
-  const isSlow = firstStates !== undefined && columns.size > INTERRUPTIBLE_OPS_MIN;
+  const isSlow = firstStates !== undefined && columns.size > INTERRUPTIBLE_SETUP_OPS_MIN;
   const initialized = isSlow && options.guard !== undefined ? options.guard(prepare) : prepare();
   const proved = await decideAllKeys(initialized.parts, model, {
     ...options,
@@ -130,9 +130,9 @@ async function judgeHistory(
   const windows = findFaultWindows(history.nemesis);
   const tally = new VerdictBuilder(model, createLineMapper(history));
   const failed = new Set<string | undefined>();
-  for (const { part, proved: its } of initialized.choose(proved)) {
+  for (const { part, proved: its } of initialized.chooseResults(proved)) {
     if (its.verdict.valid === false) failed.add(part.key);
-    tally.add(its, part, windows);
+    tally.addKeyResult(its, part, windows);
   }
   const counts = {
     operations: columns.size,

@@ -29,7 +29,7 @@ export class KeyHistory {
   }
 
   /** Records an invocation and returns its slot. */
-  begin(): number {
+  recordInvocation(): number {
     this.#pending++;
     return this.#slots.push(undefined) - 1;
   }
@@ -38,7 +38,7 @@ export class KeyHistory {
    * @param operation - undefined if the operation failed
    * @param refused - the failed operation, if it may help to explain a violation
    */
-  end(slot: number, operation: Operation | undefined, refused?: Operation): void {
+  recordCompletion(slot: number, operation: Operation | undefined, refused?: Operation): void {
     if (refused !== undefined) this.#refused.push(refused);
     this.#pending--;
     this.#slots[slot] = operation;

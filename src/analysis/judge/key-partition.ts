@@ -13,7 +13,6 @@ export interface KeyPartition {
   /** The time of the first invocation, in nanoseconds since the run began. */
   readonly firstTime: number;
   readonly table: () => Table;
-  /** Counts the completed operations. */
   readonly completions: () => number;
 }
 

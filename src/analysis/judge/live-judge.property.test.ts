@@ -64,21 +64,21 @@ async function judgeLive(text: string, feeding: FeedOptions): Promise<LiveResult
     const reportFinishedKeys = (): void => {
       for (const [key, line] of ends) {
         if (line > written) continue;
-        judge.finished(key, line);
+        judge.markKeyFinished(key, line);
         ends.delete(key);
       }
     };
     if (i % 2 === 0) {
       written += chunk.toString('latin1').split('\n').length - 1;
       reportFinishedKeys();
-      judge.push(chunk);
+      judge.pushChunk(chunk);
     } else {
-      judge.push(chunk);
+      judge.pushChunk(chunk);
       written += chunk.toString('latin1').split('\n').length - 1;
       reportFinishedKeys();
     }
-    for (const _ of judge.decideFinished(keyNs));
-    if (isWatching) for (const _ of judge.decideUnfinished());
+    for (const _ of judge.checkFinishedKeys(keyNs));
+    if (isWatching) for (const _ of judge.checkUnfinishedKeys());
   }
   const decidedBefore = judge.counts.keysDecided;
   const verdict = await judge.finish(UNLIMITED);
@@ -247,13 +247,13 @@ describe('limits of the live judge', () => {
           .join(''),
       );
     const begin = lines.findIndex((line) => line.includes('"type":"ok"')) + 1;
-    judge.push(bytes(0, begin));
+    judge.pushChunk(bytes(0, begin));
     // Report every key as finished, though operations on it follow.
-    for (const key of ['k0', 'k1', 'k2', 'k3']) judge.finished(key, 0);
+    for (const key of ['k0', 'k1', 'k2', 'k3']) judge.markKeyFinished(key, 0);
     const feedOn = (): void => {
       for (let i = begin; i < lines.length - 1; i++) {
-        judge.push(bytes(i, i + 1));
-        for (const _ of judge.decideFinished(1e15));
+        judge.pushChunk(bytes(i, i + 1));
+        for (const _ of judge.checkFinishedKeys(1e15));
       }
     };
     expect(feedOn).toThrow(/key k\d was finished/);

@@ -87,7 +87,7 @@ export interface FinishOptions {
 type OperationSlot = { readonly history: KeyHistory; readonly slot: number };
 
 /** The number of checked keys remembered in order to detect operations on a finished key. */
-const REMEMBERED_KEYS_MAX = 100_000;
+const REMEMBERED_FINISHED_KEYS_MAX = 100_000;
 
 /**
  * Checks a history while it is being written, and reaches the same verdict as `judgeFile`. Finished
@@ -142,19 +142,19 @@ export class LiveJudge {
   }
 
   /** Consumes the next bytes of the file, which may end in the middle of a line. */
-  push(chunk: Uint8Array): void {
+  pushChunk(chunk: Uint8Array): void {
     const { events, error } = this.#reader.push(chunk);
     this.#addEvents(events);
     if (error !== undefined) throw new Error(`line ${error.line}: ${error.message}`);
   }
 
   /** Reports that the key has no more invocations from this 0-based line on. */
-  finished(key: string, line: number): void {
+  markKeyFinished(key: string, line: number): void {
     this.#finishing.set(key, line);
   }
 
   /** Checks the finished keys with `keyNs` for each, yielding between slices of work. */
-  *decideFinished(keyNs: number): Generator<unknown, void> {
+  *checkFinishedKeys(keyNs: number): Generator<unknown, void> {
     for (const [key, line] of this.#finishing) {
       if (this.#matching.events < line) continue;
       const history = this.#open.get(key);
@@ -175,7 +175,7 @@ export class LiveJudge {
    * Checks unfinished keys, treating pending operations as indeterminate. A violation found this
    * way is final, because every prefix of a linearizable history is linearizable.
    */
-  *decideUnfinished(): Generator<unknown, void> {
+  *checkUnfinishedKeys(): Generator<unknown, void> {
     const { now, isWatching = false } = this.#options;
     if (!isWatching) return;
     for (const history of this.#open.values()) {
@@ -213,7 +213,11 @@ export class LiveJudge {
       deadlineNs: begin + options.budgetNs,
     });
     for (const [i, { history, part }] of open.entries()) {
-      this.#finalizeKeyVerdict(history, defined(decided[i], 'every open key was decided'), part);
+      this.#finalizeKeyVerdict(
+        history,
+        defined(decided[i], 'an unfinished key has no result'),
+        part,
+      );
     }
     const counts = {
       operations: this.#completed + this.#crashed,
@@ -239,7 +243,10 @@ export class LiveJudge {
     const { key } = invoke;
     let history = this.#open.get(key);
     if (history === undefined) {
-      assert(key === undefined || !this.#decided.has(key), `key ${key} was finished`);
+      assert(
+        key === undefined || !this.#decided.has(key),
+        `an operation was invoked on the finished key ${key}`,
+      );
       this.#open.set(key, (history = new KeyHistory(key)));
     }
     this.#held++;
@@ -247,7 +254,7 @@ export class LiveJudge {
       this.#held <= this.#limits.operationsHeld,
       `more than ${this.#limits.operationsHeld} operations belong to keys that are still undecided`,
     );
-    return { history, slot: history.begin() };
+    return { history, slot: history.recordInvocation() };
   }
 
   #recordCompletion(
@@ -255,7 +262,7 @@ export class LiveJudge {
     operation: Operation | undefined,
     refused?: Operation,
   ): void {
-    history.end(slot, operation, refused);
+    history.recordCompletion(slot, operation, refused);
     if (operation === undefined) {
       this.#failed++;
       return;
@@ -288,7 +295,7 @@ export class LiveJudge {
   /** Stores a key's violation, and reports it immediately if it is the history's first. */
   #recordViolation(proved: KeyResult, history: KeyHistory, part: KeyPartition): void {
     const { verdict } = proved;
-    assert(verdict.valid === false, 'a violation was found');
+    assert(verdict.valid === false, 'the key has no violation to record');
     history.known = { proved, part };
     if (this.#isViolationReported) return;
     this.#isViolationReported = true;
@@ -303,14 +310,17 @@ export class LiveJudge {
   #finalizeKeyVerdict(history: KeyHistory, after: KeyResult, latest: KeyPartition): void {
     const { key, known } = history;
     const best = mergeKeyResults(known?.proved, after);
-    assert(known === undefined || best.verdict.valid === false, 'a violation is never retracted');
+    assert(
+      known === undefined || best.verdict.valid === false,
+      'an invalid key is no longer invalid',
+    );
     const part = best.verdict === known?.proved.verdict ? known.part : latest;
-    if (part.operations > 0) this.#tally.add(best, part, this.#getFaultWindows());
+    if (part.operations > 0) this.#tally.addKeyResult(best, part, this.#getFaultWindows());
     this.#held -= history.invocations;
     this.#open.delete(key);
     if (key === undefined) return;
     this.#decided.add(key);
-    if (this.#decided.size <= REMEMBERED_KEYS_MAX) return;
+    if (this.#decided.size <= REMEMBERED_FINISHED_KEYS_MAX) return;
     const [oldest = key] = this.#decided;
     this.#decided.delete(oldest);
   }

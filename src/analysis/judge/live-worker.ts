@@ -12,12 +12,11 @@ import { LiveJudge } from './live-judge.ts';
 import type { LiveThread } from './background-judge.ts';
 
 const READ_CHUNK_BYTES = 256 * 1024;
-/** The interval for polling the file for new data. */
 const FILE_POLL_INTERVAL_MS = 100;
-const UNFINISHED_CHECK_INTERVAL_NS = SECOND;
+const OPEN_KEY_CHECK_INTERVAL_NS = SECOND;
 /** The time budget per finished key. It is shorter while unread data is waiting, to keep up. */
 const KEY_BUDGET_NS = SECOND;
-const BACKLOG_KEY_BUDGET_NS = 50 * MILLISECOND;
+const KEY_BUDGET_WHEN_BEHIND_NS = 50 * MILLISECOND;
 const PROGRESS_INTERVAL_NS = 500 * MILLISECOND;
 /**
  * The checker runs at a lower priority so that it does not slow down the clients and the store. It
@@ -43,7 +42,7 @@ const judge = new LiveJudge({
 function handleNotice(notice: LiveThread['notice']): void {
   switch (notice.type) {
     case 'finished':
-      judge.finished(notice.key, notice.line);
+      judge.markKeyFinished(notice.key, notice.line);
       break;
     case 'end':
       received.end = notice;
@@ -91,7 +90,7 @@ const buffer = Buffer.allocUnsafe(READ_CHUNK_BYTES);
 /** Reads the next chunk of the file. Returns true if more data may be available. */
 function readNextChunk(file: number): boolean {
   const length = readSync(file, buffer, 0, READ_CHUNK_BYTES, null);
-  judge.push(buffer.subarray(0, length));
+  judge.pushChunk(buffer.subarray(0, length));
   return length === READ_CHUNK_BYTES;
 }
 
@@ -118,10 +117,12 @@ async function checkGrowingHistory(file: number): Promise<void> {
   let nextCheckNs = 0;
   while (received.end === undefined) {
     const isBehind = readNextChunk(file);
-    await runInTimeSlices(judge.decideFinished(isBehind ? BACKLOG_KEY_BUDGET_NS : KEY_BUDGET_NS));
+    await runInTimeSlices(
+      judge.checkFinishedKeys(isBehind ? KEY_BUDGET_WHEN_BEHIND_NS : KEY_BUDGET_NS),
+    );
     if (isWatching && now() >= nextCheckNs) {
-      await runInTimeSlices(judge.decideUnfinished());
-      nextCheckNs = now() + UNFINISHED_CHECK_INTERVAL_NS;
+      await runInTimeSlices(judge.checkUnfinishedKeys());
+      nextCheckNs = now() + OPEN_KEY_CHECK_INTERVAL_NS;
     }
     reportCounts();
     if (isBehind) await setImmediate();
@@ -130,7 +131,10 @@ async function checkGrowingHistory(file: number): Promise<void> {
 }
 
 async function computeFinalVerdict(file: number): Promise<JudgeVerdict> {
-  const { budgetNs, memoryBytesMax } = defined(received.end, 'the end notice was received');
+  const { budgetNs, memoryBytesMax } = defined(
+    received.end,
+    'the final check began before the end of the history',
+  );
   const { signal } = interruption;
   let leftNs = budgetNs;
   let isWhole = false;
@@ -138,7 +142,7 @@ async function computeFinalVerdict(file: number): Promise<JudgeVerdict> {
     isWhole = !readNextChunk(file);
     if (isWhole) break;
     const begin = now();
-    await runInTimeSlices(judge.decideFinished(BACKLOG_KEY_BUDGET_NS));
+    await runInTimeSlices(judge.checkFinishedKeys(KEY_BUDGET_WHEN_BEHIND_NS));
     leftNs -= now() - begin;
     reportCounts();
     await setImmediate();

@@ -26,7 +26,7 @@ export interface LoadedOperations {
   readonly reading: HistoryReadSettings;
   readonly modelled: HistoryWithModel;
   /** Returns the history with each operation widened by a clock error of `slackNs`. */
-  withSlack(slackNs: number): HistoryWithModel;
+  withClockError(slackNs: number): HistoryWithModel;
 }
 
 /** Returns the reader options. The shape is not inferred for a custom model or a Gong run. */
@@ -51,18 +51,18 @@ export async function loadOperationsForModel(
   const { bindModel } = await import('./choose-model.ts');
   const merged = await logs.read(reading);
   if (merged.shape?.hasCompletionsOnly === true) throw noRealTimeError(name, 'linearizability');
-  const withSlack = (slackNs: number): HistoryWithModel =>
+  const withClockError = (slackNs: number): HistoryWithModel =>
     logs.guard(() =>
-      bindModel(name, merged.ordered(slackNs), { ...choice, firstStates: reading.firstStates }),
+      bindModel(name, merged.orderByTime(slackNs), { ...choice, firstStates: reading.firstStates }),
     );
-  const modelled = withSlack(0);
+  const modelled = withClockError(0);
   const interpretation = {
     type: 'linearizability',
     model: modelled.model.name,
     isIndependent: merged.shape?.isIndependent ?? false,
     decidedBy: choice.model === undefined ? 'shape' : isFromRun ? 'run' : 'user',
   } as const;
-  return { type: 'operations', interpretation, reading: merged.reading, modelled, withSlack };
+  return { type: 'operations', interpretation, reading: merged.reading, modelled, withClockError };
 }
 
 export function noRealTimeError(name: string, property: string): UserError {

@@ -63,13 +63,15 @@ function validateModelExport(exported: unknown): string | undefined {
   const missing = REQUIRED_MODEL_MEMBERS.filter((name) => members[name] === undefined);
   if (missing.length > 0) return `the model lacks ${missing.join(', ')}`;
   const { name, functions, step } = members;
-  if (typeof name !== 'string') return 'name must be a string';
-  if (typeof step !== 'function') return 'step must be a function';
+  if (typeof name !== 'string') return 'the member "name" must be a string';
+  if (typeof step !== 'function') return 'the member "step" must be a function';
   const areNames = Array.isArray(functions) && functions.every((f) => typeof f === 'string');
-  if (!areNames || functions.length === 0) return 'functions must be a non-empty array of strings';
+  if (!areNames || functions.length === 0)
+    return 'the member "functions" must be a non-empty array of strings';
   for (const [member, type] of Object.entries(OPTIONAL_MODEL_MEMBERS)) {
     const value = members[member];
-    if (value !== undefined && typeof value !== type) return `${member} must be a ${type}`;
+    if (value !== undefined && typeof value !== type)
+      return `the member "${member}" must be a ${type}`;
   }
   const known = [...REQUIRED_MODEL_MEMBERS, ...Object.keys(OPTIONAL_MODEL_MEMBERS)];
   const unknown = Object.keys(members).find((member) => !known.includes(member));

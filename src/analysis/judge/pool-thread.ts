@@ -11,12 +11,12 @@ import {
 } from './pool.ts';
 import { prove, makeUnsearchedResult, type KeyResult } from './prove.ts';
 import { restoreSharedHistory } from './shared-history.ts';
-import { isInterrupted, timeShareNs, claimNextKey } from './work-queue.ts';
+import { isInterrupted, keyTimeBudgetNs, claimNextKey } from './work-queue.ts';
 
 const host = new Host<PoolThreadProtocol>();
 const { history, busy, lane, model: modelName } = host.data;
 const grouped = restoreSharedHistory(history);
-const model = defined(MODELS.get(modelName), 'the model was looked up by this name');
+const model = defined(MODELS.get(modelName), 'the pool worker received an unknown model name');
 
 host.serve((task) => {
   const { queue, deadlineNs, lanes } = task;
@@ -24,7 +24,11 @@ host.serve((task) => {
     const key = queue.order[at] as number;
     busy[lane] = key;
     try {
-      const proved = checkQueuedKey(key, timeShareNs(queue, at, deadlineNs - now(), lanes), task);
+      const proved = checkQueuedKey(
+        key,
+        keyTimeBudgetNs(queue, at, deadlineNs - now(), lanes),
+        task,
+      );
       host.report({ key, proved });
     } catch {
       // The main thread rechecks the key and reports the error.

@@ -79,7 +79,7 @@ test('pool workers take no more keys after an interruption', async () => {
   using _pool = pool;
   interruptQueue(queue);
   begin(1_000 * SECOND);
-  pool.stopSoon();
+  pool.shortenWorkerTimeouts();
   await pool.waitUntilIdle();
   expect(answers.size).toBe(0);
 });
@@ -126,7 +126,7 @@ describe('pool worker failures', () => {
     begin(1_000 * SECOND);
     while (operationsLeft(queue) !== queue.operationsFrom[2]) await setTimeout(5);
     interruptQueue(queue);
-    pool.stopSoon();
+    pool.shortenWorkerTimeouts();
     await pool.waitUntilIdle();
     expect([...pool.fatalKeys]).toEqual(
       expect.arrayContaining([

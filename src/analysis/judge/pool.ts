@@ -111,7 +111,7 @@ export class CheckerThreadPool implements Disposable {
   }
 
   /** Terminates workers that do not stop soon. Call this after interrupting the queue. */
-  stopSoon(): void {
+  shortenWorkerTimeouts(): void {
     const patienceNs = this.#options.patienceNs ?? INTERRUPTED_GRACE_NS;
     for (const thread of this.#threads) thread.setResponseTimeout(patienceNs);
   }

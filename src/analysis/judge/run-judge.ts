@@ -6,7 +6,7 @@ import { makeIsolationTask } from './isolation/verdict.ts';
 export type RunJudge = BackgroundJudge | IsolationJudge;
 
 /**
- * Starts checking the history of a run while it is written. `analyze` interprets the finished run
+ * Starts checking the history of a run while it is written. `analyzeHistory` interprets the finished run
  * directory in the same way.
  */
 export function startRunJudge(

@@ -44,7 +44,6 @@ function sharedColumns(columns: Columns): Columns {
   };
 }
 
-/** Restores the history in the thread that received it. */
 export function restoreSharedHistory({ columns, starts }: SharedHistory): GroupedColumns {
   return { columns: columnsFrom(columns), starts };
 }

@@ -9,7 +9,7 @@ import { resultFromAnomalies } from './isolation/verdict.ts';
  * Returns the unknown verdict for a partially read history. A prefix proves nothing, because in a
  * table or in concatenated logs a later line may have an earlier timestamp.
  */
-export function makeUnreadAnalysis(
+export function makeAbortedReadAnalysis(
   choice: CheckSelection<string | Model>,
   stopped: StopReason,
   readNs: number,

@@ -6,7 +6,6 @@ import type { KeyResult } from './prove.ts';
 import { oneEventPerLine, reportFailure, type LineMapper, type ReportContext } from './verdict.ts';
 import type { FaultWindow, JudgeVerdict, UndecidedReason } from '../../results/verdict.ts';
 
-/** The totals of a complete history. */
 export interface HistoryCounts {
   readonly operations: number;
   readonly completed: number;
@@ -20,8 +19,7 @@ export interface HistoryCounts {
   readonly readNs: number;
 }
 
-/** The maximum number of failed witness replays described in an error. */
-const FAILED_WITNESSES_MAX = 5;
+const LISTED_BAD_WITNESSES_MAX = 5;
 
 interface UndecidedKey {
   readonly entry: JudgeVerdict['unknown'][number];
@@ -57,7 +55,7 @@ export class VerdictBuilder {
   }
 
   /** @param windows - must contain all faults that began before the key's last completion */
-  add(proved: KeyResult, part: KeyPartition, windows: readonly FaultWindow[]): void {
+  addKeyResult(proved: KeyResult, part: KeyPartition, windows: readonly FaultWindow[]): void {
     const { verdict, wrong } = proved;
     this.#decideNs += proved.decideNs;
     this.#evidenceNs += proved.evidenceNs;
@@ -66,7 +64,7 @@ export class VerdictBuilder {
     if (engine !== undefined) this.#engines.set(engine, (this.#engines.get(engine) ?? 0) + 1);
     if (verdict.valid === false) {
       if (this.#failures.countIfOmitted(verdict)) return;
-      this.#failures.add(reportFailure(verdict, part.table(), this.#reportContext, windows));
+      this.#failures.addFailure(reportFailure(verdict, part.table(), this.#reportContext, windows));
     } else if (verdict.valid === 'unknown') {
       this.#addUndecidedKey(part, verdict, verdict.reason);
     } else if (wrong === undefined) {
@@ -75,7 +73,7 @@ export class VerdictBuilder {
     } else {
       const progress = { completionsProven: 0, completions: part.completions() };
       this.#addUndecidedKey(part, { engine, progress }, 'witness');
-      if (this.#unproved.length < FAILED_WITNESSES_MAX) {
+      if (this.#unproved.length < LISTED_BAD_WITNESSES_MAX) {
         const { key = '(none)' } = verdict;
         this.#unproved.push(`the witness of key ${key} does not replay: ${wrong}`);
       }
@@ -99,7 +97,7 @@ export class VerdictBuilder {
    * @throws InvariantError if a witness failed to replay (a bug in Gong) and no key is invalid
    */
   verdict(counts: HistoryCounts, windows: readonly FaultWindow[]): JudgeVerdict {
-    const { failures, stale } = this.#failures.selected(windows);
+    const { failures, stale } = this.#failures.buildSelection(windows);
     const invalid = this.keysInvalid;
     // A witness that does not replay is a bug in Gong, and then no history can be called valid. A
     // violation still counts, because its proof does not depend on that witness. So throw only when

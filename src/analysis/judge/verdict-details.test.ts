@@ -45,7 +45,7 @@ test('live checking and the final check give the same explanation of a dirty rea
   writeFileSync(file, text);
   const { verdict } = await judgeFile(file, { model: MODEL });
   const judge = new LiveJudge({ model: MODEL, now });
-  judge.push(Buffer.from(text));
+  judge.pushChunk(Buffer.from(text));
   const live = await judge.finish({ budgetNs: 1e15, memoryBytesMax: 2 ** 30, now });
   const explanations = [verdict, live].map(({ failures }) => failures[0]?.sentence);
   expect(explanations[0]).toContain('process 3');
@@ -73,7 +73,7 @@ function checkWithColumns(source: Partial<Columns>): JudgeVerdict {
     const proving = prove(part.table(), MODEL, budget, {});
     let step = proving.next();
     while (step.done !== true) step = proving.next();
-    tally.add(step.value, part, []);
+    tally.addKeyResult(step.value, part, []);
   }
   const counts = { operations: 3, completed: 3, failed: 0, torn: false, isWhole: true };
   return tally.verdict({ ...counts, elapsedNs: 0, readNs: 0 }, []);

@@ -28,10 +28,8 @@ import type {
 /** Maps an event's index to its 1-based line number in the file. */
 export type LineMapper = (index: number) => number;
 
-/** The line mapping for files with exactly one event per line. */
 export const oneEventPerLine: LineMapper = (index) => index + 1;
 
-/** The model and line mapping needed to describe a violation. */
 export interface ReportContext {
   readonly model: Model;
   readonly lineOf: LineMapper;
@@ -49,7 +47,9 @@ export function reportFailure(
   const { model, lineOf } = context;
   // The evidence may contain an operation without its completion, so look up the recorded one.
   const recorded = (id: number): Operation =>
-    table.operation(defined(table.rowOf(id), 'the evidence names known operations'));
+    table.operation(
+      defined(table.rowOf(id), 'the evidence names an operation that is not in the history'),
+    );
   const report = ({ id }: Operation): ReportedOperation =>
     reportOperation(recorded(id), context, columns);
   const reportInOrder = (id: number): ReportedOperation => {

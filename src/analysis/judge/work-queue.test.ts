@@ -4,7 +4,7 @@ import {
   interruptQueue,
   isInterrupted,
   operationsLeft,
-  timeShareNs,
+  keyTimeBudgetNs,
   claimNextKey,
   createWorkQueue,
   type WorkQueue,
@@ -52,14 +52,14 @@ test('an interrupted work queue returns no more keys', () => {
 
 describe("a key's share of the time", () => {
   test("the share depends equally on the key's size and the key count, and the last key gets the rest", () => {
-    expect(timeShareNs(queue(), 0, 600, 1)).toBeCloseTo(600 * (0.6 / 2 + 1 / 6));
-    expect(timeShareNs(queue(), 1, 600, 1)).toBeCloseTo(600 * (0.75 / 2 + 1 / 4));
-    expect(timeShareNs(queue(), 2, 600, 1)).toBeCloseTo(600);
-    expect(timeShareNs(queue(false), 0, 600, 1)).toBeCloseTo(200);
+    expect(keyTimeBudgetNs(queue(), 0, 600, 1)).toBeCloseTo(600 * (0.6 / 2 + 1 / 6));
+    expect(keyTimeBudgetNs(queue(), 1, 600, 1)).toBeCloseTo(600 * (0.75 / 2 + 1 / 4));
+    expect(keyTimeBudgetNs(queue(), 2, 600, 1)).toBeCloseTo(600);
+    expect(keyTimeBudgetNs(queue(false), 0, 600, 1)).toBeCloseTo(200);
     // Two threads have twice the time together, but no key gets more than the time that is left.
-    expect(timeShareNs(queue(false), 0, 600, 2)).toBeCloseTo(400);
-    expect(timeShareNs(queue(false), 1, 600, 2)).toBeCloseTo(600);
-    expect(timeShareNs(queue(), 0, -5, 2)).toBe(0);
+    expect(keyTimeBudgetNs(queue(false), 0, 600, 2)).toBeCloseTo(400);
+    expect(keyTimeBudgetNs(queue(false), 1, 600, 2)).toBeCloseTo(600);
+    expect(keyTimeBudgetNs(queue(), 0, -5, 2)).toBe(0);
   });
 
   test('the share has a lower bound even if every earlier key uses up its own', () => {
@@ -70,7 +70,7 @@ describe("a key's share of the time", () => {
         const its = createWorkQueue(order, (key) => all[key] ?? 0, isBySize);
         let left = 1;
         for (const [at] of order.entries()) {
-          const share = timeShareNs(its, at, left, 1);
+          const share = keyTimeBudgetNs(its, at, left, 1);
           // A small key gets at least half of an equal share, and never more than is left.
           expect(share).toBeGreaterThanOrEqual((left / (all.length - at)) * 0.499);
           left -= share;

@@ -60,7 +60,12 @@ export function isInterrupted(queue: WorkQueue): boolean {
  * @param leftNs - the remaining time for all keys
  * @param lanes - the number of keys that are checked concurrently
  */
-export function timeShareNs(queue: WorkQueue, at: number, leftNs: number, lanes: number): number {
+export function keyTimeBudgetNs(
+  queue: WorkQueue,
+  at: number,
+  leftNs: number,
+  lanes: number,
+): number {
   const { order, operationsFrom, isBySize } = queue;
   const from = operationsFrom[at] as number;
   const part = 1 / (order.length - at);

@@ -1,6 +1,6 @@
 import { NEVER } from '../../../checker/index.ts';
-import { NONE, READ } from './effects.ts';
-import { INITIAL, type Versions } from './versions.ts';
+import { NONE, READ_KIND } from './effects.ts';
+import { INITIAL_VERSION, type RegisterVersions } from './versions.ts';
 
 /**
  * The versions that took effect, grouped into chains: a write, then the compare-and-set that
@@ -25,31 +25,31 @@ export interface VersionSpans {
   readonly lastReads: Int32Array;
 }
 
-export function computeVersionSpans(versions: Versions): VersionSpans {
+export function computeVersionSpans(versions: RegisterVersions): VersionSpans {
   const { table, count, writer, of, kind, confirmedAt } = versions;
   const writeBegins = new Float64Array(count).fill(-Infinity);
   const firstEnds = new Float64Array(count).fill(Infinity);
   const lastReads = new Int32Array(count).fill(NONE);
   // The initial version precedes every event.
-  firstEnds[INITIAL] = -Infinity;
-  for (let version = INITIAL + 1; version < count; version++) {
+  firstEnds[INITIAL_VERSION] = -Infinity;
+  for (let version = INITIAL_VERSION + 1; version < count; version++) {
     writeBegins[version] = table.invoke[writer[version] as number] as number;
     if (confirmedAt[version] !== NEVER) firstEnds[version] = confirmedAt[version] as number;
   }
   for (let row = 0; row < table.size; row++) {
     const version = of[row] as number;
-    if (version !== NONE && kind[row] === READ) lastReads[version] = row;
+    if (version !== NONE && kind[row] === READ_KIND) lastReads[version] = row;
   }
   return { writeBegins, firstEnds, lastReads };
 }
 
 /** Builds the chains. Undefined if two mutations replaced the same version or form a cycle. */
-export function buildVersionChains(versions: Versions): VersionChains | undefined {
+export function buildVersionChains(versions: RegisterVersions): VersionChains | undefined {
   const { count, from, confirmedAt } = versions;
   const next = new Int32Array(count).fill(NONE);
   const roots: number[] = [];
   let shown = 0;
-  for (let version = INITIAL; version < count; version++) {
+  for (let version = INITIAL_VERSION; version < count; version++) {
     if (confirmedAt[version] === NEVER) continue;
     shown++;
     const expected = from[version] as number;

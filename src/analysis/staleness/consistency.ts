@@ -9,7 +9,7 @@ import {
   type GuaranteeResult,
   type UndecidedGuaranteeReason,
 } from './guarantees.ts';
-import { hasSessionOnlyOrdering, type Register } from './register.ts';
+import { hasSessionOnlyOrdering, type RegisterAnalysis } from './register.ts';
 
 /** The consistency measures of a history. Each is determined by the worst register. */
 export interface ConsistencyMeasures {
@@ -24,27 +24,27 @@ export interface ConsistencyMeasures {
 }
 
 /** Up to this many operations, a search costs less than keeping the register for the second pass. */
-const SMALL_REGISTER_OPS_MAX = 32;
+const FIRST_PASS_SEARCH_OPS_MAX = 32;
 
 /**
  * Decides Δ, k and the session guarantees in two passes. The first pass collects the violations
  * that the linear-time checks prove. The second pass searches only for what is still open.
  */
 export function decideConsistency(
-  registers: Iterable<Register>,
+  registers: Iterable<RegisterAnalysis>,
   isLinearizable: LinearizabilityCheck,
 ): ConsistencyMeasures {
   const decider = new RegisterDecider(isLinearizable);
   const totals = new ConsistencyTotals(decider);
-  const open: Register[] = [];
+  const open: RegisterAnalysis[] = [];
   for (const register of registers) {
     decider.addStepBudget(register);
-    totals.addProofs(register);
-    const isSmall = register.effects.table.size <= SMALL_REGISTER_OPS_MAX;
-    if (isSmall || register.isExact || !register.mayHaveOrder) totals.resolve(register);
+    totals.addProvenViolations(register);
+    const isSmall = register.effects.table.size <= FIRST_PASS_SEARCH_OPS_MAX;
+    if (isSmall || register.isExact || !register.mayHaveOrder) totals.searchOpenMeasures(register);
     else open.push(register);
   }
-  for (const register of open) totals.resolve(register);
+  for (const register of open) totals.searchOpenMeasures(register);
   return totals.result();
 }
 
@@ -68,7 +68,7 @@ class ConsistencyTotals {
     this.#decider = decider;
   }
 
-  addProofs(register: Register): void {
+  addProvenViolations(register: RegisterAnalysis): void {
     const { effects, times, tested, broken, late, mayBeAtomic, mayHaveOrder } = register;
     for (const guarantee of SESSION_GUARANTEES) {
       this.#guarantees[guarantee].tested += tested[guarantee];
@@ -85,7 +85,7 @@ class ConsistencyTotals {
     ).value;
   }
 
-  resolve(register: Register): void {
+  searchOpenMeasures(register: RegisterAnalysis): void {
     const isAtomic = this.#decider.isAtomic(register, this.#k.value > 1);
     if (isAtomic === true && !hasSessionOnlyOrdering(register)) return;
     if (isAtomic === false) {
@@ -95,11 +95,14 @@ class ConsistencyTotals {
     }
     const results = READ_GUARANTEES.filter(
       (guarantee) => this.#guarantees[guarantee].broken === 0 && register.tested[guarantee] > 0,
-    ).map((guarantee) => ({ guarantee, holds: this.#decider.satisfies(register, guarantee) }));
+    ).map((guarantee) => ({
+      guarantee,
+      holds: this.#decider.satisfiesGuarantee(register, guarantee),
+    }));
     const hasOrder =
       isAtomic === true ||
       results.some(({ holds }) => holds === true) ||
-      this.#decider.hasOrder(register);
+      this.#decider.hasWriteOrder(register);
     if (hasOrder === false) {
       this.#hasOrder = false;
       for (const guarantee of SESSION_GUARANTEES)
@@ -130,7 +133,7 @@ class ConsistencyTotals {
     return { delta: this.#hasDelta ? this.#delta : undefined, k: this.#k, guarantees };
   }
 
-  #resolveDeltaAtomicity(register: Register, hasOrder: true | undefined): void {
+  #resolveDeltaAtomicity(register: RegisterAnalysis, hasOrder: true | undefined): void {
     const { value, isExact } = this.#delta;
     if (!isExact || !this.#hasDelta) return;
     const { times } = register;
@@ -141,7 +144,7 @@ class ConsistencyTotals {
     else this.#delta = findSmallestDelta(times, value, isDeltaAtomic);
   }
 
-  #resolveKAtomicity(register: Register): void {
+  #resolveKAtomicity(register: RegisterAnalysis): void {
     if (!this.#k.isExact) return;
     const isTwoAtomic = this.#k.value === 2 ? this.#decider.isTwoAtomic(register) : undefined;
     if (isTwoAtomic === false) this.#raiseKLowerBound(3);

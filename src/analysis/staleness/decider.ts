@@ -1,8 +1,8 @@
 import type { Table } from '../../../checker/index.ts';
-import { shiftInvocations, withEarlierReads } from './earlier-reads.ts';
+import { shiftInvocations, withEarlierReadInvocations } from './earlier-reads.ts';
 import type { ReadGuarantee } from './guarantees.ts';
 import { isTwoAtomic } from './k-atomic.ts';
-import type { Register } from './register.ts';
+import type { RegisterAnalysis } from './register.ts';
 import { hasLegalOrder, type ReadPlacementRules } from './search.ts';
 
 /**
@@ -16,10 +16,10 @@ export type LinearizabilityCheck = (buildTable: () => Table) => boolean | undefi
  * Limits on the search, in steps, so that a history has the same result on every machine. All
  * searches share one budget that grows with the history, and no single search may use all of it.
  */
-const TOTAL_SEARCH_STEPS_MAX = 20_000_000;
-const STEPS_SHARED_PER_OPERATION = 40;
-const STEPS_PER_SEARCH = 1_000_000;
-const STEPS_PER_SEARCH_PER_OPERATION = 25;
+const TOTAL_BASE_STEPS = 20_000_000;
+const TOTAL_STEPS_PER_OPERATION = 40;
+const SEARCH_LIMIT_BASE_STEPS = 1_000_000;
+const SEARCH_LIMIT_STEPS_PER_OPERATION = 25;
 
 /**
  * Answers questions about a register with the cheapest method that can: the linear-time checks,
@@ -27,22 +27,21 @@ const STEPS_PER_SEARCH_PER_OPERATION = 25;
  */
 export class RegisterDecider {
   readonly #isLinearizable: LinearizabilityCheck;
-  #steps = TOTAL_SEARCH_STEPS_MAX;
+  #steps = TOTAL_BASE_STEPS;
 
   constructor(isLinearizable: LinearizabilityCheck) {
     this.#isLinearizable = isLinearizable;
   }
 
-  /** Adds one register's share to the step budget. */
-  addStepBudget({ effects }: Register): void {
-    this.#steps += STEPS_SHARED_PER_OPERATION * effects.table.size;
+  addStepBudget({ effects }: RegisterAnalysis): void {
+    this.#steps += TOTAL_STEPS_PER_OPERATION * effects.table.size;
   }
 
   /**
    * @param isShortcut - limits the effort, because a positive result would only save other searches
    *   and a refutation, which must exhaust all orders, usually costs more than they do
    */
-  isAtomic(register: Register, isShortcut: boolean): boolean | undefined {
+  isAtomic(register: RegisterAnalysis, isShortcut: boolean): boolean | undefined {
     if (register.isExact || !register.mayBeAtomic) return register.mayBeAtomic;
     const { table } = register.effects;
     const rules = { begins: table.invoke };
@@ -51,17 +50,17 @@ export class RegisterDecider {
   }
 
   /** @param deltaNs - must be positive */
-  isDeltaAtomic(register: Register, deltaNs: number): boolean | undefined {
+  isDeltaAtomic(register: RegisterAnalysis, deltaNs: number): boolean | undefined {
     const { effects, times } = register;
     if (times === undefined) return undefined;
     const begins = shiftInvocations(effects.table, times, deltaNs);
     return (
       this.#searchLegalOrder(register, { begins }) ??
-      this.#isLinearizable(() => withEarlierReads(effects, begins))
+      this.#isLinearizable(() => withEarlierReadInvocations(effects, begins))
     );
   }
 
-  isTwoAtomic(register: Register): boolean | undefined {
+  isTwoAtomic(register: RegisterAnalysis): boolean | undefined {
     const { effects, versions, chains, isExact } = register;
     if (versions !== undefined && chains !== undefined) {
       if (!isTwoAtomic(versions, chains)) return false;
@@ -71,13 +70,13 @@ export class RegisterDecider {
   }
 
   /** Whether some order of the writes explains the history, if reads may be arbitrarily stale. */
-  hasOrder(register: Register): boolean | undefined {
+  hasWriteOrder(register: RegisterAnalysis): boolean | undefined {
     if (register.isExact || !register.mayHaveOrder) return register.mayHaveOrder;
     return this.#searchLegalOrder(register, {});
   }
 
   /** Whether some write order satisfies a guarantee that the linear-time checks did not refute. */
-  satisfies(register: Register, guarantee: ReadGuarantee): boolean | undefined {
+  satisfiesGuarantee(register: RegisterAnalysis, guarantee: ReadGuarantee): boolean | undefined {
     const after = register.predecessors[guarantee];
     const result = register.isExact
       ? register.mayHaveOrder
@@ -86,11 +85,11 @@ export class RegisterDecider {
   }
 
   #searchLegalOrder(
-    { effects }: Register,
+    { effects }: RegisterAnalysis,
     rules: ReadPlacementRules,
-    steps = STEPS_PER_SEARCH,
+    steps = SEARCH_LIMIT_BASE_STEPS,
   ): boolean | undefined {
-    const limit = steps + STEPS_PER_SEARCH_PER_OPERATION * effects.table.size;
+    const limit = steps + SEARCH_LIMIT_STEPS_PER_OPERATION * effects.table.size;
     const granted = Math.min(this.#steps, limit);
     const budget = { steps: granted };
     const result = hasLegalOrder(effects, rules, budget);

@@ -1,5 +1,5 @@
 import { pickColumns, Table } from '../../../checker/index.ts';
-import { READ, type Effects } from './effects.ts';
+import { READ_KIND, type RegisterEffects } from './effects.ts';
 
 /** Returns the timestamp of each event by rank; undefined if timestamps are absent or decrease. */
 export function eventTimes({ events, columns }: Table): Float64Array | undefined {
@@ -37,7 +37,10 @@ export function shiftInvocations(table: Table, times: Float64Array, deltaNs: num
 }
 
 /** Returns a register's history with each read invoked just before the event `readBegins[row]`. */
-export function withEarlierReads({ table, kind }: Effects, readBegins: Int32Array): Table {
+export function withEarlierReadInvocations(
+  { table, kind }: RegisterEffects,
+  readBegins: Int32Array,
+): Table {
   const { events, columns, size } = table;
   const invoke = new Int32Array(size);
   const returns = columns.return.slice(0, size);
@@ -50,11 +53,11 @@ export function withEarlierReads({ table, kind }: Effects, readBegins: Int32Arra
   };
   for (const [rank, event] of events.entries()) {
     for (; read < size && (readBegins[read] as number) <= rank; read++) {
-      if (kind[read] === READ) begin(read);
+      if (kind[read] === READ_KIND) begin(read);
     }
     const row = event >>> 1;
     if ((event & 1) === 1) returns[row] = position++;
-    else if (kind[row] !== READ) begin(row);
+    else if (kind[row] !== READ_KIND) begin(row);
   }
   return new Table(pickColumns({ ...columns, invoke, return: returns }, rows));
 }

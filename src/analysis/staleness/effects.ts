@@ -6,16 +6,16 @@ export const NONE = -1;
 /** The kind of a read whose outcome is unknown. Such a read constrains nothing. */
 export const IGNORED_READ_KIND = 0;
 /** A completed read. A delete that found the key absent counts as a read of `null`. */
-export const READ = 1;
+export const READ_KIND = 1;
 /** The kind of a mutation, whether completed or indeterminate. */
-export const WRITE_EFFECT_KIND = 2;
+export const WRITE_KIND = 2;
 /** A compare-and-set that was not applied: it found a value other than the expected one. */
 export const CAS_MISMATCH_KIND = 3;
 
 /** The operations on one register, with values numbered from 0. */
-export interface Effects {
+export interface RegisterEffects {
   readonly table: Table;
-  /** Per row: `IGNORED_READ_KIND`, `READ`, `WRITE_EFFECT_KIND` or `CAS_MISMATCH_KIND`. */
+  /** Per row: `IGNORED_READ_KIND`, `READ_KIND`, `WRITE_KIND` or `CAS_MISMATCH_KIND`. */
   readonly kind: Uint8Array;
   /** Per row: the value that a read returned or a compare-and-set expected; otherwise NONE. */
   readonly expected: Int32Array;
@@ -43,7 +43,7 @@ export function findRegisterEffects(
   table: Table,
   model: Model,
   initial: Json | undefined,
-): Effects {
+): RegisterEffects {
   const { size, columns } = table;
   const cursor = new Cursor(columns);
   const numbers = new Map<number, number>();
@@ -66,7 +66,7 @@ export function findRegisterEffects(
     const isReadOnly =
       effect === undefined ? model.isReadOnly(cursor) : effect.produces === undefined;
     if (isReadOnly && !table.isCompleted(row)) continue;
-    kind[row] = isReadOnly ? READ : WRITE_EFFECT_KIND;
+    kind[row] = isReadOnly ? READ_KIND : WRITE_KIND;
     if (effect === undefined) {
       open.push(row);
     } else if (effect.forbids === undefined) {
@@ -87,7 +87,7 @@ export function findRegisterEffects(
     return accepted.length === 1 ? (accepted[0] as number) : NONE;
   };
   const byOutput = new Map<number, number>();
-  if (open.every((row) => kind[row] === READ)) {
+  if (open.every((row) => kind[row] === READ_KIND)) {
     for (const row of open) {
       const output = columns.output[row] as number;
       expected[row] = byOutput.get(output) ?? onlyAccepted(row);

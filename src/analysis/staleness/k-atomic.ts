@@ -1,6 +1,6 @@
 import { computeVersionSpans, type VersionChains } from './chains.ts';
-import { NONE, READ } from './effects.ts';
-import { INITIAL, type Versions } from './versions.ts';
+import { NONE, READ_KIND } from './effects.ts';
+import { INITIAL_VERSION, type RegisterVersions } from './versions.ts';
 
 /** The end rank of the initial version: before every event, but after the sentinel -1. */
 const INITIAL_VERSION_RANK = -0.5;
@@ -17,14 +17,14 @@ const INITIAL_VERSION_RANK = -0.5;
  *
  * A write counts as ended as soon as a read of its value has ended.
  */
-export function isTwoAtomic(versions: Versions, chains: VersionChains): boolean {
+export function isTwoAtomic(versions: RegisterVersions, chains: VersionChains): boolean {
   return new TwoAtomicitySearch(versions, chains.order).canPlaceAll();
 }
 
 type EpochOutcome = 'complete' | 'impossible' | 'too-long';
 
 class TwoAtomicitySearch {
-  readonly #versions: Versions;
+  readonly #versions: RegisterVersions;
   readonly #ends: Float64Array;
   readonly #begins: Float64Array;
   /** The versions that took effect, sorted by the invocation of their writes. */
@@ -43,14 +43,14 @@ class TwoAtomicitySearch {
   #readsLeft: number;
   #left: number;
 
-  constructor(versions: Versions, shown: Int32Array) {
+  constructor(versions: RegisterVersions, shown: Int32Array) {
     const { table, count, from, of, kind } = versions;
     const { writeBegins, firstEnds } = computeVersionSpans(versions);
     this.#versions = versions;
     this.#begins = writeBegins;
-    this.#begins[INITIAL] = NONE;
+    this.#begins[INITIAL_VERSION] = NONE;
     this.#ends = firstEnds;
-    this.#ends[INITIAL] = INITIAL_VERSION_RANK;
+    this.#ends[INITIAL_VERSION] = INITIAL_VERSION_RANK;
     this.#byBegin = shown.slice().sort((a, b) => at(writeBegins, a) - at(writeBegins, b));
     this.#beginsLeft = shown.length;
     const byEnd = shown.slice().sort((a, b) => at(firstEnds, a) - at(firstEnds, b));
@@ -63,7 +63,7 @@ class TwoAtomicitySearch {
     this.#lastEnd = byEnd.at(-1) ?? NONE;
     const rows: number[] = [];
     for (let row = 0; row < table.size; row++) {
-      if (kind[row] === READ && of[row] !== NONE) rows.push(row);
+      if (kind[row] === READ_KIND && of[row] !== NONE) rows.push(row);
     }
     this.#reads = Int32Array.from(rows);
     this.#readsLeft = rows.length;

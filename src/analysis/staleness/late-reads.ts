@@ -1,6 +1,6 @@
 import { NEVER } from '../../../checker/index.ts';
-import { NONE, READ } from './effects.ts';
-import { INITIAL, type Versions } from './versions.ts';
+import { NONE, READ_KIND } from './effects.ts';
+import { INITIAL_VERSION, type RegisterVersions } from './versions.ts';
 
 /** A read of a version that was certainly overwritten before the read began, as table rows. */
 export interface StaleReadRows {
@@ -19,7 +19,7 @@ export interface StaleReadRows {
 }
 
 /** Limits the work per read. `versionsBehind` remains a lower bound. */
-const EARLY_SUCCESSORS_MAX = 64;
+const COUNTED_CAS_SUCCESSORS_MAX = 64;
 
 /**
  * Finds the provably stale reads in invocation order, each with its earliest proof. It assumes
@@ -41,8 +41,8 @@ const EARLY_SUCCESSORS_MAX = 64;
  * @param overwriters - from `findOverwritingVersions`
  * @param times - from `eventTimes`
  */
-export function findLateReads(
-  versions: Versions,
+export function findStaleReads(
+  versions: RegisterVersions,
   overwriters: Int32Array,
   times: Float64Array | undefined,
 ): readonly StaleReadRows[] {
@@ -55,7 +55,7 @@ export function findLateReads(
   let next = 0;
   for (let row = 0; row < table.size; row++) {
     const version = of[row] as number;
-    if (kind[row] !== READ || version === NONE) continue;
+    if (kind[row] !== READ_KIND || version === NONE) continue;
     const by = overwriters[version] as number;
     const begin = table.invoke[row] as number;
     if (by === NONE || (confirmedAt[by] as number) > begin) continue;
@@ -71,12 +71,12 @@ export function findLateReads(
     successors ??= findCasSuccessors(versions);
     const firstNewer = invokedBefore[version] as number;
     let early = 0;
-    for (let at = successors[version] as number; early < EARLY_SUCCESSORS_MAX; early++) {
+    for (let at = successors[version] as number; early < COUNTED_CAS_SUCCESSORS_MAX; early++) {
       if (at === NONE || at === version || (writer[at] as number) >= firstNewer) break;
       if ((confirmedAt[at] as number) > begin) break;
       at = successors[at] as number;
     }
-    const versionsBehind = Math.max(1, early + shown.from(firstNewer));
+    const versionsBehind = Math.max(1, early + shown.countFrom(firstNewer));
     const lateNs =
       times === undefined
         ? null
@@ -88,16 +88,16 @@ export function findLateReads(
 }
 
 /** Returns for each version a confirmed compare-and-set that replaced it, or NONE. */
-function findCasSuccessors({ count, from, confirmedAt }: Versions): Int32Array {
+function findCasSuccessors({ count, from, confirmedAt }: RegisterVersions): Int32Array {
   const successors = new Int32Array(count).fill(NONE);
-  for (let version = INITIAL + 1; version < count; version++) {
+  for (let version = INITIAL_VERSION + 1; version < count; version++) {
     const expected = from[version] as number;
     if (expected !== NONE && confirmedAt[version] !== NEVER) successors[expected] = version;
   }
   return successors;
 }
 
-function sortByConfirmation({ count, confirmedAt }: Versions): Int32Array {
+function sortByConfirmation({ count, confirmedAt }: RegisterVersions): Int32Array {
   const versions = Array.from({ length: count }, (_, version) => version);
   return Int32Array.from(
     versions.sort((a, b) => (confirmedAt[a] as number) - (confirmedAt[b] as number)),
@@ -105,7 +105,7 @@ function sortByConfirmation({ count, confirmedAt }: Versions): Int32Array {
 }
 
 /** Returns for each version the first confirmed version that is certainly newer, or NONE. */
-export function findOverwritingVersions(versions: Versions): Int32Array {
+export function findOverwritingVersions(versions: RegisterVersions): Int32Array {
   const { table, count, from, of, kind, confirmedAt, invokedBefore } = versions;
   const earlier = (a: number, b: number): number => {
     if (a === NONE || b === NONE) return a === NONE ? b : a;
@@ -114,17 +114,17 @@ export function findOverwritingVersions(versions: Versions): Int32Array {
   // Per row: the first confirmed version among those written by this row and later rows.
   const firstSince = new Int32Array(table.size + 1).fill(NONE);
   for (let row = table.size - 1; row >= 0; row--) {
-    const version = kind[row] === READ ? NONE : (of[row] as number);
+    const version = kind[row] === READ_KIND ? NONE : (of[row] as number);
     const isShown = version !== NONE && confirmedAt[version] !== NEVER;
     const later = firstSince[row + 1] as number;
     firstSince[row] = isShown ? earlier(version, later) : later;
   }
   const overwriters = new Int32Array(count).fill(NONE);
-  for (let version = INITIAL; version < count; version++) {
+  for (let version = INITIAL_VERSION; version < count; version++) {
     if (confirmedAt[version] === NEVER) continue;
     overwriters[version] = firstSince[invokedBefore[version] as number] as number;
   }
-  for (let version = INITIAL + 1; version < count; version++) {
+  for (let version = INITIAL_VERSION + 1; version < count; version++) {
     const expected = from[version] as number;
     if (expected === NONE || expected === version || confirmedAt[version] === NEVER) continue;
     overwriters[expected] = earlier(overwriters[expected] as number, version);
@@ -146,7 +146,7 @@ class SuffixFenwickTree {
     }
   }
 
-  from(row: number): number {
+  countFrom(row: number): number {
     let sum = 0;
     for (let at = this.#sums.length - 1 - row; at > 0; at -= at & -at) {
       sum += this.#sums[at] as number;

@@ -13,7 +13,10 @@ import { measureStaleness, type Staleness } from './measure.ts';
 import { runLaggingStore } from './testing/lagging-store.ts';
 
 function measure(operations: readonly Operation[], model = 'cas-register'): Staleness {
-  return measureStaleness(columnsOf(operations), defined(MODELS.get(model), 'the model exists'));
+  return measureStaleness(
+    columnsOf(operations),
+    defined(MODELS.get(model), 'the model is unknown'),
+  );
 }
 
 function operationsOf(events: readonly HistoryEvent[]): readonly Operation[] {

@@ -10,8 +10,8 @@ import {
 } from '../../../checker/index.ts';
 import { decideConsistency, type ConsistencyMeasures } from './consistency.ts';
 import type { LinearizabilityCheck } from './decider.ts';
-import { findRegisterEffects, NONE, READ } from './effects.ts';
-import { analyzeRegister, type Register } from './register.ts';
+import { findRegisterEffects, NONE, READ_KIND } from './effects.ts';
+import { analyzeRegister, type RegisterAnalysis } from './register.ts';
 import type { CorruptReadReason } from './versions.ts';
 
 /** A provably stale read. */
@@ -72,7 +72,7 @@ export function measureStaleness(
   const refused = collectFailedValues(history, model);
   const reads = new ReadStalenessTotals();
   // One register at a time, so that only those that need a search stay in memory.
-  function* registers(): Generator<Register> {
+  function* registers(): Generator<RegisterAnalysis> {
     for (let part = 0; part + 1 < starts.length; part++) {
       const [begin, end] = [starts[part] as number, starts[part + 1] as number];
       const table = new Table(sliceColumns(columns, begin, end));
@@ -104,16 +104,18 @@ function collectFailedValues(
   return byKey;
 }
 
-/** Accumulates the read statistics of all registers. */
 class ReadStalenessTotals {
   readonly #readsByNode = new Map<string | null, number>();
   readonly #unmeasured = new Map<UnmeasuredReads['why'], number>();
   readonly #stale: StaleRead[] = [];
   readonly #corrupt: CorruptRead[] = [];
 
-  add({ effects: { table, kind }, versions, late, violations }: Register): void {
+  add({ effects: { table, kind }, versions, late, violations }: RegisterAnalysis): void {
     if (versions === undefined) {
-      this.#countUnmeasuredReads('depends-on-state', kind.filter((each) => each === READ).length);
+      this.#countUnmeasuredReads(
+        'depends-on-state',
+        kind.filter((each) => each === READ_KIND).length,
+      );
       return;
     }
     const { of, corrupt, unmeasured } = versions;
@@ -122,7 +124,7 @@ class ReadStalenessTotals {
     const { nodes, node, servedBy, values } = table.columns;
     const nameOf = (number: number): string | undefined => (number < 0 ? undefined : nodes[number]);
     for (let row = 0; row < table.size; row++) {
-      if (kind[row] !== READ || of[row] === NONE) continue;
+      if (kind[row] !== READ_KIND || of[row] === NONE) continue;
       const name = nameOf(servedBy[row] as number) ?? nameOf(node[row] as number) ?? null;
       this.#readsByNode.set(name, (this.#readsByNode.get(name) ?? 0) + 1);
     }

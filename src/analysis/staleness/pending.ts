@@ -2,9 +2,9 @@ import {
   IGNORED_READ_KIND,
   CAS_MISMATCH_KIND,
   NONE,
-  READ,
-  WRITE_EFFECT_KIND,
-  type Effects,
+  READ_KIND,
+  WRITE_KIND,
+  type RegisterEffects,
 } from './effects.ts';
 
 /** The list id for unconditional mutations. */
@@ -19,7 +19,7 @@ export const UNREAD_WRITES_LIST_ID = 2;
  * invocation. Operations must be restored in the reverse order of their removal (dancing links).
  */
 export class PendingOperations {
-  readonly #effects: Effects;
+  readonly #effects: RegisterEffects;
   /** Entries below `table.size` are rows; the others are the heads of circular lists. */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
@@ -29,7 +29,7 @@ export class PendingOperations {
   /** Per value: the number of unplaced completed operations that must observe it. */
   readonly #finders: Int32Array;
 
-  constructor(effects: Effects) {
+  constructor(effects: RegisterEffects) {
     const { table, kind, expected, written, valueCount, dependsOnState } = effects;
     this.#effects = effects;
     this.#next = new Int32Array(table.size + 3 + 2 * valueCount);
@@ -43,9 +43,9 @@ export class PendingOperations {
     for (let row = 0; row < table.size; row++) {
       if (kind[row] === IGNORED_READ_KIND) continue;
       const value = expected[row] as number;
-      let list = kind[row] === WRITE_EFFECT_KIND ? BLIND_WRITES_LIST_ID : READ_ONLY_LIST_ID;
+      let list = kind[row] === WRITE_KIND ? BLIND_WRITES_LIST_ID : READ_ONLY_LIST_ID;
       if (value !== NONE && kind[row] !== CAS_MISMATCH_KIND) {
-        list = kind[row] === READ ? readListId(value) : casListId(value);
+        list = kind[row] === READ_KIND ? readListId(value) : casListId(value);
       } else if (!table.isCompleted(row) && !dependsOnState) {
         if (isExpected[written[row] as number] === 0) list = UNREAD_WRITES_LIST_ID;
       }
@@ -56,12 +56,12 @@ export class PendingOperations {
   }
 
   /** The first row of a list; NONE if the list is empty or does not exist. */
-  first(list: number): number {
-    return this.after(this.#effects.table.size + list);
+  firstInList(list: number): number {
+    return this.nextInList(this.#effects.table.size + list);
   }
 
   /** The next row of the same list; NONE at its end. `row` may be the one that was removed last. */
-  after(row: number): number {
+  nextInList(row: number): number {
     const next = this.#next[row] ?? NONE;
     return next < this.#isRemoved.length ? next : NONE;
   }
@@ -71,7 +71,7 @@ export class PendingOperations {
   }
 
   /** Whether a pending completed operation must find a value that no pending mutation can write. */
-  isIrreplaceable(value: number): boolean {
+  isNeededButUnwritable(value: number): boolean {
     if (value === NONE || this.#effects.dependsOnState) return false;
     return this.#writers[value] === 0 && this.#finders[value] !== 0;
   }

@@ -6,20 +6,20 @@ import {
   type VersionSpans,
 } from './chains.ts';
 import { eventTimes } from './earlier-reads.ts';
-import { NONE, READ, WRITE_EFFECT_KIND, type Effects } from './effects.ts';
+import { NONE, READ_KIND, WRITE_KIND, type RegisterEffects } from './effects.ts';
 import type { Guarantee, ReadGuarantee } from './guarantees.ts';
-import { findLateReads, findOverwritingVersions, type StaleReadRows } from './late-reads.ts';
+import { findStaleReads, findOverwritingVersions, type StaleReadRows } from './late-reads.ts';
 import { findPredecessors, assignSessionIds, type SessionPredecessors } from './session-order.ts';
 import { countWriteViolations, findPossiblyInitialReads, findReadViolations } from './sessions.ts';
-import { findVersions, type Versions, INITIAL } from './versions.ts';
+import { findVersions, type RegisterVersions, INITIAL_VERSION } from './versions.ts';
 
 /** What the linear-time checks establish about one register. Every violation is certain. */
-export interface Register {
-  readonly effects: Effects;
+export interface RegisterAnalysis {
+  readonly effects: RegisterEffects;
   /** The timestamp of each event, from `eventTimes`. */
   readonly times: Float64Array | undefined;
   /** Undefined if the effect of an operation depends on the state. */
-  readonly versions: Versions | undefined;
+  readonly versions: RegisterVersions | undefined;
   /** Undefined if there are no versions, or if they have no valid order. */
   readonly chains: VersionChains | undefined;
   /** True if the versions describe every operation. Then the absence of a violation is certain too. */
@@ -42,7 +42,10 @@ export interface Register {
 
 const NO_ROWS: ReadonlySet<number> = new Set();
 
-const NO_VIOLATIONS: Pick<Register, 'late' | 'violations' | 'broken' | 'needsRepeatedInitial'> = {
+const NO_VIOLATIONS: Pick<
+  RegisterAnalysis,
+  'late' | 'violations' | 'broken' | 'needsRepeatedInitial'
+> = {
   late: [],
   violations: { readYourWrites: NO_ROWS, monotonicReads: NO_ROWS },
   broken: { readYourWrites: 0, monotonicReads: 0, monotonicWrites: 0, writesFollowReads: 0 },
@@ -51,15 +54,15 @@ const NO_VIOLATIONS: Pick<Register, 'late' | 'violations' | 'broken' | 'needsRep
 
 /** @param failed - the ids of the values that failed writes attempted */
 export function analyzeRegister(
-  effects: Effects,
+  effects: RegisterEffects,
   failed: ReadonlySet<number> | undefined,
-): Register {
+): RegisterAnalysis {
   const { table } = effects;
   const times = eventTimes(table);
   const sessions = assignSessionIds(table);
   const predecessors = {
-    readYourWrites: findPredecessors(effects, sessions, WRITE_EFFECT_KIND),
-    monotonicReads: findPredecessors(effects, sessions, READ),
+    readYourWrites: findPredecessors(effects, sessions, WRITE_KIND),
+    monotonicReads: findPredecessors(effects, sessions, READ_KIND),
   };
   const versions = effects.dependsOnState ? undefined : findVersions(effects, failed);
   const swaps = countConfirmedCasOps(effects, versions);
@@ -87,24 +90,26 @@ export function analyzeRegister(
   if (mayBeAtomic && !hasSessionOnlyOrdering(register)) return register;
   return {
     ...register,
-    late: findLateReads(versions, overwriters, times),
+    late: findStaleReads(versions, overwriters, times),
     ...findViolations(register, versions, sessions),
   };
 }
 
 /** Whether a session orders operations that real time does not, so that atomicity proves no guarantee. */
-export function hasSessionOnlyOrdering({ predecessors }: Pick<Register, 'predecessors'>): boolean {
+export function hasSessionOnlyOrdering({
+  predecessors,
+}: Pick<RegisterAnalysis, 'predecessors'>): boolean {
   return predecessors.readYourWrites.hasTies || predecessors.monotonicReads.hasTies;
 }
 
 /** Counts the compare-and-set operations that certainly took effect. */
 function countConfirmedCasOps(
-  { table, kind, expected }: Effects,
-  versions: Versions | undefined,
+  { table, kind, expected }: RegisterEffects,
+  versions: RegisterVersions | undefined,
 ): number {
   let swaps = 0;
   for (let row = 0; row < table.size; row++) {
-    if (kind[row] !== WRITE_EFFECT_KIND || expected[row] === NONE) continue;
+    if (kind[row] !== WRITE_KIND || expected[row] === NONE) continue;
     const shownAt = versions?.confirmedAt[versions.of[row] as number] ?? table.return[row];
     if (shownAt !== NEVER) swaps++;
   }
@@ -112,10 +117,10 @@ function countConfirmedCasOps(
 }
 
 function findViolations(
-  { effects, chains, predecessors }: Pick<Register, 'effects' | 'chains' | 'predecessors'>,
-  versions: Versions,
+  { effects, chains, predecessors }: Pick<RegisterAnalysis, 'effects' | 'chains' | 'predecessors'>,
+  versions: RegisterVersions,
   sessions: Int32Array,
-): Pick<Register, 'violations' | 'broken' | 'needsRepeatedInitial'> {
+): Pick<RegisterAnalysis, 'violations' | 'broken' | 'needsRepeatedInitial'> {
   const ownWrites = findReadViolations(versions, predecessors.readYourWrites, { chains });
   const apparent = findReadViolations(versions, predecessors.monotonicReads, { chains });
   const monotonic =
@@ -146,7 +151,7 @@ function findViolations(
  * instant during it. Every order satisfies this if the write of `v` was invoked later, or may not
  * have taken effect, or if `v` was certainly overwritten before the compare-and-set ended.
  */
-function areVersionsExact(versions: Versions, overwriters: Int32Array): boolean {
+function areVersionsExact(versions: RegisterVersions, overwriters: Int32Array): boolean {
   const { table, notFound, writer, confirmedAt, isWhole } = versions;
   if (!isWhole) return false;
   return notFound.every(({ row, version }) => {
@@ -185,7 +190,7 @@ function isLinearizableByZones(
     for (let at = starts[chain] as number; at < stop; at++) {
       const version = order[at] as number;
       const end = firstEnds[version] as number;
-      if (version !== INITIAL && end < lastBegin) return false;
+      if (version !== INITIAL_VERSION && end < lastBegin) return false;
       const read = lastReads[version] as number;
       const readBegin = read === NONE ? -Infinity : (readBegins[read] as number);
       firstEnd = Math.min(firstEnd, end);

@@ -45,7 +45,6 @@ export interface ReportedCorruptRead extends ReportedRead {
   readonly why: CorruptReadReason;
 }
 
-/** The staleness of the reads in one history. */
 export interface StalenessReport {
   readonly schema: typeof STALENESS_SCHEMA;
   readonly model: string;

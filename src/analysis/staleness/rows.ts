@@ -1,6 +1,5 @@
 import type { StaleRead, Staleness } from './measure.ts';
 
-/** The staleness statistics of one node or of all nodes. */
 export interface NodeStalenessRow {
   /** Null in the row for all nodes. */
   readonly node: string | null;

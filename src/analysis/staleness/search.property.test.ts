@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
 import { checkKey, MODELS, Table } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { shiftInvocations, withEarlierReads } from './earlier-reads.ts';
+import { shiftInvocations, withEarlierReadInvocations } from './earlier-reads.ts';
 import { findRegisterEffects } from './effects.ts';
 import { READ_GUARANTEES } from './guarantees.ts';
 import { isTwoAtomic } from './k-atomic.ts';
-import { analyzeRegister, type Register } from './register.ts';
+import { analyzeRegister, type RegisterAnalysis } from './register.ts';
 import { hasLegalOrder, type ReadPlacementRules } from './search.ts';
 import { runLaggingStore } from './testing/lagging-store.ts';
 
-const model = defined(MODELS.get('cas-register'), 'the model exists');
+const model = defined(MODELS.get('cas-register'), 'the model is unknown');
 
 /** About 60 operations: too many for brute force. The lag is shorter than a request, so violations are subtle. */
-function laggingRegister(seed: number): Register {
+function laggingRegister(seed: number): RegisterAnalysis {
   const load = { requestNs: 1_000, writers: 3, readers: 3, durationNs: 5_000 };
   const { operations } = runLaggingStore({ ...load, seed, lagNs: 200 + 100 * (seed % 8) });
   return analyzeRegister(findRegisterEffects(Table.of(operations), model, null), undefined);
@@ -38,7 +38,7 @@ test('the search, the linear-time checks and the checker agree on longer histori
       defined(register.times, 'the history has timestamps'),
       50,
     );
-    const { valid } = checkKey(withEarlierReads(effects, begins), model, budget);
+    const { valid } = checkKey(withEarlierReadInvocations(effects, begins), model, budget);
     expect([search({ begins }), register.mayBeLinearizable(begins)], `seed ${seed}`).toEqual([
       valid,
       valid,

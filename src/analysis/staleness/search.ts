@@ -1,4 +1,4 @@
-import { CAS_MISMATCH_KIND, NONE, READ, type Effects } from './effects.ts';
+import { CAS_MISMATCH_KIND, NONE, READ_KIND, type RegisterEffects } from './effects.ts';
 import {
   BLIND_WRITES_LIST_ID,
   READ_ONLY_LIST_ID,
@@ -39,7 +39,7 @@ const SEARCH_STATE_STEP_COST = 4;
  * @returns undefined if the budget ran out, or if there are too many possible initial values
  */
 export function hasLegalOrder(
-  effects: Effects,
+  effects: RegisterEffects,
   rules: ReadPlacementRules,
   budget: StepBudget,
 ): boolean | undefined {
@@ -48,7 +48,7 @@ export function hasLegalOrder(
   budget.steps -= table.size;
   const pending = new PendingOperations(effects);
   const values = Array.from({ length: valueCount }, (_, value) => value);
-  const unwritten = values.filter((value) => pending.isIrreplaceable(value));
+  const unwritten = values.filter((value) => pending.isNeededButUnwritable(value));
   // As an initial value, NONE stands for any value that no operation names.
   const initialValues = initial === NONE ? [NONE, ...values] : [initial];
   const search = new LegalOrderSearch(effects, pending, rules, budget);
@@ -79,7 +79,7 @@ interface SearchState {
 }
 
 class LegalOrderSearch {
-  readonly #effects: Effects;
+  readonly #effects: RegisterEffects;
   readonly #pending: PendingOperations;
   readonly #rules: ReadPlacementRules;
   readonly #budget: StepBudget;
@@ -93,7 +93,7 @@ class LegalOrderSearch {
   #frontier = 0;
 
   constructor(
-    effects: Effects,
+    effects: RegisterEffects,
     pending: PendingOperations,
     rules: ReadPlacementRules,
     budget: StepBudget,
@@ -144,7 +144,7 @@ class LegalOrderSearch {
     if (this.#rules.k === 2) this.#previous = this.#current;
     this.#current = next;
     this.#placeOperation(row);
-    return lost === next || lost === this.#previous || !this.#pending.isIrreplaceable(lost);
+    return lost === next || lost === this.#previous || !this.#pending.isNeededButUnwritable(lost);
   }
 
   /** Places every read-only operation that is legal now, and advances the frontier. */
@@ -167,12 +167,12 @@ class LegalOrderSearch {
   #placeLegalOperations(list: number): void {
     const { table, kind } = this.#effects;
     const pending = this.#pending;
-    for (let row = pending.first(list); row !== NONE; row = pending.after(row)) {
+    for (let row = pending.firstInList(list); row !== NONE; row = pending.nextInList(row)) {
       this.#budget.steps--;
-      const begin = kind[row] === READ ? this.#rules.begins?.[row] : table.invoke[row];
+      const begin = kind[row] === READ_KIND ? this.#rules.begins?.[row] : table.invoke[row];
       if ((begin ?? 0) <= this.#frontier) {
         if (this.#isOperationLegal(row)) this.#placeOperation(row);
-      } else if (kind[row] === READ || !this.#effects.dependsOnState) {
+      } else if (kind[row] === READ_KIND || !this.#effects.dependsOnState) {
         // All later rows are invoked later, unless reads follow a compare-and-set in the same list.
         return;
       }
@@ -198,12 +198,12 @@ class LegalOrderSearch {
     const untried: number[] = [];
     this.#addCandidates(BLIND_WRITES_LIST_ID, untried);
     if (this.#current !== NONE) this.#addCandidates(casListId(this.#current), untried);
-    const spare = this.#pending.first(UNREAD_WRITES_LIST_ID);
+    const spare = this.#pending.firstInList(UNREAD_WRITES_LIST_ID);
     if (this.#isInvoked(spare) && this.#isValueNeeded(written[spare] as number))
       untried.push(spare);
     const deadline = (row: number): number => {
       const value = written[row] as number;
-      const read = value === NONE ? NONE : this.#pending.first(readListId(value));
+      const read = value === NONE ? NONE : this.#pending.firstInList(readListId(value));
       const end = table.return[row] as number;
       return read === NONE ? end : Math.min(end, table.return[read] as number);
     };
@@ -221,7 +221,7 @@ class LegalOrderSearch {
     const { table, written, dependsOnState } = this.#effects;
     const pending = this.#pending;
     let crashedValues: Set<number> | undefined;
-    for (let row = pending.first(list); this.#isInvoked(row); row = pending.after(row)) {
+    for (let row = pending.firstInList(list); this.#isInvoked(row); row = pending.nextInList(row)) {
       this.#budget.steps--;
       if (!table.isCompleted(row) && !dependsOnState) {
         // Crashed mutations with the same effect are interchangeable once they are invoked.
@@ -237,9 +237,9 @@ class LegalOrderSearch {
   #isValueNeeded(value: number): boolean {
     const pending = this.#pending;
     return (
-      pending.first(readListId(value)) !== NONE ||
-      pending.first(casListId(value)) !== NONE ||
-      this.#isInvoked(pending.first(READ_ONLY_LIST_ID))
+      pending.firstInList(readListId(value)) !== NONE ||
+      pending.firstInList(casListId(value)) !== NONE ||
+      this.#isInvoked(pending.firstInList(READ_ONLY_LIST_ID))
     );
   }
 

@@ -1,6 +1,6 @@
 import { processNameOf, type Table } from '../../../checker/index.ts';
 import { followsInSession } from '../../../checker/internal.ts';
-import { READ, type Effects } from './effects.ts';
+import { READ_KIND, type RegisterEffects } from './effects.ts';
 
 /** For each completed read, the operations of its session that it must not be older than. */
 export interface SessionPredecessors {
@@ -46,10 +46,10 @@ export function assignSessionIds({ size, columns }: Table): Int32Array {
  * read was invoked. A sequential session has at most one; earlier ones follow by transitivity.
  *
  * @param sessions - from `assignSessionIds`
- * @param source - `READ` or `WRITE`
+ * @param source - `READ_KIND` or `WRITE_KIND`
  */
 export function findPredecessors(
-  { table, kind }: Effects,
+  { table, kind }: RegisterEffects,
   sessions: Int32Array,
   source: number,
 ): SessionPredecessors {
@@ -73,7 +73,7 @@ export function findPredecessors(
     isComplete &&= overlapping.length < READ_PREDECESSORS_MAX;
     latest[session] = [...overlapping.slice(1 - READ_PREDECESSORS_MAX), row];
   };
-  const tiedWith = makeTieFinder(table, sessions);
+  const tiedWith = makeTiedPredecessorFinder(table, sessions);
   let hasTies = false;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
@@ -84,8 +84,10 @@ export function findPredecessors(
       complete(row);
       continue;
     }
-    const tied = tiedWith(row).filter((earlier) => kind[row] === READ && kind[earlier] === source);
-    if (kind[row] === READ) {
+    const tied = tiedWith(row).filter(
+      (earlier) => kind[row] === READ_KIND && kind[earlier] === source,
+    );
+    if (kind[row] === READ_KIND) {
       for (const earlier of latest[session] ?? []) rows.push(earlier);
       for (const earlier of tied) rows.push(earlier);
       if (rows.length > (starts[row] as number)) reads++;
@@ -104,7 +106,10 @@ const NO_TIED_OPERATIONS: readonly number[] = [];
  *
  * @returns a function that takes each row in order, and returns the rows that precede it in this way
  */
-function makeTieFinder(table: Table, sessions: Int32Array): (row: number) => readonly number[] {
+function makeTiedPredecessorFinder(
+  table: Table,
+  sessions: Int32Array,
+): (row: number) => readonly number[] {
   const { invokeTime, returnTime, furtherProcesses } = table.columns;
   if (furtherProcesses === undefined) return () => NO_TIED_OPERATIONS;
   const pending: (readonly number[])[] = [];

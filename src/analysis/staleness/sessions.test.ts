@@ -14,7 +14,7 @@ function findViolatedGuarantees(...steps: readonly Step[]): readonly string[] {
   ]);
   const paired = pair(events.map((event, index) => ({ index, ...event })));
   if (!paired.ok) throw new Error(paired.error.message);
-  const model = defined(MODELS.get('cas-register'), 'the model exists');
+  const model = defined(MODELS.get('cas-register'), 'the model is unknown');
   const { guarantees } = measureStaleness(columnsOf(paired.history.operations), model);
   return SESSION_GUARANTEES.filter((name) => guarantees[name].broken > 0);
 }

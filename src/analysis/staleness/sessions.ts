@@ -1,9 +1,9 @@
 import { NEVER } from '../../../checker/index.ts';
 import type { VersionChains } from './chains.ts';
-import { NONE, READ, WRITE_EFFECT_KIND, type Effects } from './effects.ts';
+import { NONE, READ_KIND, WRITE_KIND, type RegisterEffects } from './effects.ts';
 import type { SessionPredecessors } from './session-order.ts';
 import { VersionOrder } from './version-order.ts';
-import type { Versions } from './versions.ts';
+import type { RegisterVersions } from './versions.ts';
 
 /** What the versions of a register prove about read your writes or monotonic reads. */
 export interface ReadViolations {
@@ -26,7 +26,7 @@ export interface ReadViolationOptions {
  * is certain, and its absence is not.
  */
 export function findReadViolations(
-  versions: Versions,
+  versions: RegisterVersions,
   { starts, rows: predecessors }: SessionPredecessors,
   { chains, ignored }: ReadViolationOptions,
 ): ReadViolations {
@@ -38,19 +38,20 @@ export function findReadViolations(
   /** Per read: of the versions that its session has read by then, the write that began last. */
   const lastWrite = new Int32Array(table.size).fill(NONE);
   for (let row = 0; row < table.size; row++) {
-    if (kind[row] !== READ) continue;
+    if (kind[row] !== READ_KIND) continue;
     const version = of[row] as number;
     let seen = NONE;
     let write = NONE;
     for (let at = starts[row] as number; at < (starts[row + 1] as number); at++) {
       const earlier = predecessors[at] as number;
-      const isWrite = kind[earlier] === WRITE_EFFECT_KIND;
+      const isWrite = kind[earlier] === WRITE_KIND;
       const required = (isWrite ? of[earlier] : lastSeen[earlier]) as number;
       if (required === NONE) continue;
       seen = required;
       write = Math.max(write, isWrite ? earlier : (lastWrite[earlier] as number));
       if (version === NONE || version === required) continue;
-      if (from[required] === version || order?.require(required, version) === false) rows.add(row);
+      if (from[required] === version || order?.requireOrder(required, version) === false)
+        rows.add(row);
     }
     if (version !== NONE) {
       if (write >= (invokedBefore[version] as number)) rows.add(row);
@@ -70,12 +71,12 @@ export function findReadViolations(
  * their session had read no other value before.
  */
 export function findPossiblyInitialReads(
-  { table, kind, expected }: Effects,
+  { table, kind, expected }: RegisterEffects,
   { starts, rows }: SessionPredecessors,
 ): Uint8Array {
   const marks = new Uint8Array(table.size);
   for (let row = 0; row < table.size; row++) {
-    if (kind[row] !== READ) continue;
+    if (kind[row] !== READ_KIND) continue;
     marks[row] = 1;
     for (let at = starts[row] as number; at < (starts[row + 1] as number); at++) {
       const earlier = rows[at] as number;
@@ -94,7 +95,7 @@ export function findPossiblyInitialReads(
  * @param sessions - from `assignSessionIds`
  */
 export function countWriteViolations(
-  { table, count, kind, of, from, writer, confirmedAt }: Versions,
+  { table, count, kind, of, from, writer, confirmedAt }: RegisterVersions,
   sessions: Int32Array,
 ): { readonly monotonicWrites: number; readonly writesFollowReads: number } {
   const countAfter = (versionOf: (row: number) => number): number => {
@@ -109,7 +110,7 @@ export function countWriteViolations(
       if ((event & 1) === 1) {
         const version = versionOf(row);
         if (version !== NONE) replacedAt[version] = Math.min(replacedAt[version] as number, next);
-      } else if (kind[row] === WRITE_EFFECT_KIND && table.isCompleted(row)) {
+      } else if (kind[row] === WRITE_KIND && table.isCompleted(row)) {
         nextWrite[session] = Math.min(next, confirmedAt[of[row] as number] as number);
       }
     }
@@ -120,12 +121,10 @@ export function countWriteViolations(
     return from.filter(isViolation).length;
   };
   return {
-    monotonicWrites: countAfter((row) =>
-      kind[row] === WRITE_EFFECT_KIND ? (of[row] as number) : NONE,
-    ),
+    monotonicWrites: countAfter((row) => (kind[row] === WRITE_KIND ? (of[row] as number) : NONE)),
     // A successful compare-and-set has read the version that it expects.
     writesFollowReads: countAfter(
-      (row) => (kind[row] === WRITE_EFFECT_KIND ? from[of[row] as number] : of[row]) as number,
+      (row) => (kind[row] === WRITE_KIND ? from[of[row] as number] : of[row]) as number,
     ),
   };
 }

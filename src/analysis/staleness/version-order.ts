@@ -1,6 +1,6 @@
 import type { VersionChains } from './chains.ts';
 import { NONE } from './effects.ts';
-import type { Versions } from './versions.ts';
+import type { RegisterVersions } from './versions.ts';
 
 const DFS_UNVISITED = 0;
 const DFS_VISITING = 1;
@@ -11,9 +11,9 @@ const DFS_FINISHED = 2;
  * confirmed before a write was invoked precedes that write, and each chain is contiguous.
  */
 export class VersionOrder {
-  readonly #versions: Versions;
+  readonly #versions: RegisterVersions;
   readonly #chains: VersionChains;
-  /** Per version: its chain, and its index in `Chains.order`. */
+  /** Per version: its chain, and its index in `VersionChains.order`. */
   readonly #chain: Int32Array;
   readonly #index: Int32Array;
   /** Per chain: the first of its incoming edges, which form a linked list. */
@@ -22,7 +22,7 @@ export class VersionOrder {
   readonly #source: number[] = [];
 
   /** @param chains - must have a valid order under the history's own constraints */
-  constructor(versions: Versions, chains: VersionChains) {
+  constructor(versions: RegisterVersions, chains: VersionChains) {
     const { order, starts } = chains;
     this.#versions = versions;
     this.#chains = chains;
@@ -40,7 +40,7 @@ export class VersionOrder {
    * Requires that `older` is not newer than `newer`; both must be confirmed. Returns false, and
    * adds no constraint, if one chain contains them in the opposite order.
    */
-  require(older: number, newer: number): boolean {
+  requireOrder(older: number, newer: number): boolean {
     const source = this.#chain[older] as number;
     const target = this.#chain[newer] as number;
     if (source === target) return (this.#index[older] as number) <= (this.#index[newer] as number);

@@ -15,7 +15,7 @@ function measure(
   const paired = pair(events);
   if (!paired.ok) throw new Error(paired.error.message);
   const { operations, refused } = paired.history;
-  const model = defined(MODELS.get('cas-register'), 'the model exists');
+  const model = defined(MODELS.get('cas-register'), 'the model is unknown');
   const options = initial === undefined ? {} : { initialOf: () => initial.value };
   return measureStaleness(columnsOf(operations, refused), model, options);
 }

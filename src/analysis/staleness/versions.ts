@@ -1,8 +1,8 @@
 import { NEVER, type Table } from '../../../checker/index.ts';
-import { CAS_MISMATCH_KIND, NONE, READ, WRITE_EFFECT_KIND, type Effects } from './effects.ts';
+import { CAS_MISMATCH_KIND, NONE, READ_KIND, WRITE_KIND, type RegisterEffects } from './effects.ts';
 
 /** The version of the register before the first write. */
-export const INITIAL = 0;
+export const INITIAL_VERSION = 0;
 
 /** Why the staleness of a read cannot be measured. */
 export type UnmeasuredReadReason = 'repeated' | 'unknown-beginning';
@@ -22,9 +22,9 @@ export type CorruptReadReason =
  *
  * A version is *confirmed* at the first completion that proves it was written: of its write, of a
  * read of it, or of a confirmed compare-and-set from it. The order of overlapping writes is
- * unknown, so versions are only partially ordered; see `findLateReads`.
+ * unknown, so versions are only partially ordered; see `findStaleReads`.
  */
-export interface Versions {
+export interface RegisterVersions {
   readonly table: Table;
   readonly count: number;
   /** Per version: the row of its write; NONE for the initial version. */
@@ -41,7 +41,7 @@ export interface Versions {
   readonly invokedBefore: Int32Array;
   /** Per row: the version that the operation wrote or read; NONE if that is unknown. */
   readonly of: Int32Array;
-  /** Per row: the kind of operation, as in `Effects`. */
+  /** Per row: the kind of operation, as in `RegisterEffects`. */
   readonly kind: Uint8Array;
   /** The reads of values that match no version, in completion order. */
   readonly corrupt: readonly { readonly row: number; readonly why: CorruptReadReason }[];
@@ -70,7 +70,10 @@ const AMBIGUOUS_VERSION = -2;
  * @param effects - must not depend on the state
  * @param failed - the ids of the values that failed writes attempted
  */
-export function findVersions(effects: Effects, failed: ReadonlySet<number> | undefined): Versions {
+export function findVersions(
+  effects: RegisterEffects,
+  failed: ReadonlySet<number> | undefined,
+): RegisterVersions {
   const { table, kind, expected, initial, valueIds } = effects;
   const { size, invoke, return: returns } = table;
   const { count, writer, value, of, byValue } = assignWriteVersions(effects);
@@ -86,7 +89,7 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
     version: number,
   ): UnmeasuredReadReason | CorruptReadReason | undefined => {
     if (version === AMBIGUOUS_VERSION) return 'repeated';
-    if (version === INITIAL) return undefined;
+    if (version === INITIAL_VERSION) return undefined;
     if (version === NONE) {
       if (initial === NONE) return 'unknown-beginning';
       const id = valueIds[expected[row] as number] as number;
@@ -96,7 +99,7 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
     if (initial === NONE) {
       // The register may have held the same value before the history began.
       const isAfterWrite = (returns[write] as number) < (invoke[row] as number);
-      return kind[row] === READ && isAfterWrite ? undefined : 'unknown-beginning';
+      return kind[row] === READ_KIND && isAfterWrite ? undefined : 'unknown-beginning';
     }
     return (invoke[write] as number) > (returns[row] as number) ? 'written-later' : undefined;
   };
@@ -108,7 +111,7 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
       else if (version !== NONE) notFound.push({ row, version });
       continue;
     }
-    const isRead = kind[row] === READ;
+    const isRead = kind[row] === READ_KIND;
     const why = problemOf(row, version);
     if (why === undefined) {
       if (isRead) of[row] = version;
@@ -131,16 +134,16 @@ export function findVersions(effects: Effects, failed: ReadonlySet<number> | und
 }
 
 /** Gives each mutation a version. `byValue` holds each value's version, or a sentinel. */
-function assignWriteVersions(effects: Effects) {
+function assignWriteVersions(effects: RegisterEffects) {
   const { table, kind, written, initial, valueCount, valueIds } = effects;
   const writer = new Int32Array(table.size + 1).fill(NONE);
   const value = new Int32Array(table.size + 1);
   const of = new Int32Array(table.size).fill(NONE);
   const byValue = new Int32Array(valueCount).fill(NONE);
-  if (initial !== NONE) byValue[initial] = INITIAL;
+  if (initial !== NONE) byValue[initial] = INITIAL_VERSION;
   let count = 1;
   for (let row = 0; row < table.size; row++) {
-    if (kind[row] !== WRITE_EFFECT_KIND) continue;
+    if (kind[row] !== WRITE_KIND) continue;
     const number = written[row] as number;
     byValue[number] = byValue[number] === NONE ? count : AMBIGUOUS_VERSION;
     writer[count] = row;
@@ -150,15 +153,14 @@ function assignWriteVersions(effects: Effects) {
   return { count, writer, value, of, byValue };
 }
 
-/** Finds the first completion that confirms each version. */
 function findVersionConfirmations(
   { events }: Table,
-  { count, from, of }: Pick<Versions, 'count' | 'from' | 'of'>,
-): Pick<Versions, 'confirmedAt' | 'confirmedBy' | 'invokedBefore'> {
+  { count, from, of }: Pick<RegisterVersions, 'count' | 'from' | 'of'>,
+): Pick<RegisterVersions, 'confirmedAt' | 'confirmedBy' | 'invokedBefore'> {
   const confirmedAt = new Int32Array(count).fill(NEVER);
   const confirmedBy = new Int32Array(count).fill(NONE);
   const invokedBefore = new Int32Array(count);
-  confirmedAt[INITIAL] = NONE;
+  confirmedAt[INITIAL_VERSION] = NONE;
   let invoked = 0;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;

@@ -1,9 +1,8 @@
-/** The histogram's resolution in nanoseconds. */
 const HISTOGRAM_RESOLUTION_NS = 1_000;
 /** Each power of two has 128 buckets, so a bucket is at most 0.8 % wide. */
 const SUB_BUCKET_BITS = 7;
 const LINEAR_BUCKET_COUNT = 2 << SUB_BUCKET_BITS;
-const LATENCY_UNITS_MAX = 2 ** 32 - 1;
+const LATENCY_MICROSECONDS_MAX = 2 ** 32 - 1;
 const BUCKET_COUNT = ((32 - SUB_BUCKET_BITS) << SUB_BUCKET_BITS) + (1 << SUB_BUCKET_BITS);
 
 /** Alternating bucket numbers and counts, sorted by bucket: `[bucket, count, bucket, …]`. */
@@ -13,7 +12,7 @@ export const EMPTY_BUCKET_COUNTS: SparseBucketCounts = new Uint32Array(0);
 
 /** Returns the bucket of a latency. Latencies above 71 minutes are clamped. */
 function bucketOf(latencyNs: number): number {
-  const units = Math.min(Math.round(latencyNs / HISTOGRAM_RESOLUTION_NS), LATENCY_UNITS_MAX);
+  const units = Math.min(Math.round(latencyNs / HISTOGRAM_RESOLUTION_NS), LATENCY_MICROSECONDS_MAX);
   if (units < LINEAR_BUCKET_COUNT) return units;
   const shift = 31 - Math.clz32(units) - SUB_BUCKET_BITS;
   return (shift << SUB_BUCKET_BITS) + (units >>> shift);
@@ -42,7 +41,7 @@ export class IntervalHistogram {
     if (bucket > this.#highest) this.#highest = bucket;
   }
 
-  sparse(): SparseBucketCounts {
+  toSparseCounts(): SparseBucketCounts {
     const found: number[] = [];
     for (let bucket = this.#lowest; bucket <= this.#highest; bucket++) {
       const count = this.#counts[bucket] ?? 0;

@@ -28,9 +28,11 @@ export interface LoadReport {
 export type StatsFile = RunStatisticsSnapshot & { readonly load: LoadReport };
 
 /** Operations scheduled this close to the end still wait for their timer and do not count. */
-const LAST_MOMENT_SECONDS = 0.02;
+const END_OF_RUN_GRACE_SECONDS = 0.02;
 
 /** Counts the scheduled operations that were never sent because all clients were busy. */
 export function countUnsentOperations({ askedPerSecond, neverStarted }: LoadReport): number {
-  return neverStarted > Math.max(1, (askedPerSecond ?? 0) * LAST_MOMENT_SECONDS) ? neverStarted : 0;
+  return neverStarted > Math.max(1, (askedPerSecond ?? 0) * END_OF_RUN_GRACE_SECONDS)
+    ? neverStarted
+    : 0;
 }

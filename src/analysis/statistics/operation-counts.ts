@@ -49,7 +49,7 @@ export function summarizeErrors(counts: OperationCounts | null | undefined): str
 export const NEVER_SENT_ERROR_KIND = 'never sent: all connections were busy';
 
 /** A client's timer starts earlier and may fire early, so a timeout can appear slightly shorter. */
-const TIMEOUT_FRACTION_MIN = 0.95;
+const TIMEOUT_DETECTION_RATIO = 0.95;
 /** Further kinds are counted as `other`, because a store may make every error message unique. */
 const ERROR_KINDS_MAX = 20;
 const ERROR_KIND_LENGTH_MAX = 120;
@@ -83,7 +83,7 @@ export class OperationCounter {
    * @param waitedNs - since the operation was sent
    */
   recordError(message: string, waitedNs: number): void {
-    const isTimeout = waitedNs >= TIMEOUT_FRACTION_MIN * this.#timeoutNs;
+    const isTimeout = waitedNs >= TIMEOUT_DETECTION_RATIO * this.#timeoutNs;
     const kind = isTimeout ? 'timeout' : escapeToOneLine(message.slice(0, ERROR_KIND_LENGTH_MAX));
     const outcome = isTimeout ? 'unanswered' : 'failed';
     this.recordErrors({ outcome, kind, count: 1, maxNs: Math.round(waitedNs) });

@@ -16,7 +16,6 @@ export const RUN_PHASES: readonly Phase[] = ['steady', 'fault', 'recovery'];
 /** The length of the recovery phase after a heal. */
 export const RECOVERY_PHASE_NS = 2_000_000_000;
 
-/** The interval during which a fault was active. */
 export interface FaultInterval {
   /** The fault's 0-based index in the plan. */
   readonly fault: number;

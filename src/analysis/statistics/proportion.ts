@@ -11,7 +11,7 @@ export interface BinomialSample {
  */
 export function shareAtMost({ count, of }: BinomialSample, confidence = 0.95): number {
   if (!(Number.isInteger(count) && Number.isInteger(of) && 0 <= count && count <= of)) {
-    throw new RangeError(`${count} of ${of} is not a valid proportion`);
+    throw new RangeError(`${count} occurrences in ${of} runs is not a valid proportion`);
   }
   if (count === of) return 1;
   // Bisect to machine precision: the probability of so few occurrences falls as the share grows.
@@ -25,7 +25,7 @@ export function shareAtMost({ count, of }: BinomialSample, confidence = 0.95): n
 }
 
 /** Returns the one-sided lower confidence bound of a proportion. */
-export function shareAtLeast({ count, of }: BinomialSample, confidence = 0.95): number {
+export function lowerConfidenceBound({ count, of }: BinomialSample, confidence = 0.95): number {
   return 1 - shareAtMost({ count: of - count, of }, confidence);
 }
 
@@ -35,7 +35,7 @@ export function clopperPearsonInterval(
   confidence = 0.95,
 ): { readonly low: number; readonly high: number } {
   const each = (1 + confidence) / 2;
-  return { low: shareAtLeast(observed, each), high: shareAtMost(observed, each) };
+  return { low: lowerConfidenceBound(observed, each), high: shareAtMost(observed, each) };
 }
 
 /** The binomial distribution function. Terms are computed as logarithms to avoid underflow. */

@@ -104,7 +104,7 @@ export class RunStatistics {
       one.buildLatencyRows(f, endNs - startNs, span.phaseNs),
     );
     const intervalNs = chooseIntervalNs(span, this.#seriesBounds);
-    const cells = functions.map(([f, one]) => [f, one.series.cells(intervalNs)] as const);
+    const cells = functions.map(([f, one]) => [f, one.series.bucketsOfLength(intervalNs)] as const);
     const all = this.#all.snapshot(endNs, intervals);
     const mutations = this.#mutations.hasOperations
       ? this.#mutations.snapshot(endNs, intervals)

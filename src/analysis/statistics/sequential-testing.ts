@@ -6,7 +6,7 @@ export const INTERIM_ANALYSES_MAX = 1000;
 /** Fewer pairs cannot reach significance at the default error rate. */
 export const SAMPLE_PAIRS_MIN = 8;
 /** Analyses after this many pairs get stricter levels, since few comparisons get that far. */
-const FAVORED_PAIRS_MAX = 50;
+const STRICTER_LEVEL_AFTER_PAIRS = 50;
 
 /**
  * Returns the nominal significance level of the interim analysis after `pairCount` pairs.
@@ -30,7 +30,7 @@ export function significanceLevelAt(pairCount: number, strictness: number): numb
   return (
     strictness *
     Math.sqrt(SAMPLE_PAIRS_MIN / pairCount) *
-    Math.min(1, FAVORED_PAIRS_MAX / pairCount)
+    Math.min(1, STRICTER_LEVEL_AFTER_PAIRS / pairCount)
   );
 }
 
@@ -71,7 +71,7 @@ function interpolateLevelTable(
   );
   const [above, below] = [LEVELS[next - 1], LEVELS[next]];
   if (above === undefined || below === undefined)
-    throw new RangeError(`${value} is not in the table`);
+    throw new RangeError(`${value} is outside the table of significance levels`);
   const share = Math.log(above[from] / value) / Math.log(above[from] / below[from]);
   return above[to] * (below[to] / above[to]) ** share;
 }

@@ -27,7 +27,7 @@ test('interval quantiles match the exact values to two digits and never exceed t
       const sorted = values.toSorted((a, b) => a - b);
       const expected = sorted[Math.max(0, Math.ceil(fraction * sorted.length) - 1)] ?? 0;
       const maxNs = sorted.at(-1) ?? 0;
-      const actual = quantileNs(recordLatencies(values).sparse(), fraction, maxNs);
+      const actual = quantileNs(recordLatencies(values).toSparseCounts(), fraction, maxNs);
       expect(actual).toBeLessThanOrEqual(maxNs);
       expect(Math.abs(actual - expected)).toBeLessThanOrEqual(expected * 0.008 + 1_000);
     }),
@@ -37,8 +37,11 @@ test('interval quantiles match the exact values to two digits and never exceed t
 test('merging sparse counts equals recording all values, and encoding them round-trips', () => {
   fc.assert(
     fc.property(latencies, latencies, (a, b) => {
-      const [left, right] = [recordLatencies(a).sparse(), recordLatencies(b).sparse()];
-      const whole = recordLatencies([...a, ...b]).sparse();
+      const [left, right] = [
+        recordLatencies(a).toSparseCounts(),
+        recordLatencies(b).toSparseCounts(),
+      ];
+      const whole = recordLatencies([...a, ...b]).toSparseCounts();
       expect(mergeCounts(left, right)).toEqual(whole);
       expect(mergeCounts(right, left)).toEqual(whole);
       expect(decodeCounts(encodeCounts(whole))).toEqual(whole);
@@ -49,9 +52,9 @@ test('merging sparse counts equals recording all values, and encoding them round
 test('a reset interval histogram is empty and reusable', () => {
   const cells = recordLatencies([1e6, 5e9]);
   cells.reset();
-  expect(cells.sparse()).toHaveLength(0);
+  expect(cells.toSparseCounts()).toHaveLength(0);
   cells.record(2e6);
-  expect(cells.sparse()).toEqual(recordLatencies([2e6]).sparse());
+  expect(cells.toSparseCounts()).toEqual(recordLatencies([2e6]).toSparseCounts());
 });
 
 test.each([3, 4, 9, 3_600])(
@@ -83,7 +86,9 @@ test.each([3, 4, 9, 3_600])(
           expect([point.ok, point.fail, point.info]).toEqual([of('ok'), of('fail'), of('info')]);
           const latencies = ok.map((one) => one.completedNs - one.intendedNs);
           expect(point.maxNs).toBe(Math.max(0, ...latencies));
-          expect(decodeCounts(point.histogram)).toEqual(recordLatencies(latencies).sparse());
+          expect(decodeCounts(point.histogram)).toEqual(
+            recordLatencies(latencies).toSparseCounts(),
+          );
         }
       }),
       { numRuns: 15 },
@@ -97,7 +102,7 @@ test('the series of a month-long run fits in 3,600 intervals without losing oper
   const operations = 50_000;
   for (let i = 1; i <= operations; i++) series.record('ok', (endNs / operations) * i, i * 1_000);
   const intervalNs = chooseIntervalNs({ startNs: 0, endNs });
-  const cells = series.cells(intervalNs);
+  const cells = series.bucketsOfLength(intervalNs);
   expect(cells.length).toBeLessThanOrEqual(DEFAULT_SERIES_BOUNDS.intervalsMax);
   expect(cells.reduce((sum, cell) => sum + cell.ok, 0)).toBe(operations);
 });

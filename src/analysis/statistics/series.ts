@@ -88,13 +88,13 @@ export class FunctionSeries {
   }
 
   /** Returns all intervals, merged to the length that `chooseIntervalNs` chose for the run. */
-  cells(intervalNs: number): SeriesBucket[] {
-    const open = { ...this.#open, latency: this.#latencies.sparse() };
+  bucketsOfLength(intervalNs: number): SeriesBucket[] {
+    const open = { ...this.#open, latency: this.#latencies.toSparseCounts() };
     return coarsenBuckets([...this.#buckets, open], intervalNs / this.#intervalNs);
   }
 
   #openBucketAt(timeNs: number): void {
-    this.#open.latency = this.#latencies.sparse();
+    this.#open.latency = this.#latencies.toSparseCounts();
     this.#latencies.reset();
     appendBucket(this.#buckets, this.#open);
     if (this.#buckets.length > this.#intervalsMax) {

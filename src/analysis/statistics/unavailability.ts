@@ -1,14 +1,13 @@
 import type { FaultInterval } from './phase.ts';
 import { intersectIntervals, makeInterval, type TimeInterval } from './time-interval.ts';
 
-/** The minimum length of an unavailability window. */
 export const OUTAGE_WINDOW_NS_MIN = 500_000_000;
 /** The maximum number of windows that are listed. The longest are kept. */
 export const LISTED_WINDOWS_MAX = 100;
 /** The number of recent gaps that stay open for operations that were in flight during them. */
 const RECENT_GAPS_MAX = 64;
 /** A window is attributed to a fault that healed at most this long before the window began. */
-const ATTRIBUTION_AFTER_HEAL_NS = 10_000_000_000;
+const FAULT_ATTRIBUTION_WINDOW_NS = 10_000_000_000;
 
 /** The fault that an unavailability window is attributed to. */
 export interface AttributedFault {
@@ -236,7 +235,7 @@ function attributeFault(
       intersectIntervals(window, makeInterval(of.beganNs, healedNs))?.durationNs ?? 0;
     if (sharedNs > (during?.sharedNs ?? 0)) during = { of, sharedNs };
     const isBefore =
-      healedNs <= window.startNs && window.startNs - healedNs <= ATTRIBUTION_AFTER_HEAL_NS;
+      healedNs <= window.startNs && window.startNs - healedNs <= FAULT_ATTRIBUTION_WINDOW_NS;
     if (isBefore && healedNs > (after?.healedNs ?? -Infinity)) after = { of, healedNs };
   }
   const of = during?.of ?? after?.of;

@@ -20,13 +20,13 @@ export async function loadModule(
   provided: ReadonlyMap<string, string>,
 ): Promise<LoadedModule> {
   registerProvidedModules(provided);
-  if (hasUpperCaseExtension(file)) await registerUpperCaseFile(file);
+  if (hasUpperCaseExtension(file)) await registerUpperCaseExtensionFile(file);
   const url = pathToFileURL(file).href;
   if (file.endsWith('.ts') && isInCommonJsPackage(url)) return loadWithTsx(file);
   try {
     return (await import(url)) as LoadedModule;
   } catch (error) {
-    if (needsCompiler(error)) return loadWithTsx(file);
+    if (shouldRetryWithTsx(error)) return loadWithTsx(file);
     throw error;
   }
 }
@@ -70,7 +70,7 @@ function isInCommonJsPackage(url: string): boolean {
   }
 }
 
-const COMPILER_NEEDED_CODES: ReadonlySet<unknown> = new Set([
+const TSX_FALLBACK_ERROR_CODES: ReadonlySet<unknown> = new Set([
   'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX',
   'ERR_INVALID_TYPESCRIPT_SYNTAX',
   'ERR_UNSUPPORTED_NODE_MODULES_TYPE_STRIPPING',
@@ -80,12 +80,12 @@ const COMPILER_NEEDED_CODES: ReadonlySet<unknown> = new Set([
 ]);
 
 /** Whether loading failed before any of the file's code ran, so that a retry with tsx is safe. */
-function needsCompiler(error: unknown): boolean {
+function shouldRetryWithTsx(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   // A SyntaxError from the file's own code, such as from JSON.parse, is not a loader error.
   const thrower = /\n\s+at (.*)/.exec(error.stack ?? '')?.[1] ?? 'node:';
   const isOfLoader = error instanceof SyntaxError && thrower.includes('node:');
-  return isOfLoader || ('code' in error && COMPILER_NEEDED_CODES.has(error.code));
+  return isOfLoader || ('code' in error && TSX_FALLBACK_ERROR_CODES.has(error.code));
 }
 
 function findFileInAncestors(folder: string, name: string): string | undefined {
@@ -105,7 +105,7 @@ function hasUpperCaseExtension(file: string): boolean {
  * Makes a file with an upper-case extension importable under its own URL, so that relative imports
  * and `import.meta` work. Throws if the file is unreadable or has a syntax error.
  */
-async function registerUpperCaseFile(file: string): Promise<void> {
+async function registerUpperCaseExtensionFile(file: string): Promise<void> {
   const realPath = realpathSync(file);
   const text = readFileSync(realPath, 'utf8');
   const source = /ts$/i.test(file) ? await compileTypeScript(text, file) : text;

@@ -5,7 +5,7 @@ import type { ThreadProtocol, MessageFromWorker, MessageToWorker } from './threa
 
 /** The worker's side of a `Thread`: receives requests from the parent and sends responses. */
 export class Host<C extends ThreadProtocol> {
-  readonly #port = defined(parentPort ?? undefined, 'this module runs in a worker thread');
+  readonly #port = defined(parentPort ?? undefined, 'this module must run in a worker thread');
   readonly data = workerData as C['data'];
 
   /**

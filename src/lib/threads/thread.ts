@@ -119,7 +119,7 @@ export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
    * @throws the error that the thread throws, or `ThreadLostError` if the thread ends first
    */
   async request(question: C['question'], withinNs: number = Infinity): Promise<C['answer']> {
-    assert(this.#pending === undefined, 'a thread handles one request at a time');
+    assert(this.#pending === undefined, 'the thread already has a pending request');
     if (this.#lost !== undefined) throw this.#lost;
     this.#pending = Promise.withResolvers();
     this.setResponseTimeout(withinNs);
@@ -151,7 +151,7 @@ export class Thread<C extends ThreadProtocol> implements AsyncDisposable {
 
   /** Terminates the thread. Progress messages that it has already sent are still delivered. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#terminateWith('disposed', 'the thread was disposed');
+    this.#terminateWith('disposed', 'the thread was terminated by its parent');
     await this.#worker.terminate();
   }
 

@@ -60,7 +60,7 @@ export interface SimulatedRun {
 const SIMULATED_NODE_IDS = ['n1', 'n2'].map(nodeId);
 const NEVER_WRITTEN_VALUE = 987_654;
 /** The clock stands still, so no search depends on the speed of the machine. */
-export const UNLIMITED_SEARCH: SearchLimits = {
+export const UNBOUNDED_SEARCH_LIMITS: SearchLimits = {
   now: () => 0,
   leftNs: Infinity,
   memoryBytesMax: 2 ** 28,
@@ -74,7 +74,7 @@ export async function simulateRun(options: {
   readonly durationNs?: number;
 }): Promise<SimulatedRun> {
   const { flaws, durationNs = SECOND } = options;
-  const workload = defined(workloads.get(options.workload), 'a workload');
+  const workload = defined(workloads.get(options.workload), 'the workload is unknown');
   const clock = new SimulatedClock();
   const random = makeRandom(options.seed);
   const store = new SimulatedStore(modelNamed(workload.model), flaws, random.fork('store'));
@@ -107,7 +107,7 @@ export async function simulateRun(options: {
       await clock.sleep(flaws.finalReadNs);
     const isLost = finalReadsNs === Infinity && network.float() < (flaws.timeoutRate ?? 0);
     const isServed = !isLost || network.float() < 0.5;
-    const completion = isServed ? store.perform(invocation, clock.now()) : undefined;
+    const completion = isServed ? store.applyInvocation(invocation, clock.now()) : undefined;
     await travel();
     const isPlanted = JSON.stringify(completion ?? null).includes(String(NEVER_WRITTEN_VALUE));
     return completion && (!isLost || isPlanted) ? completion : { type: 'info', error: 'timeout' };
@@ -149,12 +149,12 @@ export async function classifyEvents(
   model: string,
   events: readonly HistoryEvent[],
   run: { readonly finalReadsNs?: number; readonly hasWeakReads?: boolean } = {},
-  limits: SearchLimits = UNLIMITED_SEARCH,
+  limits: SearchLimits = UNBOUNDED_SEARCH_LIMITS,
 ): Promise<readonly Violation[]> {
   const paired = pair(events);
-  assert(paired.ok, 'the events are a history');
+  assert(paired.ok, 'the events do not pair up into operations');
   const { operations, refused } = paired.history;
-  const budget = { ...UNLIMITED_SEARCH, deadlineNs: Infinity };
+  const budget = { ...UNBOUNDED_SEARCH_LIMITS, deadlineNs: Infinity };
   const { keys } = checkHistory(operations, modelNamed(model), budget);
   const invalid = keys.filter(({ valid }) => valid === false).length;
   const stale = { total: 0, worst: null };
@@ -169,7 +169,7 @@ export async function classifyEvents(
 }
 
 function modelNamed(name: string): Model {
-  return defined(MODELS.get(name), 'a built-in model');
+  return defined(MODELS.get(name), 'the model is unknown');
 }
 
 /** A simulated store that retains every version of each key and applies the model's steps. */
@@ -189,7 +189,7 @@ class SimulatedStore {
     this.#random = random;
   }
 
-  perform(invocation: Invocation, nowNs: number): Completion {
+  applyInvocation(invocation: Invocation, nowNs: number): Completion {
     const { f, key, value: input } = invocation;
     const { staleRate = 0, drops, inventsAt, lagNs = 0 } = this.#flaws;
     const states = this.#states.get(key) ?? [this.#model.initial];

@@ -14,12 +14,13 @@ import { FastTransactionReader } from '../../../../checker/transactions/index.ts
 import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { usageError } from '../../../lib/failure-message.ts';
 import { type ByteSource, byteSourceFromStream, decodeHead } from '../byte-source.ts';
-import { type ReadHistory, type HistoryReadSettings, readHistoryWithFallback } from '../read.ts';
+import { type LoadedHistory, type HistoryReadSettings, readHistoryWithFallback } from '../read.ts';
 import { generateRecording, type Recording } from './generate-recording.ts';
 import { serializeRecording, type SerializedHistory } from './serialize.ts';
 
 /** The code path that a test case took, so that callers can assert coverage of all paths. */
-export type ReaderPath = 'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
+export type ReaderCodePath =
+  'objects' | 'fast' | 'declined' | 'damaged, fast' | 'damaged, declined';
 
 const AUTO_READ_SETTINGS: HistoryReadSettings = { isIndependent: 'auto', isTransactional: 'auto' };
 /** The bytes used to corrupt a text: all are significant in JSON or EDN. */
@@ -29,7 +30,7 @@ const CORRUPTING_BYTES = new TextEncoder().encode('{}[]():"\\ \n,09-.e#;_');
  * Serializes a random history in a random style and asserts that every reader returns the original
  * operations. If the fast reader accepts a corrupted text, the general reader must agree.
  */
-async function compareReaders(seed: string): Promise<ReaderPath> {
+async function compareReaders(seed: string): Promise<ReaderCodePath> {
   const random = makeRandom(seed);
   const recording = generateRecording(random);
   const serialized = serializeRecording(recording, random);
@@ -49,7 +50,7 @@ async function compareReaders(seed: string): Promise<ReaderPath> {
 async function readHistoryBytes(
   bytes: Uint8Array,
   reading: HistoryReadSettings,
-): Promise<ReadHistory> {
+): Promise<LoadedHistory> {
   const source = (): Promise<ByteSource> =>
     byteSourceFromStream(Readable.from([Buffer.from(bytes)]), bytes.length);
   return readHistoryWithFallback({ path: 'history', head: decodeHead(bytes), source }, { reading });
@@ -64,7 +65,7 @@ async function compareReadOperations(
   { operations }: Recording,
   serialized: SerializedHistory,
   bytes: Uint8Array,
-): Promise<ReaderPath> {
+): Promise<ReaderCodePath> {
   // Without a key field, only a read or a CAS shows that values are pairs.
   const showsKeys = operations.some(
     ({ f, key }) => f === 'read' || (f === 'cas' && !Array.isArray(key)),
@@ -78,7 +79,7 @@ async function compareReadOperations(
     await readHistoryBytes(bytes, reading),
     await readHistoryBytes(bytes, disableFastPaths(reading)),
   ];
-  const viewOf = ({ columns, lines, failed }: ReadHistory) => ({
+  const viewOf = ({ columns, lines, failed }: LoadedHistory) => ({
     failed,
     operations: new Table(columns)
       .operations()
@@ -123,7 +124,7 @@ async function compareTransactions(
   serialized: SerializedHistory,
   bytes: Uint8Array,
   random: Random,
-): Promise<ReaderPath> {
+): Promise<ReaderCodePath> {
   const isDamaged = random.float() < 0.3;
   if (isDamaged) {
     // Skip the padding, which makes up most of a padded text.
@@ -174,7 +175,7 @@ function readWithFastReader(bytes: Uint8Array, random: Random): TransactionHisto
   return isAccepted ? reader.finish() : undefined;
 }
 
-function extractTransactions(history: ReadHistory): TransactionHistory {
+function extractTransactions(history: LoadedHistory): TransactionHistory {
   const transactions = transactionsOf(history);
   if (!('message' in transactions)) return transactions;
   const what = `${transactions.line}: ${transactions.message}`;
@@ -218,7 +219,7 @@ function describeExpectedTxn(
 export async function compareReadersOnSeeds(
   seed: string,
   count: number,
-): Promise<Readonly<Record<ReaderPath, number>>> {
+): Promise<Readonly<Record<ReaderCodePath, number>>> {
   const paths = { objects: 0, fast: 0, declined: 0, 'damaged, fast': 0, 'damaged, declined': 0 };
   for (let i = 0; i < count; i++) paths[await compareReaders(`${seed}/${i}`)]++;
   return paths;

@@ -83,9 +83,9 @@ export function generateRecording(random: Random): Recording {
     const start = after(free[client] ?? 0);
     const end = after(start);
     free[client] = end;
-    return { client, start, end, outcome: random.pick(WEIGHTED_OUTCOMES), ...call() };
+    return { client, start, end, outcome: random.pick(OUTCOMES_BY_FREQUENCY), ...call() };
   });
   return { kind, operations: operations.toSorted((a, b) => a.start - b.start) };
 }
 
-const WEIGHTED_OUTCOMES = ['ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const;
+const OUTCOMES_BY_FREQUENCY = ['ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const;

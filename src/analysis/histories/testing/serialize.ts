@@ -29,7 +29,7 @@ const FIELD_NAME_ALIASES: Readonly<Partial<Record<EventFieldName, readonly strin
  * The general reader infers field names from this many characters; only later lines use a fast
  * path.
  */
-const FIELD_INFERENCE_CHARS = 1 << 15;
+const FIELD_INFERENCE_PREFIX_CHARS = 1 << 15;
 
 export function serializeRecording(
   { kind, operations }: Recording,
@@ -87,7 +87,7 @@ export function serializeRecording(
       type: writer.word(type),
       process: hasNames ? writer.word(nameOf(operation.client)) : nameOf(operation.client),
       f: writer.word(operation.f),
-      key: writer.write(keyText(operation, format)),
+      key: writer.write(toSerializableKey(operation, format)),
       value: writer.write(hasPairs ? [operation.key, value] : value),
       ...(isResult && { output: writer.write(operation.output) }),
       ...(type === 'info' && { error: writer.write(chance(0.5) ? 'timeout' : { why: ['a', 1] }) }),
@@ -102,7 +102,7 @@ export function serializeRecording(
   });
   const padAt = chance(0.7) ? random.integer(1, 3) : -1;
   const spaced = lines.flatMap((line, i) => [
-    ...(i === padAt ? [' '.repeat(FIELD_INFERENCE_CHARS)] : []),
+    ...(i === padAt ? [' '.repeat(FIELD_INFERENCE_PREFIX_CHARS)] : []),
     ...(chance(0.05) ? [random.pick(['', '  ', '\t'])] : []),
     line,
   ]);
@@ -117,7 +117,7 @@ export function serializeRecording(
 }
 
 /** Makes the key a string, because CSV and Gong's format cannot distinguish 7 from "7". */
-function keyText({ key }: RecordedOperation, format: SerializedHistory['format']): Json {
+function toSerializableKey({ key }: RecordedOperation, format: SerializedHistory['format']): Json {
   return format === 'edn' ? key : `k${JSON.stringify(key).replaceAll(/\W/g, '_')}`;
 }
 

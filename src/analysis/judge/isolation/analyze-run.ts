@@ -30,12 +30,12 @@ export async function analyzeRun(
     throw usageError({
       code: 'GONG-E392',
       what: `${flag} does not apply to ${name}, a run with transactions`,
-      why: 'a run has one clock, its keys start empty, and its isolation is checked without a model',
+      why: 'a Gong run uses a single clock, starts with empty keys, and is checked for isolation without a model',
       fix: `omit ${flag}`,
     });
   }
   const [path] = paths;
-  assert(path !== undefined && run !== undefined, 'a run has a history');
+  assert(path !== undefined && run !== undefined, 'the request names no run or no history file');
   const task = makeIsolationTask(path, run.model, interpretation);
   const verdict = await judgeRunIsolation(task, { budgetNs, memoryBytesMax, signal });
   return { type: 'model', interpretation, verdict, remarks: [] };

@@ -7,10 +7,10 @@ import { formatWorstAnomaly } from '../../../results/run-isolation.ts';
 import { AnalysisBudget, ReadAbortedError } from '../analysis-budget.ts';
 import type { AnalysisRequest, IsolationAnalysis, ModelAnalysis } from '../analysis.ts';
 import type { LoadedTransactions } from './load.ts';
-import { decideLevels } from './decide.ts';
+import { checkIsolationLevels } from './decide.ts';
 
 /** The time limit for optional work after the verdict is known, within the overall budget. */
-const POST_VERDICT_NS_MAX = 5 * SECOND;
+const POST_VERDICT_WORK_NS_MAX = 5 * SECOND;
 
 export async function analyzeTransactions(
   loaded: LoadedTransactions,
@@ -23,7 +23,7 @@ export async function analyzeTransactions(
   const judge = async (read: TransactionReadResult): Promise<IsolationAnalysis> => {
     const { history, isTorn: torn } = read;
     const { isolation } = interpretation;
-    const { result, verifyNs } = await decideLevels(
+    const { result, verifyNs } = await checkIsolationLevels(
       name,
       history,
       isolation,
@@ -41,16 +41,17 @@ export async function analyzeTransactions(
   };
   const exact = await judge(loaded.read);
   if (clockErrorNs > 0 && exact.result.valid === false) {
-    const withClockError = await judge(await loaded.withSlack(clockErrorNs));
+    const withClockError = await judge(await loaded.withClockError(clockErrorNs));
     return withClockError.result.valid === true
       ? markUnknownDueToClocks(exact, withClockError, clockErrorNs)
       : withClockError;
   }
   if (interpretation.objects !== 'registers' || interpretation.decidedBy !== 'shape') return exact;
   const isBrokenByNil =
-    exact.result.valid === false && (await dependsOnNil(loaded, makeExtraBudget(allowance)));
+    exact.result.valid === false &&
+    (await holdsIfNilIsUnknown(loaded, makePostVerdictBudget(allowance)));
   const needsModel = request.needsModelVerdict === true && exact.result.valid !== 'unknown';
-  const byModel = needsModel ? await checkWithModel(loaded, request, allowance) : undefined;
+  const byModel = needsModel ? await checkWithMultiRegister(loaded, request, allowance) : undefined;
   return {
     ...exact,
     isBrokenByNil,
@@ -58,8 +59,13 @@ export async function analyzeTransactions(
   };
 }
 
-function makeExtraBudget({ leftNs, memoryBytesMax, signal, now }: AnalysisBudget): AnalysisBudget {
-  const budgetNs = Math.min(leftNs, POST_VERDICT_NS_MAX);
+function makePostVerdictBudget({
+  leftNs,
+  memoryBytesMax,
+  signal,
+  now,
+}: AnalysisBudget): AnalysisBudget {
+  const budgetNs = Math.min(leftNs, POST_VERDICT_WORK_NS_MAX);
   return new AnalysisBudget({ budgetNs, memoryBytesMax, signal, now, freeReadNs: 0 });
 }
 
@@ -84,19 +90,19 @@ function markUnknownDueToClocks(
 }
 
 /** Whether the level would hold if nil reads meant "unknown value", as they do in Knossos. */
-async function dependsOnNil(
+async function holdsIfNilIsUnknown(
   loaded: LoadedTransactions,
   allowance: AnalysisBudget,
 ): Promise<boolean> {
-  if (!(await loaded.overridesNil())) return false;
+  if (!(await loaded.formatReadsNilAsUnknown())) return false;
   const history = withoutNilReads(loaded.read.history);
   const { isolation } = loaded.interpretation;
-  const { result } = await decideLevels('', history, isolation, allowance, false);
+  const { result } = await checkIsolationLevels('', history, isolation, allowance, false);
   return result.valid === true;
 }
 
 /** Also checks with `multi-register`, because scripts rely on that model's JSON and files. */
-async function checkWithModel(
+async function checkWithMultiRegister(
   loaded: LoadedTransactions,
   request: AnalysisRequest,
   allowance: AnalysisBudget,
@@ -104,7 +110,7 @@ async function checkWithModel(
   const { analyzeOperations } = await import('../analyze-operations.ts');
   try {
     const operations = await loaded.asOperations();
-    return await analyzeOperations(operations, request, makeExtraBudget(allowance));
+    return await analyzeOperations(operations, request, makePostVerdictBudget(allowance));
   } catch (error) {
     // The model accepts fewer transaction notations than the isolation checker.
     if (error instanceof ReadAbortedError || error instanceof UserError) return undefined;

@@ -28,7 +28,7 @@ export async function runCooperatively<T>(
  * @param name - the name of the history in messages
  * @throws UserError GONG-E391 if a value was written twice to a key
  */
-export async function decideLevels(
+export async function checkIsolationLevels(
   name: string,
   history: TransactionHistory,
   isolation: IsolationLevel,
@@ -40,7 +40,7 @@ export async function decideLevels(
   const task = decideIsolation(history, isolation, {
     isVerified,
     memoryBytesMax,
-    isOver: () => allowance.exhaustion() !== undefined,
+    isOver: () => allowance.findStopReason() !== undefined,
     onDecided: () => void (decided = now()),
   });
   const result = await runCooperatively(task, allowance);

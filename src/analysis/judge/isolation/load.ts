@@ -20,16 +20,16 @@ import {
 import type { HistoryFiles } from '../history-files.ts';
 import { inferZeroMeaning, needsMultiRegisterModel } from './shape.ts';
 import type { Json } from '../../../../checker/index.ts';
-import { InitialCellStates, noteUnusedKeys } from '../cell-states.ts';
+import { InitialCellStates, makeUnusedKeysNote } from '../cell-states.ts';
 
 /** A transaction history that is ready for isolation checking. */
 export interface LoadedTransactions {
   readonly type: 'transactions';
   readonly interpretation: IsolationInterpretation;
   readonly read: TransactionReadResult;
-  withSlack(slackNs: number): Promise<TransactionReadResult>;
+  withClockError(slackNs: number): Promise<TransactionReadResult>;
   /** Whether the file format treats a nil read as "unknown value", unlike the isolation checker. */
-  overridesNil(): Promise<boolean>;
+  formatReadsNilAsUnknown(): Promise<boolean>;
   /** Loads the same history as operations of the model `multi-register`. */
   asOperations(): Promise<LoadedOperations>;
 }
@@ -53,11 +53,11 @@ export async function loadTransactions(
     ...(isRequired && { isTransactional: true }),
   });
   const convert = (merged: MergedHistory, slackNs: number) => {
-    const ordered = guard(() => merged.ordered(slackNs));
+    const ordered = guard(() => merged.orderByTime(slackNs));
     return convertToTransactions(ordered, guard);
   };
   let hasEventKeys = false;
-  let read = await logs.readFast(reading);
+  let read = await logs.tryFastReader(reading);
   if (read === undefined) {
     const merged = await logs.read(await byElle());
     if (!isRequired && merged.shape?.isTransactional !== true)
@@ -86,12 +86,12 @@ export async function loadTransactions(
     type: 'transactions',
     interpretation: chooseIsolationCheck(request, read, isRequired),
     read: withInitialState(read, reading.firstStates, hasEventKeys),
-    async withSlack(slackNs) {
+    async withClockError(slackNs) {
       const apart = await convert(await logs.read(await byElle()), slackNs);
       if ('message' in apart) throw notTransactionsError(name, apart);
       return withInitialState(apart, reading.firstStates, hasEventKeys);
     },
-    overridesNil: () => logs.isNilUnknown(reading),
+    formatReadsNilAsUnknown: () => logs.isNilUnknown(reading),
     asOperations: async () =>
       loadOperationsForModel(logs, request, await byElle(), { isZeroValue: true }),
   };
@@ -154,7 +154,7 @@ function withInitialState(
     const [database, cell] = hasEventKeys ? (name as readonly [string, Json]) : [undefined, name];
     const own = database === undefined ? undefined : states.byKey?.get(database);
     if (database !== undefined) cells.used.add(database);
-    const first = cells.of(cell, own ?? states.all, !hasRegisters);
+    const first = cells.stateOfCell(cell, own ?? states.all, !hasRegisters);
     if (first?.type === 'unknown') initial.set(key, 'unknown');
     if (first?.type !== 'known' || first.state === null) continue;
     const { state } = first;
@@ -163,7 +163,7 @@ function withInitialState(
     const ids = elements.map((element) => values.id(element));
     if (ids.length > 0) initial.set(key, ids);
   }
-  const remarks = [...read.remarks, ...noteUnusedKeys(states, cells.used)];
+  const remarks = [...read.remarks, ...makeUnusedKeysNote(states, cells.used)];
   return { ...read, history: { ...history, initial }, remarks };
 }
 
@@ -171,7 +171,7 @@ function notAListError(state: Json): UserError {
   return usageError({
     code: 'GONG-E276',
     what: `--initial ${JSON.stringify(state)} is not a list`,
-    why: 'the transactions append to lists',
+    why: 'the transactions append to lists, so each initial state must be a list',
     fix: "pass a list, such as --initial '[0]' or --initial 'x=[1,2]'",
   });
 }

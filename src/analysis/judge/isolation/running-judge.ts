@@ -9,10 +9,10 @@ import { type IsolationBudget, judgeRunIsolation } from './judge.ts';
 import { type FoundAnomalies, type IsolationTask, partialVerdict } from './verdict.ts';
 
 /** The pause between live checks, as a multiple of the duration of the last check. */
-const PAUSE_TO_CHECK_RATIO = 3;
+const PAUSE_TO_CHECK_TIME_RATIO = 3;
 const CHECK_PAUSE_NS_MIN = 2 * SECOND;
 /** A live check's budget is a constant plus this multiple of the history's read time. */
-const LIVE_CHECK_READ_FACTOR = 3;
+const BUDGET_TO_READ_TIME_RATIO = 3;
 const LIVE_CHECK_BUDGET_NS = SECOND;
 
 export interface IsolationJudgeOptions {
@@ -79,9 +79,9 @@ export class IsolationJudge implements AsyncDisposable {
       if (!existsSync(this.#task.path)) continue;
       const time = now();
       const verdict = await judgeRunIsolation(this.#task, { ...limits, budgetNs });
-      budgetNs = LIVE_CHECK_BUDGET_NS + LIVE_CHECK_READ_FACTOR * verdict.readNs;
+      budgetNs = LIVE_CHECK_BUDGET_NS + BUDGET_TO_READ_TIME_RATIO * verdict.readNs;
       const checkNs = verdict.readNs + verdict.elapsedNs;
-      restNs = Math.max(CHECK_PAUSE_NS_MIN, PAUSE_TO_CHECK_RATIO * checkNs);
+      restNs = Math.max(CHECK_PAUSE_NS_MIN, PAUSE_TO_CHECK_TIME_RATIO * checkNs);
       const sentence = formatWorstAnomaly(verdict.transactions);
       if (sentence === undefined) continue;
       this.#seen = verdict.transactions;

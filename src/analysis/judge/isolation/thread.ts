@@ -7,14 +7,14 @@ import type { JudgeVerdict } from '../../../results/verdict.ts';
 import { Host } from '../../../lib/threads/host.ts';
 import { AnalysisBudget, type StopReason } from '../analysis-budget.ts';
 import { BalanceCheck } from './balances.ts';
-import { decideLevels } from './decide.ts';
+import { checkIsolationLevels } from './decide.ts';
 import type { IsolationThread } from './judge.ts';
 import { isolationVerdict, partialVerdict } from './verdict.ts';
 
 type IsolationRequest = IsolationThread['question'];
 
 /** The approximate memory that the checker needs per byte of history file. */
-const MEMORY_PER_BYTE = { lists: 2, registers: 4 };
+const MEMORY_PER_HISTORY_BYTE = { lists: 2, registers: 4 };
 
 const host = new Host<IsolationThread>();
 const now = (): number => Math.round(performance.now() * MILLISECOND);
@@ -27,7 +27,7 @@ async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
   const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
   for await (const events of streamHistoryEvents(task.path)) {
     for (const event of events) check.add(event);
-    const reason = allowance.exhaustion();
+    const reason = allowance.findStopReason();
     if (reason === undefined) continue;
     return partialVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin, reason });
   }
@@ -37,14 +37,15 @@ async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
 /** Checks the longest prefix that fits in memory; its anomalies are also the history's. */
 async function judgeDependencies(task: IsolationRequest): Promise<JudgeVerdict> {
   const begin = now();
-  const perByte = MEMORY_PER_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];
+  const perByte = MEMORY_PER_HISTORY_BYTE[task.model === 'list-append' ? 'lists' : 'registers'];
   const full = new AbortController();
   const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
   await using input = await HistoryInput.open(task.path);
   const { history, isTorn, isWhole } = await readTransactions(input, {
     signal: full.signal,
     onRead({ position }) {
-      const reason = position * perByte > task.memoryBytesMax ? 'memory' : allowance.exhaustion();
+      const reason =
+        position * perByte > task.memoryBytesMax ? 'memory' : allowance.findStopReason();
       if (reason !== undefined) full.abort(reason);
     },
   });
@@ -54,7 +55,7 @@ async function judgeDependencies(task: IsolationRequest): Promise<JudgeVerdict> 
   for (const outcome of history.outcome) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   const [completed = 0, crashed = 0, failed = 0] = outcomes;
   host.report({ completed, crashed, failed });
-  const { result } = await decideLevels(task.path, history, task.isolation, allowance);
+  const { result } = await checkIsolationLevels(task.path, history, task.isolation, allowance);
   const times = { readNs: read - begin, elapsedNs: now() - read };
   return isWhole
     ? isolationVerdict(task, result, { ...times, torn: isTorn })

@@ -30,7 +30,7 @@ export async function suggestFlagsForUnwritten(
     });
   }
   const twinOf = (id: number): number => values.id(toggleStringForm(values.value(id)));
-  const isOver = (): boolean => allowance.exhaustion() !== undefined;
+  const isOver = (): boolean => allowance.findStopReason() !== undefined;
   const unwritten = await runCooperatively(findUnwrittenValues(history, twinOf, isOver), allowance);
   if (unwritten.length === 0) return [];
   if (reading?.values !== 'text' && unwritten.every(({ hasTwin }) => hasTwin)) {

@@ -18,8 +18,8 @@ host.serve(
   () => new Promise(() => {}),
   (notice) => {
     if (notice.type !== 'finished') throw new Error('planted in the thread');
-    judge.push(readFileSync(path));
-    judge.finished(notice.key, 0);
-    for (const _ of judge.decideFinished(1e15));
+    judge.pushChunk(readFileSync(path));
+    judge.markKeyFinished(notice.key, 0);
+    for (const _ of judge.checkFinishedKeys(1e15));
   },
 );

@@ -2,7 +2,6 @@ import { buffer } from 'node:stream/consumers';
 import { crc32, deflateRawSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
-/** File contents by path. */
 export type FileContents = Readonly<Record<string, string | Uint8Array>>;
 
 /** Builds a zip archive. `flags` are the general-purpose bits of each entry; 1 means encrypted. */

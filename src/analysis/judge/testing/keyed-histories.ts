@@ -10,7 +10,6 @@ import { generateHistory, type GenerateOptions } from '../../../../checker/testi
 import { assert, defined } from '../../../lib/assert.ts';
 import { partitionByKey, type KeyPartition } from '../key-partition.ts';
 
-/** A multi-key history, partitioned by key. */
 export interface KeyedHistory {
   readonly model: Model;
   readonly parts: readonly KeyPartition[];
@@ -19,8 +18,8 @@ export interface KeyedHistory {
 
 export function keyedHistory(options: GenerateOptions): KeyedHistory {
   const paired = pair(generateHistory(options));
-  assert(paired.ok, 'the generated events form a history');
+  assert(paired.ok, 'the generated events do not pair up into operations');
   const grouped = groupByKey(columnsOf(paired.history.operations));
-  const model = defined(MODELS.get(options.model), 'the model exists');
+  const model = defined(MODELS.get(options.model), 'the model is unknown');
   return { model, parts: partitionByKey(grouped), grouped };
 }

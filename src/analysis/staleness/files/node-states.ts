@@ -27,7 +27,7 @@ export class NodeStateTimeline {
     return states;
   }
 
-  at(node: string | null, timeNs: number): NodeState {
+  stateAt(node: string | null, timeNs: number): NodeState {
     const its = node === null ? undefined : this.#byNode.get(node);
     if (its === undefined) return UNKNOWN_NODE_STATE;
     let [low, high] = [0, its.times.length];

@@ -7,7 +7,7 @@ import {
   type Json,
   type Model,
 } from '../../../../checker/index.ts';
-import type { InitialState, InitialStates, ReadHistory } from '../../histories/read.ts';
+import type { InitialState, InitialStates, LoadedHistory } from '../../histories/read.ts';
 import { findFaultWindows, findOverlappingFaults } from '../../judge/faults.ts';
 import type { LinearizabilityCheck } from '../decider.ts';
 import { measureStaleness, type StaleRead } from '../measure.ts';
@@ -48,7 +48,7 @@ export function findRegisterModel(model: Model): Model | undefined {
  * @param model - from `findRegisterModel`; all operations must be well formed for it
  */
 export function reportStaleness(
-  history: ReadHistory,
+  history: LoadedHistory,
   model: Model,
   { readMode, nodes, firstStates }: StalenessContext,
 ): StalenessReport {
@@ -62,7 +62,7 @@ export function reportStaleness(
   });
   const reportRead = (read: StaleRead['read']): ReportedRead => {
     const node = servingNodeOf(read);
-    const state = nodes?.at(node, read.invokeTime);
+    const state = nodes?.stateAt(node, read.invokeTime);
     return {
       line: lineOf(read.id),
       key: read.key ?? null,

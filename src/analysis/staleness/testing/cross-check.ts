@@ -44,7 +44,7 @@ export function crossCheckStaleness(histories: number): ReadonlyMap<string, numb
 
 function compareWithOracle(history: RandomHistory): readonly string[] {
   const { calls, times, initial } = history;
-  const model = defined(MODELS.get(history.model), 'the model exists');
+  const model = defined(MODELS.get(history.model), 'the model is unknown');
   const paired = toPairedHistory(history);
   const columns = {
     ...columnsOf(paired.operations, paired.refused),
@@ -113,7 +113,7 @@ function compareGuarantee(
   }
   const unordered = registers.filter((_, at) => orders[at] === undefined);
   if (broken > 0) {
-    const isProved = unordered.some((register) => isBrokenWithoutOrder(name, register));
+    const isProved = unordered.some((register) => isViolatedWithoutVersionOrder(name, register));
     assert(isProved && broken <= tested, `${name} is not provably broken`);
     return 'broken';
   }
@@ -136,7 +136,7 @@ function compareGuarantee(
  * Without a version order every guarantee is violated vacuously. A real violation remains when the
  * contradictory evidence is removed: the operations that were not applied, or all lost writes.
  */
-function isBrokenWithoutOrder(name: Guarantee, register: OracleRegister): boolean {
+function isViolatedWithoutVersionOrder(name: Guarantee, register: OracleRegister): boolean {
   const calls = register.calls.filter(({ outcome }) => outcome !== 'mismatch');
   if (satisfiableGuarantees({ ...register, calls }, false)?.has(name) === false) return true;
   return satisfiableGuarantees(register, true)?.has(name) !== true;

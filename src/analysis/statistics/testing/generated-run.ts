@@ -6,7 +6,6 @@ import type { SeriesBounds } from '../series.ts';
 
 export const RUN_START_NS = 1_000_000_000;
 
-/** An event of a generated run. */
 export type GeneratedEvent =
   | { readonly type: 'operation'; readonly measurement: OperationMeasurement }
   | { readonly type: 'began' | 'healed'; readonly fault: number; readonly timeNs: number };
