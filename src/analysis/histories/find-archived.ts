@@ -204,7 +204,7 @@ function noHistoryError(archive: string, inner: string, names: readonly string[]
     return error(`${archive} is not a history`, why, fix);
   }
   if (nested !== undefined) {
-    const why = `the archive contains the archive ${nested}, and Gong does not read nested archives`;
+    const why = `${archive} contains the archive ${nested}, and Gong does not read nested archives`;
     const fix = 'extract the outer archive and pass the inner one';
     return error(`no history in ${archive}`, why, fix);
   }

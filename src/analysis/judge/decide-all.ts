@@ -194,12 +194,8 @@ class RoundScheduler implements Disposable {
         return;
       }
       const begin = now();
-      const share = keyTimeBudgetNs(
-        queue,
-        at,
-        limits.deadlineNs - begin,
-        this.#countCheckingThreads(),
-      );
+      const lanes = this.#countCheckingThreads();
+      const share = keyTimeBudgetNs(queue, at, limits.deadlineNs - begin, lanes);
       this.#shares[key] = share;
       const budget = { now, memoryBytesMax: limits.memory, deadlineNs: begin + share };
       const proving = prove(this.#getKeyPartition(key).table(), this.#model, budget, this.#options);

@@ -38,7 +38,7 @@ export class FailureSelection {
     return this.#keys;
   }
 
-  /** Only counts an invalid key that the verdict would omit. Returns false if it needs `addFailure`. */
+  /** Counts an invalid key that the verdict would omit. Returns false if it needs `addFailure`. */
   countIfOmitted({ stuck, staleReads }: Extract<KeyVerdict, { readonly valid: false }>): boolean {
     const last = this.#first[REPORTED_FAILURES_MAX - 1]?.couldNotPlace.id ?? Infinity;
     if (stuck.operation.id < last || staleReads.length > 0) return false;
@@ -97,7 +97,7 @@ export function selectStaleReads(
   return sorted.filter((_, rank) => rank < LISTED_STALE_READS_MAX || rank === across);
 }
 
-/** Equally stale reads are ranked by their position, so that the order of `addFailure` does not matter. */
+/** Equally stale reads are ranked by position, so that the order of the keys does not matter. */
 function pickStalerRead(
   a: StaleReadCandidate | undefined,
   b: StaleReadCandidate,

@@ -325,8 +325,8 @@ describe('incomplete checks', () => {
   test('the verdict is unknown when reading the file is interrupted', async () => {
     const path = await file(text(generateHistory(KEYS)));
     const cut = await judgeFile(path, { signal: AbortSignal.abort() });
-    expect(cut).toMatchObject({ isWhole: false, verdict: { valid: 'unknown', torn: false } });
-    expect(await judgeFile(path)).toMatchObject({ isWhole: true, verdict: { valid: true } });
+    expect(cut).toMatchObject({ verdict: { valid: 'unknown', torn: false } });
+    expect(await judgeFile(path)).toMatchObject({ verdict: { valid: true } });
   });
 
   test('the verdict is invalid if a violation was found before the interruption', async () => {

@@ -256,6 +256,6 @@ describe('limits of the live judge', () => {
         for (const _ of judge.checkFinishedKeys(1e15));
       }
     };
-    expect(feedOn).toThrow(/key k\d was finished/);
+    expect(feedOn).toThrow(/invoked on the finished key k\d/);
   });
 });

@@ -213,11 +213,8 @@ export class LiveJudge {
       deadlineNs: begin + options.budgetNs,
     });
     for (const [i, { history, part }] of open.entries()) {
-      this.#finalizeKeyVerdict(
-        history,
-        defined(decided[i], 'an unfinished key has no result'),
-        part,
-      );
+      const result = defined(decided[i], 'an unfinished key has no result');
+      this.#finalizeKeyVerdict(history, result, part);
     }
     const counts = {
       operations: this.#completed + this.#crashed,

@@ -24,12 +24,8 @@ host.serve((task) => {
     const key = queue.order[at] as number;
     busy[lane] = key;
     try {
-      const proved = checkQueuedKey(
-        key,
-        keyTimeBudgetNs(queue, at, deadlineNs - now(), lanes),
-        task,
-      );
-      host.report({ key, proved });
+      const limitNs = keyTimeBudgetNs(queue, at, deadlineNs - now(), lanes);
+      host.report({ key, proved: checkQueuedKey(key, limitNs, task) });
     } catch {
       // The main thread rechecks the key and reports the error.
     }

@@ -38,6 +38,6 @@ test.each([
 
 test('an empty sample gives the interval [0, 1], and an invalid count is rejected', () => {
   expect(clopperPearsonInterval({ count: 0, of: 0 })).toEqual({ low: 0, high: 1 });
-  expect(() => shareAtMost({ count: 3, of: 2 })).toThrow('3 of 2');
+  expect(() => shareAtMost({ count: 3, of: 2 })).toThrow('3 occurrences in 2 runs');
   expect(() => lowerConfidenceBound({ count: -1, of: 2 })).toThrow(RangeError);
 });

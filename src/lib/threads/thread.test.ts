@@ -95,7 +95,7 @@ test('disposing of a thread stops it and rejects the pending request', async () 
 test('a second concurrent request to a thread is an invariant violation', async () => {
   await using thread = startThread().thread;
   const first = thread.request('wait').catch((error: unknown) => error);
-  await expect(thread.request('add')).rejects.toThrow('one request at a time');
+  await expect(thread.request('add')).rejects.toThrow('already has a pending request');
   await thread[Symbol.asyncDispose]();
   expect(await first).toMatchObject({ reason: 'disposed' });
 });
