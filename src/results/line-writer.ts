@@ -2,7 +2,6 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { assert } from '../lib/assert.ts';
 import { writeError } from './write-error.ts';
 
-/** The number of characters that are buffered before a write. */
 const WRITE_BUFFER_CHARS = 64 * 1024;
 const FLUSH_DELAY_MS = 20;
 
@@ -92,9 +91,7 @@ export class LineWriter implements Disposable {
     throw this.#failure;
   }
 
-  /**
-   * Flushes from the timer, where no caller could catch an error; the next call throws it instead.
-   */
+  /** No caller could catch an error in the timer, so the next call throws it instead. */
   #flushWithoutThrowing(): void {
     try {
       this.flush();

@@ -1,6 +1,6 @@
 import type { Json, Model, Operation } from '../../../checker/index.ts';
 import { canonicalJson } from '../../../checker/internal.ts';
-import { selectConclusiveReads } from './convergence.ts';
+import { selectConclusiveFinalReads } from './convergence.ts';
 import { isRead } from './relaxation.ts';
 import { RunningMaximum } from './running-maximum.ts';
 import type { KeyEvidence } from './violation.ts';
@@ -17,7 +17,7 @@ interface WriteWithObservers {
 }
 
 /** An operation that observed a value. Any write invoked after `appliedBy` replaced the value. */
-interface DiskObservationOfType {
+interface ValueObservation {
   readonly operation: Operation;
   readonly appliedBy: number;
   /** Like `appliedBy`, but for an acknowledged write, its completion, regardless of other reads. */
@@ -43,7 +43,7 @@ export function toUnconditionalWrites(
 }
 
 /** Finds register operations that missed a write, and classifies each missed write. */
-export function checkRegister(
+export function findRegisterViolations(
   operations: readonly Operation[],
   evidence: KeyEvidence,
 ): readonly Operation[] {
@@ -55,24 +55,20 @@ export function checkRegister(
   const dirtyReads = new Set<Operation>();
   for (const { operation, appliedBy } of observations) {
     const missed = [acknowledged, visible]
-      .map((candidates) => candidates.before(operation.invoke))
+      .map((candidates) => candidates.highestBefore(operation.invoke))
       .find((write) => write !== undefined && write.operation.invoke > appliedBy);
     if (missed === undefined || lost.has(missed)) continue;
-    const predicate = (): string => `missed ${evidence.describe(missed.operation)}`;
+    const predicate = (): string => `missed ${evidence.describeOperation(missed.operation)}`;
     if (isWriteRolledBack(missed, operation, evidence)) {
       for (const read of missed.observers.filter((each) => !dirtyReads.has(each))) {
         dirtyReads.add(read);
-        const by = evidence.describe(operation);
-        evidence.add(
-          'dirty-read',
-          read,
-          () => `observed an unacknowledged write that ${by} missed`,
-        );
+        const what = `observed an unacknowledged write that ${evidence.describeOperation(operation)} missed`;
+        evidence.addViolation('dirty-read', read, () => what);
       }
-    } else if (!isRead(operation)) evidence.add('lost-update', operation, predicate);
+    } else if (!isRead(operation)) evidence.addViolation('lost-update', operation, predicate);
     else {
       const kind = missed.lastSeen > operation.return ? 'stale-read' : 'stale-or-lost';
-      evidence.add(kind, operation, predicate);
+      evidence.addViolation(kind, operation, predicate);
     }
   }
   return operations.filter((each) => !(dirtyReads.has(each) && isRead(each)));
@@ -97,11 +93,11 @@ function isWriteRolledBack(
  */
 function findLostWrites(
   writes: readonly WriteWithObservers[],
-  observations: readonly DiskObservationOfType[],
+  observations: readonly ValueObservation[],
   evidence: KeyEvidence,
 ): ReadonlySet<WriteWithObservers> {
   const observers = observations.map(({ operation }) => operation);
-  const reads = new Set(selectConclusiveReads(observers, evidence));
+  const reads = new Set(selectConclusiveFinalReads(observers, evidence));
   const newest = observations
     .filter(({ operation }) => reads.has(operation))
     .toSorted(
@@ -116,8 +112,8 @@ function findLostWrites(
   const [first] = lost;
   if (first !== undefined) {
     const predicate = (): string =>
-      `is a final read and misses ${evidence.describe(first.operation)}`;
-    evidence.add('lost-write', newest.operation, predicate, lost.length);
+      `is a final read and misses ${evidence.describeOperation(first.operation)}`;
+    evidence.addViolation('lost-write', newest.operation, predicate, lost.length);
   }
   return new Set(lost);
 }
@@ -127,7 +123,7 @@ function matchWritesToReads(
   model: Model,
 ): {
   readonly writes: readonly WriteWithObservers[];
-  readonly observations: readonly DiskObservationOfType[];
+  readonly observations: readonly ValueObservation[];
 } {
   const group = (valueOf: (operation: Operation) => Json | undefined): Map<string, Operation[]> =>
     Map.groupBy(
@@ -157,8 +153,8 @@ function matchWritesToReads(
       (write) => write.operation.invoke,
       (write) => write.appliedBy,
     );
-    return observers.map((operation): DiskObservationOfType => {
-      const source = sources.before(operation.return);
+    return observers.map((operation): ValueObservation => {
+      const source = sources.highestBefore(operation.return);
       const appliedBy = source?.appliedBy ?? -1;
       const completedBy = source?.operation.outcome === 'ok' ? source.operation.return : appliedBy;
       return { operation, appliedBy, completedBy };

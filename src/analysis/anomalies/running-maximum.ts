@@ -1,3 +1,5 @@
+import { countValuesBelow } from '../../lib/binary-search.ts';
+
 /** Finds the highest-ranked item among all items before a given history position. */
 export class RunningMaximum<T> {
   readonly #positions: number[] = [];
@@ -14,13 +16,7 @@ export class RunningMaximum<T> {
     }
   }
 
-  before(position: number): T | undefined {
-    let [low, high] = [0, this.#positions.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#positions[middle] ?? Infinity) < position) low = middle + 1;
-      else high = middle;
-    }
-    return this.#items[low - 1];
+  highestBefore(position: number): T | undefined {
+    return this.#items[countValuesBelow(this.#positions, position) - 1];
   }
 }

@@ -37,7 +37,7 @@ const KIND_BY_ANOMALY_NAME: ReadonlyMap<string, AnomalyKind> = new Map([
 ]);
 
 /** The anomaly kinds that a lost transaction cannot cause. */
-const NON_DATA_LOSS_ANOMALIES: ReadonlySet<AnomalyKind> = new Set([
+const KINDS_UNRELATED_TO_LOST_WRITES: ReadonlySet<AnomalyKind> = new Set([
   'value-never-written',
   'duplicate',
   'failed-write-visible',
@@ -87,14 +87,14 @@ export function classifyTransactions(
     count: lost.length,
     explanation,
   };
-  const rest = recheckWithoutValues(gone, columns, result, limits);
+  const rest = recheckWithoutLostWrites(gone, columns, result, limits);
   if (rest === undefined) return [loss, ...reported];
-  const isIndependent = ({ kind }: Violation): boolean => NON_DATA_LOSS_ANOMALIES.has(kind);
+  const isIndependent = ({ kind }: Violation): boolean => KINDS_UNRELATED_TO_LOST_WRITES.has(kind);
   return [loss, ...reported.filter(isIndependent), ...rest.filter((each) => !isIndependent(each))];
 }
 
-/** One step of a transaction that writes or observes a value. Key and value are in canonical form. */
-interface TransactionKeyAccess extends Pick<Operation, 'id' | 'invoke' | 'return' | 'node'> {
+/** Key and value are canonical JSON. */
+interface TransactionWrite extends Pick<Operation, 'id' | 'invoke' | 'return'> {
   readonly key: string;
   readonly value: string;
 }
@@ -112,8 +112,8 @@ function toCanonicalValues(value: Json | undefined = null): readonly string[] {
 function findLostWrites(
   columns: Columns,
   { finalReadsNs, hasWeakReads }: FinalReadOptions,
-): { readonly lost: readonly TransactionKeyAccess[]; readonly gone: ReadonlySet<string> } {
-  const writes: TransactionKeyAccess[] = [];
+): { readonly lost: readonly TransactionWrite[]; readonly gone: ReadonlySet<string> } {
+  const writes: TransactionWrite[] = [];
   const finals = new Map<string, { nodes: Set<string | undefined>; values: Set<string> }>();
   let hasLists = false;
   const cursor = new Cursor(columns);
@@ -123,7 +123,7 @@ function findLostWrites(
       const key = canonicalJson(name);
       hasLists ||= stepType === 'append';
       if (stepType !== 'r')
-        writes.push({ id, invoke, return: end, node, key, value: canonicalJson(value) });
+        writes.push({ id, invoke, return: end, key, value: canonicalJson(value) });
       else if (outcome === 'ok' && invokeTime >= finalReadsNs) {
         const final = finals.get(key) ?? { nodes: new Set(), values: new Set() };
         final.nodes.add(node);
@@ -158,7 +158,7 @@ function findLostWrites(
  * Rechecks the history with an unknown outcome for every transaction that wrote or read a value in
  * `gone`. Returns undefined if the check did not finish.
  */
-function recheckWithoutValues(
+function recheckWithoutLostWrites(
   gone: ReadonlySet<string>,
   columns: Columns,
   { isolation }: IsolationResult,

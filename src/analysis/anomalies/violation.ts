@@ -1,6 +1,6 @@
 import type { Model, Operation } from '../../../checker/index.ts';
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import type { LeaderKillTest } from './leader-kills.ts';
+import type { FollowsLeaderKill } from './leader-kills.ts';
 
 /** The violations of one kind that one operation type (`f`) observed on one key. */
 export interface Violation {
@@ -16,6 +16,12 @@ export interface Violation {
   readonly followsLeaderKill?: true;
 }
 
+type KeyEvidenceOptions = Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
+  /** The start of the final reads; Infinity if the run had none. */
+  readonly finalReadsNs: number;
+  readonly followsLeaderKill?: FollowsLeaderKill;
+};
+
 /** The history of a key that is not linearizable, and the violations that were found in it so far. */
 export class KeyEvidence {
   readonly model: Model;
@@ -24,23 +30,15 @@ export class KeyEvidence {
   readonly failed: readonly Operation[];
   /** Whether the target admits that its reads may be stale. */
   readonly hasWeakReads: boolean;
-  readonly #finalReadsNs: number;
-  readonly #followsLeaderKill: LeaderKillTest | undefined;
+  readonly #options: KeyEvidenceOptions;
   readonly #violations = new Map<string, Violation>();
 
-  /** @param options.finalReadsNs - the start of the final reads; Infinity if the run had none */
-  constructor(
-    options: Pick<KeyEvidence, 'model' | 'key' | 'failed' | 'hasWeakReads'> & {
-      readonly finalReadsNs: number;
-      readonly followsLeaderKill?: LeaderKillTest;
-    },
-  ) {
+  constructor(options: KeyEvidenceOptions) {
     this.model = options.model;
     this.key = options.key;
     this.failed = options.failed;
     this.hasWeakReads = options.hasWeakReads;
-    this.#finalReadsNs = options.finalReadsNs;
-    this.#followsLeaderKill = options.followsLeaderKill;
+    this.#options = options;
   }
 
   get violations(): readonly Violation[] {
@@ -49,36 +47,35 @@ export class KeyEvidence {
 
   /** Returns empty evidence for the same key, in which no final read is assumed to be stale. */
   withStrongReads(): KeyEvidence {
-    const { model, key, failed } = this;
-    return new KeyEvidence({
-      model,
-      key,
-      failed,
-      hasWeakReads: false,
-      finalReadsNs: this.#finalReadsNs,
-    });
+    return new KeyEvidence({ ...this.#options, hasWeakReads: false });
   }
 
-  has(kind: AnomalyKind): boolean {
+  hasViolation(kind: AnomalyKind): boolean {
     return this.violations.some((violation) => violation.kind === kind);
   }
 
-  isFinal({ invokeTime, outcome }: Operation): boolean {
-    return outcome === 'ok' && invokeTime >= this.#finalReadsNs;
+  isInFinalReads({ invokeTime, outcome }: Operation): boolean {
+    return outcome === 'ok' && invokeTime >= this.#options.finalReadsNs;
   }
 
-  describe(operation: Operation): string {
+  describeOperation(operation: Operation): string {
     return `${this.model.describe(operation)} (line ${operation.id + 1})`;
   }
 
   /** Records violations shown by the operation `observer`; `predicate` describes what it did. */
-  add(kind: AnomalyKind, observer: Operation, predicate: () => string, count: number = 1): void {
-    const explain = (): string => `${this.describe(observer)} ${predicate()}`;
-    this.#countViolation(kind, observer.f, explain, count, this.#followsLeaderKill?.(observer));
+  addViolation(
+    kind: AnomalyKind,
+    observer: Operation,
+    predicate: () => string,
+    count: number = 1,
+  ): void {
+    const explain = (): string => `${this.describeOperation(observer)} ${predicate()}`;
+    const followsLeaderKill = this.#options.followsLeaderKill?.(observer);
+    this.#countViolation(kind, observer.f, explain, count, followsLeaderKill);
   }
 
   /** Counts one violation that the search proved without naming an operation. */
-  addForKey(kind: AnomalyKind, f: string | null, predicate: string): void {
+  addKeyViolation(kind: AnomalyKind, f: string | null, predicate: string): void {
     const subject = this.key === null ? 'the history' : `the history of ${this.key}`;
     this.#countViolation(kind, f, () => `${subject} ${predicate}`, 1);
   }

@@ -14,9 +14,10 @@ import {
 } from '../../../checker/linearizability.ts';
 import { strictMultiRegister, withProcessPerSession } from '../../../checker/internal.ts';
 import { parseLevel, normalizeName } from '../../../checker/startup.ts';
-import type { InitialStates, ReadHistory } from '../histories/read.ts';
+import type { InitialStates, LoadedHistory } from '../histories/read.ts';
 import { defined } from '../../lib/assert.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import { acceptsInitialStates } from './initial-states.ts';
 import { oneEventPerLine, type LineMapper } from './verdict.ts';
 
@@ -25,11 +26,11 @@ export interface HistoryWithModel {
   /** The name of the history in messages. */
   readonly name: string;
   /** The history, keyed as the model requires, with each drain expanded into dequeues. */
-  readonly history: ReadHistory;
+  readonly history: LoadedHistory;
   readonly model: Model;
   readonly isGuessed: boolean;
   /** The operations as recorded, if the history had drains. */
-  readonly recorded?: ReadHistory;
+  readonly recorded?: LoadedHistory;
 }
 
 export interface ModelChoice {
@@ -47,10 +48,10 @@ export interface ModelChoice {
  */
 export function bindModel(
   name: string,
-  recorded: ReadHistory,
+  recorded: LoadedHistory,
   choice: ModelChoice,
 ): HistoryWithModel {
-  const drained = expandDrains(recorded, choice.model);
+  const drained = expandDrainsToDequeues(recorded, choice.model);
   if (drained?.type === 'malformed') {
     const where = formatLocation(name, recorded, drained.position);
     throw malformedOperationError(where, drained.message, 'queue');
@@ -63,7 +64,7 @@ export function bindModel(
     model = strictMultiRegister;
   } else if (isGuessed && model.name === 'queue' && drained !== undefined) {
     // Jepsen drains a queue for its total-queue checker, which expects no order.
-    model = defined(MODELS.get('unordered-queue'), 'a built-in model');
+    model = defined(MODELS.get('unordered-queue'), 'the model unordered-queue is missing');
     remarks.push(
       'a queue history with drains is checked without ordering; to check FIFO order, pass --model queue',
     );
@@ -73,36 +74,32 @@ export function bindModel(
         'order of their elements',
     );
   }
-  const columns = catchModelFaults(name, read, model, () => {
-    const malformed = findMalformed(read.columns, model);
-    if (malformed !== undefined) {
-      throw malformedOperationError(
-        formatLocation(name, read, malformed.line - 1),
-        malformed.message,
-        model.name,
-      );
-    }
-    if (model.structure === 'reentrant-mutex') return withProcessPerSession(read.columns);
-    if (model.keyOf === undefined) return read.columns;
-    return withKeys(read.columns, (operation) => model.keyOf?.(operation) ?? '');
-  });
-  const history = { ...read, columns, remarks };
-  return { name, history, model, isGuessed, ...(drained && { recorded }) };
-}
-
-function catchModelFaults<T>(name: string, history: ReadHistory, model: Model, work: () => T): T {
   try {
-    return work();
+    const history = { ...read, columns: prepareColumns(name, read, model), remarks };
+    return { name, history, model, isGuessed, ...(drained && { recorded }) };
   } catch (cause) {
-    throw wrapModelFault(cause, { name, history, model });
+    throw modelFaultToUserError(cause, { name, history: read, model });
   }
 }
 
-/**
- * Converts a custom model's failure into an error that names the operation. Returns other errors as
- * is.
- */
-export function wrapModelFault(
+/** Validates the operations, and assigns their keys and processes as the model requires. */
+function prepareColumns(
+  name: string,
+  history: LoadedHistory,
+  model: Model,
+): LoadedHistory['columns'] {
+  const malformed = findMalformed(history.columns, model);
+  if (malformed !== undefined) {
+    const where = formatLocation(name, history, malformed.line - 1);
+    throw malformedOperationError(where, malformed.message, model.name);
+  }
+  if (model.structure === 'reentrant-mutex') return withProcessPerSession(history.columns);
+  if (model.keyOf === undefined) return history.columns;
+  return withKeys(history.columns, (operation) => model.keyOf?.(operation) ?? '');
+}
+
+/** Converts a custom model's failure, but no other error, into one that names the operation. */
+export function modelFaultToUserError(
   cause: unknown,
   { name, history, model }: Pick<HistoryWithModel, 'name' | 'history' | 'model'>,
 ): unknown {
@@ -112,17 +109,16 @@ export function wrapModelFault(
   return modelFaultError({ where, model: model.name, why: cause.message, cause });
 }
 
-export function createLineMapper({ lines }: ReadHistory): LineMapper {
+export function createLineMapper({ lines }: LoadedHistory): LineMapper {
   return lines === undefined ? oneEventPerLine : (index) => lines[index] ?? oneEventPerLine(index);
 }
 
-function formatLocation(name: string, history: ReadHistory, index: number): string {
+function formatLocation(name: string, history: LoadedHistory, index: number): string {
   return `${history.fileOf?.(index) ?? name}:${createLineMapper(history)(index)}`;
 }
 
 function malformedOperationError(where: string, message: string, model: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E104',
     what: `${where}: ${message}`,
     why: `the operation is not valid for the model ${model}`,
@@ -148,8 +144,7 @@ export function findModel(name: string): Model {
   const model = MODELS.values().find((its) => normalizeName(its.name) === plain);
   if (model !== undefined) return model;
   const level = parseLevel(name);
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E105',
     what: `unknown model "${name}"`,
     why: `known models: ${[...MODELS.keys()].join(', ')}; for transactions list-append, rw-register`,
@@ -166,7 +161,7 @@ export function findModel(name: string): Model {
  */
 export function guessModel(
   path: string,
-  { columns }: Pick<ReadHistory, 'columns'>,
+  { columns }: Pick<LoadedHistory, 'columns'>,
   states?: InitialStates,
 ): Model {
   const functions = new Set(columns.functions);
@@ -187,8 +182,7 @@ export function guessModel(
   const found = [...functions].join(', ');
   const foreign = [...functions].filter((f) => !models.some((each) => each.functions.includes(f)));
   const isForeign = foreign.length > 0;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E106',
     what: `${path}: no model supports ${isForeign ? foreign.join(', ') : `all of ${found}`}`,
     why:
@@ -208,8 +202,7 @@ export function modelFaultError(parts: {
   readonly why: string;
   readonly cause?: unknown;
 }): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E109',
     what: `${parts.where}: the model ${parts.model} failed on this operation`,
     why: parts.why,
@@ -219,9 +212,9 @@ export function modelFaultError(parts: {
 }
 
 /** A history in which each drain has been expanded into single dequeues. */
-interface DrainedHistory {
+interface HistoryWithExpandedDrains {
   readonly type: 'drained';
-  readonly history: ReadHistory;
+  readonly history: LoadedHistory;
   /** The number of drains that overlapped other operations on the same queue. */
   readonly overlappedDrains: number;
 }
@@ -230,10 +223,10 @@ interface DrainedHistory {
  * Expands each drain into dequeues. Returns undefined if there are no drains or `model` is not a
  * queue; `model` is undefined if it has yet to be inferred.
  */
-function expandDrains(
-  history: ReadHistory,
+function expandDrainsToDequeues(
+  history: LoadedHistory,
   model: Model | undefined,
-): DrainedHistory | MalformedDrain | undefined {
+): HistoryWithExpandedDrains | MalformedDrain | undefined {
   const isQueue = model?.structure === 'queue' || model?.structure === 'bag';
   if (model !== undefined && !isQueue) return undefined;
   const apart = withoutDrains(history.columns, history.events);

@@ -17,11 +17,6 @@ interface StaleReadCandidate {
   readonly stale: ReportedStaleRead;
 }
 
-export interface SelectedFailures extends Pick<JudgeVerdict, 'failures' | 'stale'> {
-  /** The number of invalid keys, including those omitted from `failures`. */
-  readonly keys: number;
-}
-
 /**
  * Selects the invalid keys that the verdict lists: the `REPORTED_FAILURES_MAX` keys that failed earliest,
  * and the key with the worst stale read. Keys may be added in any order.
@@ -38,12 +33,12 @@ export class FailureSelection {
   #staleReads = 0;
   #keys = 0;
 
-  /** The number of invalid keys so far. */
+  /** The number of invalid keys so far, including those that the verdict omits. */
   get keys(): number {
     return this.#keys;
   }
 
-  /** Only counts an invalid key that the verdict would omit. Returns false if it needs `add`. */
+  /** Counts an invalid key that the verdict would omit. Returns false if it needs `addFailure`. */
   countIfOmitted({ stuck, staleReads }: Extract<KeyVerdict, { readonly valid: false }>): boolean {
     const last = this.#first[REPORTED_FAILURES_MAX - 1]?.couldNotPlace.id ?? Infinity;
     if (stuck.operation.id < last || staleReads.length > 0) return false;
@@ -52,7 +47,7 @@ export class FailureSelection {
   }
 
   /** @param failure - must contain the `selectStaleReads` of its key */
-  add(failure: ReportedFailure): void {
+  addFailure(failure: ReportedFailure): void {
     this.#keys++;
     this.#staleReads += failure.staleReadsTotal;
     const bounded = { ...failure, staleReads: failure.staleReads.slice(0, LISTED_STALE_READS_MAX) };
@@ -69,20 +64,18 @@ export class FailureSelection {
   }
 
   /** @param windows - all faults of the history, with their final end times */
-  selected(windows: readonly FaultWindow[]): SelectedFailures {
+  buildSelection(windows: readonly FaultWindow[]): Pick<JudgeVerdict, 'failures' | 'stale'> {
     const headline = this.#acrossPartition ?? this.#mostStale;
     const listed = [...this.#first];
     if (headline !== undefined && !listed.includes(headline.failure)) {
       listed.splice(-1, 1, headline.failure);
     }
-    return {
-      keys: this.#keys,
-      failures: listed.map((failure) => withFaultEndTimes(failure, windows)),
-      stale: {
-        total: this.#staleReads,
-        worst: headline === undefined ? null : staleWithFaultEndTimes(headline.stale, windows),
-      },
-    };
+    const failures = listed.map((failure) => ({
+      ...withFaultEndTimes(failure, windows),
+      staleReads: failure.staleReads.map((stale) => withFaultEndTimes(stale, windows)),
+    }));
+    const worst = headline === undefined ? null : withFaultEndTimes(headline.stale, windows);
+    return { failures, stale: { total: this.#staleReads, worst } };
   }
 }
 
@@ -104,7 +97,7 @@ export function selectStaleReads(
   return sorted.filter((_, rank) => rank < LISTED_STALE_READS_MAX || rank === across);
 }
 
-/** Equally stale reads are ranked by their position, so that the order of `add` does not matter. */
+/** Equally stale reads are ranked by position, so that the order of the keys does not matter. */
 function pickStalerRead(
   a: StaleReadCandidate | undefined,
   b: StaleReadCandidate,
@@ -133,34 +126,17 @@ function isStaleAcrossPartition(
   );
 }
 
-function withFaultEndTimes(
-  failure: ReportedFailure,
-  windows: readonly FaultWindow[],
-): ReportedFailure {
-  return {
-    ...failure,
-    duringFaults: fillFaultEndTimes(failure.duringFaults, windows),
-    staleReads: failure.staleReads.map((stale) => staleWithFaultEndTimes(stale, windows)),
-  };
-}
-
-function staleWithFaultEndTimes(
-  stale: ReportedStaleRead,
-  windows: readonly FaultWindow[],
-): ReportedStaleRead {
-  return { ...stale, duringFaults: fillFaultEndTimes(stale.duringFaults, windows) };
-}
-
 /**
  * Fills in the end times of faults that were still active when their key was checked. Such a fault
  * ends after all operations on the key, so it still overlaps them.
  */
-function fillFaultEndTimes(
-  faults: readonly FaultWindow[],
+function withFaultEndTimes<T extends Pick<ReportedFailure, 'duringFaults'>>(
+  violation: T,
   windows: readonly FaultWindow[],
-): readonly FaultWindow[] {
-  return faults.map((fault) => ({
+): T {
+  const duringFaults = violation.duringFaults.map((fault) => ({
     ...fault,
     ...windows.find(({ start }) => start === fault.start),
   }));
+  return { ...violation, duringFaults };
 }

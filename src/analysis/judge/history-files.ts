@@ -6,10 +6,7 @@ import type { AnalysisBudget } from './analysis-budget.ts';
 import type { AnalysisRequest } from './analysis.ts';
 import { runInterruptibly } from './interruptible.ts';
 
-/**
- * The files of one history, which can be read several times with different options under one
- * budget.
- */
+/** The files of one history, which can be reread with different options under one budget. */
 export class HistoryFiles implements AsyncDisposable {
   readonly #inputs: HistoryInput[] = [];
   readonly #paths: readonly string[];
@@ -38,7 +35,7 @@ export class HistoryFiles implements AsyncDisposable {
 
   async open(): Promise<void> {
     for (const path of this.#paths) {
-      const input = await HistoryInput.open(path, this.#allowance.exclude);
+      const input = await HistoryInput.open(path, this.#allowance.excludeWaitTime);
       // After a signal, the caller may have disposed of this object while the file was opening.
       if (this.#isDisposed) await input[Symbol.asyncDispose]();
       else this.#inputs.push(input);
@@ -58,11 +55,8 @@ export class HistoryFiles implements AsyncDisposable {
     );
   }
 
-  /**
-   * Reads transactions with the fast reader. Returns undefined if it cannot handle the input or
-   * options.
-   */
-  async readFast(reading: HistoryReadSettings): Promise<TransactionReadResult | undefined> {
+  /** Returns undefined if the fast reader cannot handle the input or the options. */
+  async tryFastReader(reading: HistoryReadSettings): Promise<TransactionReadResult | undefined> {
     const [input] = this.#inputs;
     const { firstStates: _, ...options } = reading;
     const isPlain = Object.values(options).every((value) => value === undefined);

@@ -8,17 +8,12 @@ import {
   type Operation,
 } from '../../../checker/linearizability.ts';
 import { defined } from '../../lib/assert.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import type { InitialState, InitialStates } from '../histories/read.ts';
 import { MEMORY_BYTES_MAX } from './analysis-budget.ts';
-import { InitialCellStates, formatKeys, noteUnusedKeys } from './cell-states.ts';
-import {
-  partitionByKey,
-  getKeyTable,
-  makeUnsearchedVerdict,
-  type KeyPartition,
-} from './key-partition.ts';
-import { makeResultWithoutSearch, type KeyResult } from './prove.ts';
+import { InitialCellStates, formatKeys, makeUnusedKeysNote } from './cell-states.ts';
+import { partitionByKey, getKeyTable, type KeyPartition } from './key-partition.ts';
+import { makeUnsearchedResult, type KeyResult } from './prove.ts';
 
 /** The memory that one operation occupies in columnar storage. */
 const BYTES_PER_OPERATION = 56;
@@ -36,10 +31,10 @@ export interface InitializedHistory {
   versions(object: number): readonly KeyPartition[];
   readonly remarks: readonly string[];
   /** Selects the version whose verdict counts for each object, given one result per partition. */
-  choose(proved: readonly KeyResult[]): readonly KeyVariantResult[];
+  chooseResults(proved: readonly KeyResult[]): readonly PartitionWithResult[];
 }
 
-export interface KeyVariantResult {
+export interface PartitionWithResult {
   readonly part: KeyPartition;
   readonly proved: KeyResult;
 }
@@ -60,10 +55,17 @@ export function applyInitialStates(
 ): InitializedHistory {
   const objects = partitionByKey(grouped);
   if (states.all === undefined && (states.byKey?.size ?? 0) === 0) {
-    const choose = (proved: readonly KeyResult[]): readonly KeyVariantResult[] =>
-      objects.map((part, i) => ({ part, proved: defined(proved[i], 'every key has a verdict') }));
+    const chooseResults = (proved: readonly KeyResult[]): readonly PartitionWithResult[] =>
+      objects.map((part, i) => ({ part, proved: defined(proved[i], 'a key has no verdict') }));
     const versions = (object: number): readonly KeyPartition[] => objects.slice(object, object + 1);
-    return { grouped, parts: objects, objects: objects.length, versions, remarks: [], choose };
+    return {
+      grouped,
+      parts: objects,
+      objects: objects.length,
+      versions,
+      remarks: [],
+      chooseResults,
+    };
   }
   const versions: BegunPart[] = [];
   /** The end index of each object's versions in `versions`. */
@@ -75,7 +77,7 @@ export function applyInitialStates(
     const state = (key === undefined ? undefined : states.byKey?.get(key)) ?? states.all;
     const operations = (): readonly Operation[] => getKeyTable(grouped, part).operations();
     const ofCells = model.begins?.ofCells?.((cell) => {
-      const its = cells.of(cell, state) ?? { type: 'known', state: null };
+      const its = cells.stateOfCell(cell, state) ?? { type: 'known', state: null };
       return its.type === 'known' ? its.state : undefined;
     }, operations());
     const all = ofCells === undefined ? listInitialStates(model, state, operations) : [ofCells];
@@ -96,22 +98,19 @@ export function applyInitialStates(
     objects: objects.length,
     versions: (object) => parts.slice(object === 0 ? 0 : ends[object - 1], ends[object]),
     remarks: [
-      ...noteUnusedKeys(states, new Set([...objects.map(({ key }) => key), ...cells.used])),
-      ...noteTooManyStates(objects, tooMany),
+      ...makeUnusedKeysNote(states, new Set([...objects.map(({ key }) => key), ...cells.used])),
+      ...makeTooManyStatesNote(objects, tooMany),
     ],
-    choose: (proved) =>
+    chooseResults: (proved) =>
       objects.map((_, object) => {
         const from = object === 0 ? 0 : (ends[object - 1] ?? 0);
         const all = parts.slice(from, ends[object]).map((part, i) => ({
           part,
-          proved: defined(proved[from + i], 'every partition has a verdict'),
+          proved: defined(proved[from + i], 'a key partition has no verdict'),
         }));
-        const best = all.reduce((one, other) => (takesPrecedence(other, one) ? other : one));
+        const best = all.reduce((a, b) => (verdictOutranks(b.proved, a.proved) ? b : a));
         if (!tooMany.has(object) || best.proved.verdict.valid !== false) return best;
-        return {
-          part: best.part,
-          proved: makeResultWithoutSearch(makeUnsearchedVerdict(best.part, 'memory')),
-        };
+        return { part: best.part, proved: makeUnsearchedResult(best.part, 'memory') };
       }),
   };
 }
@@ -136,8 +135,7 @@ function listInitialStates(
   if (state === undefined) return [[]];
   const { begins, name } = model;
   if (begins === undefined) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E276',
       what: `the model ${name} does not support --initial`,
       why: 'objects of this model have a fixed initial state',
@@ -147,8 +145,7 @@ function listInitialStates(
   if (state.type === 'unknown') return begins.any(operations());
   const prefix = begins.at(state.state, operations);
   if (typeof prefix !== 'string') return [prefix];
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E276',
     what: `--initial ${JSON.stringify(state.state)} is not a valid state of the model ${name}`,
     why: prefix,
@@ -160,10 +157,7 @@ function listInitialStates(
  * Whether the first version's verdict takes precedence: valid over unknown over invalid. Among
  * invalid versions, the one that failed latest in the history is reported.
  */
-function takesPrecedence(
-  { proved: a }: KeyVariantResult,
-  { proved: b }: KeyVariantResult,
-): boolean {
+function verdictOutranks(a: KeyResult, b: KeyResult): boolean {
   const rank = ({ verdict }: KeyResult): number =>
     verdict.valid === true ? 2 : verdict.valid === 'unknown' ? 1 : 0;
   if (rank(a) !== rank(b)) return rank(a) > rank(b);
@@ -171,7 +165,7 @@ function takesPrecedence(
   return a.verdict.stuck.operation.return > b.verdict.stuck.operation.return;
 }
 
-function noteTooManyStates(
+function makeTooManyStatesNote(
   objects: readonly KeyPartition[],
   tooMany: ReadonlySet<number>,
 ): readonly string[] {

@@ -1,4 +1,4 @@
-import type { Operation } from '../../../checker/index.ts';
+import { type Operation, Table } from '../../../checker/index.ts';
 import type { KeyPartition } from './key-partition.ts';
 import type { KeyResult } from './prove.ts';
 
@@ -29,7 +29,7 @@ export class KeyHistory {
   }
 
   /** Records an invocation and returns its slot. */
-  begin(): number {
+  recordInvocation(): number {
     this.#pending++;
     return this.#slots.push(undefined) - 1;
   }
@@ -38,21 +38,24 @@ export class KeyHistory {
    * @param operation - undefined if the operation failed
    * @param refused - the failed operation, if it may help to explain a violation
    */
-  end(slot: number, operation: Operation | undefined, refused?: Operation): void {
+  recordCompletion(slot: number, operation: Operation | undefined, refused?: Operation): void {
     if (refused !== undefined) this.#refused.push(refused);
     this.#pending--;
     this.#slots[slot] = operation;
     this.hasNewCompletions = true;
   }
 
-  /** The failed operations whose effect another operation might have observed. */
-  get refused(): readonly Operation[] {
-    return this.#refused;
-  }
-
   /** @param pending - stand-ins for pending operations, by slot; those without one are omitted */
-  operations(pending?: ReadonlyMap<number, Operation>): readonly Operation[] {
+  toPartition(pending?: ReadonlyMap<number, Operation>): KeyPartition {
     const all = this.#slots.map((operation, slot) => operation ?? pending?.get(slot));
-    return all.filter((operation) => operation !== undefined);
+    const operations = all.filter((operation) => operation !== undefined);
+    return {
+      key: operations[0]?.key,
+      operations: operations.length,
+      firstId: operations[0]?.id ?? 0,
+      firstTime: operations[0]?.invokeTime ?? 0,
+      table: () => Table.of(operations, this.#refused),
+      completions: () => operations.filter((each) => each.outcome === 'ok').length,
+    };
   }
 }

@@ -6,21 +6,18 @@ import { assertNever, defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { Host } from '../../lib/threads/host.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
-import { monotonicNs as now } from './analysis-budget.ts';
+import { monotonicNs as now, YIELD_INTERVAL_NS } from './analysis-budget.ts';
 import { findModel } from './choose-model.ts';
 import { LiveJudge } from './live-judge.ts';
 import type { LiveThread } from './background-judge.ts';
 
 const READ_CHUNK_BYTES = 256 * 1024;
-/** The interval for polling the file for new data. */
 const FILE_POLL_INTERVAL_MS = 100;
-const UNFINISHED_CHECK_INTERVAL_NS = SECOND;
+const OPEN_KEY_CHECK_INTERVAL_NS = SECOND;
 /** The time budget per finished key. It is shorter while unread data is waiting, to keep up. */
 const KEY_BUDGET_NS = SECOND;
-const BACKLOG_KEY_BUDGET_NS = 50 * MILLISECOND;
+const KEY_BUDGET_WHEN_BEHIND_NS = 50 * MILLISECOND;
 const PROGRESS_INTERVAL_NS = 500 * MILLISECOND;
-/** The interval for yielding to the event loop, which bounds the delay of messages. */
-const YIELD_INTERVAL_NS = 20 * MILLISECOND;
 /**
  * The checker runs at a lower priority so that it does not slow down the clients and the store. It
  * needs a seventh of a core to keep up with 30,000 requests per second, and at this nice value it
@@ -32,7 +29,7 @@ const OS_NICENESS_MAX = 19;
 const host = new Host<LiveThread>();
 const { path, model, isWatching } = host.data;
 const interruption = new AbortController();
-const woken = { end: undefined as Extract<LiveThread['notice'], { type: 'end' }> | undefined };
+const received: { end?: Extract<LiveThread['notice'], { type: 'end' }> } = {};
 let wake = new AbortController();
 
 const judge = new LiveJudge({
@@ -45,10 +42,10 @@ const judge = new LiveJudge({
 function handleNotice(notice: LiveThread['notice']): void {
   switch (notice.type) {
     case 'finished':
-      judge.finished(notice.key, notice.line);
+      judge.markKeyFinished(notice.key, notice.line);
       break;
     case 'end':
-      woken.end = notice;
+      received.end = notice;
       wake.abort();
       break;
     case 'interrupt':
@@ -71,13 +68,13 @@ function lowerThreadPriority(): void {
 
 async function waitForNextPoll(): Promise<void> {
   wake = new AbortController();
-  if (woken.end === undefined) {
+  if (received.end === undefined) {
     await setTimeout(FILE_POLL_INTERVAL_MS, undefined, { signal: wake.signal }).catch(() => {});
   }
 }
 
 /** Runs the work in slices, handling messages and reporting progress in between. */
-async function runInTimeSlices(work: Generator<void, void>): Promise<void> {
+async function runInTimeSlices(work: Generator<unknown, void>): Promise<void> {
   let turnEnds = now() + YIELD_INTERVAL_NS;
   for (const _ of work) {
     if (interruption.signal.aborted) return;
@@ -93,7 +90,7 @@ const buffer = Buffer.allocUnsafe(READ_CHUNK_BYTES);
 /** Reads the next chunk of the file. Returns true if more data may be available. */
 function readNextChunk(file: number): boolean {
   const length = readSync(file, buffer, 0, READ_CHUNK_BYTES, null);
-  judge.push(buffer.subarray(0, length));
+  judge.pushChunk(buffer.subarray(0, length));
   return length === READ_CHUNK_BYTES;
 }
 
@@ -102,7 +99,7 @@ async function waitForFile(): Promise<number> {
     try {
       return openSync(path, 'r');
     } catch (error) {
-      if (woken.end !== undefined) throw error;
+      if (received.end !== undefined) throw error;
       await waitForNextPoll();
     }
   }
@@ -118,12 +115,14 @@ function reportCounts(): void {
 
 async function checkGrowingHistory(file: number): Promise<void> {
   let nextCheckNs = 0;
-  while (woken.end === undefined) {
+  while (received.end === undefined) {
     const isBehind = readNextChunk(file);
-    await runInTimeSlices(judge.decideFinished(isBehind ? BACKLOG_KEY_BUDGET_NS : KEY_BUDGET_NS));
+    await runInTimeSlices(
+      judge.checkFinishedKeys(isBehind ? KEY_BUDGET_WHEN_BEHIND_NS : KEY_BUDGET_NS),
+    );
     if (isWatching && now() >= nextCheckNs) {
-      await runInTimeSlices(judge.decideUnfinished());
-      nextCheckNs = now() + UNFINISHED_CHECK_INTERVAL_NS;
+      await runInTimeSlices(judge.checkUnfinishedKeys());
+      nextCheckNs = now() + OPEN_KEY_CHECK_INTERVAL_NS;
     }
     reportCounts();
     if (isBehind) await setImmediate();
@@ -132,7 +131,10 @@ async function checkGrowingHistory(file: number): Promise<void> {
 }
 
 async function computeFinalVerdict(file: number): Promise<JudgeVerdict> {
-  const { budgetNs, memoryBytesMax } = defined(woken.end, 'the end notice was received');
+  const { budgetNs, memoryBytesMax } = defined(
+    received.end,
+    'the final check began before the end of the history',
+  );
   const { signal } = interruption;
   let leftNs = budgetNs;
   let isWhole = false;
@@ -140,7 +142,7 @@ async function computeFinalVerdict(file: number): Promise<JudgeVerdict> {
     isWhole = !readNextChunk(file);
     if (isWhole) break;
     const begin = now();
-    await runInTimeSlices(judge.decideFinished(BACKLOG_KEY_BUDGET_NS));
+    await runInTimeSlices(judge.checkFinishedKeys(KEY_BUDGET_WHEN_BEHIND_NS));
     leftNs -= now() - begin;
     reportCounts();
     await setImmediate();

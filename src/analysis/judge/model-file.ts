@@ -2,7 +2,8 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { ModelFault, modelOf, type Model, type ModelWatch } from '../../../checker/index.ts';
 import { errorMessage } from '../../lib/text.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
 
 /** Resolves `gong/checker` to this installation, wherever the model file is located. */
@@ -62,13 +63,15 @@ function validateModelExport(exported: unknown): string | undefined {
   const missing = REQUIRED_MODEL_MEMBERS.filter((name) => members[name] === undefined);
   if (missing.length > 0) return `the model lacks ${missing.join(', ')}`;
   const { name, functions, step } = members;
-  if (typeof name !== 'string') return 'name must be a string';
-  if (typeof step !== 'function') return 'step must be a function';
+  if (typeof name !== 'string') return 'the member "name" must be a string';
+  if (typeof step !== 'function') return 'the member "step" must be a function';
   const areNames = Array.isArray(functions) && functions.every((f) => typeof f === 'string');
-  if (!areNames || functions.length === 0) return 'functions must be a non-empty array of strings';
+  if (!areNames || functions.length === 0)
+    return 'the member "functions" must be a non-empty array of strings';
   for (const [member, type] of Object.entries(OPTIONAL_MODEL_MEMBERS)) {
     const value = members[member];
-    if (value !== undefined && typeof value !== type) return `${member} must be a ${type}`;
+    if (value !== undefined && typeof value !== type)
+      return `the member "${member}" must be a ${type}`;
   }
   const known = [...REQUIRED_MODEL_MEMBERS, ...Object.keys(OPTIONAL_MODEL_MEMBERS)];
   const unknown = Object.keys(members).find((member) => !known.includes(member));
@@ -79,8 +82,7 @@ function validateModelExport(exported: unknown): string | undefined {
 }
 
 function modelLoadError(modelPath: string, why: string, cause?: unknown): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E265',
     what: `cannot load the model ${modelPath}`,
     why,
@@ -90,8 +92,7 @@ function modelLoadError(modelPath: string, why: string, cause?: unknown): UserEr
 }
 
 function invalidModelError(modelPath: string, why: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E266',
     what: `${modelPath} does not export a valid model`,
     why,

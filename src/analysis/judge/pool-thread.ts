@@ -9,14 +9,14 @@ import {
   type PoolThreadProtocol,
   type PoolTask,
 } from './pool.ts';
-import { prove, makeResultWithoutSearch, type KeyResult } from './prove.ts';
+import { prove, makeUnsearchedResult, type KeyResult } from './prove.ts';
 import { restoreSharedHistory } from './shared-history.ts';
-import { isInterrupted, timeShareNs, claimNextKey } from './work-queue.ts';
+import { isInterrupted, keyTimeBudgetNs, claimNextKey } from './work-queue.ts';
 
 const host = new Host<PoolThreadProtocol>();
-const { history, busy, lane, engine, isVerified, explainNs, model: modelName } = host.data;
+const { history, busy, lane, model: modelName } = host.data;
 const grouped = restoreSharedHistory(history);
-const model = defined(MODELS.get(modelName), 'the model was looked up by this name');
+const model = defined(MODELS.get(modelName), 'the pool worker received an unknown model name');
 
 host.serve((task) => {
   const { queue, deadlineNs, lanes } = task;
@@ -24,8 +24,8 @@ host.serve((task) => {
     const key = queue.order[at] as number;
     busy[lane] = key;
     try {
-      const proved = checkQueuedKey(key, timeShareNs(queue, at, deadlineNs - now(), lanes), task);
-      host.report({ key, proved });
+      const limitNs = keyTimeBudgetNs(queue, at, deadlineNs - now(), lanes);
+      host.report({ key, proved: checkQueuedKey(key, limitNs, task) });
     } catch {
       // The main thread rechecks the key and reports the error.
     }
@@ -40,14 +40,12 @@ function checkQueuedKey(
 ): KeyResult {
   const table = getKeyTable(grouped, key);
   const budget = { now, memoryBytesMax, deadlineNs: now() + limitNs };
-  const proving = prove(table, model, budget, { engine, isVerified, explainNs });
+  const proving = prove(table, model, budget, host.data);
   for (;;) {
     const step = proving.next();
     if (step.done === true) return step.value;
     if (!isInterrupted(queue)) continue;
-    const progress = { completionsProven: 0, completions: table.completed };
-    const common = { key: table.key, operations: table.size, progress };
-    const reason = 'interrupted';
-    return makeResultWithoutSearch({ ...common, valid: 'unknown', engine: undefined, reason });
+    const part = { key: table.key, operations: table.size, completions: () => table.completed };
+    return makeUnsearchedResult(part, 'interrupted');
   }
 }

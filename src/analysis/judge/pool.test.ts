@@ -30,7 +30,7 @@ function setUpPool({ model, parts, grouped }: KeyedHistory, change: Partial<Pool
   const keys = parts.map((_, key) => key);
   const queue = createWorkQueue(keys, (key) => parts[key]?.operations ?? 0, true);
   const begin = (leftNs: number): void =>
-    pool.begin({ queue, leftNs, lanes: 2, memoryBytesMax: GIBIBYTE });
+    pool.startWorkers({ queue, lanes: 2, memoryBytesMax: GIBIBYTE }, leftNs);
   return { pool, answers, queue, begin };
 }
 
@@ -79,7 +79,7 @@ test('pool workers take no more keys after an interruption', async () => {
   using _pool = pool;
   interruptQueue(queue);
   begin(1_000 * SECOND);
-  pool.stopSoon();
+  pool.shortenWorkerTimeouts();
   await pool.waitUntilIdle();
   expect(answers.size).toBe(0);
 });
@@ -91,7 +91,7 @@ test('a pool can process several queues in sequence', async () => {
   await pool.waitUntilIdle();
   answers.clear();
   const again: WorkQueue = createWorkQueue([3, 1], () => 1, false);
-  pool.begin({ queue: again, leftNs: 1_000 * SECOND, lanes: 2, memoryBytesMax: GIBIBYTE });
+  pool.startWorkers({ queue: again, lanes: 2, memoryBytesMax: GIBIBYTE }, 1_000 * SECOND);
   await pool.waitUntilIdle();
   expect(new Set(answers.keys())).toEqual(new Set([1, 3]));
 });
@@ -126,7 +126,7 @@ describe('pool worker failures', () => {
     begin(1_000 * SECOND);
     while (operationsLeft(queue) !== queue.operationsFrom[2]) await setTimeout(5);
     interruptQueue(queue);
-    pool.stopSoon();
+    pool.shortenWorkerTimeouts();
     await pool.waitUntilIdle();
     expect([...pool.fatalKeys]).toEqual(
       expect.arrayContaining([

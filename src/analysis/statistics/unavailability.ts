@@ -1,14 +1,13 @@
 import type { FaultInterval } from './phase.ts';
 import { intersectIntervals, makeInterval, type TimeInterval } from './time-interval.ts';
 
-/** The minimum length of an unavailability window. */
 export const OUTAGE_WINDOW_NS_MIN = 500_000_000;
 /** The maximum number of windows that are listed. The longest are kept. */
 export const LISTED_WINDOWS_MAX = 100;
 /** The number of recent gaps that stay open for operations that were in flight during them. */
 const RECENT_GAPS_MAX = 64;
 /** A window is attributed to a fault that healed at most this long before the window began. */
-const ATTRIBUTION_AFTER_HEAL_NS = 10_000_000_000;
+const FAULT_ATTRIBUTION_WINDOW_NS = 10_000_000_000;
 
 /** The fault that an unavailability window is attributed to. */
 export interface AttributedFault {
@@ -65,9 +64,7 @@ export class UnavailabilityTracker {
   #gap: GapBetweenSuccesses;
   /** The closed gaps that may still be corrected, in time order. */
   readonly #recent: GapBetweenSuccesses[] = [];
-  /**
-   * The longest unavailable interval so far. A gap that is no longer cannot contain a longer one.
-   */
+  /** The longest unavailable interval so far. Only a longer gap can contain a longer one. */
   #longestKnownNs = 0;
   readonly #accumulator: WindowAccumulator;
   #hasOperations = false;
@@ -161,12 +158,8 @@ function extendGapWaitTime(gap: GapBetweenSuccesses, fromNs: number): boolean {
   return true;
 }
 
-function findUnavailableIntervals({
-  endNs,
-  failedFromNs,
-  failedToNs,
-  waitedFromNs,
-}: GapBetweenSuccesses): TimeInterval[] {
+function findUnavailableIntervals(gap: GapBetweenSuccesses): TimeInterval[] {
+  const { endNs, failedFromNs, failedToNs, waitedFromNs } = gap;
   const failed = failedFromNs < failedToNs ? makeInterval(failedFromNs, failedToNs) : undefined;
   const waited = waitedFromNs < endNs ? makeInterval(waitedFromNs, endNs) : undefined;
   if (failed === undefined || waited === undefined) {
@@ -242,7 +235,7 @@ function attributeFault(
       intersectIntervals(window, makeInterval(of.beganNs, healedNs))?.durationNs ?? 0;
     if (sharedNs > (during?.sharedNs ?? 0)) during = { of, sharedNs };
     const isBefore =
-      healedNs <= window.startNs && window.startNs - healedNs <= ATTRIBUTION_AFTER_HEAL_NS;
+      healedNs <= window.startNs && window.startNs - healedNs <= FAULT_ATTRIBUTION_WINDOW_NS;
     if (isBefore && healedNs > (after?.healedNs ?? -Infinity)) after = { of, healedNs };
   }
   const of = during?.of ?? after?.of;

@@ -6,7 +6,8 @@ import {
   type TransactionReadResult,
   convertToTransactions,
 } from '../../histories/transactions.ts';
-import { UserError } from '../../../lib/user-error.ts';
+import { usageError } from '../../../lib/failure-message.ts';
+import type { UserError } from '../../../lib/user-error.ts';
 import type { IsolationInterpretation } from '../../../results/interpretation.ts';
 import { STRICT_SERIALIZABLE } from '../interpretation.ts';
 import {
@@ -19,16 +20,16 @@ import {
 import type { HistoryFiles } from '../history-files.ts';
 import { inferZeroMeaning, needsMultiRegisterModel } from './shape.ts';
 import type { Json } from '../../../../checker/index.ts';
-import { InitialCellStates, noteUnusedKeys } from '../cell-states.ts';
+import { InitialCellStates, makeUnusedKeysNote } from '../cell-states.ts';
 
 /** A transaction history that is ready for isolation checking. */
 export interface LoadedTransactions {
   readonly type: 'transactions';
   readonly interpretation: IsolationInterpretation;
   readonly read: TransactionReadResult;
-  withSlack(slackNs: number): Promise<TransactionReadResult>;
+  withClockError(slackNs: number): Promise<TransactionReadResult>;
   /** Whether the file format treats a nil read as "unknown value", unlike the isolation checker. */
-  overridesNil(): Promise<boolean>;
+  formatReadsNilAsUnknown(): Promise<boolean>;
   /** Loads the same history as operations of the model `multi-register`. */
   asOperations(): Promise<LoadedOperations>;
 }
@@ -51,16 +52,12 @@ export async function loadTransactions(
     ...((await logs.isNilUnknown(reading)) && { nil: 'absent' }),
     ...(isRequired && { isTransactional: true }),
   });
-  const convert = (
-    merged: MergedHistory,
-    slackNs: number,
-  ): ReturnType<typeof convertToTransactions> =>
-    convertToTransactions(
-      guard(() => merged.ordered(slackNs)),
-      guard,
-    );
+  const convert = (merged: MergedHistory, slackNs: number) => {
+    const ordered = guard(() => merged.orderByTime(slackNs));
+    return convertToTransactions(ordered, guard);
+  };
   let hasEventKeys = false;
-  let read = await logs.readFast(reading);
+  let read = await logs.tryFastReader(reading);
   if (read === undefined) {
     const merged = await logs.read(await byElle());
     if (!isRequired && merged.shape?.isTransactional !== true)
@@ -78,7 +75,7 @@ export async function loadTransactions(
     const hasModelFlag = engine !== undefined || reading.nil === 'unknown';
     if (
       hasModelFlag ||
-      guard(() => needsMultiRegisterModel(name, history, { reading, hasEventKeys }))
+      guard(() => needsMultiRegisterModel(name, history, reading, hasEventKeys))
     ) {
       const isZeroValue =
         inferZeroMeaning(history) === 'value' && !(await logs.isNilUnknown(reading));
@@ -89,12 +86,12 @@ export async function loadTransactions(
     type: 'transactions',
     interpretation: chooseIsolationCheck(request, read, isRequired),
     read: withInitialState(read, reading.firstStates, hasEventKeys),
-    async withSlack(slackNs) {
+    async withClockError(slackNs) {
       const apart = await convert(await logs.read(await byElle()), slackNs);
       if ('message' in apart) throw notTransactionsError(name, apart);
       return withInitialState(apart, reading.firstStates, hasEventKeys);
     },
-    overridesNil: () => logs.isNilUnknown(reading),
+    formatReadsNilAsUnknown: () => logs.isNilUnknown(reading),
     asOperations: async () =>
       loadOperationsForModel(logs, request, await byElle(), { isZeroValue: true }),
   };
@@ -112,8 +109,7 @@ function chooseIsolationCheck(
   if (engine !== undefined) throw inapplicableFlagError('--engine', name);
   if (request.reading.nil === 'unknown') throw inapplicableFlagError('--nil unknown', name);
   if (history.appended.length > 0 && (choice.objects ?? objects) !== objects) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E392',
       what: `--model names a workload on ${choice.objects}, but ${name} has transactions on ${objects}`,
       why: 'list-append appends to lists, and rw-register writes registers',
@@ -124,18 +120,12 @@ function chooseIsolationCheck(
   if (!hasRealTime && includesIsolation(isolation, 'strong-snapshot-isolation')) {
     throw noRealTimeError(name, isolation);
   }
-  return {
-    type: 'isolation',
-    isolation,
-    objects,
-    hasRealTime,
-    decidedBy: isRequired ? 'user' : 'shape',
-  };
+  const decidedBy = isRequired ? 'user' : 'shape';
+  return { type: 'isolation', isolation, objects, hasRealTime, decidedBy };
 }
 
 function inapplicableFlagError(flag: string, name: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E392',
     what: `${flag} does not apply to ${name}, whose transactions are checked for isolation`,
     why: 'the flag applies only to linearizability checks',
@@ -164,28 +154,24 @@ function withInitialState(
     const [database, cell] = hasEventKeys ? (name as readonly [string, Json]) : [undefined, name];
     const own = database === undefined ? undefined : states.byKey?.get(database);
     if (database !== undefined) cells.used.add(database);
-    const first = cells.of(cell, own ?? states.all, !hasRegisters);
+    const first = cells.stateOfCell(cell, own ?? states.all, !hasRegisters);
     if (first?.type === 'unknown') initial.set(key, 'unknown');
     if (first?.type !== 'known' || first.state === null) continue;
     const { state } = first;
     if (!hasRegisters && !Array.isArray(state)) throw notAListError(state);
     const elements = hasRegisters ? [state] : (state as readonly Json[]);
-    if (elements.length > 0)
-      initial.set(
-        key,
-        elements.map((element) => values.id(element)),
-      );
+    const ids = elements.map((element) => values.id(element));
+    if (ids.length > 0) initial.set(key, ids);
   }
-  const remarks = [...read.remarks, ...noteUnusedKeys(states, cells.used)];
+  const remarks = [...read.remarks, ...makeUnusedKeysNote(states, cells.used)];
   return { ...read, history: { ...history, initial }, remarks };
 }
 
 function notAListError(state: Json): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E276',
     what: `--initial ${JSON.stringify(state)} is not a list`,
-    why: 'the transactions append to lists',
+    why: 'the transactions append to lists, so each initial state must be a list',
     fix: "pass a list, such as --initial '[0]' or --initial 'x=[1,2]'",
   });
 }
