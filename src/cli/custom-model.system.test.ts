@@ -51,6 +51,14 @@ test.each([
   expect(verdict).toMatchObject({ valid, model });
 });
 
+test('a check with a custom model gives no verdict if its signal is already aborted', async () => {
+  const options = { ...LIMITS, signal: AbortSignal.abort() };
+  const valid = await judgeBy(QUEUE, `${EXAMPLES}/bounded-queue.ts`, options).then(
+    ({ verdict }) => verdict.valid,
+  );
+  expect(valid).toBe('unknown');
+});
+
 test('checking with a custom model reports read progress', async () => {
   const read: number[] = [];
   const onRead = ({ position }: { readonly position: number }): void => void read.push(position);

@@ -18,7 +18,8 @@ type IsolationLevelFields = Partial<Pick<IsolationResult, 'levels' | 'strongest'
  * become `unknown`, so that a script that tests `valid` does not pass.
  */
 export function toPublishedVerdict<
-  Verdict extends VerdictSummary & IsolationLevelFields & { readonly transactions?: VerdictSummary & IsolationLevelFields },
+  Verdict extends VerdictSummary &
+    IsolationLevelFields & { readonly transactions?: VerdictSummary & IsolationLevelFields },
 >(verdict: Verdict): Verdict {
   if (!isVacuouslyValid(verdict)) return verdict;
   const { levels, transactions } = verdict;

@@ -93,14 +93,20 @@ export async function createComparisonDir(
   return { root, folders };
 }
 
-async function createUniqueDirectory({ resultsDir, suite, seed, startedAt }: RunDirRequest): Promise<string> {
+async function createUniqueDirectory({
+  resultsDir,
+  suite,
+  seed,
+  startedAt,
+}: RunDirRequest): Promise<string> {
   const parent = join(resultsDir, toSafeFileName(suite));
   const name = `${formatUtcDirName(startedAt)}-${toSafeFileName(seed)}`;
   let root = join(parent, name);
   try {
     await makeDirectories(parent);
     for (let attempt = 2; !(await tryCreateDirectory(root)); attempt++) {
-      if (attempt > UNIQUE_NAME_TRIES_MAX) throw new Error(`${UNIQUE_NAME_TRIES_MAX} directories with this name already exist`);
+      if (attempt > UNIQUE_NAME_TRIES_MAX)
+        throw new Error(`${UNIQUE_NAME_TRIES_MAX} directories with this name already exist`);
       root = join(parent, `${name}-${attempt}`);
     }
     return root;

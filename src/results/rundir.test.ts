@@ -15,7 +15,13 @@ import { setTimeout } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type ClusterEvent, ClusterLog, readClusterLog } from './cluster-log.ts';
 import { LineWriter } from './line-writer.ts';
-import { gitRevision, type Manifest, recordContainerImages, readManifest, writeManifest } from './manifest.ts';
+import {
+  gitRevision,
+  type Manifest,
+  recordContainerImages,
+  readManifest,
+  writeManifest,
+} from './manifest.ts';
 import { nodeLogPath } from './paths.ts';
 import { createRunDir } from './run-dir.ts';
 import { RunLog } from './run-log.ts';

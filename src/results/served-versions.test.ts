@@ -17,11 +17,14 @@ test.each([
   ['across the upgrade', 95, ['n2 old', 'n2 new', 'n1 old']],
   ['after the upgrade', 150, ['n2 new', 'n1 old']],
   ['after the downgrade', 250, ['n2 old', 'n1 old']],
-])('an operation %s is attributed to the versions that its nodes ran at that time', (_, invokeTime, expected) => {
-  const operation = { node: 'n1', servedBy: 'n2', invokeTime, returnTime: invokeTime + 10 };
-  const versions = servedVersions([operation, operation], history);
-  expect(versions.map(({ node, version }) => `${node} ${version}`)).toEqual(expected);
-});
+])(
+  'an operation %s is attributed to the versions that its nodes ran at that time',
+  (_, invokeTime, expected) => {
+    const operation = { node: 'n1', servedBy: 'n2', invokeTime, returnTime: invokeTime + 10 };
+    const versions = servedVersions([operation, operation], history);
+    expect(versions.map(({ node, version }) => `${node} ${version}`)).toEqual(expected);
+  },
+);
 
 test('the explanation of an invalid key starts with the node versions', async () => {
   const couldNotPlace = { node: 'n2', servedBy: null, invokeTime: 150, returnTime: 160 };
@@ -38,7 +41,11 @@ test('each transaction of an anomaly is labeled with the version of its node', a
   writeFileSync(file, '{"node":"n2","time":5}\n{}\n{"node":"n2","time":150}\n');
   const anomaly = { transactions: ['reader', 'writer'], lines: [3, 1] };
   const verdict = { transactions: { anomalies: [anomaly] } };
-  const { transactions } = await annotateVersions(verdict as unknown as JudgeVerdict, history, file);
+  const { transactions } = await annotateVersions(
+    verdict as unknown as JudgeVerdict,
+    history,
+    file,
+  );
   expect(transactions?.anomalies[0]?.transactions).toEqual([
     'reader [n2 ran new]',
     'writer [n2 ran old]',

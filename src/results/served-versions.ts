@@ -90,7 +90,10 @@ export function servedVersions(
     for (const node of [servedBy, requested].filter((one) => one !== null)) {
       for (const time of [invokeTime, returnTime].filter((one) => one !== null)) {
         const last = changes.findLast(
-          (observation) => observation.node === node && observation.version !== undefined && observation.version.atNs <= time,
+          (observation) =>
+            observation.node === node &&
+            observation.version !== undefined &&
+            observation.version.atNs <= time,
         );
         const version = last?.version?.after ?? first;
         found.set(`${node} ${version}`, { node, version });

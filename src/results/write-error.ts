@@ -7,7 +7,8 @@ const FIX_BY_ERROR_CODE: Readonly<Record<string, string>> = {
   EROFS: 'the file system is read-only; pass a writable directory with --results-dir',
   ENOSPC: 'free some space, or pass --results-dir on another disk',
   EDQUOT: 'free some space, or pass --results-dir on another disk',
-  ENOTDIR: 'a file exists where a directory is needed; move the file, or pass another --results-dir',
+  ENOTDIR:
+    'a file exists where a directory is needed; move the file, or pass another --results-dir',
   EISDIR:
     'a directory exists where a file or link is needed; move the directory, or pass another --results-dir',
   EEXIST: 'a file exists where a directory is needed; move the file, or pass another --results-dir',
@@ -24,7 +25,10 @@ export function writeError(path: string, cause: unknown, fix?: string): UserErro
     code: 'GONG-E041',
     what: `cannot write ${path}`,
     why: errorMessage(cause),
-    fix: fix ?? FIX_BY_ERROR_CODE[code] ?? 'check the results directory, or pass another with --results-dir',
+    fix:
+      fix ??
+      FIX_BY_ERROR_CODE[code] ??
+      'check the results directory, or pass another with --results-dir',
     cause,
   });
 }

@@ -71,6 +71,7 @@ export async function judgeWithCustomModel(
     },
   });
   const interrupt = (): void => thread.notify('interrupt');
+  if (signal?.aborted === true) interrupt();
   signal?.addEventListener('abort', interrupt);
   const guard = startWatchdog(watch, answerLimitNs, () => thread.setResponseTimeout(0));
   try {
