@@ -42,8 +42,8 @@ function decodeStoredValue(value: Datum): Json {
   }
 }
 
-function toCommandCall(of: Command): Call {
-  return { type: 'command', command: of };
+function toCommandCall(command: Command): Call {
+  return { type: 'command', command };
 }
 
 function parsePair(value: Json): readonly [Json, Json] | undefined {
@@ -59,12 +59,8 @@ const REGISTER_TRANSLATOR: ModelTranslator = {
     if (f === 'cas') {
       const pair = parsePair(value);
       if (pair === undefined) return undefined;
-      return toCommandCall({
-        type: 'cas',
-        key,
-        from: encodeStoredValue(pair[0]),
-        to: encodeStoredValue(pair[1]),
-      });
+      const [from, to] = [encodeStoredValue(pair[0]), encodeStoredValue(pair[1])];
+      return toCommandCall({ type: 'cas', key, from, to });
     }
     const text = encodeStoredValue(value);
     // A history uses null for an absent key, so writing null deletes the key.
@@ -83,7 +79,7 @@ const KV_TRANSLATOR: ModelTranslator = {
     if (f === 'delete') return toCommandCall({ type: 'delete', key });
     if (f === 'cas') {
       const [from, to] = parsePair(value) ?? [0, 0];
-      if (!isValue(from) || !isValue(to)) return undefined;
+      if (!isStringOrNull(from) || !isStringOrNull(to)) return undefined;
       return toCommandCall({ type: 'cas', key, from, to });
     }
     if (typeof value !== 'string') return undefined;
@@ -92,7 +88,7 @@ const KV_TRANSLATOR: ModelTranslator = {
   result: (f, value, response) => (f === 'get' ? response.value : value),
 };
 
-function isValue(value: Json): value is Value {
+function isStringOrNull(value: Json): value is Value {
   return value === null || typeof value === 'string';
 }
 
@@ -113,9 +109,7 @@ const LIST_TRANSLATOR: ModelTranslator = {
     if (f === 'read') return { type: 'read', of: 'value', key };
     return toCommandCall({ type: 'append', key, value: `${JSON.stringify(value)},` });
   },
-  result(f, value, response) {
-    return f === 'read' ? decodeList(response.value) : value;
-  },
+  result: (f, value, response) => (f === 'read' ? decodeList(response.value) : value),
 };
 
 function decodeList(value: Datum): Json {
@@ -237,7 +231,6 @@ function parseMicroOps(value: Json): readonly (readonly [Json, Json, Json])[] {
   });
 }
 
-/** The translator for each checker model, by model name. */
 const TRANSLATORS_BY_MODEL: ReadonlyMap<string, ModelTranslator> = new Map([
   ['register', REGISTER_TRANSLATOR],
   ['cas-register', REGISTER_TRANSLATOR],
@@ -264,7 +257,6 @@ export function modelHasReads(model: string): boolean {
   );
 }
 
-/** The operation names (`f`) of all supported models. */
 export const SUPPORTED_FUNCTIONS: readonly string[] = [
   ...new Set([...TRANSLATORS_BY_MODEL.values()].flatMap(({ functions }) => functions)),
 ];

@@ -5,23 +5,19 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Command } from '../kv/commands.ts';
 import type { Datum } from '../kv/datum.ts';
 import type { RefusalReason } from '../kv/result.ts';
+import type { SessionWriteId } from '../kv/sessions.ts';
 import { type Call, responseToCompletion } from './calls.ts';
+
+export type { SessionWriteId } from '../kv/sessions.ts';
 
 /** The default idle time after which a session expires. */
 export const DEFAULT_SESSION_EXPIRY_MS = 60_000;
-/** The delay before a retry. */
 const RETRY_DELAY_NS = 20 * MILLISECOND;
 /** Each attempt gets this fraction of the operation's remaining time, within the bounds below. */
 const ATTEMPT_TIMEOUT_SHARE = 1 / 3;
 const ATTEMPT_TIMEOUT_NS_MIN = 100 * MILLISECOND;
 /** An unanswered request is retried after this time at the latest. */
 const ATTEMPT_TIMEOUT_NS_MAX = SECOND;
-
-/** Identifies a write by its session id and its sequence number in that session. */
-export interface SessionWriteId {
-  readonly id: number;
-  readonly sequence: number;
-}
 
 export type AttemptOutcome =
   | {
@@ -38,14 +34,12 @@ export type AttemptOutcome =
     }
   | { readonly type: 'unknown'; readonly error: string };
 
-/** Sends one request without retrying. */
 export type SingleRequestSender = (
   call: Call,
   stamp: SessionWriteId | undefined,
   deadlineNs: number,
 ) => Promise<AttemptOutcome>;
 
-/** Converts the outcome of a request into the completion that the history records. */
 export function outcomeToCompletion(
   model: string,
   invocation: Invocation,
@@ -65,11 +59,10 @@ export function outcomeToCompletion(
 
 export interface SessionClientOptions {
   readonly model: string;
-  /** Translates an operation into a store call. */
   readonly toCall: (invocation: Invocation) => Call;
   readonly attempt: SingleRequestSender;
   readonly clock: Clock;
-  /** The idle time after the last write at which the session expires. Defaults to `DEFAULT_SESSION_EXPIRY_MS`. */
+  /** The idle time after the last write at which the session expires. */
   readonly expiryMs?: number | undefined;
   readonly close: () => Promise<void>;
 }

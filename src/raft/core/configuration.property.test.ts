@@ -9,7 +9,7 @@ import {
   isVoter,
   makeConfiguration,
   members,
-  highestValueOfQuorum,
+  highestReachedByQuorum,
 } from './configuration.ts';
 import { type Entry, logIndex, nodeId, term } from './types.ts';
 
@@ -37,12 +37,12 @@ test('a joint quorum requires separate majorities of the old and the new voters 
   );
 });
 
-test('highestValueOfQuorum returns the greatest value that a quorum has reached (§5.3, §6)', () => {
+test('highestReachedByQuorum returns the greatest value that a quorum has reached (§5.3, §6)', () => {
   const values = fc.array(fc.nat({ max: 9 }), { minLength: NAMES.length, maxLength: NAMES.length });
   fc.assert(
     fc.property(configuration, values, (joint, reached) => {
       const of = (node: string): number => reached[NAMES.findIndex((name) => name === node)] ?? -1;
-      const found = highestValueOfQuorum(joint, of);
+      const found = highestReachedByQuorum(joint, of);
       expect(hasQuorum(joint, (node) => of(node) >= found)).toBe(true);
       expect(hasQuorum(joint, (node) => of(node) > found)).toBe(false);
     }),
@@ -85,7 +85,7 @@ test('members lists the voters of both halves and then the learners, without dup
 test('an empty configuration never has a quorum', () => {
   const none: Configuration = { voters: [], outgoing: [], learners: [], addresses: new Map() };
   expect(hasQuorum(none, () => true)).toBe(false);
-  expect(highestValueOfQuorum(none, () => 1)).toBe(-Infinity);
+  expect(highestReachedByQuorum(none, () => 1)).toBe(-Infinity);
 });
 
 test('a configuration round-trips through its encoding, and truncated bytes are rejected', () => {

@@ -24,9 +24,6 @@ export const NO_CONFIGURATION: Configuration = {
   addresses: new Map(),
 };
 
-/**
- * @throws InvariantError if there is no voter, a member is listed twice, or a learner is a voter
- */
 export function makeConfiguration(
   voters: readonly NodeId[],
   more: Partial<Omit<Configuration, 'voters'>> = {},
@@ -91,16 +88,19 @@ export function isMajority(voters: readonly NodeId[], agrees: (voter: NodeId) =>
  * Returns the greatest value that a quorum has reached, such as a match index (§5.3, §6) or a time
  * of last contact. Returns -Infinity if there are no voters.
  */
-export function highestValueOfQuorum(
+export function highestReachedByQuorum(
   configuration: Configuration,
   of: (voter: NodeId) => number,
 ): number {
   const { voters, outgoing } = configuration;
-  const value = highestValueOfMajority(voters, of);
-  return outgoing.length === 0 ? value : Math.min(value, highestValueOfMajority(outgoing, of));
+  const value = highestReachedByMajority(voters, of);
+  return outgoing.length === 0 ? value : Math.min(value, highestReachedByMajority(outgoing, of));
 }
 
-function highestValueOfMajority(voters: readonly NodeId[], of: (voter: NodeId) => number): number {
+function highestReachedByMajority(
+  voters: readonly NodeId[],
+  of: (voter: NodeId) => number,
+): number {
   if (voters.length === 0) return -Infinity;
   // Insertion sort is used because this runs several times per step, on a handful of voters.
   let count = 0;
@@ -108,7 +108,7 @@ function highestValueOfMajority(voters: readonly NodeId[], of: (voter: NodeId) =
     const value = of(voter);
     let at = count++;
     for (; at > 0; at--) {
-      const before = defined(descending[at - 1], 'the sort index must be within the array');
+      const before = defined(descending[at - 1], 'the insertion sort must stay within its array');
       if (before >= value) break;
       descending[at] = before;
     }
@@ -120,7 +120,7 @@ function highestValueOfMajority(voters: readonly NodeId[], of: (voter: NodeId) =
   );
 }
 
-/** A scratch array that `highestValueOfMajority` reuses to avoid allocation. */
+/** A scratch array that `highestReachedByMajority` reuses to avoid allocation. */
 const descending: number[] = [];
 
 /**
@@ -133,7 +133,7 @@ export function quorumMatchIndex(
   configuration: Configuration,
   matchIndex: (voter: NodeId) => LogIndex,
 ): LogIndex {
-  return logIndex(highestValueOfQuorum(configuration, matchIndex));
+  return logIndex(highestReachedByQuorum(configuration, matchIndex));
 }
 
 export function isSameSet(a: readonly NodeId[], b: readonly NodeId[]): boolean {

@@ -17,9 +17,8 @@ export class ConfigurationHistory {
   /** Ordered by index. The first configuration is the one in effect at the log's base. */
   #history: IndexedConfiguration[];
 
-  /** @param first - the configuration in effect at `base` */
-  constructor(base: LogPosition, first: Configuration) {
-    this.#history = [{ index: base.index, configuration: first }];
+  constructor(base: LogPosition, configuration: Configuration) {
+    this.#history = [{ index: base.index, configuration }];
   }
 
   get current(): Configuration {

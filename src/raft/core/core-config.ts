@@ -1,7 +1,6 @@
 import type { Configuration } from './configuration.ts';
 import type { NodeId } from './types.ts';
 
-/** The immutable settings of a Raft core. */
 export interface CoreConfig {
   readonly id: NodeId;
   /** The initial membership, used until the log or a snapshot contains a configuration. */

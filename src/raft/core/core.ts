@@ -86,9 +86,7 @@ export interface RaftCore {
   configurationAt(index: LogIndex): Configuration;
 }
 
-/**
- * @param random - the source of election timeouts and of this incarnation's ReadIndex request ids
- */
+/** @param random - the source of election timeouts and of ReadIndex request ids */
 export function makeRaftCore(options: {
   readonly config: CoreConfig;
   readonly rules: Rules;
@@ -114,7 +112,7 @@ export function makeRaftCore(options: {
     log,
     configurations,
     nowNs: options.nowNs,
-    hard: options.rules.rememberedHardState(restored.hardState),
+    hard: options.rules.hardStateAfterRestart(restored.hardState),
     role: 'follower',
     leader: undefined,
     commitIndex: stateIndex,

@@ -135,10 +135,7 @@ export function sendAppendAck(state: CoreState, leader: NodeId, round: number): 
     type: 'append-response',
     term: state.hard.term,
     round: state.answeredRound,
-    result: {
-      success: true,
-      matchIndex: acknowledgeableIndex(state),
-    },
+    result: { success: true, matchIndex: acknowledgeableIndex(state) },
     patienceNs: voteRefusalPeriodNs(state.config),
   });
 }

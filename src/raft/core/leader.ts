@@ -1,8 +1,8 @@
 import { defined } from '../../lib/assert.ts';
 import { confirmReads, processWaitingReads } from './reads.ts';
-import { hasQuorum, isMember, members, highestValueOfQuorum } from './configuration.ts';
+import { hasQuorum, isMember, members, highestReachedByQuorum } from './configuration.ts';
 import { advanceMembershipChange, leaderMustStepDown } from './membership.ts';
-import { transferBeforeLeaving } from './transfer.ts';
+import { transferOnOwnRemoval } from './transfer.ts';
 import {
   appendAsLeader,
   becomeFollower,
@@ -48,7 +48,7 @@ function newFollowerProgress(state: CoreState, peer: NodeId): FollowerProgress {
 }
 
 /**
- * Creates a `FollowerProgress` for each new member. A removed member keeps receiving the log for a while,
+ * Starts tracking each new member. A removed member keeps receiving the log for a while,
  * because it stops campaigning once it has the entry that removed it (§6).
  */
 function trackMemberProgress(state: CoreState): void {
@@ -78,8 +78,6 @@ function dropRemovedMembers(state: CoreState): void {
     else if (isGone) state.hasRemovedMembers = true;
   }
 }
-
-type AppendRejection = Extract<AppendResponse['result'], { readonly success: false }>;
 
 /** Handles an AppendEntries response of the current term (§5.3). */
 export function onAppendResponse(state: CoreState, from: NodeId, message: AppendResponse): void {
@@ -122,7 +120,7 @@ export function onAppendResponse(state: CoreState, from: NodeId, message: Append
     prevIndex: result.prevIndex,
     hintIndex: result.hint.index,
   });
-  if (needsSnapshot) return markNeedsSnapshot(state, progress, result);
+  if (needsSnapshot) return markNeedsSnapshot(state, progress, result.hint.index);
   if (isLate) return;
   if (progress.mode === 'replicate' && result.prevIndex <= progress.matchIndex) {
     // The rejection is stale, or the follower lost acknowledged entries (no fsync). A probe
@@ -138,12 +136,8 @@ export function onAppendResponse(state: CoreState, from: NodeId, message: Append
   probeFollowerLog(state, progress);
 }
 
-function markNeedsSnapshot(
-  state: CoreState,
-  progress: FollowerProgress,
-  { hint }: AppendRejection,
-): void {
-  progress.matchIndex = logIndex(Math.min(progress.matchIndex, hint.index));
+function markNeedsSnapshot(state: CoreState, progress: FollowerProgress, hint: LogIndex): void {
+  progress.matchIndex = logIndex(Math.min(progress.matchIndex, hint));
   progress.mode = 'snapshot';
   // Heartbeats now probe the log base, so one succeeds as soon as the snapshot is installed.
   progress.nextIndex = state.log.firstIndex;
@@ -187,7 +181,8 @@ export function finishLeaderStep(state: CoreState): void {
   if (isStale) return becomeFollower(state, state.hard.term, undefined);
   state.commitIndex = rules.leaderCommitIndex({
     configuration: currentConfiguration(state),
-    matchIndex: (voter) => (voter === config.id ? ownMatchIndex(state) : matchIndex(state, voter)),
+    matchIndex: (voter) =>
+      voter === config.id ? ownMatchIndex(state) : followerMatchIndex(state, voter),
     commitIndex: state.commitIndex,
     currentTerm: state.hard.term,
     termAt: (index) => state.log.termAt(index),
@@ -202,23 +197,20 @@ export function finishLeaderStep(state: CoreState): void {
   if (state.durable >= state.silentUntil) {
     for (const progress of state.progress.values()) replicateToFollower(state, progress);
   }
-  if (isLeaving) transferBeforeLeaving(state);
+  if (isLeaving) transferOnOwnRemoval(state);
   confirmReads(state);
 }
 
-function ownMatchIndex(state: CoreState): LogIndex {
-  return state.rules.leaderMatchIndex({
-    lastIndex: state.log.lastIndex,
-    durable: state.durable,
-  });
+function ownMatchIndex({ rules, log, durable }: CoreState): LogIndex {
+  return rules.leaderMatchIndex({ lastIndex: log.lastIndex, durable });
 }
 
-function matchIndex(state: CoreState, voter: NodeId): LogIndex {
+function followerMatchIndex(state: CoreState, voter: NodeId): LogIndex {
   return state.progress.get(voter)?.matchIndex ?? logIndex(0);
 }
 
 function lastQuorumContactNs(state: CoreState): number {
-  return highestValueOfQuorum(currentConfiguration(state), (voter) =>
+  return highestReachedByQuorum(currentConfiguration(state), (voter) =>
     voter === state.config.id ? state.nowNs : (state.progress.get(voter)?.heardNs ?? -Infinity),
   );
 }

@@ -1,10 +1,10 @@
 import { defined } from '../../lib/assert.ts';
-import { highestValueOfQuorum } from './configuration.ts';
+import { highestReachedByQuorum } from './configuration.ts';
 import type { CoreConfig } from './core-config.ts';
 import { currentConfiguration, type CoreState } from './state.ts';
 
 /** How often round start times are sampled per heartbeat interval. Rounding shortens leases. */
-const ROUND_SAMPLES_PER_HEARTBEAT = 16;
+const LEASE_TIMESTAMPS_PER_HEARTBEAT = 16;
 
 /**
  * Returns the vote refusal period: how long after contact with a leader this node promises to
@@ -23,7 +23,7 @@ export function startHeartbeatRound(state: CoreState): void {
   const { roundTimes, nowNs } = state;
   const { electionTimeout, heartbeatIntervalNs } = state.config;
   const lastNs = roundTimes.at(-1)?.openedNs ?? -Infinity;
-  if (nowNs - lastNs < heartbeatIntervalNs / ROUND_SAMPLES_PER_HEARTBEAT) return;
+  if (nowNs - lastNs < heartbeatIntervalNs / LEASE_TIMESTAMPS_PER_HEARTBEAT) return;
   roundTimes.push({ round: state.round, openedNs: nowNs });
   while ((roundTimes[0]?.openedNs ?? nowNs) < nowNs - electionTimeout.minNs) roundTimes.shift();
 }
@@ -36,11 +36,11 @@ export function startHeartbeatRound(state: CoreState): void {
  * follower's own minimum election timeout, which may be shorter than the leader's during a rolling
  * change.
  */
-export function ownLeaseEndNs(state: CoreState): number {
+export function leaderLeaseEndNs(state: CoreState): number {
   const { config, rules, nowNs } = state;
   const { leaseDriftPpm: clockDriftPpm } = config;
   const electionTimeoutNsMin = config.electionTimeout.minNs;
-  return highestValueOfQuorum(currentConfiguration(state), (voter) => {
+  return highestReachedByQuorum(currentConfiguration(state), (voter) => {
     if (voter === config.id) {
       const patienceNs = voteRefusalPeriodNs(config);
       return rules.leaseEndNs({ sentNs: nowNs, patienceNs, electionTimeoutNsMin, clockDriftPpm });

@@ -7,12 +7,11 @@ export const LOG_START: LogPosition = { index: logIndex(0), term: term(0) };
 /** The in-memory Raft log. It starts after `base`; earlier entries are in a snapshot. */
 export class RaftLog {
   #base: LogPosition;
-  #entries: Entry[];
+  #entries: Entry[] = [];
 
   /** @param entries - consecutive entries that start directly after `base` */
   constructor(base: LogPosition, entries: readonly Entry[]) {
     this.#base = base;
-    this.#entries = [];
     this.append(entries);
   }
 

@@ -186,7 +186,7 @@ const WRONG_RULES: readonly { readonly name: string; readonly rules: Partial<Rul
   },
   {
     name: 'ends a joint configuration before it is committed (§6)',
-    rules: { mayEndJoint: () => true },
+    rules: { mayEndJointConsensus: () => true },
   },
 ];
 

@@ -6,8 +6,9 @@ import {
   currentConfiguration,
   type CoreState,
   type PlannedMembershipChange,
+  type RoundStart,
 } from './state.ts';
-import type { MembershipChangeRefusal, Entry, Input, NodeId, RequestId } from './types.ts';
+import type { MembershipChangeRefusal, Entry, Input, NodeId } from './types.ts';
 
 /**
  * Membership changes by joint consensus, one at a time (Raft §6; thesis §4.2.1, §4.3):
@@ -30,7 +31,7 @@ export function onChangeConfiguration(
   { id, voters, addresses }: Extract<Input, { readonly type: 'change-configuration' }>,
 ): void {
   const why = findRefusalReason(state, voters);
-  if (why !== undefined) return refuseMembershipChange(state, id, why);
+  if (why !== undefined) return void state.out.changes.push({ type: 'refused', id, why });
   const current = currentConfiguration(state);
   const known = new Map([...current.addresses, ...addresses]);
   const learners = voters.filter((voter) => !current.voters.includes(voter));
@@ -55,7 +56,7 @@ function findRefusalReason(
   if (voters.length === 0 || new Set(voters).size !== voters.length) return 'bad-voters';
   if (state.plannedChange !== undefined) return 'change-under-way';
   const { configurations, commitIndex, log, rules } = state;
-  const mayBegin = rules.mayBeginChange({
+  const mayBegin = rules.mayChangeMembership({
     configuration: configurations.current,
     configurationIndex: configurations.currentIndex,
     commitIndex,
@@ -66,22 +67,14 @@ function findRefusalReason(
   return log.termAt(commitIndex) === state.hard.term ? 'change-under-way' : 'too-early';
 }
 
-function refuseMembershipChange(
-  state: CoreState,
-  id: RequestId,
-  why: MembershipChangeRefusal,
-): void {
-  state.out.changes.push({ type: 'refused', id, why });
-}
-
 /** Advances a membership change in each leader step, after the commit index is updated. */
 export function advanceMembershipChange(state: CoreState): void {
   const { configurations, commitIndex, rules, plannedChange } = state;
   if (plannedChange?.livenessCheck !== undefined)
-    beginIfQuorumResponded(state, plannedChange, plannedChange.livenessCheck);
+    checkNewVotersQuorum(state, plannedChange, plannedChange.livenessCheck);
   const { current, currentIndex } = configurations;
   if (isJoint(current)) {
-    if (rules.mayEndJoint({ configurationIndex: currentIndex, commitIndex })) {
+    if (rules.mayEndJointConsensus({ configurationIndex: currentIndex, commitIndex })) {
       appendConfiguration(state, { ...current, outgoing: [], learners: [] });
     }
     return;
@@ -115,17 +108,15 @@ function advanceLearnerCatchUp(state: CoreState, change: PlannedMembershipChange
 }
 
 /** Starts a heartbeat round, because a recently seen node may have failed since. */
-function startLivenessCheck(
-  state: CoreState,
-): NonNullable<PlannedMembershipChange['livenessCheck']> {
+function startLivenessCheck(state: CoreState): RoundStart {
   startHeartbeatRound(state);
   return { round: state.round, openedNs: state.nowNs };
 }
 
-function beginIfQuorumResponded(
+function checkNewVotersQuorum(
   state: CoreState,
   change: PlannedMembershipChange,
-  livenessCheck: NonNullable<PlannedMembershipChange['livenessCheck']>,
+  livenessCheck: RoundStart,
 ): void {
   const canDecide = state.rules.newVotersRespond({
     voters: change.voters,
@@ -133,7 +124,7 @@ function beginIfQuorumResponded(
       voter === state.config.id ||
       (state.progress.get(voter)?.acknowledgedRound ?? 0) >= livenessCheck.round,
   });
-  if (canDecide) return beginChange(state, change);
+  if (canDecide) return appendNewVoters(state, change);
   if (state.nowNs - livenessCheck.openedNs < state.config.electionTimeout.minNs) return;
   abortChange(state, change, 'unheard');
 }
@@ -146,11 +137,14 @@ function abortChange(
   state.plannedChange = undefined;
   const current = currentConfiguration(state);
   if (current.learners.length > 0) appendConfiguration(state, { ...current, learners: [] });
-  refuseMembershipChange(state, id, why);
+  state.out.changes.push({ type: 'refused', id, why });
 }
 
 /** Appends the entry that decides the change: `C_old,new`, unless the voters stay the same. */
-function beginChange(state: CoreState, { id, voters, addresses }: PlannedMembershipChange): void {
+function appendNewVoters(
+  state: CoreState,
+  { id, voters, addresses }: PlannedMembershipChange,
+): void {
   state.plannedChange = undefined;
   const current = currentConfiguration(state);
   const isSame = isSameSet(voters, current.voters);
@@ -167,12 +161,8 @@ function appendConfiguration(state: CoreState, configuration: Configuration): En
   return appendAsLeader(state, { kind: 'configuration', data });
 }
 
-export function mayStartElection({
-  config,
-  configurations,
-  commitIndex,
-  rules,
-}: CoreState): boolean {
+export function mayStartElection(state: CoreState): boolean {
+  const { config, configurations, commitIndex, rules } = state;
   const { current, currentIndex } = configurations;
   return rules.mayCampaign({
     isVoter: isVoter(current, config.id),
@@ -186,13 +176,9 @@ export function mayStartElection({
  * Whether the leader must step down because its removal is committed. Until then it manages a
  * cluster of which it is not a member, and does not count itself (§6).
  */
-export function leaderMustStepDown({
-  config,
-  configurations,
-  commitIndex,
-  rules,
-}: CoreState): boolean {
-  return rules.mustLeave({
+export function leaderMustStepDown(state: CoreState): boolean {
+  const { config, configurations, commitIndex, rules } = state;
+  return rules.mustStepDownOnRemoval({
     isVoter: isVoter(configurations.current, config.id),
     configurationIndex: configurations.currentIndex,
     commitIndex,

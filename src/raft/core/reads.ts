@@ -1,5 +1,5 @@
 import { defined } from '../../lib/assert.ts';
-import { renewLease, startHeartbeatRound, ownLeaseEndNs } from './lease.ts';
+import { renewLease, startHeartbeatRound, leaderLeaseEndNs } from './lease.ts';
 import {
   currentConfiguration,
   type CoreState,
@@ -40,13 +40,13 @@ export function onReadIndex(
 /** Serves waiting reads by lease or starts a round for them, once the commit index is updated. */
 export function processWaitingReads(state: CoreState): void {
   if (state.waitingReads.length > 0) {
-    const mayConfirm = state.rules.mayOpenReadRound({
+    const mayConfirm = state.rules.mayStartReadRound({
       currentTerm: state.hard.term,
       committedTerm: state.log.termAt(state.commitIndex),
     });
     if (mayConfirm) {
       serveByLease(state);
-      openReadRound(state);
+      startReadIndexRound(state);
     }
   }
   renewLease(state);
@@ -59,7 +59,7 @@ export function processWaitingReads(state: CoreState): void {
 function serveByLease(state: CoreState): void {
   if (!state.waitingReads.some(({ isLease }) => isLease)) return;
   state.leaseWantedNs = state.nowNs;
-  const leaseEndNs = ownLeaseEndNs(state);
+  const leaseEndNs = leaderLeaseEndNs(state);
   const isHeld = state.rules.holdsLease({
     nowNs: state.nowNs,
     leaseEndNs,
@@ -77,7 +77,7 @@ function serveByLease(state: CoreState): void {
  * SAFETY (thesis §6.4): the read index is recorded *before* its confirming round is sent. A read
  * that arrives later waits for a later round.
  */
-function openReadRound(state: CoreState): void {
+function startReadIndexRound(state: CoreState): void {
   if (state.waitingReads.length === 0) return;
   startHeartbeatRound(state);
   state.rounds.push({
@@ -90,7 +90,7 @@ function openReadRound(state: CoreState): void {
 
 export function confirmReads(state: CoreState): void {
   while (state.rounds.length > 0) {
-    const oldest = defined(state.rounds[0], 'the list of rounds must not be empty');
+    const oldest = defined(state.rounds[0], 'a read round must be pending');
     const isConfirmed = state.rules.isReadConfirmed({
       configuration: currentConfiguration(state),
       round: oldest.round,

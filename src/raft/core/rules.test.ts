@@ -3,7 +3,7 @@ import { makeConfiguration } from './configuration.ts';
 import {
   acknowledgedIndex,
   followerCommitIndex,
-  hidesOutcome,
+  snapshotHidesOutcome,
   maxAcceptedTerm,
   holdsLease,
   isReadConfirmed,
@@ -12,18 +12,18 @@ import {
   leaderCommitIndex,
   leaseEndNs,
   mayAppendCommands,
-  membersInSnapshot,
-  mayBeginChange,
-  mayEndJoint,
+  sortMembersForSnapshot,
+  mayChangeMembership,
+  mayEndJointConsensus,
   mayGrantPreVote,
   mayGrantVote,
   mayServeRead,
   mayCampaign,
-  mustInstall,
-  mustLeave,
+  mustInstallSnapshot,
+  mustStepDownOnRemoval,
   mustStepDown,
   needsSnapshot,
-  newcomerMayElect,
+  newNodeMayVoteFor,
   rejectsDisruptiveVote,
 } from './rules.ts';
 import { logIndex, type LogPosition, nodeId, type NodeId, term } from './types.ts';
@@ -136,7 +136,7 @@ test('a lease expires before any voter may vote again, under worst-case clock dr
 
 test('a membership change requires a committed configuration and a committed entry of the current term (§6)', () => {
   const may = (configurationIndex: number, committedTerm = 3, configuration = simple): boolean =>
-    mayBeginChange({
+    mayChangeMembership({
       configuration,
       configurationIndex: logIndex(configurationIndex),
       commitIndex: logIndex(5),
@@ -153,9 +153,9 @@ test('joint consensus ends, and a removed node stops leading and campaigning, on
     configurationIndex: logIndex(index),
     commitIndex: logIndex(5),
   }));
-  expect(indexes.map(mayEndJoint)).toEqual([true, true, false]);
+  expect(indexes.map(mayEndJointConsensus)).toEqual([true, true, false]);
   const leaves = (isVoter: boolean): boolean[] =>
-    indexes.map((position) => mustLeave({ ...position, isVoter }));
+    indexes.map((position) => mustStepDownOnRemoval({ ...position, isVoter }));
   expect(leaves(false)).toEqual([true, true, false]);
   expect(leaves(true)).toEqual([false, false, false]);
   const stands = (isVoter: boolean, wasVoter: boolean): boolean[] =>
@@ -170,7 +170,7 @@ test('joint consensus ends, and a removed node stops leading and campaigning, on
 
 test('a snapshot is installed only if it extends beyond the commit index (§7)', () => {
   const installed = [4, 5, 6].map((index) =>
-    mustInstall({ last: at(index, 3), commitIndex: logIndex(5) }),
+    mustInstallSnapshot({ last: at(index, 3), commitIndex: logIndex(5) }),
   );
   expect(installed).toEqual([false, false, true]);
 });
@@ -203,7 +203,7 @@ test('a follower needs a snapshot only if it may lack the log base and has not a
 
 test('an installed snapshot makes the outcome unknown only for the entries that it covers (§7)', () => {
   const hidden = [4, 5, 6].map((index) =>
-    hidesOutcome({ awaited: logIndex(index), last: logIndex(5) }),
+    snapshotHidesOutcome({ awaited: logIndex(index), last: logIndex(5) }),
   );
   expect(hidden).toEqual([true, true, false]);
 });
@@ -217,14 +217,14 @@ test('a snapshot lists members in sorted order, whatever the configured order (�
   const sorted = [
     [n1, n2, n3],
     [n3, n1, n2],
-  ].map((voters) => membersInSnapshot(makeConfiguration(voters, { addresses })));
+  ].map((voters) => sortMembersForSnapshot(makeConfiguration(voters, { addresses })));
   expect(sorted.map(({ voters }) => voters.join())).toEqual(['n1,n2,n3', 'n1,n2,n3']);
   expect(sorted[0]?.addresses).toEqual(addresses);
 });
 
 test('a node that started empty votes only for a candidate with every entry that it may have lost (§5.4)', () => {
   const elects = (index: number, forgotten?: LogPosition): boolean =>
-    newcomerMayElect({ candidateLog: at(index, index), forgotten });
+    newNodeMayVoteFor({ candidateLog: at(index, index), forgotten });
   expect(
     [0, 1, 9].map((index) => elects(index)),
     'no leader has contacted the node yet',

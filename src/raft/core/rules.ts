@@ -9,49 +9,13 @@ import type { ConfigurationHistory } from './configurations.ts';
 import type { HardState, LogIndex, LogPosition, NodeId, Term } from './types.ts';
 
 /**
- * The safety rules of Raft as small functions. The core receives them as an object, so that a
- * planted defect can replace one rule to show that the test suite detects the violation.
+ * The safety rules of Raft: the functions that this file exports. The core receives them as an
+ * object, so that a planted defect can replace one to show that the tests detect the violation.
  */
-export interface Rules {
-  readonly rememberedHardState: typeof rememberedHardState;
-  readonly mayGrantVote: typeof mayGrantVote;
-  readonly mayGrantPreVote: typeof mayGrantPreVote;
-  readonly isElected: typeof isElected;
-  readonly rejectsDisruptiveVote: typeof rejectsDisruptiveVote;
-  readonly logMatches: typeof logMatches;
-  readonly mustTruncate: typeof mustTruncate;
-  readonly acknowledgedIndex: typeof acknowledgedIndex;
-  readonly leaderMatchIndex: typeof leaderMatchIndex;
-  readonly followerCommitIndex: typeof followerCommitIndex;
-  readonly leaderCommitIndex: typeof leaderCommitIndex;
-  readonly mayOpenReadRound: typeof mayOpenReadRound;
-  readonly isReadConfirmed: typeof isReadConfirmed;
-  readonly mayServeRead: typeof mayServeRead;
-  readonly leaseEndNs: typeof leaseEndNs;
-  readonly holdsLease: typeof holdsLease;
-  readonly mustStepDown: typeof mustStepDown;
-  readonly configurationInForce: typeof configurationInForce;
-  readonly mayBeginChange: typeof mayBeginChange;
-  readonly newVotersRespond: typeof newVotersRespond;
-  readonly mayEndJoint: typeof mayEndJoint;
-  readonly mustLeave: typeof mustLeave;
-  readonly mayAppendCommands: typeof mayAppendCommands;
-  readonly mustInstall: typeof mustInstall;
-  readonly keepsLogSuffix: typeof keepsLogSuffix;
-  readonly installedConfiguration: typeof installedConfiguration;
-  readonly mayCampaign: typeof mayCampaign;
-  readonly hidesOutcome: typeof hidesOutcome;
-  readonly membersInSnapshot: typeof membersInSnapshot;
-  readonly needsSnapshot: typeof needsSnapshot;
-  readonly mayAwaitState: typeof mayAwaitState;
-  readonly isSnapshotDue: typeof isSnapshotDue;
-  readonly isOwnDirectory: typeof isOwnDirectory;
-  readonly newcomerMayElect: typeof newcomerMayElect;
-  readonly maxAcceptedTerm: typeof maxAcceptedTerm;
-}
+export type Rules = Readonly<Omit<typeof import('./rules.ts'), 'PAPER_RULES' | 'isUpToDate'>>;
 
 /** A restarted node keeps its term and vote, or it could vote twice in a term (§5.2, Figure 2). */
-export function rememberedHardState(stored: HardState): HardState {
+export function hardStateAfterRestart(stored: HardState): HardState {
   return stored;
 }
 
@@ -170,7 +134,7 @@ export function leaderCommitIndex(state: {
 }
 
 /** A new leader knows the commit index only once an entry of its term commits (§8, thesis §6.4). */
-export function mayOpenReadRound(state: {
+export function mayStartReadRound(state: {
   readonly currentTerm: Term;
   readonly committedTerm: Term | undefined;
 }): boolean {
@@ -251,7 +215,7 @@ export function configurationInForce(
  * committed an entry of its term; until then a configuration unknown to it could still commit
  * (etcd#12359; Ongaro, raft-dev 2015, on single-server changes).
  */
-export function mayBeginChange(state: {
+export function mayChangeMembership(state: {
   readonly configuration: Configuration;
   readonly configurationIndex: LogIndex;
   readonly commitIndex: LogIndex;
@@ -277,7 +241,7 @@ export function newVotersRespond(state: {
  * C_new may take over once C_old,new is committed, because no candidate can then win without a
  * majority of C_new (§6, Figure 11).
  */
-export function mayEndJoint(state: {
+export function mayEndJointConsensus(state: {
   /** The index of the C_old,new entry. */
   readonly configurationIndex: LogIndex;
   readonly commitIndex: LogIndex;
@@ -286,7 +250,7 @@ export function mayEndJoint(state: {
 }
 
 /** A leader that is not part of C_new steps down once C_new is committed (§6). */
-export function mustLeave(state: {
+export function mustStepDownOnRemoval(state: {
   readonly isVoter: boolean;
   readonly configurationIndex: LogIndex;
   readonly commitIndex: LogIndex;
@@ -306,7 +270,7 @@ export function mayAppendCommands(state: {
 }
 
 /** Only a snapshot beyond the commit index is installed, so the state never regresses (§7). */
-export function mustInstall(state: {
+export function mustInstallSnapshot(state: {
   readonly last: LogPosition;
   readonly commitIndex: LogIndex;
 }): boolean {
@@ -366,7 +330,7 @@ export function mayCampaign(state: {
  * The outcome of a pending entry is unknown once an installed snapshot covers its index: the
  * snapshot may contain that entry or a different one (§5.3, §7).
  */
-export function hidesOutcome(state: {
+export function snapshotHidesOutcome(state: {
   readonly awaited: LogIndex;
   /** The last index of the snapshot. */
   readonly last: LogIndex;
@@ -378,7 +342,7 @@ export function hidesOutcome(state: {
  * A snapshot lists members in sorted order. All nodes then write identical bytes, so a new leader
  * can resume the snapshot transfer of an old one (§7).
  */
-export function membersInSnapshot(configuration: Configuration): Configuration {
+export function sortMembersForSnapshot(configuration: Configuration): Configuration {
   const { voters, outgoing, learners, addresses } = configuration;
   return {
     voters: voters.toSorted(),
@@ -436,7 +400,7 @@ export interface DirectoryOwner {
  * that starts empty therefore votes only in a cluster's first election, or for a candidate that has
  * every entry it may have lost. Raft (§5.2, §5.4) assumes that disks are never lost.
  */
-export function newcomerMayElect(state: {
+export function newNodeMayVoteFor(state: {
   readonly candidateLog: LogPosition;
   /** The last entry that the node may have lost; undefined until a leader has sent it entries. */
   readonly forgotten: LogPosition | undefined;
@@ -447,19 +411,19 @@ export function newcomerMayElect(state: {
 }
 
 /** The largest term increase per message: enough for ten elections per second for a century. */
-const TERM_STEP_MAX = 2 ** 35;
+const TERM_INCREASE_MAX = 2 ** 35;
 
 /**
  * Returns the highest term to which one message may advance this node. Without a limit, a single
  * corrupt message could exhaust the term range. Raft (§5.1) trusts all terms.
  */
 export function maxAcceptedTerm(own: Term): number {
-  return own + TERM_STEP_MAX;
+  return own + TERM_INCREASE_MAX;
 }
 
 /** The correct rules, without any planted defect. */
 export const PAPER_RULES: Rules = {
-  rememberedHardState,
+  hardStateAfterRestart,
   mayGrantVote,
   mayGrantPreVote,
   isElected,
@@ -470,28 +434,28 @@ export const PAPER_RULES: Rules = {
   leaderMatchIndex,
   followerCommitIndex,
   leaderCommitIndex,
-  mayOpenReadRound,
+  mayStartReadRound,
   isReadConfirmed,
   mayServeRead,
   leaseEndNs,
   holdsLease,
   mustStepDown,
   configurationInForce,
-  mayBeginChange,
+  mayChangeMembership,
   newVotersRespond,
-  mayEndJoint,
-  mustLeave,
+  mayEndJointConsensus,
+  mustStepDownOnRemoval,
   mayAppendCommands,
-  mustInstall,
+  mustInstallSnapshot,
   keepsLogSuffix,
   installedConfiguration,
   mayCampaign,
-  hidesOutcome,
-  membersInSnapshot,
+  snapshotHidesOutcome,
+  sortMembersForSnapshot,
   needsSnapshot,
   mayAwaitState,
   isSnapshotDue,
   isOwnDirectory,
-  newcomerMayElect,
+  newNodeMayVoteFor,
   maxAcceptedTerm,
 };

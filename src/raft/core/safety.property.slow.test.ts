@@ -228,7 +228,7 @@ const WRONG_RULES: readonly Pick<Defect, 'name' | 'rules'>[] = [
   },
   {
     name: 'reading before the first commit of the term (§8)',
-    rules: { mayOpenReadRound: () => true },
+    rules: { mayStartReadRound: () => true },
   },
   {
     name: 'committing entries that were not verified (§5.3)',

@@ -15,7 +15,7 @@ export function onInstallSnapshot(state: CoreState, from: NodeId, chunk: Install
   if (state.role === 'leader' && chunk.term === state.hard.term) return;
   recordLeaderContact(state, chunk.term, from);
   const { last } = chunk;
-  if (!state.rules.mustInstall({ last, commitIndex: state.commitIndex })) {
+  if (!state.rules.mustInstallSnapshot({ last, commitIndex: state.commitIndex })) {
     // The acknowledgement shows the leader that this node does not need the snapshot.
     return sendAppendAck(state, from, state.answeredRound);
   }
@@ -34,7 +34,7 @@ export function onSnapshotReceived(
   { last, configuration }: Extract<Input, { readonly type: 'snapshot-received' }>,
 ): void {
   const { log, configurations, rules, commitIndex } = state;
-  if (state.role === 'leader' || !rules.mustInstall({ last, commitIndex })) return;
+  if (state.role === 'leader' || !rules.mustInstallSnapshot({ last, commitIndex })) return;
   if (rules.keepsLogSuffix({ last, ownTermAtLast: log.termAt(last.index) })) {
     log.compact(last.index);
     configurations.onCompacted(log.base);
@@ -67,7 +67,6 @@ export function onSnapshotResponse(state: CoreState, from: NodeId): void {
   if (state.role === 'leader' && progress !== undefined) progress.heardNs = state.nowNs;
 }
 
-/** Returns the followers that need a snapshot, or undefined if there are none. */
 export function followersNeedingSnapshot(
   progresses: Iterable<FollowerProgress>,
 ): readonly FollowerNeedingSnapshot[] | undefined {

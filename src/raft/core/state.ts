@@ -54,6 +54,11 @@ export interface FollowerProgress {
   removedNs: number | undefined;
 }
 
+export interface RoundStart {
+  readonly round: number;
+  readonly openedNs: number;
+}
+
 /**
  * A membership change that has not yet changed the voters. New members catch up as learners (thesis
  * §4.2.1), and then the leader checks that the new voters are alive.
@@ -71,7 +76,7 @@ export interface PlannedMembershipChange {
   /** The catch-up round ends when all new members have this index. */
   targetIndex: LogIndex;
   /** The heartbeat round, started after catch-up, that a majority of C_new must acknowledge. */
-  livenessCheck: { readonly round: number; readonly openedNs: number } | undefined;
+  livenessCheck: RoundStart | undefined;
 }
 
 /** A pending read from a local client or, if `from` is set, from a follower. */
@@ -100,7 +105,6 @@ export interface PendingReadIndexRequest {
 export interface LeadershipTransfer {
   readonly id: RequestId;
   readonly to: NodeId;
-  /** The term in which the transfer started. */
   readonly term: Term;
   readonly deadlineNs: number;
   /** Whether the target has caught up and was sent TimeoutNow. */
@@ -176,7 +180,7 @@ export interface CoreState {
   /** The newest round that must be sent to every follower because reads or a lease wait for it. */
   wantedRound: number;
   /** The start times of this leader's recent rounds, oldest first. */
-  roundTimes: { readonly round: number; readonly openedNs: number }[];
+  roundTimes: RoundStart[];
   /** The time of the last lease read. The lease is renewed for an election timeout after it. */
   leaseWantedNs: number;
   /** Reads that are not yet part of a heartbeat round or a ReadIndex request. */
@@ -255,7 +259,6 @@ export function appendEntries(state: CoreState, entries: readonly Entry[]): void
   for (const entry of entries) state.out.entries.push(entry);
 }
 
-/** Appends a new entry to the leader's log (§5.3). */
 export function appendAsLeader(
   state: CoreState,
   what: { readonly kind: EntryKind; readonly data: Uint8Array; readonly client?: Entry['client'] },
@@ -324,11 +327,8 @@ export function becomeFollower(state: CoreState, at: Term, leader: NodeId | unde
     state.trackedConfiguration = undefined;
     // SAFETY (§6): no entry has changed the voters yet, so the change can never take effect.
     if (state.plannedChange !== undefined) {
-      state.out.changes.push({
-        type: 'refused',
-        id: state.plannedChange.id,
-        why: 'leadership-lost',
-      });
+      const { id } = state.plannedChange;
+      state.out.changes.push({ type: 'refused', id, why: 'leadership-lost' });
       state.plannedChange = undefined;
     }
     // A deposed leader waits a full election timeout before it campaigns.

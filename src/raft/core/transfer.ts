@@ -17,7 +17,7 @@ export function onTransferRequest(
     state.out.transfers.push({ id, type: 'refused', why });
   };
   if (state.role !== 'leader') return refuse('this node does not lead');
-  const to = requestedTarget ?? mostUpToDate(state);
+  const to = requestedTarget ?? mostUpToDateVoter(state);
   if (to === undefined) return refuse('no other voter is heard');
   if (to === state.config.id) {
     return void state.out.transfers.push({ id, type: 'done', leader: to });
@@ -34,7 +34,7 @@ export function onTransferRequest(
 }
 
 /** Returns the recently seen voter with the highest match index; ties go to the latest contact. */
-function mostUpToDate(state: CoreState): NodeId | undefined {
+function mostUpToDateVoter(state: CoreState): NodeId | undefined {
   const sinceNs = state.nowNs - state.config.electionTimeout.minNs;
   return otherVoters(state)
     .flatMap((voter) => state.progress.get(voter) ?? [])
@@ -43,8 +43,8 @@ function mostUpToDate(state: CoreState): NodeId | undefined {
 }
 
 /** Transfers leadership on removal, which saves an election timeout (thesis §3.10, §4.2.2). */
-export function transferBeforeLeaving(state: CoreState): void {
-  const to = mostUpToDate(state);
+export function transferOnOwnRemoval(state: CoreState): void {
+  const to = mostUpToDateVoter(state);
   const match = to === undefined ? undefined : state.progress.get(to)?.matchIndex;
   if (to === undefined || match !== state.log.lastIndex) return;
   sendTimeoutNow(state, to);

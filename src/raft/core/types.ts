@@ -111,10 +111,8 @@ export interface InstallSnapshot {
   readonly last: LogPosition;
   /** The configuration in effect at `last`. */
   readonly configuration: Configuration;
-  /** The byte offset of this chunk in the snapshot. */
   readonly offset: number;
   readonly data: Uint8Array;
-  /** Whether this is the last chunk. */
   readonly done: boolean;
 }
 
@@ -255,10 +253,7 @@ export interface ConfirmedRead {
   readonly leaseEndNs?: number;
 }
 
-/** The outcome of a leadership transfer. */
-export type TransferOutcome = {
-  readonly id: RequestId;
-} & (
+export type TransferOutcome = { readonly id: RequestId } & (
   | { readonly type: 'done'; readonly leader: NodeId }
   /** The target is not the leader and will not become leader through this transfer. */
   | { readonly type: 'refused'; readonly why: string }

@@ -12,7 +12,6 @@ export interface Defect {
   readonly clientSees: string;
   /** With `liveness`, histories stay linearizable but the cluster becomes unavailable. */
   readonly breaks: 'safety' | 'liveness';
-  /** Overrides for individual rules. */
   readonly rules?: Partial<Rules>;
   readonly stateRules?: Partial<StateRules>;
   /** Wrappers for the disk and the network of each node. */
@@ -36,13 +35,9 @@ export interface Defect {
   readonly seenWith?: string;
 }
 
-/** Returns the rules of a node that has this defect. */
 export function rulesWithDefect({ rules, stateRules }: Defect): {
   readonly rules: Rules;
   readonly stateRules: StateRules;
 } {
-  return {
-    rules: { ...PAPER_RULES, ...rules },
-    stateRules: { ...STATE_RULES, ...stateRules },
-  };
+  return { rules: { ...PAPER_RULES, ...rules }, stateRules: { ...STATE_RULES, ...stateRules } };
 }

@@ -3,7 +3,6 @@ import { needsSnapshot } from '../core/rules.ts';
 import { logIndex } from '../core/types.ts';
 import type { Defect } from './defect.ts';
 
-/** Defects that make the cluster unavailable. */
 export const LIVENESS_DEFECTS: readonly Defect[] = [
   // A leader commits only entries that all voters have.
   {
@@ -81,7 +80,7 @@ export const LIVENESS_DEFECTS: readonly Defect[] = [
     clientSees: 'a snapshot transfer restarts from the beginning after every leader change',
     breaks: 'liveness',
     sought: { compactsOften: true },
-    rules: { membersInSnapshot: (configuration) => configuration },
+    rules: { sortMembersForSnapshot: (configuration) => configuration },
   },
   // A leader ignores stale rejections when deciding to send a snapshot. With frequent compaction
   // all rejections are stale.

@@ -2,7 +2,6 @@ import { type Configuration, hasQuorum } from '../core/configuration.ts';
 import { leaderCommitIndex } from '../core/rules.ts';
 import type { Defect } from './defect.ts';
 
-/** Defects in membership changes and snapshot installation. */
 export const MEMBERSHIP_DEFECTS: readonly Defect[] = [
   // During joint consensus a majority of the new voters alone decides.
   {
@@ -23,7 +22,7 @@ export const MEMBERSHIP_DEFECTS: readonly Defect[] = [
     source: 'Raft §6, Figure 11',
     clientSees: 'an acknowledged write is lost after a membership change',
     breaks: 'safety',
-    rules: { mayEndJoint: () => true },
+    rules: { mayEndJointConsensus: () => true },
   },
   // A leader starts a membership change while another one is in progress.
   {
@@ -31,7 +30,7 @@ export const MEMBERSHIP_DEFECTS: readonly Defect[] = [
     source: 'Raft §6, thesis §4.1; openraft PR#2051, etcd#12359',
     clientSees: 'an acknowledged write is lost after two membership changes',
     breaks: 'safety',
-    rules: { mayBeginChange: () => true },
+    rules: { mayChangeMembership: () => true },
   },
   // A leader stays in office after its removal is committed.
   {
@@ -39,7 +38,7 @@ export const MEMBERSHIP_DEFECTS: readonly Defect[] = [
     source: 'Raft §6',
     clientSees: 'a removed leader responds to writes late or never',
     breaks: 'safety',
-    rules: { mustLeave: () => false },
+    rules: { mustStepDownOnRemoval: () => false },
   },
   // A configuration takes effect when it is committed instead of when it is appended.
   {
@@ -68,7 +67,7 @@ export const MEMBERSHIP_DEFECTS: readonly Defect[] = [
     source: 'Raft §7; NuRaft PR#407, NuRaft#185',
     clientSees: 'a node crashes when it receives an old snapshot, and again after each restart',
     breaks: 'safety',
-    rules: { mustInstall: () => true },
+    rules: { mustInstallSnapshot: () => true },
   },
   // A membership change stays pending after a snapshot covers its entry, and the next change is
   // mistaken for it.
@@ -78,7 +77,7 @@ export const MEMBERSHIP_DEFECTS: readonly Defect[] = [
     clientSees: 'a membership change that never happened is reported as successful',
     breaks: 'safety',
     sought: { changesMembers: true, compactsOften: true },
-    rules: { hidesOutcome: () => false },
+    rules: { snapshotHidesOutcome: () => false },
   },
 ];
 

@@ -2,7 +2,6 @@ import { hasQuorum } from '../core/configuration.ts';
 import { leaseEndNs } from '../core/rules.ts';
 import type { Defect } from './defect.ts';
 
-/** Defects in ReadIndex and lease reads. */
 export const READ_DEFECTS: readonly Defect[] = [
   // A new leader serves reads before it has committed an entry of its term.
   {
@@ -10,7 +9,7 @@ export const READ_DEFECTS: readonly Defect[] = [
     source: 'Raft §8, thesis §6.4; etcd#7331, redisraft#18',
     clientSees: 'a read just after an election misses an acknowledged write',
     breaks: 'safety',
-    rules: { mayOpenReadRound: () => true },
+    rules: { mayStartReadRound: () => true },
   },
   // A node serves a confirmed read before it has applied the read index.
   {

@@ -4,7 +4,6 @@ import { mayGrantPreVote, mayGrantVote } from '../core/rules.ts';
 import { logIndex } from '../core/types.ts';
 import type { Defect } from './defect.ts';
 
-/** Defects in leader election and log replication. */
 export const REPLICATION_DEFECTS: readonly Defect[] = [
   // A node votes for several candidates in the same term.
   {
@@ -65,7 +64,7 @@ export const REPLICATION_DEFECTS: readonly Defect[] = [
     source: 'Raft §5.2, Figure 2 (persistent state); camunda#5356, hazelcast PR#16643',
     clientSees: 'two leaders of one term acknowledge different writes, and one of them is lost',
     breaks: 'safety',
-    rules: { rememberedHardState: ({ term }) => ({ term, votedFor: undefined }) },
+    rules: { hardStateAfterRestart: ({ term }) => ({ term, votedFor: undefined }) },
   },
   // A node votes for a candidate with an outdated log. Clients of real nodes rarely see this,
   // because followers reject a leader that contradicts their committed entries.

@@ -1,7 +1,6 @@
 import { decodePeerMessage } from '../driver/peer-message.ts';
 import type { Defect } from './defect.ts';
 
-/** Defects in sessions, locks and request forwarding. */
 export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
   // The state machine does not deduplicate the writes of a session.
   {
@@ -39,7 +38,7 @@ export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
     clientSees: 'two clients hold the same lock at the same time',
     breaks: 'safety',
     sought: { workload: 'lock' },
-    stateRules: { mayAcquire: () => true },
+    stateRules: { mayAcquireLock: () => true },
     seenWith: '--nodes 3 --workload lock',
   },
   // Any client can release a lock, not only its holder.
@@ -49,7 +48,7 @@ export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
     clientSees: 'two clients hold the same lock at the same time',
     breaks: 'safety',
     sought: { workload: 'lock' },
-    stateRules: { isHolder: ({ deadlineMs, nowMs }) => deadlineMs > nowMs },
+    stateRules: { isLockHolder: ({ deadlineMs, nowMs }) => deadlineMs > nowMs },
     seenWith: '--nodes 3 --workload lock',
   },
   // Fencing tokens restart at 1 after a lock is released.

@@ -2,7 +2,6 @@ import type { Disk } from '../driver/ports.ts';
 import { batchAt, encodeBatch, type BatchMetadata } from '../driver/wal-segments.ts';
 import type { Defect } from './defect.ts';
 
-/** Defects in the handling of persistent state. */
 export const STORAGE_DEFECTS: readonly Defect[] = [
   // `sync` reports success without flushing anything.
   {
@@ -30,7 +29,7 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
     clientSees: 'an acknowledged write is lost after one node loses its disk',
     breaks: 'safety',
     sought: { nodes: 3, faults: ['lost-directory'] },
-    rules: { newcomerMayElect: () => true },
+    rules: { newNodeMayVoteFor: () => true },
   },
   // Each WAL batch claims that all earlier batches were synced, regardless of `raft.fsync`.
   {
@@ -39,7 +38,8 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
     clientSees: 'a node fails to start after a power failure if `raft.fsync` is not `always`',
     breaks: 'safety',
     sought: { syncsLazily: true, faults: ['power-failure'] },
-    disk: (disk) => withForgedSeals(disk, (number, { salt }) => ({ salt, synced: number })),
+    disk: (disk) =>
+      withRewrittenBatchMetadata(disk, (number, { salt }) => ({ salt, synced: number })),
   },
   // The WAL marks its batches with a predictable salt.
   {
@@ -49,7 +49,7 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
       'a node fails to start after a power failure because a client wrote a crafted value',
     breaks: 'safety',
     sought: { nodes: 1, faults: ['forged-values', 'power-failure'] },
-    disk: (disk) => withForgedSeals(disk, (_, { synced }) => ({ salt: 1, synced })),
+    disk: (disk) => withRewrittenBatchMetadata(disk, (_, { synced }) => ({ salt: 1, synced })),
   },
   // A node adopts any term that it receives, however large.
   {
@@ -80,8 +80,7 @@ export const STORAGE_DEFECTS: readonly Defect[] = [
   },
 ];
 
-/** Wraps a disk so that each WAL batch is written with a different seal. */
-function withForgedSeals(
+function withRewrittenBatchMetadata(
   disk: Disk,
   seal: (number: number, own: BatchMetadata) => BatchMetadata,
 ): Disk {

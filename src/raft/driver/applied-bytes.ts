@@ -28,13 +28,12 @@ export class AppliedBytesTracker {
   }
 
   /** Returns the latest marked index at least `bytes` before `last`, or 0 if there is none. */
-  indexBefore(last: LogIndex, bytes: number): number {
+  indexAtBytesBefore(last: LogIndex, bytes: number): number {
     const end = this.#marks.findLast(({ index }) => index <= last)?.bytes ?? 0;
     return this.#marks.findLast((mark) => mark.bytes <= end - bytes)?.index ?? 0;
   }
 
-  /** Drops the marks before the new log base. */
-  forget(base: LogIndex): void {
+  dropMarksBefore(base: LogIndex): void {
     this.#marks = this.#marks.filter(({ index }) => index >= base);
   }
 }

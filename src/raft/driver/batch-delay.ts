@@ -14,7 +14,7 @@ export class ProposalBatcher {
     this.#delayNs = delayNs;
   }
 
-  get isOn(): boolean {
+  get isEnabled(): boolean {
     return this.#delayNs > 0;
   }
 
@@ -33,7 +33,7 @@ export class ProposalBatcher {
   }
 
   /** Returns all waiting proposals once the first one is due. */
-  take(nowNs: number): readonly Input[] {
+  takeDue(nowNs: number): readonly Input[] {
     if (nowNs < this.#dueNs) return [];
     const taken = this.#waiting;
     this.#waiting = [];

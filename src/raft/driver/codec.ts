@@ -80,20 +80,15 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
       writer.u53(message.leaderCommit).u53(message.round).u32(message.entries.length);
       for (const entry of message.entries) writeEntry(writer, entry);
       break;
-    case 'append-response':
-      writer
-        .u53(message.round)
-        .u8(
-          (message.result.success ? APPEND_SUCCESS_FLAG : 0) +
-            (message.patienceNs === undefined ? 0 : HAS_VOTE_REFUSAL_FLAG),
-        );
-      if (message.patienceNs !== undefined) writer.u53(message.patienceNs);
-      if (message.result.success) writer.u53(message.result.matchIndex);
-      else {
-        writer.u53(message.result.prevIndex);
-        writeLogPosition(writer, message.result.hint);
-      }
+    case 'append-response': {
+      const { round, result, patienceNs } = message;
+      const successFlag = result.success ? APPEND_SUCCESS_FLAG : 0;
+      writer.u53(round).u8(successFlag + (patienceNs === undefined ? 0 : HAS_VOTE_REFUSAL_FLAG));
+      if (patienceNs !== undefined) writer.u53(patienceNs);
+      if (result.success) writer.u53(result.matchIndex);
+      else writeLogPosition(writer.u53(result.prevIndex), result.hint);
       break;
+    }
     case 'timeout-now':
       break;
     case 'install-snapshot':
@@ -123,10 +118,6 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
 /** @throws DecodeError if the bytes are not a valid encoded message */
 export function readMessage(reader: ByteReader): Message {
   const type = MESSAGE_TYPES[reader.u8()];
-  return readMessageBody(reader, type);
-}
-
-function readMessageBody(reader: ByteReader, type: Message['type'] | undefined): Message {
   if (type === undefined) throw new DecodeError('unknown Raft message type');
   const at = term(reader.u53());
   switch (type) {
@@ -171,24 +162,13 @@ function readMessageBody(reader: ByteReader, type: Message['type'] | undefined):
       const last = readLogPosition(reader);
       const configuration = readConfiguration(reader);
       const offset = reader.u53();
-      return {
-        type,
-        term: at,
-        last,
-        configuration,
-        offset,
-        data: reader.block(),
-        done: readBoolean(reader),
-      };
+      const data = reader.block();
+      return { type, term: at, last, configuration, offset, data, done: readBoolean(reader) };
     }
-    case 'snapshot-response':
-      return {
-        type,
-        term: at,
-        last: readLogPosition(reader),
-        nextOffset: reader.u53(),
-        isDamaged: readBoolean(reader),
-      };
+    case 'snapshot-response': {
+      const last = readLogPosition(reader);
+      return { type, term: at, last, nextOffset: reader.u53(), isDamaged: readBoolean(reader) };
+    }
     case 'read-index':
       return { type, term: at, ask: reader.u53(), lease: readBoolean(reader) };
     case 'read-index-response': {
@@ -223,7 +203,7 @@ function readBoolean(reader: ByteReader): boolean {
   return flag === 1;
 }
 
-function writeLogPosition(writer: ByteWriter, position: LogPosition): void {
+export function writeLogPosition(writer: ByteWriter, position: LogPosition): void {
   writer.u53(position.index).u53(position.term);
 }
 

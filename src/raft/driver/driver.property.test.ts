@@ -178,9 +178,6 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
       let applied = 0;
       return {
         restored: ({ base }) => void (applied = base.index),
-        stepped() {},
-        snapshot() {},
-        written() {},
         applied(entry) {
           record.applied(entry, applied);
           applied = entry.index;

@@ -14,25 +14,25 @@ const entry = (index: number, bytes: number): Entry => ({
   data: new Uint8Array(bytes),
 });
 
-test('indexBefore finds the entry that lies a given number of bytes before an index', () => {
+test('indexAtBytesBefore finds the entry that lies a given number of bytes before an index', () => {
   const applied = new AppliedBytesTracker();
-  expect(applied.indexBefore(logIndex(0), 1)).toBe(0);
+  expect(applied.indexAtBytesBefore(logIndex(0), 1)).toBe(0);
   applied.add(Array.from({ length: 10 }, (_, i) => entry(i + 1, 100 * KIB)));
   expect(applied.total).toBe(1000 * KIB);
-  expect(applied.indexBefore(logIndex(10), 300 * KIB)).toBe(7);
-  expect(applied.indexBefore(logIndex(10), 301 * KIB), 'one more entry is needed').toBe(6);
-  expect(applied.indexBefore(logIndex(8), 300 * KIB)).toBe(5);
-  expect(applied.indexBefore(logIndex(8), 0)).toBe(8);
-  expect(applied.indexBefore(logIndex(10), Infinity)).toBe(0);
-  applied.forget(logIndex(7));
-  expect(applied.indexBefore(logIndex(10), 300 * KIB)).toBe(7);
-  expect(applied.indexBefore(logIndex(10), 400 * KIB), 'the entry was compacted').toBe(0);
+  expect(applied.indexAtBytesBefore(logIndex(10), 300 * KIB)).toBe(7);
+  expect(applied.indexAtBytesBefore(logIndex(10), 301 * KIB), 'one more entry is needed').toBe(6);
+  expect(applied.indexAtBytesBefore(logIndex(8), 300 * KIB)).toBe(5);
+  expect(applied.indexAtBytesBefore(logIndex(8), 0)).toBe(8);
+  expect(applied.indexAtBytesBefore(logIndex(10), Infinity)).toBe(0);
+  applied.dropMarksBefore(logIndex(7));
+  expect(applied.indexAtBytesBefore(logIndex(10), 300 * KIB)).toBe(7);
+  expect(applied.indexAtBytesBefore(logIndex(10), 400 * KIB), 'the entry was compacted').toBe(0);
 });
 
 test('AppliedBytesTracker keeps one mark per 64 KiB of small entries', () => {
   const applied = new AppliedBytesTracker();
   applied.add(Array.from({ length: 7 }, (_, i) => entry(i + 1, 32 * KIB)));
-  const marks = [1, 2, 3, 4, 5, 6, 7].map((last) => applied.indexBefore(logIndex(last), 0));
+  const marks = [1, 2, 3, 4, 5, 6, 7].map((last) => applied.indexAtBytesBefore(logIndex(last), 0));
   expect(marks).toEqual([0, 2, 2, 4, 4, 6, 6]);
 });
 

@@ -48,7 +48,6 @@ export function membersStatus(ready: {
   };
 }
 
-/** The error message for each reason for which the core rejects a membership change. */
 export const CHANGE_REJECTION_MESSAGES: Readonly<Record<MembershipChangeRefusal, string>> = {
   'not-leader': 'this node does not lead',
   'change-under-way': 'another change of the membership is under way',

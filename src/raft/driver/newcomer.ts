@@ -19,35 +19,31 @@ import { logIndex, type LogPosition, type Message, type Ready, type Term } from 
  */
 export class EmptyDiskVotingGuard {
   readonly #config: Pick<CoreConfig, 'id' | 'preVote'>;
-  readonly #rules: Pick<Rules, 'newcomerMayElect'>;
+  readonly #rules: Pick<Rules, 'newNodeMayVoteFor'>;
   /** The term of the newest leader; `#leaderCommit` is its highest reported commit index. */
   #term: Term | undefined;
   #leaderCommit = 0;
   /** The last position that this node may have lost; undefined until a leader sends entries. */
   #forgotten: LogPosition | undefined;
 
-  constructor(config: Pick<CoreConfig, 'id' | 'preVote'>, rules: Pick<Rules, 'newcomerMayElect'>) {
+  constructor(config: Pick<CoreConfig, 'id' | 'preVote'>, rules: Pick<Rules, 'newNodeMayVoteFor'>) {
     this.#config = config;
     this.#rules = rules;
   }
 
   /** Whether to drop an incoming message because it would make the core vote or campaign. */
-  ignores(message: Message): boolean {
+  mustDropIncoming(message: Message): boolean {
     if (message.type === 'append-entries')
       this.#recordLeaderCommit(message.term, message.leaderCommit);
     if (message.type === 'timeout-now') return true;
-    return this.#isForbiddenVoteRequest(message);
+    return this.isForbiddenVoteRequest(message);
   }
 
-  /** Whether to drop an outgoing vote request because this node may lack forgotten entries. */
-  suppresses(message: Message): boolean {
-    return this.#isForbiddenVoteRequest(message);
-  }
-
-  #isForbiddenVoteRequest(message: Message): boolean {
+  /** Whether to drop a vote request, in or out, because its log may lack forgotten entries. */
+  isForbiddenVoteRequest(message: Message): boolean {
     if (message.type !== 'request-vote') return false;
     const forgotten = this.#forgotten;
-    return !this.#rules.newcomerMayElect({ candidateLog: message.lastLog, forgotten });
+    return !this.#rules.newNodeMayVoteFor({ candidateLog: message.lastLog, forgotten });
   }
 
   /**

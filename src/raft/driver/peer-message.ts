@@ -45,12 +45,10 @@ export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
       writeMessage(writer, peerMessage.message);
       break;
     case 'forward':
-      writer.u53(peerMessage.id);
-      writeRequest(writer, peerMessage.request);
+      writeRequest(writer.u53(peerMessage.id), peerMessage.request);
       break;
     case 'answer':
-      writer.u53(peerMessage.id);
-      writeResponse(writer, peerMessage.answer);
+      writeResponse(writer.u53(peerMessage.id), peerMessage.answer);
       break;
     case 'forward-change':
       writeMembershipChange(writer.u53(peerMessage.id), peerMessage.change);

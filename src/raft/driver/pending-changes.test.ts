@@ -27,7 +27,7 @@ function makeFixture() {
   const done = (answer: ChangeResponse): void => void answers.push(answer);
   /** Registers a change whose deciding entry was appended at `index`. */
   const appended = (index: number): void => {
-    pending.changeAppended({
+    pending.trackChangeEntry({
       id: pending.addChange(0, done),
       index: logIndex(index),
       term: term(2),
@@ -47,26 +47,26 @@ function committed(index: number, what?: Configuration, at = 2): Entry {
 test('a membership change succeeds when C_new is committed, by any leader (§6)', () => {
   const { answers, pending, appended } = makeFixture();
   appended(5);
-  pending.applied(committed(4, C_NEW), undefined);
-  pending.applied(committed(5, C_OLD_NEW), undefined);
-  pending.applied(committed(6, undefined, 3), undefined);
+  pending.onEntryApplied(committed(4, C_NEW), undefined);
+  pending.onEntryApplied(committed(5, C_OLD_NEW), undefined);
+  pending.onEntryApplied(committed(6, undefined, 3), undefined);
   expect(answers).toEqual([]);
-  pending.applied(committed(7, C_NEW, 3), undefined);
-  pending.applied(committed(8, C_NEW, 3), undefined);
+  pending.onEntryApplied(committed(7, C_NEW, 3), undefined);
+  pending.onEntryApplied(committed(8, C_NEW, 3), undefined);
   expect(answers).toEqual([{ type: 'ok', index: 7 }]);
 });
 
 test('a membership change that keeps the voters succeeds with its single entry (§6)', () => {
   const { answers, pending, appended } = makeFixture();
   appended(5);
-  pending.applied(committed(5, C_NEW), undefined);
+  pending.onEntryApplied(committed(5, C_NEW), undefined);
   expect(answers).toEqual([{ type: 'ok', index: 5 }]);
 });
 
 test('a membership change is rejected when another entry is committed at its index (§5.3, §6)', () => {
   const { answers, pending, appended } = makeFixture();
   appended(5);
-  pending.applied(committed(5, C_NEW, 3), undefined);
+  pending.onEntryApplied(committed(5, C_NEW, 3), undefined);
   expect(answers).toMatchObject([{ type: 'refused' }]);
   expect(pending.deadlineNs).toBe(Infinity);
 });
@@ -75,10 +75,10 @@ test('a membership change has an unknown outcome when a snapshot covers its entr
   for (const isDecided of [false, true]) {
     const { answers, pending, appended } = makeFixture();
     appended(5);
-    if (isDecided) pending.applied(committed(5, C_OLD_NEW), undefined);
-    pending.installed({ index: logIndex(7), term: term(3) });
+    if (isDecided) pending.onEntryApplied(committed(5, C_OLD_NEW), undefined);
+    pending.onSnapshotInstalled({ index: logIndex(7), term: term(3) });
     expect(answers).toMatchObject([{ type: 'unknown' }]);
-    pending.applied(committed(8, C_NEW, 3), undefined);
+    pending.onEntryApplied(committed(8, C_NEW, 3), undefined);
     expect(answers).toHaveLength(1);
   }
 });
@@ -88,7 +88,7 @@ test('a membership change has an unknown outcome when the re-elected node append
   appended(5);
   appended(5);
   expect(answers).toMatchObject([{ type: 'unknown' }]);
-  pending.applied(committed(5, C_NEW), undefined);
+  pending.onEntryApplied(committed(5, C_NEW), undefined);
   expect(answers).toMatchObject([{ type: 'unknown' }, { type: 'ok' }]);
 });
 
@@ -102,18 +102,18 @@ test('a forwarded membership change accepts a response only from its target, and
   pending.respondToChangeFromPeer(n1, second, answer);
   expect(answers).toEqual([]);
   pending.respondToChangeFromPeer(n2, second, answer);
-  pending.expire(99);
+  pending.expireOverdue(99);
   expect(answers.splice(0)).toEqual([answer]);
-  pending.expire(100);
+  pending.expireOverdue(100);
   expect(answers).toMatchObject([{ type: 'unknown' }]);
 });
 
 test('a membership change that commits after its timeout gets no second response', () => {
   const { answers, pending, appended } = makeFixture();
   appended(5);
-  pending.expire(100);
+  pending.expireOverdue(100);
   expect(answers).toMatchObject([{ type: 'unknown' }]);
-  pending.applied(committed(5, C_NEW), undefined);
+  pending.onEntryApplied(committed(5, C_NEW), undefined);
   expect(answers).toHaveLength(1);
 });
 

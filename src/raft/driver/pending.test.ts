@@ -33,12 +33,12 @@ test('a timeout rejects reads and held requests, and gives other writes an unkno
   expect(requests.deadlineNs).toBe(Infinity);
   add('read', READ, 0);
   add('write', DELETE, 0);
-  requests.hold(add('held', DELETE, 0));
+  requests.holdForLeader(add('held', DELETE, 0));
   add('later', DELETE, 1);
   expect(requests.deadlineNs).toBe(100);
-  requests.expire(99);
+  requests.expireOverdue(99);
   expect(answers).toEqual([]);
-  requests.expire(100);
+  requests.expireOverdue(100);
   expect(answers.splice(0)).toEqual([
     ['read', { type: 'refused', error: TIMEOUT_MESSAGE }],
     ['write', { type: 'unknown', error: TIMEOUT_MESSAGE }],
@@ -66,23 +66,23 @@ test('held requests are released in arrival order and bound to the new leader', 
   const { answers, requests, add } = pending();
   const [one, two, three] = [add('1', READ, 0), add('2', DELETE, 0), add('3', READ, 0)];
   expect(requests.isHolding).toBe(false);
-  requests.hold(three);
-  requests.hold(one);
-  requests.hold(one);
-  requests.hold(one + 99);
+  requests.holdForLeader(three);
+  requests.holdForLeader(one);
+  requests.holdForLeader(one);
+  requests.holdForLeader(one + 99);
   expect(requests.isHolding).toBe(true);
-  expect(requests.release(n3)).toEqual([
+  expect(requests.releaseHeld(n3)).toEqual([
     { id: one, request: READ },
     { id: three, request: READ },
   ]);
   expect(requests.isHolding).toBe(false);
-  expect(requests.release(n3)).toEqual([]);
+  expect(requests.releaseHeld(n3)).toEqual([]);
   const answer: StoreResponse = { type: 'refused', error: 'no' };
   requests.respondFromPeer(n3, two, answer);
   requests.respondFromPeer(n3, three, answer);
   expect(answers).toEqual([['3', answer]]);
-  requests.hold(two);
-  requests.hold(one);
+  requests.holdForLeader(two);
+  requests.holdForLeader(one);
   requests.respond(two, answer);
   expect(requests.isHolding, 'one request is still held').toBe(true);
   requests.respond(one, answer);
@@ -92,8 +92,8 @@ test('held requests are released in arrival order and bound to the new leader', 
 test('a request has an unknown outcome when the re-elected node appends another at its index', () => {
   const { answers, requests, add } = pending();
   const [first, second] = [add('first', DELETE, 0), add('second', DELETE, 0)];
-  requests.appended({ id: first, index: logIndex(5), term: term(2) });
-  requests.appended({ id: second, index: logIndex(5), term: term(4) });
+  requests.trackProposalEntry({ id: first, index: logIndex(5), term: term(2) });
+  requests.trackProposalEntry({ id: second, index: logIndex(5), term: term(4) });
   expect(answers).toMatchObject([['first', { type: 'unknown' }]]);
 });
 
@@ -101,7 +101,7 @@ test('a request resolved by an entry or a snapshot can be garbage collected', as
   const { answers, requests, add } = pending();
   const awaited = [1, 2].map((index) => {
     const one = { id: add(`${index}`, DELETE, 0), index: logIndex(index), term: term(1) };
-    requests.appended(one);
+    requests.trackProposalEntry(one);
     return new WeakRef(one);
   });
   const entry = {
@@ -110,8 +110,8 @@ test('a request resolved by an entry or a snapshot can be garbage collected', as
     kind: 'noop',
     data: new Uint8Array(0),
   } as const;
-  requests.installed({ index: logIndex(1), term: term(2) });
-  requests.applied(entry, undefined);
+  requests.onSnapshotInstalled({ index: logIndex(1), term: term(2) });
+  requests.onEntryApplied(entry, undefined);
   expect(answers).toMatchObject([
     ['1', { type: 'unknown' }],
     ['2', { type: 'refused' }],
@@ -125,14 +125,17 @@ test('a request resolved by an entry or a snapshot can be garbage collected', as
 
 test('delayed proposals are released together when the first one is due', () => {
   const [a, b] = [1, 2].map((id): Input => ({ type: 'propose', id, data: new Uint8Array(0) }));
-  expect([new ProposalBatcher(0).isOn, new ProposalBatcher(1).isOn]).toEqual([false, true]);
+  expect([new ProposalBatcher(0).isEnabled, new ProposalBatcher(1).isEnabled]).toEqual([
+    false,
+    true,
+  ]);
   const delay = new ProposalBatcher(10);
   expect(delay.dueNs).toBe(Infinity);
   delay.add(a as Input, 5);
   delay.add(b as Input, 9);
   expect(delay).toMatchObject({ dueNs: 15, length: 2 });
-  expect(delay.take(14)).toEqual([]);
-  expect(delay.take(15)).toEqual([a, b]);
+  expect(delay.takeDue(14)).toEqual([]);
+  expect(delay.takeDue(15)).toEqual([a, b]);
   expect(delay).toMatchObject({ dueNs: Infinity, length: 0 });
 });
 

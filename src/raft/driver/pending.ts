@@ -9,7 +9,6 @@ import { SequentialKeyMap } from './consecutive-map.ts';
 import type { ChangeResponse } from './membership.ts';
 import type { StoreResponse, Request } from './requests.ts';
 
-/** The error message for a request that timed out. */
 export const TIMEOUT_MESSAGE = 'no answer from the cluster in time';
 
 interface PendingRequest {
@@ -36,7 +35,7 @@ const NOT_COMMITTED_MESSAGE = 'another leader took over and the entry was not co
 const LOG_REPLACED_MESSAGE = 'a snapshot took the place of the log where this was proposed';
 
 export interface PendingRequestsOptions {
-  readonly rules: Pick<Rules, 'hidesOutcome'>;
+  readonly rules: Pick<Rules, 'snapshotHidesOutcome'>;
   readonly requestTimeoutNs: number;
   readonly changeTimeoutNs: number;
   /**
@@ -108,7 +107,7 @@ export class PendingRequests {
   }
 
   /** Holds a request that has had no effect yet until a leader is known. */
-  hold(id: RequestId): void {
+  holdForLeader(id: RequestId): void {
     const waiting = this.#requests.get(id);
     if (waiting === undefined || waiting.isHeld) return;
     waiting.isHeld = true;
@@ -120,7 +119,7 @@ export class PendingRequests {
   }
 
   /** Releases all held requests in arrival order. */
-  release(forwardedTo: NodeId | undefined): readonly { id: RequestId; request: Request }[] {
+  releaseHeld(forwardedTo: NodeId | undefined): readonly { id: RequestId; request: Request }[] {
     const released: { id: RequestId; request: Request }[] = [];
     for (const [id, waiting] of this.#requests.entries()) {
       if (!waiting.isHeld) continue;
@@ -136,16 +135,14 @@ export class PendingRequests {
     return this.#requests.get(id)?.request;
   }
 
-  /** Records the log position of a proposal. */
-  appended(entry: AwaitedEntry): void {
+  trackProposalEntry(entry: AwaitedEntry): void {
     const before = this.#entries.get(entry.index);
     this.#entries.set(entry.index, entry);
     if (before !== undefined)
       this.respond(before.id, { type: 'unknown', error: LEADER_CHANGED_MESSAGE });
   }
 
-  /** Records the log position of a membership change. */
-  changeAppended(change: AwaitedEntry): void {
+  trackChangeEntry(change: AwaitedEntry): void {
     const before = this.#activeChange;
     this.#activeChange = change;
     if (before !== undefined)
@@ -153,7 +150,7 @@ export class PendingRequests {
   }
 
   /** Responds to the request that waits for the index of a newly applied entry. */
-  applied(entry: Entry, applied: ApplyOutcome | undefined): void {
+  onEntryApplied(entry: Entry, applied: ApplyOutcome | undefined): void {
     if (this.#activeChange !== undefined) this.#onMembershipEntryApplied(this.#activeChange, entry);
     const awaited = this.#entries.get(entry.index);
     if (awaited === undefined) return;
@@ -181,9 +178,9 @@ export class PendingRequests {
   }
 
   /** Gives an unknown outcome to the requests whose entries an installed snapshot covers. */
-  installed(last: LogPosition): void {
+  onSnapshotInstalled(last: LogPosition): void {
     const isHidden = (awaited: LogPosition): boolean =>
-      this.#options.rules.hidesOutcome({ awaited: awaited.index, last: last.index });
+      this.#options.rules.snapshotHidesOutcome({ awaited: awaited.index, last: last.index });
     if (this.#activeChange !== undefined && isHidden(this.#activeChange)) {
       const { id } = this.#activeChange;
       this.#activeChange = undefined;
@@ -231,7 +228,7 @@ export class PendingRequests {
   }
 
   /** Times out overdue requests. Reads and held requests had no effect; all others are unknown. */
-  expire(nowNs: number): void {
+  expireOverdue(nowNs: number): void {
     for (const [id, { deadlineNs }] of this.#changes) {
       if (deadlineNs <= nowNs)
         this.respondToChange(id, { type: 'unknown', error: TIMEOUT_MESSAGE });

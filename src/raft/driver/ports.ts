@@ -45,7 +45,7 @@ export interface Network {
    * Whether the node can decode `AppendResponse.patienceNs`; true if omitted. An older version
    * would close the connection.
    */
-  readsPatience?(node: NodeId): boolean;
+  supportsVoteRefusalField?(node: NodeId): boolean;
 }
 
 /** Timers and turns of the event loop. */
@@ -104,12 +104,12 @@ export type SnapshotEvent =
 /** Read-only hooks into a driver, for simulations and tests. */
 export interface DriverObserver {
   /** Called with the recovered state, before the first step. */
-  restored(restored: RestoredState, tornBytes: number): void;
+  restored?(restored: RestoredState, tornBytes: number): void;
   /** Called after each step of the core, before its Ready is processed. */
-  stepped(inputs: readonly Input[], ready: Ready): void;
+  stepped?(inputs: readonly Input[], ready: Ready): void;
   /** Called when a batch has been written, but not yet synced, up to byte `end` of a file. */
-  written(file: string, end: number, records: readonly WalRecords[]): void;
-  snapshot(event: SnapshotEvent): void;
+  written?(file: string, end: number, records: readonly WalRecords[]): void;
+  snapshot?(event: SnapshotEvent): void;
   /** @param applied - the result, if the entry is a command */
-  applied(entry: Entry, applied: ApplyOutcome | undefined): void;
+  applied?(entry: Entry, applied: ApplyOutcome | undefined): void;
 }

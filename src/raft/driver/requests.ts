@@ -69,7 +69,6 @@ export type StoreResponse =
   /** The request may have taken effect or may still do so. */
   | { readonly type: 'unknown'; readonly error: string };
 
-/** The wire tags of the request types. */
 const REQUEST_TAGS = { command: 0, readValue: 1, read: 2, commandOfSession: 3, transfer: 4 };
 
 export function writeRequest(writer: ByteWriter, request: Request): void {
@@ -118,10 +117,7 @@ export function readRequest(reader: ByteReader): Request {
   }
 }
 
-function readKeyAndConsistency(reader: ByteReader): {
-  readonly key: string;
-  readonly consistency: Consistency;
-} {
+function readKeyAndConsistency(reader: ByteReader): { key: string; consistency: Consistency } {
   const consistency = READ_CONSISTENCY_LEVELS[reader.u8()];
   if (consistency === undefined) throw new DecodeError('unknown read consistency');
   return { key: reader.text(), consistency };

@@ -104,7 +104,8 @@ test('a snapshot without state records counts as corrupt', async () => {
   const last = positionAt(3, 1);
   const writer = new SnapshotWriter();
   const head = { clusterId: 'c', last, configuration: SNAPSHOT_CONFIGURATION };
-  for (const record of [writer.head(head), writer.end()]) disk.append(snapshotName(last), record);
+  for (const record of [writer.encodeHeader(head), writer.encodeEnd()])
+    disk.append(snapshotName(last), record);
   const { damages } = await find(disk, logWith([1, 1, 1], voted(1)));
   expect(damages).toHaveLength(1);
 });

@@ -14,10 +14,11 @@ import {
   SnapshotReader,
 } from './snapshot-format.ts';
 import { PartialSnapshot } from './partial-snapshot.ts';
+import type { StoredWal } from './wal.ts';
 import { WalDamage } from './wal-segments.ts';
 
 /** The cluster that a snapshot must belong to, and the rules for the restored state machine. */
-export interface SnapshotOwner {
+export interface SnapshotRestoreOptions {
   readonly clusterId: string;
   /** Defaults to `STATE_RULES`. */
   readonly stateRules?: StateRules | undefined;
@@ -37,7 +38,6 @@ export interface StoredSnapshot extends SnapshotFile {
   readonly bytes: number;
 }
 
-/** The state that a node recovers from its snapshots and its WAL. */
 export interface RecoveredState {
   readonly machine: StateMachine;
   /** The snapshot that `machine` was restored from, if any. */
@@ -66,11 +66,8 @@ const READ_CHUNK_BYTES = 256 * 1024;
  */
 export async function recoverState(
   disk: Disk,
-  owner: SnapshotOwner,
-  {
-    names,
-    restored: stored,
-  }: { readonly names: readonly string[]; readonly restored: RestoredState },
+  owner: SnapshotRestoreOptions,
+  { names, restored: stored }: Pick<StoredWal, 'names' | 'restored'>,
 ): Promise<RecoveredState> {
   const damages: string[] = [];
   const others: SnapshotFile[] = [];
@@ -90,8 +87,8 @@ export async function recoverState(
   }
   const beside = { others, leftovers: names.filter(isPartialSnapshotName), damages };
   if (found !== undefined)
-    return { ...found, ...combineWithLog(stored, found.snapshot), ...beside };
-  requireCompleteLog(stored, damages);
+    return { ...found, ...reconcileLogWithSnapshot(stored, found.snapshot), ...beside };
+  rejectCompactedLog(stored, damages);
   const machine = new StateMachine(owner.stateRules);
   return { machine, snapshot: undefined, restored: stored, isLogReplaced: false, ...beside };
 }
@@ -105,12 +102,12 @@ function listSnapshotsNewestFirst(names: readonly string[]): readonly SnapshotFi
     .toSorted((a, b) => b.last.index - a.last.index || b.last.term - a.last.term);
 }
 
-function requireCompleteLog({ base }: RestoredState, damages: readonly string[]): void {
+function rejectCompactedLog({ base }: RestoredState, damages: readonly string[]): void {
   if (base.index === 0) return;
   const why =
     damages.length === 0
       ? 'no snapshot covers the earlier entries'
-      : `its snapshots are corrupt: ${damages.join('; ')}`;
+      : `the snapshots of the earlier entries are corrupt: ${damages.join('; ')}`;
   throw new WalDamage(`the log starts after entry ${base.index}, but ${why}`);
 }
 
@@ -118,7 +115,7 @@ function requireCompleteLog({ base }: RestoredState, damages: readonly string[])
  * SAFETY (Raft §7): a snapshot covers only committed entries. If the log lacks or contradicts its
  * last entry, this node has acknowledged no later entry, so the log can be discarded.
  */
-function combineWithLog(
+function reconcileLogWithSnapshot(
   stored: RestoredState,
   { last, configuration }: StoredSnapshot,
 ): Pick<RecoveredState, 'restored' | 'isLogReplaced'> {
@@ -140,7 +137,7 @@ function combineWithLog(
 async function restoreSnapshot(
   disk: Disk,
   { name, last }: SnapshotFile,
-  owner: SnapshotOwner,
+  owner: SnapshotRestoreOptions,
 ): Promise<{ machine: StateMachine; snapshot: StoredSnapshot }> {
   const restoring = new SnapshotRestorer(owner, last);
   let offset = 0;
@@ -160,7 +157,7 @@ async function restoreSnapshot(
  * SAFETY: call this before relying on a snapshot that the WAL does not mention. If its directory
  * sync failed, the name exists only in the cache and no later sync will write it. The rename of a
  * new copy is a new change and does get synced. A crash leaves one of two identical files (Rebello
- * et al., ATC 2020; see `rewriteTail`).
+ * et al., ATC 2020; see `rewriteUnsyncedTail`).
  *
  * @throws disk errors, which lose no data
  */
@@ -182,7 +179,7 @@ export class SnapshotRestorer {
   #configuration: Configuration | undefined;
 
   /** @param last - the position that the snapshot header must name */
-  constructor({ clusterId, stateRules }: SnapshotOwner, last: LogPosition) {
+  constructor({ clusterId, stateRules }: SnapshotRestoreOptions, last: LogPosition) {
     this.#rows = StateMachine.restoring(stateRules);
     this.#reader = new SnapshotReader({
       onHead: (head) => {
@@ -206,7 +203,7 @@ export class SnapshotRestorer {
     this.#reader.push(bytes);
   }
 
-  /** @throws SnapshotDamage if the snapshot is incomplete */
+  /** @throws CorruptSnapshotError if the snapshot is incomplete */
   finish(): { readonly machine: StateMachine; readonly configuration: Configuration } {
     this.#reader.finish();
     try {

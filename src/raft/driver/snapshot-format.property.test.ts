@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { makeConfiguration } from '../core/configuration.ts';
 import { logIndex, nodeId, term } from '../core/types.ts';
 import {
-  joinChunks,
-  type SnapshotChunk,
-  splitChunks,
+  encodeSnapshotRecords,
+  type SnapshotRecord,
+  decodeSnapshotRecords,
 } from '../../dev/fuzz/raft/snapshot-chunks.ts';
 import {
   CorruptSnapshotError,
@@ -23,8 +23,11 @@ const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 function encodeSnapshot(rows: readonly Uint8Array[]): Uint8Array {
   const writer = new SnapshotWriter();
-  const records = [writer.head(HEAD), ...rows.flatMap((one) => [writer.state(one), one])];
-  return Buffer.concat([...records, writer.end()]);
+  const records = [
+    writer.encodeHeader(HEAD),
+    ...rows.flatMap((one) => [writer.encodeStatePrefix(one), one]),
+  ];
+  return Buffer.concat([...records, writer.encodeEnd()]);
 }
 
 /** @param cuts - the offsets at which the bytes are split into chunks */
@@ -120,25 +123,27 @@ test('the reader reports each complete snapshot record and stops before a corrup
 });
 
 /** The records of a snapshot with one row: header, state and end. */
-const RECORDS = splitChunks(encodeSnapshot([Uint8Array.of(7)])) as readonly [
-  SnapshotChunk,
-  SnapshotChunk,
-  SnapshotChunk,
+const RECORDS = decodeSnapshotRecords(encodeSnapshot([Uint8Array.of(7)])) as [
+  SnapshotRecord,
+  SnapshotRecord,
+  SnapshotRecord,
 ];
 const [HEADER_RECORD, STATE_RECORD, END_RECORD] = RECORDS;
-const END_AT = joinChunks([HEADER_RECORD, STATE_RECORD]).length;
+const END_AT = encodeSnapshotRecords([HEADER_RECORD, STATE_RECORD]).length;
 
-test.each<[string, readonly SnapshotChunk[]]>([
+test.each<[string, readonly SnapshotRecord[]]>([
   ['after the end record', [...RECORDS, { ...STATE_RECORD, number: 3 }]],
   ['kind 1 at position 1', [HEADER_RECORD, { ...HEADER_RECORD, number: 1 }]],
   ['kind 2 at position 0', [{ ...STATE_RECORD, number: 0 }]],
   ['record kind 4', [HEADER_RECORD, { ...STATE_RECORD, kind: 4 }]],
-  ['88 preceding bytes', [HEADER_RECORD, { ...END_RECORD, number: 1 }]],
+  ['snapshot size: 88 bytes', [HEADER_RECORD, { ...END_RECORD, number: 1 }]],
   ['version 2', [{ ...HEADER_RECORD, payload: HEADER_RECORD.payload.slice().fill(2, 0, 1) }]],
 ])('an invalid snapshot record is rejected despite valid checksums: %s', (why, records) => {
-  expect(joinChunks(RECORDS)).toEqual(Uint8Array.from(encodeSnapshot([Uint8Array.of(7)])));
-  expect(() => read(joinChunks(records))).toThrow(CorruptSnapshotError);
-  expect(() => read(joinChunks(records))).toThrow(why);
+  expect(encodeSnapshotRecords(RECORDS)).toEqual(
+    Uint8Array.from(encodeSnapshot([Uint8Array.of(7)])),
+  );
+  expect(() => read(encodeSnapshotRecords(records))).toThrow(CorruptSnapshotError);
+  expect(() => read(encodeSnapshotRecords(records))).toThrow(why);
 });
 
 test('a snapshot header or end record with trailing payload bytes is rejected', () => {
@@ -149,7 +154,7 @@ test('a snapshot header or end record with trailing payload bytes is rejected', 
     const records = RECORDS.map((record, i) =>
       i === position ? { ...record, payload: Uint8Array.of(...record.payload, 0) } : record,
     );
-    expect(() => read(joinChunks(records))).toThrow(`at byte ${start}: `);
+    expect(() => read(encodeSnapshotRecords(records))).toThrow(`at byte ${start}: `);
   }
 });
 

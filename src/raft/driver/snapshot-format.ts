@@ -49,11 +49,11 @@ export class SnapshotWriter {
   /** The number of bytes encoded so far. */
   bytes = 0;
 
-  head({ clusterId, last, configuration }: SnapshotHeader): Uint8Array {
+  encodeHeader({ clusterId, last, configuration }: SnapshotHeader): Uint8Array {
     const writer = new ByteWriter();
     writer.u8(FORMAT_VERSION).text(clusterId).u53(last.index).u53(last.term);
     writeConfiguration(writer, configuration);
-    return this.#record(RECORD_KIND_HEADER, writer.finish());
+    return this.#encodeRecord(RECORD_KIND_HEADER, writer.finish());
   }
 
   /**
@@ -61,15 +61,15 @@ export class SnapshotWriter {
    *
    * @param rows - the result of one call of `FrozenState.next`
    */
-  state(rows: Uint8Array): Uint8Array {
+  encodeStatePrefix(rows: Uint8Array): Uint8Array {
     return this.#encodeRecordHeader(RECORD_KIND_STATE, rows).finish();
   }
 
-  end(): Uint8Array {
-    return this.#record(RECORD_KIND_END, new ByteWriter().u53(this.bytes).finish());
+  encodeEnd(): Uint8Array {
+    return this.#encodeRecord(RECORD_KIND_END, new ByteWriter().u53(this.bytes).finish());
   }
 
-  #record(kind: number, payload: Uint8Array): Uint8Array {
+  #encodeRecord(kind: number, payload: Uint8Array): Uint8Array {
     return this.#encodeRecordHeader(kind, payload).raw(payload).finish();
   }
 
@@ -117,7 +117,7 @@ export class SnapshotReader {
     this.#onState = callbacks.onState;
   }
 
-  /** @throws SnapshotDamage, after which the reader is unusable */
+  /** @throws CorruptSnapshotError, after which the reader is unusable */
   push(bytes: Uint8Array): void {
     let all = bytes;
     if (this.#rest.length > 0) {
@@ -127,7 +127,7 @@ export class SnapshotReader {
     }
     let at = 0;
     while (all.length - at >= RECORD_HEADER_BYTES) {
-      const end = this.#record(all, at);
+      const end = this.#readRecordAt(all, at);
       if (end === undefined) break;
       this.#bytes += end - at;
       at = end;
@@ -138,13 +138,13 @@ export class SnapshotReader {
     this.#rest = new Uint8Array(all.subarray(at));
   }
 
-  /** @throws SnapshotDamage if the end record is missing */
+  /** @throws CorruptSnapshotError if the end record is missing */
   finish(): void {
     if (!this.#isComplete) this.#throwCorruptionError('the snapshot is truncated');
   }
 
   /** Returns the end offset of the record, or undefined if it is incomplete. */
-  #record(bytes: Uint8Array, at: number): number | undefined {
+  #readRecordAt(bytes: Uint8Array, at: number): number | undefined {
     const header = new ByteReader(bytes.subarray(at, at + RECORD_HEADER_BYTES));
     const isMagic = header.u32() === SNAPSHOT_MAGIC_NUMBER;
     const kind = header.u8();
@@ -187,7 +187,7 @@ export class SnapshotReader {
         const bytes = reader.u53();
         reader.end();
         if (bytes !== this.#bytes)
-          throw new DecodeError(`the end record expects ${bytes} preceding bytes`);
+          throw new DecodeError(`the end record states a wrong snapshot size: ${bytes} bytes`);
         this.#isComplete = true;
         return;
       }
@@ -215,20 +215,17 @@ function readSnapshotHeader(payload: Uint8Array): SnapshotHeader {
 
 const SNAPSHOT_NAME_PATTERN = /^snapshot-(\d{16})-(\d{16})\.snap$/;
 
-/** Returns the file name of the snapshot that ends at the given position. */
 export function snapshotName({ index, term: at }: LogPosition): string {
   const digits = (value: number): string => String(value).padStart(16, '0');
   return `snapshot-${digits(index)}-${digits(at)}.snap`;
 }
 
-/** Returns undefined if the name is not that of a snapshot. */
 export function parseSnapshotName(name: string): LogPosition | undefined {
   const match = SNAPSHOT_NAME_PATTERN.exec(name);
   if (match === null) return undefined;
   return { index: logIndex(Number(match[1])), term: term(Number(match[2])) };
 }
 
-/** Returns the temporary file name of an incomplete snapshot. */
 export function partialSnapshotName(
   what: 'taken' | 'received' | 'renewed',
   number: number,

@@ -71,10 +71,13 @@ test('snapshot chunks are accepted in order, and any other chunk is answered wit
     [n1, 9, bytes.length],
     ['received', 9],
   ]);
-  expect(receiving.takeMachine(at(8)), 'the position belongs to another snapshot').toBeUndefined();
-  expect(receiving.takeMachine(at(9))?.read('k')).toBe('v');
   expect(
-    receiving.takeMachine(at(9)),
+    receiving.takeRestoredMachine(at(8)),
+    'the position belongs to another snapshot',
+  ).toBeUndefined();
+  expect(receiving.takeRestoredMachine(at(9))?.read('k')).toBe('v');
+  expect(
+    receiving.takeRestoredMachine(at(9)),
     'the state machine is handed over only once',
   ).toBeUndefined();
 });
@@ -82,7 +85,7 @@ test('snapshot chunks are accepted in order, and any other chunk is answered wit
 test('the state of a snapshot is unavailable until all chunks have arrived (§7)', () => {
   const { receiving } = receiver();
   receiving.receiveChunk(n2, chunk(at(9), snapshotOf(at(9)), [0, 10]));
-  expect(receiving.takeMachine(at(9))).toBeUndefined();
+  expect(receiving.takeRestoredMachine(at(9))).toBeUndefined();
 });
 
 test('a newer snapshot supersedes a partly received one, but a late chunk of an older one does not', async () => {
@@ -99,16 +102,16 @@ test('a newer snapshot supersedes a partly received one, but a late chunk of an 
   expect(events.splice(0), 'only a first chunk starts a new transfer').toEqual([[n2, 12, 0]]);
   sendFirstChunk(at(12));
   expect(events.splice(0)).toEqual([
-    ['abandoned', 9, 'superseded by a snapshot at index 12'],
+    ['abandoned', 9, 'the leader sent another snapshot, at index 12'],
     [n2, 12, 10],
   ]);
   // The same index with another term, and a lower index from a newer leader, are new snapshots.
   sendFirstChunk(at(12, 4));
   sendFirstChunk(at(11), 5);
   expect(events.splice(0)).toEqual([
-    ['abandoned', 12, 'superseded by a snapshot at index 12'],
+    ['abandoned', 12, 'the leader sent another snapshot, at index 12'],
     [n2, 12, 10],
-    ['abandoned', 12, 'superseded by a snapshot at index 11'],
+    ['abandoned', 12, 'the leader sent another snapshot, at index 11'],
     [n2, 11, 10],
   ]);
   await settled();
@@ -126,7 +129,7 @@ test('a completely received snapshot is not superseded before the core installs 
     [n2, 12, 0],
     ['received', 9],
   ]);
-  expect(receiving.takeMachine(at(9))?.read('k')).toBe('v');
+  expect(receiving.takeRestoredMachine(at(9))?.read('k')).toBe('v');
 });
 
 test('a corrupt snapshot is reported to the leader, and the next transfer starts over (§7)', async () => {
@@ -221,7 +224,7 @@ test('once the commit index reaches an incoming snapshot, a partial one is aband
   receiving.dropIfCommitted(logIndex(9));
   expect(events.splice(0)).toEqual([
     [n2, 9, 10],
-    ['abandoned', 9, 'the log has caught up'],
+    ['abandoned', 9, 'the commit index has reached the snapshot'],
   ]);
   receiving.receiveChunk(n2, chunk(at(9), bytes, [0, bytes.length]));
   receiving.dropIfCommitted(logIndex(9));
@@ -230,7 +233,7 @@ test('once the commit index reaches an incoming snapshot, a partial one is aband
     [n2, 9, bytes.length],
     ['received', 9],
   ]);
-  expect(receiving.takeMachine(at(9)), 'the snapshot is not installed').toBeUndefined();
+  expect(receiving.takeRestoredMachine(at(9)), 'the snapshot is not installed').toBeUndefined();
 });
 
 test('a follower delays its chunk response until fsync once 1 MiB is unsynced', async () => {
@@ -255,7 +258,7 @@ test('a follower delays its chunk response until fsync once 1 MiB is unsynced', 
   again.resolve();
   await settled();
   expect(events, 'no response is sent for the abandoned snapshot').toEqual([
-    ['abandoned', 9, 'superseded by a snapshot at index 12'],
+    ['abandoned', 9, 'the leader sent another snapshot, at index 12'],
     [n2, 12, 10],
   ]);
 });

@@ -9,13 +9,17 @@ import type {
 } from '../core/types.ts';
 import type { StateMachine } from '../kv/state-machine.ts';
 import type { Disk } from './ports.ts';
-import { SnapshotRestorer, type SnapshotOwner, type StoredSnapshot } from './snapshot-files.ts';
+import {
+  SnapshotRestorer,
+  type SnapshotRestoreOptions,
+  type StoredSnapshot,
+} from './snapshot-files.ts';
 import { partialSnapshotName, CorruptSnapshotError, snapshotName } from './snapshot-format.ts';
 import { DiskFullError, PartialSnapshot } from './partial-snapshot.ts';
 
 export interface SnapshotReceiverOptions {
   readonly disk: Disk;
-  readonly owner: SnapshotOwner;
+  readonly owner: SnapshotRestoreOptions;
   readonly respond: (to: NodeId, response: Omit<SnapshotResponse, 'type' | 'term'>) => void;
   /** Called when the snapshot is complete and durable, and its state is restored. */
   readonly onReceived: (snapshot: StoredSnapshot) => void;
@@ -67,8 +71,7 @@ export class SnapshotReceiver {
     this.#acknowledgeChunk(incoming);
   }
 
-  /** Whether a snapshot is partly received. */
-  get isBusy(): boolean {
+  get isReceiving(): boolean {
     return this.#incoming !== undefined && this.#incoming.complete === undefined;
   }
 
@@ -78,11 +81,11 @@ export class SnapshotReceiver {
     if (incoming === undefined || incoming.last.index > commitIndex) return;
     // A complete snapshot still gets its final name and is retained like a local one.
     if (incoming.complete !== undefined) this.#incoming = undefined;
-    else this.#abandonSnapshot(incoming, 'the log has caught up');
+    else this.#abandonSnapshot(incoming, 'the commit index has reached the snapshot');
   }
 
   /** Hands over the restored state machine, or returns undefined if `last` does not match. */
-  takeMachine(last: LogPosition): StateMachine | undefined {
+  takeRestoredMachine(last: LogPosition): StateMachine | undefined {
     const incoming = this.#incoming;
     if (incoming?.complete === undefined || incoming.last.index !== last.index) return undefined;
     this.#incoming = undefined;
@@ -104,7 +107,7 @@ export class SnapshotReceiver {
       // This is a late chunk of a snapshot that the leader has since abandoned.
       const isOlder = term === incoming.term && last.index < incoming.last.index;
       if (offset !== 0 || isOlder || incoming.complete !== undefined) return undefined;
-      this.#abandonSnapshot(incoming, `superseded by a snapshot at index ${last.index}`);
+      this.#abandonSnapshot(incoming, `the leader sent another snapshot, at index ${last.index}`);
     }
     if (offset !== 0) return undefined;
     this.#files += 1;

@@ -167,10 +167,10 @@ test('the previous snapshot is retained while the log reaches back to it, and ol
   const fixture = new SnapshotsFixture({ trailing: 20 });
   for (const index of [8, 16, 24]) await fixture.turn(index);
   expect(fixture.files).toEqual([16, 24]);
-  fixture.snapshots.logChanged(logIndex(16));
+  fixture.snapshots.onLogBaseDurable(logIndex(16));
   await fixture.settle();
   expect(fixture.files).toEqual([16, 24]);
-  fixture.snapshots.logChanged(logIndex(17));
+  fixture.snapshots.onLogBaseDurable(logIndex(17));
   await fixture.settle();
   expect(fixture.files).toEqual([24]);
   expect(fixture.inputs).toEqual([{ type: 'compact', upTo: 4 }]);
@@ -188,7 +188,7 @@ test('a snapshot that is being sent is retained, along with the log after it (§
     { type: 'compact', upTo: 8 },
     { type: 'compact', upTo: 8 },
   ]);
-  fixture.snapshots.logChanged(logIndex(20));
+  fixture.snapshots.onLogBaseDurable(logIndex(20));
   await fixture.settle();
   expect(fixture.files).toEqual([8, 24]);
   fixture.sent.length = 0;
@@ -273,7 +273,7 @@ test('a received snapshot that is no longer needed is retained like a local one 
   await receive(8);
   await receive(9);
   expect(fixture.snapshots.status().lastIndex).toBe(9);
-  fixture.snapshots.logChanged(logIndex(0));
+  fixture.snapshots.onLogBaseDurable(logIndex(0));
   await fixture.settle();
   expect(fixture.files, 'the newest snapshot and one fallback are retained').toEqual([8, 9]);
 });
@@ -298,7 +298,7 @@ test('a snapshot is retried soon after ENOSPC, and a failed removal is reported 
     throw new Error('EIO');
   };
   await fixture.turn(18);
-  fixture.snapshots.logChanged(logIndex(15));
+  fixture.snapshots.onLogBaseDurable(logIndex(15));
   await fixture.settle();
   expect(fixture.events).toContainEqual(['failed', 'Error: EIO']);
   expect(fixture.disk.files.has(snapshotName(positionAt(10)))).toBe(true);

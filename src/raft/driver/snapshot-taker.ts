@@ -71,14 +71,7 @@ export class SnapshotTaker {
   begin(head: SnapshotHeader, frozen: FrozenState): void {
     this.#files += 1;
     const part = new PartialSnapshot(this.#options.disk, partialSnapshotName('taken', this.#files));
-    const job: SnapshotWriteJob = {
-      head,
-      frozen,
-      writer: new SnapshotWriter(),
-      part,
-      isFinishing: false,
-    };
-    this.#job = job;
+    this.#job = { head, frozen, writer: new SnapshotWriter(), part, isFinishing: false };
     this.dueNs = this.#options.now();
     this.#options.wake();
   }
@@ -105,10 +98,10 @@ export class SnapshotTaker {
     const [beganNs, beganCpuNs] = [now(), cpuNs()];
     const rows = frozen.next(sliceBytes);
     try {
-      if (writer.bytes === 0) part.append(writer.head(head));
-      if (rows === undefined) part.append(writer.end());
+      if (writer.bytes === 0) part.append(writer.encodeHeader(head));
+      if (rows === undefined) part.append(writer.encodeEnd());
       else {
-        part.append(writer.state(rows));
+        part.append(writer.encodeStatePrefix(rows));
         part.append(rows);
       }
     } catch (error) {

@@ -19,10 +19,6 @@ function cluster(
     snapshots: { threshold: 20, trailing: 5, sliceBytes: 64, chunkBytes: 100, windowBytes: 300 },
     segmentBytesMax: 800,
     observer: (id) => ({
-      restored() {},
-      stepped() {},
-      written() {},
-      applied() {},
       snapshot(event) {
         const list = events.get(id) ?? [];
         events.set(id, list);

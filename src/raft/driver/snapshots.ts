@@ -16,7 +16,7 @@ import type { Disk, Scheduler, SnapshotEvent } from './ports.ts';
 import type {
   RecoveredState,
   SnapshotFile,
-  SnapshotOwner,
+  SnapshotRestoreOptions,
   StoredSnapshot,
 } from './snapshot-files.ts';
 import { AppliedBytesTracker } from './applied-bytes.ts';
@@ -43,7 +43,7 @@ export interface SnapshotManagerOptions {
   readonly rules: Pick<Rules, 'isSnapshotDue'>;
   readonly disk: Disk;
   readonly scheduler: Scheduler;
-  readonly owner: SnapshotOwner;
+  readonly owner: SnapshotRestoreOptions;
   readonly cpuNs: () => number;
   readonly retryNs: number;
   readonly send: (to: NodeId, message: Message) => boolean;
@@ -73,9 +73,9 @@ export interface SnapshotStatus {
  * The log after a snapshot that is being sent is retained for its follower, up to this multiple of
  * the normal retention.
  */
-const TRANSFER_RETENTION_FACTOR = 4;
-/** An abandoned snapshot is retried after the threshold divided by this number. */
-const RETRY_THRESHOLD_DIVISOR = 4;
+const LOG_RETENTION_FACTOR_WHILE_SENDING = 4;
+/** An abandoned snapshot is retried after this share of the threshold. */
+const RETRY_AT_THRESHOLD_SHARE = 0.25;
 
 export interface AppliedState {
   readonly lastApplied: LogPosition;
@@ -157,8 +157,8 @@ export class SnapshotManager {
   /** Returns the state machine of a received snapshot that the core has installed. */
   install(last: LogPosition): StateMachine {
     const machine = defined(
-      this.#receiver.takeMachine(last),
-      'an installed snapshot must have been received',
+      this.#receiver.takeRestoredMachine(last),
+      'the core may install only a snapshot that the receiver has completed',
     );
     this.#taker.abandon('a newer snapshot was installed');
     this.#nextIndex = last.index + this.#options.settings.threshold;
@@ -174,7 +174,7 @@ export class SnapshotManager {
     this.#applied.add(ready.committed);
     for (const { from, chunk } of ready.chunks) this.#receiver.receiveChunk(from, chunk);
     this.#receiver.dropIfCommitted(ready.commitIndex);
-    if (this.#sender.isBusy) this.#dispatchResponses(inputs, ready.term);
+    if (this.#sender.isBusy) this.#passResponsesToSender(inputs, ready.term);
     const { needSnapshot, term } = ready;
     const isUsable = this.#newest !== this.#unusable;
     this.#sender.update(needSnapshot, term, isUsable ? this.#newest : undefined);
@@ -185,20 +185,16 @@ export class SnapshotManager {
       appliedBytes: this.#applied.total,
       nextBytes: this.#nextBytes,
     });
-    if (isDue || !(isUsable || this.#newest === undefined)) {
-      this.#takeSnapshot(state);
-    }
+    if (isDue || (!isUsable && this.#newest !== undefined)) this.#takeSnapshot(state);
   }
 
-  /** Whether a snapshot from the leader is partly received. */
   get isReceiving(): boolean {
-    return this.#receiver.isBusy;
+    return this.#receiver.isReceiving;
   }
 
-  /** Called when a new log base is durable. */
-  logChanged(base: LogIndex): void {
+  onLogBaseDurable(base: LogIndex): void {
     this.#base = base;
-    this.#applied.forget(base);
+    this.#applied.dropMarksBefore(base);
     this.#removeOldSnapshots();
   }
 
@@ -228,7 +224,7 @@ export class SnapshotManager {
     };
   }
 
-  #dispatchResponses(inputs: readonly Input[], term: Term): void {
+  #passResponsesToSender(inputs: readonly Input[], term: Term): void {
     for (const input of inputs) {
       if (input.type !== 'message' || input.message.type !== 'snapshot-response') continue;
       if (input.message.term === term) this.#sender.onResponse(input.from, input.message);
@@ -259,20 +255,21 @@ export class SnapshotManager {
 
   #compactionEndIndex(last: LogIndex): number {
     const { threshold, trailing, trailingBytes = Infinity } = this.#options.settings;
-    const upTo = Math.max(last - trailing, this.#applied.indexBefore(last, trailingBytes));
-    const retainedEntries = TRANSFER_RETENTION_FACTOR * (trailing + threshold);
-    const retainedBytes = TRANSFER_RETENTION_FACTOR * (trailingBytes + this.#thresholdBytes);
+    const upTo = Math.max(last - trailing, this.#applied.indexAtBytesBefore(last, trailingBytes));
+    const retainedEntries = LOG_RETENTION_FACTOR_WHILE_SENDING * (trailing + threshold);
+    const retainedBytes =
+      LOG_RETENTION_FACTOR_WHILE_SENDING * (trailingBytes + this.#thresholdBytes);
     const retentionFloor = Math.max(
       upTo - retainedEntries,
-      this.#applied.indexBefore(last, retainedBytes),
+      this.#applied.indexAtBytesBefore(last, retainedBytes),
     );
     return Math.min(upTo, Math.max(this.#sender.oldestIndex, retentionFloor));
   }
 
   #onSnapshotAbandoned(last: LogPosition, why: string): void {
     this.#nextIndex =
-      last.index + Math.ceil(this.#options.settings.threshold / RETRY_THRESHOLD_DIVISOR);
-    this.#nextBytes = this.#applied.total + this.#thresholdBytes / RETRY_THRESHOLD_DIVISOR;
+      last.index + Math.ceil(this.#options.settings.threshold * RETRY_AT_THRESHOLD_SHARE);
+    this.#nextBytes = this.#applied.total + this.#thresholdBytes * RETRY_AT_THRESHOLD_SHARE;
     this.#unusable = undefined;
     this.#options.observer({ type: 'abandoned', was: 'taken', last, why });
   }
@@ -311,8 +308,6 @@ export class SnapshotManager {
     const remove = async (): Promise<void> => {
       for (const { name } of gone) await this.#options.disk.remove(name);
     };
-    this.#removing = this.#removing.then(remove).catch((error: unknown) => {
-      this.#options.onFailure(error);
-    });
+    this.#removing = this.#removing.then(remove).catch(this.#options.onFailure);
   }
 }

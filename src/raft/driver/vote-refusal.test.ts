@@ -108,7 +108,7 @@ test('a follower omits its vote refusal period from responses to a leader of an 
   };
   const answer = { type: 'append-response', round: 3, result: { success: true } };
   expect(await responses()).toMatchObject([{ ...answer, patienceNs: ELECTION_NS.minNs }]);
-  one.readsPatience = false;
+  one.supportsVoteRefusalField = false;
   expect(await responses()).toMatchObject([{ ...answer, patienceNs: undefined }]);
 });
 

@@ -21,8 +21,7 @@ export class SegmentList {
     return this.#all;
   }
 
-  /** Whether the current segment starts with a head. */
-  get hasHead(): boolean {
+  get currentHasHead(): boolean {
     return this.#all.at(-1)?.hasHead === true;
   }
 
@@ -35,7 +34,10 @@ export class SegmentList {
     const segments = new SegmentList();
     for (const segment of found) segments.#all.push({ ...segment });
     if (!hasCopy || segments.#all.at(-1)?.name === current) return segments;
-    const copied = defined(segments.#all.at(-1), 'a copied batch must have a source segment');
+    const copied = defined(
+      segments.#all.at(-1),
+      'a recovered WAL with batches must have a segment',
+    );
     segments.#all.push({ name: current, maxIndex: copied.maxIndex, hasHead: false });
     return segments;
   }
@@ -56,7 +58,7 @@ export class SegmentList {
    * Drops and returns the removable segments, oldest first. The remaining segments start with a
    * head and include the latest record of the log base.
    */
-  takeRemovable(base: LogIndex): readonly string[] {
+  takeRemovableSegments(base: LogIndex): readonly string[] {
     let end = 0;
     for (const [at, segment] of this.#all.entries()) {
       if (segment.hasHead) end = at;

@@ -176,7 +176,7 @@ test('no segment is removable unless a later segment has a head', () => {
   const segments = new SegmentList();
   const batch = { maxIndex: 1, hasHead: false, hasBase: false, isReplaced: false };
   for (const name of ['a', 'b', 'c']) segments.recordBatch(name, batch);
-  expect(segments.takeRemovable(logIndex(9))).toEqual([]);
+  expect(segments.takeRemovableSegments(logIndex(9))).toEqual([]);
 });
 
 test('unneeded segments are removable from the oldest up to a segment with a head (§7)', () => {
@@ -187,22 +187,30 @@ test('unneeded segments are removable from the oldest up to a segment with a hea
   segments.recordBatch('b', { ...batch, maxIndex: 8 });
   segments.recordBatch('c', { ...batch, hasHead: true, maxIndex: 12 });
   segments.recordBatch('c', { ...batch, hasBase: true });
-  expect(segments.hasHead).toBe(true);
+  expect(segments.currentHasHead).toBe(true);
   segments.recordBatch('d', batch);
-  expect(segments.hasHead).toBe(false);
+  expect(segments.currentHasHead).toBe(false);
   expect(segments.all).toEqual([
     { name: 'a', maxIndex: 5, hasHead: true },
     { name: 'b', maxIndex: 9, hasHead: false },
     { name: 'c', maxIndex: 12, hasHead: true },
     { name: 'd', maxIndex: 0, hasHead: false },
   ]);
-  expect(segments.takeRemovable(logIndex(8))).toEqual([]);
-  expect(segments.takeRemovable(logIndex(9))).toEqual(['a', 'b']);
+  expect(segments.takeRemovableSegments(logIndex(8))).toEqual([]);
+  expect(segments.takeRemovableSegments(logIndex(9))).toEqual(['a', 'b']);
   segments.recordBatch('e', { ...batch, hasHead: true, maxIndex: 13 });
-  expect(segments.takeRemovable(logIndex(12)), 'segment c has the latest base record').toEqual([]);
+  expect(
+    segments.takeRemovableSegments(logIndex(12)),
+    'segment c has the latest base record',
+  ).toEqual([]);
   segments.recordBatch('e', { ...batch, hasBase: true, isReplaced: true });
-  expect(segments.takeRemovable(logIndex(0)), 'all entries were discarded').toEqual(['c', 'd']);
-  expect(segments.takeRemovable(logIndex(99)), 'the last segment is being written').toEqual([]);
+  expect(segments.takeRemovableSegments(logIndex(0)), 'all entries were discarded').toEqual([
+    'c',
+    'd',
+  ]);
+  expect(segments.takeRemovableSegments(logIndex(99)), 'the last segment is being written').toEqual(
+    [],
+  );
 });
 
 test('after recovery the segment list includes the new segment with the copy of the last batch', () => {

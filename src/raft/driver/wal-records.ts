@@ -2,6 +2,7 @@ import { ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import type { Configuration } from '../core/configuration.ts';
 import { readConfiguration, writeConfiguration } from '../core/configuration-codec.ts';
 import { LOG_START } from '../core/log.ts';
+import type { DirectoryOwner } from '../core/rules.ts';
 import {
   type Entry,
   type HardState,
@@ -9,16 +10,12 @@ import {
   logIndex,
   type LogPosition,
   nodeId,
-  type NodeId,
   term,
 } from '../core/types.ts';
-import { readEntry, readLogPosition, writeEntry } from './codec.ts';
+import { readEntry, readLogPosition, writeEntry, writeLogPosition } from './codec.ts';
 
 /** The owner of a WAL. A node refuses to start from another node's directory. */
-export interface WalIdentity {
-  readonly clusterId: string;
-  readonly node: NodeId;
-}
+export type WalIdentity = DirectoryOwner;
 
 /** The records that one call of `persist` makes durable atomically. */
 export interface WalRecords {
@@ -31,7 +28,7 @@ export interface WalRecords {
   readonly configuration?: Configuration | undefined;
   /** Consecutive entries, which replace the stored log from the first index on. */
   readonly entries?: readonly Entry[];
-  /** Whether the node may have lost an earlier directory. See `Newcomer`. */
+  /** Whether the node may have lost an earlier directory. See `EmptyDiskVotingGuard`. */
   readonly isNewcomer?: boolean;
   /** The promised vote refusal period. See `RestoredState`. */
   readonly patienceNs?: number | undefined;
@@ -50,14 +47,14 @@ export interface SegmentStartState {
 }
 
 const IDENTITY_RECORD_TAG = 1;
-const RECORD_HARD_STATE = 2;
+const HARD_STATE_RECORD_TAG = 2;
 const ENTRY_RECORD_TAG = 3;
 const LOG_BASE_RECORD_TAG = 4;
 const CONFIGURATION_RECORD_TAG = 5;
-const RECORD_PREVIOUS_POSITION = 6;
-const RECORD_REPLACED_BY = 7;
-const NEW_NODE_RECORD_TAG = 8;
-const RECORD_VOTE_REFUSAL_PERIOD = 9;
+const PREVIOUS_POSITION_RECORD_TAG = 6;
+const LOG_RESET_RECORD_TAG = 7;
+const NEWCOMER_FLAG_RECORD_TAG = 8;
+const VOTE_REFUSAL_RECORD_TAG = 9;
 
 /** A placeholder for the term of an entry in a removed segment. No real term is this high. */
 const UNKNOWN_TERM = term(Number.MAX_SAFE_INTEGER);
@@ -76,22 +73,22 @@ export function writeSegmentHeader(writer: ByteWriter, head: SegmentStartState):
   if (configuration !== undefined) {
     writeConfiguration(writer.u8(CONFIGURATION_RECORD_TAG), configuration);
   }
-  writer.u8(RECORD_PREVIOUS_POSITION).u53(last.index).u53(last.term);
-  writeNewNodeRecord(writer, isNewcomer);
+  writeLogPosition(writer.u8(PREVIOUS_POSITION_RECORD_TAG), last);
+  writeNewcomerFlag(writer, isNewcomer);
   if (patienceNs !== undefined) writeVoteRefusalPeriod(writer, patienceNs);
 }
 
 function writeVoteRefusalPeriod(writer: ByteWriter, patienceNs: number): void {
-  writer.u8(RECORD_VOTE_REFUSAL_PERIOD).u53(patienceNs);
+  writer.u8(VOTE_REFUSAL_RECORD_TAG).u53(patienceNs);
 }
 
-function writeNewNodeRecord(writer: ByteWriter, isNewcomer: boolean): void {
-  writer.u8(NEW_NODE_RECORD_TAG).u8(isNewcomer ? 1 : 0);
+function writeNewcomerFlag(writer: ByteWriter, isNewcomer: boolean): void {
+  writer.u8(NEWCOMER_FLAG_RECORD_TAG).u8(isNewcomer ? 1 : 0);
 }
 
 function writeHardState(writer: ByteWriter, hardState: HardState): void {
   writer
-    .u8(RECORD_HARD_STATE)
+    .u8(HARD_STATE_RECORD_TAG)
     .u53(hardState.term)
     .text(hardState.votedFor ?? '');
 }
@@ -99,20 +96,17 @@ function writeHardState(writer: ByteWriter, hardState: HardState): void {
 export function writeRecords(writer: ByteWriter, batch: readonly WalRecords[]): void {
   for (const records of batch) {
     const { hardState, base, isReplaced, configuration, entries, isNewcomer, patienceNs } = records;
-    if (isNewcomer !== undefined) writeNewNodeRecord(writer, isNewcomer);
+    if (isNewcomer !== undefined) writeNewcomerFlag(writer, isNewcomer);
     if (patienceNs !== undefined) writeVoteRefusalPeriod(writer, patienceNs);
     if (hardState !== undefined) writeHardState(writer, hardState);
     if (base !== undefined) {
-      writer.u8(isReplaced === true ? RECORD_REPLACED_BY : LOG_BASE_RECORD_TAG);
-      writer.u53(base.index).u53(base.term);
+      writer.u8(isReplaced === true ? LOG_RESET_RECORD_TAG : LOG_BASE_RECORD_TAG);
+      writeLogPosition(writer, base);
     }
     if (configuration !== undefined) {
       writeConfiguration(writer.u8(CONFIGURATION_RECORD_TAG), configuration);
     }
-    for (const entry of entries ?? []) {
-      writer.u8(ENTRY_RECORD_TAG);
-      writeEntry(writer, entry);
-    }
+    for (const entry of entries ?? []) writeEntry(writer.u8(ENTRY_RECORD_TAG), entry);
   }
 }
 
@@ -162,8 +156,8 @@ export class WalContents {
     };
     while (reader.remaining > 0) {
       const kind = reader.u8();
-      if (kind === LOG_BASE_RECORD_TAG || kind === RECORD_REPLACED_BY) found.hasBase = true;
-      if (kind === RECORD_REPLACED_BY) Object.assign(found, { isReplaced: true, maxIndex: 0 });
+      if (kind === LOG_BASE_RECORD_TAG || kind === LOG_RESET_RECORD_TAG) found.hasBase = true;
+      if (kind === LOG_RESET_RECORD_TAG) Object.assign(found, { isReplaced: true, maxIndex: 0 });
       const index = this.#replayRecord(kind, reader);
       if (index > found.maxIndex) found.maxIndex = index;
     }
@@ -176,7 +170,7 @@ export class WalContents {
       case IDENTITY_RECORD_TAG:
         this.identity = { clusterId: reader.text(), node: nodeId(reader.text()) };
         return 0;
-      case RECORD_HARD_STATE: {
+      case HARD_STATE_RECORD_TAG: {
         const at = term(reader.u53());
         const vote = reader.text();
         this.hardState = { term: at, votedFor: vote === '' ? undefined : nodeId(vote) };
@@ -190,7 +184,7 @@ export class WalContents {
       case LOG_BASE_RECORD_TAG:
         this.#replayLogBaseRecord(readLogPosition(reader));
         return 0;
-      case RECORD_REPLACED_BY:
+      case LOG_RESET_RECORD_TAG:
         this.base = readLogPosition(reader);
         this.entries = [];
         this.missingUpTo = logIndex(0);
@@ -198,13 +192,13 @@ export class WalContents {
       case CONFIGURATION_RECORD_TAG:
         this.configuration = readConfiguration(reader);
         return 0;
-      case NEW_NODE_RECORD_TAG:
+      case NEWCOMER_FLAG_RECORD_TAG:
         this.isNewcomer = reader.u8() === 1;
         return 0;
-      case RECORD_VOTE_REFUSAL_PERIOD:
+      case VOTE_REFUSAL_RECORD_TAG:
         this.patienceNs = reader.u53();
         return 0;
-      case RECORD_PREVIOUS_POSITION:
+      case PREVIOUS_POSITION_RECORD_TAG:
         this.#replayPreviousPosition(readLogPosition(reader));
         return 0;
       default:

@@ -11,18 +11,16 @@ import {
 import { SPARE_SEGMENT_NAME } from './wal-spare.ts';
 
 /** The position at which the next batch is written. */
-export interface LogEnd {
+export interface WalWritePosition {
   readonly nextNumber: number;
   readonly segment: string;
   readonly segmentBytes: number;
   /** Whether the segment's name still needs a directory sync. */
   readonly segmentIsNew: boolean;
-  /** The salt for new batches. */
   readonly salt: number;
 }
 
-/** The temporary name of a new segment during recovery. */
-const TEMPORARY_SEGMENT_NAME = 'wal-segment.new';
+const RECOVERY_TEMP_FILE_NAME = 'wal-segment.new';
 
 /**
  * Reads the WAL of a directory without modifying it.
@@ -54,14 +52,18 @@ export async function readWalDirectory(
  * @param salt - used if the WAL has none because it is new or of version 1
  * @throws disk errors, after which recovery can be retried without loss
  */
-export async function rewriteTail(disk: Disk, log: StoredLog, salt: number): Promise<LogEnd> {
+export async function rewriteUnsyncedTail(
+  disk: Disk,
+  log: StoredLog,
+  salt: number,
+): Promise<WalWritePosition> {
   const { batches, nextNumber, leftovers, beforeGap } = log;
   // SAFETY: no byte of these files was acknowledged. If a crash undoes a removal, the next recovery
   // treats the file as a leftover again.
   for (const { name } of leftovers) await disk.remove(name);
   for (const { name } of beforeGap) await disk.remove(name);
   for (const name of await disk.list()) {
-    if (name === TEMPORARY_SEGMENT_NAME || name === SPARE_SEGMENT_NAME) await disk.remove(name);
+    if (name === RECOVERY_TEMP_FILE_NAME || name === SPARE_SEGMENT_NAME) await disk.remove(name);
   }
   const last = batches.at(-1);
   if (last === undefined) {
@@ -73,11 +75,11 @@ export async function rewriteTail(disk: Disk, log: StoredLog, salt: number): Pro
   const { first, bytes } =
     last.salt === 0 ? upgradeLastBatch(last, salt) : unsyncedTail(batches, last);
   const segment = segmentName(first);
-  disk.append(TEMPORARY_SEGMENT_NAME, bytes);
-  await disk.sync(TEMPORARY_SEGMENT_NAME);
+  disk.append(RECOVERY_TEMP_FILE_NAME, bytes);
+  await disk.sync(RECOVERY_TEMP_FILE_NAME);
   // SAFETY: the name appears only once the batch is durable, so the segment is a valid end of the
   // log after any crash. A segment that it replaces held nothing else that is needed.
-  await disk.rename(TEMPORARY_SEGMENT_NAME, segment);
+  await disk.rename(RECOVERY_TEMP_FILE_NAME, segment);
   await disk.syncDirectory();
   return {
     nextNumber,

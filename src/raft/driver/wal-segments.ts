@@ -9,7 +9,7 @@ export class WalDamage extends Error {
 
 /** "GWAL" */
 const WAL_MAGIC_NUMBER = 0x4757414c;
-const MAGIC_BYTES = Uint8Array.of(0x47, 0x57, 0x41, 0x4c);
+const MAGIC_BYTES = [0x47, 0x57, 0x41, 0x4c] as const;
 /** Version 1 batches have only a payload, without a `BatchMetadata`. */
 const UNSALTED_BATCH_VERSION = 1;
 /** Version 2 batches have a `BatchMetadata` and a payload under one checksum. */
@@ -39,8 +39,8 @@ export function parseSegmentName(name: string): number | undefined {
 }
 
 const LENGTH_FIELD_OFFSET = 14;
-const PAYLOAD_CHECKSUM_AT = 18;
-const HEADER_CHECKSUM_AT = 22;
+const PAYLOAD_CHECKSUM_OFFSET = 18;
+const HEADER_CHECKSUM_OFFSET = 22;
 
 const writer = ByteWriter.shared();
 
@@ -83,8 +83,8 @@ export function encodeBatch(
   writePayload(writer);
   const written = writer.finish();
   writer.patchU32(LENGTH_FIELD_OFFSET, written.length - BATCH_HEADER_BYTES);
-  writer.patchU32(PAYLOAD_CHECKSUM_AT, crc32c(written, BATCH_HEADER_BYTES));
-  writer.patchU32(HEADER_CHECKSUM_AT, crc32c(written, 0, HEADER_CHECKSUM_AT));
+  writer.patchU32(PAYLOAD_CHECKSUM_OFFSET, crc32c(written, BATCH_HEADER_BYTES));
+  writer.patchU32(HEADER_CHECKSUM_OFFSET, crc32c(written, 0, HEADER_CHECKSUM_OFFSET));
   return writer.take();
 }
 
@@ -112,8 +112,8 @@ function readBatchHeaderAt(bytes: Uint8Array, at: number): BatchHeader | undefin
   if (at + BATCH_HEADER_BYTES > bytes.length) return undefined;
   const reader = new ByteReader(bytes, at);
   if (reader.u32() !== WAL_MAGIC_NUMBER) return undefined;
-  const headerChecksum = new ByteReader(bytes, at + HEADER_CHECKSUM_AT).u32();
-  if (crc32c(bytes, at, at + HEADER_CHECKSUM_AT) !== headerChecksum) return undefined;
+  const headerChecksum = new ByteReader(bytes, at + HEADER_CHECKSUM_OFFSET).u32();
+  if (crc32c(bytes, at, at + HEADER_CHECKSUM_OFFSET) !== headerChecksum) return undefined;
   const [version, kind, number] = [reader.u8(), reader.u8(), readUncheckedU64(reader)];
   const end = at + BATCH_HEADER_BYTES + reader.u32();
   return { version, kind, number, end, checksum: reader.u32() };
@@ -210,7 +210,7 @@ export interface StoredLog {
  * @throws WalDamage if a later batch proves that a missing batch had been synced
  */
 export function readLog(files: readonly SegmentFile[]): StoredLog {
-  const named = sortSegmentsWithSalts(files);
+  const named = orderSegmentsAndReadSalts(files);
   const segments = named.filter(({ file, first, salt }) => {
     return findNextBatch(file.bytes, skipTornBatch(file.bytes, 0, first), salt) !== undefined;
   });
@@ -222,7 +222,7 @@ export function readLog(files: readonly SegmentFile[]): StoredLog {
   for (const [i, { file, first, salt }] of segments.entries()) {
     if (first !== next) {
       if (!startsWithHeaderBatch(file, first)) break;
-      gap = formatLostBatchError(next, { number: first, file, at: 0 });
+      gap = formatLostBatchError(next, first, file.name, 0);
       beforeGap = [...ends].flatMap(([one, end]) => (end > 0 ? [one] : []));
       batches.length = 0;
       next = first;
@@ -251,7 +251,7 @@ export function readLog(files: readonly SegmentFile[]): StoredLog {
   return { batches, nextNumber: next, torn, leftovers, beforeGap, gap };
 }
 
-interface Segment {
+interface SaltedSegment {
   readonly file: SegmentFile;
   /** The batch number in the file name. */
   readonly first: number;
@@ -264,7 +264,7 @@ interface Segment {
  * a torn first batch inherits the salt of its predecessor. Without a predecessor, either no client
  * data follows or synced data is corrupt.
  */
-function sortSegmentsWithSalts(files: readonly SegmentFile[]): readonly Segment[] {
+function orderSegmentsAndReadSalts(files: readonly SegmentFile[]): readonly SaltedSegment[] {
   let salt: number | undefined;
   return files
     .map((file) => ({ file, first: parseSegmentName(file.name) ?? 0 }))
@@ -281,17 +281,10 @@ function startsWithHeaderBatch({ bytes }: SegmentFile, first: number): boolean {
   return batch?.number === first && startsWithSegmentHead(batch.payload);
 }
 
-function formatLostBatchError(
-  missing: number,
-  {
-    number,
-    file,
-    at,
-  }: { readonly number: number; readonly file: SegmentFile; readonly at: number },
-): string {
+function formatLostBatchError(missing: number, later: number, file: string, at: number): string {
   return (
-    `batch ${missing} is corrupt or missing, but the later batch ${number} is intact ` +
-    `(${file.name} at byte ${at}): acknowledged data was lost`
+    `batch ${missing} is corrupt or missing, but the later batch ${later} is intact ` +
+    `(${file} at byte ${at}): acknowledged data was lost`
   );
 }
 
@@ -306,12 +299,12 @@ function countTrailingBytes(bytes: Uint8Array, from: number): number {
  * Throws if a later batch proves that batch `next` had been synced. Older batches are ignored,
  * since a recycled or superseded file may contain them.
  */
-function assertNoLaterBatch({ file, salt }: Segment, from: number, next: number): void {
+function assertNoLaterBatch({ file, salt }: SaltedSegment, from: number, next: number): void {
   let found = findNextBatch(file.bytes, skipTornBatch(file.bytes, from, next), salt);
   while (found !== undefined) {
     const { at, batch } = found;
     if (batch.synced >= next) {
-      throw new WalDamage(formatLostBatchError(next, { number: batch.number, file, at }));
+      throw new WalDamage(formatLostBatchError(next, batch.number, file.name, at));
     }
     found = findNextBatch(file.bytes, batch.end, salt);
   }
@@ -353,7 +346,6 @@ function findNextBatch(
 
 function indexOfMagic(bytes: Uint8Array, from: number): number {
   const [first] = MAGIC_BYTES;
-  if (first === undefined) return -1;
   for (let at = bytes.indexOf(first, from); at >= 0; at = bytes.indexOf(first, at + 1)) {
     if (MAGIC_BYTES.every((byte, offset) => bytes[at + offset] === byte)) return at;
   }

@@ -6,7 +6,7 @@ export const SPARE_SEGMENT_NAME = 'wal-segment.spare';
 /** Zeros are synced in chunks of this size, because one large sync would stall the WAL. */
 const ZERO_FILL_CHUNK_BYTES = 256 * 1024;
 /** Zeros written per WAL byte. The next segment is ready when this one is a third full. */
-const ZEROS_PER_BYTE = 3;
+const PREALLOCATION_TO_WRITE_RATIO = 3;
 
 /**
  * Preallocates the next WAL segment with zeros in the background, in proportion to the write rate.
@@ -38,12 +38,12 @@ export class PreallocatedSegment {
 
   /** Reports bytes written to the WAL, which drive the preallocation. */
   onWritten(bytes: number): void {
-    this.#owed = Math.min(this.#owed + bytes * ZEROS_PER_BYTE, this.#bytes);
+    this.#owed = Math.min(this.#owed + bytes * PREALLOCATION_TO_WRITE_RATIO, this.#bytes);
     if (!this.#isFilling && !this.#hasFailed) void this.#fillWithZeros();
   }
 
   /** Renames the spare file to the given segment name and starts on the next spare. */
-  async promote(name: string): Promise<void> {
+  async renameToSegment(name: string): Promise<void> {
     this.#filled = 0;
     this.#owed = 0;
     // Block preallocation under the old name until the rename is done.

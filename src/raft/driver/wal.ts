@@ -3,12 +3,12 @@ import type { Random } from '../../lib/prng.ts';
 import type { Configuration } from '../core/configuration.ts';
 import type { RestoredState } from '../core/core.ts';
 import { isOwnDirectory } from '../core/rules.ts';
-import type { HardState, LogIndex, LogPosition } from '../core/types.ts';
+import type { LogIndex } from '../core/types.ts';
 import type { Disk } from './ports.ts';
-
 import {
   startsWithSegmentHead,
   type ReplayedBatch,
+  type SegmentStartState,
   WalContents,
   type WalIdentity,
   type WalRecords,
@@ -16,13 +16,12 @@ import {
   writeIdentity,
   writeRecords,
 } from './wal-records.ts';
-import { type LogEnd, readWalDirectory, rewriteTail } from './wal-recovery.ts';
+import { type WalWritePosition, readWalDirectory, rewriteUnsyncedTail } from './wal-recovery.ts';
 import {
   encodeBatch,
   segmentName,
   type StoredBatch,
   type StoredLog,
-  type TornWriteTail,
   WalDamage,
 } from './wal-segments.ts';
 import { type Segment, SegmentList } from './wal-compaction.ts';
@@ -34,10 +33,10 @@ export type { WalIdentity, WalRecords } from './wal-records.ts';
 export const SEGMENT_BYTES_MAX: number = 8 * 1024 * 1024;
 
 /**
- * A compaction starts a new segment if the current one is at least 1/N full. By then most of its
+ * A compaction starts a new segment if the current one is at least this full. By then most of its
  * preallocated zeros are used and the next segment is ready.
  */
-const COMPACTION_ROLL_DIVISOR = 2;
+const EARLY_ROTATION_FILL_SHARE = 0.5;
 
 /**
  * `always` syncs each batch before acknowledging it. `interval` relies on the owner calling
@@ -45,7 +44,7 @@ const COMPACTION_ROLL_DIVISOR = 2;
  */
 export type FsyncMode = 'always' | 'interval' | 'never';
 
-export function drawSalt(random: Random): number {
+export function drawWalSalt(random: Random): number {
   return random.integer(1, 2 ** 21 - 1) * 2 ** 32 + random.integer(0, 2 ** 32 - 1);
 }
 
@@ -56,9 +55,9 @@ export interface WalOptions {
   /** The vote refusal period that this node will promise to leaders; none by default. */
   readonly patienceNs?: number;
   readonly fsync: FsyncMode;
-  /** An unguessable value that marks the batches of a new WAL. See `Seal`. */
+  /** An unguessable value that marks the batches of a new WAL. See `BatchMetadata`. */
   readonly salt: number;
-  readonly segmentBytesMax?: number;
+  readonly segmentBytesMax?: number | undefined;
   /** Called once after a disk failure. Nothing is written afterwards. */
   readonly onFailure: (error: unknown) => void;
   /** Called when a batch has been written but not yet synced. */
@@ -95,14 +94,9 @@ export class Wal {
   #segmentBytes: number;
   #segmentIsNew: boolean;
   /** The current persistent state, which is repeated in the head of each new segment. */
-  #hardState: HardState;
-  #last: LogPosition;
-  #configuration: Configuration | undefined;
-  #isNewcomer: boolean;
-  #patienceNs: number | undefined;
+  readonly #head: { -readonly [K in keyof SegmentStartState]: SegmentStartState[K] };
   readonly #segments: SegmentList;
   #removing: Promise<void> = Promise.resolve();
-  /** Whether the current segment was preallocated. */
   #segmentIsPreallocated = false;
   readonly #segmentBytesMax: number;
   readonly #spare: PreallocatedSegment;
@@ -112,7 +106,7 @@ export class Wal {
   /** The number of batches written, which shows the effect of group commit. */
   batches = 0;
 
-  private constructor(disk: Disk, options: WalOptions, end: LogEnd, stored: StoredWal) {
+  private constructor(disk: Disk, options: WalOptions, end: WalWritePosition, stored: StoredWal) {
     this.#disk = disk;
     this.#options = options;
     this.#number = end.nextNumber;
@@ -121,11 +115,10 @@ export class Wal {
     this.#segment = end.segment;
     this.#segmentBytes = end.segmentBytes;
     this.#segmentIsNew = end.segmentIsNew;
-    this.#hardState = stored.contents.hardState;
-    this.#last = stored.contents.last;
-    this.#configuration = stored.contents.configuration ?? options.configuration;
-    this.#isNewcomer = stored.contents.isNewcomer;
-    this.#patienceNs = stored.contents.patienceNs;
+    const { identity } = options;
+    const { hardState, last, isNewcomer, patienceNs } = stored.contents;
+    const configuration = stored.contents.configuration ?? options.configuration;
+    this.#head = { identity, hardState, configuration, last, isNewcomer, patienceNs };
     this.#segments = SegmentList.resume(
       stored.segments,
       end.segment,
@@ -142,24 +135,15 @@ export class Wal {
    * @throws WalDamage if synced data is corrupt or belongs to another node; also disk errors, after
    *   which the call can be retried
    */
-  static async open(
-    disk: Disk,
-    options: WalOptions,
-  ): Promise<{
-    readonly wal: Wal;
-    readonly restored: RestoredState;
-    readonly torn: readonly TornWriteTail[];
-    readonly tornBytes: number;
-  }> {
+  static async open(disk: Disk, options: WalOptions): Promise<StoredWal & { readonly wal: Wal }> {
     const stored = await readWal(disk, options);
-    const wal = await Wal.resume(disk, options, stored);
-    const { restored, log, tornBytes } = stored;
-    return { wal, restored, torn: log.torn, tornBytes };
+    return { ...stored, wal: await Wal.resume(disk, options, stored) };
   }
 
   /** The second half of `open`. Only it writes, so a rejected directory stays intact. */
   static async resume(disk: Disk, options: WalOptions, stored: StoredWal): Promise<Wal> {
-    const wal = new Wal(disk, options, await rewriteTail(disk, stored.log, options.salt), stored);
+    const end = await rewriteUnsyncedTail(disk, stored.log, options.salt);
+    const wal = new Wal(disk, options, end, stored);
     const { identity, configuration, patienceNs = 0 } = stored.contents;
     const isNew = identity === undefined;
     const first: WalRecords = {
@@ -195,7 +179,7 @@ export class Wal {
     const run = async (): Promise<void> => {
       // In modes other than `always` the base record may not be synced yet.
       if (this.#options.fsync !== 'always') await this.syncNow();
-      for (const name of this.#segments.takeRemovable(base)) {
+      for (const name of this.#segments.takeRemovableSegments(base)) {
         if (this.#hasFailed) return;
         await this.#disk.remove(name);
         // SAFETY: each removal is synced, oldest first. A crash can undo an unsynced removal, and
@@ -211,10 +195,9 @@ export class Wal {
 
   /** Whether the node started with an empty directory and is still restricted in voting. */
   get isNewcomer(): boolean {
-    return this.#isNewcomer;
+    return this.#head.isNewcomer;
   }
 
-  /** The number of segments. */
   get segments(): number {
     return this.#segments.all.length;
   }
@@ -249,7 +232,8 @@ export class Wal {
       if (isEmpty) writeIdentity(writer, this.#options.identity);
       writeRecords(writer, [first]);
     });
-    this.#segments.recordBatch(this.#segment, { ...this.#trackRecords([first]), hasHead: isEmpty });
+    const written = { ...this.#updateHeadState([first]), hasHead: isEmpty };
+    this.#segments.recordBatch(this.#segment, written);
     this.#options.onWritten?.(this.#segment, this.#segmentBytes, []);
     await this.#syncSegment();
     this.#synced = this.#number - 1;
@@ -285,7 +269,9 @@ export class Wal {
   /** Turns synchronous disk errors into rejections. */
   #startBatchWrite(batch: GroupCommitBatch): Promise<void> {
     try {
-      return this.#needsNewSegment(batch) ? this.#writeNextSegment(batch) : this.#writeBatch(batch);
+      return this.#needsNewSegment(batch)
+        ? this.#writeToNewSegment(batch)
+        : this.#writeBatch(batch);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -299,8 +285,8 @@ export class Wal {
     if (this.#shouldRotateSegment()) return true;
     if (!records.some(({ base }) => base !== undefined)) return false;
     return (
-      !this.#segments.hasHead ||
-      this.#segmentBytes >= this.#segmentBytesMax / COMPACTION_ROLL_DIVISOR
+      !this.#segments.currentHasHead ||
+      this.#segmentBytes >= this.#segmentBytesMax * EARLY_ROTATION_FILL_SHARE
     );
   }
 
@@ -310,13 +296,13 @@ export class Wal {
     return !this.#segmentIsPreallocated && this.#spare.isReady;
   }
 
-  async #writeNextSegment(batch: GroupCommitBatch): Promise<void> {
+  async #writeToNewSegment(batch: GroupCommitBatch): Promise<void> {
     // SAFETY: the old segment must be durable before a batch is written to the next one.
     await this.#syncSegment();
     this.#synced = this.#number - 1;
     const segment = segmentName(this.#number);
     this.#segmentIsPreallocated = this.#spare.isReady;
-    if (this.#segmentIsPreallocated) await this.#spare.promote(segment);
+    if (this.#segmentIsPreallocated) await this.#spare.renameToSegment(segment);
     // SAFETY: `syncNow` may have failed in the meantime, after which nothing may be written.
     if (this.#hasFailed) return;
     this.#segment = segment;
@@ -326,21 +312,12 @@ export class Wal {
   }
 
   #writeBatch(batch: GroupCommitBatch): Promise<void> {
-    const { identity } = this.#options;
     const hasHead = this.#segmentBytes === 0;
-    const head = {
-      identity,
-      hardState: this.#hardState,
-      configuration: this.#configuration,
-      last: this.#last,
-      isNewcomer: this.#isNewcomer,
-      patienceNs: this.#patienceNs,
-    };
     this.#appendToSegment((writer) => {
-      if (hasHead) writeSegmentHeader(writer, head);
+      if (hasHead) writeSegmentHeader(writer, this.#head);
       writeRecords(writer, batch.records);
     });
-    this.#segments.recordBatch(this.#segment, { ...this.#trackRecords(batch.records), hasHead });
+    this.#segments.recordBatch(this.#segment, { ...this.#updateHeadState(batch.records), hasHead });
     this.#options.onWritten?.(this.#segment, this.#segmentBytes, batch.records);
     if (this.#options.fsync === 'always') return this.#syncSegment();
     // SAFETY: this record is always synced. Otherwise a cluster-wide power failure could leave only
@@ -360,25 +337,25 @@ export class Wal {
     if (this.#options.fsync === 'always') this.#spare.onWritten(bytes.length);
   }
 
-  #trackRecords(batch: readonly WalRecords[]): Omit<ReplayedBatch, 'hasHead'> {
+  #updateHeadState(batch: readonly WalRecords[]): Omit<ReplayedBatch, 'hasHead'> {
     const found = { maxIndex: 0, hasBase: false, isReplaced: false };
     for (const records of batch) {
       const { hardState, base, isReplaced, configuration, entries, isNewcomer } = records;
-      if (isNewcomer !== undefined) this.#isNewcomer = isNewcomer;
-      if (records.patienceNs !== undefined) this.#patienceNs = records.patienceNs;
-      if (hardState !== undefined) this.#hardState = hardState;
-      if (configuration !== undefined) this.#configuration = configuration;
+      if (isNewcomer !== undefined) this.#head.isNewcomer = isNewcomer;
+      if (records.patienceNs !== undefined) this.#head.patienceNs = records.patienceNs;
+      if (hardState !== undefined) this.#head.hardState = hardState;
+      if (configuration !== undefined) this.#head.configuration = configuration;
       if (base !== undefined) {
         found.hasBase = true;
         if (isReplaced === true) {
           found.isReplaced = true;
           found.maxIndex = 0;
         }
-        if (isReplaced === true || base.index > this.#last.index) this.#last = base;
+        if (isReplaced === true || base.index > this.#head.last.index) this.#head.last = base;
       }
       const last = entries?.at(-1);
       if (last === undefined) continue;
-      this.#last = { index: last.index, term: last.term };
+      this.#head.last = { index: last.index, term: last.term };
       if (last.index > found.maxIndex) found.maxIndex = last.index;
     }
     return found;
@@ -394,12 +371,9 @@ export class Wal {
   }
 }
 
-/** The contents of a data directory, read without modifying it. */
 export interface StoredWal {
-  /** The names of all files in the directory. */
   readonly names: readonly string[];
   readonly restored: RestoredState;
-  /** The number of trailing bytes from torn writes. */
   readonly tornBytes: number;
   readonly log: StoredLog;
   readonly contents: WalContents;
@@ -427,7 +401,7 @@ export async function readWal(
   for (const [at, batch] of log.batches.entries()) {
     segments.recordBatch(
       batch.file.name,
-      at < head ? OBSOLETE_BATCH : replayBatch(contents, batch),
+      at < head ? UNREPLAYED_BATCH : replayBatch(contents, batch),
     );
   }
   if (contents.identity !== undefined) checkWalOwner(contents.identity, identity, isOwn);
@@ -458,7 +432,7 @@ export async function readWal(
   };
 }
 
-const OBSOLETE_BATCH: ReplayedBatch = {
+const UNREPLAYED_BATCH: ReplayedBatch = {
   maxIndex: 0,
   hasHead: false,
   hasBase: false,

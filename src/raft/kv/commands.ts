@@ -3,8 +3,6 @@ import { ByteReader, ByteWriter, DecodeError } from '../../lib/bytes.ts';
 import { readTransaction, type Transaction, writeTransaction } from './transaction.ts';
 import { readInteger, readValue, type Value, writeInteger, writeValue } from './value.ts';
 
-export { readValue, type Value, writeValue } from './value.ts';
-
 /** A state machine command. Values, sets, queues and locks have separate key spaces. */
 export type Command =
   | { readonly type: 'put'; readonly key: string; readonly value: string }
@@ -46,6 +44,8 @@ export type Command =
   | { readonly type: 'keep-session'; readonly id: number }
   /** Not applied if the session has expired. */
   | { readonly type: 'close-session'; readonly id: number };
+
+export type CommandOf<T extends Command['type']> = Extract<Command, { readonly type: T }>;
 
 /** The position in this list is the encoded type, so only append to it. */
 const COMMAND_TYPES = [

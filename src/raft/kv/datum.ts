@@ -4,22 +4,22 @@ import { type ByteReader, type ByteWriter, DecodeError } from '../../lib/bytes.t
 export type Datum =
   null | string | boolean | number | readonly Datum[] | { readonly [name: string]: Datum };
 
-const TAG = { null: 0, text: 1, natural: 2, negative: 3, no: 4, yes: 5, list: 6, record: 7 };
+const TYPE_TAGS = { null: 0, text: 1, natural: 2, negative: 3, no: 4, yes: 5, list: 6, record: 7 };
 /** The nesting limit, which is above that of any real value and prevents a stack overflow. */
 const NESTING_DEPTH_MAX = 8;
 
 export function writeDatum(writer: ByteWriter, datum: Datum): void {
-  if (datum === null) writer.u8(TAG.null);
-  else if (typeof datum === 'string') writer.u8(TAG.text).text(datum);
-  else if (typeof datum === 'boolean') writer.u8(datum ? TAG.yes : TAG.no);
+  if (datum === null) writer.u8(TYPE_TAGS.null);
+  else if (typeof datum === 'string') writer.u8(TYPE_TAGS.text).text(datum);
+  else if (typeof datum === 'boolean') writer.u8(datum ? TYPE_TAGS.yes : TYPE_TAGS.no);
   else if (typeof datum === 'number') {
-    writer.u8(datum < 0 ? TAG.negative : TAG.natural).u53(Math.abs(datum));
+    writer.u8(datum < 0 ? TYPE_TAGS.negative : TYPE_TAGS.natural).u53(Math.abs(datum));
   } else if (isList(datum)) {
-    writer.u8(TAG.list).u32(datum.length);
+    writer.u8(TYPE_TAGS.list).u32(datum.length);
     for (const each of datum) writeDatum(writer, each);
   } else {
     const fields = Object.entries(datum);
-    writer.u8(TAG.record).u32(fields.length);
+    writer.u8(TYPE_TAGS.record).u32(fields.length);
     for (const [name, value] of fields) writeDatum(writer.text(name), value);
   }
 }
@@ -28,24 +28,24 @@ export function readDatum(reader: ByteReader, depth: number = 0): Datum {
   if (depth > NESTING_DEPTH_MAX) throw new DecodeError('the value is nested too deeply');
   const tag = reader.u8();
   switch (tag) {
-    case TAG.null:
+    case TYPE_TAGS.null:
       return null;
-    case TAG.text:
+    case TYPE_TAGS.text:
       return reader.text();
-    case TAG.natural:
+    case TYPE_TAGS.natural:
       return reader.u53();
-    case TAG.negative:
+    case TYPE_TAGS.negative:
       return -reader.u53();
-    case TAG.no:
-    case TAG.yes:
-      return tag === TAG.yes;
-    case TAG.list: {
+    case TYPE_TAGS.no:
+    case TYPE_TAGS.yes:
+      return tag === TYPE_TAGS.yes;
+    case TYPE_TAGS.list: {
       const list: Datum[] = [];
       // The count is untrusted, so nothing is preallocated; reading past the end throws.
       for (let left = reader.u32(); left > 0; left--) list.push(readDatum(reader, depth + 1));
       return list;
     }
-    case TAG.record: {
+    case TYPE_TAGS.record: {
       const fields: [string, Datum][] = [];
       for (let left = reader.u32(); left > 0; left--) {
         fields.push([reader.text(), readDatum(reader, depth + 1)]);

@@ -1,7 +1,7 @@
-import { orderedNumber, KEY_ONLY_ROW_CODEC, Table } from './table.ts';
+import { sortableNumber, KEY_ONLY_ROW_CODEC, Table } from './table.ts';
 
 /** The limit on expiry checks per command. Each removes at most one session's responses. */
-const CHECKS_PER_COMMAND_MAX = 4;
+const EXPIRY_CHECKS_PER_COMMAND_MAX = 4;
 
 /**
  * A queue of times at which to garbage-collect locks and sessions. It does not decide expiry: an
@@ -12,11 +12,11 @@ export class ExpiryQueue {
 
   /** @param name - identifies the object; the caller must remember `atMs` in order to remove it */
   add(atMs: number, name: string): void {
-    this.table.set(orderedNumber(atMs) + name, true);
+    this.table.set(sortableNumber(atMs) + name, true);
   }
 
   remove(atMs: number, name: string): void {
-    this.table.delete(orderedNumber(atMs) + name);
+    this.table.delete(sortableNumber(atMs) + name);
   }
 
   /**
@@ -24,9 +24,9 @@ export class ExpiryQueue {
    *
    * @param check - removes the object, or schedules it again for a later time
    */
-  checkDue(nowMs: number, check: (name: string) => void): void {
-    const now = orderedNumber(nowMs);
-    for (let left = CHECKS_PER_COMMAND_MAX; left > 0; left--) {
+  checkDueItems(nowMs: number, check: (name: string) => void): void {
+    const now = sortableNumber(nowMs);
+    for (let left = EXPIRY_CHECKS_PER_COMMAND_MAX; left > 0; left--) {
       const rows = this.table.cursor();
       if (!rows.next()) return;
       const { key } = rows;
@@ -38,7 +38,6 @@ export class ExpiryQueue {
   }
 }
 
-/** Adds a duration to a time, saturating at the largest safe integer. */
 export function addSaturating(nowMs: number, byMs: number): number {
   return Math.min(nowMs + byMs, Number.MAX_SAFE_INTEGER);
 }

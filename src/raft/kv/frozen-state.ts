@@ -15,7 +15,7 @@ export interface FrozenState extends Disposable {
 
 const FORMAT_VERSION = 1;
 /** Headroom for the row that exceeds `bytesMax`, which avoids growing and copying the buffer. */
-const LAST_ROW_BYTES = 256;
+const BUFFER_HEADROOM_BYTES = 256;
 /** The limit on the initial buffer size, since `bytesMax` may be huge. */
 const INITIAL_BUFFER_BYTES_MAX = 1024 * 1024;
 /** The tag bytes of the first and last rows. Other rows start with their table number, from 1. */
@@ -30,7 +30,9 @@ export function freezeTables(timeMs: number, tables: readonly FreezableTable[]):
   return {
     next(bytesMax) {
       if (frozen === undefined) return undefined;
-      const writer = new ByteWriter(Math.min(bytesMax + LAST_ROW_BYTES, INITIAL_BUFFER_BYTES_MAX));
+      const writer = new ByteWriter(
+        Math.min(bytesMax + BUFFER_HEADROOM_BYTES, INITIAL_BUFFER_BYTES_MAX),
+      );
       if (!hasHeader) writer.u8(HEADER_ROW_TAG).u8(FORMAT_VERSION).u53(timeMs);
       hasHeader = true;
       while (writer.length < bytesMax || writer.length === 0) {

@@ -3,19 +3,15 @@
  * values would diverge.
  */
 
-/** The limit for keys and lock owner names, in UTF-8 bytes. */
-export const KEY_BYTES_MAX = 512;
-/** The limit for values and for set and queue elements, in UTF-8 bytes. */
-export const VALUE_BYTES_MAX: number = 256 * 1024;
 /** The limit on the comparisons of a transaction, and on the operations in each branch. */
-export const TXN_LENGTH_MAX = 128;
+export const TXN_OPERATIONS_MAX = 128;
 /** The longest TTL of a lock or a session. */
 export const TTL_MS_MAX: number = 24 * 60 * 60 * 1000;
 
 /** The limit for a value that grows by appends, in UTF-16 units because these are free to count. */
-export const APPENDED_VALUE_LENGTH_MAX: number = VALUE_BYTES_MAX;
+export const APPENDED_VALUE_LENGTH_MAX: number = 256 * 1024;
 /** The limit on the size of a transaction's response, in UTF-16 units. */
-export const TXN_RESPONSE_UNITS_MAX: number = 1024 * 1024;
+export const TXN_RESPONSE_CHARS_MAX: number = 1024 * 1024;
 /** Sets are limited because a read returns all elements at once. */
 export const SET_SIZE_LIMITS: { readonly elements: number; readonly units: number } = {
   elements: 65_536,

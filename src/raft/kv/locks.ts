@@ -1,3 +1,4 @@
+import type { CommandOf } from './commands.ts';
 import type { Datum } from './datum.ts';
 import { type ExpiryQueue, addSaturating } from './expiry-queue.ts';
 import { appliedResult, APPLIED, NOT_APPLIED, type Result } from './result.ts';
@@ -43,26 +44,18 @@ export class LockTable {
   }
 
   /** @param index - the log index of the acquire command */
-  acquire(
-    key: string,
-    lock: { readonly owner: string; readonly ttlMs: number },
-    { index, nowMs }: { readonly index: number; readonly nowMs: number },
-  ): Result {
+  acquire({ key, owner, ttlMs }: CommandOf<'acquire'>, index: number, nowMs: number): Result {
     const before = this.table.get(key);
-    if (!this.#rules.mayAcquire({ deadlineMs: before?.deadlineMs, nowMs })) return NOT_APPLIED;
+    if (!this.#rules.mayAcquireLock({ deadlineMs: before?.deadlineMs, nowMs })) return NOT_APPLIED;
     if (before !== undefined) this.#deadlines.remove(before.checkAtMs, expiryQueueKey(key));
     const token = this.#rules.fencingToken({ index, before: before?.token });
-    const deadlineMs = addSaturating(nowMs, lock.ttlMs);
+    const deadlineMs = addSaturating(nowMs, ttlMs);
     this.#deadlines.add(deadlineMs, expiryQueueKey(key));
-    this.table.set(key, { token, owner: lock.owner, deadlineMs, checkAtMs: deadlineMs });
+    this.table.set(key, { token, owner, deadlineMs, checkAtMs: deadlineMs });
     return appliedResult(token);
   }
 
-  renew(
-    key: string,
-    { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
-    nowMs: number,
-  ): Result {
+  renew({ key, token, ttlMs }: CommandOf<'renew'>, nowMs: number): Result {
     const lock = this.#lockHeldByToken(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
     const deadlineMs = addSaturating(nowMs, ttlMs);
@@ -76,7 +69,7 @@ export class LockTable {
     return APPLIED;
   }
 
-  release(key: string, token: number, nowMs: number): Result {
+  release({ key, token }: CommandOf<'release'>, nowMs: number): Result {
     const lock = this.#lockHeldByToken(key, token, nowMs);
     if (lock === undefined) return NOT_APPLIED;
     this.table.delete(key);
@@ -105,11 +98,12 @@ export class LockTable {
     const lock = this.table.get(key);
     if (lock === undefined) return undefined;
     const { token, deadlineMs } = lock;
-    return this.#rules.isHolder({ token, presentedToken, deadlineMs, nowMs }) ? lock : undefined;
+    return this.#rules.isLockHolder({ token, presentedToken, deadlineMs, nowMs })
+      ? lock
+      : undefined;
   }
 }
 
-/** The prefix of lock names in the expiry queue. */
 export const LOCK_EXPIRY_KEY_PREFIX = 'l';
 
 function expiryQueueKey(key: string): string {

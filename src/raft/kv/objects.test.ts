@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Command } from './commands.ts';
-import { APPENDED_VALUE_LENGTH_MAX, SET_SIZE_LIMITS, TXN_RESPONSE_UNITS_MAX } from './limits.ts';
+import { APPENDED_VALUE_LENGTH_MAX, SET_SIZE_LIMITS, TXN_RESPONSE_CHARS_MAX } from './limits.ts';
 import type { Result } from './result.ts';
 import { encodeStamped } from './stamped-command.ts';
 import { StateMachine } from './state-machine.ts';
@@ -107,7 +107,7 @@ test('a transaction has no effect if one of its operations is rejected', () => {
 
 test('a transaction is rejected if its response would be too large', () => {
   const { apply } = log();
-  apply({ type: 'put', key: 'k', value: 'x'.repeat(TXN_RESPONSE_UNITS_MAX / 2) });
+  apply({ type: 'put', key: 'k', value: 'x'.repeat(TXN_RESPONSE_CHARS_MAX / 2) });
   const get = { type: 'get', key: 'k' } as const;
   const txn = (...success: readonly (typeof get)[]): Command => ({
     type: 'txn',

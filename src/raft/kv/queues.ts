@@ -1,6 +1,6 @@
 import { defined } from '../../lib/assert.ts';
 import { appliedResult, APPLIED, NOT_APPLIED, type Result } from './result.ts';
-import { orderedNumber, type RowCodec, rowKeyPrefix, Table, STRING_ROW_CODEC } from './table.ts';
+import { sortableNumber, type RowCodec, rowKeyPrefix, Table, STRING_ROW_CODEC } from './table.ts';
 
 /** The position of the first element of a non-empty queue, and the position after its last. */
 interface QueueHeadAndTail {
@@ -49,5 +49,5 @@ export class QueueStore {
 }
 
 function elementKey(key: string, position: number): string {
-  return rowKeyPrefix(key) + orderedNumber(position);
+  return rowKeyPrefix(key) + sortableNumber(position);
 }

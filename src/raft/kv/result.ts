@@ -34,14 +34,11 @@ const RESULT_TAGS = { applied: 0, notApplied: 1, refused: 2 };
 
 export function writeResult(writer: ByteWriter, result: Result): void {
   if (result.type === 'refused') {
-    writer.u8(RESULT_TAGS.refused);
-    writeRefusalReason(writer, result.reason);
+    writeRefusalReason(writer.u8(RESULT_TAGS.refused), result.reason);
     writer.text(result.error);
   } else {
-    writeDatum(
-      writer.u8(result.applied ? RESULT_TAGS.applied : RESULT_TAGS.notApplied),
-      result.value,
-    );
+    writer.u8(result.applied ? RESULT_TAGS.applied : RESULT_TAGS.notApplied);
+    writeDatum(writer, result.value);
   }
 }
 

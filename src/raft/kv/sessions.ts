@@ -10,7 +10,7 @@ import {
   writeResult,
 } from './result.ts';
 import type { StateRules } from './state-rules.ts';
-import { orderedNumber, type RowCodec, Table } from './table.ts';
+import { sortableNumber, type RowCodec, Table } from './table.ts';
 
 interface Session {
   readonly expiryMs: number;
@@ -70,7 +70,7 @@ export class ClientSessionTable {
   open(id: number, expiryMs: number, nowMs: number): Result {
     const deadlineMs = addSaturating(nowMs, expiryMs);
     const session = { expiryMs, deadlineMs, checkAtMs: deadlineMs, floor: 0, answers: 0, units: 0 };
-    this.table.set(orderedNumber(id), session);
+    this.table.set(sortableNumber(id), session);
     this.#deadlines.add(deadlineMs, expiryQueueKey(id));
     return appliedResult(id);
   }
@@ -96,7 +96,7 @@ export class ClientSessionTable {
    * @param acknowledged - the client has the responses to all lower sequence numbers
    * @returns the response if the write must not be applied; otherwise undefined
    */
-  beforeWrite(
+  deduplicateWrite(
     { id, sequence }: SessionWriteId,
     acknowledged: number,
     nowMs: number,
@@ -118,9 +118,8 @@ export class ClientSessionTable {
     return result === undefined ? undefined : { result, isRepeated: true };
   }
 
-  /** Caches the result of a session write. */
-  afterWrite({ id, sequence }: SessionWriteId, result: Result): void {
-    const session = this.table.get(orderedNumber(id));
+  cacheResponse({ id, sequence }: SessionWriteId, result: Result): void {
+    const session = this.table.get(sortableNumber(id));
     // A write may have closed its own session.
     if (session === undefined) return;
     this.answers.set(responseKey(id, sequence), result);
@@ -128,31 +127,27 @@ export class ClientSessionTable {
     this.#evictOverLimit(id, { ...session, answers, units });
   }
 
-  get size(): number {
-    return this.table.size;
-  }
-
   /** Removes an expired session and returns true, or reschedules its check. */
   removeIfExpired(id: number, nowMs: number): boolean {
-    const session = this.table.get(orderedNumber(id));
+    const session = this.table.get(sortableNumber(id));
     if (session === undefined) return false;
     if (session.deadlineMs <= nowMs) {
       this.#deleteSession(id);
       return true;
     }
     this.#deadlines.add(session.deadlineMs, expiryQueueKey(id));
-    this.table.set(orderedNumber(id), { ...session, checkAtMs: session.deadlineMs });
+    this.table.set(sortableNumber(id), { ...session, checkAtMs: session.deadlineMs });
     return false;
   }
 
   #findUnexpiredSession(id: number, nowMs: number): Session | undefined {
-    const session = this.table.get(orderedNumber(id));
+    const session = this.table.get(sortableNumber(id));
     return session === undefined || session.deadlineMs <= nowMs ? undefined : session;
   }
 
   #extendSessionDeadline(id: number, session: Session, nowMs: number): Session {
     const touched = { ...session, deadlineMs: addSaturating(nowMs, session.expiryMs) };
-    this.table.set(orderedNumber(id), touched);
+    this.table.set(sortableNumber(id), touched);
     return touched;
   }
 
@@ -163,7 +158,7 @@ export class ClientSessionTable {
       if (first === undefined || first.sequence >= session.floor) break;
       updated = this.#dropCachedResponse(id, updated, first);
     }
-    if (updated !== session) this.table.set(orderedNumber(id), updated);
+    if (updated !== session) this.table.set(sortableNumber(id), updated);
     return updated;
   }
 
@@ -176,7 +171,7 @@ export class ClientSessionTable {
       if (first === undefined) break;
       updated = this.#dropCachedResponse(id, { ...updated, floor: first.sequence + 1 }, first);
     }
-    this.table.set(orderedNumber(id), updated);
+    this.table.set(sortableNumber(id), updated);
   }
 
   #dropCachedResponse(id: number, session: Session, { sequence, result }: CachedResponse): Session {
@@ -188,16 +183,15 @@ export class ClientSessionTable {
     };
   }
 
-  /** Returns the cached response with the lowest sequence number. */
   #oldestCachedResponse(id: number): CachedResponse | undefined {
-    const prefix = orderedNumber(id);
+    const prefix = sortableNumber(id);
     const rows = this.answers.cursor(prefix);
     if (!rows.next() || !rows.key.startsWith(prefix)) return undefined;
     return { sequence: Number.parseInt(rows.key.slice(prefix.length), 36), result: rows.value };
   }
 
   #deleteSession(id: number): void {
-    this.table.delete(orderedNumber(id));
+    this.table.delete(sortableNumber(id));
     for (;;) {
       const first = this.#oldestCachedResponse(id);
       if (first === undefined) return;
@@ -211,11 +205,10 @@ interface CachedResponse {
   readonly result: Result;
 }
 
-/** The prefix of session names in the expiry queue. */
 export const SESSION_EXPIRY_KEY_PREFIX = 's';
 
 function expiryQueueKey(id: number): string {
-  return SESSION_EXPIRY_KEY_PREFIX + orderedNumber(id);
+  return SESSION_EXPIRY_KEY_PREFIX + sortableNumber(id);
 }
 
 /** Parses a session id from its name in the expiry queue, without the prefix. */
@@ -224,7 +217,7 @@ export function parseSessionId(name: string): number {
 }
 
 function responseKey(id: number, sequence: number): string {
-  return orderedNumber(id) + orderedNumber(sequence);
+  return sortableNumber(id) + sortableNumber(sequence);
 }
 
 function sessionRefusal(error: string): { readonly result: Result; readonly isRepeated: boolean } {

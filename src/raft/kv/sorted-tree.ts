@@ -4,7 +4,7 @@ import { assert, defined } from '../../lib/assert.ts';
 const FANOUT_MAX = 64;
 /** Small siblings are merged only up to this size, so that they are not split again soon. */
 const MERGED_NODE_SIZE_MAX = 48;
-const MERGE_THRESHOLD = 16;
+const NODE_UNDERFLOW_SIZE = 16;
 
 /** Identifies the tree version that may modify a node in place. Freezing replaces the owner. */
 type CopyOnWriteOwner = object;
@@ -138,7 +138,7 @@ export class SortedTree<V> {
     const at = findChildIndex(node, key);
     const child = this.#ensureWritableChild(node, at);
     this.#removeFromSubtree(child, key);
-    if (child.keys.length >= MERGE_THRESHOLD) return;
+    if (child.keys.length >= NODE_UNDERFLOW_SIZE) return;
     if (child.keys.length === 0) {
       node.keys.splice(at, 1);
       node.children.splice(at, 1);
@@ -155,7 +155,10 @@ export class SortedTree<V> {
       left.keys.push(...right.keys);
       left.values.push(...right.values);
     } else {
-      assert(!left.isLeaf && !right.isLeaf, 'siblings must be on the same level');
+      assert(
+        !left.isLeaf && !right.isLeaf,
+        'sibling nodes must both be leaves or both be branches',
+      );
       // The first key of a branch is unused, so the separator comes from the parent.
       left.keys.push(branch.keys[at + 1] ?? '', ...right.keys.slice(1));
       left.children.push(...right.children);
@@ -186,7 +189,7 @@ export class Cursor<V> {
   }
 
   get value(): V {
-    return defined(this.#value, '`value` requires a successful call of `next`');
+    return defined(this.#value, 'the cursor must be on a row before its value is read');
   }
 
   /** Returns false after the last row. */
@@ -202,7 +205,10 @@ export class Cursor<V> {
   #nextLeaf(): boolean {
     let level = this.#path.length - 1;
     for (; level >= 0; level--) {
-      const { branch, at } = defined(this.#path[level], 'within');
+      const { branch, at } = defined(
+        this.#path[level],
+        'the level must be on the path of the cursor',
+      );
       if (at + 1 < branch.children.length) break;
     }
     const turn = this.#path[level];

@@ -18,14 +18,14 @@ export interface TimestampedCommand {
  * type, which is below 0x80, and must stay readable.
  */
 const TIMESTAMPED_COMMAND_TAG = 0x81;
-const STAMPED_AND_ACKNOWLEDGED = 0x82;
+const TIMESTAMPED_WITH_ACK_TAG = 0x82;
 
 const writer = ByteWriter.shared();
 
 /** The caller owns the returned bytes. */
 export function encodeStamped({ timeMs, acknowledged, command }: TimestampedCommand): Uint8Array {
   if (acknowledged === 0) writer.begin().u8(TIMESTAMPED_COMMAND_TAG).u53(timeMs);
-  else writer.begin().u8(STAMPED_AND_ACKNOWLEDGED).u53(timeMs).u53(acknowledged);
+  else writer.begin().u8(TIMESTAMPED_WITH_ACK_TAG).u53(timeMs).u53(acknowledged);
   writeCommand(writer, command);
   return writer.take();
 }
@@ -33,7 +33,7 @@ export function encodeStamped({ timeMs, acknowledged, command }: TimestampedComm
 export function decodeStamped(bytes: Uint8Array): TimestampedCommand {
   const first = bytes[0] ?? 0;
   if (first < 0x80) return { timeMs: 0, acknowledged: 0, command: decodeCommand(bytes) };
-  if (first !== TIMESTAMPED_COMMAND_TAG && first !== STAMPED_AND_ACKNOWLEDGED) {
+  if (first !== TIMESTAMPED_COMMAND_TAG && first !== TIMESTAMPED_WITH_ACK_TAG) {
     throw new DecodeError(`unknown command format ${first}`);
   }
   const reader = new ByteReader(bytes, 1);

@@ -19,7 +19,7 @@ export type { FrozenState } from './frozen-state.ts';
 export interface CommandEntry {
   readonly index: number;
   readonly client?: SessionWriteId;
-  /** An encoded `StampedCommand`. */
+  /** An encoded `TimestampedCommand`. */
   readonly data: Uint8Array;
 }
 
@@ -32,7 +32,6 @@ export interface ApplyOutcome {
   readonly expired: { readonly sessions: number; readonly locks: number };
 }
 
-/** The object types that a read can address. */
 export const READABLE_OBJECT_TYPES = ['value', 'set', 'queue', 'lock'] as const;
 export type ReadableObjectType = (typeof READABLE_OBJECT_TYPES)[number];
 
@@ -67,10 +66,10 @@ export class StateMachine {
     if (client === undefined) {
       return { result: this.#executeCommand(command, index), isRepeated: false, expired };
     }
-    const known = this.#sessions.beforeWrite(client, acknowledged, this.#timeMs);
+    const known = this.#sessions.deduplicateWrite(client, acknowledged, this.#timeMs);
     if (known !== undefined) return { ...known, expired };
     const result = this.#executeCommand(command, index);
-    this.#sessions.afterWrite(client, result);
+    this.#sessions.cacheResponse(client, result);
     return { result, isRepeated: false, expired };
   }
 
@@ -90,7 +89,6 @@ export class StateMachine {
     }
   }
 
-  /** The log time in milliseconds. */
   get timeMs(): number {
     return this.#timeMs;
   }
@@ -102,7 +100,7 @@ export class StateMachine {
       this.#sets.elements.size +
       this.#queues.elements.size +
       this.#locks.table.size +
-      this.#sessions.size
+      this.#sessions.table.size
     );
   }
 
@@ -155,7 +153,7 @@ export class StateMachine {
       case 'cas':
         return this.#values.cas(command.key, command.from, command.to);
       case 'txn':
-        return this.#values.transact(command);
+        return this.#values.applyTransaction(command);
       case 'set-add':
         return this.#sets.add(command.key, command.element);
       case 'set-remove':
@@ -165,11 +163,11 @@ export class StateMachine {
       case 'dequeue':
         return this.#queues.dequeue(command.key);
       case 'acquire':
-        return this.#locks.acquire(command.key, command, { index, nowMs });
+        return this.#locks.acquire(command, index, nowMs);
       case 'renew':
-        return this.#locks.renew(command.key, command, nowMs);
+        return this.#locks.renew(command, nowMs);
       case 'release':
-        return this.#locks.release(command.key, command.token, nowMs);
+        return this.#locks.release(command, nowMs);
       case 'open-session':
         return this.#sessions.open(index, command.expiryMs, nowMs);
       case 'keep-session':
@@ -183,7 +181,7 @@ export class StateMachine {
 
   #removeExpired(): ApplyOutcome['expired'] {
     let [sessions, locks] = [0, 0];
-    this.#deadlines.checkDue(this.#timeMs, (what) => {
+    this.#deadlines.checkDueItems(this.#timeMs, (what) => {
       const name = what.slice(1);
       if (what.startsWith(LOCK_EXPIRY_KEY_PREFIX))
         locks += Number(this.#locks.removeIfExpired(name, this.#timeMs));

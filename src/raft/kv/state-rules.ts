@@ -1,17 +1,10 @@
 import type { Result } from './result.ts';
 
 /**
- * The safety rules of sessions and locks as small functions. The state machine receives them as an
- * object, so that a planted defect can replace one rule.
+ * The safety rules of sessions and locks: the functions that this file exports. The state machine
+ * receives them as an object, so that a planted defect can replace one rule.
  */
-export interface StateRules {
-  readonly refusesUnknownSession: typeof refusesUnknownSession;
-  readonly cachedResponse: typeof cachedResponse;
-  readonly isDiscardedSequence: typeof isDiscardedSequence;
-  readonly mayAcquire: typeof mayAcquire;
-  readonly isHolder: typeof isHolder;
-  readonly fencingToken: typeof fencingToken;
-}
+export type StateRules = Readonly<Omit<typeof import('./state-rules.ts'), 'STATE_RULES'>>;
 
 /** An expired session's write is rejected, as it may already have taken effect (thesis §6.3). */
 export function refusesUnknownSession(): boolean {
@@ -32,7 +25,7 @@ export function isDiscardedSequence(write: {
 }
 
 /** A lock is granted if it is free or has expired in log time (Chubby, Burrows 2006, §2.8). */
-export function mayAcquire(lock: {
+export function mayAcquireLock(lock: {
   /** The current holder's deadline; undefined if the lock is free. */
   readonly deadlineMs: number | undefined;
   readonly nowMs: number;
@@ -41,7 +34,7 @@ export function mayAcquire(lock: {
 }
 
 /** Only the holder of an unexpired lock may renew or release it (Chubby, Burrows 2006, §2.4). */
-export function isHolder(lock: {
+export function isLockHolder(lock: {
   readonly token: number;
   readonly presentedToken: number;
   readonly deadlineMs: number;
@@ -65,7 +58,7 @@ export const STATE_RULES: StateRules = {
   refusesUnknownSession,
   cachedResponse,
   isDiscardedSequence,
-  mayAcquire,
-  isHolder,
+  mayAcquireLock,
+  isLockHolder,
   fencingToken,
 };

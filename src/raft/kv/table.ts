@@ -19,7 +19,6 @@ export interface FreezableTable {
   restoreRow(reader: ByteReader): void;
 }
 
-/** A sorted table whose rows can be frozen and restored. */
 export class Table<V> extends SortedTree<V> implements FreezableTable {
   readonly #codec: RowCodec<V>;
   #lastRestored: string | undefined;
@@ -56,11 +55,10 @@ export const STRING_ROW_CODEC: RowCodec<string> = {
   read: (reader) => reader.text(),
 };
 
-/** The codec for tables that have only keys. */
 export const KEY_ONLY_ROW_CODEC: RowCodec<true> = { write() {}, read: () => true };
 
 /** Encodes a number for use in a key, so that string order equals numeric order. */
-export function orderedNumber(value: number): string {
+export function sortableNumber(value: number): string {
   return value.toString(36).padStart(11, '0');
 }
 

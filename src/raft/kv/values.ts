@@ -1,6 +1,6 @@
 import { assertNever } from '../../lib/assert.ts';
 import { estimateSize, type Datum } from './datum.ts';
-import { APPENDED_VALUE_LENGTH_MAX, TXN_RESPONSE_UNITS_MAX } from './limits.ts';
+import { APPENDED_VALUE_LENGTH_MAX, TXN_RESPONSE_CHARS_MAX } from './limits.ts';
 import { appliedResult, APPLIED, conflictResult, NOT_APPLIED, type Result } from './result.ts';
 import { Table, STRING_ROW_CODEC } from './table.ts';
 import type { TransactionCondition, Operation, Transaction } from './transaction.ts';
@@ -30,7 +30,7 @@ export class StringValueTable implements ValueStorage {
     return APPLIED;
   }
 
-  transact({ compares, success, failure }: Transaction): Result {
+  applyTransaction({ compares, success, failure }: Transaction): Result {
     const holds = compares.every((compare) => this.#conditionHolds(compare));
     const draft = new TransactionBuffer(this);
     const results: Datum[] = [];
@@ -39,11 +39,11 @@ export class StringValueTable implements ValueStorage {
       const result = applyOperation(draft, operation);
       if (result.type === 'refused') return result;
       units += estimateSize(result.value);
-      if (units > TXN_RESPONSE_UNITS_MAX)
+      if (units > TXN_RESPONSE_CHARS_MAX)
         return conflictResult('the transaction would read too much');
       results.push(result.value);
     }
-    draft.finish();
+    draft.commit();
     return { type: 'done', applied: holds, value: results };
   }
 
@@ -110,7 +110,7 @@ class TransactionBuffer implements ValueStorage {
     this.#written.set(key, value);
   }
 
-  finish(): void {
+  commit(): void {
     for (const [key, value] of this.#written) this.#base.write(key, value);
   }
 }

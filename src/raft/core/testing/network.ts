@@ -1,4 +1,5 @@
 import { assert, defined } from '../../../lib/assert.ts';
+import { MILLISECOND } from '../../../lib/duration.ts';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { type Configuration, makeConfiguration, NO_CONFIGURATION } from '../configuration.ts';
 import type { CoreConfig } from '../core-config.ts';
@@ -18,11 +19,22 @@ import {
   term,
 } from '../types.ts';
 
-const NS_PER_MS = 1_000_000;
-export const HEARTBEAT_NS: number = 100 * NS_PER_MS;
+export const HEARTBEAT_NS: number = 100 * MILLISECOND;
 export const ELECTION_NS: { readonly minNs: number; readonly maxNs: number } = {
-  minNs: 1000 * NS_PER_MS,
-  maxNs: 2000 * NS_PER_MS,
+  minNs: 1000 * MILLISECOND,
+  maxNs: 2000 * MILLISECOND,
+};
+
+export const TEST_CORE_SETTINGS: Omit<CoreConfig, 'id' | 'configuration'> = {
+  electionTimeout: ELECTION_NS,
+  heartbeatIntervalNs: HEARTBEAT_NS,
+  maxEntriesPerAppend: 4,
+  maxBytesPerAppend: 1024,
+  maxInflightAppends: 3,
+  preVote: true,
+  checkQuorum: true,
+  leaseDriftPpm: 0,
+  catchUpTimeoutNs: 20 * ELECTION_NS.maxNs,
 };
 
 interface UnsyncedDiskWrite {
@@ -62,9 +74,7 @@ export class TestNetwork {
   /** Messages in flight, oldest first. */
   inFlight: InFlightMessage[] = [];
   readonly #rules: Rules;
-  readonly #electionTimeout: typeof ELECTION_NS;
-  readonly #pipeline: PipelineSettings;
-  readonly #elections: ElectionSettings;
+  readonly #settings: typeof TEST_CORE_SETTINGS;
   readonly #random: Random;
   readonly #initial: Configuration;
   readonly #onReady: (node: TestNode, ready: Ready) => void;
@@ -79,20 +89,13 @@ export class TestNetwork {
     readonly electionTimeout?: typeof ELECTION_NS;
     readonly pipeline?: Partial<PipelineSettings>;
     readonly elections?: Partial<ElectionSettings>;
-    /** The initial log of each node, by node name. */
     readonly logs?: Readonly<Record<string, readonly Entry[]>>;
     readonly hardStates?: Readonly<Record<string, HardState>>;
     readonly onReady?: (node: TestNode, ready: Ready) => void;
   }) {
     this.#rules = options.rules ?? PAPER_RULES;
-    this.#electionTimeout = options.electionTimeout ?? ELECTION_NS;
-    this.#pipeline = { maxEntriesPerAppend: 4, maxInflightAppends: 3, ...options.pipeline };
-    this.#elections = {
-      preVote: true,
-      checkQuorum: true,
-      leaseDriftPpm: 0,
-      ...options.elections,
-    };
+    const { electionTimeout = ELECTION_NS, pipeline, elections } = options;
+    this.#settings = { ...TEST_CORE_SETTINGS, electionTimeout, ...pipeline, ...elections };
     this.#random = makeRandom(options.seed);
     this.#onReady = options.onReady ?? (() => {});
     const { size, spares = 0 } = options;
@@ -118,7 +121,7 @@ export class TestNetwork {
     }
     this.nodes = nodes;
     // Skip the vote refusal period that follows startup.
-    this.nowNs = this.#electionTimeout.minNs;
+    this.nowNs = electionTimeout.minNs;
   }
 
   node(name: string): TestNode {
@@ -145,7 +148,6 @@ export class TestNetwork {
     return ready;
   }
 
-  /** Makes all writes of the node durable. */
   sync(name: string): void {
     const node = this.node(name);
     const writes = node.writes;
@@ -221,7 +223,7 @@ export class TestNetwork {
     for (let round = 0; round < 1000; round++) {
       this.settle(isOpen);
       if (isDone()) return;
-      this.advance(50 * NS_PER_MS);
+      this.advance(50 * MILLISECOND);
     }
     throw new Error('the condition did not hold within 50 s of simulated time');
   }
@@ -231,21 +233,10 @@ export class TestNetwork {
     return defined(this.leaders[0], 'a leader must have been elected');
   }
 
-  #createRaftCore(
-    id: NodeId,
-    disk: { readonly hardState: HardState; readonly entries: readonly Entry[] },
-  ): RaftCore {
+  #createRaftCore(id: NodeId, disk: TestNode['disk']): RaftCore {
+    const configuration = this.#initial.voters.includes(id) ? this.#initial : NO_CONFIGURATION;
     return makeRaftCore({
-      config: {
-        id,
-        configuration: this.#initial.voters.includes(id) ? this.#initial : NO_CONFIGURATION,
-        electionTimeout: this.#electionTimeout,
-        heartbeatIntervalNs: HEARTBEAT_NS,
-        maxBytesPerAppend: 1024,
-        catchUpTimeoutNs: 20 * ELECTION_NS.maxNs,
-        ...this.#pipeline,
-        ...this.#elections,
-      },
+      config: { ...this.#settings, id, configuration },
       rules: this.#rules,
       random: this.#random.fork(`${id}/${this.nowNs}`),
       restored: { hardState: disk.hardState, base: LOG_START, entries: disk.entries },

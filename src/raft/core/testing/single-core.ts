@@ -7,9 +7,8 @@ import { LOG_START } from '../log.ts';
 import { PAPER_RULES } from '../rules.ts';
 import { type Input, type Message, nodeId, type Ready, term } from '../types.ts';
 import { from, vote } from './messages.ts';
-import { ELECTION_NS, HEARTBEAT_NS } from './network.ts';
+import { ELECTION_NS, TEST_CORE_SETTINGS } from './network.ts';
 
-/** The default configuration of a `SingleCore`. */
 export const THREE_NODE_CONFIGURATION: Configuration = makeConfiguration(
   ['n1', 'n2', 'n3'].map(nodeId),
 );
@@ -24,17 +23,10 @@ export class SingleCore {
     const entries = restored.entries ?? [];
     this.core = makeRaftCore({
       config: {
+        ...TEST_CORE_SETTINGS,
         id: nodeId('n1'),
         configuration: THREE_NODE_CONFIGURATION,
-        electionTimeout: ELECTION_NS,
-        heartbeatIntervalNs: HEARTBEAT_NS,
-        maxEntriesPerAppend: 4,
-        maxBytesPerAppend: 1024,
-        maxInflightAppends: 3,
         catchUpTimeoutNs: 10 * ELECTION_NS.maxNs,
-        preVote: true,
-        checkQuorum: true,
-        leaseDriftPpm: 0,
         ...config,
       },
       rules: PAPER_RULES,

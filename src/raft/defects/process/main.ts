@@ -7,11 +7,7 @@ process.on('uncaughtException', (error) => {
   process.exit(70);
 });
 
-const {
-  NODE_EXIT_CODES: NODE_EXIT,
-  PRODUCTION_COMPONENTS: PRODUCTION,
-  startNode,
-} = await import('../../node/start.ts');
+const { NODE_EXIT_CODES, PRODUCTION_COMPONENTS, startNode } = await import('../../node/start.ts');
 const { rulesWithDefect } = await import('../defect.ts');
 const { DEFECTS } = await import('../index.ts');
 const { openVolatileDirectory } = await import('./volatile-disk.ts');
@@ -21,7 +17,7 @@ const defect = DEFECTS.get(name);
 if (defect === undefined) {
   const known = [...DEFECTS.keys()].join(', ');
   process.stderr.write(`unknown planted bug ${JSON.stringify(name)}; known bugs: ${known}\n`);
-  process.exit(NODE_EXIT.usage);
+  process.exit(NODE_EXIT_CODES.usage);
 }
 /** The fsync latency of a spinning disk, which leaves time for a kill to lose unsynced data. */
 const FSYNC_LATENCY_MS = 10;
@@ -42,5 +38,5 @@ await startNode(argv, {
     };
     return defect.disk?.(disk) ?? disk;
   },
-  wrapNetwork: defect.network ?? PRODUCTION.wrapNetwork,
+  wrapNetwork: defect.network ?? PRODUCTION_COMPONENTS.wrapNetwork,
 });

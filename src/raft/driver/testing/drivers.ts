@@ -1,8 +1,10 @@
 import { defined } from '../../../lib/assert.ts';
+import { MILLISECOND } from '../../../lib/duration.ts';
 import { makeRandom } from '../../../lib/prng.ts';
 import { makeConfiguration } from '../../core/configuration.ts';
 import type { CoreConfig } from '../../core/core-config.ts';
 import { PAPER_RULES, type Rules } from '../../core/rules.ts';
+import { TEST_CORE_SETTINGS } from '../../core/testing/network.ts';
 import { nodeId, type NodeId } from '../../core/types.ts';
 import { Driver, type DriverOptions } from '../driver.ts';
 import type { DriverObserver, Scheduler } from '../ports.ts';
@@ -11,7 +13,13 @@ import type { SnapshotSettings } from '../snapshots.ts';
 import type { FsyncMode } from '../wal.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
-const NS_PER_MS = 1_000_000;
+/** Driver tests replicate larger batches than core tests. */
+export const DRIVER_TEST_CORE_SETTINGS: typeof TEST_CORE_SETTINGS = {
+  ...TEST_CORE_SETTINGS,
+  maxEntriesPerAppend: 64,
+  maxBytesPerAppend: 1_000_000,
+  maxInflightAppends: 16,
+};
 
 interface Timer {
   readonly atNs: number;
@@ -28,9 +36,7 @@ export interface TestDriversOptions {
   readonly driver?: Pick<DriverOptions, 'batchDelayNs' | 'followers' | 'onRejected'>;
 }
 
-/**
- * A cluster of drivers on a simulated clock that jumps to the next timer. Messages have no delay.
- */
+/** A cluster of drivers whose simulated clock jumps to the next timer. Messages have no delay. */
 export class TestDrivers {
   nowNs = 0;
   readonly disks: Map<NodeId, MemoryDisk> = new Map();
@@ -72,24 +78,18 @@ export class TestDrivers {
   async start(id: NodeId): Promise<void> {
     const { driver } = await Driver.start({
       config: {
+        ...DRIVER_TEST_CORE_SETTINGS,
         id,
         configuration: makeConfiguration(this.ids),
-        electionTimeout: { minNs: 1000 * NS_PER_MS, maxNs: 2000 * NS_PER_MS },
-        heartbeatIntervalNs: 100 * NS_PER_MS,
-        maxEntriesPerAppend: 64,
-        maxBytesPerAppend: 1_000_000,
-        maxInflightAppends: 16,
-        preVote: true,
-        checkQuorum: true,
         leaseDriftPpm: 10_000,
-        catchUpTimeoutNs: 10_000 * NS_PER_MS,
+        catchUpTimeoutNs: 10_000 * MILLISECOND,
         ...this.#options.config,
       },
       clusterId: 'test',
       fsync: this.#fsync,
-      fsyncIntervalNs: 100 * NS_PER_MS,
-      requestTimeoutNs: this.#options.requestTimeoutNs ?? 1000 * NS_PER_MS,
-      changeTimeoutNs: 20_000 * NS_PER_MS,
+      fsyncIntervalNs: 100 * MILLISECOND,
+      requestTimeoutNs: this.#options.requestTimeoutNs ?? 1000 * MILLISECOND,
+      changeTimeoutNs: 20_000 * MILLISECOND,
       rules: this.#options.rules ?? PAPER_RULES,
       random: makeRandom(`${id}/${this.#incarnations++}`),
       disk: defined(this.disks.get(id), 'every node must have a disk'),
@@ -97,11 +97,9 @@ export class TestDrivers {
       scheduler: this.#createScheduler(id),
       onFatal: (error) => this.fatal.push(error),
       ...this.#options.driver,
-      ...(this.#options.observer === undefined ? {} : { observer: this.#options.observer(id) }),
-      ...(this.#options.snapshots === undefined ? {} : { snapshots: this.#options.snapshots }),
-      ...(this.#options.segmentBytesMax === undefined
-        ? {}
-        : { segmentBytesMax: this.#options.segmentBytesMax }),
+      observer: this.#options.observer?.(id),
+      snapshots: this.#options.snapshots,
+      segmentBytesMax: this.#options.segmentBytesMax,
     });
     this.drivers.set(id, driver);
   }
@@ -111,10 +109,8 @@ export class TestDrivers {
     this.driver(id).stop();
     this.drivers.delete(id);
     this.#timers.delete(id);
-    this.disks.set(
-      id,
-      defined(this.disks.get(id), 'every node must have a disk').afterCrash(survives),
-    );
+    const disk = defined(this.disks.get(id), 'every node must have a disk');
+    this.disks.set(id, disk.afterCrash(survives));
   }
 
   driver(id: NodeId): Driver {
@@ -134,14 +130,14 @@ export class TestDrivers {
     await this.runUntil(() =>
       [...this.drivers.values()].every((driver) => driver.status().lastApplied > 0),
     );
-    return defined(this.leader, 'elected');
+    return defined(this.leader, 'a leader must have been elected');
   }
 
   /** Submits a request and returns its response, or undefined after `limitNs` of simulated time. */
   async request(
     id: NodeId,
     request: Request,
-    limitNs: number = 5000 * NS_PER_MS,
+    limitNs: number = 5000 * MILLISECOND,
   ): Promise<StoreResponse | undefined> {
     const answers: StoreResponse[] = [];
     this.driver(id).submit(request, (answer) => answers.push(answer));

@@ -9,6 +9,7 @@ import { type Message, nodeId, type NodeId } from '../../core/types.ts';
 import { Driver, type DriverOptions } from '../driver.ts';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../peer-message.ts';
 import type { StoreResponse, Request } from '../requests.ts';
+import { DRIVER_TEST_CORE_SETTINGS } from './drivers.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
 type SingleDriverOptions = Partial<Omit<DriverOptions, 'config'>> & {
@@ -23,13 +24,12 @@ export class SingleDriver {
   readonly sent: (readonly [to: NodeId, message: PeerMessage])[] = [];
   readonly fatal: unknown[] = [];
   readonly configurations: Configuration[] = [];
-  /** The number of calls to `Network.flush`. */
   flushes = 0;
   /** Returns the number of client requests queued for the next turn. */
   waiting: () => number = () => 0;
   isConnected = true;
   /** Whether the peers can decode `patienceNs`. */
-  readsPatience = true;
+  supportsVoteRefusalField = true;
   #driver: Driver | undefined;
   #tasks: (() => void)[] = [];
   #timer: { readonly atNs: number; readonly run: () => void } | undefined;
@@ -45,16 +45,9 @@ export class SingleDriver {
     const single = new SingleDriver(disk);
     const { driver } = await Driver.start({
       config: {
+        ...DRIVER_TEST_CORE_SETTINGS,
         id: nodeId('n1'),
         configuration: makeConfiguration(['n1', 'n2', 'n3'].map(nodeId)),
-        electionTimeout: ELECTION_NS,
-        heartbeatIntervalNs: HEARTBEAT_NS,
-        maxEntriesPerAppend: 64,
-        maxBytesPerAppend: 1_000_000,
-        maxInflightAppends: 16,
-        preVote: true,
-        checkQuorum: true,
-        leaseDriftPpm: 0,
         catchUpTimeoutNs: ELECTION_NS.maxNs,
         ...config,
       },
@@ -72,7 +65,7 @@ export class SingleDriver {
           return single.isConnected;
         },
         flush: () => void (single.flushes += 1),
-        readsPatience: () => single.readsPatience,
+        supportsVoteRefusalField: () => single.supportsVoteRefusalField,
         knows: (node) => ['n1', 'n2', 'n3'].includes(node),
       },
       scheduler: {
@@ -96,7 +89,6 @@ export class SingleDriver {
     return defined(this.#driver, 'the driver must have started');
   }
 
-  /** Runs event loop turns until the driver is idle. */
   async settle(): Promise<void> {
     for (let idle = 0; idle < 3; idle++) {
       const tasks = this.#tasks.splice(0);
@@ -106,7 +98,6 @@ export class SingleDriver {
     }
   }
 
-  /** Advances the clock and runs the timers that become due. */
   async advance(ns: number): Promise<void> {
     const until = this.nowNs + ns;
     while (this.#timer !== undefined && this.#timer.atNs <= until) {

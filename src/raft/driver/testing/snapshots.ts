@@ -32,11 +32,11 @@ export function snapshotOf(last: LogPosition, value = 'v', timeMs = 0): Uint8Arr
   using frozen = stateMachineWithValue(value, timeMs).freeze();
   const writer = new SnapshotWriter();
   const configuration = SNAPSHOT_CONFIGURATION;
-  const chunks = [writer.head({ clusterId: 'c', last, configuration })];
+  const chunks = [writer.encodeHeader({ clusterId: 'c', last, configuration })];
   for (let rows = frozen.next(1000); rows !== undefined; rows = frozen.next(1000)) {
-    chunks.push(writer.state(rows), rows);
+    chunks.push(writer.encodeStatePrefix(rows), rows);
   }
-  return Uint8Array.from(Buffer.concat([...chunks, writer.end()]));
+  return Uint8Array.from(Buffer.concat([...chunks, writer.encodeEnd()]));
 }
 
 /** Returns a complete snapshot in one message, by default from the leader of its last term. */

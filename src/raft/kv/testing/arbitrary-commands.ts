@@ -3,7 +3,6 @@ import type { Command } from '../commands.ts';
 import type { TimestampedCommand } from '../stamped-command.ts';
 import type { Operation } from '../transaction.ts';
 
-/** Generators for command fields: `COLLIDING_GENERATORS` makes commands collide, `FULL_RANGE_GENERATORS` covers all encodings. */
 export interface FieldGenerators {
   readonly key: fc.Arbitrary<string>;
   readonly value: fc.Arbitrary<string>;

@@ -1,5 +1,5 @@
-import { assertNever, defined } from '../../../lib/assert.ts';
-import type { Command } from '../commands.ts';
+import { assertNever } from '../../../lib/assert.ts';
+import type { Command, CommandOf } from '../commands.ts';
 import type { Datum } from '../datum.ts';
 import type { Result } from '../result.ts';
 import type { TimestampedCommand } from '../stamped-command.ts';
@@ -11,8 +11,6 @@ export interface NaiveSession {
   floor: number;
   readonly answers: Map<number, Result>;
 }
-
-const CONFLICT = 'conflict';
 
 /** A reference model of the state machine, without copy-on-write, limits or garbage collection. */
 export class NaiveMachine {
@@ -140,12 +138,13 @@ export class NaiveMachine {
         return done(true, whole.length);
       }
       case 'incr': {
-        if (value !== undefined && !/^(0|-?[1-9]\d*)$/.test(value)) return refusedResult(CONFLICT);
+        if (value !== undefined && !/^(0|-?[1-9]\d*)$/.test(value))
+          return refusedResult('conflict');
         const sum = BigInt(value ?? 0) + BigInt(operation.by);
         const isExact = [BigInt(value ?? 0), sum].every(
           (n) => n === BigInt.asIntN(54, n) && n !== -(2n ** 53n),
         );
-        if (!isExact) return refusedResult(CONFLICT);
+        if (!isExact) return refusedResult('conflict');
         this.values.set(key, `${sum}`);
         return done(true, Number(sum));
       }
@@ -154,9 +153,7 @@ export class NaiveMachine {
     }
   }
 
-  #applyLockCommand(
-    command: Extract<Command, { readonly type: 'acquire' | 'renew' | 'release' }>,
-  ): Result {
+  #applyLockCommand(command: CommandOf<'acquire' | 'renew' | 'release'>): Result {
     const { key } = command;
     const lock = this.locks.get(key);
     const isHeld = lock !== undefined && lock.deadlineMs > this.timeMs;
@@ -168,7 +165,7 @@ export class NaiveMachine {
     }
     if (!isHeld || lock.token !== command.token) return done(false);
     if (command.type === 'release') this.locks.delete(key);
-    else defined(lock, 'held').deadlineMs = this.timeMs + command.ttlMs;
+    else lock.deadlineMs = this.timeMs + command.ttlMs;
     return done(true);
   }
 
