@@ -1,6 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type net from 'node:net';
+import { sendJsonResponse } from './http.ts';
 import { mutualTlsOptions, type TlsIdentity } from './tls-identity.ts';
 import type { SharedToken } from './token.ts';
 
@@ -51,7 +52,6 @@ export class ClientHttpServer {
   };
   readonly #options: ClientServerOptions;
   #pending = 0;
-  /** The pending responses of each connection. */
   readonly #pendingResponses = new WeakMap<net.Socket, Set<http.ServerResponse>>();
 
   constructor(options: ClientServerOptions, api: http.RequestListener) {
@@ -133,7 +133,7 @@ export class ClientHttpServer {
       definite: true,
     });
     socket.end(
-      `HTTP/1.1 ${statusLineFor(error)}\r\nconnection: close\r\ncontent-type: application/json\r\n` +
+      `HTTP/1.1 ${statusOfParseError(error)}\r\nconnection: close\r\ncontent-type: application/json\r\n` +
         `content-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
     );
   }
@@ -147,19 +147,14 @@ function rejectRequest(
   error: string,
 ): void {
   if (hasBody(request)) response.setHeader('connection', 'close');
-  const body = JSON.stringify({ error, definite: true });
-  response.writeHead(status, {
-    'content-type': 'application/json',
-    'content-length': Buffer.byteLength(body),
-  });
-  response.end(body);
+  sendJsonResponse(response, status, { error, definite: true });
 }
 
 function hasBody({ headers }: http.IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 }
 
-function statusLineFor({ code }: NodeJS.ErrnoException): string {
+function statusOfParseError({ code }: NodeJS.ErrnoException): string {
   if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return '408 Request Timeout';
   if (code === 'HPE_HEADER_OVERFLOW') return '431 Request Header Fields Too Large';
   return '400 Bad Request';

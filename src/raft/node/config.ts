@@ -58,7 +58,6 @@ interface SettingDefinition<K extends keyof NodeSettings> extends Form<NodeSetti
   readonly meaning: string;
 }
 
-/** The ways in which a follower can handle a request that needs the leader. */
 export const FOLLOWER_REQUEST_MODES = ['forward', 'redirect'] as const;
 export type FollowerMode = (typeof FOLLOWER_REQUEST_MODES)[number];
 
@@ -231,7 +230,6 @@ const SETTINGS_BY_FIELD: { readonly [K in keyof NodeSettings]: SettingDefinition
   },
 };
 
-/** The definition of each setting that `--set NAME=VALUE` accepts. */
 export const SETTING_DEFINITIONS: readonly SettingDefinition<keyof NodeSettings>[] =
   Object.values(SETTINGS_BY_FIELD);
 

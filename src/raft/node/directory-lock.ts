@@ -13,7 +13,6 @@ export class DirectoryInUse extends Error {
 const LOCK_FILE = 'owner.lock';
 /** SQLite cannot open a file with a longer real path. */
 const LOCK_PATH_BYTES_MAX = 500;
-/** The error code `SQLITE_BUSY`. */
 const SQLITE_BUSY_ERROR_CODE = 5;
 
 /**
@@ -27,7 +26,7 @@ const SQLITE_BUSY_ERROR_CODE = 5;
 export async function lockDirectory(directory: string): Promise<Disposable> {
   fs.mkdirSync(directory, { recursive: true });
   const file = path.join(fs.realpathSync(directory), LOCK_FILE);
-  if (Buffer.byteLength(file) > LOCK_PATH_BYTES_MAX) return lockByName(directory);
+  if (Buffer.byteLength(file) > LOCK_PATH_BYTES_MAX) return lockWithAbstractSocket(directory);
   const database = new DatabaseSync(file);
   try {
     database.exec('BEGIN EXCLUSIVE');
@@ -40,8 +39,8 @@ export async function lockDirectory(directory: string): Promise<Disposable> {
   return { [Symbol.dispose]: () => database.close() };
 }
 
-/** Locks with an abstract Unix socket (Linux only), which the kernel releases on process exit. */
-async function lockByName(directory: string): Promise<Disposable> {
+/** Linux only. The kernel releases the socket when the process exits. */
+async function lockWithAbstractSocket(directory: string): Promise<Disposable> {
   const { dev, ino } = fs.statSync(directory);
   const server = net.createServer((socket) => socket.destroy());
   server.listen({ path: `\0gong-node-${dev}-${ino}` });

@@ -60,7 +60,8 @@ export function checkKeyLength(key: string, what: string, { maxKeyBytes }: ApiLi
 export function parseInteger(
   body: object,
   name: string,
-  [min, max]: readonly [number, number],
+  min: number = Number.MIN_SAFE_INTEGER,
+  max: number = Number.MAX_SAFE_INTEGER,
 ): number {
   const value = getField(body, name);
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max) {
@@ -71,5 +72,5 @@ export function parseInteger(
 }
 
 export function parseTtlMs(body: object): number {
-  return parseInteger(body, 'ttlMs', [1, TTL_MS_MAX]);
+  return parseInteger(body, 'ttlMs', 1, TTL_MS_MAX);
 }

@@ -43,19 +43,15 @@ export function openDirectoryAsDisk(directory: string): Disk & Disposable {
     list: () => fs.promises.readdir(directory),
     read: (name) => fs.promises.readFile(path.join(directory, name)),
     async readAt(name, offset, length) {
-      const handle = await fs.promises.open(path.join(directory, name), 'r');
-      try {
-        const bytes = new Uint8Array(length);
-        let end = 0;
-        while (end < length) {
-          const { bytesRead } = await handle.read(bytes, end, length - end, offset + end);
-          if (bytesRead === 0) break;
-          end += bytesRead;
-        }
-        return bytes.subarray(0, end);
-      } finally {
-        await handle.close();
+      await using handle = await fs.promises.open(path.join(directory, name), 'r');
+      const bytes = new Uint8Array(length);
+      let end = 0;
+      while (end < length) {
+        const { bytesRead } = await handle.read(bytes, end, length - end, offset + end);
+        if (bytesRead === 0) break;
+        end += bytesRead;
       }
+      return bytes.subarray(0, end);
     },
     append(name, bytes) {
       const file = open(name);
@@ -70,14 +66,8 @@ export function openDirectoryAsDisk(directory: string): Disk & Disposable {
       const file = open(name);
       for (const end = file.size + bytes; file.size < end;) {
         const length = Math.min(ZERO_FILL_BUFFER.length, end - file.size);
-        const { bytesWritten } = await write(
-          file.descriptor,
-          ZERO_FILL_BUFFER,
-          0,
-          length,
-          file.size,
-        );
-        file.size += bytesWritten;
+        const written = await write(file.descriptor, ZERO_FILL_BUFFER, 0, length, file.size);
+        file.size += written.bytesWritten;
       }
       await fdatasync(file.descriptor);
     },
@@ -95,12 +85,8 @@ export function openDirectoryAsDisk(directory: string): Disk & Disposable {
       await fs.promises.unlink(path.join(directory, name));
     },
     async syncDirectory() {
-      const handle = await fs.promises.open(directory, 'r');
-      try {
-        await handle.sync();
-      } finally {
-        await handle.close();
-      }
+      await using handle = await fs.promises.open(directory, 'r');
+      await handle.sync();
     },
     [Symbol.dispose]() {
       for (const name of files.keys()) close(name);

@@ -86,7 +86,7 @@ test('a raised size limit applies to the next frame, even within the same chunk'
   const lengths: number[] = [];
   for (const { payload } of reader.push(stream)) {
     lengths.push(payload.length);
-    reader.setLimit(2000);
+    reader.setFrameSizeLimit(2000);
   }
   expect(lengths).toEqual([4, 1000]);
 });

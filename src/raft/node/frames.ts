@@ -45,7 +45,7 @@ export class FrameReader {
   }
 
   /** Changes the size limit from the next frame on. */
-  setLimit(bytesMax: number): void {
+  setFrameSizeLimit(bytesMax: number): void {
     this.#bytesMax = bytesMax;
   }
 

@@ -4,7 +4,7 @@ import net from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestDrivers } from '../driver/testing/drivers.ts';
 import { nodeId } from '../core/types.ts';
-import { TTL_MS_MAX, TXN_LENGTH_MAX } from '../kv/limits.ts';
+import { TTL_MS_MAX, TXN_OPERATIONS_MAX } from '../kv/limits.ts';
 import type { StoreResponse, Request } from '../driver/requests.ts';
 import { ClientHttpServer } from './client-server.ts';
 import { parseNodeSettings } from './config.ts';
@@ -226,7 +226,7 @@ test.each([
   ['POST', '/txn', '{"compares":[{"key":"a","is":"="}]}', 400],
   ['POST', '/txn', '{"success":[{"type":"drop","key":"a"}]}', 400],
   ['POST', '/txn', '{"success":[{"type":"get"}]}', 400],
-  ['POST', '/txn', `{"success":[${'{},'.repeat(TXN_LENGTH_MAX)}{}]}`, 413],
+  ['POST', '/txn', `{"success":[${'{},'.repeat(TXN_OPERATIONS_MAX)}{}]}`, 413],
   ['POST', '/set/a', '{"insert":"x"}', 400],
   ['PUT', '/set/a', '{"add":"x"}', 405],
   ['GET', '/set/', undefined, 404],

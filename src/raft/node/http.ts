@@ -1,26 +1,19 @@
 import type http from 'node:http';
-import { assertNever } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import type { NodeId } from '../core/types.ts';
 import type { Driver } from '../driver/driver.ts';
-import type { StoreResponse, Consistency } from '../driver/requests.ts';
+import type { StoreResponse } from '../driver/requests.ts';
 import type { RefusalReason } from '../kv/result.ts';
 import { BadRequest, methodNotAllowed } from './bad-request.ts';
-import type { ApiLimits } from './fields.ts';
 import { JsonBodyReader } from './json-body.ts';
+import type { RouteOptions } from './routes/call.ts';
 import { serveClusterMembers, type ClusterControl } from './routes/cluster.ts';
-import { ROUTES, type RouteOptions } from './routes/index.ts';
-
-export type { ApiLimits } from './fields.ts';
+import { ROUTES } from './routes/index.ts';
 
 /** The driver methods that the API uses. */
 export type StoreDriver = Pick<Driver, 'submit'> & ClusterControl;
 
-export interface ApiOptions {
-  readonly readMode: Consistency;
-  readonly limits: ApiLimits;
-  /** The expiry time of sessions opened through this node. */
-  readonly sessionExpiryMs: number;
+export interface ApiOptions extends RouteOptions {
   /** Return the bodies of `GET /status` and `GET /config`. */
   readonly status: () => object;
   readonly config: () => object;
@@ -38,9 +31,7 @@ export function createApiRequestHandler(
   store: StoreDriver,
   options: ApiOptions,
 ): http.RequestListener {
-  const { readMode, limits, sessionExpiryMs } = options;
-  const bodies = new JsonBodyReader(limits.maxBodyBytes);
-  const api = { store, options, bodies, routing: { readMode, limits, sessionExpiryMs } };
+  const api = { store, options, bodies: new JsonBodyReader(options.limits.maxBodyBytes) };
   return (request, response) => {
     try {
       handleRequest(api, request, response);
@@ -53,13 +44,12 @@ export function createApiRequestHandler(
 interface ApiContext {
   readonly store: StoreDriver;
   readonly options: ApiOptions;
-  readonly routing: RouteOptions;
   readonly bodies: JsonBodyReader;
 }
 
 /** @throws BadRequest if the request is invalid before its body is read */
 function handleRequest(
-  { store, options, routing, bodies }: ApiContext,
+  { store, options, bodies }: ApiContext,
   request: http.IncomingMessage,
   response: http.ServerResponse,
 ): void {
@@ -87,7 +77,7 @@ function handleRequest(
   }
   const done = (result: StoreResponse): void =>
     sendStoreResponse(options, target, response, result);
-  const routed = route({ options: routing, request, method, rest, query });
+  const routed = route({ options, request, method, rest, query });
   if (typeof routed !== 'function') return store.submit(routed, done);
   const submit = (body: object): void => {
     try {
@@ -113,7 +103,6 @@ function replyWithError(
   sendJsonResponse(response, error.status, { error: error.message, definite: true });
 }
 
-/** Serves `/status`, `/healthz`, `/config` and `/metrics`. */
 async function serveNodeInfo(
   options: ApiOptions,
   { name, rest }: ParsedRequestUrl,
@@ -148,7 +137,8 @@ function sendStoreResponse(
   const { leader, reason } =
     result.type === 'refused' ? result : { leader: undefined, reason: undefined };
   if (leader === undefined) {
-    return sendJsonResponse(response, rejectionStatus(reason), { error: result.error, definite });
+    const status = reason === undefined ? 503 : REFUSAL_STATUSES[reason];
+    return sendJsonResponse(response, status, { error: result.error, definite });
   }
   const body = { error: result.error, definite, leader };
   const at = options.clientUrlOf(leader);
@@ -164,20 +154,13 @@ function hasWildcardHost(url: string): boolean {
 }
 
 /** A state machine rejection (4xx) is final, while a 503 can be retried on another node. */
-function rejectionStatus(reason: RefusalReason | undefined): number {
-  switch (reason) {
-    case undefined:
-      return 503;
-    case 'conflict':
-      return 409;
-    case 'session':
-      return 410;
-    default:
-      return assertNever(reason);
-  }
-}
+const REFUSAL_STATUSES: Readonly<Record<RefusalReason, number>> = { conflict: 409, session: 410 };
 
-function sendJsonResponse(response: http.ServerResponse, status: number, body: object): void {
+export function sendJsonResponse(
+  response: http.ServerResponse,
+  status: number,
+  body: object,
+): void {
   const text = JSON.stringify(body);
   response.writeHead(status, {
     'content-type': 'application/json',
@@ -197,7 +180,7 @@ interface ParsedRequestUrl {
 
 function parseRequestUrl(target: string): ParsedRequestUrl {
   // `new URL` costs as much as the rest of a small request, so simple paths bypass it.
-  if (!isNormalizedUrlPath(target)) return parseUrl(target);
+  if (!isNormalizedUrlPath(target)) return parseWithUrlParser(target);
   const mark = target.indexOf('?');
   return mark < 0
     ? splitRequestPath(target, '')
@@ -210,9 +193,9 @@ function isNormalizedUrlPath(target: string): boolean {
 }
 
 /** Targets such as `//` pass the HTTP parser but are not valid URLs. */
-function parseUrl(target: string): ParsedRequestUrl {
-  const url = URL.canParse(target, 'http://node') ? new URL(target, 'http://node') : undefined;
-  if (url === undefined) throw new BadRequest(400, 'the request target is not a valid URL');
+function parseWithUrlParser(target: string): ParsedRequestUrl {
+  const url = URL.parse(target, 'http://node');
+  if (url === null) throw new BadRequest(400, 'the request target is not a valid URL');
   return splitRequestPath(url.pathname, url.search);
 }
 

@@ -4,19 +4,16 @@ const LINES_PER_WINDOW_MAX = 20;
 /** Rate-limits log lines that remote parties can trigger. Excess lines are only counted. */
 export class LogLimiter {
   readonly #log: (line: string) => void;
-  readonly #now: () => number;
   #windowEndMs = -Infinity;
   #lines = 0;
   #suppressed = 0;
 
-  /** @param now - monotonic milliseconds */
-  constructor(log: (line: string) => void, now: () => number = () => performance.now()) {
+  constructor(log: (line: string) => void) {
     this.#log = log;
-    this.#now = now;
   }
 
-  line(text: string): void {
-    const now = this.#now();
+  write(text: string): void {
+    const now = performance.now();
     if (now >= this.#windowEndMs) {
       if (this.#suppressed > 0) this.#log(`${this.#suppressed} similar messages were suppressed`);
       this.#windowEndMs = now + RATE_LIMIT_WINDOW_MS;

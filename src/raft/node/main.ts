@@ -4,5 +4,5 @@ process.on('uncaughtException', (error) => {
   process.exit(70);
 });
 
-const { PRODUCTION_COMPONENTS: PRODUCTION, startNode } = await import('./start.ts');
-await startNode(process.argv.slice(2), PRODUCTION);
+const { PRODUCTION_COMPONENTS, startNode } = await import('./start.ts');
+await startNode(process.argv.slice(2), PRODUCTION_COMPONENTS);

@@ -37,7 +37,7 @@ test('docs/raft/api.md documents exactly the metrics that the node exports', () 
   const never = (): never => {
     throw new Error('the status must not be read before a scrape');
   };
-  metrics.read({
+  metrics.registerSources({
     status: never,
     peers: { connections: { open: 0, closed: closedNone }, queuedBytes: new Map() },
     clients: { counts: { malformed: 0, unauthorized: 0, overloaded: 0, dropped: 0 }, pending: 0 },

@@ -37,7 +37,7 @@ async function clusterWithMetrics() {
     contradiction: 0,
   };
   for (const [id, own] of metrics) {
-    own.read({
+    own.registerSources({
       status: () => drivers.driver(id).status(),
       peers: { connections: { open: 2, closed }, queuedBytes: new Map([[id, 11]]) },
       clients: {

@@ -14,6 +14,37 @@ export interface MetricSources {
 
 type ValuesByLabel = Readonly<Record<string, number>>;
 
+/** The help text and label of each metric. A name with `_total` is a counter, any other a gauge. */
+const SCRAPED_METRICS = {
+  term: ['the current term'],
+  commit_index: ['the index of the last entry known to be committed'],
+  applied_index: ['the index of the last applied entry'],
+  log_first_index: ['the index of the first entry in the log'],
+  log_last_index: ['the index of the last entry in the log'],
+  role: ['1 for the current role of this node', 'role'],
+  elections_total: ['the elections that this node started and won', 'event'],
+  leader_changes_total: ['the number of leader changes that this node has seen'],
+  wal_batches_total: ['the number of WAL writes'],
+  wal_segments: ['the number of WAL segment files'],
+  snapshot_index: ['the last log index of the newest snapshot'],
+  snapshot_bytes: ['the size of the newest snapshot'],
+  snapshot_slice_cpu_seconds_max: ['the longest CPU time of one snapshot slice'],
+  snapshots_total: ['the snapshots taken and installed', 'event'],
+  queue_length: ['the length of each internal queue', 'queue'],
+  peer_queue_bytes: ['the bytes queued for sending to each peer', 'peer'],
+  peer_connections: ['the number of open incoming peer connections'],
+  peer_connections_closed_total: [
+    'the incoming peer connections that this node closed, by reason',
+    'reason',
+  ],
+  requests_total: ['client requests by outcome', 'outcome'],
+  reads_total: ['reads handled by this node, by consistency', 'mode'],
+  clients_refused_total: [
+    'client requests and connections rejected before they reached the store',
+    'reason',
+  ],
+} satisfies Record<string, [help: string, label?: string]>;
+
 const RAFT_ROLES: readonly Role[] = ['follower', 'pre-candidate', 'candidate', 'leader'];
 /** Bucket bounds in seconds, from a disk that ignores fsync to one that is failing. */
 const FSYNC_LATENCY_BUCKETS = [
@@ -34,10 +65,26 @@ const BATCH_SIZE_BUCKETS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 1024];
  */
 export class NodeMetrics {
   readonly #registry = new Registry();
-  readonly #fsync: Histogram;
-  readonly #append: Histogram;
-  readonly #batch: Histogram;
-  readonly #leaderGap: Histogram;
+  readonly #fsync = this.#registerHistogram(
+    'fsync_seconds',
+    'the duration of fsync calls',
+    FSYNC_LATENCY_BUCKETS,
+  );
+  readonly #append = this.#registerHistogram(
+    'append_seconds',
+    'the time from appending entries on the leader to committing them',
+    APPEND_LATENCY_BUCKETS,
+  );
+  readonly #batch = this.#registerHistogram(
+    'batch_entries',
+    'the number of log entries per WAL write',
+    BATCH_SIZE_BUCKETS,
+  );
+  readonly #leaderGap = this.#registerHistogram(
+    'leader_gap_seconds',
+    'the time between consecutive messages from the leader, measured on followers',
+    LEADER_MESSAGE_GAP_BUCKETS,
+  );
   /** The time of this follower's last leader contact; undefined without a leader. */
   #leaderHeardMs: number | undefined;
   #elections = { started: 0, won: 0 };
@@ -47,39 +94,11 @@ export class NodeMetrics {
   #appended: { readonly index: LogIndex; readonly atMs: number }[] = [];
 
   constructor() {
-    const registers = [this.#registry];
-    this.#fsync = new Histogram({
-      name: 'gong_raft_fsync_seconds',
-      help: 'the duration of fsync calls',
-      buckets: FSYNC_LATENCY_BUCKETS,
-      registers,
-    });
-    this.#append = new Histogram({
-      name: 'gong_raft_append_seconds',
-      help: 'the time from appending entries on the leader to committing them',
-      buckets: APPEND_LATENCY_BUCKETS,
-      registers,
-    });
-    this.#batch = new Histogram({
-      name: 'gong_raft_batch_entries',
-      help: 'the number of log entries per WAL write',
-      buckets: BATCH_SIZE_BUCKETS,
-      registers,
-    });
-    this.#leaderGap = new Histogram({
-      name: 'gong_raft_leader_gap_seconds',
-      help: 'the time between consecutive messages from the leader, measured on followers',
-      buckets: LEADER_MESSAGE_GAP_BUCKETS,
-      registers,
-    });
     // The default event loop monitor would wake the node 100 times per second.
     collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: 100 });
   }
 
   readonly observer: DriverObserver = {
-    restored() {},
-    applied() {},
-    snapshot() {},
     stepped: (inputs, ready) => {
       this.#onCoreStep(ready);
       this.#observeLeaderContact(inputs, ready);
@@ -104,10 +123,37 @@ export class NodeMetrics {
   }
 
   /** Registers the metrics that are read at scrape time. Call it once. */
-  read(sources: MetricSources): void {
-    this.#registerLogMetrics(sources);
-    this.#registerQueueMetrics(sources);
-    this.#registerRequestMetrics(sources);
+  registerSources({ status, peers, clients }: MetricSources): void {
+    const add = this.#registerScraped.bind(this);
+    add('term', () => status().term);
+    add('commit_index', () => status().commitIndex);
+    add('applied_index', () => status().lastApplied);
+    add('log_first_index', () => status().log.firstIndex);
+    add('log_last_index', () => status().log.lastIndex);
+    add('role', () =>
+      Object.fromEntries(RAFT_ROLES.map((role) => [role, Number(status().role === role)])),
+    );
+    add('elections_total', () => this.#elections);
+    add('leader_changes_total', () => this.#leaderChanges);
+    add('wal_batches_total', () => status().walBatches);
+    add('wal_segments', () => status().walSegments);
+    add('snapshot_index', () => status().snapshot.lastIndex);
+    add('snapshot_bytes', () => status().snapshot.bytes);
+    add('snapshot_slice_cpu_seconds_max', () => status().snapshot.sliceCpuNsMax / 1e9);
+    add('snapshots_total', () => {
+      const { taken, installed } = status().snapshot;
+      return { taken, installed };
+    });
+    add('queue_length', () => {
+      const { queues, pending } = status();
+      return { ...queues, requests: pending, http: clients.pending };
+    });
+    add('peer_queue_bytes', () => Object.fromEntries<number>(peers.queuedBytes));
+    add('peer_connections', () => peers.connections.open);
+    add('peer_connections_closed_total', () => peers.connections.closed);
+    add('requests_total', () => status().requests);
+    add('reads_total', () => status().reads);
+    add('clients_refused_total', () => ({ ...clients.counts }));
   }
 
   get names(): readonly string[] {
@@ -166,171 +212,27 @@ export class NodeMetrics {
     }
   }
 
-  #registerLogMetrics({ status }: MetricSources): void {
-    this.#registerGauge('term', 'the current term', () => status().term);
-    this.#registerGauge(
-      'commit_index',
-      'the index of the last entry known to be committed',
-      () => status().commitIndex,
-    );
-    this.#registerGauge(
-      'applied_index',
-      'the index of the last applied entry',
-      () => status().lastApplied,
-    );
-    this.#registerGauge(
-      'log_first_index',
-      'the index of the first entry in the log',
-      () => status().log.firstIndex,
-    );
-    this.#registerGauge(
-      'log_last_index',
-      'the index of the last entry in the log',
-      () => status().log.lastIndex,
-    );
-    this.#registerLabelledGauge('role', '1 for the current role of this node', 'role', () =>
-      Object.fromEntries(RAFT_ROLES.map((role) => [role, Number(status().role === role)])),
-    );
-    this.#registerLabelledCounter(
-      'elections_total',
-      'the elections that this node started and won',
-      'event',
-      () => this.#elections,
-    );
-    this.#registerCounter(
-      'leader_changes_total',
-      'the number of leader changes that this node has seen',
-      () => this.#leaderChanges,
-    );
-    this.#registerCounter(
-      'wal_batches_total',
-      'the number of WAL writes',
-      () => status().walBatches,
-    );
-    this.#registerGauge(
-      'wal_segments',
-      'the number of WAL segment files',
-      () => status().walSegments,
-    );
-    this.#registerSnapshotMetrics(status);
+  #registerHistogram(name: string, help: string, buckets: number[]): Histogram {
+    return new Histogram({ name: `gong_raft_${name}`, help, buckets, registers: [this.#registry] });
   }
 
-  #registerSnapshotMetrics(status: MetricSources['status']): void {
-    this.#registerGauge('snapshot_index', 'the last log index of the newest snapshot', () => {
-      return status().snapshot.lastIndex;
-    });
-    this.#registerGauge(
-      'snapshot_bytes',
-      'the size of the newest snapshot',
-      () => status().snapshot.bytes,
-    );
-    this.#registerGauge(
-      'snapshot_slice_cpu_seconds_max',
-      'the longest CPU time of one snapshot slice',
-      () => {
-        return status().snapshot.sliceCpuNsMax / 1e9;
+  /** The values are maintained elsewhere, so the metric is reset and refilled at each scrape. */
+  #registerScraped(name: keyof typeof SCRAPED_METRICS, read: () => number | ValuesByLabel): void {
+    const [help, label] = SCRAPED_METRICS[name];
+    const options = {
+      name: `gong_raft_${name}`,
+      help,
+      labelNames: label === undefined ? [] : [label],
+      registers: [this.#registry],
+      collect: (): void => {
+        const values = read();
+        metric.reset();
+        if (label === undefined) return metric.inc(Number(values));
+        for (const [key, value] of Object.entries(values)) metric.inc({ [label]: key }, value);
       },
-    );
-    this.#registerLabelledCounter(
-      'snapshots_total',
-      'the snapshots taken and installed',
-      'event',
-      () => {
-        const { taken, installed } = status().snapshot;
-        return { taken, installed };
-      },
-    );
-  }
-
-  #registerQueueMetrics({ status, peers, clients }: MetricSources): void {
-    this.#registerLabelledGauge(
-      'queue_length',
-      'the length of each internal queue',
-      'queue',
-      () => {
-        const { queues, pending } = status();
-        return { ...queues, requests: pending, http: clients.pending };
-      },
-    );
-    this.#registerLabelledGauge(
-      'peer_queue_bytes',
-      'the bytes queued for sending to each peer',
-      'peer',
-      () => Object.fromEntries<number>(peers.queuedBytes),
-    );
-    this.#registerGauge('peer_connections', 'the number of open incoming peer connections', () => {
-      return peers.connections.open;
-    });
-    this.#registerLabelledCounter(
-      'peer_connections_closed_total',
-      'the incoming peer connections that this node closed, by reason',
-      'reason',
-      () => peers.connections.closed,
-    );
-  }
-
-  #registerRequestMetrics({ status, clients }: MetricSources): void {
-    this.#registerLabelledCounter(
-      'requests_total',
-      'client requests by outcome',
-      'outcome',
-      () => status().requests,
-    );
-    this.#registerLabelledCounter(
-      'reads_total',
-      'reads handled by this node, by consistency',
-      'mode',
-      () => status().reads,
-    );
-    this.#registerLabelledCounter(
-      'clients_refused_total',
-      'client requests and connections rejected before they reached the store',
-      'reason',
-      () => ({ ...clients.counts }),
-    );
-  }
-
-  #registerGauge(name: string, help: string, read: () => number): void {
-    const collect = (): void => gauge.set(read());
-    const gauge: Gauge = new Gauge({ ...this.#metricOptions(name, help), collect });
-  }
-
-  #registerLabelledGauge(
-    name: string,
-    help: string,
-    label: string,
-    read: () => ValuesByLabel,
-  ): void {
-    const collect = (): void => {
-      gauge.reset();
-      for (const [value, count] of Object.entries(read())) gauge.set({ [label]: value }, count);
     };
-    const gauge: Gauge = new Gauge({ ...this.#metricOptions(name, help, label), collect });
-  }
-
-  /** Exports a count that is maintained elsewhere by resetting the counter at each scrape. */
-  #registerCounter(name: string, help: string, read: () => number): void {
-    const collect = (): void => {
-      counter.reset();
-      counter.inc(read());
-    };
-    const counter: Counter = new Counter({ ...this.#metricOptions(name, help), collect });
-  }
-
-  #registerLabelledCounter(
-    name: string,
-    help: string,
-    label: string,
-    read: () => ValuesByLabel,
-  ): void {
-    const collect = (): void => {
-      counter.reset();
-      for (const [value, count] of Object.entries(read())) counter.inc({ [label]: value }, count);
-    };
-    const counter: Counter = new Counter({ ...this.#metricOptions(name, help, label), collect });
-  }
-
-  #metricOptions(name: string, help: string, ...labelNames: string[]) {
-    return { name: `gong_raft_${name}`, help, labelNames, registers: [this.#registry] };
+    const metric: Pick<Counter, 'reset' | 'inc'> = name.endsWith('_total')
+      ? new Counter(options)
+      : new Gauge(options);
   }
 }

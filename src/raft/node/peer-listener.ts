@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import net from 'node:net';
 import tls from 'node:tls';
 import { DecodeError } from '../../lib/bytes.ts';
@@ -9,20 +10,18 @@ import { mutualTlsOptions, type TlsIdentity, checkNodeCertificate } from './tls-
 import type { SharedToken } from './token.ts';
 
 /** The reasons for which this node closes an incoming peer connection. */
-export const CLOSE_REASONS = [
+export type CloseReason =
   /** An invalid frame or message. */
-  'malformed',
+  | 'malformed'
   /** A handshake for another cluster or node, or from an unaccepted node. */
-  'foreign',
+  | 'foreign'
   /** A missing or wrong token or certificate. */
-  'unauthorized',
-  'handshake-timeout',
+  | 'unauthorized'
+  | 'handshake-timeout'
   /** Too many connections. */
-  'crowded',
+  | 'crowded'
   /** A message that contradicts a committed entry. */
-  'contradiction',
-] as const;
-export type CloseReason = (typeof CLOSE_REASONS)[number];
+  | 'contradiction';
 
 export interface PeerListenerOptions {
   readonly clusterId: string;
@@ -39,14 +38,20 @@ export interface PeerListenerOptions {
   readonly log: (line: string) => void;
 }
 
+interface PeerCallbacks {
+  /** Returns undefined to reject the peer. */
+  readonly acceptPeerName: (name: string) => NodeId | undefined;
+  readonly onClientUrl: (id: NodeId, url: string) => void;
+}
+
 const HANDSHAKE_TIMEOUT_MS = 5000;
 /** The maximum delay before received data is acknowledged with a one-byte receipt. */
-const ACK_DELAY_MS_MAX = 200;
+const RECEIPT_DELAY_MS_MAX = 200;
 /**
  * The receipt's value is a feature level: 0 is commit c8fea27, and 1 can decode
  * `AppendResponse.patienceNs`. All versions accept any byte as a receipt.
  */
-const RECEIPT_ACK_BYTE = Uint8Array.of(1);
+const RECEIPT_BYTE = Uint8Array.of(1);
 /** The limit on connections without a handshake. The oldest one is closed to make room. */
 const PENDING_HANDSHAKES_MAX = 64;
 /** A peer may have several connections, so that it can reconnect before its old one is closed. */
@@ -70,15 +75,13 @@ interface PendingHandshake {
  * and time limits. A malformed stream closes only its own connection.
  */
 export class PeerListener implements AsyncDisposable {
-  readonly #options: PeerListenerOptions;
+  readonly #options: PeerListenerOptions & PeerCallbacks;
   readonly #server: net.Server;
   readonly #sockets = new Set<net.Socket>();
   /** Keyed by remote address, which a TLS socket shares with its underlying socket. */
   readonly #pendingHandshakes = new Map<string, PendingHandshake>();
   /** The connections of each peer, oldest first. */
   readonly #socketsByPeer = new Map<NodeId, net.Socket[]>();
-  readonly #isKnown: (id: string) => NodeId | undefined;
-  readonly #onClientUrl: (id: NodeId, url: string) => void;
   readonly #log: LogLimiter;
   /** Connections closed by this node, by reason. */
   readonly closed: Record<CloseReason, number> = {
@@ -90,18 +93,8 @@ export class PeerListener implements AsyncDisposable {
     contradiction: 0,
   };
 
-  /**
-   * @param isKnown - returns the id of an acceptable peer, or undefined
-   * @param onClientUrl - called with the client URL that a peer announces
-   */
-  constructor(
-    options: PeerListenerOptions,
-    isKnown: (id: string) => NodeId | undefined,
-    onClientUrl: (id: NodeId, url: string) => void,
-  ) {
+  constructor(options: PeerListenerOptions & PeerCallbacks) {
     this.#options = options;
-    this.#isKnown = isKnown;
-    this.#onClientUrl = onClientUrl;
     this.#log = new LogLimiter(options.log);
     const accept = (socket: net.Socket): void => this.#acceptConnection(socket);
     this.#server =
@@ -119,19 +112,12 @@ export class PeerListener implements AsyncDisposable {
 
   /** Rejects if the port is in use. */
   async listen(): Promise<void> {
-    const server = this.#server;
-    const listening = Promise.withResolvers<void>();
-    server.once('error', listening.reject);
-    server.listen(this.#options.port, this.#options.host, () => {
-      server.off('error', listening.reject);
-      server.on('error', (error) => this.#options.log(`peer listener: ${error.message}`));
-      listening.resolve();
-    });
-    await listening.promise;
+    await once(this.#server.listen(this.#options.port, this.#options.host), 'listening');
+    this.#server.on('error', (error) => this.#options.log(`peer listener: ${error.message}`));
   }
 
   /** The number of open connections that have completed the handshake. */
-  get connected(): number {
+  get connectionCount(): number {
     let count = 0;
     for (const sockets of this.#socketsByPeer.values()) {
       for (const socket of sockets) if (!socket.destroyed) count += 1;
@@ -140,35 +126,29 @@ export class PeerListener implements AsyncDisposable {
   }
 
   /** Whether the peer is already connected or fewer than `peersMax` peers are. */
-  hasRoomFor(peer: NodeId, peersMax: number): boolean {
+  canAcceptPeer(peer: NodeId, peersMax: number): boolean {
     return this.#socketsByPeer.has(peer) || this.#socketsByPeer.size < peersMax;
   }
 
   /** Closes all connections from this peer, which may reconnect. */
-  closeFrom(peer: NodeId, reason: CloseReason, why: string): void {
+  closeConnectionsFrom(peer: NodeId, reason: CloseReason, why: string): void {
     for (const socket of this.#socketsByPeer.get(peer)?.slice() ?? []) {
-      this.#closeConnection(socket, new ConnectionRejected(reason, why), peer);
+      this.#closeConnection(socket, reason, why, peer);
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const { timer } of this.#pendingHandshakes.values()) clearTimeout(timer);
     for (const socket of this.#sockets) socket.destroy();
-    const closed = Promise.withResolvers<void>();
-    this.#server.close(() => closed.resolve());
-    await closed.promise;
+    await new Promise((resolve) => this.#server.close(resolve));
   }
 
   /** Starts the handshake timer before TLS, so a silent connection cannot hold a slot forever. */
   #startHandshakeTimer(socket: net.Socket): void {
-    const address = addressOf(socket);
+    const address = remoteAddressOf(socket);
     const timeoutMs = this.#options.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS;
     const timer = setTimeout(
-      () =>
-        this.#closeConnection(
-          socket,
-          new ConnectionRejected('handshake-timeout', 'the handshake timed out'),
-        ),
+      () => this.#closeConnection(socket, 'handshake-timeout', 'the handshake timed out'),
       timeoutMs,
     );
     this.#pendingHandshakes.set(address, { socket, timer });
@@ -182,7 +162,8 @@ export class PeerListener implements AsyncDisposable {
     if (this.#pendingHandshakes.size > PENDING_HANDSHAKES_MAX && oldest !== undefined) {
       this.#closeConnection(
         oldest[1].socket,
-        new ConnectionRejected('crowded', 'too many connections are waiting for a handshake'),
+        'crowded',
+        'too many connections are waiting for a handshake',
       );
       this.#endPendingHandshake(oldest[0]);
     }
@@ -194,13 +175,13 @@ export class PeerListener implements AsyncDisposable {
   }
 
   #acceptConnection(socket: net.Socket): void {
-    const address = addressOf(socket);
+    const address = remoteAddressOf(socket);
     const frames = new FrameReader(HANDSHAKE_BYTES_MAX);
     let from: NodeId | undefined;
     let receipt: NodeJS.Timeout | undefined;
     const acknowledge = (): void => {
       receipt = undefined;
-      socket.write(RECEIPT_ACK_BYTE);
+      socket.write(RECEIPT_BYTE);
     };
     socket.on('close', () => clearTimeout(receipt));
     socket.on('data', (chunk: Buffer) => {
@@ -212,18 +193,19 @@ export class PeerListener implements AsyncDisposable {
             throw new DecodeError('the first frame is not a handshake');
           else {
             from = this.#checkHandshake(socket, payload);
-            frames.setLimit(FRAME_BYTES_MAX);
+            frames.setFrameSizeLimit(FRAME_BYTES_MAX);
             this.#endPendingHandshake(address);
             this.#registerPeerSocket(from, socket);
             // The first receipt is sent immediately because it announces this node's feature level.
-            socket.write(RECEIPT_ACK_BYTE);
+            socket.write(RECEIPT_BYTE);
           }
           // Handling the frame may have closed the connection.
           if (socket.destroyed) return;
         }
-        if (from !== undefined) receipt ??= setTimeout(acknowledge, ACK_DELAY_MS_MAX);
+        if (from !== undefined) receipt ??= setTimeout(acknowledge, RECEIPT_DELAY_MS_MAX);
       } catch (error) {
-        this.#closeConnection(socket, error, from);
+        const reason = error instanceof ConnectionRejected ? error.reason : 'malformed';
+        this.#closeConnection(socket, reason, errorMessage(error), from);
       }
     });
     socket.on('error', () => socket.destroy());
@@ -237,18 +219,14 @@ export class PeerListener implements AsyncDisposable {
       throw new ConnectionRejected('unauthorized', 'missing or invalid token');
     }
     if (clusterId !== options.clusterId) {
-      throw new ConnectionRejected(
-        'foreign',
-        `the peer belongs to another cluster, ${JSON.stringify(clusterId)}`,
-      );
+      const why = `the peer belongs to another cluster, ${JSON.stringify(clusterId)}`;
+      throw new ConnectionRejected('foreign', why);
     }
     if (to !== options.id) {
-      throw new ConnectionRejected(
-        'foreign',
-        `the peer expected node ${JSON.stringify(to)}, but this is ${options.id}`,
-      );
+      const why = `the peer expected node ${JSON.stringify(to)}, but this is ${options.id}`;
+      throw new ConnectionRejected('foreign', why);
     }
-    const peer = this.#isKnown(from);
+    const peer = options.acceptPeerName(from);
     if (peer === undefined) {
       throw new ConnectionRejected('foreign', `${JSON.stringify(from)} is not a peer of this node`);
     }
@@ -256,7 +234,7 @@ export class PeerListener implements AsyncDisposable {
       const why = checkNodeCertificate(from, socket.getPeerCertificate());
       if (why !== undefined) throw new ConnectionRejected('unauthorized', why);
     }
-    if (clientUrl !== '') this.#onClientUrl(peer, clientUrl);
+    if (clientUrl !== '') options.onClientUrl(peer, clientUrl);
     return peer;
   }
 
@@ -275,29 +253,26 @@ export class PeerListener implements AsyncDisposable {
     sockets.shift();
     this.#closeConnection(
       oldest,
-      new ConnectionRejected('crowded', 'the peer has too many newer connections'),
+      'crowded',
+      'the peer has too many connections, and this is the oldest',
       peer,
     );
   }
 
-  #closeConnection(socket: net.Socket, error: unknown, from?: string): void {
+  #closeConnection(socket: net.Socket, reason: CloseReason, why: string, from?: string): void {
     if (socket.destroyed) return;
-    const address = addressOf(socket);
+    const address = remoteAddressOf(socket);
     socket.destroy();
-    const reason = error instanceof ConnectionRejected ? error.reason : 'malformed';
-    this.#countClosedConnection(
-      reason,
-      `closed the connection from ${from ?? address}: ${errorMessage(error)}`,
-    );
+    this.#countClosedConnection(reason, `closed the connection from ${from ?? address}: ${why}`);
   }
 
   #countClosedConnection(reason: CloseReason, line: string): void {
     this.closed[reason] += 1;
-    this.#log.line(line);
+    this.#log.write(line);
   }
 }
 
-function addressOf(socket: net.Socket): string {
+function remoteAddressOf(socket: net.Socket): string {
   return `${socket.remoteAddress ?? 'somewhere'}:${socket.remotePort ?? 0}`;
 }
 

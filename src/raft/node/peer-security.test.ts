@@ -209,7 +209,7 @@ test('closeFrom closes the connections of a peer and logs the reason', async () 
   const { n1, n2 } = await pair({}, {});
   await sendUntilTaken(n2.transport, 'n1', '1');
   await until(() => n1.received.length === 1);
-  n1.transport.closeFrom(nodeId('n2'), 'contradiction', 'entry 1 conflicts');
+  n1.transport.closeConnectionsFrom(nodeId('n2'), 'contradiction', 'entry 1 conflicts');
   expect(n1.transport.connections).toMatchObject({ open: 0, closed: { contradiction: 1 } });
   expect(n1.lines.join()).toMatch(/from n2: entry 1/);
 });

@@ -10,7 +10,7 @@ import { makeNodeClock } from './node-clock.ts';
  * deferral. In an isolated trial 42 did, and a write cost 41 instead of 49 µs of CPU on three
  * nodes. At one connection the cost is one empty turn, a few microseconds.
  */
-const BATCHING_LOOP_TURNS_MAX = 6;
+const STEP_DEFERRAL_TURNS_MAX = 6;
 
 /**
  * Returns a `Scheduler` on the Node.js event loop.
@@ -51,7 +51,7 @@ export function makeScheduler(): Scheduler & Disposable {
       let turns = 0;
       const poll = (): void => {
         const arrived = waiting();
-        if (arrived === seen || turns === BATCHING_LOOP_TURNS_MAX) return run();
+        if (arrived === seen || turns === STEP_DEFERRAL_TURNS_MAX) return run();
         seen = arrived;
         turns += 1;
         setImmediate(poll);

@@ -19,12 +19,7 @@ export interface SecurityFlags {
   readonly insecure: boolean;
 }
 
-/**
- * Reads the token and TLS files.
- *
- * @throws UserError (`usage`) if a file is invalid or the node would be unauthenticated on a
- *   network
- */
+/** @throws UserError (`usage`) for an invalid file, or an unauthenticated node on a network */
 export function readCredentials(flags: SecurityFlags): NodeCredentials {
   const token = flags.tokenFile === undefined ? undefined : readTokenFile(flags.tokenFile);
   const tls = readTlsIdentity({ cert: flags.tlsCert, key: flags.tlsKey, ca: flags.tlsCa });

@@ -1,15 +1,9 @@
 import { assertNever } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
-import {
-  parseNodeSettings,
-  resolveSettings,
-  SETTING_DEFINITIONS,
-  type NodeSettings,
-} from './config.ts';
+import { parseNodeSettings, SETTING_DEFINITIONS, type NodeSettings } from './config.ts';
 import { readSettingsFile } from './settings-file.ts';
 
 export type SettingSource =
-  | { readonly type: 'default' }
   | { readonly type: 'file'; readonly path: string; readonly line: number }
   | { readonly type: 'environment'; readonly variable: string }
   | { readonly type: 'flag' };
@@ -23,8 +17,8 @@ export interface UnparsedSetting {
 /** The effective settings of a node and their sources. */
 export interface Settings {
   readonly values: NodeSettings;
-  /** Every setting by name, in the order of `SETTING_DEFINITIONS`. */
-  readonly resolved: ReadonlyMap<string, Omit<UnparsedSetting, 'name'>>;
+  /** The settings that were given, by name. All others have their defaults. */
+  readonly given: ReadonlyMap<string, UnparsedSetting>;
 }
 
 const ENV_VAR_PREFIX = 'GONG_RAFT_';
@@ -46,20 +40,12 @@ export function gatherSettings(sources: {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly flags: readonly (readonly [name: string, text: string])[];
 }): Settings {
-  const given: UnparsedSetting[] = [];
-  if (sources.file !== undefined) given.push(...readSettingsFile(sources.file));
+  const given = sources.file === undefined ? [] : [...readSettingsFile(sources.file)];
   given.push(...readEnvironment(sources.environment));
   for (const [name, text] of sources.flags) given.push({ name, text, source: { type: 'flag' } });
   for (const setting of given) validateSetting(setting);
   const texts = Object.fromEntries(given.map(({ name, text }) => [name, text]));
-  const resolved = new Map<string, Omit<UnparsedSetting, 'name'>>(
-    Object.entries(resolveSettings(texts)).map(([name, text]) => [
-      name,
-      { text, source: { type: 'default' } },
-    ]),
-  );
-  for (const { name, text, source } of given) resolved.set(name, { text, source });
-  return { values: parseNodeSettings(texts), resolved };
+  return { values: parseNodeSettings(texts), given: new Map(given.map((one) => [one.name, one])) };
 }
 
 function readEnvironment(
@@ -109,8 +95,6 @@ function validateSetting({ name, text, source }: UnparsedSetting): void {
 /** Formats a source, such as `file node.json, line 3` or `environment GONG_RAFT_FSYNC`. */
 export function describeSource(source: SettingSource): string {
   switch (source.type) {
-    case 'default':
-      return 'default';
     case 'file':
       return `file ${source.path}, line ${source.line}`;
     case 'environment':
@@ -126,12 +110,9 @@ export function describeSource(source: SettingSource): string {
 export function describeSettings(settings: Settings): Readonly<Record<string, object>> {
   return Object.fromEntries(
     SETTING_DEFINITIONS.map(({ name, fallback, form, meaning }) => {
-      const { text, source } = settings.resolved.get(name) ?? {
-        text: fallback,
-        source: { type: 'default' },
-      };
-      const described = { value: text, source: describeSource(source), default: fallback };
-      return [name, { ...described, form, meaning }];
+      const given = settings.given.get(name);
+      const source = given === undefined ? 'default' : describeSource(given.source);
+      return [name, { value: given?.text ?? fallback, source, default: fallback, form, meaning }];
     }),
   );
 }

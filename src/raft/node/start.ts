@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import http from 'node:http';
+import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { UserError } from '../../lib/user-error.ts';
@@ -39,7 +39,6 @@ export interface NodeComponents {
   readonly rules: Rules;
   readonly stateRules: StateRules;
   readonly openDisk: (directory: string) => Disk;
-  /** Wraps the network between the node and its peers. */
   readonly wrapNetwork: (network: Network) => Network;
 }
 
@@ -64,7 +63,6 @@ const USAGE = `gong raft node
   --set raft.NAME=VALUE (override a setting)   --config FILE (read settings from a JSON file)
   --stop-with-stdin (exit when standard input closes)`;
 
-/** Prints an error message and exits. */
 function exitWithError(code: number, message: string): never {
   process.stderr.write(`${message}\n`);
   process.exit(code);
@@ -134,7 +132,7 @@ function parseArguments(argv: readonly string[]): NodeArguments {
   return {
     id,
     security,
-    clientUrl: parseUrl(values['client-url'] ?? `${scheme}://${host}:${clientPort}`),
+    clientUrl: parseClientUrl(values['client-url'] ?? `${scheme}://${host}:${clientPort}`),
     clusterId: values['cluster-id'],
     dataDir,
     host: values.host,
@@ -151,9 +149,9 @@ function parseArguments(argv: readonly string[]): NodeArguments {
   };
 }
 
-function parseUrl(text: string): string {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined || !/^https?:$/.test(url.protocol)) {
+function parseClientUrl(text: string): string {
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol)) {
     throw new Error(`--client-url must be a URL such as http://10.0.0.1:7001, not ${text}`);
   }
   return url.origin;
@@ -269,7 +267,8 @@ export async function startNode(
         trailingBytes: settings.snapshotTrailingBytes,
       },
       cpuNs: threadCpuNs,
-      onRejected: ({ from, reason }) => transport.closeFrom(from, 'contradiction', reason),
+      onRejected: ({ from, reason }) =>
+        transport.closeConnectionsFrom(from, 'contradiction', reason),
       onConfiguration: (configuration) => transport.applyConfiguration(configuration),
       observer: metrics.observer,
       rules: components.rules,
@@ -310,7 +309,11 @@ export async function startNode(
     );
   }
   transport.connect();
-  await listenOnClientPort(serveClients(driver, transport, metrics, args).server, args);
+  const { server } = createClientServer(driver, transport, metrics, args);
+  server.once('error', (error) =>
+    exitWithError(NODE_EXIT_CODES.portInUse, `client port ${args.clientPort}: ${error.message}`),
+  );
+  await once(server.listen(args.clientPort, args.host), 'listening');
   log(`serves clients on ${args.host}:${args.clientPort}, pid ${process.pid}`);
 
   const stop = (): void => {
@@ -343,7 +346,7 @@ async function lockDataDirectory(directory: string): Promise<void> {
   }
 }
 
-function serveClients(
+function createClientServer(
   driver: Driver,
   transport: Transport,
   metrics: NodeMetrics,
@@ -373,17 +376,8 @@ function serveClients(
     clientUrlOf: (node) => (node === args.id ? args.clientUrl : transport.clientUrlOf(node)),
   });
   const clients = new ClientHttpServer({ ...args.security, ...settings }, api);
-  metrics.read({ status: () => driver.status(), peers: transport, clients });
+  metrics.registerSources({ status: () => driver.status(), peers: transport, clients });
   return clients;
-}
-
-async function listenOnClientPort(server: http.Server, args: NodeArguments): Promise<void> {
-  const listening = Promise.withResolvers<void>();
-  server.once('error', (error) =>
-    exitWithError(NODE_EXIT_CODES.portInUse, `client port ${args.clientPort}: ${error.message}`),
-  );
-  server.listen(args.clientPort, args.host, () => listening.resolve());
-  await listening.promise;
 }
 
 /** Returns the user and system CPU time of the event loop's thread. */

@@ -27,7 +27,7 @@ export class SharedToken {
   }
 
   /** Returns the secret, for the peer handshake. */
-  reveal(): string {
+  revealSecret(): string {
     return this.#text;
   }
 }

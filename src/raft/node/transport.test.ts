@@ -138,7 +138,7 @@ test('a receipt announces the feature level of the peer, which is lower for comm
   await once(server, 'listening');
   onTestFinished(() => void server.close());
   const sender = await open('c', await freePort(), [peer('b', ports[1]), peer('d', old)]);
-  const reads = (id: string): boolean => sender.transport.readsPatience(nodeId(id));
+  const reads = (id: string): boolean => sender.transport.supportsVoteRefusalField(nodeId(id));
   expect([reads('b'), reads('d'), reads('nobody')]).toEqual([false, false, false]);
   sender.transport.connect();
   await expect.poll(() => reads('b')).toBe(true);

@@ -55,11 +55,11 @@ export class Transport implements Network, AsyncDisposable {
 
   private constructor(options: TransportOptions) {
     this.#options = options;
-    this.#listener = new PeerListener(
-      options,
-      (name) => this.#acceptPeerName(name),
-      (id, url) => this.#rememberClientUrl(id, url),
-    );
+    this.#listener = new PeerListener({
+      ...options,
+      acceptPeerName: (name) => this.#acceptPeerName(name),
+      onClientUrl: (id, url) => this.#rememberClientUrl(id, url),
+    });
     this.#outgoing = new Map(
       options.peers.map((at) => [at.id, new OutgoingConnection(options, at)]),
     );
@@ -86,7 +86,7 @@ export class Transport implements Network, AsyncDisposable {
       const address = parseAddress(configuration.addresses.get(node) ?? '');
       if (address === undefined || node === own || peers.some(({ id }) => id === node)) continue;
       const before = this.#outgoing.get(node);
-      if (before?.isAt(address) === true) continue;
+      if (before?.hasAddress(address) === true) continue;
       before?.close();
       const outgoing = new OutgoingConnection(this.#options, { id: node, ...address });
       this.#outgoing.set(node, outgoing);
@@ -122,7 +122,7 @@ export class Transport implements Network, AsyncDisposable {
     const id = nodeId(name);
     if (name === '' || id === this.#options.id) return undefined;
     if (this.#outgoing.has(id)) return id;
-    return this.#listener.hasRoomFor(id, UNKNOWN_PEERS_MAX) ? id : undefined;
+    return this.#listener.canAcceptPeer(id, UNKNOWN_PEERS_MAX) ? id : undefined;
   }
 
   /** The map is bounded because a peer could connect under ever new names. */
@@ -135,8 +135,8 @@ export class Transport implements Network, AsyncDisposable {
     return this.#outgoing.has(node);
   }
 
-  readsPatience(node: NodeId): boolean {
-    return this.#outgoing.get(node)?.readsPatience ?? false;
+  supportsVoteRefusalField(node: NodeId): boolean {
+    return this.#outgoing.get(node)?.supportsVoteRefusalField ?? false;
   }
 
   send(to: NodeId, bytes: Uint8Array): boolean {
@@ -153,8 +153,8 @@ export class Transport implements Network, AsyncDisposable {
   }
 
   /** Closes the connections from a misbehaving peer, which may reconnect. */
-  closeFrom(peer: NodeId, reason: CloseReason, why: string): void {
-    this.#listener.closeFrom(peer, reason, why);
+  closeConnectionsFrom(peer: NodeId, reason: CloseReason, why: string): void {
+    this.#listener.closeConnectionsFrom(peer, reason, why);
   }
 
   /** The number of open incoming connections, and of those that this node closed, by reason. */
@@ -162,7 +162,7 @@ export class Transport implements Network, AsyncDisposable {
     readonly open: number;
     readonly closed: Readonly<Record<CloseReason, number>>;
   } {
-    return { open: this.#listener.connected, closed: this.#listener.closed };
+    return { open: this.#listener.connectionCount, closed: this.#listener.closed };
   }
 
   get queuedBytes(): ReadonlyMap<NodeId, number> {
@@ -189,7 +189,7 @@ class OutgoingConnection {
   #backoffMs = RECONNECT_BACKOFF_MS.first;
   #timer: NodeJS.Timeout | undefined;
   /** False until the first receipt arrives. */
-  readsPatience = false;
+  supportsVoteRefusalField = false;
   /** The timer that runs while sent data awaits a receipt. */
   #receiptTimer: NodeJS.Timeout | undefined;
 
@@ -199,7 +199,7 @@ class OutgoingConnection {
     this.#log = new LogLimiter(options.log);
   }
 
-  isAt({ host, port }: HostAndPort): boolean {
+  hasAddress({ host, port }: HostAndPort): boolean {
     return this.#peer.host === host && this.#peer.port === port;
   }
 
@@ -212,17 +212,17 @@ class OutgoingConnection {
       clearTimeout(this.#timer);
       this.#isConnected = true;
       this.#connectedAt = performance.now();
-      socket.write(this.#handshake());
-      this.#startAckTimeout(socket);
+      socket.write(this.#encodeHandshake());
+      this.#startReceiptTimer(socket);
     });
     socket.on('error', (error) => {
       // A refused connection is normal, but a certificate error needs an operator's attention.
-      if (isRefusedByTls(error)) this.#log.line(`${this.#peer.id}: ${error.message}`);
+      if (isCertificateError(error)) this.#log.write(`${this.#peer.id}: ${error.message}`);
       socket.destroy();
     });
     // The peer sends only receipts. The latest one gives its current feature level.
     socket.on('data', (receipts: Buffer) => {
-      this.readsPatience = (receipts.at(-1) ?? 0) >= 1;
+      this.supportsVoteRefusalField = (receipts.at(-1) ?? 0) >= 1;
       this.#clearReceiptTimer();
     });
     socket.on('close', () => this.#onClose());
@@ -246,10 +246,16 @@ class OutgoingConnection {
     return socket.setNoDelay(true);
   }
 
-  #handshake(): Uint8Array {
+  #encodeHandshake(): Uint8Array {
     const { clusterId, id, clientUrl = '', token } = this.#options;
     const to = this.#peer.id;
-    return encodeHandshake({ clusterId, from: id, to, clientUrl, token: token?.reveal() ?? '' });
+    return encodeHandshake({
+      clusterId,
+      from: id,
+      to,
+      clientUrl,
+      token: token?.revealSecret() ?? '',
+    });
   }
 
   get queuedBytes(): number {
@@ -267,7 +273,7 @@ class OutgoingConnection {
       process.nextTick(() => this.flush());
     }
     socket.write(encodeFrame('message', bytes));
-    this.#startAckTimeout(socket);
+    this.#startReceiptTimer(socket);
     return true;
   }
 
@@ -284,7 +290,7 @@ class OutgoingConnection {
     this.#socket?.destroy();
   }
 
-  #startAckTimeout(socket: net.Socket): void {
+  #startReceiptTimer(socket: net.Socket): void {
     this.#receiptTimer ??= setTimeout(() => {
       const silence = this.#receiptTimer;
       // A process that was paused must first read the receipts that arrived in the meantime.
@@ -307,7 +313,7 @@ class OutgoingConnection {
     clearTimeout(this.#timer);
     this.#clearReceiptTimer();
     this.#socket = undefined;
-    this.readsPatience = false;
+    this.supportsVoteRefusalField = false;
     this.#isCorked = false;
     if (this.#isConnected) {
       this.#options.onDisconnect(this.#peer.id);
@@ -323,8 +329,7 @@ class OutgoingConnection {
   }
 }
 
-/** Whether the error is a certificate rejection rather than a network failure. */
-function isRefusedByTls(error: Error): boolean {
+function isCertificateError(error: Error): boolean {
   const code = 'code' in error ? String(error.code) : '';
   return code === '' || /^ERR_(TLS|SSL)|CERT|SELF_SIGNED|SIGNATURE/.test(code);
 }

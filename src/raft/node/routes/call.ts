@@ -13,10 +13,10 @@ import type { ApiLimits } from '../fields.ts';
 export interface RouteOptions {
   readonly readMode: Consistency;
   readonly limits: ApiLimits;
+  /** The expiry time of sessions opened through this node. */
   readonly sessionExpiryMs: number;
 }
 
-/** An HTTP request as it is passed to a route. */
 export interface RoutedRequest {
   readonly options: RouteOptions;
   readonly request: IncomingMessage;

@@ -45,9 +45,7 @@ export async function serveClusterMembers(call: ClusterApiRequest): Promise<Clus
     call.bodies.read(call.request, resolve, reject),
   );
   const change = parseMembershipChange(body);
-  const { promise, resolve } = Promise.withResolvers<ChangeResponse>();
-  control.changeMembers(change, resolve);
-  const answer = await promise;
+  const answer = await new Promise<ChangeResponse>((done) => control.changeMembers(change, done));
   if (answer.type === 'ok') {
     return { status: 200, body: { voters: change.voters, index: answer.index } };
   }

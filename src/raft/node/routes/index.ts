@@ -5,8 +5,6 @@ import { transactionRoute } from './transactions.ts';
 import { transferRoute } from './cluster.ts';
 import { valueRoute } from './values.ts';
 
-export type { RoutedRequest, Route, RouteOptions } from './call.ts';
-
 /** The routes for replicated data, by the first path segment. */
 export const ROUTES: ReadonlyMap<string, Route> = new Map([
   ['kv', valueRoute],

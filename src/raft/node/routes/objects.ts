@@ -19,7 +19,7 @@ type PostActionsByName = Readonly<Record<string, PostActionHandler>>;
 type PostActionHandler = (key: string, limits: ApiLimits) => Command | ((body: object) => Command);
 
 /** `GET /set/:key`, `POST /set/:key` with `{"add":…}` or `{"remove":…}`. */
-export const setRoute: Route = objectRoute('set', {
+export const setRoute: Route = makeObjectRoute('set', {
   '': (key, limits) => (body) => {
     const isRemoved = getField(body, 'add') === undefined;
     return isRemoved
@@ -29,35 +29,31 @@ export const setRoute: Route = objectRoute('set', {
 });
 
 /** `GET /queue/:key` for its length, `POST /queue/:key/enqueue` with `{"value":…}`, `…/dequeue`. */
-export const queueRoute: Route = objectRoute('queue', {
+export const queueRoute: Route = makeObjectRoute('queue', {
   enqueue: (key, limits) => (body) => {
     return { type: 'enqueue', key, element: parseString(body, 'value', limits) };
   },
   dequeue: (key) => ({ type: 'dequeue', key }),
 });
 
-const FENCING_TOKEN_RANGE = [0, Number.MAX_SAFE_INTEGER] as const;
-
 /**
  * `GET /lock/:key`, `POST /lock/:key/acquire` with `{"ttlMs","owner"}`, `…/renew` with
  * `{"token","ttlMs"}`, `…/release` with `{"token"}`.
  */
-export const lockRoute: Route = objectRoute('lock', {
+export const lockRoute: Route = makeObjectRoute('lock', {
   acquire: (key, limits) => (body) => {
     const owner = getField(body, 'owner') === undefined ? '' : parseString(body, 'owner', limits);
     checkKeyLength(owner, 'owner', limits);
     return { type: 'acquire', key, owner, ttlMs: parseTtlMs(body) };
   },
   renew: (key) => (body) => {
-    const token = parseInteger(body, 'token', FENCING_TOKEN_RANGE);
+    const token = parseInteger(body, 'token', 0);
     return { type: 'renew', key, token, ttlMs: parseTtlMs(body) };
   },
-  release: (key) => (body) => {
-    return { type: 'release', key, token: parseInteger(body, 'token', FENCING_TOKEN_RANGE) };
-  },
+  release: (key) => (body) => ({ type: 'release', key, token: parseInteger(body, 'token', 0) }),
 });
 
-function objectRoute(of: ReadableObjectType, changes: PostActionsByName): Route {
+function makeObjectRoute(of: ReadableObjectType, changes: PostActionsByName): Route {
   return (call) => {
     const { rest, options, method } = call;
     const slash = rest.indexOf('/');

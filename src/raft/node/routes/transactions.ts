@@ -1,4 +1,4 @@
-import { TXN_LENGTH_MAX } from '../../kv/limits.ts';
+import { TXN_OPERATIONS_MAX } from '../../kv/limits.ts';
 import type { TransactionCondition, Operation } from '../../kv/transaction.ts';
 import { BadRequest, methodNotAllowed } from '../bad-request.ts';
 import {
@@ -10,8 +10,6 @@ import {
   parseValue,
 } from '../fields.ts';
 import { toCommandRequest, type Route } from './call.ts';
-
-const SAFE_INTEGER_RANGE = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
 
 /**
  * `POST /txn` with `{"compares":[{"key","is":"=" or "!=","value"}…],"success":[…],"failure":[…]}`;
@@ -35,8 +33,8 @@ function parseObjectList(body: object, name: string): readonly object[] {
   const list = getField(body, name);
   if (list === undefined) return [];
   if (!Array.isArray(list)) throw new BadRequest(400, `${name} must be a list`);
-  if (list.length > TXN_LENGTH_MAX) {
-    throw new BadRequest(413, `${name} has more than ${TXN_LENGTH_MAX} elements`);
+  if (list.length > TXN_OPERATIONS_MAX) {
+    throw new BadRequest(413, `${name} has more than ${TXN_OPERATIONS_MAX} elements`);
   }
   return list.map((each: unknown): object => {
     if (typeof each === 'object' && each !== null) return each;
@@ -61,7 +59,7 @@ function parseOperation(each: object, limits: ApiLimits): Operation {
     case 'append':
       return { type, key, value: parseString(each, 'value', limits) };
     case 'incr':
-      return { type, key, by: parseInteger(each, 'by', SAFE_INTEGER_RANGE) };
+      return { type, key, by: parseInteger(each, 'by') };
     default:
       throw new BadRequest(400, 'type must be get, put, delete, incr or append');
   }

@@ -9,8 +9,6 @@ import {
   type Route,
 } from './call.ts';
 
-const SAFE_INTEGER_RANGE = [-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER] as const;
-
 /** `GET|PUT|DELETE /kv/:key`, `POST /kv/:key/cas|incr|append`. */
 export const valueRoute: Route = (call) => {
   const { rest, options, method } = call;
@@ -50,8 +48,7 @@ function parseUpdateCommand(
 ): Command {
   const { limits } = options;
   if (change === 'incr') {
-    const by =
-      getField(body, 'by') === undefined ? 1 : parseInteger(body, 'by', SAFE_INTEGER_RANGE);
+    const by = getField(body, 'by') === undefined ? 1 : parseInteger(body, 'by');
     return { type: 'incr', key, by };
   }
   if (change === 'append')

@@ -29,9 +29,7 @@ export class NodeProcesses implements AsyncDisposable {
     this.#more = more;
   }
 
-  /**
-   * Starts the nodes and waits until each serves clients. `more` returns extra flags for a node.
-   */
+  /** Waits until each node serves clients. `more` returns extra flags for a node. */
   static async start(
     ids: readonly string[],
     more: (id: string) => readonly string[] = () => [],
@@ -79,13 +77,7 @@ export class NodeProcesses implements AsyncDisposable {
     child.stdout.on('data', onOutput);
     child.stderr.on('data', onOutput);
     child.on('exit', (code) => reject(new Error(`${id} exited with code ${code}: ${output}`)));
-    const node = {
-      id,
-      clientPort: own.client,
-      peerPort: own.peer,
-      child,
-      output: () => output,
-    };
+    const node = { id, clientPort: own.client, peerPort: own.peer, child, output: () => output };
     // The node is registered before it is ready, so that cleanup also kills one that never starts.
     this.nodes.set(id, node);
     await promise;
