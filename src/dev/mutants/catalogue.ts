@@ -4,7 +4,6 @@ import type { NumberedMutation } from './instrument.ts';
 import { findMutations, type Mutation } from './mutations.ts';
 
 const REPO_ROOT = join(import.meta.dirname, '../../..');
-/** The folders whose code is mutated. */
 const MUTATED_FOLDERS = ['src/raft/core', 'src/raft/driver'];
 
 /** A mutation with its location, and the id that switches it on. */

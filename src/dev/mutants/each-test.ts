@@ -10,7 +10,7 @@ declare module 'vitest' {
 }
 
 /** A test counts as stuck after this many event-loop turns without progress. */
-const IDLE_TURNS_MAX = 100;
+const IDLE_EVENT_LOOP_TURNS_MAX = 100;
 
 const trials = new MutantTrialRunner(inject('folderOfMutants'));
 // Inputs must be the same for every mutant, and shrinking is not needed.
@@ -19,7 +19,7 @@ fc.configureGlobal({ seed: 1, endOnFailure: true });
 /** These tests use no timer or file, so a test without progress will never finish. */
 async function rejectWhenTestIsStuck(): Promise<never> {
   let turns = -1;
-  for (let idle = 0; idle < IDLE_TURNS_MAX; idle++) {
+  for (let idle = 0; idle < IDLE_EVENT_LOOP_TURNS_MAX; idle++) {
     await new Promise((resolve) => void setImmediate(resolve));
     if (trials.turns !== turns) idle = 0;
     turns = trials.turns;

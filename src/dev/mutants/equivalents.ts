@@ -23,10 +23,3 @@ export function mutantMatchesRule(
 ): boolean {
   return file === inFile && operators.includes(operator) && lineText === line && code === original;
 }
-
-export function isEquivalent(
-  mutant: Mutant,
-  equivalents: readonly EquivalentMutantRule[],
-): boolean {
-  return equivalents.some((equivalent) => mutantMatchesRule(mutant, equivalent));
-}

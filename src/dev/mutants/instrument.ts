@@ -12,12 +12,10 @@ type RenderMutant = (mutant: NumberedMutation, original: string) => string;
  * @param mutants - in source order, outer ones first
  */
 export function insertMutantSwitches(source: string, mutants: readonly NumberedMutation[]): string {
-  return renderMutatedRange(
-    { source, from: 0, to: source.length, mutants },
-    ({ id, text }, original) =>
-      text === undefined
-        ? `{if(!gongMutant(${id})){${original}}}`
-        : `(gongMutant(${id})?(${text}):(${original}))`,
+  return replaceMutatedCode(source, mutants, ({ id, text }, original) =>
+    text === undefined
+      ? `{if(!gongMutant(${id})){${original}}}`
+      : `(gongMutant(${id})?(${text}):(${original}))`,
   );
 }
 
@@ -26,33 +24,24 @@ export function insertMutantSwitches(source: string, mutants: readonly NumberedM
  * that always yields the original value.
  */
 export function insertCoverageProbes(source: string, mutants: readonly NumberedMutation[]): string {
-  return renderMutatedRange(
-    { source, from: 0, to: source.length, mutants },
-    ({ id, text }, original) => {
-      if (text === undefined) return `{gongPasses(${id});${original}}`;
-      if (!isPure(text)) return `(gongPasses(${id}),(${original}))`;
-      return `gongDiffers(${id},(${original}),()=>(${text}))`;
-    },
-  );
+  return replaceMutatedCode(source, mutants, ({ id, text }, original) => {
+    if (text === undefined) return `{gongPasses(${id});${original}}`;
+    if (!isPure(text)) return `(gongPasses(${id}),(${original}))`;
+    return `gongDiffers(${id},(${original}),()=>(${text}))`;
+  });
 }
 
-/**
- * Returns whether the expression has no call, await or assignment, and so can be evaluated twice.
- */
+/** Whether the expression has no call, await or assignment, and so can be evaluated twice. */
 function isPure(text: string): boolean {
   return !/\w\(|\?\.\(|\bawait\b|\byield\b|\+\+|--|=>|(?<![=!<>])=(?!=)/.test(text);
 }
 
-interface SourceRange {
-  readonly source: string;
-  readonly from: number;
-  readonly to: number;
-  readonly mutants: readonly NumberedMutation[];
-}
-
-function renderMutatedRange(
-  { source, from, to, mutants }: SourceRange,
+function replaceMutatedCode(
+  source: string,
+  mutants: readonly NumberedMutation[],
   write: RenderMutant,
+  from = 0,
+  to = source.length,
 ): string {
   let text = '';
   let at = from;
@@ -62,8 +51,8 @@ function renderMutatedRange(
     const { start, end } = outer;
     let next = i + 1;
     while ((mutants[next]?.start ?? Infinity) < end) next += 1;
-    const inner = { source, from: start, to: end, mutants: mutants.slice(i + 1, next) };
-    text += source.slice(at, start) + write(outer, renderMutatedRange(inner, write));
+    const inner = replaceMutatedCode(source, mutants.slice(i + 1, next), write, start, end);
+    text += source.slice(at, start) + write(outer, inner);
     at = end;
     i = next;
   }

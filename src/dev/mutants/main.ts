@@ -53,7 +53,6 @@ if (share < MUTATION_SCORE_MIN) {
   );
 }
 
-/** Draws the sample of mutants from the seed, ordered by id. */
 function drawSample(from: readonly Mutant[]): readonly Mutant[] {
   if (sample >= from.length) return from;
   const shuffled = makeRandom(values.seed).fork('mutants').shuffle(from);
@@ -64,10 +63,7 @@ async function findKilledMutants(): Promise<ReadonlySet<number>> {
   using tests = new MutantRunner(new URL('./run-tests.ts', import.meta.url));
   using runs = new MutantRunner(new URL('./simulate.ts', import.meta.url));
   const runners = { tests, runs };
-  for (const [signal, code] of [
-    ['SIGINT', 130],
-    ['SIGTERM', 143],
-  ] as const) {
+  for (const [signal, code] of Object.entries({ SIGINT: 130, SIGTERM: 143 })) {
     process.once(signal, () => {
       for (const one of [tests, runs]) one[Symbol.dispose]();
       process.exit(code);
@@ -76,7 +72,7 @@ async function findKilledMutants(): Promise<ReadonlySet<number>> {
   // All mutants are instrumented, even for a small sample, because their counters detect stuck
   // tests.
   const watched = instrumentSources(all, insertCoverageProbes);
-  const passed = await Promise.all([tests.watch(watched), runs.watch(watched)]);
+  const passed = await Promise.all([tests.measureCoverage(watched), runs.measureCoverage(watched)]);
   const noticeable = mutants.filter(({ id }) => passed.some((ids) => ids.has(id)));
   print(`${noticeable.length} of ${mutants.length} mutants are reached by a test or run`);
   const dead = new Set<number>();
@@ -84,7 +80,7 @@ async function findKilledMutants(): Promise<ReadonlySet<number>> {
   for (const { name, turnsMax } of MUTATION_TEST_ROUNDS) {
     const alive = noticeable.map(({ id }) => id).filter((id) => !dead.has(id));
     if (alive.length === 0) break;
-    for (const id of await runners[name].kill(switched, alive, turnsMax)) dead.add(id);
+    for (const id of await runners[name].findKilled(switched, alive, turnsMax)) dead.add(id);
     print(`${dead.size} killed, the last ones by ${name}`);
   }
   return dead;

@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { readCpuSeconds } from '../../lib/processes/usage.ts';
 import type { MutantCoverage } from './switch.ts';
 import { journalBytes, type MutantJob, summarizeJournal, readJournal, writeJob } from './trials.ts';
 
@@ -13,10 +14,8 @@ const HEAP_MEBIBYTES_MAX = 400;
  * A process that uses this much CPU without a journal entry is in a loop that the turn counter
  * misses.
  */
-const SILENCE_CPU_SECONDS_MAX = 60;
+const CPU_SECONDS_WITHOUT_PROGRESS_MAX = 60;
 const HANG_POLL_INTERVAL_MS = 5000;
-/** The value of `getconf CLK_TCK` on every Linux architecture that Node supports. */
-const TICKS_PER_SECOND = 100;
 
 /** Runs a program that tests mutants, and restarts it whenever a mutant crashes it. */
 export class MutantRunner implements Disposable {
@@ -36,7 +35,7 @@ export class MutantRunner implements Disposable {
   }
 
   /** Runs every trial on the unmutated code, and returns the mutants that any trial reaches. */
-  async watch(sources: MutantJob['sources']): Promise<ReadonlySet<number>> {
+  async measureCoverage(sources: MutantJob['sources']): Promise<ReadonlySet<number>> {
     writeJob(this.#folder, { sources, mutants: [], passed: undefined });
     const code = await this.#runTestProcess();
     if (code !== 0) throw new Error(`${this.#program} fails without any mutant: exit ${code}`);
@@ -50,7 +49,7 @@ export class MutantRunner implements Disposable {
    *
    * @param turnsMax - trials that pass mutation points more often than this are skipped
    */
-  async kill(
+  async findKilled(
     sources: MutantJob['sources'],
     mutants: readonly number[],
     turnsMax: number,
@@ -84,7 +83,8 @@ export class MutantRunner implements Disposable {
       const written = journalBytes(this.#folder);
       const cpuSeconds = cpuSecondsOf(child.pid);
       if (written !== last.written) last = { written, cpuSeconds };
-      else if (cpuSeconds - last.cpuSeconds > SILENCE_CPU_SECONDS_MAX) child.kill('SIGKILL');
+      else if (cpuSeconds - last.cpuSeconds > CPU_SECONDS_WITHOUT_PROGRESS_MAX)
+        child.kill('SIGKILL');
     }, HANG_POLL_INTERVAL_MS);
     const [code] = (await once(child, 'exit')) as [number | null];
     clearInterval(watching);
@@ -95,9 +95,7 @@ export class MutantRunner implements Disposable {
 /** Without /proc, wall time stands in for CPU time. */
 function cpuSecondsOf(pid: number | undefined): number {
   try {
-    const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-    return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+    return readCpuSeconds(pid ?? NaN);
   } catch {
     return performance.now() / 1000;
   }

@@ -60,7 +60,7 @@ test('instrumented code contains all mutants, and behaves as the original while 
   const results: unknown[] = [];
   for (const { id } of numbered) {
     const seen: number[] = [];
-    await mutants.kills(id, passed, async () => {
+    await mutants.isKilled(id, passed, async () => {
       results.push([clamp(9, seen), seen.length]);
     });
   }
@@ -84,7 +84,7 @@ test('a trial tests only the mutants that would change a value in that trial', a
   const mutants = new MutantSwitch();
   const clamp = compile(insertCoverageProbes(SOURCE, numbered));
   // The value is within the limit, so `seen.length` is never evaluated.
-  const { mutants: passed, turns } = await mutants.watch(async () => void clamp(3, []));
+  const { mutants: passed, turns } = await mutants.measureCoverage(async () => void clamp(3, []));
   const described = numbered.map(({ operator, start, end }) => [
     operator,
     SOURCE.slice(start, end),
@@ -103,7 +103,7 @@ test('a trial tests only the mutants that would change a value in that trial', a
 test('a mutant that throws or loops forever counts as killed', async () => {
   const mutants = new MutantSwitch();
   const passed = { mutants: [1], turns: 10 };
-  const isKilled = (run: () => Promise<void>): Promise<boolean> => mutants.kills(1, passed, run);
+  const isKilled = (run: () => Promise<void>): Promise<boolean> => mutants.isKilled(1, passed, run);
   expect(await isKilled(async () => {})).toBe(false);
   expect(
     await isKilled(async () => {

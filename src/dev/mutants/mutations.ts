@@ -29,7 +29,8 @@ const SWAPPED_OPERATORS: Readonly<Record<string, string>> = {
 };
 
 /** Only code inside these nodes runs after module loading, so only that code can be switched. */
-const DEFERRED_NODE_PATTERN = /^(Arrow)?Function(Expression|Declaration)?$|^PropertyDefinition$/;
+const RUNS_AFTER_LOAD_NODE_PATTERN =
+  /^(Arrow)?Function(Expression|Declaration)?$|^PropertyDefinition$/;
 /** These TypeScript nodes contain runtime code; all others are types. */
 const RUNTIME_TS_NODE_TYPES = new Set([
   'TSAsExpression',
@@ -76,7 +77,7 @@ export function findMutations(source: string): readonly Mutation[] {
         add('call dropped', node, undefined);
       }
     }
-    const isLater = runsLater || DEFERRED_NODE_PATTERN.test(node.type);
+    const isLater = runsLater || RUNS_AFTER_LOAD_NODE_PATTERN.test(node.type);
     for (const [key, value] of Object.entries(node)) {
       // A numeric property name is not a constant.
       if (key === 'key' && node['computed'] !== true) continue;
@@ -104,7 +105,6 @@ function isExemptFromMutation(node: SyntaxNode): boolean {
   return callee.type === 'Identifier' && String(callee['name']).startsWith('assert');
 }
 
-/** Returns whether the expression is a call that is made only for its effect. */
 function isSideEffectCall(expression: SyntaxNode): boolean {
   switch (expression.type) {
     case 'CallExpression':

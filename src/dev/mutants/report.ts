@@ -1,5 +1,5 @@
 import type { Mutant } from './catalogue.ts';
-import { type EquivalentMutantRule, isEquivalent } from './equivalents.ts';
+import { type EquivalentMutantRule, mutantMatchesRule } from './equivalents.ts';
 import { formatPercent } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
 
@@ -20,7 +20,9 @@ export function computeScore(
   equivalents: readonly EquivalentMutantRule[],
 ): Score {
   const alive = mutants.filter(({ id }) => !killed.has(id));
-  const survivors = alive.filter((mutant) => !isEquivalent(mutant, equivalents));
+  const survivors = alive.filter(
+    (mutant) => !equivalents.some((rule) => mutantMatchesRule(mutant, rule)),
+  );
   const killedCount = mutants.length - alive.length;
   const counted = killedCount + survivors.length;
   return {

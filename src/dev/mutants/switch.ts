@@ -8,13 +8,9 @@ declare global {
   var gongDiffers: <T>(id: number, value: T, mutated: () => unknown) => T;
 }
 
-/** A run counts as endless after this multiple of its normal turns, plus `LOOP_ITERATION_ALLOWANCE`. */
-const ENDLESS_LOOP_FACTOR = 3;
-const LOOP_ITERATION_ALLOWANCE = 20_000;
-
-class InfiniteLoopError extends Error {
-  override readonly name = 'InfiniteLoopError';
-}
+/** A run counts as endless after this multiple of its normal hits, plus the margin. */
+const ENDLESS_LOOP_HITS_FACTOR = 3;
+const ENDLESS_LOOP_HITS_MARGIN = 20_000;
 
 /** The mutation coverage of one run of the unmutated code. */
 export interface MutantCoverage {
@@ -33,15 +29,15 @@ export class MutantSwitch {
 
   constructor() {
     globalThis.gongMutant = (id) => {
-      this.#countLoopIteration();
+      this.#countMutationPointHit();
       return id === this.#on;
     };
     globalThis.gongPasses = (id) => {
-      this.#countLoopIteration();
+      this.#countMutationPointHit();
       this.#passed.add(id);
     };
     globalThis.gongDiffers = (id, value, mutated) => {
-      this.#countLoopIteration();
+      this.#countMutationPointHit();
       if (!this.#passed.has(id) && mutationChangesValue(value, mutated)) this.#passed.add(id);
       return value;
     };
@@ -52,8 +48,7 @@ export class MutantSwitch {
     return this.#turns;
   }
 
-  /** Runs code that has probes, and returns its coverage. */
-  async watch(run: () => Promise<void>): Promise<MutantCoverage> {
+  async measureCoverage(run: () => Promise<void>): Promise<MutantCoverage> {
     this.#turns = 0;
     this.#passed = new Set();
     await run();
@@ -61,10 +56,14 @@ export class MutantSwitch {
   }
 
   /** Runs the code with a mutant, and returns whether it threw or looped forever. */
-  async kills(id: number, { turns }: MutantCoverage, run: () => Promise<void>): Promise<boolean> {
+  async isKilled(
+    id: number,
+    { turns }: MutantCoverage,
+    run: () => Promise<void>,
+  ): Promise<boolean> {
     this.#on = id;
     this.#turns = 0;
-    this.#turnsMax = ENDLESS_LOOP_FACTOR * turns + LOOP_ITERATION_ALLOWANCE;
+    this.#turnsMax = ENDLESS_LOOP_HITS_FACTOR * turns + ENDLESS_LOOP_HITS_MARGIN;
     try {
       await run();
       return false;
@@ -76,10 +75,9 @@ export class MutantSwitch {
     }
   }
 
-  #countLoopIteration(): void {
+  #countMutationPointHit(): void {
     this.#turns += 1;
-    if (this.#turns > this.#turnsMax)
-      throw new InfiniteLoopError(`mutant ${this.#on} loops forever`);
+    if (this.#turns > this.#turnsMax) throw new Error(`mutant ${this.#on} loops forever`);
   }
 }
 

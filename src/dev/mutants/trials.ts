@@ -6,7 +6,6 @@ import { MutantSwitch, type MutantCoverage } from './switch.ts';
 export interface MutantJob {
   /** The instrumented sources, by path. */
   readonly sources: Readonly<Record<string, string>>;
-  /** The ids of the mutants to test. */
   readonly mutants: readonly number[];
   /** The coverage of each trial. If it is undefined, the job only measures coverage. */
   readonly passed: Readonly<Record<string, MutantCoverage>> | undefined;
@@ -44,7 +43,6 @@ export function readJournal(folder: string): readonly JournalEvent[] {
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
 }
 
-/** The results of the trials so far. */
 export interface MutantTrialResults {
   /** The trial that failed, for each killed mutant. */
   readonly killed: ReadonlyMap<number, string>;
@@ -52,28 +50,20 @@ export interface MutantTrialResults {
   readonly started: ReadonlySet<string>;
 }
 
-/**
- * Reads the journal. A mutant without an `ended` event crashed its process and counts as killed.
- */
+/** A mutant without an `ended` event crashed its process and counts as killed. */
 export function summarizeJournal(journal: readonly JournalEvent[]): MutantTrialResults {
   const killed = new Map<number, string>();
   const started = new Set<string>();
   for (const [i, event] of journal.entries()) {
     if (event.type !== 'begun') continue;
-    started.add(mutantTrialKey(event));
+    started.add(mutantTrialKey(event.mutant, event.trial));
     const next = journal[i + 1];
     if (next?.type !== 'ended' || next.isKilled) killed.set(event.mutant, event.trial);
   }
   return { killed, started };
 }
 
-function mutantTrialKey({
-  trial,
-  mutant,
-}: {
-  readonly trial: string;
-  readonly mutant: number;
-}): string {
+function mutantTrialKey(mutant: number, trial: string): string {
   return `${mutant} ${trial}`;
 }
 
@@ -101,15 +91,15 @@ export class MutantTrialRunner {
   /** Runs a trial once for each mutant that it reaches, or measures which mutants it reaches. */
   async run(trial: string, run: () => Promise<void>): Promise<void> {
     if (this.#job.passed === undefined) {
-      const passed = await this.#switch.watch(run);
+      const passed = await this.#switch.measureCoverage(run);
       return appendEvent(this.#folder, { type: 'passed', trial, passed });
     }
     const passed = this.#job.passed[trial];
     for (const mutant of passed?.mutants ?? []) {
       if (passed === undefined || !this.#alive.has(mutant)) continue;
-      if (this.#started.has(mutantTrialKey({ trial, mutant }))) continue;
+      if (this.#started.has(mutantTrialKey(mutant, trial))) continue;
       appendEvent(this.#folder, { type: 'begun', trial, mutant });
-      const isKilled = await this.#switch.kills(mutant, passed, run);
+      const isKilled = await this.#switch.isKilled(mutant, passed, run);
       appendEvent(this.#folder, { type: 'ended', isKilled });
       if (isKilled) this.#alive.delete(mutant);
     }

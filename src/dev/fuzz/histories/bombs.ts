@@ -29,7 +29,7 @@ export interface DecompressionBombResult {
 }
 
 /** Reads small files that decompress to 2 GiB. The reader must reject each quickly. */
-export async function* readCompressionBombs(): AsyncGenerator<DecompressionBombResult, void, void> {
+export async function* readDecompressionBombs(): AsyncGenerator<DecompressionBombResult> {
   for (const filling of BOMB_FILLER_TEXTS) {
     const text = Buffer.from(filling.repeat(Math.ceil(CHUNK_BYTES / filling.length)));
     for (const [name, pack] of [['gzip', gzipSync] as const, ['zstd', zstdCompressSync] as const]) {

@@ -1,6 +1,6 @@
 // Fuzzes the history readers with damaged files: npm run fuzz:histories -- --inputs 200000
 import { parseArgs } from 'node:util';
-import { readCompressionBombs } from './bombs.ts';
+import { readDecompressionBombs } from './bombs.ts';
 import { mutateText, generateSamples } from './samples.ts';
 import { checkFuzzedHistory, type FuzzOutcome } from './try-input.ts';
 
@@ -40,7 +40,7 @@ print(`the slowest took ${slowest.ms.toFixed(0)} ms (input ${slowest.input})`);
 if (!values['no-bombs']) {
   let slowestBomb = { ms: 0, what: '' };
   let count = 0;
-  for await (const bomb of readCompressionBombs()) {
+  for await (const bomb of readDecompressionBombs()) {
     count++;
     if (bomb.ms > slowestBomb.ms) slowestBomb = bomb;
   }

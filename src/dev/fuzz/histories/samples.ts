@@ -19,11 +19,14 @@ const SAMPLE_MODEL_NAMES = ['register', 'cas-register', 'kv', 'queue', 'set', 'm
 
 /** Generates one small history of each model, in every format. */
 export function generateSamples(seed: number): readonly Sample[] {
-  return [{ format: 'etcd', text: etcdReport(), hasLines: false }, ...generateModelSamples(seed)];
+  return [
+    { format: 'etcd', text: generateEtcdHistory(), hasLines: false },
+    ...generateModelSamples(seed),
+  ];
 }
 
 /** Generates writes and reads of one key, in the format of etcd's robustness tests. */
-function etcdReport(): string {
+function generateEtcdHistory(): string {
   const operations = Array.from({ length: 6 }, (_, i) => {
     const isRead = i % 2 === 1;
     const revision = 2 + (i >> 1);
@@ -110,18 +113,19 @@ const MUTATIONS: readonly Mutation[] = [
     const token =
       SYNTAX_TOKENS_TO_INSERT[Math.floor(SYNTAX_TOKENS_TO_INSERT.length * random())] ?? '';
     const at = randomOffset(bytes, random);
-    return replaceByteRange(bytes, at, at, bytesOf(token));
+    return replaceByteRange(bytes, at, at, encodeUtf8(token));
   },
   // The next mutations insert deep nesting, a huge number, and invalid UTF-8.
   (bytes, random) => {
     const [open, close] = random() < 0.5 ? ['[', ']'] : ['{"a":', '}'];
     const at = randomOffset(bytes, random);
     const nested = open.repeat(10_000) + (random() < 0.5 ? `1${close.repeat(10_000)}` : '');
-    return replaceByteRange(bytes, at, at, bytesOf(nested));
+    return replaceByteRange(bytes, at, at, encodeUtf8(nested));
   },
   (bytes, random) => {
     const at = randomOffset(bytes, random);
-    return replaceByteRange(bytes, at, at, bytesOf(`${1 + Math.floor(9 * random())}`.repeat(400)));
+    const digits = `${1 + Math.floor(9 * random())}`.repeat(400);
+    return replaceByteRange(bytes, at, at, encodeUtf8(digits));
   },
   (bytes, random) => {
     const at = randomOffset(bytes, random);
@@ -132,7 +136,7 @@ const MUTATIONS: readonly Mutation[] = [
 /** Applies one to three mutations. The same seed gives the same result. */
 export function mutateText(text: string, seed: number): Uint8Array {
   const random = mulberry32(seed);
-  let bytes: Uint8Array = bytesOf(text);
+  let bytes: Uint8Array = encodeUtf8(text);
   const count = 1 + Math.floor(3 * random() ** 2);
   for (let i = 0; i < count; i++) {
     const mutate = MUTATIONS[Math.floor(MUTATIONS.length * random())];
@@ -141,7 +145,7 @@ export function mutateText(text: string, seed: number): Uint8Array {
   return bytes;
 }
 
-function bytesOf(text: string): Uint8Array {
+function encodeUtf8(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 

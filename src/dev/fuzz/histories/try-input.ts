@@ -9,7 +9,6 @@ import {
   type FormatName,
 } from '../../../../checker/index.ts';
 
-/** The outcome of reading and checking one fuzzed input. */
 export type FuzzOutcome = 'refused' | 'no model' | 'judged';
 
 const FORMAT_DETECTION_BYTES = 1 << 16;

@@ -4,7 +4,6 @@ import { encodeConfiguration } from '../../../raft/core/configuration-codec.ts';
 import {
   type Entry,
   type EntryKind,
-  type LogIndex,
   logIndex,
   type LogPosition,
   type Message,
@@ -28,7 +27,7 @@ export interface ReceiverState {
 }
 
 /** Generates a number close to one of the node's log state, or an extreme one. */
-type NumberFromState = (known: ReceiverState) => number;
+type NumberNearLogState = (known: ReceiverState) => number;
 
 const offset = fc.oneof(
   { weight: 4, arbitrary: fc.integer({ min: -2, max: 2 }) },
@@ -37,26 +36,20 @@ const offset = fc.oneof(
 const far = fc.constantFrom(0, 1, 2 ** 31, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INTEGER);
 const clamp = (value: number): number => Math.min(Math.max(0, value), Number.MAX_SAFE_INTEGER);
 
-function arbitraryNearState(
+function arbitraryNumberNear(
   ...fields: readonly (keyof ReceiverState)[]
-): fc.Arbitrary<NumberFromState> {
+): fc.Arbitrary<NumberNearLogState> {
   const nearby = fc.tuple(fc.constantFrom(...fields), offset).map(
-    ([field, by]): NumberFromState =>
-      (known) =>
+    ([field, by]) =>
+      (known: ReceiverState) =>
         clamp(known[field] + by),
   );
-  return fc.oneof(
-    { weight: 20, arbitrary: nearby },
-    far.map(
-      (value): NumberFromState =>
-        () =>
-          value,
-    ),
-  );
+  const extreme = far.map((value) => () => value);
+  return fc.oneof({ weight: 20, arbitrary: nearby }, extreme);
 }
 
-const nearTerm = arbitraryNearState('term');
-const nearIndex = arbitraryNearState('firstIndex', 'lastIndex', 'commitIndex');
+const nearTerm = arbitraryNumberNear('term');
+const nearIndex = arbitraryNumberNear('firstIndex', 'lastIndex', 'commitIndex');
 const small = fc.nat({ max: 3 });
 const flag = fc.boolean();
 
@@ -88,7 +81,10 @@ interface EntryDraft {
   readonly session: boolean;
 }
 
-function draft(kind: EntryKind, data: fc.Arbitrary<Uint8Array>): fc.Arbitrary<EntryDraft> {
+function arbitraryEntryDraft(
+  kind: EntryKind,
+  data: fc.Arbitrary<Uint8Array>,
+): fc.Arbitrary<EntryDraft> {
   return fc.record({ kind: fc.constant(kind), data, termDelta: fc.nat({ max: 1 }), session: flag });
 }
 
@@ -97,9 +93,9 @@ const configurationData = fc.oneof(
   fc.uint8Array({ maxLength: 8 }),
 );
 const entryDraft = fc.oneof(
-  draft('command', command),
-  draft('noop', fc.uint8Array({ maxLength: 2 })),
-  draft('configuration', configurationData),
+  arbitraryEntryDraft('command', command),
+  arbitraryEntryDraft('noop', fc.uint8Array({ maxLength: 2 })),
+  arbitraryEntryDraft('configuration', configurationData),
 );
 
 function draftsToLogEntries(drafts: readonly EntryDraft[], prev: LogPosition): Entry[] {
@@ -122,26 +118,16 @@ const position = fc
   }));
 
 function forgeRaftMessage(
-  at: NumberFromState,
+  at: NumberNearLogState,
   make: (known: ReceiverState, at: Term) => Message,
 ): ForgedMessage {
   return (known) => ({ type: 'raft', message: make(known, term(at(known))) });
 }
 
-const index = nearIndex.map(
-  (at) =>
-    (known: ReceiverState): LogIndex =>
-      logIndex(at(known)),
-);
+const index = nearIndex.map((at) => (known: ReceiverState) => logIndex(at(known)));
 
 const appendEntries = fc
-  .tuple(
-    nearTerm,
-    position,
-    index,
-    arbitraryNearState('term'),
-    fc.array(entryDraft, { maxLength: 6 }),
-  )
+  .tuple(nearTerm, position, index, nearTerm, fc.array(entryDraft, { maxLength: 6 }))
   .map(([at, prev, leaderCommit, round, drafts]) =>
     forgeRaftMessage(at, (known, own) => ({
       type: 'append-entries',
@@ -154,7 +140,7 @@ const appendEntries = fc
   );
 
 const responses = fc
-  .tuple(nearTerm, flag, flag, arbitraryNearState('term'), index, position)
+  .tuple(nearTerm, flag, flag, nearTerm, index, position)
   .chain(([at, one, other, round, indexOf, hint]) =>
     fc.constantFrom(
       forgeRaftMessage(at, (_known, own) => ({
@@ -220,13 +206,10 @@ const peerRequests = fc
 
 const EMPTY_STATE_SNAPSHOT = defined(
   new StateMachine().freeze().next(1024),
-  'it says at least its log time',
+  'an empty state must still encode its header row',
 );
 
-/**
- * Generates a valid snapshot of a state that never existed: either all of it, or only its second
- * half.
- */
+/** Generates a snapshot of a state that never existed: all of it, or only its second half. */
 const wholeSnapshots: fc.Arbitrary<ForgedMessage> = fc
   .tuple(
     nearTerm,
@@ -242,9 +225,9 @@ const wholeSnapshots: fc.Arbitrary<ForgedMessage> = fc
     forgeRaftMessage(at, (known, own) => {
       const last = positionOf(known);
       const writer = new SnapshotWriter();
-      const chunks = [writer.head({ clusterId: 'test', last, configuration: members })];
-      for (const row of rows) chunks.push(writer.state(row));
-      chunks.push(writer.end());
+      const chunks = [writer.encodeHeader({ clusterId: 'test', last, configuration: members })];
+      for (const row of rows) chunks.push(writer.encodeStatePrefix(row));
+      chunks.push(writer.encodeEnd());
       const bytes = concatBytes(...chunks);
       const offset = isWhole ? 0 : Math.floor(bytes.length / 2);
       return {

@@ -20,7 +20,7 @@ test.each<[string, FuzzTarget, number, RegExp]>([
   ['malformed streams on the peer port', fuzzPeers, 1500, /writes acknowledged/],
   ['malformed requests on the client port', fuzzHttp, 1500, /writes acknowledged/],
 ])('the node survives fuzzing with %s', async (_name, fuzz, inputs, happened) => {
-  const report = await fuzz({ inputs, seed: 7, log: () => {} });
+  const report = await fuzz({ inputs, seed: 7 });
   expect(report.inputs).toBeGreaterThanOrEqual(inputs);
   expect(Object.keys(report.counts).join('\n')).toMatch(happened);
 });

@@ -6,7 +6,6 @@ import { concatBytes, mutate, mutations } from './mutation.ts';
 import type { FuzzTarget } from './target.ts';
 
 const CONCURRENT_CONNECTIONS = 64;
-const BATCHES_PER_CHECK = 25;
 /** The fuzzer closes a connection on which the node waits for a body that never arrives. */
 const IDLE_CLOSE_TIMEOUT_MS = 50;
 
@@ -192,7 +191,7 @@ const stream = fc.record({
  */
 export const fuzzHttp: FuzzTarget = async (options) => {
   await using cluster = await LiveCluster.start({ hasToken: false });
-  const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerCheck: BATCHES_PER_CHECK };
+  const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerHealthCheck: 25 };
   return await cluster.fuzz(options, load, async ({ to, requests, damage }) => {
     const { bytes } = mutate(concatBytes(...requests), damage);
     const { clientPort } = cluster.node(to);
@@ -223,7 +222,7 @@ function encodeHttpRequest(raw: RawRequest): Uint8Array {
     `${raw.method} ${raw.path} ${raw.version}`,
     'host: x',
     ...raw.headers,
-    ...framingHeaders(raw.framing, raw.body.length),
+    ...bodyLengthHeaders(raw.framing, raw.body.length),
   ];
   const head = Buffer.from(`${lines.join('\r\n')}\r\n\r\n`);
   if (raw.framing !== 'chunked' && raw.framing !== 'bad-chunk') return concatBytes(head, raw.body);
@@ -231,7 +230,7 @@ function encodeHttpRequest(raw: RawRequest): Uint8Array {
   return concatBytes(head, Buffer.from(`${size}\r\n`), raw.body, Buffer.from('\r\n0\r\n\r\n'));
 }
 
-function framingHeaders(form: string, length: number): readonly string[] {
+function bodyLengthHeaders(form: string, length: number): readonly string[] {
   const right = `content-length: ${length}`;
   const long = `content-length: ${length + 1}`;
   const chunked = 'transfer-encoding: chunked';

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { defined } from '../../../lib/assert.ts';
 import { DecodeError } from '../../../lib/bytes.ts';
-import { nodeId } from '../../../raft/core/types.ts';
+import { MILLISECOND } from '../../../lib/duration.ts';
+import { nodeId, type NodeId } from '../../../raft/core/types.ts';
 import { encodePeerMessage } from '../../../raft/driver/peer-message.ts';
 import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
 import { type ReceiverState, forgedMessage } from './forged-messages.ts';
 import { mutate, mutations } from './mutation.ts';
-import { type FuzzReport, type FuzzTarget, OutcomeTally } from './target.ts';
+import { type FuzzTarget, type GeneratedBy, OutcomeTally } from './target.ts';
 
-const LIES_PER_CLUSTER_MAX = 60;
+const FORGED_MESSAGES_PER_CLUSTER_MAX = 60;
 const NODE_IDS = ['n1', 'n2', 'n3'].map(nodeId);
-const NS_PER_MS = 1_000_000;
 
-const one = fc.record({
+const delivery = fc.record({
   lie: forgedMessage,
   to: fc.nat({ max: 2 }),
   from: fc.nat({ max: 2 }),
@@ -23,7 +23,11 @@ const one = fc.record({
 });
 
 const input = fc.record({
-  lies: fc.array(one, { minLength: 1, maxLength: LIES_PER_CLUSTER_MAX, size: 'max' }),
+  lies: fc.array(delivery, {
+    minLength: 1,
+    maxLength: FORGED_MESSAGES_PER_CLUSTER_MAX,
+    size: 'max',
+  }),
   writes: fc.nat({ max: 6 }),
 });
 
@@ -31,7 +35,7 @@ const input = fc.record({
  * Sends arbitrary decodable messages from authenticated peers to a working cluster. Raft guarantees
  * nothing under Byzantine faults (§5), but a node must not crash, and must restart from its disk.
  */
-export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path }): Promise<FuzzReport> => {
+export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path = '' }) => {
   const tally = new OutcomeTally();
   await fc.assert(
     fc.asyncProperty(input, async ({ lies, writes }) => {
@@ -43,40 +47,34 @@ export const fuzzLiars: FuzzTarget = async ({ inputs, seed, path }): Promise<Fuz
         throw new Error(`the cluster received\n${sent.join('\n')}`, { cause });
       }
     }),
-    {
-      // A cluster gets half of the maximum on average; the rest is a margin.
-      numRuns: Math.ceil((2.3 * inputs) / LIES_PER_CLUSTER_MAX) + 5,
-      seed,
-      ...(path === undefined ? {} : { path }),
-    },
+    // A cluster gets half of the maximum on average; the rest is a margin.
+    { numRuns: Math.ceil((2.3 * inputs) / FORGED_MESSAGES_PER_CLUSTER_MAX) + 5, seed, path },
   );
   return { inputs: tally.counts['messages sent'] ?? 0, counts: tally.counts };
 };
 
-type ForgedDelivery = typeof one extends fc.Arbitrary<infer T> ? T : never;
-
 async function sendForgedMessages(
   drivers: TestDrivers,
-  lies: readonly ForgedDelivery[],
+  lies: readonly GeneratedBy<typeof delivery>[],
   { sent, tally }: { readonly sent: string[]; readonly tally: OutcomeTally },
 ): Promise<void> {
   const stillUp = (): void => {
     assert.deepEqual(drivers.fatal, [], 'a node stopped');
   };
   for (const { lie: make, to, from, damage, waitMs } of lies) {
-    const liar = defined(NODE_IDS[from === to ? (from + 1) % 3 : from], 'of three');
-    const target = defined(NODE_IDS[to], 'of three');
-    const message = make(readLogState(drivers, to));
+    const liar = defined(NODE_IDS[from === to ? (from + 1) % 3 : from], 'the node must exist');
+    const target = defined(NODE_IDS[to], 'the node must exist');
+    const message = make(readLogState(drivers, target));
     const bytes = encodePeerMessage(message);
     sent.push(
       `${liar} to ${target}: ${JSON.stringify(message)}${damage === null ? '' : ' damaged'}`,
     );
     const received = damage === null ? bytes : mutate(bytes, damage).bytes;
     tally.add(tryReceiveMessage(() => drivers.driver(target).receive(liar, received)));
-    await drivers.advance(waitMs * NS_PER_MS);
+    await drivers.advance(waitMs * MILLISECOND);
     stillUp();
   }
-  await drivers.advance(100 * NS_PER_MS);
+  await drivers.advance(100 * MILLISECOND);
   stillUp();
   for (const id of NODE_IDS) await restartNode(drivers, id);
 }
@@ -84,13 +82,7 @@ async function sendForgedMessages(
 async function startTestCluster(writes: number, tally: OutcomeTally): Promise<TestDrivers> {
   const drivers = new TestDrivers(3, 'always', {
     snapshots: { threshold: 4, trailing: 2, sliceBytes: 64, chunkBytes: 64, windowBytes: 128 },
-    observer: () => ({
-      restored() {},
-      stepped() {},
-      written() {},
-      applied() {},
-      snapshot: ({ type }) => tally.add(`snapshots ${type}`),
-    }),
+    observer: () => ({ snapshot: ({ type }) => tally.add(`snapshots ${type}`) }),
     driver: {
       onRejected: ({ reason }) => tally.add(`rejected: ${reason.replaceAll(/\d+/g, 'N')}`),
     },
@@ -109,8 +101,8 @@ async function startTestCluster(writes: number, tally: OutcomeTally): Promise<Te
   return drivers;
 }
 
-function readLogState(drivers: TestDrivers, at: number): ReceiverState {
-  const { term, commitIndex, log } = drivers.driver(defined(NODE_IDS[at], 'of three')).status();
+function readLogState(drivers: TestDrivers, id: NodeId): ReceiverState {
+  const { term, commitIndex, log } = drivers.driver(id).status();
   return { term, commitIndex, ...log };
 }
 
@@ -125,7 +117,7 @@ function tryReceiveMessage(receive: () => void): string {
   }
 }
 
-async function restartNode(drivers: TestDrivers, id: (typeof NODE_IDS)[number]): Promise<void> {
+async function restartNode(drivers: TestDrivers, id: NodeId): Promise<void> {
   drivers.crash(id);
   try {
     await drivers.start(id);

@@ -9,7 +9,6 @@ import { type FuzzOptions, type FuzzReport, OutcomeTally } from './target.ts';
 
 /** The limit is far above the need of a few thousand keys, and far below the size of a leak. */
 const MEMORY_BYTES_MAX = 600 * 1024 * 1024;
-/** A node that does not respond in this time counts as hung. */
 const HANG_TIMEOUT_MS = 20_000;
 const NODE_IDS = ['n1', 'n2', 'n3'];
 const CLUSTER_AUTH_TOKEN = 'the-token-of-a-cluster-that-is-fuzzed';
@@ -47,7 +46,12 @@ export class LiveCluster implements AsyncDisposable {
   }
 
   node(index: number): NodeProcess {
-    return defined(this.#processes.nodes.get(NODE_IDS[index % NODE_IDS.length] ?? ''), 'of three');
+    const id = NODE_IDS[index % NODE_IDS.length] ?? '';
+    return defined(this.#processes.nodes.get(id), `node ${id} must have been started`);
+  }
+
+  get #nodes(): readonly NodeProcess[] {
+    return NODE_IDS.map((_, index) => this.node(index));
   }
 
   /**
@@ -56,11 +60,11 @@ export class LiveCluster implements AsyncDisposable {
    * @param send - sends one stream, and returns the outcomes to count
    */
   async fuzz<Stream>(
-    { inputs, seed, path: replay }: FuzzOptions,
-    load: { stream: fc.Arbitrary<Stream>; connections: number; batchesPerCheck: number },
+    { inputs, seed, path: replay = '' }: FuzzOptions,
+    load: { stream: fc.Arbitrary<Stream>; connections: number; batchesPerHealthCheck: number },
     send: (stream: Stream) => Promise<readonly string[]>,
   ): Promise<FuzzReport> {
-    const { stream, connections, batchesPerCheck } = load;
+    const { stream, connections, batchesPerHealthCheck } = load;
     const tally = new OutcomeTally();
     let batches = 0;
     const batch = fc.array(stream, { minLength: connections, maxLength: connections });
@@ -69,20 +73,23 @@ export class LiveCluster implements AsyncDisposable {
       fc.asyncProperty(batch, async (streams) => {
         for (const outcome of (await Promise.all(streams.map(send))).flat()) tally.add(outcome);
         batches += 1;
-        if (batches % batchesPerCheck === 0) await this.checkHealth();
+        if (batches % batchesPerHealthCheck === 0) await this.checkHealth();
       }),
-      { numRuns, seed, endOnFailure: true, ...(replay === undefined ? {} : { path: replay }) },
+      { numRuns, seed, endOnFailure: true, path: replay },
     );
-    return { inputs: batches * connections, counts: { ...tally.counts, ...(await this.finish()) } };
+    return {
+      inputs: batches * connections,
+      counts: { ...tally.counts, ...(await this.#verifyAcknowledgedWrites()) },
+    };
   }
 
   /** Throws if a node has exited, hangs, or uses too much memory. */
   async checkHealth(): Promise<void> {
-    for (const id of NODE_IDS) {
-      const { child, output } = defined(this.#processes.nodes.get(id), 'of three');
+    for (const node of this.#nodes) {
+      const { id, child, output } = node;
       const ended = child.exitCode ?? child.signalCode;
       assert.equal(ended, null, `${id} exited with ${ended}: ${output().slice(-2000)}`);
-      const metrics = await (await this.#sendHttpRequest(id, '/metrics')).text();
+      const metrics = await (await this.#sendHttpRequest(node, '/metrics')).text();
       const bytes = Number(/^process_resident_memory_bytes (\d+)/m.exec(metrics)?.[1] ?? NaN);
       this.#memoryBytesMax = Math.max(this.#memoryBytesMax, bytes);
       assert.ok(bytes < MEMORY_BYTES_MAX, `${id} takes ${bytes} bytes of memory`);
@@ -90,18 +97,18 @@ export class LiveCluster implements AsyncDisposable {
   }
 
   /** Stops the writer, and checks that every node has every acknowledged write. */
-  async finish(): Promise<Readonly<Record<string, number>>> {
+  async #verifyAcknowledgedWrites(): Promise<Readonly<Record<string, number>>> {
     this.#end.abort();
     await this.#writer;
     await this.checkHealth();
     const closed = await this.#readRejectionCounters();
     await this.#waitForConvergence();
     for (const [key, value] of this.#acknowledged) {
-      for (const id of NODE_IDS) {
-        const response = await this.#sendHttpRequest(id, `/kv/${key}?consistency=stale`);
+      for (const node of this.#nodes) {
+        const response = await this.#sendHttpRequest(node, `/kv/${key}?consistency=stale`);
         const body: unknown = await response.json();
         const read = typeof body === 'object' && body !== null && 'value' in body && body.value;
-        assert.equal(read, value, `${id} has lost ${key}, which was acknowledged`);
+        assert.equal(read, value, `${node.id} has lost ${key}, which was acknowledged`);
       }
     }
     return {
@@ -122,8 +129,8 @@ export class LiveCluster implements AsyncDisposable {
       const key = `acknowledged-${i}`;
       const body = JSON.stringify({ value: String(i) });
       try {
-        const id = defined(NODE_IDS[i % NODE_IDS.length], 'of three');
-        const response = await this.#sendHttpRequest(id, `/kv/${key}`, { method: 'PUT', body });
+        const node = this.node(i);
+        const response = await this.#sendHttpRequest(node, `/kv/${key}`, { method: 'PUT', body });
         await response.text();
         if (response.status === 200) this.#acknowledged.set(key, String(i));
       } catch {
@@ -133,18 +140,16 @@ export class LiveCluster implements AsyncDisposable {
     }
   }
 
-  async #sendHttpRequest(id: string, target: string, init: RequestInit = {}): Promise<Response> {
-    const { clientPort } = defined(this.#processes.nodes.get(id), 'of three');
+  #sendHttpRequest(node: NodeProcess, target: string, init?: RequestInit): Promise<Response> {
     const headers = this.token === undefined ? {} : { authorization: `Bearer ${this.token}` };
     const signal = AbortSignal.timeout(HANG_TIMEOUT_MS);
-    return fetch(`http://127.0.0.1:${clientPort}${target}`, { ...init, headers, signal });
+    return fetch(`http://127.0.0.1:${node.clientPort}${target}`, { ...init, headers, signal });
   }
 
-  /** Reads the nodes' counters of closed connections and refused clients. */
   async #readRejectionCounters(): Promise<Record<string, number>> {
     const counts: Record<string, number> = {};
-    for (const id of NODE_IDS) {
-      const metrics = await (await this.#sendHttpRequest(id, '/metrics')).text();
+    for (const node of this.#nodes) {
+      const metrics = await (await this.#sendHttpRequest(node, '/metrics')).text();
       const lines =
         /^gong_raft_(peer_connections_closed|clients_refused)_total\{reason="([^"]+)"\} (\d+)$/gm;
       for (const [, what, reason, count] of metrics.matchAll(lines)) {
@@ -159,8 +164,8 @@ export class LiveCluster implements AsyncDisposable {
   async #waitForConvergence(): Promise<void> {
     for (let round = 0; round < 500; round++) {
       const applied = new Set<string>();
-      for (const id of NODE_IDS) {
-        const metrics = await (await this.#sendHttpRequest(id, '/metrics')).text();
+      for (const node of this.#nodes) {
+        const metrics = await (await this.#sendHttpRequest(node, '/metrics')).text();
         const index = (name: string): string | undefined =>
           new RegExp(`^gong_raft_${name}_index (\\d+)`, 'm').exec(metrics)?.[1];
         applied.add(`${index('commit')}/${index('applied')}/${index('log_last')}`);

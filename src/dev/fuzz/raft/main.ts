@@ -33,7 +33,6 @@ function exitWithMessage(code: number, message: string): never {
   process.exit(code);
 }
 
-/** Formats an error with its stack and its causes. */
 function formatErrorChain(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const cause = error.cause === undefined ? '' : `\ncaused by ${formatErrorChain(error.cause)}`;
@@ -53,7 +52,7 @@ for (const name of values.target) {
   log(`${inputs} inputs, --seed ${seed}`);
   const began = performance.now();
   try {
-    const report = await fuzz({ inputs, seed, path: values.path, log });
+    const report = await fuzz({ inputs, seed, path: values.path });
     for (const [what, count] of Object.entries(report.counts)) log(`${count} ${what}`);
     log(`passed ${report.inputs} inputs in ${((performance.now() - began) / 1000).toFixed(0)} s`);
   } catch (error) {

@@ -56,10 +56,7 @@ export function mutate(
     const start = bytes.length === 0 ? 0 : one.at % bytes.length;
     const result = applyMutation(bytes, one, start);
     bytes = result.bytes;
-    touched = {
-      start: Math.min(touched.start, start),
-      end: Math.max(touched.end, result.end),
-    };
+    touched = { start: Math.min(touched.start, start), end: Math.max(touched.end, result.end) };
   }
   return { bytes, touched };
 }

@@ -8,24 +8,10 @@ import { sendOnNewConnection } from './connection.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { forgedMessage } from './forged-messages.ts';
 import { concatBytes, mutate, type Mutation, mutations } from './mutation.ts';
-import type { FuzzTarget } from './target.ts';
+import type { FuzzTarget, GeneratedBy } from './target.ts';
 
 /** A node accepts more connections than this from one peer, so the real peers are not displaced. */
 const CONCURRENT_CONNECTIONS = 3;
-const BATCHES_PER_CHECK = 200;
-
-/**
- * One chunk of a stream: a frame with a valid checksum and any payload, a damaged frame, or raw
- * bytes.
- */
-type StreamChunk =
-  | {
-      readonly type: 'frame' | 'damaged';
-      readonly payload: Uint8Array;
-      readonly mutations: readonly Mutation[];
-    }
-  | { readonly type: 'handshake'; readonly mutations: readonly Mutation[] }
-  | { readonly type: 'raw'; readonly bytes: Uint8Array };
 
 const ASSUMED_RECEIVER_STATE = { term: 3, firstIndex: 1, lastIndex: 9, commitIndex: 8 };
 const payload = fc.oneof(
@@ -37,7 +23,8 @@ const payload = fc.oneof(
 );
 const someMutations = fc.oneof(fc.constant<Mutation[]>([]), mutations);
 
-const chunk: fc.Arbitrary<StreamChunk> = fc.oneof(
+/** A frame with a valid checksum and any payload, a damaged frame, a handshake or raw bytes. */
+const chunk = fc.oneof(
   {
     weight: 5,
     arbitrary: fc.record({ type: fc.constant('frame'), payload, mutations: someMutations }),
@@ -64,7 +51,6 @@ const stream = fc.record({
   hasHandshake: fc.oneof({ weight: 5, arbitrary: fc.constant(true) }, fc.constant(false)),
   chunks: fc.array(chunk, { maxLength: 4 }),
 });
-type FuzzedPeerStream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
 
 /**
  * Sends raw bytes, damaged frames, undecodable messages and bad handshakes to the peer ports.
@@ -72,7 +58,7 @@ type FuzzedPeerStream = typeof stream extends fc.Arbitrary<infer T> ? T : never;
  */
 export const fuzzPeers: FuzzTarget = async (options) => {
   await using cluster = await LiveCluster.start({ hasToken: true });
-  const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerCheck: BATCHES_PER_CHECK };
+  const load = { stream, connections: CONCURRENT_CONNECTIONS, batchesPerHealthCheck: 200 };
   return await cluster.fuzz(options, load, async (one) => {
     const { bytes, what } = encodePeerStream(one, cluster.token ?? '');
     await sendOnNewConnection(cluster.node(one.to).peerPort, bytes, 0);
@@ -81,7 +67,7 @@ export const fuzzPeers: FuzzTarget = async (options) => {
 };
 
 function encodePeerStream(
-  { to, from, handshake, hasHandshake, chunks }: FuzzedPeerStream,
+  { to, from, handshake, hasHandshake, chunks }: GeneratedBy<typeof stream>,
   token: string,
 ): { readonly bytes: Uint8Array; readonly what: string } {
   const ids = ['n1', 'n2', 'n3'];
@@ -106,7 +92,7 @@ function encodePeerStream(
   return { bytes: concatBytes(...parts), what };
 }
 
-function encodeStreamChunk(one: StreamChunk, handshake: Uint8Array): Uint8Array {
+function encodeStreamChunk(one: GeneratedBy<typeof chunk>, handshake: Uint8Array): Uint8Array {
   switch (one.type) {
     case 'frame':
       return encodeFrame('message', mutate(one.payload, one.mutations).bytes);

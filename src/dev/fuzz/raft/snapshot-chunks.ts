@@ -2,7 +2,7 @@ import { ByteReader, ByteWriter } from '../../../lib/bytes.ts';
 import { crc32c } from '../../../lib/crc32c.ts';
 
 /** A chunk of a snapshot file; see `snapshot-format.ts`. */
-export interface SnapshotChunk {
+export interface SnapshotRecord {
   readonly kind: number;
   readonly number: number;
   readonly payload: Uint8Array;
@@ -11,8 +11,8 @@ export interface SnapshotChunk {
 const SNAPSHOT_MAGIC_NUMBER = 0x47534e50;
 
 /** Splits an undamaged snapshot file into its chunks. */
-export function splitChunks(bytes: Uint8Array): readonly SnapshotChunk[] {
-  const chunks: SnapshotChunk[] = [];
+export function decodeSnapshotRecords(bytes: Uint8Array): SnapshotRecord[] {
+  const chunks: SnapshotRecord[] = [];
   const reader = new ByteReader(bytes);
   while (reader.remaining > 0) {
     reader.u32();
@@ -29,7 +29,7 @@ export function splitChunks(bytes: Uint8Array): readonly SnapshotChunk[] {
 }
 
 /** Builds a snapshot file with valid checksums from arbitrary chunks. */
-export function joinChunks(chunks: readonly SnapshotChunk[]): Uint8Array {
+export function encodeSnapshotRecords(chunks: readonly SnapshotRecord[]): Uint8Array {
   const file = new ByteWriter();
   let chain = 0;
   for (const { kind, number, payload } of chunks) {

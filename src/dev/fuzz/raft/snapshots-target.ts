@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { assertNever, defined } from '../../../lib/assert.ts';
 import { logIndex, nodeId, term } from '../../../raft/core/types.ts';
@@ -6,15 +7,17 @@ import { parseSnapshotName, snapshotName } from '../../../raft/driver/snapshot-f
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
 import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
 import { WalDamage } from '../../../raft/driver/wal.ts';
-import { mutate, type Mutation, mutations } from './mutation.ts';
-import { joinChunks, splitChunks } from './snapshot-chunks.ts';
-import { type FuzzTarget, OutcomeTally } from './target.ts';
+import { mutate, mutations } from './mutation.ts';
+import {
+  decodeSnapshotRecords,
+  encodeSnapshotRecords,
+  type SnapshotRecord,
+} from './snapshot-chunks.ts';
+import { type FuzzTarget, type GeneratedBy, OutcomeTally } from './target.ts';
 
 const FUZZED_NODE_ID = nodeId('n1');
 const KEY_COUNT = 10;
-/**
- * For each data directory: the number of writes, and the log entries retained behind a snapshot.
- */
+/** For each data directory: the number of writes, and the entries retained before a snapshot. */
 const DATA_DIRECTORY_SPECS = [
   { writes: 25, trailing: 7 },
   { writes: 41, trailing: 1000 },
@@ -23,24 +26,11 @@ const DATA_DIRECTORY_SPECS = [
   { writes: 120, trailing: 7 },
 ];
 
-type SnapshotDamage =
-  | { readonly type: 'bytes'; readonly file: number; readonly mutations: readonly Mutation[] }
-  /** The content of a chunk changes, but every checksum is valid. */
-  | {
-      readonly type: 'forge';
-      readonly file: number;
-      readonly chunk: number;
-      readonly mutations: readonly Mutation[];
-    }
-  | { readonly type: 'drop-piece' | 'swap-pieces'; readonly file: number; readonly chunk: number }
-  | { readonly type: 'remove'; readonly file: number }
-  | { readonly type: 'rename' | 'copy'; readonly file: number; readonly delta: number }
-  | { readonly type: 'garbage'; readonly delta: number; readonly bytes: Uint8Array };
-
 const nat = fc.nat({ max: 1000 });
 const delta = fc.integer({ min: -30, max: 30 });
-const damage: fc.Arbitrary<SnapshotDamage> = fc.oneof(
+const damage = fc.oneof(
   { weight: 6, arbitrary: fc.record({ type: fc.constant('bytes'), file: nat, mutations }) },
+  // The content of a chunk changes, but every checksum is valid.
   {
     weight: 5,
     arbitrary: fc.record({ type: fc.constant('forge'), file: nat, chunk: nat, mutations }),
@@ -51,55 +41,50 @@ const damage: fc.Arbitrary<SnapshotDamage> = fc.oneof(
   fc.record({ type: fc.constant('garbage'), delta, bytes: fc.uint8Array({ maxLength: 300 }) }),
 );
 
+type SnapshotDamage = GeneratedBy<typeof damage>;
+
 const input = fc.record({
   node: fc.nat({ max: DATA_DIRECTORY_SPECS.length - 1 }),
   damage: fc.array(damage, { minLength: 1, maxLength: 3 }),
 });
 
 /** The files of a stopped node, and the writes that it had acknowledged. */
-interface StoredNode {
+interface DataDirectory {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly values: ReadonlyMap<string, string>;
 }
 
 /** Damages the snapshots of a node that acknowledged writes, and starts it again. */
-export const fuzzSnapshots: FuzzTarget = async ({ inputs, seed, path }) => {
+export const fuzzSnapshots: FuzzTarget = async ({ inputs, seed, path = '' }) => {
   const tally = new OutcomeTally();
-  const stored = await Promise.all(DATA_DIRECTORY_SPECS.map(buildStoredNode));
+  const stored = await Promise.all(
+    DATA_DIRECTORY_SPECS.map(({ writes, trailing }) => populateDataDirectory(writes, trailing)),
+  );
   await fc.assert(
     fc.asyncProperty(input, async ({ node, damage: list }) => {
-      const before = defined(stored[node], 'one for each');
+      const before = defined(stored[node], 'each spec must have a stored node');
       tally.add(await restartAndVerifyNode(before, applyDamage(before.files, list)));
     }),
-    { numRuns: inputs, seed, ...(path === undefined ? {} : { path }) },
+    { numRuns: inputs, seed, path },
   );
   return { inputs, counts: tally.counts };
 };
 
-function createTestDrivers(
-  trailing: number,
-  onDamages: (damages: readonly string[]) => void,
-): TestDrivers {
+/** @param damages - collects the corrupt snapshots that a node reports at startup */
+function createTestDrivers(trailing: number, damages: string[] = []): TestDrivers {
   return new TestDrivers(1, 'always', {
     snapshots: { threshold: 20, trailing, sliceBytes: 64 },
     segmentBytesMax: 600,
     observer: () => ({
-      restored() {},
-      stepped() {},
-      written() {},
-      applied() {},
       snapshot(event) {
-        if (event.type === 'restored') onDamages(event.damages);
+        if (event.type === 'restored') damages.push(...event.damages);
       },
     }),
   });
 }
 
-async function buildStoredNode({
-  writes,
-  trailing,
-}: (typeof DATA_DIRECTORY_SPECS)[number]): Promise<StoredNode> {
-  const nodes = createTestDrivers(trailing, () => {});
+async function populateDataDirectory(writes: number, trailing: number): Promise<DataDirectory> {
+  const nodes = createTestDrivers(trailing);
   await nodes.startAll();
   await nodes.elect();
   const values = new Map<string, string>();
@@ -115,7 +100,7 @@ async function buildStoredNode({
   }
   await nodes.runUntil(() => !nodes.driver(FUZZED_NODE_ID).status().snapshot.isTaking);
   nodes.driver(FUZZED_NODE_ID).stop();
-  const disk = defined(nodes.disks.get(FUZZED_NODE_ID), 'it has one');
+  const disk = defined(nodes.disks.get(FUZZED_NODE_ID), 'the node must have a disk');
   const files = new Map([...disk.files].map(([name, { bytes }]) => [name, bytes]));
   assert.ok([...files.keys()].some((name) => parseSnapshotName(name) !== undefined));
   return { files, values };
@@ -123,9 +108,7 @@ async function buildStoredNode({
 
 interface DamagedFiles {
   readonly files: ReadonlyMap<string, Uint8Array>;
-  /**
-   * Whether a snapshot was changed with valid checksums, so that the node cannot detect the damage.
-   */
+  /** Whether a snapshot was changed with valid checksums, which the node cannot detect. */
   readonly isForged: boolean;
 }
 
@@ -162,7 +145,7 @@ function damageFile(
     case 'rename':
     case 'copy': {
       if (one.type === 'rename') files.delete(name);
-      const last = defined(parseSnapshotName(name), 'it is a snapshot');
+      const last = defined(parseSnapshotName(name), 'only snapshot files are damaged');
       files.set(snapshotFileNameAt(last.index + one.delta, last.term), bytes);
       return false;
     }
@@ -181,7 +164,7 @@ function forgeSnapshotFile(
   bytes: Uint8Array,
   one: Extract<SnapshotDamage, { readonly type: 'forge' | 'drop-piece' | 'swap-pieces' }>,
 ): boolean {
-  const chunks = readValidChunks(bytes);
+  const chunks = tryDecodeRecords(bytes);
   const at = one.chunk % Math.max(1, chunks.length);
   const chunk = chunks[at];
   // Earlier damage left no valid chunk to forge.
@@ -190,13 +173,13 @@ function forgeSnapshotFile(
     chunks[at] = { ...chunk, payload: mutate(chunk.payload, one.mutations).bytes };
   } else if (one.type === 'drop-piece') chunks.splice(at, 1);
   else chunks.push(...chunks.splice(at, 1));
-  files.set(name, joinChunks(chunks));
+  files.set(name, encodeSnapshotRecords(chunks));
   return true;
 }
 
-function readValidChunks(bytes: Uint8Array): ReturnType<typeof splitChunks>[number][] {
+function tryDecodeRecords(bytes: Uint8Array): SnapshotRecord[] {
   try {
-    return [...splitChunks(bytes)];
+    return decodeSnapshotRecords(bytes);
   } catch {
     return [];
   }
@@ -208,13 +191,11 @@ function snapshotFileNameAt(index: number, at = 1): string {
 
 /** Restarts the node on the damaged files, checks its data, and returns the kind of outcome. */
 async function restartAndVerifyNode(
-  { files, values }: StoredNode,
+  { files, values }: DataDirectory,
   harmed: DamagedFiles,
 ): Promise<string> {
-  let damages: readonly string[] = [];
-  const nodes = createTestDrivers(1000, (found) => {
-    damages = found;
-  });
+  const damages: string[] = [];
+  const nodes = createTestDrivers(1000, damages);
   const disk = new MemoryDisk();
   for (const [name, bytes] of harmed.files) disk.append(name, bytes);
   nodes.disks.set(FUZZED_NODE_ID, disk);
@@ -236,13 +217,11 @@ async function restartAndVerifyNode(
     });
     assert.equal(answer?.type === 'ok' && answer.value, value, `${key} was acknowledged`);
   }
-  const isSame = [...files].every(([name, bytes]) => areBytesEqual(bytes, harmed.files.get(name)));
+  const isSame = [...files].every(([name, bytes]) =>
+    isDeepStrictEqual(bytes, harmed.files.get(name)),
+  );
   if (isSame) return damages.length > 0 ? 'served, and reported other damage' : 'not affected';
   return damages.length > 0
     ? 'served from another snapshot, the damage reported'
     : 'served from the log alone';
-}
-
-function areBytesEqual(a: Uint8Array, b: Uint8Array | undefined): boolean {
-  return b !== undefined && Buffer.compare(a, b) === 0;
 }

@@ -1,10 +1,12 @@
+import type fc from 'fast-check';
+
+export type GeneratedBy<A> = A extends fc.Arbitrary<infer T> ? T : never;
+
 export interface FuzzOptions {
-  /** The number of inputs to generate. */
   readonly inputs: number;
   readonly seed: number;
   /** The fast-check path of a failure to reproduce. */
   readonly path?: string | undefined;
-  readonly log: (line: string) => void;
 }
 
 export interface FuzzReport {

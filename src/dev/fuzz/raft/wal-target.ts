@@ -6,43 +6,34 @@ import { type Entry, logIndex, nodeId, term } from '../../../raft/core/types.ts'
 import { TestDrivers } from '../../../raft/driver/testing/drivers.ts';
 import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
 import { Wal, WalDamage, type WalRecords } from '../../../raft/driver/wal.ts';
-import { encodeBatch, readLog, type StoredBatch } from '../../../raft/driver/wal-segments.ts';
+import {
+  encodeBatch,
+  readLog,
+  segmentName,
+  type StoredBatch,
+} from '../../../raft/driver/wal-segments.ts';
 import { encodeStamped } from '../../../raft/kv/stamped-command.ts';
-import { mutate, type Mutation, mutations } from './mutation.ts';
-import { type FuzzTarget, OutcomeTally } from './target.ts';
+import { concatBytes, mutate, mutations } from './mutation.ts';
+import { type FuzzTarget, type GeneratedBy, OutcomeTally } from './target.ts';
 
 const FUZZED_NODE_ID = nodeId('n1');
 
 /** One acknowledged write to the WAL. */
-interface WalWriteStep {
-  /** The term increase and the size of each appended entry. */
-  readonly entries: readonly { readonly termDelta: number; readonly size: number }[];
-  /** The number of entries at the end of the log that the write replaces. */
-  readonly replaces: number;
-  readonly vote: boolean;
-}
-
-const step: fc.Arbitrary<WalWriteStep> = fc.record({
+const step = fc.record({
+  // The term increase and the size of each appended entry.
   entries: fc.array(fc.record({ termDelta: fc.nat({ max: 1 }), size: fc.nat({ max: 40 }) }), {
     maxLength: 4,
   }),
+  // The number of entries at the end of the log that the write replaces.
   replaces: fc.oneof({ weight: 3, arbitrary: fc.constant(0) }, fc.nat({ max: 3 })),
   vote: fc.boolean(),
 });
 
-/** Damage to one file, or a change to one batch that leaves its checksums valid. */
-type WalDamageSpec =
-  | { readonly type: 'bytes'; readonly file: number; readonly mutations: readonly Mutation[] }
-  | { readonly type: 'payload'; readonly batch: number; readonly mutations: readonly Mutation[] }
-  | { readonly type: 'number'; readonly batch: number; readonly delta: number }
-  | { readonly type: 'remove'; readonly file: number }
-  | { readonly type: 'rename'; readonly file: number; readonly delta: number }
-  | { readonly type: 'garbage'; readonly bytes: Uint8Array };
-
 const nat = fc.nat({ max: 1000 });
 const delta = fc.constantFrom(-2, -1, 1, 2, 1000, 2 ** 40);
 
-const damage: fc.Arbitrary<WalDamageSpec> = fc.oneof(
+/** Damage to one file, or a change to one batch that leaves its checksums valid. */
+const damage = fc.oneof(
   { weight: 6, arbitrary: fc.record({ type: fc.constant('bytes'), file: nat, mutations }) },
   { weight: 4, arbitrary: fc.record({ type: fc.constant('payload'), batch: nat, mutations }) },
   fc.record({ type: fc.constant('number'), batch: nat, delta }),
@@ -51,6 +42,9 @@ const damage: fc.Arbitrary<WalDamageSpec> = fc.oneof(
   fc.record({ type: fc.constant('garbage'), bytes: fc.uint8Array({ maxLength: 200 }) }),
 );
 
+type WalWriteStep = GeneratedBy<typeof step>;
+type WalDamageSpec = GeneratedBy<typeof damage>;
+
 const input = fc.record({
   steps: fc.array(step, { minLength: 1, maxLength: 12 }),
   segmentBytesMax: fc.constantFrom(1, 200, 1000, 1_000_000),
@@ -58,7 +52,7 @@ const input = fc.record({
 });
 
 /** Damages the directory of a node that acknowledged writes, and starts it again. */
-export const fuzzWal: FuzzTarget = async ({ inputs, seed, path }) => {
+export const fuzzWal: FuzzTarget = async ({ inputs, seed, path = '' }) => {
   const tally = new OutcomeTally();
   await fc.assert(
     fc.asyncProperty(input, async ({ steps, segmentBytesMax, damage: list }) => {
@@ -66,7 +60,7 @@ export const fuzzWal: FuzzTarget = async ({ inputs, seed, path }) => {
       const harmed = applyDamage(stored.disk, list);
       tally.add(await restartAndVerifyNode(stored.states, harmed));
     }),
-    { numRuns: inputs, seed, ...(path === undefined ? {} : { path }) },
+    { numRuns: inputs, seed, path },
   );
   return { inputs, counts: tally.counts };
 };
@@ -90,11 +84,9 @@ async function writeStepsToWal(
   });
   const states: RestoredState[] = [restored];
   for (const one of steps) {
-    const last = defined(states.at(-1), 'there is always one');
+    const last = defined(states.at(-1), 'the initial state must be recorded');
     const records = buildRecords(one, last);
-    const { promise, resolve } = Promise.withResolvers<void>();
-    wal.persist(records, resolve);
-    await promise;
+    await new Promise<void>((resolve) => wal.persist(records, resolve));
     states.push(stateAfterRecords(last, records));
   }
   return { disk, states };
@@ -132,9 +124,7 @@ interface DamagedDisk {
   readonly disk: MemoryDisk;
   /** The numbers of the batches whose bytes may have changed. */
   readonly touched: ReadonlySet<number>;
-  /**
-   * Whether a batch was changed with valid checksums, so that the node cannot detect the damage.
-   */
+  /** Whether a batch was changed with valid checksums, which the node cannot detect. */
   readonly isForged: boolean;
 }
 
@@ -145,9 +135,9 @@ function applyDamage(original: MemoryDisk, list: readonly WalDamageSpec[]): Dama
   let isForged = false;
   for (const one of list) {
     if (one.type === 'bytes') damageBytes(files, batches, one, touched);
-    else if (one.type === 'garbage') files.set(segmentNameOf(batches.length + 5), one.bytes);
+    else if (one.type === 'garbage') files.set(segmentName(batches.length + 5), one.bytes);
     else if (one.type === 'remove' || one.type === 'rename')
-      damageFileName(files, batches, one, touched);
+      removeOrRenameFile(files, batches, one, touched);
     else {
       isForged = true;
       forgeWalBatch(files, batches, one);
@@ -158,12 +148,8 @@ function applyDamage(original: MemoryDisk, list: readonly WalDamageSpec[]): Dama
   return { disk, touched, isForged };
 }
 
-function segmentNameOf(number: number): string {
-  return `wal-${String(Math.max(0, number)).padStart(16, '0')}.log`;
-}
-
-function fileAt(files: ReadonlyMap<string, Uint8Array>, index: number): [string, Uint8Array] {
-  return defined([...files][index % Math.max(1, files.size)], 'a log has a file');
+function pickFile(files: ReadonlyMap<string, Uint8Array>, index: number): [string, Uint8Array] {
+  return defined([...files][index % Math.max(1, files.size)], 'the WAL must have a file');
 }
 
 function damageBytes(
@@ -173,7 +159,7 @@ function damageBytes(
   touched: Set<number>,
 ): void {
   if (files.size === 0) return;
-  const [name, bytes] = fileAt(files, one.file);
+  const [name, bytes] = pickFile(files, one.file);
   const result = mutate(bytes, one.mutations);
   files.set(name, result.bytes);
   for (const batch of batches) {
@@ -182,20 +168,19 @@ function damageBytes(
   }
 }
 
-function damageFileName(
+function removeOrRenameFile(
   files: Map<string, Uint8Array>,
   batches: readonly StoredBatch[],
   one: Extract<WalDamageSpec, { readonly type: 'remove' | 'rename' }>,
   touched: Set<number>,
 ): void {
   if (files.size === 0) return;
-  const [name, bytes] = fileAt(files, one.file);
+  const [name, bytes] = pickFile(files, one.file);
   for (const batch of batches) if (batch.file.name === name) touched.add(batch.number);
   files.delete(name);
   if (one.type !== 'rename') return;
-  const other = segmentNameOf(
-    (batches.find(({ file }) => file.name === name)?.number ?? 1) + one.delta,
-  );
+  const first = batches.find(({ file }) => file.name === name)?.number ?? 1;
+  const other = segmentName(Math.max(0, first + one.delta));
   // The rename also destroys any file that had the new name.
   for (const batch of batches) if (batch.file.name === other) touched.add(batch.number);
   files.set(other, bytes);
@@ -206,7 +191,7 @@ function forgeWalBatch(
   batches: readonly StoredBatch[],
   one: Extract<WalDamageSpec, { readonly type: 'payload' | 'number' }>,
 ): void {
-  const batch = defined(batches[one.batch % batches.length], 'a log has a batch');
+  const batch = defined(batches[one.batch % batches.length], 'the WAL must have a batch');
   const bytes = files.get(batch.file.name);
   // Earlier damage has removed the batch.
   if (bytes === undefined || bytes.length < batch.end) return;
@@ -214,10 +199,8 @@ function forgeWalBatch(
     one.type === 'payload' ? mutate(batch.payload, one.mutations).bytes : batch.payload;
   const number = batch.number + (one.type === 'number' ? one.delta : 0);
   const forged = encodeBatch(Math.max(0, number), (writer) => writer.raw(payload), batch);
-  files.set(
-    batch.file.name,
-    new Uint8Array(Buffer.concat([bytes.subarray(0, batch.at), forged, bytes.subarray(batch.end)])),
-  );
+  const [before, after] = [bytes.subarray(0, batch.at), bytes.subarray(batch.end)];
+  files.set(batch.file.name, concatBytes(before, forged, after));
 }
 
 /** Restarts the node on the damaged WAL, checks its state, and returns the kind of outcome. */
@@ -227,13 +210,7 @@ async function restartAndVerifyNode(
 ): Promise<string> {
   const restoredStates: RestoredState[] = [];
   const drivers = new TestDrivers(1, 'always', {
-    observer: () => ({
-      restored: (restored) => void restoredStates.push(restored),
-      stepped() {},
-      written() {},
-      applied() {},
-      snapshot() {},
-    }),
+    observer: () => ({ restored: (restored) => void restoredStates.push(restored) }),
   });
   drivers.disks.set(FUZZED_NODE_ID, disk);
   try {
