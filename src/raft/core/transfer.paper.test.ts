@@ -173,7 +173,7 @@ test('a transfer to the leader itself succeeds; one to a non-voter, on a followe
   network.step(target, transfer(other));
   expect(ends.slice(1)).toEqual([
     { id: 1, type: 'refused', why: 'n9 is no voter' },
-    { id: 1, type: 'refused', why: 'this node does not lead' },
+    { id: 1, type: 'refused', why: 'this node is not the leader' },
   ]);
   expect(leader.ready.transferee).toBeUndefined();
   network.step(leader.id, transfer(target), { ...transfer(other), id: 2 } as Input);
@@ -207,12 +207,12 @@ test('a transfer fails if the leader loses its quorum (thesis §3.10, §6.2)', (
   core.step(transfer(nodeId('n2')));
   expect(core.advance(ELECTION_NS.minNs / 2)).toMatchObject({ role: 'follower', transfers: [] });
   expect(core.advance(ELECTION_NS.minNs / 2).transfers).toEqual([
-    { id: 1, type: 'refused', why: 'this node does not lead any more' },
+    { id: 1, type: 'refused', why: 'this node is no longer the leader' },
   ]);
 });
 
 test('a transfer without a target fails if no other voter was seen within an election timeout (thesis §3.10)', () => {
-  const refused = [{ id: 1, type: 'refused', why: 'no other voter is heard' }];
+  const refused = [{ id: 1, type: 'refused', why: 'no other voter is responding to the leader' }];
   const core = new SingleCore({}, { checkQuorum: false });
   core.winElection();
   core.nowNs += ELECTION_NS.minNs;

@@ -16,14 +16,14 @@ export function onTransferRequest(
   const refuse = (why: string): void => {
     state.out.transfers.push({ id, type: 'refused', why });
   };
-  if (state.role !== 'leader') return refuse('this node does not lead');
+  if (state.role !== 'leader') return refuse('this node is not the leader');
   const to = requestedTarget ?? mostUpToDateVoter(state);
-  if (to === undefined) return refuse('no other voter is heard');
+  if (to === undefined) return refuse('no other voter is responding to the leader');
   if (to === state.config.id) {
     return void state.out.transfers.push({ id, type: 'done', leader: to });
   }
-  if (!isVoter(currentConfiguration(state), to)) return refuse(`${to} is no voter`);
-  if (state.transfer !== undefined) return refuse('another transfer is under way');
+  if (!isVoter(currentConfiguration(state), to)) return refuse(`${to} is not a voter`);
+  if (state.transfer !== undefined) return refuse('another leadership transfer is in progress');
   state.transfer = {
     id,
     to,
@@ -86,12 +86,12 @@ function transferOutcome(
   if (!leads && leader === to) return { id, type: 'done', leader };
   if (!leads && leader !== undefined) return { id, type: 'refused', why: `${leader} was elected` };
   if (leads && !isVoter(currentConfiguration(state), to)) {
-    return { id, type: 'refused', why: `${to} is no voter any more` };
+    return { id, type: 'refused', why: `${to} is no longer a voter` };
   }
   if (state.nowNs < deadlineNs) return undefined;
   if (timeoutNowSent)
-    return { id, type: 'unknown', why: `${to} was asked to stand, and is not heard of` };
-  const why = leads ? `${to} was not up to date in time` : 'this node does not lead any more';
+    return { id, type: 'unknown', why: `${to} received a request to start an election, but has not become leader` };
+  const why = leads ? `${to} did not catch up with the log before the transfer timed out` : 'this node is no longer the leader';
   return { id, type: 'refused', why };
 }
 

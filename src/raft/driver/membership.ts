@@ -49,15 +49,15 @@ export function membersStatus(ready: {
 }
 
 export const CHANGE_REJECTION_MESSAGES: Readonly<Record<MembershipChangeRefusal, string>> = {
-  'not-leader': 'this node does not lead',
-  'change-under-way': 'another change of the membership is under way',
+  'not-leader': 'this node is not the leader',
+  'change-under-way': 'another membership change is in progress',
   'too-early': 'this leader has committed nothing in its term yet',
-  'bad-voters': 'the voters are none, or one of them is named twice',
-  behind: 'the new members did not catch up in time; the voters stay as they are',
+  'bad-voters': 'the list of voters is empty or contains a duplicate',
+  behind: 'the new members did not catch up in time; the voters are unchanged',
   unheard:
-    'a majority of the new voters does not answer, and could decide nothing; the voters stay as they are',
+    'a majority of the new voters is not responding; the voters are unchanged',
   'leadership-lost':
-    'this node leads no more, and the change had not begun; the voters stay as they are',
+    'this node lost leadership before the membership change began; the voters are unchanged',
 };
 
 export function writeMembershipChange(

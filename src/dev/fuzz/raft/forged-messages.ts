@@ -226,7 +226,7 @@ const wholeSnapshots: fc.Arbitrary<ForgedMessage> = fc
       const last = positionOf(known);
       const writer = new SnapshotWriter();
       const chunks = [writer.encodeHeader({ clusterId: 'test', last, configuration: members })];
-      for (const row of rows) chunks.push(writer.encodeStatePrefix(row));
+      for (const row of rows) chunks.push(writer.encodeStatePrefix(row), row);
       chunks.push(writer.encodeEnd());
       const bytes = concatBytes(...chunks);
       const offset = isWhole ? 0 : Math.floor(bytes.length / 2);
