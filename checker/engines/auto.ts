@@ -16,10 +16,8 @@ import type { Table } from '../history/table.ts';
 import type { Budget, EngineName } from '../verdict.ts';
 import type { EngineDecision, Engine } from './decision.ts';
 
-export type { EngineDecision } from './decision.ts';
-
-/** The engines for special classes of histories, in the order in which they are tried. */
-export const SPECIALISED_ENGINES: readonly Engine[] = [
+/** The specialised engines in the order in which they are tried, then the general search. */
+const ENGINES_BY_PRIORITY: readonly Engine[] = [
   lawsEngine,
   zonesEngine,
   setEngine,
@@ -31,10 +29,11 @@ export const SPECIALISED_ENGINES: readonly Engine[] = [
   counterEngine,
   idsEngine,
   revisionsEngine,
+  wglEngine,
 ];
 
 export const ENGINES: ReadonlyMap<EngineName, Engine> = new Map<EngineName, Engine>([
-  ...[...SPECIALISED_ENGINES, wglEngine].map((engine) => [engine.name, engine] as const),
+  ...ENGINES_BY_PRIORITY.map((engine) => [engine.name, engine] as const),
   // `frontier` is the name of an earlier general search. It remains as an alias for `wgl`.
   ['frontier', wglEngine],
 ]);
@@ -53,7 +52,7 @@ export function* decideWithBestEngine(
   forced?: EngineName,
 ): Generator<Slice, EngineDecision> {
   const forcedEngine = forced === undefined ? undefined : ENGINES.get(forced);
-  const engines = forcedEngine === undefined ? [...SPECIALISED_ENGINES, wglEngine] : [forcedEngine];
+  const engines = forcedEngine === undefined ? ENGINES_BY_PRIORITY : [forcedEngine];
   for (const engine of engines) {
     const decide = engine.prepare(table, model);
     if (decide === undefined) continue;

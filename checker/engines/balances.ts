@@ -23,7 +23,7 @@ export function findBalanceViolation(
   result: BankReadResult,
   known: BankReadResult | undefined,
 ): BalanceViolation | undefined {
-  const sum = totalBalance(result);
+  const sum = sumBalances(result);
   if (typeof result !== 'number') {
     const names = result.map(accountName);
     const others = typeof known === 'object' ? known.map(accountName) : names;
@@ -33,17 +33,13 @@ export function findBalanceViolation(
       return { type: 'accounts', account, isNew: gone === undefined };
     }
   }
-  const expected = known === undefined ? sum : totalBalance(known);
+  const expected = known === undefined ? sum : sumBalances(known);
   if (sum !== expected) return { type: 'total', sum, expected };
   if (typeof result === 'number' || model.name === overdraftBank.name) return undefined;
   const negative = result.find((each) => Number(listOf(each)[1]) < 0);
   if (negative === undefined) return undefined;
   const [account = null, balance = null] = listOf(negative);
   return { type: 'overdrawn', account, balance };
-}
-
-function totalBalance(result: BankReadResult): number {
-  return typeof result === 'number' ? result : sumBalances(result);
 }
 
 function accountName(account: Json): Json {

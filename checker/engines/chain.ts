@@ -1,7 +1,9 @@
 import { NEVER, type Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
+import type { Decision } from './decision.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
+import { unknownDecision } from './wgl/slots.ts';
 
 /** The number of events between two deadline checks: a few milliseconds of work. */
 const EVENTS_PER_SLICE = 1 << 16;
@@ -21,12 +23,6 @@ export interface StateChain {
   /** The state that each read expects, or NaN if the read accepts every state. */
   readonly expectedState: Float64Array;
 }
-
-export type ChainWalkResult =
-  | { readonly type: 'order'; readonly order: Int32Array }
-  /** The operation that completes at `rank` cannot be linearized. `position` steps were taken. */
-  | { readonly type: 'stuck'; readonly rank: number; readonly position: number }
-  | { readonly type: 'late' };
 
 /**
  * Decides whether a history matches a known chain of states. The walk visits the events in order
@@ -51,23 +47,33 @@ export type ChainWalkResult =
  * completion has no legal order either.
  *
  * The running time is linear if few operations are pending at once.
+ *
+ * @param refutingRank - returns the end of a refuted prefix, given the rank of the failing completion
+ *   and the number of steps taken. The prefix must include the results that determined the steps.
  */
 export function* walkStateChain(
   table: Table,
   chain: StateChain,
   budget: Budget,
-): Generator<Slice, ChainWalkResult> {
+  refutingRank: (rank: number, position: number) => number,
+): Generator<Slice, Decision> {
   const walk = new StateChainWalker(table, chain);
   const { events } = table;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
     if ((event & 1) === 0) walk.invoke(event >>> 1);
-    else if (!walk.complete(event >>> 1)) return { type: 'stuck', rank, position: walk.position };
+    else if (!walk.complete(event >>> 1)) {
+      return {
+        type: 'not-linearizable',
+        byRank: refutingRank(rank, walk.position),
+        conflict: undefined,
+      };
+    }
     if ((rank + 1) % EVENTS_PER_SLICE !== 0) continue;
-    if (budget.now() >= budget.deadlineNs) return { type: 'late' };
+    if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
     yield 'running';
   }
-  return { type: 'order', order: walk.order };
+  return { type: 'linearizable', order: walk.order };
 }
 
 class StateChainWalker {
@@ -153,7 +159,7 @@ class StateChainWalker {
     if (!this.#linearizeMutation(mutationClass)) return false;
     this.#position++;
     this.#state = this.#chain.stateAfter[this.#position] as number;
-    this.#linearizeReads();
+    this.#linearizeMatchingReads();
     return true;
   }
 
@@ -194,8 +200,7 @@ class StateChainWalker {
     return root;
   }
 
-  /** Linearizes all pending reads that match the current state. */
-  #linearizeReads(): void {
+  #linearizeMatchingReads(): void {
     const first = this.#reads.get(this.#state);
     if (first === undefined) return;
     this.#reads.delete(this.#state);

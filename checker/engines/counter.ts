@@ -1,4 +1,3 @@
-import { assertNever } from '../assert.ts';
 import { NEVER, type Table } from '../history/table.ts';
 import { walkStateChain, type StateChain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
@@ -33,27 +32,15 @@ export const counterEngine: Engine = {
     if (model.structure !== 'counter' && model.structure !== 'grow-counter') return undefined;
     const amounts = collectIncrements(table);
     const returnsSum = table.columns.f.includes(table.columns.functions.indexOf('incr'));
-    if (!(returnsSum ? areIncrementsEqual(amounts) : isAmountOrderFixed(table, amounts)))
+    if (!(returnsSum ? areNonzeroAmountsEqual(amounts) : areOverlappingAddsEqual(table, amounts)))
       return undefined;
     return function* (budget): Generator<'running', Decision> {
       if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
-      const chain = returnsSum ? buildIncrChain(table, amounts) : buildStateChain(table, amounts);
+      const chain = returnsSum ? buildIncrChain(table, amounts) : buildSumChain(table, amounts);
       if ('conflict' in chain) return refutationFromConflict(table, chain.conflict);
-      const result = yield* walkStateChain(table, chain, budget);
-      switch (result.type) {
-        case 'order':
-          return { type: 'linearizable', order: result.order };
-        case 'stuck':
-          return {
-            type: 'not-linearizable',
-            byRank: returnsSum ? findRefutingRank(table, chain, result) : result.rank,
-            conflict: undefined,
-          };
-        case 'late':
-          return unknownDecision('time');
-        default:
-          return assertNever(result);
-      }
+      return yield* walkStateChain(table, chain, budget, (rank, position) =>
+        returnsSum ? findRefutingRank(table, chain, rank, position) : rank,
+      );
     };
   },
 };
@@ -70,14 +57,12 @@ function collectIncrements(table: Table): Float64Array {
   return amounts;
 }
 
-/** Returns true if all nonzero amounts are equal. */
-function areIncrementsEqual(amounts: Float64Array): boolean {
+function areNonzeroAmountsEqual(amounts: Float64Array): boolean {
   const size = amounts.find((amount) => amount !== 0);
   return amounts.every((amount) => amount === 0 || amount === size);
 }
 
-/** Returns true if overlapping adds always add the same amount. */
-function isAmountOrderFixed(table: Table, amounts: Float64Array): boolean {
+function areOverlappingAddsEqual(table: Table, amounts: Float64Array): boolean {
   let pending = 0;
   let size = 0;
   for (const event of table.events) {
@@ -94,7 +79,7 @@ function isAmountOrderFixed(table: Table, amounts: Float64Array): boolean {
   return true;
 }
 
-function buildStateChain(table: Table, amounts: Float64Array): StateChain {
+function buildSumChain(table: Table, amounts: Float64Array): StateChain {
   const { columns, size } = table;
   const classes = new Map<number, number>();
   const classOf = new Int32Array(size).fill(NONE);
@@ -172,7 +157,8 @@ function buildIncrChain(
 function findRefutingRank(
   table: Table,
   { classOf, steps }: StateChain,
-  { rank, position }: { readonly rank: number; readonly position: number },
+  rank: number,
+  position: number,
 ): number {
   const isNeeded = new Set(steps.subarray(0, position + 1));
   let byRank = rank;

@@ -60,7 +60,7 @@ test('RangeMinimumTree finds the same range minima as a linear scan', () => {
           for (let i = begin; i < end; i++) array[i] = (array[i] ?? 0) + amount;
         }
         const least = Math.min(...array);
-        expect(sentinelToInfinity(tree.least)).toBe(least);
+        expect(sentinelToInfinity(tree.minimum)).toBe(least);
         const first = least === Infinity ? 0 : tree.indexOfMinimum();
         expect(first).toBe(least === Infinity ? 0 : array.indexOf(least));
         const beyond = Math.min(end + 1, array.length);

@@ -2,6 +2,7 @@ import type { Table } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
 import type { Decision, Engine } from './decision.ts';
 import { Numbering } from './numbering.ts';
+import { rowsCompletedBefore } from './wgl/problem.ts';
 import { unknownDecision, fitsMemoryBudget } from './wgl/slots.ts';
 
 /**
@@ -41,14 +42,4 @@ function decideUniqueIds(table: Table): Decision {
     return { type: 'not-linearizable', byRank: rank, conflict, orderBefore };
   }
   return { type: 'linearizable', order: rowsCompletedBefore(table, events.length) };
-}
-
-/** Returns the operations that completed before the rank `end`, in invocation order. */
-function rowsCompletedBefore(table: Table, end: number): Int32Array {
-  const rows = new Int32Array(table.completed);
-  let next = 0;
-  for (let row = 0; row < table.size; row++) {
-    if ((table.return[row] as number) < end) rows[next++] = row;
-  }
-  return rows.subarray(0, next);
 }

@@ -1,5 +1,6 @@
 import { Cursor, type Table } from '../history/table.ts';
 import { leaseLock } from '../models/lease-lock.ts';
+import type { Model } from '../models/model.ts';
 import { txnKv } from '../models/txn-kv.ts';
 import { findInconsistentBankReads } from './balances.ts';
 import type { Engine } from './decision.ts';
@@ -15,14 +16,7 @@ import { findWrongTotalRead } from './totals.ts';
 export const lawsEngine: Engine = {
   name: 'laws',
   prepare(table, model) {
-    const broken =
-      model.name === txnKv.name
-        ? findWrongTotalRead(table)
-        : model.name === leaseLock.name
-          ? findMisorderedTokens(table)
-          : model.structure === 'bank'
-            ? findInconsistentBankReads(table, model)
-            : undefined;
+    const broken = findInvariantViolation(table, model);
     if (broken === undefined) return undefined;
     // oxlint-disable-next-line require-yield -- the result is known already
     return function* () {
@@ -30,6 +24,12 @@ export const lawsEngine: Engine = {
     };
   },
 };
+
+function findInvariantViolation(table: Table, model: Model): readonly number[] | undefined {
+  if (model.name === txnKv.name) return findWrongTotalRead(table);
+  if (model.name === leaseLock.name) return findMisorderedTokens(table);
+  return model.structure === 'bank' ? findInconsistentBankReads(table, model) : undefined;
+}
 
 /**
  * Finds two acquires whose fencing tokens are equal or contradict their real-time order.

@@ -1,7 +1,6 @@
-import { assertNever } from '../assert.ts';
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
-import { walkStateChain } from './chain.ts';
+import { walkStateChain, type StateChain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
 import { indexCollection, type CollectionIndex, type CollectionReadResult } from './elements.ts';
 import { NONE } from './numbering.ts';
@@ -61,7 +60,10 @@ function* decideListHistory(table: Table, budget: Budget): Generator<Slice, Deci
   // The read returned an element more often than it was appended.
   if (final === undefined) return refutationFromConflict(table, [longest.firstToReturn]);
   if (contents.isUnique) return decideUniqueAppends(table, contents, final);
-  return yield* decideRepeatedAppends({ table, contents, final, longest, budget });
+  // The steps come from the longest read, so a refuted prefix must include its completion.
+  const known = longest === none ? 0 : (table.return[longest.firstToReturn] as number);
+  const chain = buildLengthChain(table, contents, final);
+  return yield* walkStateChain(table, chain, budget, (rank) => Math.max(rank, known));
 }
 
 /** Maps value ids to element numbers, or to undefined if one occurs more often than appended. */
@@ -105,14 +107,12 @@ function decideUniqueAppends(table: Table, contents: CollectionIndex, final: Int
   // The read returned an element whose append was not yet invoked.
   if (elementOf[before] === NONE) return refutationFromConflict(table, [before]);
   // A read returned an element that was appended later, but not the element of this earlier append.
-  return refutationFromConflict(table, [
-    before,
-    firstReadBeyond(table, contents, slot[after] as number),
-  ]);
+  const read = firstReadAfterSlot(table, contents, slot[after] as number);
+  return refutationFromConflict(table, [before, read]);
 }
 
 /** Returns the first read to complete among those that returned at least `slot` / 2 elements. */
-function firstReadBeyond(table: Table, { results }: CollectionIndex, slot: number): number {
+function firstReadAfterSlot(table: Table, { results }: CollectionIndex, slot: number): number {
   let first = NONE;
   for (const { ids, firstToReturn } of results) {
     if (2 * ids.length < slot) continue;
@@ -122,46 +122,14 @@ function firstReadBeyond(table: Table, { results }: CollectionIndex, slot: numbe
   return first;
 }
 
-interface RepeatedElementsOptions {
-  readonly table: Table;
-  readonly contents: CollectionIndex;
-  readonly final: Int32Array;
-  readonly longest: CollectionReadResult;
-  readonly budget: Budget;
-}
-
-function* decideRepeatedAppends(options: RepeatedElementsOptions): Generator<Slice, Decision> {
-  const { table, contents, final, longest, budget } = options;
+/** Builds the chain whose steps append the elements of `final`, and whose states are lengths. */
+function buildLengthChain(table: Table, contents: CollectionIndex, final: Int32Array): StateChain {
   const { elements, elementOf, resultOf, results } = contents;
   const expectedState = new Float64Array(table.size);
   for (let row = 0; row < table.size; row++) {
     const result = results[resultOf[row] as number];
     if (result !== undefined) expectedState[row] = result.ids.length;
   }
-  const walkResult = yield* walkStateChain(
-    table,
-    {
-      classOf: elementOf,
-      classes: elements,
-      steps: final,
-      stateAfter: Float64Array.from({ length: final.length + 1 }, (_, length) => length),
-      expectedState,
-    },
-    budget,
-  );
-  switch (walkResult.type) {
-    case 'order':
-      return { type: 'linearizable', order: walkResult.order };
-    case 'late':
-      return unknownDecision('time');
-    case 'stuck': {
-      // The steps come from the longest read, so the refuted prefix must include its completion.
-      const known =
-        longest.firstToReturn === NONE ? 0 : (table.return[longest.firstToReturn] as number);
-      const byRank = Math.max(walkResult.rank, known);
-      return { type: 'not-linearizable', byRank, conflict: undefined };
-    }
-    default:
-      return assertNever(walkResult);
-  }
+  const stateAfter = Float64Array.from({ length: final.length + 1 }, (_, length) => length);
+  return { classOf: elementOf, classes: elements, steps: final, stateAfter, expectedState };
 }

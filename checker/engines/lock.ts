@@ -1,11 +1,10 @@
-import { defined } from '../assert.ts';
-import type { Model } from '../models/model.ts';
 import { NEVER, type Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
 import { MinimumHeap } from './minimum-heap.ts';
 import { NONE } from './numbering.ts';
 import type { Slice } from './run.ts';
+import { fitsMemoryBudget, unknownDecision } from './wgl/slots.ts';
 import { splitIntoLockSessions, findSessionOverlap, type LockSessions } from './sessions.ts';
 
 /**
@@ -15,8 +14,7 @@ import { splitIntoLockSessions, findSessionOverlap, type LockSessions } from './
  */
 export const lockEngine: Engine = {
   name: 'lock',
-  prepare(table: Table, model: Model) {
-    const { structure } = model;
+  prepare(table, { structure }) {
     if (structure === 'mutex') return (budget) => decideMutex(table, budget);
     if (structure !== 'reentrant-mutex' && structure !== 'fenced-lock') return undefined;
     const sessions = splitIntoLockSessions(table, structure === 'fenced-lock');
@@ -27,12 +25,8 @@ export const lockEngine: Engine = {
 
 const MEMORY_BYTES_PER_ROW = 48;
 
-function unknownDecision(reason: 'memory' | 'time', provenRank: number): Decision {
-  return { type: 'unknown', reason, provenRank };
-}
-
 /** The acquires (or the releases) that were invoked but are not linearized yet. */
-class PendingOperations {
+class UnlinearizedOperations {
   readonly #table: Table;
   /** The ranks at which the completed operations return. */
   readonly #returns: MinimumHeap;
@@ -54,7 +48,7 @@ class PendingOperations {
   }
 
   /** Removes and returns the operation that returns first, or else a crashed one, or else NONE. */
-  take(): number {
+  removeFirstToReturn(): number {
     if (this.#returns.size > 0) return (this.#table.events[this.#returns.pop()] as number) >>> 1;
     return this.#used < this.#crashedCount ? (this.#crashed[this.#used++] as number) : NONE;
   }
@@ -83,10 +77,10 @@ class PendingOperations {
  */
 function* decideMutex(table: Table, budget: Budget): Generator<Slice, Decision> {
   const { columns, events, size } = table;
-  if (size * MEMORY_BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory', 0);
+  if (!fitsMemoryBudget(table, budget, MEMORY_BYTES_PER_ROW)) return unknownDecision('memory');
   const release = columns.functions.indexOf('release');
-  const acquires = new PendingOperations(table);
-  const releases = new PendingOperations(table);
+  const acquires = new UnlinearizedOperations(table);
+  const releases = new UnlinearizedOperations(table);
   const isPlaced = new Uint8Array(size);
   const order = new Int32Array(size);
   let length = 0;
@@ -106,15 +100,13 @@ function* decideMutex(table: Table, budget: Budget): Generator<Slice, Decision> 
     }
     if (isPlaced[row] === 1) continue;
     if (isRelease !== isHeld) {
-      const other = (isRelease ? acquires : releases).take();
-      if (other === NONE) {
-        return { type: 'not-linearizable', byRank: rank, conflict: undefined };
-      }
+      const other = (isRelease ? acquires : releases).removeFirstToReturn();
+      if (other === NONE) return { type: 'not-linearizable', byRank: rank, conflict: undefined };
       isPlaced[other] = 1;
       order[length++] = other;
     }
     // This call removes `row` itself, which is the first operation of its kind to return.
-    same.take();
+    same.removeFirstToReturn();
     isPlaced[row] = 1;
     order[length++] = row;
     isHeld = !isRelease;
@@ -128,8 +120,7 @@ function* decideOwnedLock(
   sessions: LockSessions,
   budget: Budget,
 ): Generator<Slice, Decision> {
-  if (table.size * MEMORY_BYTES_PER_ROW > budget.memoryBytesMax)
-    return unknownDecision('memory', 0);
+  if (!fitsMemoryBudget(table, budget, MEMORY_BYTES_PER_ROW)) return unknownDecision('memory');
   yield 'running';
   const { refutation, first, nextRow } = sessions;
   findSessionOverlap(table, sessions);
@@ -137,9 +128,7 @@ function* decideOwnedLock(
   const order = new Int32Array(table.size);
   let length = 0;
   for (const begin of first) {
-    for (let row = begin; row !== NONE; row = defined(nextRow[row], 'a row')) {
-      order[length++] = row;
-    }
+    for (let row = begin; row !== NONE; row = nextRow[row] as number) order[length++] = row;
   }
   return { type: 'linearizable', order: order.slice(0, length) };
 }

@@ -12,7 +12,7 @@ import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
 import type { Slice } from './run.ts';
-import { wglEngine } from './wgl/search.ts';
+import { decideBySearch } from './wgl/search.ts';
 import { unknownDecision, refutationFromConflict } from './wgl/slots.ts';
 
 /** The number of operations between two deadline checks. */
@@ -32,7 +32,7 @@ export const revisionsEngine: Engine = {
 function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, Decision> {
   const all = table.operations().map(extractFacts);
   const rowOf = ({ call }: RecordedFacts): number =>
-    defined(table.rowOf(call.id), 'the row of an operation');
+    defined(table.rowOf(call.id), 'an operation id is missing from the operation table');
   let steps = 0;
   function* isOutOfTime(): Generator<Slice, boolean> {
     if (++steps % OPERATIONS_PER_SLICE !== 0) return false;
@@ -56,10 +56,7 @@ function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, 
       return refutationFromConflict(table, collectConflictingOps(breach, all).map(rowOf));
     if (yield* isOutOfTime()) return unknownDecision('time');
   }
-  return yield* defined(
-    wglEngine.prepare(table, kubernetes),
-    'the general search, which supports every history',
-  )(budget);
+  return yield* decideBySearch(table, kubernetes, budget);
 }
 
 /**
@@ -73,7 +70,7 @@ function sortByRevision(table: Table, all: readonly RecordedFacts[]): readonly R
   const sortKeys = all.map((one) => ({ one, revision: one.revision ?? 0, rank: 0 }));
   let newest = 0;
   for (const [rank, event] of table.events.entries()) {
-    const sortKey = defined(sortKeys[event >>> 1], 'the row of an event');
+    const sortKey = defined(sortKeys[event >>> 1], 'an event refers to a missing operation');
     const { call, write, watch } = sortKey.one;
     if ((event & 1) === 0) {
       sortKey.rank = write !== undefined && sortKey.revision > newest ? -1 : rank;

@@ -42,10 +42,6 @@ export const setEngine: Engine = {
     model.structure === 'set' ? (budget) => decideSetHistory(table, budget) : undefined,
 };
 
-function returnRankOf(table: Table, row: number): number {
-  return table.return[row] as number;
-}
-
 /** The distinct read results, ordered so that each contains the previous one. */
 interface NestedReadResults {
   /** The level (position in the chain) of the largest result, called m in the proof above. */
@@ -67,10 +63,15 @@ function* decideSetHistory(table: Table, budget: Budget): Generator<Slice, Decis
   const slots = assignOrderSlots(table, contents, chain);
   const placed = findOrderBySlots(table, slots);
   if (placed.type === 'order') return { type: 'linearizable', order: placed.order };
-  return refutationFromConflict(
-    table,
-    collectConflictingOps(placed.before, placed.after, contents, chain),
-  );
+  const { before, after } = placed;
+  const element = contents.elementOf[after] as number;
+  // The read misses an element that was read or acknowledged earlier.
+  if (element === NONE) return refutationFromConflict(table, [before, after]);
+  // The read returned an element of which no add was yet invoked.
+  if (contents.resultOf[before] !== NONE) return refutationFromConflict(table, [before]);
+  // A read returned an element that was added later, but not the element of this earlier add.
+  const read = chain.firstRead[chain.levelOf[element] as number] as number;
+  return refutationFromConflict(table, [before, read]);
 }
 
 /**
@@ -115,9 +116,9 @@ function* buildSubsetChain(
     if (fresh > 0) level++;
     levelOfResult[number] = level;
     const first = firstRead[level] ?? NONE;
-    const isFirst =
-      first === NONE || returnRankOf(table, firstToReturn) < returnRankOf(table, first);
-    if (isFirst) firstRead[level] = firstToReturn;
+    const returned = table.return[firstToReturn] as number;
+    if (first === NONE || returned < (table.return[first] as number))
+      firstRead[level] = firstToReturn;
     before = result;
     work += ids.length;
     if (work < ELEMENTS_PER_SLICE) continue;
@@ -155,27 +156,4 @@ function assignOrderSlots(
     }
   }
   return { slot, isFlexible, last: 2 * last + 1 };
-}
-
-/**
- * Converts two misordered operations into a conflict: completed operations that refute the history
- * on their own.
- *
- * @param before - the operation that returned too early
- * @param after - the operation invoked after that return. If it is an add, so were all other adds
- *   of its element.
- */
-function collectConflictingOps(
-  before: number,
-  after: number,
-  { elementOf, resultOf }: CollectionIndex,
-  { levelOf, firstRead }: NestedReadResults,
-): readonly number[] {
-  const element = elementOf[after] as number;
-  // The read misses an element that was read or acknowledged earlier.
-  if (element === NONE) return [before, after];
-  // The read returned an element whose add was not yet invoked.
-  if (resultOf[before] !== NONE) return [before];
-  // A read returned an element that was added later, but not the element of this earlier add.
-  return [before, firstRead[levelOf[element] as number] as number];
 }

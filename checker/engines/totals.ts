@@ -75,7 +75,7 @@ function parseTransfer(operation: Operation): AccountTransfer | 'not-a-transfer'
 }
 
 /** Returns the sum of the values, or undefined if one is not an integer. */
-export function sumIntegers(values: readonly (Json | undefined)[]): number | undefined {
+function sumIntegers(values: readonly (Json | undefined)[]): number | undefined {
   let sum = 0;
   for (const value of values) {
     if (typeof value !== 'number' || !Number.isSafeInteger(value)) return undefined;

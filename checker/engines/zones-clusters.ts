@@ -4,11 +4,8 @@ import { NO_VALUE, type Overwrites } from './wgl/problem.ts';
 
 /** The predecessor of a cluster whose writer is an unconditional write rather than a CAS. */
 export const NO_PREDECESSOR_CLUSTER = -2;
-/** The cluster number of a value that is never written. */
 export const UNWRITTEN_VALUE_CLUSTER = -3;
-/** The cluster number of an operation that the check ignores. */
-export const IGNORED_OP_CLUSTER = -4;
-/** The cluster number of the initial value. */
+const IGNORED_OP_CLUSTER = -4;
 export const INITIAL_VALUE_CLUSTER = 0;
 
 /**
@@ -19,9 +16,9 @@ export interface ValueClusters {
   readonly count: number;
   /** The row of the writer of each cluster, or NONE for the initial value. */
   readonly writer: Int32Array;
-  /** For a cluster written by a CAS: the expected cluster or NEVER_WRITTEN. Otherwise ROOT. */
+  /** The cluster that the writer's CAS expects, or UNWRITTEN_VALUE_ or NO_PREDECESSOR_CLUSTER. */
   readonly from: Int32Array;
-  /** The cluster that each operation reads or writes, or NEVER_WRITTEN, or IGNORED. */
+  /** The cluster that each operation reads or writes, or UNWRITTEN_VALUE_ or IGNORED_OP_CLUSTER. */
   readonly of: Int32Array;
   readonly isRead: Uint8Array;
   /** False if constraints were dropped, so that the clusters can only refute the history. */

@@ -2,8 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { MODELS } from '../models/index.ts';
-import { Table } from '../history/table.ts';
-import { NEVER } from './wgl/problem.ts';
+import { NEVER, Table } from '../history/table.ts';
 import { zonesEngine } from './zones.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };

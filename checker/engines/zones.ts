@@ -1,10 +1,10 @@
 import type { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
-import type { Decision, Engine, NotLinearizable } from './decision.ts';
-import { collectRowEffects, type Overwrites } from './wgl/problem.ts';
+import type { Decision, Engine } from './decision.ts';
+import { collectRowEffects } from './wgl/problem.ts';
 import type { Slice } from './run.ts';
-import { unknownDecision, yieldDecision } from './wgl/slots.ts';
-import { findWriteShortage } from './wgl/visits.ts';
+import { sortUniqueRows, unknownDecision, yieldDecision } from './wgl/slots.ts';
+import { findWriteShortage, type RefutedPrefix } from './wgl/visits.ts';
 import { NONE } from './numbering.ts';
 import {
   buildValueClusters,
@@ -39,8 +39,10 @@ export const zonesEngine: Engine = {
     if (clusters?.isExact === true) return (budget) => decideByZones(table, clusters, budget);
     const found =
       (clusters && refuteRelaxedHistory(table, clusters)) ??
-      refuteByVisits(table, overwrites, initial);
-    return found && (() => yieldDecision(found));
+      findWriteShortage(table, overwrites, initial);
+    if (found === undefined) return undefined;
+    const { rank, conflict } = found;
+    return () => yieldDecision({ type: 'not-linearizable', byRank: rank, conflict });
   },
 };
 
@@ -48,22 +50,10 @@ export const zonesEngine: Engine = {
  * Refutes a history from which constraints were dropped. The dropped constraints might refute it
  * earlier, so the reported prefix need not be the shortest.
  */
-function refuteRelaxedHistory(table: Table, clusters: ValueClusters): NotLinearizable | undefined {
+function refuteRelaxedHistory(table: Table, clusters: ValueClusters): RefutedPrefix | undefined {
   const pass = new SinglePassZoneChecker(table, clusters);
-  const conflict = pass.advance(table.events.length);
-  if (conflict === undefined) return undefined;
-  return { type: 'not-linearizable', byRank: pass.rank, conflict };
-}
-
-function refuteByVisits(
-  table: Table,
-  overwrites: Overwrites,
-  initial: number,
-): NotLinearizable | undefined {
-  const unexplained = findWriteShortage(table, overwrites, initial);
-  if (unexplained === undefined) return undefined;
-  const { rank, conflict } = unexplained;
-  return { type: 'not-linearizable', byRank: rank, conflict };
+  const conflict = pass.checkUpToRank(table.events.length);
+  return conflict && { rank: pass.rank, conflict };
 }
 
 function* decideByZones(
@@ -75,22 +65,22 @@ function* decideByZones(
   const events = table.events.length;
   if (pass.bytes > budget.memoryBytesMax) return unknownDecision('memory');
   while (pass.rank < events) {
-    const conflict = pass.advance(Math.min(events, pass.rank + EVENTS_PER_SLICE));
+    const conflict = pass.checkUpToRank(Math.min(events, pass.rank + EVENTS_PER_SLICE));
     if (conflict !== undefined) {
       const byRank = pass.rank;
       const orderBefore = (): Int32Array => {
         const again = new SinglePassZoneChecker(table, clusters);
-        again.advance(byRank);
-        return again.order();
+        again.checkUpToRank(byRank);
+        return again.buildLinearization();
       };
       return { type: 'not-linearizable', byRank, conflict, orderBefore };
     }
     if (pass.rank < events && budget.now() >= budget.deadlineNs) {
-      return { type: 'unknown', reason: 'time', provenRank: pass.rank };
+      return unknownDecision('time', pass.rank);
     }
     yield 'running';
   }
-  return { type: 'linearizable', order: pass.order() };
+  return { type: 'linearizable', order: pass.buildLinearization() };
 }
 
 /**
@@ -125,7 +115,7 @@ function* decideByZones(
  * forward zone. The chain of the initial value begins before all events.
  *
  * *Sufficiency.* Without such a pair, sorting the chains by min(begin, end) gives a legal order, as
- * `order` does. Let A precede B, with x in A and y in B. We show that y did not complete before x
+ * `buildLinearization` does. Let A precede B, with x in A and y in B. We show that y did not complete before x
  * was invoked. Since x ≤ end(A) and y ≥ begin(B), that would require begin(B) < end(A). No pair
  * conflicts, so end(B) ≤ begin(A). Then min(B) ≤ end(B) ≤ begin(A) and min(B) ≤ begin(B) < end(A),
  * which gives min(B) ≤ min(A). That contradicts the sort order, because no two events have the same
@@ -181,15 +171,10 @@ class SinglePassZoneChecker {
     this.#endBy = new Int32Array(count);
     this.#coveredBy = new Int32Array(count).fill(NONE);
     this.#firstUnexamined = new Int32Array(count);
-    this.#chain[INITIAL_VALUE_CLUSTER] = this.#createCasChain({
-      root: INITIAL_VALUE_CLUSTER,
-      begin: -1,
-      end: -1,
-      by: NONE,
-    });
+    this.#chain[INITIAL_VALUE_CLUSTER] = this.#createCasChain(INITIAL_VALUE_CLUSTER, -1, -1, NONE);
   }
 
-  /** The memory use in bytes, including the arrays that `order` allocates. */
+  /** The memory use in bytes, including the arrays that `buildLinearization` allocates. */
   get bytes(): number {
     return 4 * (15 * this.#clusters.count + 2 * this.#table.size + this.#table.events.length);
   }
@@ -200,7 +185,7 @@ class SinglePassZoneChecker {
    * @returns undefined if that prefix is linearizable. Otherwise returns the ascending rows of
    *   completed operations that refute it on their own, and the pass cannot continue.
    */
-  advance(rank: number): readonly number[] | undefined {
+  checkUpToRank(rank: number): readonly number[] | undefined {
     const { events, invoke, return: returns } = this.#table;
     const { of, isRead } = this.#clusters;
     const chain = this.#chain;
@@ -224,7 +209,7 @@ class SinglePassZoneChecker {
         const after = next[cluster] as number;
         if (after !== NONE) {
           const overwriter = this.#neededBy[after] as number;
-          if ((returns[overwriter] as number) < invoked) return sortUniqueRows(overwriter, row);
+          if ((returns[overwriter] as number) < invoked) return sortUniqueRows([overwriter, row]);
         }
         conflict = this.#extendZone(chain[cluster] as number, invoked, row);
       }
@@ -250,13 +235,13 @@ class SinglePassZoneChecker {
       this.#neededBy[at] = row;
       const before = from[at] as number;
       if (before === NO_PREDECESSOR_CLUSTER) {
-        chain = this.#createCasChain({ root: at, begin: this.rank, end, by: row });
+        chain = this.#createCasChain(at, this.rank, end, row);
         break;
       }
       if (before === UNWRITTEN_VALUE_CLUSTER || this.#chain[before] === VISITED_CLUSTER_MARK)
         return [row];
       const rival = this.#next[before] as number;
-      if (rival !== NONE) return sortUniqueRows(this.#neededBy[rival] as number, row);
+      if (rival !== NONE) return sortUniqueRows([this.#neededBy[rival] as number, row]);
       this.#next[before] = at;
       if (this.#chain[before] !== NONE) {
         chain = this.#chain[before] as number;
@@ -269,12 +254,12 @@ class SinglePassZoneChecker {
     return this.#extendZone(chain, end, row);
   }
 
-  #createCasChain(options: { root: number; begin: number; end: number; by: number }): number {
+  #createCasChain(root: number, begin: number, end: number, endBy: number): number {
     const chain = this.#chains++;
-    this.#root[chain] = options.root;
-    this.#begin[chain] = options.begin;
-    this.#end[chain] = options.end;
-    this.#endBy[chain] = options.by;
+    this.#root[chain] = root;
+    this.#begin[chain] = begin;
+    this.#end[chain] = end;
+    this.#endBy[chain] = endBy;
     this.#firstUnexamined[chain] = chain + 1;
     return chain;
   }
@@ -307,12 +292,12 @@ class SinglePassZoneChecker {
       this.#neededBy[this.#root[chain] as number] as number;
     const overlap = [this.#endBy[earlier] as number, firstNeededBy(later)];
     return earlier === INITIAL_VALUE_CLUSTER
-      ? sortUniqueRows(...overlap)
-      : sortUniqueRows(...overlap, firstNeededBy(earlier), this.#endBy[later] as number);
+      ? sortUniqueRows(overlap)
+      : sortUniqueRows([...overlap, firstNeededBy(earlier), this.#endBy[later] as number]);
   }
 
   /** Returns a legal order of the operations completed before `rank` and the needed writes. */
-  order(): Int32Array {
+  buildLinearization(): Int32Array {
     const { size, return: returns } = this.#table;
     const { count, writer, of, isRead } = this.#clusters;
     const begin = this.#begin;
@@ -348,8 +333,4 @@ class SinglePassZoneChecker {
     }
     return order.subarray(0, length);
   }
-}
-
-function sortUniqueRows(...all: readonly number[]): readonly number[] {
-  return [...new Set(all)].toSorted((a, b) => a - b);
 }

@@ -1,12 +1,11 @@
 import { assert } from '../../assert.ts';
-import type { Model } from '../../models/model.ts';
-import { NEVER, type Table } from '../../history/table.ts';
+import { NEVER } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import { assignCrashedTakes, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
 import type { EmptyTakePoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import { BYTES_PER_ROW, pairPutsWithTakes, BestRefutation, type ValuePairs } from './pairs.ts';
+import { createQueueEngine, BestRefutation, type ValuePairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
 import { unknownDecision } from '../wgl/slots.ts';
 
@@ -16,7 +15,7 @@ import { unknownDecision } from '../wgl/slots.ts';
  *
  * Suppose first that no take (dequeue) found the queue empty. Then the history is linearizable iff
  * every taken value was put (enqueued) exactly once, by an operation invoked before the take
- * returned. `pairValues` checks that. A legal order linearizes each operation at its tightened
+ * returned. `pairPutsWithTakes` checks that. A legal order linearizes each operation at its tightened
  * invocation, with the put of a value before its take if the two coincide.
  *
  * A take that found the queue empty only needs a point at which the queue can be empty: see
@@ -24,25 +23,17 @@ import { unknownDecision } from '../wgl/slots.ts';
  * see `crashed-takes.ts`.
  */
 
-export const bagEngine: Engine = {
-  name: 'bag',
-  prepare(table: Table, model: Model) {
-    if (model.structure !== 'bag') return undefined;
-    const pairs = pairPutsWithTakes(table, 'enqueue', 'dequeue');
-    if (pairs === undefined) return undefined;
-    return function* (budget) {
-      return 'type' in pairs ? pairs : yield* decideBagHistory(pairs, budget);
-    };
-  },
-};
+export const bagEngine: Engine = createQueueEngine('bag', decideBagHistory);
 
 function* decideBagHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
-  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
   const need = new Int32Array(pairs.size).fill(NEVER);
   const placed = resolveEmptyTakes(pairs, new BestRefutation());
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
-  assert(isInTime, 'an unrefuted history has enough crashed dequeues');
+  assert(
+    isInTime,
+    'too few crashed dequeues remain to remove all values, but no violation was found',
+  );
   yield 'running';
   if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
   return { type: 'linearizable', order: buildLinearization(pairs, need, placed) };

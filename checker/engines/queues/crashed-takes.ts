@@ -106,7 +106,7 @@ export function resolveEmptyTakes(
   if (refutation.found !== undefined) return refutation.found;
   assert(
     typeof certain === 'object',
-    'every empty take of an unrefuted history has a linearization point',
+    'a dequeue or pop that returned empty has no linearization point, but no violation was found',
   );
   if (pairs.crashedTakes.length === 0 || pairs.empties.length === 0) return certain;
   markNonEmptyPoints(pairs, counts);
@@ -147,7 +147,7 @@ export function assignCrashedTakes(
   need: Int32Array,
   rowAt: Int32Array,
 ): boolean {
-  const { crashedTakes, putReturn, takeRow, table } = pairs;
+  const { crashedTakes, putInvoke, putReturn, takeInvoke, takeRow, table, valueOf } = pairs;
   if (crashedTakes.length === 0) return true;
   const next = nextEmptyPoints(rowAt);
   const late: number[] = [];
@@ -163,8 +163,12 @@ export function assignCrashedTakes(
     return row !== undefined && (table.invoke[row] as number) < (need[value] as number);
   });
   if (!isInTime) return false;
-  for (const [i, value] of late.entries())
-    assignTakeToValue(pairs, value, crashedTakes[i] as number);
+  for (const [i, value] of late.entries()) {
+    const row = crashedTakes[i] as number;
+    takeRow[value] = row;
+    takeInvoke[value] = Math.max(table.invoke[row] as number, putInvoke[value] as number);
+    valueOf[row] = value;
+  }
   return true;
 }
 
@@ -178,13 +182,6 @@ export function unassignCrashedTakes(pairs: ValuePairs): void {
     takeInvoke[value] = NEVER;
     valueOf[row] = NONE;
   }
-}
-
-function assignTakeToValue(pairs: ValuePairs, value: number, row: number): void {
-  const { putInvoke, takeInvoke, takeRow, valueOf, table } = pairs;
-  takeRow[value] = row;
-  takeInvoke[value] = Math.max(table.invoke[row] as number, putInvoke[value] as number);
-  valueOf[row] = value;
 }
 
 /** Returns, for each point, the first point from there on with an empty take, or NEVER. */

@@ -1,5 +1,6 @@
 import { NEVER } from '../../history/table.ts';
 import { NONE } from '../numbering.ts';
+import { sortUniqueRows } from '../wgl/slots.ts';
 import type { ValuePairs } from './pairs.ts';
 
 /*
@@ -81,7 +82,7 @@ export function linearizeEmptyTakes(
   const rowAt = new Int32Array(points).fill(NONE);
   const nextRow = new Int32Array(empties.length === 0 ? 0 : table.size).fill(NONE);
   if (empties.length === 0) return { rowAt, nextRow };
-  const nextOpen = buildNextMatchIndex(counts, 0);
+  const nextOpen = nextOpenPoints(counts);
   let misplaced = NONE;
   let first = NEVER;
   for (let i = 0; i < empties.length; i++) {
@@ -99,12 +100,12 @@ export function linearizeEmptyTakes(
   return misplaced === NONE ? { rowAt, nextRow } : misplaced;
 }
 
-/** Returns, for each index, the first index from there on that holds `wanted`, or NEVER. */
-function buildNextMatchIndex(numbers: Int32Array, wanted: number): Int32Array {
-  const next = new Int32Array(numbers.length);
+/** Returns, for each point, the first point from there on that is open, or NEVER. */
+function nextOpenPoints(counts: Int32Array): Int32Array {
+  const next = new Int32Array(counts.length);
   let found = NEVER;
-  for (let point = numbers.length - 1; point >= 0; point--) {
-    if (numbers[point] === wanted) found = point;
+  for (let point = counts.length - 1; point >= 0; point--) {
+    if (counts[point] === 0) found = point;
     next[point] = found;
   }
   return next;
@@ -135,9 +136,11 @@ export function buildEmptyTakeConflict(
       needsAllTakes = true;
     }
     rows.add(putRow[value] as number);
-    if (takeRow[value] !== NONE) rows.add(takeRow[value] as number);
     byRank = Math.max(byRank, putReturn[value] as number);
-    if (takeRow[value] !== NONE) byRank = Math.max(byRank, takeReturn[value] as number);
+    if (takeRow[value] !== NONE) {
+      rows.add(takeRow[value] as number);
+      byRank = Math.max(byRank, takeReturn[value] as number);
+    }
     point = takeInvoke[value] as number;
   }
   if (needsAllTakes) {
@@ -146,7 +149,7 @@ export function buildEmptyTakeConflict(
       byRank = Math.max(byRank, table.return[taker] as number);
     }
   }
-  return { byRank, rows: [...rows].toSorted((a, b) => a - b) };
+  return { byRank, rows: sortUniqueRows(rows) };
 }
 
 /** Returns the completed takes that were invoked before `rank`. */

@@ -3,7 +3,6 @@ const REMOVED_LEAF_VALUE = 0x3fff_ffff;
 
 /** A segment tree that supports range addition and range minimum queries in O(log n). */
 export class RangeMinimumTree {
-  readonly length: number;
   /** The number of leaves. The leaf of an array index is the node `#leaves` + index. */
   readonly #leaves: number;
   /** The minimum of each node's subtree, excluding the amounts added to its ancestors. */
@@ -11,7 +10,6 @@ export class RangeMinimumTree {
   readonly #added: Int32Array;
 
   constructor(numbers: Int32Array) {
-    this.length = numbers.length;
     let leaves = 1;
     while (leaves < numbers.length) leaves *= 2;
     this.#leaves = leaves;
@@ -27,7 +25,7 @@ export class RangeMinimumTree {
   }
 
   /** The minimum of all numbers, or a very large value if all were removed. */
-  get least(): number {
+  get minimum(): number {
     return this.#least[1] as number;
   }
 

@@ -1,7 +1,10 @@
 import { NULL } from '../../history/values.ts';
 import { NEVER, type Table } from '../../history/table.ts';
-import type { NotLinearizable } from '../decision.ts';
+import type { Budget } from '../../verdict.ts';
+import type { Decision, Engine, NotLinearizable } from '../decision.ts';
 import { NONE, Numbering } from '../numbering.ts';
+import type { Slice } from '../run.ts';
+import { fitsMemoryBudget, unknownDecision } from '../wgl/slots.ts';
 
 /**
  * The history of a container of unique values, with one put and at most one take per value. Values
@@ -37,7 +40,27 @@ export interface ValuePairs {
 }
 
 /** The memory in bytes per row that `ValuePairs` and the queue and bag engines use. */
-export const BYTES_PER_ROW = 110;
+const MEMORY_BYTES_PER_ROW = 110;
+
+/** Creates the engine for FIFO queues or for bags, which `decide` receives as pairs. */
+export function createQueueEngine(
+  name: 'queue' | 'bag',
+  decide: (pairs: ValuePairs, budget: Budget) => Generator<Slice, Decision>,
+): Engine {
+  return {
+    name,
+    prepare(table, { structure }) {
+      const pairs = structure === name ? pairPutsWithTakes(table, 'enqueue', 'dequeue') : undefined;
+      if (pairs === undefined) return undefined;
+      return function* (budget) {
+        if ('type' in pairs) return pairs;
+        if (!fitsMemoryBudget(table, budget, MEMORY_BYTES_PER_ROW))
+          return unknownDecision('memory');
+        return yield* decide(pairs, budget);
+      };
+    },
+  };
+}
 
 /**
  * Pairs the put and the take of each value. `put` and `take` are the names of the two functions.

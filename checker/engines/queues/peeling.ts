@@ -74,7 +74,7 @@ export function* removeUnblockedValues(
   const values = new Int32Array(chosen.length);
   let peeled = 0;
   let pause = VALUES_PER_SLICE;
-  while (cover.least === 0) {
+  while (cover.minimum === 0) {
     const point = cover.indexOfMinimum();
     cover.remove(point);
     for (;;) {
@@ -100,11 +100,10 @@ export function* removeUnblockedValues(
 
 /** The events of the chosen values, renumbered. Point i lies right after event i. */
 interface RenumberedEvents {
-  readonly count: number;
   /** The rank of each event in the whole history. */
   readonly rankOf: Int32Array;
   readonly valueAt: Int32Array;
-  /** For an invocation: the index of its completion, or `count` if it has none. Otherwise 0. */
+  /** For an invocation: the index of its completion, or the event count if it has none. Otherwise 0. */
   readonly endOf: Int32Array;
   /** The number of values that are certainly on the stack at each point. */
   readonly inside: Int32Array;
@@ -157,5 +156,5 @@ function renumberEvents(pairs: ValuePairs, chosen: Int32Array): RenumberedEvents
     } else endOf[begin[value] as number] = at;
     inside[at++] = insideNow;
   }
-  return { count, rankOf, valueAt, endOf, inside, ...local };
+  return { rankOf, valueAt, endOf, inside, ...local };
 }

@@ -1,14 +1,13 @@
 import { assert } from '../../assert.ts';
-import type { Model } from '../../models/model.ts';
-import { NEVER, type Table } from '../../history/table.ts';
+import { NEVER } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import { assignCrashedTakes, findFirstShortage, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
 import { completedTakesBefore, type EmptyTakePoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
-import { BYTES_PER_ROW, pairPutsWithTakes, BestRefutation, type ValuePairs } from './pairs.ts';
+import { createQueueEngine, BestRefutation, type ValuePairs } from './pairs.ts';
 import type { Slice } from '../run.ts';
-import { unknownDecision } from '../wgl/slots.ts';
+import { lastReturnRank, sortUniqueRows, unknownDecision } from '../wgl/slots.ts';
 
 /*
  * Decides FIFO queues of unique values, with any crashed operations. The running time is O(n),
@@ -50,20 +49,9 @@ import { unknownDecision } from '../wgl/slots.ts';
  * <₁ b. A crashed take creates no new violation, because it never returns.
  */
 
-export const queueEngine: Engine = {
-  name: 'queue',
-  prepare(table: Table, model: Model) {
-    if (model.structure !== 'queue') return undefined;
-    const pairs = pairPutsWithTakes(table, 'enqueue', 'dequeue');
-    if (pairs === undefined) return undefined;
-    return function* (budget) {
-      return 'type' in pairs ? pairs : yield* decideQueueHistory(pairs, budget);
-    };
-  },
-};
+export const queueEngine: Engine = createQueueEngine('queue', decideQueueHistory);
 
 function* decideQueueHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
-  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
   const need = computeTakeDeadlines(pairs);
   yield 'running';
   const refutation = new BestRefutation();
@@ -73,7 +61,10 @@ function* decideQueueHistory(pairs: ValuePairs, budget: Budget): Generator<Slice
   const placed = resolveEmptyTakes(pairs, refutation);
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
-  assert(isInTime, 'an unrefuted history has enough crashed dequeues');
+  assert(
+    isInTime,
+    'too few crashed dequeues remain to remove all values, but no violation was found',
+  );
   yield 'running';
   if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
   return { type: 'linearizable', order: buildLinearization(pairs, placed) };
@@ -128,12 +119,8 @@ function reportTakeShortage(
     if (takeRow[value] !== NONE || (need[value] as number) > shortage) continue;
     rows.add(putRow[value] as number);
   }
-  let byRank = 0;
-  for (const row of rows) byRank = Math.max(byRank, table.return[row] as number);
-  refutation.offer(
-    byRank,
-    [...rows].toSorted((a, b) => a - b),
-  );
+  const conflict = sortUniqueRows(rows);
+  refutation.offer(lastReturnRank(table, conflict), conflict);
 }
 
 /** An order in which values can pass through the queue, and the points at which it is empty. */
@@ -210,7 +197,10 @@ function orderValues(pairs: ValuePairs, { rowAt }: EmptyTakePoints): QueueValueO
       }
     }
   }
-  assert(placed === size, 'the values of a conflict-free queue history can be ordered');
+  assert(
+    placed === size,
+    'the queue history has no FIFO violation, but its values could not be ordered',
+  );
   return { values, takenBy, points };
 }
 

@@ -1,6 +1,5 @@
 import { assert } from '../../assert.ts';
-import type { Model } from '../../models/model.ts';
-import { NEVER, type Table } from '../../history/table.ts';
+import { NEVER } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import {
   assignCrashedTakes,
@@ -16,7 +15,12 @@ import { pairPutsWithTakes, BestRefutation, type ValuePairs } from './pairs.ts';
 import { removeUnblockedValues, type ValueRemovalResult } from './peeling.ts';
 import { PredecessorBitSet } from './point-set.ts';
 import { within, type Slice } from '../run.ts';
-import { unknownDecision, yieldDecision } from '../wgl/slots.ts';
+import {
+  refutationFromConflict,
+  sortUniqueRows,
+  unknownDecision,
+  yieldDecision,
+} from '../wgl/slots.ts';
 
 /*
  * Decides stacks of unique values in O(n log n) if no pop crashed. For crashed pops, see
@@ -40,14 +44,14 @@ import { unknownDecision, yieldDecision } from '../wgl/slots.ts';
  */
 
 /** The memory in bytes per row of `ValuePairs` and of this engine's trees and lists. */
-const BYTES_PER_ROW = 320;
+const MEMORY_BYTES_PER_ROW = 320;
 
 /** In a history with at least this many rows, the engine yields after every pass. */
 const LARGE_HISTORY_ROWS = 50_000;
 
 export const stackEngine: Engine = {
   name: 'stack',
-  prepare(table: Table, model: Model) {
+  prepare(table, model) {
     if (model.structure !== 'stack') return undefined;
     const pairs = pairPutsWithTakes(table, 'push', 'pop');
     if (pairs === undefined) return undefined;
@@ -58,21 +62,19 @@ export const stackEngine: Engine = {
 };
 
 function* decideStackHistory(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
-  if (pairs.table.size * BYTES_PER_ROW > budget.memoryBytesMax) return unknownDecision('memory');
+  if (pairs.table.size * MEMORY_BYTES_PER_ROW > budget.memoryBytesMax)
+    return unknownDecision('memory');
   const empty = resolveEmptyTakes(pairs, new BestRefutation());
   if ('type' in empty) return empty;
   yield 'running';
-  const peeled = (yield* within(
-    budget,
-    removeUnblockedValues(pairs, valuesCertainlyOnStack(pairs)),
-  ))?.result;
+  const values = valuesCertainlyOnStack(pairs);
+  const peeled = (yield* within(budget, removeUnblockedValues(pairs, values)))?.result;
   if (peeled === undefined) return unknownDecision('time');
   if (peeled.stuck.length > 0) return yield* shrinkConflict(pairs, peeled.stuck, budget);
   return { type: 'linearizable', order: buildLinearization(pairs, empty, peeled) };
 }
 
-/** The maximum number of assignments of values to crashed pops that are tried. */
-const ASSIGNMENT_ROUNDS_MAX = 16;
+const CRASHED_POP_ASSIGNMENT_ATTEMPTS_MAX = 16;
 
 /**
  * Tries to decide a history with crashed pops, from both sides:
@@ -91,7 +93,7 @@ const ASSIGNMENT_ROUNDS_MAX = 16;
 function* decideWithCrashedPops(pairs: ValuePairs, budget: Budget): Generator<Slice, Decision> {
   const { takeRow } = pairs;
   const taken = valuesCertainlyOnStack(pairs).filter((value) => takeRow[value] !== NONE);
-  const stuck = (yield* within(budget, findUnremovableValues(pairs, taken)))?.result;
+  const stuck = (yield* within(budget, removeUnblockedValues(pairs, taken)))?.result.stuck;
   if (stuck === undefined) return unknownDecision('time');
   if (stuck.length > 0) return yield* shrinkConflict(pairs, stuck, budget);
   return (yield* within(budget, assignCrashedPops(pairs)))?.result ?? unknownDecision('time');
@@ -105,14 +107,14 @@ function* assignCrashedPops(pairs: ValuePairs): Generator<Slice, Decision> {
   }
   const empty = resolveEmptyTakes(pairs, new BestRefutation());
   if ('type' in empty) return empty;
-  for (let round = 0; round < ASSIGNMENT_ROUNDS_MAX; round++) {
+  for (let round = 0; round < CRASHED_POP_ASSIGNMENT_ATTEMPTS_MAX; round++) {
     const deadlines = need.slice();
     if (!assignCrashedTakes(pairs, deadlines, empty.rowAt)) break;
     const peeled = yield* removeUnblockedValues(pairs, valuesCertainlyOnStack(pairs));
     if (peeled.stuck.length === 0) {
       return { type: 'linearizable', order: buildLinearization(pairs, empty, peeled) };
     }
-    if (!(yield* requireBlockerPops(pairs, peeled.stuck, need))) break;
+    if (!(yield* requirePopsOfBlockingValues(pairs, peeled.stuck, need))) break;
     unassignCrashedTakes(pairs);
   }
   return unknownDecision('engine');
@@ -122,7 +124,7 @@ function* assignCrashedPops(pairs: ValuePairs): Generator<Slice, Decision> {
  * Unblocks peeling: finds a value that only unpopped values block, and requires crashed pops to
  * remove those values in time. Returns false if there is no such value.
  */
-function* requireBlockerPops(
+function* requirePopsOfBlockingValues(
   pairs: ValuePairs,
   stuck: Int32Array,
   need: Int32Array,
@@ -134,16 +136,13 @@ function* requireBlockerPops(
   if (next === undefined) return false;
   let hasFound = false;
   for (const value of stuck) {
-    if (takeRow[value] !== NONE || int32At(putReturn, value) > int32At(takePoint, next)) continue;
-    if (int32At(need, value) <= int32At(takeReturn, next)) continue;
-    need[value] = int32At(takeReturn, next);
+    if (takeRow[value] !== NONE || (putReturn[value] as number) > (takePoint[next] as number))
+      continue;
+    if ((need[value] as number) <= (takeReturn[next] as number)) continue;
+    need[value] = takeReturn[next] as number;
     hasFound = true;
   }
   return hasFound;
-}
-
-function int32At(numbers: Int32Array, index: number): number {
-  return numbers[index] as number;
 }
 
 /** Returns, for each unpopped value, the earliest return of a pop of a value certainly below it. */
@@ -154,26 +153,25 @@ function computePopDeadlines(pairs: ValuePairs): Int32Array {
   // Maps the invocation rank of a pop to its return, once the push of its value has returned.
   const returns = new RangeMinimumTree(new Int32Array(points).fill(points));
   for (let rank = 0; rank < points; rank++) {
-    const value = valueOf[int32At(table.events, rank) >>> 1] as number;
+    const value = valueOf[(table.events[rank] as number) >>> 1] as number;
     if (value === NONE) continue;
     const isTaken = takeRow[value] !== NONE;
-    if (isTaken && rank === putReturn[value] && rank < int32At(takeInvoke, value)) {
-      const begin = int32At(takeInvoke, value);
-      returns.add(begin, begin + 1, int32At(takeReturn, value) - points);
+    if (isTaken && rank === putReturn[value] && rank < (takeInvoke[value] as number)) {
+      const begin = takeInvoke[value] as number;
+      returns.add(begin, begin + 1, (takeReturn[value] as number) - points);
     } else if (!isTaken && rank === putInvoke[value]) {
-      const least = returns.rangeMinimum(int32At(putReturn, value), points);
+      const least = returns.rangeMinimum(putReturn[value] as number, points);
       if (least < points) need[value] = least;
     }
   }
   return need;
 }
 
-/** Returns the values that are certainly on the stack at some point. */
 function valuesCertainlyOnStack({ putReturn, takeInvoke, size }: ValuePairs): Int32Array {
   const values = new Int32Array(size);
   let count = 0;
   for (let value = 0; value < size; value++) {
-    if (int32At(putReturn, value) < int32At(takeInvoke, value)) values[count++] = value;
+    if ((putReturn[value] as number) < (takeInvoke[value] as number)) values[count++] = value;
   }
   return values.subarray(0, count);
 }
@@ -197,7 +195,7 @@ class LinearizationList {
   }
 
   /** Returns the last row that is linearized before `bound`, or the list head if there is none. */
-  lastBelow(bound: number): number {
+  lastRowBefore(bound: number): number {
     const point = this.#points.predecessor(bound);
     return point < 0 ? this.#head : (this.#lastAt[point] as number);
   }
@@ -216,7 +214,7 @@ class LinearizationList {
     this.#points.add(at);
   }
 
-  rows(): Int32Array {
+  toRowArray(): Int32Array {
     const rows = new Int32Array(this.#length);
     let row = this.#head;
     for (let i = 0; i < rows.length; i++) {
@@ -234,7 +232,7 @@ function buildLinearization(
 ): Int32Array {
   const { putRow, takeRow, putReturn, takeInvoke, table } = pairs;
   const line = new LinearizationList(table.size, table.events.length);
-  let last = line.lastBelow(0);
+  let last = line.lastRowBefore(0);
   for (let point = 0; point < rowAt.length; point++) {
     for (let row = rowAt[point] as number; row !== NONE; row = nextRow[row] as number) {
       line.insert(last, row, point);
@@ -245,7 +243,7 @@ function buildLinearization(
   for (let i = 0; i < values.length; i++) {
     const value = values[i] as number;
     const row = putRow[value] as number;
-    line.insert(line.lastBelow(putReturn[value] as number), row, putPoint[value] as number);
+    line.insert(line.lastRowBefore(putReturn[value] as number), row, putPoint[value] as number);
     if (takeRow[value] === NONE) continue;
     line.insert(row, takeRow[value] as number, takePoint[value] as number);
   }
@@ -253,10 +251,10 @@ function buildLinearization(
     const point = takeInvoke[value] as number;
     if ((putReturn[value] as number) < point) continue;
     const row = putRow[value] as number;
-    line.insert(line.lastBelow(point + 1), row, point);
+    line.insert(line.lastRowBefore(point + 1), row, point);
     line.insert(row, takeRow[value] as number, point);
   }
-  return line.rows();
+  return line.toRowArray();
 }
 
 /**
@@ -280,21 +278,21 @@ function* shrinkConflict(
     // are legal.
     while (low + 1 < high) {
       const middle = (low + high) >>> 1;
-      const tried = yield* findUnremovableValues(
-        pairs,
-        concatInt32Arrays(needed, rest.subarray(0, middle)),
-      );
-      if (tried.length > 0) high = middle;
+      const tried = concatInt32Arrays(needed, rest.subarray(0, middle));
+      if ((yield* removeUnblockedValues(pairs, tried)).stuck.length > 0) high = middle;
       else low = middle;
       // In a long history every attempt is slow, even with few values.
       if (table.size < LARGE_HISTORY_ROWS) continue;
       if (budget.now() >= budget.deadlineNs) break;
       yield 'running';
     }
-    assert(high > 0, 'the conflict needs at least one of the remaining values');
+    assert(
+      high > 0,
+      'no value remains to complete the conflict of a non-linearizable stack history',
+    );
     needed = concatInt32Arrays(needed, rest.subarray(high - 1, high));
     rest = rest.subarray(0, high - 1);
-    isStuck = (yield* findUnremovableValues(pairs, needed)).length > 0;
+    isStuck = (yield* removeUnblockedValues(pairs, needed)).stuck.length > 0;
   }
   const values = isStuck ? needed : concatInt32Arrays(needed, rest);
   const rows: number[] = [];
@@ -309,17 +307,7 @@ function* shrinkConflict(
   if (values.some((value) => takeRow[value] === NONE)) {
     for (const row of completedTakesBefore(pairs, latest)) rows.push(row);
   }
-  let byRank = 0;
-  for (const row of rows) byRank = Math.max(byRank, table.return[row] as number);
-  const conflict = [...new Set(rows)].toSorted((a, b) => a - b);
-  return { type: 'not-linearizable', byRank, conflict };
-}
-
-function* findUnremovableValues(
-  pairs: ValuePairs,
-  values: Int32Array,
-): Generator<Slice, Int32Array> {
-  return (yield* removeUnblockedValues(pairs, values)).stuck;
+  return refutationFromConflict(table, sortUniqueRows(rows));
 }
 
 function concatInt32Arrays(a: Int32Array, b: Int32Array): Int32Array {

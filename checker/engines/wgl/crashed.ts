@@ -15,7 +15,6 @@ import type { SearchProblem } from './problem.ts';
  */
 export class CrashedOperationCounter {
   readonly #problem: SearchProblem;
-  readonly #isExact: boolean;
   readonly #poolOf: Int32Array;
   /** The ascending invocation ranks of the crashed operations in each pool. */
   readonly #invoked: readonly Int32Array[];
@@ -27,7 +26,11 @@ export class CrashedOperationCounter {
   readonly #nextProducer: Int32Array;
   /** The number of crashed operations used from each pool, packed into 32-bit words. */
   readonly used: Int32Array;
+  /** The guard bits of `used`, one above each count. */
+  readonly guards: Int32Array;
   readonly runs: number;
+  /** True when every crashed operation is used at most once. */
+  readonly isExact: boolean;
 
   /**
    * @param pools - the pool number of each run, or NONE if its uses are not counted. By default,
@@ -36,7 +39,7 @@ export class CrashedOperationCounter {
   constructor(problem: SearchProblem, pools?: Int32Array) {
     const { crashedRuns, completed, size, invoke, values } = problem;
     this.#problem = problem;
-    this.#isExact = pools === undefined;
+    this.isExact = pools === undefined;
     this.runs = crashedRuns.length;
     this.#poolOf = pools ?? Int32Array.from(crashedRuns, (_, run) => run);
     const invoked: number[][] = [];
@@ -52,6 +55,7 @@ export class CrashedOperationCounter {
     this.#usedOf = new Int32Array(invoked.length);
     this.#packing = packCounters(invoked.map((all) => all.length));
     this.used = new Int32Array(this.#packing.wordCount);
+    this.guards = this.#packing.guards;
     this.#firstProducer = new Int32Array(this.runs === 0 ? 0 : (values?.states ?? 0)).fill(NONE);
     this.#nextProducer = new Int32Array(this.runs);
     for (const [run, { first }] of crashedRuns.entries()) {
@@ -63,26 +67,17 @@ export class CrashedOperationCounter {
   }
 
   /** Returns the first run of crashed CAS operations that produce a state, or NONE. */
-  firstProducer(state: number): number {
+  firstRunProducing(state: number): number {
     return this.#firstProducer[state] as number;
   }
 
   /** Returns the next run of crashed CAS operations that produce the same state, or NONE. */
-  nextProducer(run: number): number {
+  nextRunWithSameState(run: number): number {
     return this.#nextProducer[run] as number;
   }
 
-  get guards(): Int32Array {
-    return this.#packing.guards;
-  }
-
-  /** True when every crashed operation is used at most once. */
-  get isExact(): boolean {
-    return this.#isExact;
-  }
-
   /** Returns the next unused crashed operation of a run, if invoked before `rank`, or NONE. */
-  next(run: number, rank: number): number {
+  nextUnusedOperation(run: number, rank: number): number {
     const { crashedRuns, invoke } = this.#problem;
     const { first } = crashedRuns[run] as SearchProblem['crashedRuns'][number];
     const pool = this.#poolOf[run] as number;
@@ -90,19 +85,11 @@ export class CrashedOperationCounter {
     const used = this.#usedOf[pool] as number;
     const invoked = this.#invoked[pool] as Int32Array;
     if (used === invoked.length || (invoked[used] as number) > rank) return NONE;
-    if (this.#isExact) return first + used;
+    if (this.isExact) return first + used;
     return (invoke[first] as number) < rank ? first : NONE;
   }
 
-  take(operation: number): void {
-    this.#adjustUseCount(operation, 1);
-  }
-
-  release(operation: number): void {
-    this.#adjustUseCount(operation, -1);
-  }
-
-  #adjustUseCount(operation: number, change: 1 | -1): void {
+  adjustUseCount(operation: number, change: 1 | -1): void {
     const run = this.#runOf[operation - this.#problem.completed] as number;
     const pool = this.#poolOf[run] as number;
     if (pool === NONE) return;
@@ -118,7 +105,7 @@ export class CrashedOperationCounter {
    *
    * @returns the runs with too few operations, or with too few that were invoked in time
    */
-  assign(order: Int32Array): readonly number[] {
+  assignDistinctOperations(order: Int32Array): readonly number[] {
     const { completed, crashedRuns, invoke, return: returns } = this.#problem;
     const least = new Int32Array(order.length);
     let returned = 0x7fff_ffff;

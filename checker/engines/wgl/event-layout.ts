@@ -80,14 +80,11 @@ export function findObservableWrites(problem: SearchProblem, { events }: EventLa
  * returned, so they were invoked before then. The latest suitable position is used. One always
  * exists, or the search would not have let `w` return.
  */
-export function trailToLinearization(problem: SearchProblem, trail: ArrayLike<number>): Int32Array {
+export function trailToLinearization(problem: SearchProblem, trail: Int32Array): Int32Array {
   const { values, initial } = problem;
+  if (values === undefined) return trail.slice();
   const { length } = trail;
   const order = new Int32Array(length);
-  if (values === undefined) {
-    for (let i = 0; i < length; i++) order[i] = trail[i] as number;
-    return order;
-  }
   const { requires, produces } = values;
   /** The writes to insert before each entry of the trail, as linked lists. */
   const first = new Int32Array(length + 1).fill(NONE);

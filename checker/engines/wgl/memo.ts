@@ -88,7 +88,7 @@ export class ConfigurationCache {
   }
 
   /** Returns an upper bound on the number of words compared since the last call. */
-  takeWork(): number {
+  drainWorkCount(): number {
     const work = this.#compared * this.#stride;
     this.#compared = 0;
     return work;
@@ -112,7 +112,7 @@ export class ConfigurationCache {
   ): number {
     const { arena } = generation;
     let dominated = 0;
-    let at = generation.first(hash);
+    let at = generation.bucketHead(hash);
     for (; at !== 0; at = arena[at] as number) {
       if (arena[at + 1] !== hash || arena[at + 2] !== position || arena[at + 3] !== state) continue;
       this.#compared++;
@@ -162,10 +162,10 @@ export class ConfigurationCache {
   #allocateEntry(hash: number): number {
     if (this.#young.isFull) {
       // While an array grows, both the old and the new copy occupy memory.
-      const { bytes, bytesGrown } = this.#young;
+      const { bytes, bytesAfterGrowth } = this.#young;
       if (
-        this.#old.bytes + bytes + bytesGrown <= this.#bytesMax &&
-        bytesGrown <= GENERATION_BYTES_MAX
+        this.#old.bytes + bytes + bytesAfterGrowth <= this.#bytesMax &&
+        bytesAfterGrowth <= GENERATION_BYTES_MAX
       ) {
         this.#young.grow();
       } else {
@@ -203,7 +203,7 @@ class CacheGeneration {
     return (this.arena.length + this.#table.length) * 4;
   }
 
-  get bytesGrown(): number {
+  get bytesAfterGrowth(): number {
     return ((2 * this.#capacity + 1) * this.#stride + 2 * this.#capacity) * 4;
   }
 
@@ -211,7 +211,7 @@ class CacheGeneration {
     return this.entries === this.#capacity;
   }
 
-  first(hash: number): number {
+  bucketHead(hash: number): number {
     return this.#table[hash & (this.#capacity - 1)] as number;
   }
 

@@ -1,11 +1,9 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { REJECTED, type Model } from '../../models/model.ts';
-import { Cursor, type Table } from '../../history/table.ts';
+import { Cursor, NEVER, type Table } from '../../history/table.ts';
 import { NONE, Numbering } from '../numbering.ts';
 import { runToCompletion, runInSlices, type Slice } from '../run.ts';
 import { StateInterner, TransitionCache } from './states.ts';
-
-export { NEVER } from '../../history/table.ts';
 
 /**
  * The history of one object, compiled for the search. Completed operations are numbered first, by
@@ -101,7 +99,6 @@ export function collectRowEffects(table: Table, model: Model): Overwrites | unde
   return { requires, forbids, produces, isReadOnly };
 }
 
-/** Compiles the history of one object for the search. */
 export function compileSearchProblem(table: Table, model: Model): SearchProblem {
   return runToCompletion(compileProblemInSlices(table, model));
 }
@@ -133,7 +130,7 @@ export function* compileProblemInSlices(
  *   been retained if any operation forbade any value.
  * - The next mutation produces the same state regardless of the previous state.
  */
-export function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly number[] {
+function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly number[] {
   const { requires, forbids, produces, isReadOnly } = overwrites;
   if (table.completed === table.size) return [];
   const required = new Set<number>();
@@ -179,7 +176,7 @@ function* compileOverwriteModel(
   overwrites: Overwrites,
 ): Generator<Slice, SearchProblem> {
   const { values } = table.columns;
-  const completed = completedRows(table);
+  const completed = rowsCompletedBefore(table, NEVER);
   // A crashed CAS from a value to itself changes nothing, so it can be omitted.
   const crashed = findRelevantCrashed(table, overwrites).filter(
     (row) => overwrites.requires[row] !== overwrites.produces[row],
@@ -257,7 +254,7 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
     for (let row = from; row < to; row++)
       isReadOnly[row] = model.isReadOnly(cursor.at(row)) ? 1 : 0;
   });
-  const completed = completedRows(table);
+  const completed = rowsCompletedBefore(table, NEVER);
   const crashed: number[] = [];
   for (let row = 0; row < table.size; row++) {
     if (!table.isCompleted(row) && isReadOnly[row] === 0) crashed.push(row);
@@ -364,11 +361,14 @@ function* findCommutingOperations(
   return commutesWithConcurrent;
 }
 
-function completedRows(table: Table): Int32Array {
+/** Returns the operations that completed before the rank `end`, in invocation order. */
+export function rowsCompletedBefore(table: Table, end: number): Int32Array {
   const rows = new Int32Array(table.completed);
   let next = 0;
-  for (let row = 0; row < table.size; row++) if (table.isCompleted(row)) rows[next++] = row;
-  return rows;
+  for (let row = 0; row < table.size; row++) {
+    if ((table.return[row] as number) < end) rows[next++] = row;
+  }
+  return rows.subarray(0, next);
 }
 
 function internOperationClass<T>(numbers: Map<T, number>, text: T): number {
@@ -399,10 +399,10 @@ function* numberOperations(
     for (let i = from; i < to; i++) classOf[i] = classOfRow(rows[i] as number);
   });
   const sorted = crashed
-    .map((row, i) => ({ row, itsClass: classOf[completed.length + i] as number }))
-    .toSorted((a, b) => a.itsClass - b.itsClass);
+    .map((row, i) => ({ row, operationClass: classOf[completed.length + i] as number }))
+    .toSorted((a, b) => a.operationClass - b.operationClass);
   const crashedRuns: { first: number; end: number }[] = [];
-  for (const [i, { row, itsClass: operationClass }] of sorted.entries()) {
+  for (const [i, { row, operationClass }] of sorted.entries()) {
     const at = completed.length + i;
     rows[at] = row;
     classOf[at] = operationClass;
@@ -416,11 +416,9 @@ function* numberOperations(
     invoke[i] = table.invoke[rows[i] as number] as number;
     returns[i] = table.return[rows[i] as number] as number;
   }
-  const common = { size, rows, completed: completed.length, classOf, crashedRuns };
-  return { ...common, invoke, return: returns };
+  return { size, rows, completed: completed.length, classOf, crashedRuns, invoke, return: returns };
 }
 
-/** Converts operation numbers to table rows. */
 export function operationsToRows(problem: SearchProblem, order: ArrayLike<number>): Int32Array {
   return Int32Array.from(order, (operation) => problem.rows[operation] as number);
 }

@@ -39,7 +39,7 @@ export class RelaxedSearch {
       problem.crashedRuns,
       ({ first }) => problem.values?.produces[first] ?? NONE,
     );
-    this.#countingModes = new Uint8Array(this.#producedStates.length).fill(COUNTING_MODE_NONE);
+    this.#countingModes = new Uint8Array(this.#producedStates.length).fill(UNCOUNTED);
     this.#search = this.#startSearch(this.#countingModes);
   }
 
@@ -57,12 +57,14 @@ export class RelaxedSearch {
     const result = this.#search.advance(steps);
     if (result?.type !== 'overused') return result;
     this.#refineCountingModes(result.runs);
-    const single = (this.#pendingStates ??= this.#listCountedStates()).shift();
+    const isCounted = (_: number, run: number): boolean => this.#countingModes[run] !== UNCOUNTED;
+    this.#pendingStates ??= [...new Set(this.#producedStates.filter(isCounted))];
+    const single = this.#pendingStates.shift();
     const countingModes =
       single === undefined
         ? this.#countingModes
         : this.#producedStates.map((produced) =>
-            produced === single ? COUNTED_PER_STATE : COUNTING_MODE_NONE,
+            produced === single ? COUNTED_PER_STATE : UNCOUNTED,
           );
     this.#search = this.#startSearch(countingModes);
     return undefined;
@@ -72,23 +74,14 @@ export class RelaxedSearch {
     const together = new Set<number>();
     for (const run of overused) {
       const produced = this.#producedStates[run] as number;
-      if (this.#countingModes[run] === COUNTING_MODE_NONE && !together.has(produced))
-        together.add(produced);
+      if (this.#countingModes[run] === UNCOUNTED && !together.has(produced)) together.add(produced);
       // Count the groups of one state separately only after every state has had its own search.
       else if (this.#pendingStates?.length === 0) this.#countingModes[run] = COUNTED_PER_RUN;
     }
     for (const [run, produced] of this.#producedStates.entries()) {
-      if (this.#countingModes[run] === COUNTING_MODE_NONE && together.has(produced))
+      if (this.#countingModes[run] === UNCOUNTED && together.has(produced))
         this.#countingModes[run] = COUNTED_PER_STATE;
     }
-  }
-
-  #listCountedStates(): number[] {
-    return [
-      ...new Set(
-        this.#producedStates.filter((_, run) => this.#countingModes[run] !== COUNTING_MODE_NONE),
-      ),
-    ];
   }
 
   #startSearch(countingModes: ArrayLike<number>): WglSearch {
@@ -96,7 +89,7 @@ export class RelaxedSearch {
     const poolOfState = new Map<number, number>();
     let pools = 0;
     const numbers = Int32Array.from(this.#producedStates, (produced, run) => {
-      if (countingModes[run] === COUNTING_MODE_NONE) return NONE;
+      if (countingModes[run] === UNCOUNTED) return NONE;
       if (countingModes[run] === COUNTED_PER_RUN) return pools++;
       const known = poolOfState.get(produced);
       if (known !== undefined) return known;
@@ -107,6 +100,6 @@ export class RelaxedSearch {
   }
 }
 
-const COUNTING_MODE_NONE = 0;
+const UNCOUNTED = 0;
 const COUNTED_PER_STATE = 1;
 const COUNTED_PER_RUN = 2;

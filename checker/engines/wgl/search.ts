@@ -1,10 +1,11 @@
 import { RelaxedSearch } from './relaxed-search.ts';
 import { compileProblemInSlices, operationsToRows, type SearchProblem } from './problem.ts';
 import { within, type Slice } from '../run.ts';
+import { unknownDecision } from './slots.ts';
 import { WglSearch, type SearchResult } from './wgl.ts';
 import type { Model } from '../../models/model.ts';
 import type { Table } from '../../history/table.ts';
-import type { Budget, UnknownReason } from '../../verdict.ts';
+import type { Budget } from '../../verdict.ts';
 import type { Decision, Engine } from '../decision.ts';
 
 /** The general Wing-Gong-Lowe search. Given enough time, it decides every history. */
@@ -14,14 +15,9 @@ export const wglEngine: Engine = {
 };
 
 /**
- * Returns the number of steps within which the search decides most linearizable histories, since
- * those rarely need backtracking. Counting steps instead of time makes the strategy independent of
- * the machine.
+ * The search decides most linearizable histories within this many steps, since those rarely need
+ * backtracking. Counting steps instead of time makes the strategy independent of the machine.
  */
-function expectedSearchSteps(operations: number): number {
-  return EXPECTED_STEPS_BASE + EXPECTED_STEPS_PER_OPERATION * operations;
-}
-
 const EXPECTED_STEPS_BASE = 10_000;
 const EXPECTED_STEPS_PER_OPERATION = 2;
 
@@ -35,14 +31,18 @@ const STEPS_PER_SLICE_WITH_MODEL = 1_000;
  * alternates with it. The first counts crashed operations exactly and is good at finding witnesses.
  * The second uses relaxed counting and is good at refuting.
  */
-function* decideBySearch(table: Table, model: Model, budget: Budget): Generator<Slice, Decision> {
+export function* decideBySearch(
+  table: Table,
+  model: Model,
+  budget: Budget,
+): Generator<Slice, Decision> {
   const problem = (yield* within(budget, compileProblemInSlices(table, model)))?.result;
-  if (problem === undefined) return { type: 'unknown', reason: 'time', provenRank: 0 };
+  if (problem === undefined) return unknownDecision('time');
   const isCounting = problem.values !== undefined && problem.crashedRuns.length > 0;
   const share = isCounting ? budget.memoryBytesMax / 2 : budget.memoryBytesMax;
   const search = new WglSearch(problem, { memoryBytesMax: share });
   const steps = problem.space === undefined ? STEPS_PER_SLICE : STEPS_PER_SLICE_WITH_MODEL;
-  const relaxAfterSteps = expectedSearchSteps(problem.size);
+  const relaxAfterSteps = EXPECTED_STEPS_BASE + EXPECTED_STEPS_PER_OPERATION * problem.size;
   let relaxed: RelaxedSearch | undefined;
   for (;;) {
     const result = search.advance(steps) ?? relaxed?.advance(steps);
@@ -50,8 +50,9 @@ function* decideBySearch(table: Table, model: Model, budget: Budget): Generator<
     if (isCounting && search.steps >= relaxAfterSteps)
       relaxed ??= new RelaxedSearch(problem, share);
     const bytes = search.bytes + (relaxed?.bytes ?? 0);
-    if (bytes > budget.memoryBytesMax) return unknownDecision(problem, search, 'memory');
-    if (budget.now() >= budget.deadlineNs) return unknownDecision(problem, search, 'time');
+    const provenRank = provenPrefixEnd(problem, search);
+    if (bytes > budget.memoryBytesMax) return unknownDecision('memory', provenRank);
+    if (budget.now() >= budget.deadlineNs) return unknownDecision('time', provenRank);
     yield 'running';
   }
 }
@@ -64,25 +65,17 @@ function searchResultToDecision(
   if (result.type === 'linearizable') {
     return { type: 'linearizable', order: operationsToRows(problem, result.order) };
   }
-  if (result.type === 'unknown') return unknownDecision(problem, search, result.reason);
+  const provenRank = provenPrefixEnd(problem, search);
+  if (result.type === 'unknown') return unknownDecision(result.reason, provenRank);
   const refuted = { type: 'not-linearizable' } as const;
   if (search.unsatisfiable !== undefined) {
     // No operation produces the state that this one requires, so it refutes the history on its own.
     const row = problem.rows[search.unsatisfiable] as number;
     return { ...refuted, byRank: problem.return[search.unsatisfiable], conflict: [row] };
   }
-  // The shortest non-linearizable prefix may end after this rank. The search uses the results of
+  // The shortest non-linearizable prefix may end after `provenRank`. The search uses the results of
   // later completions, which may rule out orders that a shorter prefix still allows.
-  const provenRank = provenPrefixEnd(problem, search);
   return { ...refuted, byRank: undefined, conflict: undefined, provenRank };
-}
-
-function unknownDecision(
-  problem: SearchProblem,
-  search: WglSearch,
-  reason: UnknownReason,
-): Decision {
-  return { type: 'unknown', reason, provenRank: provenPrefixEnd(problem, search) };
 }
 
 /** Returns the rank up to which the search has proven the history linearizable. */

@@ -8,7 +8,7 @@ export const OMITTED_OPERATION_SLOT = -1;
 
 /** Assigns slots to operations such that an order is legal iff its slots never decrease. */
 export interface OrderSlotAssignment {
-  /** The slot of each operation, from 0, or LEFT_OUT. */
+  /** The slot of each operation, from 0, or OMITTED_OPERATION_SLOT. */
   readonly slot: Int32Array;
   /** 1 for each operation that may also take any later slot. */
   readonly isFlexible: Uint8Array;
@@ -80,9 +80,11 @@ function sortBySlot({ slot, last }: OrderSlotAssignment): Int32Array {
 /** @param conflict - the rows of completed operations that refute the history on their own */
 export function refutationFromConflict(table: Table, conflict: readonly number[]): NotLinearizable {
   // The refuted prefix ends with the conflict's last completion: later invocations cannot help.
-  let byRank = 0;
-  for (const row of conflict) byRank = Math.max(byRank, table.return[row] as number);
-  return { type: 'not-linearizable', byRank, conflict };
+  return { type: 'not-linearizable', byRank: lastReturnRank(table, conflict), conflict };
+}
+
+export function lastReturnRank(table: Table, rows: readonly number[]): number {
+  return rows.reduce((last, row) => Math.max(last, table.return[row] as number), 0);
 }
 
 /** Wraps a decision that is already known as the work of an engine. */
@@ -91,15 +93,16 @@ export function* yieldDecision(decision: Decision): Generator<Slice, Decision> {
   return decision;
 }
 
-/** Returns the decision of an engine that gave up without proving any prefix. */
-export function unknownDecision(reason: UnknownReason): Decision {
-  return { type: 'unknown', reason, provenRank: 0 };
+/** Returns the decision of an engine that gave up, by default without proving any prefix. */
+export function unknownDecision(reason: UnknownReason, provenRank: number = 0): Decision {
+  return { type: 'unknown', reason, provenRank };
 }
 
-/** The maximum memory in bytes per row that a linear-time engine allocates. */
-const BYTES_PER_ROW = 96;
+export function sortUniqueRows(rows: Iterable<number>): number[] {
+  return [...new Set(rows)].sort((a, b) => a - b);
+}
 
-/** Returns true if the memory budget suffices for a linear-time engine. */
-export function fitsMemoryBudget(table: Table, budget: Budget): boolean {
-  return table.size * BYTES_PER_ROW <= budget.memoryBytesMax;
+/** @param bytesPerRow - the memory that the engine allocates. The default suits linear engines. */
+export function fitsMemoryBudget(table: Table, budget: Budget, bytesPerRow: number = 96): boolean {
+  return table.size * bytesPerRow <= budget.memoryBytesMax;
 }

@@ -15,10 +15,6 @@ export class StateInterner {
   #table = new Int32Array(128);
   #bytes = 0;
 
-  get size(): number {
-    return this.#values.length;
-  }
-
   /** The estimated memory use in bytes. */
   get bytes(): number {
     return this.#bytes + 4 * (this.#hashes.length + this.#table.length);

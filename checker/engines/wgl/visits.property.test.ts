@@ -8,7 +8,7 @@ import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { generateHistory, mulberry32, type GenerateOptions } from '../../testing/generate.ts';
 import { scaleRuns } from '../../testing/runs.ts';
 import { compileSearchProblem, collectRowEffects } from './problem.ts';
-import { findWriteShortage, type WriteShortage } from './visits.ts';
+import { findWriteShortage, type RefutedPrefix } from './visits.ts';
 import { WglSearch } from './wgl.ts';
 
 interface HistoryShape extends GenerateOptions {
@@ -48,7 +48,7 @@ function generateCorruptedHistory({ damages, ...options }: HistoryShape): readon
   return operations;
 }
 
-function find(table: Table, model: HistoryShape['model']): WriteShortage | undefined {
+function find(table: Table, model: HistoryShape['model']): RefutedPrefix | undefined {
   const { initial, ...rest } = defined(MODELS.get(model), 'a model');
   const overwrites = defined(
     collectRowEffects(table, { initial, ...rest }),

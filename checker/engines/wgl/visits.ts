@@ -1,12 +1,13 @@
 import { NEVER, type Table } from '../../history/table.ts';
 import { NONE, Numbering } from '../numbering.ts';
 import { NO_VALUE, type Overwrites } from './problem.ts';
+import { sortUniqueRows } from './slots.ts';
 
 /** The maximum size of a reported conflict. A larger one does not help to explain the violation. */
 const CONFLICT_OPERATIONS_MAX = 100;
 
-/** A prefix of the history with too few writes to explain the observed values. */
-export interface WriteShortage {
+/** A prefix of the history that has no legal order. */
+export interface RefutedPrefix {
   /** The rank of the completion that ends the non-linearizable prefix. */
   readonly rank: number;
   /** Completed operations that refute the history on their own, or undefined if too many. */
@@ -41,7 +42,7 @@ export function findWriteShortage(
   table: Table,
   overwrites: Overwrites,
   initial: number,
-): WriteShortage | undefined {
+): RefutedPrefix | undefined {
   const { events, invoke, return: returns } = table;
   const { count, produced, required } = numberValues(table, overwrites, initial);
   const later = new OverwriteIndex(table, overwrites, required);
@@ -130,7 +131,7 @@ function collectConflictingOps(
     rows.add(row);
     if (rows.size > CONFLICT_OPERATIONS_MAX) return undefined;
   }
-  return [...rows].toSorted((a, b) => a - b);
+  return sortUniqueRows(rows);
 }
 
 interface NumberedValues {

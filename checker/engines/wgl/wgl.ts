@@ -91,7 +91,6 @@ export class WglSearch {
   readonly #values: StateEffects | undefined;
   /** Whether blind writes may return without being placed, see *Unobserved return* above. */
   readonly #mayOmitWrites: boolean;
-  readonly #isLookingAhead: boolean;
   readonly #memo: ConfigurationCache;
   readonly #memoryBytesMax: number;
   #spaceBytesMax: number;
@@ -164,8 +163,8 @@ export class WglSearch {
     const { completed, size, values } = problem;
     this.#problem = problem;
     this.#values = values;
-    this.#isLookingAhead = options.isLookingAhead ?? true;
-    this.#mayOmitWrites = this.#isLookingAhead && values !== undefined;
+    const { isLookingAhead = true } = options;
+    this.#mayOmitWrites = isLookingAhead && values !== undefined;
     this.#memoryBytesMax = options.memoryBytesMax ?? 2 ** 29;
     this.#spaceBytesMax = this.#memoryBytesMax / 4;
     const laidOut = layOutEvents(problem);
@@ -201,7 +200,7 @@ export class WglSearch {
     const { used, guards } = this.#crashed;
     const configuration = { key: this.#key, constraints: this.#constraints, used, guards };
     this.#memo = new ConfigurationCache(configuration, (this.#memoryBytesMax - bytes) * share);
-    const unsatisfiable = this.#isLookingAhead ? this.#findUnsatisfiableOp() : NONE;
+    const unsatisfiable = isLookingAhead ? this.#findUnsatisfiableOp() : NONE;
     if (unsatisfiable === NONE) {
       this.#enterConfiguration(problem.initial);
     } else {
@@ -239,11 +238,8 @@ export class WglSearch {
    */
   get deepest(): { readonly blocked: number; readonly order: readonly number[] } | undefined {
     if (this.#blocked === NONE) return undefined;
-    const order = trailToLinearization(
-      this.#problem,
-      this.#deepest.subarray(0, this.#deepestLength),
-    );
-    return { blocked: this.#blocked, order: [...order] };
+    const trail = this.#deepest.subarray(0, this.#deepestLength);
+    return { blocked: this.#blocked, order: [...trailToLinearization(this.#problem, trail)] };
   }
 
   /** The blocking operation of `deepest`, without the cost of building the order. */
@@ -305,15 +301,15 @@ export class WglSearch {
     if (!isSameState) this.#onStateChange(state);
     const blocked = this.#advanceToNextReturn(state);
     if (blocked === NONE) {
-      const order = trailToLinearization(this.#problem, this.#trail.subarray(0, this.#trailLength));
-      const runs = this.#crashed.isExact ? [] : this.#crashed.assign(order);
+      const order = this.#currentOrder();
+      const runs = this.#crashed.isExact ? [] : this.#crashed.assignDistinctOperations(order);
       this.#result =
         runs.length === 0 ? { type: 'linearizable', order } : { type: 'overused', runs };
       return;
     }
     this.#computeCacheKey();
     const isNew = this.#memo.add(this.#position, this.#canonicalState(state));
-    this.#work += this.#memo.takeWork();
+    this.#work += this.#memo.drainWorkCount();
     if (!isNew) return;
     if (this.#unplacedCount === 1) this.#recordFinalState(state);
     this.#recordProgress(blocked);
@@ -483,7 +479,7 @@ export class WglSearch {
     }
     this.#sortByReturn(begin);
     for (let run = 0; run < this.#crashed.runs; run++) {
-      const operation = this.#crashed.next(run, firstReturn);
+      const operation = this.#crashed.nextUnusedOperation(run, firstReturn);
       if (operation === NONE || this.#stampOfClass[classOf[operation] as number] === stamp)
         continue;
       if (this.#isLegalInState(state, operation) && this.#isCrashedOpUseful(state, operation))
@@ -547,7 +543,7 @@ export class WglSearch {
     this.#sortByReturn(begin);
     if (isLeftOutLast) this.#pushCandidate(~blocked);
     for (let run = 0; run < this.#crashed.runs; run++) {
-      const operation = this.#crashed.next(run, firstReturn);
+      const operation = this.#crashed.nextUnusedOperation(run, firstReturn);
       if (operation === NONE || this.#stampOfClass[classOf[operation] as number] === stamp)
         continue;
       const next = produces[operation] as number;
@@ -588,8 +584,12 @@ export class WglSearch {
     const crashed = this.#crashed;
     while (count > 0 && crashed.runs > 0) {
       const needed = found[--count] as number;
-      for (let run = crashed.firstProducer(needed); run !== NONE; run = crashed.nextProducer(run)) {
-        const operation = crashed.next(run, firstReturn);
+      for (
+        let run = crashed.firstRunProducing(needed);
+        run !== NONE;
+        run = crashed.nextRunWithSameState(run)
+      ) {
+        const operation = crashed.nextUnusedOperation(run, firstReturn);
         const required = operation === NONE ? NONE : (requires[operation] as number);
         if (required === NONE || needs[required] === stamp) continue;
         needs[required] = stamp;
@@ -761,11 +761,8 @@ export class WglSearch {
   #linearizeOperation(operation: number): void {
     this.#appendToTrail(operation, operation);
     if (this.#mayOmitWrites && this.#isBlindWrite(operation)) this.#fresh.fill(0);
-    if (operation < this.#problem.completed) {
-      this.#clearOpenSlot(operation);
-      return;
-    }
-    this.#crashed.take(operation);
+    if (operation < this.#problem.completed) this.#clearOpenSlot(operation);
+    else this.#crashed.adjustUseCount(operation, 1);
   }
 
   /** Lets a pending write return without being placed. `trailToLinearization` inserts it later. */
@@ -796,9 +793,7 @@ export class WglSearch {
 
   #pushFrame(state: number, candidatesBegin: number): void {
     const at = this.#depth++ * this.#stride;
-    if (at === this.#frames.length) {
-      this.#frames = doubleCapacity(this.#frames);
-    }
+    if (at === this.#frames.length) this.#frames = doubleCapacity(this.#frames);
     const frames = this.#frames;
     frames[at + FRAME_POSITION_OFFSET] = this.#position;
     frames[at + FRAME_STATE_OFFSET] = state;
@@ -839,7 +834,7 @@ export class WglSearch {
       const operation = entry < 0 ? ~entry : entry;
       const isCompleted = operation < completed;
       if (isCompleted) this.#unplacedCount++;
-      else this.#crashed.release(operation);
+      else this.#crashed.adjustUseCount(operation, -1);
       if (isCompleted || this.#crashed.isExact) this.#adjustUnplacedCounts(operation, 1);
     }
     if (trailLength < this.#unchanged) this.#unchanged = trailLength;
@@ -861,9 +856,11 @@ export class WglSearch {
   #recordFinalState(state: number): void {
     if (this.#ends.size >= FINAL_STATES_MAX || this.#ends.has(state)) return;
     if (this.#position !== this.#events.length - 1) return;
-    this.#ends.set(state, [
-      ...trailToLinearization(this.#problem, this.#trail.subarray(0, this.#trailLength)),
-    ]);
+    this.#ends.set(state, [...this.#currentOrder()]);
+  }
+
+  #currentOrder(): Int32Array {
+    return trailToLinearization(this.#problem, this.#trail.subarray(0, this.#trailLength));
   }
 
   #recordProgress(blocked: number): void {
@@ -919,7 +916,7 @@ const STATE_BYTES_MIN_LIMIT = 2 ** 24;
 const INSERTION_SORT_SIZE_MAX = 256;
 
 /** The maximum number of orders with different final states that are kept as evidence. */
-export const FINAL_STATES_MAX = 8;
+const FINAL_STATES_MAX = 8;
 
 /** The number of events that `#nextRequiredState` scans, roughly the number of pending operations. */
 const LOOK_AHEAD_EVENTS = 24;
