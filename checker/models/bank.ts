@@ -1,20 +1,19 @@
 import { sequentialSetup, type Beginnings } from '../initial-state/setup.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, fieldsOf, isArray, listOf, sameJson } from '../history/json.ts';
-import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
+import { describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
 import {
+  declareFunctions,
   validateUnconditional,
   formatKeySuffix,
   truncateKey,
   show,
-  unknownFunctionMessage,
 } from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
 const EXAMPLE_TRANSFER = { from: 'a', to: 'b', amount: 5 };
-const BANK_FUNCTIONS = ['transfer', 'read'] as const;
 
 interface Transfer {
   readonly from: string;
@@ -57,22 +56,15 @@ function bankModel(name: string, least: number): Model {
     return transfer === undefined ? REJECTED : stateAfterTransfer(state, transfer, least);
   };
   return {
-    name,
+    ...declareFunctions(name, { transfer: validateTransfer, read: validateRead }),
     about: `bank accounts with transfers${least === 0 ? '' : ' and overdrafts'}`,
-    functions: BANK_FUNCTIONS,
     words: [
       exampleOperation('transfer', EXAMPLE_TRANSFER, EXAMPLE_TRANSFER, ''),
-      exampleOperation(
-        'read',
-        null,
-        { a: 40, b: 60 },
-        'all accounts; also [["a", 40], ["b", 60]], or their sum',
-      ),
+      exampleOperation('read', null, { a: 40, b: 60 }, 'or [["a", 40], ["b", 60]], or the sum 100'),
     ],
     structure: 'bank',
     initial: { total: null, moved: [] },
     begins,
-    malformed: (operation) => validateOperation(operation, name),
     step,
     // A completed read is not read-only, because the first one fixes the balances.
     isReadOnly: ({ f, outcome }) => f === 'read' && outcome === 'info',
@@ -106,17 +98,16 @@ function describeOperation(operation: Operation): string {
   return `transfer${formatKeySuffix(operation)} ${amount} from ${truncateKey(from)} to ${truncateKey(to)}${unknown}`;
 }
 
-function validateOperation(operation: Operation, name: string): string | undefined {
-  const { f, input, output, outcome } = operation;
-  if (f === 'transfer') {
-    return parseTransfer(input) === undefined
-      ? `transfer has value ${show(input)}, expected {from, to, amount} with a non-negative integer amount`
-      : validateUnconditional(operation);
-  }
-  if (f !== 'read') return unknownFunctionMessage(name, BANK_FUNCTIONS, operation);
+function validateTransfer(operation: Operation): string | undefined {
+  if (parseTransfer(operation.input) !== undefined) return validateUnconditional(operation);
+  return `transfer has value ${show(operation.input)}, expected {from, to, amount} with a non-negative integer amount`;
+}
+
+function validateRead(operation: Operation): string | undefined {
+  const { output, outcome } = operation;
   return outcome === 'info' || parseBankRead(output) !== undefined
     ? validateUnconditional(operation)
-    : `read returned ${show(output)}, expected the balance of each account, or their sum, in integers`;
+    : `read returned ${show(output)}, expected the integer balance of each account, or their sum`;
 }
 
 function parseTransfer(input: Json): Transfer | undefined {
@@ -148,7 +139,8 @@ export function parseBankRead(output: Json): readonly Json[] | number | undefine
   return Number.isSafeInteger(output) ? Number(output) : parseBalances(output);
 }
 
-export function sumBalances(balances: readonly Json[]): number {
+export function sumBalances(balances: readonly Json[] | number): number {
+  if (typeof balances === 'number') return balances;
   return balances.reduce<number>((sum, each) => sum + Number(listOf(each)[1]), 0);
 }
 
@@ -159,7 +151,7 @@ function stateAfterTransfer(
 ): Json | typeof REJECTED {
   const { holds, moved, total = null } = fieldsOf(state);
   if (holds !== undefined) {
-    const balances = cellsOf(holds);
+    const balances = listOf(holds);
     const source = readCell(balances, from);
     if (source === null || readCell(balances, to) === null) return REJECTED;
     if (Number(source) - amount < least) return REJECTED;
@@ -170,19 +162,19 @@ function stateAfterTransfer(
     const [sum = 0, lowest = 0] = listOf(readCell(cells, account)).map(Number);
     return writeCell(cells, account, [sum + by, Math.min(lowest, sum + by)]);
   };
-  return { total, moved: change(change(cellsOf(moved ?? []), from, -amount), to, amount) };
+  return { total, moved: change(change(listOf(moved), from, -amount), to, amount) };
 }
 
 function stateAfterRead(state: Json, output: Json, least: number): Json | typeof REJECTED {
   const { holds, moved = [], total = null } = fieldsOf(state);
   const observed = parseBankRead(output) ?? [];
-  const sum = typeof observed === 'number' ? observed : sumBalances(observed);
-  const expected = holds === undefined ? total : sumBalances(cellsOf(holds));
+  const sum = sumBalances(observed);
+  const expected = holds === undefined ? total : sumBalances(listOf(holds));
   if (expected !== null && expected !== sum) return REJECTED;
   if (typeof observed === 'number') return holds === undefined ? { total: sum, moved } : state;
   if (holds !== undefined) return sameJson(holds, observed) ? state : REJECTED;
   if (observed.some((each) => Number(listOf(each)[1]) < least)) return REJECTED;
-  const fits = cellsOf(moved).every((each) => {
+  const fits = listOf(moved).every((each) => {
     const [account = null, changes] = listOf(each);
     const [change = 0, lowest = 0] = listOf(changes).map(Number);
     const balance = readCell(observed, account);
@@ -199,21 +191,23 @@ function explainRejection(
   const { holds, total = null } = fieldsOf(state);
   if (f === 'transfer') {
     const { from = '', to = '' } = parseTransfer(input) ?? {};
-    const held = readCell(cellsOf(holds ?? []), from);
-    const isThere = held !== null && readCell(cellsOf(holds ?? []), to) !== null;
-    return isThere ? `account ${show(from)} held only ${show(held)}` : 'the account does not exist';
+    const held = readCell(listOf(holds), from);
+    const isThere = held !== null && readCell(listOf(holds), to) !== null;
+    return isThere
+      ? `account ${show(from)} held only ${show(held)}`
+      : 'an account of the transfer does not exist';
   }
-  if (outcome === 'info') return 'its result is unknown';
+  if (outcome === 'info') return 'the result of the operation is unknown';
   const observed = parseBankRead(output) ?? [];
-  const sum = typeof observed === 'number' ? observed : sumBalances(observed);
-  const expected = holds === undefined ? total : sumBalances(cellsOf(holds));
+  const sum = sumBalances(observed);
+  const expected = holds === undefined ? total : sumBalances(listOf(holds));
   if (expected !== null && expected !== sum) {
-    return `it read a total of ${sum}, but the accounts hold ${show(expected)}`;
+    return `the operation read a total of ${sum}, but the accounts hold ${show(expected)}`;
   }
   const isNegative =
     typeof observed !== 'number' && observed.some((each) => Number(listOf(each)[1]) < least);
-  if (isNegative) return 'it read a negative balance';
+  if (isNegative) return 'the operation read a negative balance';
   return holds === undefined
-    ? 'these balances imply an earlier overdraft, or an account is missing'
-    : `it returned ${show(output)}, but the accounts held ${describeCells(holds)}`;
+    ? 'the balances read imply an earlier overdraft, or omit an account of an earlier transfer'
+    : `the operation returned ${show(output)}, but the accounts held ${describeCells(holds)}`;
 }

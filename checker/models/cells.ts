@@ -1,5 +1,5 @@
 import type { Json } from '../history/history.ts';
-import { isArray, sameJson } from '../history/json.ts';
+import { listOf, sameJson } from '../history/json.ts';
 import { lowerBoundByJson } from './elements.ts';
 import { show } from './register.ts';
 
@@ -7,10 +7,6 @@ import { show } from './register.ts';
  * The state of a multi-register is a list of [key, value] cells, sorted by the keys' canonical JSON
  * so that equal contents give equal states. A key that is not listed is absent (null).
  */
-
-export function cellsOf(state: Json): readonly Json[] {
-  return isArray(state) ? state : [];
-}
 
 export function readCell(cells: readonly Json[], key: Json): Json {
   const found = cells.find((each) => sameJson(cellKey(each), key));
@@ -28,14 +24,14 @@ export function writeCell(cells: readonly Json[], key: Json, value: Json): reado
 
 /** Formats cells for display, as in `"a" = 1, "b" = 2`. */
 export function describeCells(state: Json): string {
-  const texts = cellsOf(state).map((each) => `${show(cellKey(each))} = ${show(cellValue(each))}`);
+  const texts = listOf(state).map((each) => `${show(cellKey(each))} = ${show(cellValue(each))}`);
   return texts.length === 0 ? 'all absent' : texts.join(', ');
 }
 
 function cellKey(cell: Json): Json {
-  return (isArray(cell) ? cell[0] : undefined) ?? null;
+  return listOf(cell)[0] ?? null;
 }
 
 function cellValue(cell: Json): Json {
-  return (isArray(cell) ? cell[1] : undefined) ?? null;
+  return listOf(cell)[1] ?? null;
 }

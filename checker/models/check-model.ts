@@ -37,9 +37,7 @@ export interface CheckModelOptions {
   readonly states?: number;
 }
 
-const DEFAULT_EXPLORED_STATES = 200;
-/** The number of problems reported per law. Further ones would be repetitive. */
-const PROBLEMS_PER_LAW_MAX = 1;
+const DEFAULT_STATES_MAX = 200;
 
 /**
  * Tests a custom model for mistakes that would silently cause wrong verdicts. It explores the
@@ -51,17 +49,10 @@ const PROBLEMS_PER_LAW_MAX = 1;
 export function checkModel<State>(
   model: OwnModel<State>,
   calls: readonly { readonly f: string; readonly input?: Json; readonly process?: number }[],
-  { states = DEFAULT_EXPLORED_STATES }: CheckModelOptions = {},
+  { states = DEFAULT_STATES_MAX }: CheckModelOptions = {},
 ): readonly ModelProblem[] {
-  return new ModelLawChecker(model, calls.map(normalizeCall), states).run();
-}
-
-function normalizeCall(call: {
-  readonly f: string;
-  readonly input?: Json;
-  readonly process?: number;
-}): Call {
-  return { f: call.f, input: call.input ?? null, process: call.process };
+  const normalized = calls.map(({ f, input, process }) => ({ f, input: input ?? null, process }));
+  return new ModelLawChecker(model, normalized, states).findProblems();
 }
 
 class ModelLawChecker<State> {
@@ -78,56 +69,53 @@ class ModelLawChecker<State> {
     this.#statesMax = statesMax;
   }
 
-  run(): readonly ModelProblem[] {
+  findProblems(): readonly ModelProblem[] {
     const { functions, initial } = this.#model;
     for (const f of functions) {
       if (this.#calls.some((call) => call.f === f)) continue;
-      this.#report('functions', `no sample call uses the function ${f}: add one to test it`);
+      this.#addProblem('functions', `no sample call uses the function ${f}: add one to test it`);
     }
     for (const { f } of this.#calls) {
       if (!functions.includes(f))
-        this.#report('functions', `${f} is not listed in the model's functions`);
+        this.#addProblem('functions', `${f} is not listed in the model's functions`);
     }
     if ((this.#model.equal === undefined) !== (this.#model.hash === undefined)) {
-      this.#report('hash', 'equal and hash must be defined together');
+      this.#addProblem('hash', 'equal and hash must be defined together');
     }
     this.#states.set(serializeValue(initial), initial);
     // Map iteration also visits the entries that are added during the loop.
     for (const state of this.#states.values()) {
-      this.#checkStringResults(state);
-      for (const call of this.#calls) this.#checkCall(state, call);
+      this.#checkDescribeAndKeyOf(state);
+      for (const call of this.#calls) this.#checkSingleCallLaws(state, call);
     }
     this.#checkEqualAndHash();
     this.#checkCommutativity();
     return this.#problems;
   }
 
-  /** Checks the laws that concern a single call in a single state. */
-  #checkCall(state: State, call: Call): void {
+  #checkSingleCallLaws(state: State, call: Call): void {
     const before = serializeValue(state);
     const input = canonicalJson(call.input);
     const outcomes = this.#computeCallOutcomes(state, call);
     if (outcomes === undefined) return;
     const where = `${formatCall(call)} in state ${before}`;
     if (serializeValue(state) !== before) {
-      this.#report('pure', `${where} mutates the state to ${serializeValue(state)}`);
+      this.#addProblem('pure', `${where} mutates the state to ${serializeValue(state)}`);
       return;
     }
     if (canonicalJson(call.input) !== input) {
-      this.#report('pure', `${where} mutates its input`);
+      this.#addProblem('pure', `${where} mutates its input`);
       return;
     }
     const again = this.#computeCallOutcomes(state, call);
     if (again !== undefined && formatOutcomes(again) !== formatOutcomes(outcomes)) {
-      this.#report(
-        'repeatable',
-        `${where} first returns ${formatOutcomes(outcomes)}, and then ${formatOutcomes(again)}`,
-      );
+      const [first, second] = [outcomes, again].map(formatOutcomes);
+      this.#addProblem('repeatable', `${where} first returns ${first}, and then ${second}`);
     }
     for (const { state: next } of outcomes) {
       const text = serializeValue(next);
       if (this.#model.isReadOnly?.(call) === true && text !== before) {
-        this.#report(
+        this.#addProblem(
           'read-only',
           `${where} changes the state to ${text}, although isReadOnly returns true`,
         );
@@ -144,26 +132,24 @@ class ModelLawChecker<State> {
       const outcomes = this.#model.step(state, call);
       const wrong = validateOutcomes(outcomes, this.#model.isNondeterministic !== true);
       if (wrong === undefined) return outcomes;
-      this.#report('step', `${where} ${wrong}`);
+      this.#addProblem('step', `${where} ${wrong}`);
     } catch (cause) {
-      this.#report('step', `${where} throws ${String(cause)}`);
+      this.#addProblem('step', `${where} throws ${String(cause)}`);
     }
     return undefined;
   }
 
-  #checkStringResults(state: State): void {
+  #checkDescribeAndKeyOf(state: State): void {
     const model = this.#model;
     const described: unknown = model.describe === undefined ? '' : model.describe(state);
     if (typeof described !== 'string') {
-      this.#report('texts', `describe returns ${serializeValue(described)}, expected a string`);
+      this.#addProblem('texts', `describe returns ${serializeValue(described)}, expected a string`);
     }
     for (const call of this.#calls) {
       const key: unknown = model.keyOf === undefined ? '' : model.keyOf(call);
       if (typeof key === 'string') continue;
-      this.#report(
-        'texts',
-        `keyOf returns ${serializeValue(key)} for ${formatCall(call)}, expected a string`,
-      );
+      const result = `${serializeValue(key)} for ${formatCall(call)}`;
+      this.#addProblem('texts', `keyOf returns ${result}, expected a string`);
     }
   }
 
@@ -174,43 +160,31 @@ class ModelLawChecker<State> {
     const states = [...this.#states];
     for (const [text, state] of states) {
       if (!model.equal(state, state)) {
-        this.#report('equal', `state ${text} is not equal to itself`);
+        this.#addProblem('equal', `state ${text} is not equal to itself`);
       }
       for (const [otherText, other] of states) {
         const isEqual = model.equal(state, other);
         if (isEqual !== model.equal(other, state)) {
-          this.#report('equal', `equal is not symmetric for ${text} and ${otherText}`);
+          this.#addProblem('equal', `equal is not symmetric for ${text} and ${otherText}`);
         }
         if (!isEqual) continue;
+        const areEqual = `the states ${text} and ${otherText} are equal`;
         const hashes = [model.hash(state), model.hash(other)];
         if (hashes[0] !== hashes[1]) {
-          this.#report(
-            'hash',
-            `${text} and ${otherText} are equal, but hash gives ${hashes.join(' and ')}`,
-          );
+          this.#addProblem('hash', `${areEqual}, but hash gives ${hashes.join(' and ')}`);
         }
-        if (text < otherText) this.#checkEqualStatesAgree([text, state], [otherText, other]);
+        if (text < otherText) this.#checkEqualStatesAgree(state, other, areEqual);
       }
     }
   }
 
   /** Checks that two equal states return the same results. */
-  #checkEqualStatesAgree(
-    [text, state]: readonly [string, State],
-    [otherText, other]: readonly [string, State],
-  ) {
+  #checkEqualStatesAgree(state: State, other: State, areEqual: string): void {
     for (const call of this.#calls) {
-      const [a, b] = [
-        this.#computeCallOutcomes(state, call),
-        this.#computeCallOutcomes(other, call),
-      ];
-      if (a === undefined || b === undefined) continue;
-      if (formatOutputs(a) === formatOutputs(b)) continue;
-      this.#report(
-        'equal',
-        `${text} and ${otherText} are equal, but ${formatCall(call)} returns ${formatOutputs(a)} in ` +
-          `the first and ${formatOutputs(b)} in the second`,
-      );
+      const [a, b] = [state, other].map((each) => this.#computeCallOutcomes(each, call));
+      if (a === undefined || b === undefined || formatOutputs(a) === formatOutputs(b)) continue;
+      const results = `${formatOutputs(a)} in the first and ${formatOutputs(b)} in the second`;
+      this.#addProblem('equal', `${areEqual}, but ${formatCall(call)} returns ${results}`);
     }
   }
 
@@ -220,22 +194,14 @@ class ModelLawChecker<State> {
     for (const a of this.#calls) {
       for (const b of this.#calls) {
         if (!model.commutes(a, b)) continue;
-        if (!model.commutes(b, a)) {
-          this.#report(
-            'commutes',
-            `commutes is not symmetric for ${formatCall(a)} and ${formatCall(b)}`,
-          );
-        }
+        const calls = `${formatCall(a)} and ${formatCall(b)}`;
+        if (!model.commutes(b, a))
+          this.#addProblem('commutes', `commutes is not symmetric for ${calls}`);
         for (const [text, state] of this.#states) {
-          const [one, other] = [
-            this.#outcomesOfCallPair(state, a, b, false),
-            this.#outcomesOfCallPair(state, b, a, true),
-          ];
-          if (one === other) continue;
-          this.#report(
-            'commutes',
-            `${formatCall(a)} and ${formatCall(b)} do not commute in state ${text}`,
-          );
+          const one = this.#outcomesOfCallPair(state, a, b, false);
+          const other = this.#outcomesOfCallPair(state, b, a, true);
+          if (one !== other)
+            this.#addProblem('commutes', `${calls} do not commute in state ${text}`);
         }
       }
     }
@@ -252,9 +218,10 @@ class ModelLawChecker<State> {
     return [...new Set(all)].toSorted().join(' or ');
   }
 
-  #report(law: ModelLaw, message: string): void {
-    const known = this.#problems.filter((problem) => problem.law === law);
-    if (known.length < PROBLEMS_PER_LAW_MAX) this.#problems.push({ law, message });
+  /** Keeps only the first problem of each law. Further ones would be repetitive. */
+  #addProblem(law: ModelLaw, message: string): void {
+    if (!this.#problems.some((problem) => problem.law === law))
+      this.#problems.push({ law, message });
   }
 }
 

@@ -1,11 +1,9 @@
 import { counterInitialStates } from '../initial-state/counters.ts';
-import type { Json, Operation } from '../history/history.ts';
+import type { Operation } from '../history/history.ts';
 import { REJECTED, type Model } from './model.ts';
-import { validateUnconditional, show, unknownFunctionMessage } from './register.ts';
+import { declareFunctions, validateUnconditional, show } from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
-
-const COUNTER_FUNCTIONS = ['add', 'incr', 'read'] as const;
 
 /**
  * A counter that starts at 0: `add` n (any integer), `incr` n → the new value, `read` → the value.
@@ -18,36 +16,29 @@ export const growCounter: Model = counterModel('grow-counter', 'a counter that n
 
 function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
   const isGrowing = name === 'grow-counter';
+  const validate = (operation: Operation): string | undefined => {
+    const { f, input, output, outcome } = operation;
+    if (f !== 'read') {
+      if (!Number.isSafeInteger(input)) return `${f} has value ${show(input)}, expected an integer`;
+      if (isGrowing && Number(input) < 0)
+        return `${f} of ${show(input)}, but ${name} never decreases`;
+    }
+    if (f !== 'add' && outcome === 'ok' && !Number.isSafeInteger(output)) {
+      return `${f} returned ${show(output)}, expected an integer`;
+    }
+    return f === 'read' ? undefined : validateUnconditional(operation);
+  };
   return {
-    name,
+    ...declareFunctions(name, { add: validate, incr: validate, read: validate }),
     about,
-    functions: COUNTER_FUNCTIONS,
     words: [
       exampleOperation('add', 5, 5, 'integers'),
-      exampleOperation('incr', 5, 12, 'adds and returns the new sum'),
+      exampleOperation('incr', 5, 12, 'adds the value to the counter and returns the new sum'),
       exampleOperation('read', null, 12, 'the sum'),
     ],
     structure: name,
     initial: 0,
     begins: counterInitialStates(isGrowing),
-    malformed(operation) {
-      const { f, input, output, outcome } = operation;
-      if (f !== 'add' && f !== 'incr' && f !== 'read') {
-        return unknownFunctionMessage(name, COUNTER_FUNCTIONS, operation);
-      }
-      if (f !== 'read') {
-        if (!Number.isSafeInteger(input)) {
-          return `${f} has value ${show(input)}, expected an integer`;
-        }
-        if (isGrowing && Number(input) < 0) {
-          return `${f} of ${show(input)}, but ${name} never decreases`;
-        }
-      }
-      if (f !== 'add' && outcome === 'ok' && !Number.isSafeInteger(output)) {
-        return `${f} returned ${show(output)}, expected an integer`;
-      }
-      return f === 'read' ? undefined : validateUnconditional(operation);
-    },
     step(state, { f, input, output, outcome }) {
       const sum = f === 'read' ? state : Number(state) + Number(input);
       const hasResult = f === 'read' || (f === 'incr' && outcome === 'ok');
@@ -63,10 +54,10 @@ function counterModel(name: 'counter' | 'grow-counter', about: string): Model {
     describe: (operation) =>
       describeCall(operation, operation.f === 'add' ? undefined : show(operation.output)),
     describeState: show,
-    explainRejection: (state: Json, { f, input, output, outcome }: Operation) => {
-      if (outcome === 'info') return 'its result is unknown';
+    explainRejection: (state, { f, input, output, outcome }) => {
+      if (outcome === 'info') return 'the result of the operation is unknown';
       const sum = f === 'incr' ? Number(state) + Number(input) : state;
-      return `it returned ${show(output)}, but the sum is ${show(sum)}`;
+      return `the operation returned ${show(output)}, but the sum is ${show(sum)}`;
     },
   };
 }

@@ -1,11 +1,12 @@
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, isArray } from '../history/json.ts';
+import { canonicalJson, isArray, sameJson } from '../history/json.ts';
 import { validateUnconditional, show } from './register.ts';
 import { lowerBound } from '../lower-bound.ts';
 
 /** Validates an insertion. Null means "empty" and is therefore not a valid element. */
 export function validateInsertion(operation: Operation): string | undefined {
-  if (operation.input === null) return `${operation.f} of null, which is not a valid element`;
+  if (operation.input === null)
+    return `${operation.f} has the value null, which is not a valid element`;
   return validateUnconditional(operation);
 }
 
@@ -16,20 +17,18 @@ export function validateCollectionRead(operation: Operation): string | undefined
   return `${f} returned ${show(output)}, expected an array`;
 }
 
-/** Returns the elements that a read returned; null counts as empty. */
-export function elementsReadBy(operation: Operation): readonly Json[] {
-  return isArray(operation.output) ? operation.output : [];
-}
-
-/** Returns the elements in a collection's state. */
-export function stateElements(state: Json): readonly Json[] {
-  return isArray(state) ? state : [];
-}
-
 /** Returns the lower bound of an element in an array that is sorted by canonical JSON. */
 export function lowerBoundByJson(sorted: readonly Json[], element: Json): number {
   const text = canonicalJson(element);
   return lowerBound(sorted, (other) => canonicalJson(other) < text);
+}
+
+/** Inserts an element into an array sorted by canonical JSON. Returns undefined if it is present. */
+export function insertIfAbsent(sorted: readonly Json[], element: Json): Json | undefined {
+  const at = lowerBoundByJson(sorted, element);
+  const found = sorted[at];
+  if (found !== undefined && sameJson(found, element)) return undefined;
+  return sorted.toSpliced(at, 0, element);
 }
 
 /** Sorts elements by canonical JSON, so that equal multisets give equal arrays. */

@@ -11,12 +11,13 @@ import {
 import type { Model } from './model.ts';
 import { modelOf, type Call, type Outcome, type OwnModel } from './own-model.ts';
 import { show, unknownFunctionMessage } from './register.ts';
+import { counted } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
 /** A key's value, modification revision, version and lease. */
 type EtcdKeyEntry = readonly [value: Json, modified: number, version: number, lease: Json];
 
-interface EtcdStoreState {
+interface EtcdState {
   readonly revision: number;
   readonly keys: { readonly [key: string]: EtcdKeyEntry };
   readonly leases: readonly Json[];
@@ -34,7 +35,7 @@ interface EtcdStoreState {
  *
  * A response may omit fields, but the fields that it has must be correct.
  */
-const etcdDefinition: OwnModel<EtcdStoreState> = {
+const etcdDefinition: OwnModel<EtcdState> = {
   name: 'etcd',
   about: "etcd's whole key-value store, with revisions, transactions and leases",
   functions: ['range', 'txn', 'grant', 'revoke'],
@@ -42,7 +43,7 @@ const etcdDefinition: OwnModel<EtcdStoreState> = {
   step: (store, call) => [applyRequest(store, call)],
   isReadOnly: ({ f, input }) => f === 'range' || (f === 'txn' && !hasWrites(input)),
   describe: ({ revision, keys }) =>
-    `revision ${revision} with ${Object.keys(keys).length} ${Object.keys(keys).length === 1 ? 'key' : 'keys'}`,
+    `revision ${revision} with ${counted(Object.keys(keys).length, 'key')}`,
 };
 
 const EXAMPLE_OPERATIONS = [
@@ -50,15 +51,15 @@ const EXAMPLE_OPERATIONS = [
     'range',
     { start: 'x', end: null, limit: 0 },
     { revision: 5, count: 1, kvs: [{ key: 'x', value: '3', mod: 4 }] },
-    'one key, or the keys from start up to but excluding end',
+    'reads one key, or the keys from "start" up to but excluding "end"',
   ),
   exampleOperation(
     'txn',
     { if: [{ key: 'x', mod: 4 }], do: [{ put: { key: 'x', value: '4' } }], else: [] },
     { revision: 6, failure: false, results: [{}] },
-    'mod 0: the key is absent; do and else hold {get}, {put} and {delete}',
+    '"mod": 0 tests that the key is absent; "do" and "else" list get, put and delete requests',
   ),
-  exampleOperation('grant', 7, { revision: 6 }, 'creates a lease, which {put} may reference'),
+  exampleOperation('grant', 7, { revision: 6 }, 'creates a lease, which a put may reference'),
   exampleOperation('revoke', 7, { revision: 6 }, 'deletes the lease and its keys'),
 ];
 
@@ -81,43 +82,29 @@ function validateOperation({ f, input }: Operation): string | undefined {
     : undefined;
 }
 
-function applyRequest(store: EtcdStoreState, { f, input }: Call): Outcome<EtcdStoreState> {
+function applyRequest(store: EtcdState, { f, input }: Call): Outcome<EtcdState> {
   const { revision, leases } = store;
-  switch (f) {
-    case 'range':
-      return {
-        state: store,
-        output: matchesResponse({ revision, ...readRange(store, fieldsOf(input)) }),
-      };
-    case 'txn':
-      return applyTransaction(store, fieldsOf(input));
-    case 'grant': {
-      const others = leases.filter((lease) => !sameJson(lease, input));
-      return {
-        state: { ...store, leases: [...others, input].toSorted(compareJson) },
-        output: matchesResponse({ revision }),
-      };
-    }
-    default: {
-      const remaining = Object.entries(store.keys).filter(
-        ([, [, , , lease]]) => !sameJson(lease, input),
-      );
-      const isSame = remaining.length === Object.keys(store.keys).length;
-      const state: EtcdStoreState = {
-        revision: revision + (isSame ? 0 : 1),
-        keys: Object.fromEntries(remaining),
-        leases: leases.filter((lease) => !sameJson(lease, input)),
-      };
-      return { state, output: matchesResponse({ revision: state.revision }) };
-    }
+  if (f === 'txn') return applyTransaction(store, fieldsOf(input));
+  if (f === 'range') {
+    const response = { revision, ...readRange(store, fieldsOf(input)) };
+    return { state: store, output: matchesResponse(response) };
   }
+  const others = leases.filter((lease) => !sameJson(lease, input));
+  if (f === 'grant') {
+    const state = { ...store, leases: [...others, input].toSorted(compareJson) };
+    return { state, output: matchesResponse({ revision }) };
+  }
+  const remaining = Object.entries(store.keys).filter(([, entry]) => !sameJson(entry[3], input));
+  const next = revision + (remaining.length === Object.keys(store.keys).length ? 0 : 1);
+  const state = { revision: next, keys: Object.fromEntries(remaining), leases: others };
+  return { state, output: matchesResponse({ revision: next }) };
 }
 
 function compareJson(a: Json, b: Json): number {
   return canonicalJson(a) < canonicalJson(b) ? -1 : 1;
 }
 
-function applyTransaction(store: EtcdStoreState, input: Fields): Outcome<EtcdStoreState> {
+function applyTransaction(store: EtcdState, input: Fields): Outcome<EtcdState> {
   const failure = !listOf(input['if']).every((each) => conditionHolds(store, fieldsOf(each)));
   const keys: Record<string, EtcdKeyEntry> = { ...store.keys };
   let revision = store.revision;
@@ -142,17 +129,14 @@ function applyTransaction(store: EtcdStoreState, input: Fields): Outcome<EtcdSto
   return { state, output: matchesResponse({ revision, failure, results }) };
 }
 
-function conditionHolds({ keys }: EtcdStoreState, { key, mod, version, value }: Fields): boolean {
+function conditionHolds({ keys }: EtcdState, { key, mod, version, value }: Fields): boolean {
   const [held, modified, written] = keys[textOf(key)] ?? [null, 0, 0];
   if (value !== undefined) return sameJson(held, value);
   return version === undefined ? modified === mod : written === version;
 }
 
 /** Returns the keys in a range, sorted. */
-function keysInRange(
-  keys: EtcdStoreState['keys'],
-  { start, end = null }: Fields,
-): readonly string[] {
+function keysInRange(keys: EtcdState['keys'], { start, end = null }: Fields): readonly string[] {
   const [from, to] = [textOf(start), textOf(end)];
   if (end === null) return Object.hasOwn(keys, from) ? [from] : [];
   return Object.keys(keys)
@@ -160,7 +144,7 @@ function keysInRange(
     .toSorted();
 }
 
-function readRange({ keys }: EtcdStoreState, range: Fields): Fields {
+function readRange({ keys }: EtcdState, range: Fields): Fields {
   const { limit = 0, only } = range;
   const names = keysInRange(keys, range);
   const shown = limit === 0 ? names : names.slice(0, Number(limit));
@@ -173,20 +157,22 @@ function readRange({ keys }: EtcdStoreState, range: Fields): Fields {
 
 /** Returns a predicate that accepts the expected response or any subset of its fields. */
 function matchesResponse(expected: Json): (actual: Json) => boolean {
-  return (actual) => isSubsetOf(expected, actual);
+  return (actual) => containsResponse(expected, actual);
 }
 
-function isSubsetOf(expected: Json | undefined, actual: Json): boolean {
+function containsResponse(expected: Json | undefined, actual: Json): boolean {
   if (expected === undefined) return false;
   if (isArray(actual)) {
     return (
       isArray(expected) &&
       actual.length === expected.length &&
-      actual.every((each, i) => isSubsetOf(expected[i], each))
+      actual.every((each, i) => containsResponse(expected[i], each))
     );
   }
   if (actual === null || typeof actual !== 'object') return sameJson(expected, actual);
-  return Object.entries(actual).every(([name, its]) => isSubsetOf(fieldsOf(expected)[name], its));
+  return Object.entries(actual).every(([name, its]) =>
+    containsResponse(fieldsOf(expected)[name], its),
+  );
 }
 
 function hasWrites(input: Json): boolean {

@@ -16,12 +16,10 @@ import {
   show,
   showState,
   applyRegisterEffect,
-  unknownFunctionMessage,
+  declareFunctions,
 } from './register.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
 import { lowerBound } from '../lower-bound.ts';
-
-const KV_FUNCTIONS = ['get', 'put', 'delete', 'cas', 'append'] as const;
 
 /**
  * One key of a key-value store: `get`, `put`, `delete`, `cas [from, to]` and `append`. The key
@@ -29,40 +27,36 @@ const KV_FUNCTIONS = ['get', 'put', 'delete', 'cas', 'append'] as const;
  * or `""`. A `delete` with `applied: false` observed that the key was absent.
  */
 export const kv: Model = {
-  name: 'kv',
+  ...declareFunctions('kv', {
+    get: () => undefined,
+    put: validateWrite,
+    delete: () => undefined,
+    cas: validateCas,
+    append: (operation) =>
+      typeof operation.input === 'string'
+        ? validateUnconditional(operation)
+        : `append has value ${show(operation.input)}, expected a string`,
+  }),
   about: 'one key of a key-value store: get, put, delete, compare-and-set and string append',
-  functions: KV_FUNCTIONS,
   words: [
-    exampleOperation('get', null, 3, 'null: the key is absent'),
-    exampleOperation('put', 3, 3, 'never null'),
+    exampleOperation('get', null, 3, 'returns null if the key is absent'),
+    exampleOperation('put', 3, 3, 'the value must not be null'),
     exampleOperation('delete', null, null, ''),
     unappliedExample('delete', null, 'the key was absent'),
     ...CAS_EXAMPLES,
-    exampleOperation('append', 'a', 'a', 'appends to a string; absent counts as empty'),
+    exampleOperation(
+      'append',
+      'a',
+      'a',
+      'appends a string; an absent key counts as an empty string',
+    ),
   ],
   initial: null,
   begins: kvInitialStates(operationEffect),
-  malformed(operation) {
-    switch (operation.f) {
-      case 'get':
-      case 'delete':
-        return undefined;
-      case 'put':
-        return validateWrite(operation);
-      case 'cas':
-        return validateCas(operation);
-      case 'append':
-        return typeof operation.input === 'string'
-          ? validateUnconditional(operation)
-          : `append has value ${show(operation.input)}, expected a string`;
-      default:
-        return unknownFunctionMessage('kv', KV_FUNCTIONS, operation);
-    }
-  },
   step(state, operation) {
     const effect = operationEffect(operation);
     if (effect !== undefined) return applyRegisterEffect(state, effect);
-    if (operation.f === 'get') return isAbsentOrEmptyString(state) ? state : REJECTED;
+    if (operation.f === 'get') return state === null || state === '' ? state : REJECTED;
     return applyAppend(state, operation);
   },
   isReadOnly: (operation) => operation.f === 'get' || isObservation(operation),
@@ -80,7 +74,7 @@ export const kv: Model = {
     const effect = operationEffect(operation);
     if (effect !== undefined) return explainRejectedEffect(state, operation, effect);
     return operation.f === 'get'
-      ? `it returned ${show(operation.output)}, but the state is ${showState(state)}`
+      ? `the operation returned ${show(operation.output)}, but the state is ${showState(state)}`
       : `cannot append to ${showState(state)}`;
   },
 };
@@ -105,9 +99,7 @@ function operationEffect(operation: Operation): Overwrite | undefined {
  * Merges all strings that are not a prefix of any value read or expected by a CAS. Appending keeps
  * such a string a non-prefix, and no `get` or CAS matches it, so they are indistinguishable.
  */
-function createStateCanonicalizer(
-  operations: readonly Operation[],
-): ((state: Json) => Json) | undefined {
+function createStateCanonicalizer(operations: readonly Operation[]): (state: Json) => Json {
   const expected: string[] = [];
   for (const each of operations) {
     const value =
@@ -115,18 +107,13 @@ function createStateCanonicalizer(
     if (typeof value === 'string') expected.push(value);
   }
   expected.sort();
-  const isPrefixOfAny = (text: string): boolean => {
-    // Strings with this prefix are adjacent in sorted order, starting at its lower bound.
-    return expected[lowerBound(expected, (other) => other < text)]?.startsWith(text) ?? false;
-  };
+  // Strings with this prefix are adjacent in sorted order, starting at its lower bound.
+  const isPrefixOfAny = (text: string): boolean =>
+    expected[lowerBound(expected, (other) => other < text)]?.startsWith(text) ?? false;
   let code = 0;
   while (isPrefixOfAny(String.fromCodePoint(code))) code++;
   const other = String.fromCodePoint(code);
   return (state) => (typeof state !== 'string' || isPrefixOfAny(state) ? state : other);
-}
-
-function isAbsentOrEmptyString(state: Json): boolean {
-  return state === null || state === '';
 }
 
 function applyAppend(state: Json, operation: Operation): Json | typeof REJECTED {

@@ -1,4 +1,4 @@
-import type { Json } from '../history/history.ts';
+import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model } from './model.ts';
 import {
   casEffect,
@@ -11,11 +11,9 @@ import {
   show,
   showState,
   applyRegisterEffect,
-  unknownFunctionMessage,
+  declareFunctions,
 } from './register.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
-
-const SUPPORTED_FUNCTIONS = ['read', 'cas'] as const;
 
 /**
  * An incrementing register that allows stale reads: `cas [n, n + 1]`, starting from null to 1;
@@ -23,33 +21,20 @@ const SUPPORTED_FUNCTIONS = ['read', 'cas'] as const;
  * that no read returns a future value. Every number up to the state is an earlier value.
  */
 export const laggingRegister: Model = {
-  name: 'lagging-register',
+  ...declareFunctions('lagging-register', { read: validateRead, cas: validateIncrement }),
   about: 'an incrementing register that allows stale reads',
   allows: 'old reads',
-  functions: SUPPORTED_FUNCTIONS,
   words: [
-    exampleOperation('read', null, 3, 'the current or any earlier value'),
-    exampleOperation('cas', [3, 4], [3, 4], 'increments by one, starting from null to 1'),
-    unappliedExample('cas', [3, 4], 'observed that the value is not 3'),
+    exampleOperation('read', null, 3, 'returns the current value or any earlier value'),
+    exampleOperation(
+      'cas',
+      [3, 4],
+      [3, 4],
+      'increments the value by one; the first cas is [null, 1]',
+    ),
+    unappliedExample('cas', [3, 4], 'the comparison failed: the value was not 3'),
   ],
   initial: null,
-  malformed(operation) {
-    const { f, input, output, outcome } = operation;
-    if (f === 'read') {
-      const isNumber = output === null || Number.isSafeInteger(output);
-      return outcome === 'info' || isNumber
-        ? undefined
-        : `read returned ${show(output)}, expected an integer or null`;
-    }
-    if (f !== 'cas')
-      return unknownFunctionMessage('lagging-register', SUPPORTED_FUNCTIONS, operation);
-    const malformed = validateCas(operation);
-    if (malformed !== undefined) return malformed;
-    const [from, to] = parseCasArguments(input) ?? [null, null];
-    return Number.isSafeInteger(to) && to === Number(from) + 1
-      ? undefined
-      : `cas has value ${show(input)}, expected an increment [n, n + 1]`;
-  },
   step(state, operation) {
     if (operation.f === 'cas') return applyRegisterEffect(state, casEffect(operation));
     return operation.outcome === 'info' || hasEverHeldValue(state, operation.output)
@@ -65,9 +50,22 @@ export const laggingRegister: Model = {
   describeState: showState,
   explainRejection(state, operation) {
     if (operation.f === 'cas') return explainRejectedEffect(state, operation, casEffect(operation));
-    return `it returned ${show(operation.output)}, but the value was at most ${showState(state)}`;
+    return `the operation returned ${show(operation.output)}, but the value was at most ${showState(state)}`;
   },
 };
+
+function validateRead({ output, outcome }: Operation): string | undefined {
+  if (outcome === 'info' || output === null || Number.isSafeInteger(output)) return undefined;
+  return `read returned ${show(output)}, expected an integer or null`;
+}
+
+function validateIncrement(operation: Operation): string | undefined {
+  const malformed = validateCas(operation);
+  if (malformed !== undefined) return malformed;
+  const [from, to] = parseCasArguments(operation.input) ?? [null, null];
+  if (Number.isSafeInteger(to) && to === Number(from) + 1) return undefined;
+  return `cas has value ${show(operation.input)}, expected an increment [n, n + 1]`;
+}
 
 function hasEverHeldValue(state: Json, value: Json): boolean {
   return value === null || (Number(value) >= 1 && Number(value) <= Number(state));

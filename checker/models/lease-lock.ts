@@ -1,11 +1,10 @@
-import type { Json } from '../history/history.ts';
-import { isArray } from '../history/json.ts';
+import type { Json, Operation } from '../history/history.ts';
+import { isArray, listOf } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { show, unknownFunctionMessage } from './register.ts';
+import { declareFunctions, show } from './register.ts';
 import { describeCall } from './describe.ts';
+import { isFencingToken, validateGrantedToken } from './locks.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
-
-const LEASE_LOCK_FUNCTIONS = ['acquire', 'renew', 'release'] as const;
 
 /**
  * A lock with fencing tokens and leases. `acquire` takes a lease duration (null if it outlasts the
@@ -24,39 +23,21 @@ const LEASE_LOCK_FUNCTIONS = ['acquire', 'renew', 'release'] as const;
  * The state is [holder, last token or -1]. The holder is null or [token or null, may expire].
  */
 export const leaseLock: Model = {
-  name: 'lease-lock',
+  ...declareFunctions('lease-lock', {
+    acquire: (operation) => (operation.applied ? validateGrantedToken(operation) : undefined),
+    renew: validateTokenArgument,
+    release: validateTokenArgument,
+  }),
   about: 'an expiring lock with fencing tokens, renewed and released by token',
-  functions: LEASE_LOCK_FUNCTIONS,
   words: [
-    exampleOperation(
-      'acquire',
-      5,
-      7,
-      'a lease of 5 (null: no expiry); returns a token greater than all earlier ones',
-    ),
-    unappliedExample('acquire', 5, 'the lock was held'),
-    exampleOperation('renew', [7, 5], [7, 5], 'extends the lease of token 7 by 5 from now'),
-    unappliedExample('renew', [7, 5], 'the token no longer held the lock'),
-    exampleOperation('release', 7, 7, 'takes the token'),
-    unappliedExample('release', 7, 'the token no longer held the lock'),
+    exampleOperation('acquire', 5, 7, 'takes a lease duration or null; returns a higher token'),
+    unappliedExample('acquire', 5, 'the lock was already held'),
+    exampleOperation('renew', [7, 5], [7, 5], 'renews the lease of token 7 for a duration of 5'),
+    unappliedExample('renew', [7, 5], 'the lock was not held with token 7'),
+    exampleOperation('release', 7, 7, 'the value is the token'),
+    unappliedExample('release', 7, 'the lock was not held with token 7'),
   ],
   initial: [null, -1],
-  malformed(operation) {
-    const { f, input, output, outcome, applied } = operation;
-    if (f === 'acquire') {
-      return outcome === 'info' || !applied || isFencingToken(output)
-        ? undefined
-        : `acquire returned ${show(output)}, expected a non-negative integer token`;
-    }
-    if (f !== 'renew' && f !== 'release')
-      return unknownFunctionMessage('lease-lock', LEASE_LOCK_FUNCTIONS, operation);
-    if (f === 'renew' && (!isArray(input) || input.length !== 2)) {
-      return `renew has value ${show(input)}, expected [token, time]`;
-    }
-    return isFencingToken(tokenOf(input))
-      ? undefined
-      : `${f} has value ${show(input)}, expected a non-negative integer token`;
-  },
   step(state, operation) {
     const { holder, last } = parseLockState(state);
     const { f, input, output, outcome, applied } = operation;
@@ -103,12 +84,19 @@ export const leaseLock: Model = {
   explainRejection(state, { f, input, output, applied }) {
     const { holder, last } = parseLockState(state);
     const isHeld = `the lock is ${describeHolder(holder)}`;
-    if (!applied) return `it was refused, but ${isHeld}`;
-    if (f !== 'acquire') return `it used token ${show(tokenOf(input))}, but ${isHeld}`;
+    if (!applied) return `the operation was refused, but ${isHeld}`;
+    if (f !== 'acquire') return `the operation used token ${show(tokenOf(input))}, but ${isHeld}`;
     if (holder?.mayExpire === false) return isHeld;
-    return `it returned token ${show(output)}, but token ${last} had already been issued`;
+    return `the operation returned token ${show(output)}, but token ${last} had already been issued`;
   },
 };
+
+function validateTokenArgument({ f, input }: Operation): string | undefined {
+  if (f === 'renew' && listOf(input).length !== 2)
+    return `renew has value ${show(input)}, expected [token, time]`;
+  if (isFencingToken(tokenOf(input))) return undefined;
+  return `${f} has value ${show(input)}, expected a non-negative integer token`;
+}
 
 /** Returns the token argument of a release or a renewal. */
 function tokenOf(input: Json): Json {
@@ -125,23 +113,11 @@ interface LeaseHolder {
   readonly mayExpire: boolean;
 }
 
-function isFencingToken(value: Json): boolean {
-  return Number.isSafeInteger(value) && Number(value) >= 0;
-}
-
-function parseLockState(state: Json): {
-  readonly holder: LeaseHolder | undefined;
-  readonly last: number;
-} {
-  if (!isArray(state)) return { holder: undefined, last: -1 };
-  const [held, last] = state;
-  return { holder: parseHolder(held ?? null), last: Number(last) };
-}
-
-function parseHolder(held: Json): LeaseHolder | undefined {
-  if (!isArray(held)) return undefined;
-  const [token, mayExpire] = held;
-  return { token: typeof token === 'number' ? token : undefined, mayExpire: mayExpire === true };
+function parseLockState(state: Json): { holder: LeaseHolder | undefined; last: number } {
+  const [held = null, last = -1] = listOf(state);
+  if (!isArray(held)) return { holder: undefined, last: Number(last) };
+  const token = typeof held[0] === 'number' ? held[0] : undefined;
+  return { holder: { token, mayExpire: held[1] === true }, last: Number(last) };
 }
 
 function describeHolder(holder: LeaseHolder | undefined): string {

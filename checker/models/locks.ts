@@ -6,7 +6,7 @@ import {
 import type { Json, Operation } from '../history/history.ts';
 import { isArray } from '../history/json.ts';
 import { REJECTED, type Model } from './model.ts';
-import { validateUnconditional, show, unknownFunctionMessage } from './register.ts';
+import { declareFunctions, validateUnconditional, show } from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -14,21 +14,19 @@ const EXAMPLE_OPERATIONS = [
   exampleOperation('acquire', null, null, ''),
   exampleOperation('release', null, null, ''),
 ];
-const LOCK_FUNCTIONS = ['acquire', 'release'] as const;
+const LOCK_VALIDATORS = { acquire: validateUnconditional, release: validateUnconditional };
 
 /**
  * A lock without owners that starts free: any process may `release` it while it is held. A failed
  * attempt is recorded as `fail`. The state is `true` if the lock is held.
  */
 export const mutex: Model = {
-  name: 'mutex',
+  ...declareFunctions('mutex', LOCK_VALIDATORS),
   about: 'a lock that any process may release',
-  functions: LOCK_FUNCTIONS,
   words: EXAMPLE_OPERATIONS,
   structure: 'mutex',
   initial: false,
   begins: mutexInitialStates,
-  malformed: (operation) => validateLockOperation('mutex', operation),
   step: (state, { f }) => (state === (f === 'release') ? !state : REJECTED),
   isReadOnly: () => false,
   effectKey: ({ f }) => f,
@@ -43,14 +41,12 @@ export const mutex: Model = {
  * [owner, depth].
  */
 export const reentrantMutex: Model = {
-  name: 'reentrant-mutex',
-  about: 'a lock that its owning process may acquire again',
-  functions: LOCK_FUNCTIONS,
+  ...declareFunctions('reentrant-mutex', LOCK_VALIDATORS),
+  about: 'a lock that is reentrant for the process that holds it',
   words: EXAMPLE_OPERATIONS,
   structure: 'reentrant-mutex',
   initial: null,
   begins: reentrantInitialStates,
-  malformed: (operation) => validateLockOperation('reentrant-mutex', operation),
   step(state, { f, process }) {
     const { owner, value: depth } = parseLockState(state, 0);
     if (f === 'acquire') {
@@ -77,24 +73,18 @@ export const reentrantMutex: Model = {
  * unchanged. The state is [owner or null, last token or -1].
  */
 export const fencedLock: Model = {
-  name: 'fenced-lock',
+  ...declareFunctions('fenced-lock', {
+    acquire: (operation) => validateGrantedToken(operation) ?? validateUnconditional(operation),
+    release: validateUnconditional,
+  }),
   about: 'a lock whose acquire returns an increasing fencing token',
-  functions: LOCK_FUNCTIONS,
   words: [
-    exampleOperation('acquire', null, 7, 'a token greater than all earlier ones'),
-    exampleOperation('release', null, null, 'only by the owner'),
+    exampleOperation('acquire', null, 7, 'returns a token greater than all earlier tokens'),
+    exampleOperation('release', null, null, 'only the owner may release the lock'),
   ],
   structure: 'fenced-lock',
   initial: [null, -1],
   begins: fencedInitialStates,
-  malformed(operation) {
-    const { f, outcome, output } = operation;
-    const isToken = Number.isSafeInteger(output) && Number(output) >= 0;
-    if (f === 'acquire' && outcome === 'ok' && !isToken) {
-      return `acquire returned ${show(output)}, expected a non-negative integer token`;
-    }
-    return validateLockOperation('fenced-lock', operation);
-  },
   step(state, { f, process, outcome, output }) {
     const { owner, value: last } = parseLockState(state, -1);
     if (f === 'release') return owner === process ? [null, last] : REJECTED;
@@ -120,14 +110,17 @@ export const fencedLock: Model = {
   explainRejection(state, { f, output }) {
     const { owner, value: last } = parseLockState(state, -1);
     if (f === 'release' || owner !== null) return explainOwner(owner);
-    return `it returned token ${show(output)}, but token ${last} had already been issued`;
+    return `the operation returned token ${show(output)}, but token ${last} had already been issued`;
   },
 };
 
-function validateLockOperation(name: string, operation: Operation): string | undefined {
-  return operation.f === 'acquire' || operation.f === 'release'
-    ? validateUnconditional(operation)
-    : unknownFunctionMessage(name, LOCK_FUNCTIONS, operation);
+export function isFencingToken(value: Json): boolean {
+  return Number.isSafeInteger(value) && Number(value) >= 0;
+}
+
+export function validateGrantedToken({ outcome, output }: Operation): string | undefined {
+  if (outcome === 'info' || isFencingToken(output)) return undefined;
+  return `acquire returned ${show(output)}, expected a non-negative integer token`;
 }
 
 /** Parses a state [owner, number]. `otherwise` is the number for a null state. */

@@ -274,7 +274,12 @@ test.each<[string, readonly Operation[], Operation, RegExp]>([
   ['lease-lock', [], call('renew', [4, null]), /used token 4, but the lock is free/],
   ['lease-lock', [], call('acquire', 1, null, { applied: false }), /refused, but the lock is free/],
   ['txn-kv', [], call('txn', [['if', 'x', 1]], [['if', 'x', 1]]), /expects 1 for "x"/],
-  ['txn-kv', [], call('txn', [['if', 'x', null]], null, { applied: false }), /all of them hold/],
+  [
+    'txn-kv',
+    [],
+    call('txn', [['if', 'x', null]], null, { applied: false }),
+    /all its comparisons hold/,
+  ],
   ['multi-register', [], call('txn', [['read', 'x', null]], [['read', 'x', 1]]), /read 1 for "x"/],
 ])(
   'the %s model explains why it rejects an operation (case %#)',

@@ -1,14 +1,14 @@
 import { cellInitialStates, type CellAccess } from '../initial-state/cells.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, isArray, sameJson } from '../history/json.ts';
-import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
+import { canonicalJson, isArray, listOf, sameJson } from '../history/json.ts';
+import { describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
 import {
   validateUnconditional,
   formatKeySuffix,
   show,
   showState,
-  unknownFunctionMessage,
+  declareFunctions,
 } from './register.ts';
 import { describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
@@ -38,9 +38,8 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
   const fits = (found: Json, value: Json): boolean =>
     sameJson(found, value) || (isZeroAbsent && found === null && value === 0);
   return {
-    name: 'multi-register',
+    ...declareFunctions('multi-register', { txn: validateTransaction }),
     about: 'several registers, read and written by transactions',
-    functions: ['txn'],
     words: [
       exampleOperation(
         'txn',
@@ -52,15 +51,14 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
           ['write', 'x', 3],
           ['read', 'y', 4],
         ],
-        'runs atomically, in order; the steps hold the keys',
+        'the steps run atomically and in order; each step names its key',
       ),
     ],
     initial: [],
     begins: cellInitialStates((operation) => cellAccesses(operation, isZeroAbsent), false),
-    malformed: validateOperation,
     step(state, operation) {
       const isCertain = operation.outcome === 'ok';
-      let registers = cellsOf(state);
+      let registers = listOf(state);
       for (const { isWrite, key, value } of parseMicroOperations(operation)) {
         if (isWrite) registers = writeCell(registers, key, value);
         else if (isCertain && !fits(readCell(registers, key), value)) return REJECTED;
@@ -80,31 +78,30 @@ function createMultiRegister(isZeroAbsent: boolean): Model {
     },
     describeState: describeCells,
     explainRejection(state, operation) {
-      let registers = cellsOf(state);
+      let registers = listOf(state);
       for (const { isWrite, key, value } of parseMicroOperations(operation)) {
         const found = readCell(registers, key);
         if (isWrite) registers = writeCell(registers, key, value);
         else if (!fits(found, value)) {
-          return `it read ${show(value)} for ${show(key)}, but the state is ${showState(found)}`;
+          return `the transaction read ${show(value)} for ${show(key)}, but that key is ${showState(found)}`;
         }
       }
-      return 'the model accepts it';
+      return 'the model accepts the transaction';
     },
   };
 }
 
-function validateOperation(operation: Operation): string | undefined {
-  if (operation.f !== 'txn') return unknownFunctionMessage('multi-register', ['txn'], operation);
+function validateTransaction(operation: Operation): string | undefined {
   const { input, output, outcome } = operation;
-  const requested = parse(input);
+  const requested = parseMicroOpList(input);
   if (requested === undefined) {
     return `txn has value ${show(input)}, expected a list of ["read" or "write", key, value]`;
   }
   if (requested.some(({ isWrite, value }) => isWrite && value === null)) {
-    return 'txn writes null, which means absent';
+    return 'txn must not write null, which means absent';
   }
   if (outcome === 'ok') {
-    const done = parse(output);
+    const done = parseMicroOpList(output);
     const isSame = ({ isWrite, key, value }: MicroOperation, i: number): boolean => {
       const other = done?.[i];
       if (other === undefined || other.isWrite !== isWrite) return false;
@@ -118,15 +115,11 @@ function validateOperation(operation: Operation): string | undefined {
 }
 
 /** Returns a transaction's micro-operations. If it crashed, its reads have no values. */
-export function parseMicroOperations({
-  input,
-  output,
-  outcome,
-}: Operation): readonly MicroOperation[] {
-  return parse(outcome === 'ok' ? output : input) ?? [];
+export function parseMicroOperations(operation: Operation): readonly MicroOperation[] {
+  return parseMicroOpList(operation.outcome === 'ok' ? operation.output : operation.input) ?? [];
 }
 
-function parse(value: Json): readonly MicroOperation[] | undefined {
+function parseMicroOpList(value: Json): readonly MicroOperation[] | undefined {
   if (!isArray(value)) return undefined;
   const micros: MicroOperation[] = [];
   for (const each of value) {
@@ -142,13 +135,10 @@ function parse(value: Json): readonly MicroOperation[] | undefined {
 
 function cellAccesses(operation: Operation, isZeroAbsent: boolean): readonly CellAccess[] {
   const { invoke, return: end, outcome } = operation;
-  return parseMicroOperations(operation).flatMap(
-    ({ isWrite, key, value }): readonly CellAccess[] => {
-      const common = { cell: key, invoke, return: end };
-      if (isWrite) return [{ ...common, produces: value }];
-      return outcome === 'info'
-        ? []
-        : [{ ...common, wants: isZeroAbsent && value === 0 ? [0, null] : [value] }];
-    },
-  );
+  return parseMicroOperations(operation).flatMap(({ isWrite, key, value }): CellAccess[] => {
+    const common = { cell: key, invoke, return: end };
+    if (isWrite) return [{ ...common, produces: value }];
+    if (outcome === 'info') return [];
+    return [{ ...common, wants: isZeroAbsent && value === 0 ? [0, null] : [value] }];
+  });
 }

@@ -96,10 +96,15 @@ const NO_OP_WATCHDOG: ModelWatch = { enter: () => undefined, leave: () => undefi
 export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_WATCHDOG): Model {
   const states = createStateCodec(own);
   const isDeterministic = own.isNondeterministic !== true;
+  const toCall = ({ f, input, process }: Operation): Call => ({
+    f,
+    input,
+    process: own.seesProcess === true ? process : undefined,
+  });
   const guarded = <T>(operation: Operation, what: string, invoke: (call: Call) => T): T => {
     watch.enter(operation.id);
     try {
-      return invoke(operationToCall(own, operation));
+      return invoke(toCall(operation));
     } catch (cause) {
       const message = cause instanceof Error ? cause.message : String(cause);
       throw new ModelFault(`${what} throws: ${message}`, operation, cause);
@@ -117,12 +122,15 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
     own.isReadOnly !== undefined &&
     guarded(operation, 'isReadOnly', (call) => own.isReadOnly?.(call)) === true;
 
+  const possibleStates = (state: Json): readonly Json[] =>
+    isDeterministic ? [state] : (state as readonly Json[]);
+
   const step = (from: Json, operation: Operation): Json | typeof REJECTED => {
     const next: Json[] = [];
-    for (const state of isDeterministic ? [from] : (from as readonly Json[])) {
-      for (const outcome of outcomes(states.value(state), operation)) {
+    for (const state of possibleStates(from)) {
+      for (const outcome of outcomes(states.decode(state), operation)) {
         if (!guarded(operation, 'output', () => matchesResponse(outcome, operation))) continue;
-        const after = states.json(outcome.state);
+        const after = states.encode(outcome.state);
         if (isReadOnly(operation) && !sameJson(after, state)) {
           throw new ModelFault(
             'step changes the state, although isReadOnly returns true',
@@ -136,8 +144,10 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
     return isDeterministic ? (next[0] ?? null) : sortedUniqueStates(next);
   };
   const describeOne = (state: Json): string =>
-    own.describe === undefined ? show(states.shown(state)) : own.describe(states.value(state));
-  const initial = states.json(own.initial);
+    own.describe === undefined
+      ? show(states.toDisplayValue(state))
+      : own.describe(states.decode(state));
+  const initial = states.encode(own.initial);
   return {
     name: own.name,
     ...(own.about === undefined ? {} : { about: own.about }),
@@ -155,44 +165,31 @@ export function modelOf<State>(own: OwnModel<State>, watch: ModelWatch = NO_OP_W
       const results = outcome === 'ok' ? [output, applied] : [];
       return canonicalJson([f, input, own.seesProcess === true ? process : null, ...results]);
     },
-    ...(own.commutes === undefined
-      ? {}
-      : {
-          commutes: (a, b) =>
-            guarded(
-              a,
-              'commutes',
-              (call) => own.commutes?.(call, operationToCall(own, b)) === true,
-            ),
-        }),
-    ...(own.keyOf === undefined
-      ? {}
-      : {
-          keyOf: (operation) => {
-            const key: unknown = guarded(operation, 'keyOf', (call) => own.keyOf?.(call));
-            if (typeof key === 'string') return key;
-            throw new ModelFault(
-              `keyOf returns ${serializeValue(key)}, expected a string`,
-              operation,
-            );
-          },
-        }),
+    ...(own.commutes !== undefined && {
+      commutes: (a, b) =>
+        guarded(a, 'commutes', (call) => own.commutes?.(call, toCall(b)) === true),
+    }),
+    ...(own.keyOf !== undefined && {
+      keyOf(operation) {
+        const key: unknown = guarded(operation, 'keyOf', (call) => own.keyOf?.(call));
+        if (typeof key === 'string') return key;
+        throw new ModelFault(`keyOf returns ${serializeValue(key)}, expected a string`, operation);
+      },
+    }),
     describe: (operation) => describeCall(operation, show(operation.output)),
-    ...(own.hash === undefined ? {} : { reportState: (state) => states.shown(state) }),
+    ...(own.hash === undefined ? {} : { reportState: (state) => states.toDisplayValue(state) }),
     describeState: (state) =>
-      isDeterministic
-        ? describeOne(state)
-        : (state as readonly Json[]).map(describeOne).join(' or '),
+      isDeterministic ? describeOne(state) : possibleStates(state).map(describeOne).join(' or '),
     explainRejection(state, operation) {
-      const results = (isDeterministic ? [state] : (state as readonly Json[])).flatMap((each) =>
-        outcomes(states.value(each), operation),
+      const results = possibleStates(state).flatMap((each) =>
+        outcomes(states.decode(each), operation),
       );
       const answered = results.map(({ output }) =>
         typeof output === 'function' ? 'a different value' : show(output ?? null),
       );
       return results.length === 0
-        ? `the model does not allow it in this state${formatKeySuffix(operation)}`
-        : `it returned ${show(operation.output)}, expected ${[...new Set(answered)].join(' or ')}`;
+        ? `the model does not allow the operation in this state${formatKeySuffix(operation)}`
+        : `the operation returned ${show(operation.output)}, expected ${[...new Set(answered)].join(' or ')}`;
     },
   };
 }
@@ -203,18 +200,9 @@ function sortedUniqueStates(states: readonly Json[]): readonly Json[] {
   return [...byText].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, state]) => state);
 }
 
-export function operationToCall(
-  { seesProcess }: Pick<OwnModel<never>, 'seesProcess'>,
-  { f, input, process }: Pick<Operation, 'f' | 'input' | 'process'>,
-): Call {
-  return { f, input, process: seesProcess === true ? process : undefined };
-}
-
 /** Whether an outcome is consistent with the operation's recorded response. */
-function matchesResponse(
-  { output, applied = true }: Outcome<unknown>,
-  operation: Pick<Operation, 'outcome' | 'applied' | 'output'>,
-): boolean {
+function matchesResponse(outcome: Outcome<unknown>, operation: Operation): boolean {
+  const { output, applied = true } = outcome;
   if (operation.outcome === 'info') return true;
   if (applied !== operation.applied) return false;
   if (output === undefined) return true;
@@ -241,16 +229,15 @@ export function validateOutcomes(results: unknown, isDeterministic: boolean): st
 
 /** Encodes states for the engines: unchanged, or as numbers if the model defines equality. */
 interface StateCodec<State> {
-  json(state: State): Json;
-  value(state: Json): State;
-  /** Returns the form of a state that reports show. */
-  shown(state: Json): Json;
+  encode(state: State): Json;
+  decode(state: Json): State;
+  toDisplayValue(state: Json): Json;
 }
 
 function createStateCodec<State>(own: OwnModel<State>): StateCodec<State> {
   if (own.equal === undefined && own.hash === undefined) {
     const same = (state: unknown): never => state as never;
-    return { json: same, value: same, shown: same };
+    return { encode: same, decode: same, toDisplayValue: same };
   }
   if (own.equal === undefined || own.hash === undefined) {
     throw new ModelFault('equal and hash must be defined together', undefined);
@@ -259,7 +246,7 @@ function createStateCodec<State>(own: OwnModel<State>): StateCodec<State> {
   const all: State[] = [];
   const byHash = new Map<string | number, number[]>();
   return {
-    json(state) {
+    encode(state) {
       const text = hashOf(state);
       const same = byHash.get(text) ?? [];
       const known = same.find((number) => own.equal?.(all[number] as State, state));
@@ -267,7 +254,7 @@ function createStateCodec<State>(own: OwnModel<State>): StateCodec<State> {
       byHash.set(text, [...same, all.length]);
       return all.push(state) - 1;
     },
-    value: (number) => all[number as number] as State,
-    shown: (number) => String(hashOf(all[number as number] as State)),
+    decode: (number) => all[number as number] as State,
+    toDisplayValue: (number) => String(hashOf(all[number as number] as State)),
   };
 }

@@ -1,15 +1,9 @@
 import { queueInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, sameJson } from '../history/json.ts';
-import {
-  stateElements,
-  validateInsertion,
-  lowerBoundByJson,
-  sortElements,
-  Tally,
-} from './elements.ts';
+import { canonicalJson, listOf, sameJson } from '../history/json.ts';
+import { validateInsertion, lowerBoundByJson, sortElements, Tally } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { validateUnconditional, show, unknownFunctionMessage } from './register.ts';
+import { declareFunctions, validateUnconditional, show } from './register.ts';
 import { counted, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
@@ -23,36 +17,14 @@ const DRAIN_EXAMPLE = {
  * if empty. A crashed dequeue removes the oldest element and is rejected if there is none. The
  * state is an array, oldest first.
  */
-export const queue: Model = {
-  ...sharedContainerMembers('queue', 'enqueue', 'dequeue'),
-  about: 'a FIFO queue',
-  structure: 'queue',
-  step: (state, operation) =>
-    operation.f === 'enqueue'
-      ? [...stateElements(state), operation.input]
-      : applyRemoval(state, operation, 0),
-  replay: () => new QueueOrStackReplay('oldest'),
-  explainRejection: (state, operation) =>
-    explainWrongRemoval(stateElements(state), operation, 'oldest'),
-};
+export const queue: Model = orderedContainerModel('queue', 'a FIFO queue');
 
 /**
  * A stack that starts empty: `push` v (never null); `pop` → the newest element, or null if empty. A
  * crashed pop removes the newest element and is rejected if there is none. The state is an array,
  * oldest first.
  */
-export const stack: Model = {
-  ...sharedContainerMembers('stack', 'push', 'pop'),
-  about: 'a stack',
-  structure: 'stack',
-  step: (state, operation) =>
-    operation.f === 'push'
-      ? [...stateElements(state), operation.input]
-      : applyRemoval(state, operation, -1),
-  replay: () => new QueueOrStackReplay('newest'),
-  explainRejection: (state, operation) =>
-    explainWrongRemoval(stateElements(state), operation, 'newest'),
-};
+export const stack: Model = orderedContainerModel('stack', 'a stack');
 
 /**
  * Like `queue`, but `dequeue` may return any element. The state is sorted by canonical JSON.
@@ -71,7 +43,7 @@ export const unorderedQueue: Model = {
   about: 'a queue that returns its elements in any order',
   structure: 'bag',
   step(state, operation) {
-    const elements = stateElements(state);
+    const elements = listOf(state);
     if (operation.f === 'enqueue') {
       return elements.toSpliced(lowerBoundByJson(elements, operation.input), 0, operation.input);
     }
@@ -84,32 +56,42 @@ export const unorderedQueue: Model = {
   },
   replay: () => new BagReplay(),
   explainRejection(state, operation) {
-    const elements = stateElements(state);
+    const elements = listOf(state);
     if (operation.outcome === 'info') return 'the queue is empty';
     return operation.output === null
-      ? `it returned empty, but the queue held ${counted(elements.length, 'element')}`
-      : `it returned ${show(operation.output)}, which was not in the queue (${showElements(state)})`;
+      ? `the operation returned empty, but the queue held ${counted(elements.length, 'element')}`
+      : `the operation returned ${show(operation.output)}, which was not in the queue (${showElements(state)})`;
   },
 };
 
+function orderedContainerModel(name: 'queue' | 'stack', about: string): Model {
+  const [put, take] = name === 'queue' ? ['enqueue', 'dequeue'] : ['push', 'pop'];
+  const next = name === 'queue' ? 'oldest' : 'newest';
+  const at = name === 'queue' ? 0 : -1;
+  return {
+    ...sharedContainerMembers(name, put, take),
+    about,
+    structure: name,
+    step: (state, operation) =>
+      operation.f === put
+        ? [...listOf(state), operation.input]
+        : applyRemoval(state, operation, at),
+    replay: () => new QueueOrStackReplay(next),
+    explainRejection: (state, operation) => explainWrongRemoval(listOf(state), operation, next),
+  };
+}
+
 /** The members that the queue and stack models share. */
 function sharedContainerMembers(name: string, put: string, take: string) {
-  const functions = [put, take];
   return {
-    name,
-    functions,
+    ...declareFunctions(name, { [put]: validateInsertion, [take]: validateUnconditional }),
     words: [
-      exampleOperation(put, 'a', 'a', 'never null'),
-      exampleOperation(take, null, 'a', 'null: the collection was empty'),
+      exampleOperation(put, 'a', 'a', 'the value must not be null'),
+      exampleOperation(take, null, 'a', 'returns null if the collection is empty'),
       ...(take === 'dequeue' ? [DRAIN_EXAMPLE] : []),
     ],
     initial: [],
     begins: queueInitialStates(put, take),
-    malformed(operation: Operation): string | undefined {
-      if (operation.f === put) return validateInsertion(operation);
-      if (operation.f === take) return validateUnconditional(operation);
-      return unknownFunctionMessage(name, functions, operation);
-    },
     isReadOnly: ({ f, outcome, output }: Operation) =>
       f === take && outcome === 'ok' && output === null,
     effectKey({ f, input, output, outcome }: Operation): string {
@@ -126,7 +108,7 @@ function sharedContainerMembers(name: string, put: string, take: string) {
 
 /** Applies a removal of the element at index 0 (the oldest) or -1 (the newest). */
 function applyRemoval(state: Json, operation: Operation, at: 0 | -1): Json | typeof REJECTED {
-  const elements = stateElements(state);
+  const elements = listOf(state);
   const { outcome, output } = operation;
   const next = elements.at(at);
   if (outcome === 'ok' && output === null) return next === undefined ? state : REJECTED;
@@ -141,14 +123,13 @@ function explainWrongRemoval(
 ): string {
   if (outcome === 'info') return 'the collection is empty';
   if (output === null)
-    return `it returned empty, but the collection held ${counted(elements.length, 'element')}`;
+    return `the operation returned empty, but the collection held ${counted(elements.length, 'element')}`;
   const next = elements.at(which === 'oldest' ? 0 : -1);
   const instead =
     next === undefined ? 'the collection was empty' : `the ${which} was ${show(next)}`;
-  return `it returned ${show(output)}, but ${instead}`;
+  return `the operation returned ${show(output)}, but ${instead}`;
 }
 
-/** A mutable queue or stack. */
 class QueueOrStackReplay implements Replay {
   readonly #next: 'oldest' | 'newest';
   /** The elements before `#begin` have been removed. */
@@ -181,7 +162,6 @@ class QueueOrStackReplay implements Replay {
   }
 }
 
-/** A mutable unordered queue. */
 class BagReplay implements Replay {
   readonly #counts = new Tally();
   #size = 0;
@@ -213,7 +193,7 @@ class BagReplay implements Replay {
   }
 
   #takeSmallestElement(): Json {
-    this.#descending ??= stateElements(this.state()).toReversed();
+    this.#descending ??= listOf(this.state()).toReversed();
     return this.#descending.pop() ?? null;
   }
 }

@@ -4,18 +4,16 @@ import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model, type Overwrite } from './model.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
 
-const WRITE_EXAMPLE = exampleOperation('write', 3, 3, 'never null');
-const READ_EXAMPLE = exampleOperation('read', null, 3, 'null: never written');
 export const CAS_EXAMPLES: NonNullable<Model['words']> = [
-  exampleOperation('cas', [3, 4], [3, 4], 'from 3 to 4'),
-  unappliedExample('cas', [3, 4], 'observed that the value is not 3'),
+  exampleOperation('cas', [3, 4], [3, 4], 'changes the value from 3 to 4'),
+  unappliedExample('cas', [3, 4], 'the comparison failed: the value was not 3'),
 ];
 
 /** A register with `read` and `write`. It starts absent (`null`), and `null` is never written. */
 export const register: Model = registerModel(
   'register',
-  ['read', 'write'],
   'a single value with read and write',
+  false,
 );
 
 /**
@@ -24,26 +22,22 @@ export const register: Model = registerModel(
  */
 export const casRegister: Model = registerModel(
   'cas-register',
-  ['read', 'write', 'cas'],
   'a register with compare-and-set',
+  true,
 );
 
-function registerModel(name: string, functions: readonly string[], about: string): Model {
+function registerModel(name: string, about: string, hasCas: boolean): Model {
+  const validators = { read: () => undefined, write: validateWrite };
   return {
-    name,
+    ...declareFunctions(name, hasCas ? { ...validators, cas: validateCas } : validators),
     about,
-    functions,
-    words: functions.includes('cas')
-      ? [READ_EXAMPLE, WRITE_EXAMPLE, ...CAS_EXAMPLES]
-      : [READ_EXAMPLE, WRITE_EXAMPLE],
+    words: [
+      exampleOperation('read', null, 3, 'returns null if the register was never written'),
+      exampleOperation('write', 3, 3, 'the value must not be null'),
+      ...(hasCas ? CAS_EXAMPLES : []),
+    ],
     initial: null,
     begins: registerInitialStates(operationEffect),
-    malformed(operation) {
-      if (!functions.includes(operation.f))
-        return unknownFunctionMessage(name, functions, operation);
-      if (operation.f === 'read') return undefined;
-      return operation.f === 'write' ? validateWrite(operation) : validateCas(operation);
-    },
     step: (state, operation) => applyRegisterEffect(state, operationEffect(operation)),
     isReadOnly: (operation) => operation.f === 'read' || isObservation(operation),
     effectKey: (operation) => serializeEffect(operationEffect(operation)),
@@ -79,6 +73,26 @@ export function parseCasArguments(input: Json): readonly [Json, Json] | undefine
   return from === undefined || to === undefined ? undefined : [from, to];
 }
 
+/**
+ * Returns the `name`, `functions` and `malformed` of a model.
+ *
+ * @param validators - the implementation of `Model.malformed` for each supported function
+ */
+export function declareFunctions(
+  name: string,
+  validators: Readonly<Record<string, Model['malformed']>>,
+): Pick<Model, 'name' | 'functions' | 'malformed'> {
+  const byFunction = new Map(Object.entries(validators));
+  const functions = [...byFunction.keys()];
+  const reject = (operation: Operation): string =>
+    unknownFunctionMessage(name, functions, operation);
+  return {
+    name,
+    functions,
+    malformed: (operation) => (byFunction.get(operation.f) ?? reject)(operation),
+  };
+}
+
 export function unknownFunctionMessage(
   name: string,
   functions: readonly string[],
@@ -88,7 +102,7 @@ export function unknownFunctionMessage(
 }
 
 export function validateWrite(operation: Operation): string | undefined {
-  if (operation.input === null) return `${operation.f} of null, which means absent`;
+  if (operation.input === null) return `${operation.f} must not write null, which means absent`;
   return validateUnconditional(operation);
 }
 
@@ -102,7 +116,7 @@ export function validateUnconditional({ f, applied }: Operation): string | undef
 export function validateCas(operation: Operation): string | undefined {
   const pair = parseCasArguments(operation.input);
   if (pair === undefined) return `cas has value ${show(operation.input)}, expected [from, to]`;
-  return pair[1] === null ? 'cas to null, which means absent' : undefined;
+  return pair[1] === null ? 'cas must not write null, which means absent' : undefined;
 }
 
 /** Implements `Model.step` for an operation whose effect does not depend on the state. */
@@ -139,10 +153,10 @@ export function explainRejectedEffect(
   effect: Overwrite,
 ): string {
   if (effect.forbids !== undefined && sameJson(state, effect.forbids)) {
-    return `its cas observed a value other than ${show(effect.forbids)}, but the state is that value`;
+    return `the cas reported a value other than ${show(effect.forbids)}, but the state is that value`;
   }
   const did = operation.f === 'cas' ? 'expects' : 'returned';
-  return `it ${did} ${show(effect.requires ?? null)}, but the state is ${showState(state)}`;
+  return `the operation ${did} ${show(effect.requires ?? null)}, but the state is ${showState(state)}`;
 }
 
 /** Formats the key as a suffix such as ` of k17`; empty if the operation has no key. */
@@ -150,16 +164,15 @@ export function formatKeySuffix({ key }: Operation): string {
   return key === undefined ? '' : ` of ${truncateKey(key)}`;
 }
 
-/** Truncates a key for display. */
-export function truncateKey(key: string): string {
-  return key.length > 80 ? `${key.slice(0, 79)}…` : key;
+/** Truncates a key or a value to 80 characters for display. */
+export function truncateKey(text: string): string {
+  return text.length > 80 ? `${text.slice(0, 79)}…` : text;
 }
 
 /** Formats a value for display, truncated to 80 characters. */
 export function show(value: Json): string {
   if (value === null) return 'null (absent)';
-  const text = JSON.stringify(value);
-  return text.length > 80 ? `${text.slice(0, 79)}…` : text;
+  return truncateKey(JSON.stringify(value));
 }
 
 export function showState(state: Json): string {

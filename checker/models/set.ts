@@ -1,21 +1,17 @@
 import { setInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, sameJson } from '../history/json.ts';
+import { canonicalJson, listOf, sameJson } from '../history/json.ts';
 import {
-  elementsReadBy,
-  stateElements,
   validateInsertion,
   validateCollectionRead,
-  lowerBoundByJson,
+  insertIfAbsent,
   sortElements,
   Tally,
 } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { show, unknownFunctionMessage } from './register.ts';
+import { declareFunctions, show } from './register.ts';
 import { counted, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
-
-const SET_FUNCTIONS = ['add', 'read'] as const;
 
 /**
  * A grow-only set that starts empty: `add` v, which may be repeated; `read` → all elements in any
@@ -23,9 +19,8 @@ const SET_FUNCTIONS = ['add', 'read'] as const;
  * array sorted by canonical JSON.
  */
 export const set: Model = {
-  name: 'set',
+  ...declareFunctions('set', { add: validateInsertion, read: validateCollectionRead }),
   about: 'a grow-only set; a read returns all elements in any order',
-  functions: SET_FUNCTIONS,
   words: [
     exampleOperation('add', 'a', 'a', ''),
     exampleOperation('read', null, ['a', 'b'], 'in any order'),
@@ -33,20 +28,10 @@ export const set: Model = {
   structure: 'set',
   initial: [],
   begins: setInitialStates,
-  malformed(operation) {
-    if (operation.f === 'add') return validateInsertion(operation);
-    if (operation.f === 'read') return validateCollectionRead(operation);
-    return unknownFunctionMessage('set', SET_FUNCTIONS, operation);
-  },
   step(state, operation) {
-    const elements = stateElements(state);
-    if (operation.f === 'add') {
-      const at = lowerBoundByJson(elements, operation.input);
-      const found = elements[at];
-      if (found !== undefined && sameJson(found, operation.input)) return state;
-      return elements.toSpliced(at, 0, operation.input);
-    }
-    const seen = elementsReadBy(operation);
+    const elements = listOf(state);
+    if (operation.f === 'add') return insertIfAbsent(elements, operation.input) ?? state;
+    const seen = listOf(operation.output);
     // Lengths are compared first, because most mismatches show there and sorting is expensive.
     if (operation.outcome === 'info' || seen.length !== elements.length) return REJECTED;
     return sameJson(sortElements(seen), elements) ? state : REJECTED;
@@ -60,24 +45,23 @@ export const set: Model = {
   describeState: showElements,
   explainRejection: (state, operation) =>
     operation.outcome === 'info'
-      ? 'its result is unknown'
-      : explainReadMismatch(stateElements(state), elementsReadBy(operation)),
+      ? 'the result of the operation is unknown'
+      : explainReadMismatch(listOf(state), listOf(operation.output)),
 };
 
 function explainReadMismatch(elements: readonly Json[], seen: readonly Json[]): string {
   const times = new Tally();
   for (const element of seen) times.set(element, times.get(element) + 1);
   const twice = seen.find((element) => times.get(element) > 1);
-  if (twice !== undefined) return `it returned ${show(twice)} more than once`;
+  if (twice !== undefined) return `the operation returned ${show(twice)} more than once`;
   const missing = elements.filter((element) => times.get(element) === 0);
   for (const element of elements) times.set(element, 0);
   const extra = seen.filter((element) => times.get(element) > 0);
-  const parts = [
-    extra.length === 0 ? [] : `it returned ${summarizeElements(extra)}, which had not been added`,
-    missing.length === 0
-      ? []
-      : `it did not return ${summarizeElements(missing)}, which had been added`,
-  ].flat();
+  const parts: string[] = [];
+  if (extra.length > 0)
+    parts.push(`the operation returned ${summarizeElements(extra)}, which had not been added`);
+  if (missing.length > 0)
+    parts.push(`the operation did not return ${summarizeElements(missing)}, which had been added`);
   return parts.join('; ');
 }
 
@@ -101,7 +85,7 @@ class GrowOnlySetReplay implements Replay {
       }
       return true;
     }
-    const seen = elementsReadBy(operation);
+    const seen = listOf(operation.output);
     if (operation.outcome === 'info' || seen.length !== this.#size) return false;
     const mark = 1 + ++this.#reads;
     for (const element of seen) {

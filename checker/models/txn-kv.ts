@@ -1,24 +1,16 @@
 import { cellInitialStates, type CellAccess } from '../initial-state/cells.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, isArray, sameJson } from '../history/json.ts';
-import { cellsOf, describeCells, readCell, writeCell } from './cells.ts';
+import { canonicalJson, isArray, listOf, sameJson } from '../history/json.ts';
+import { describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
-import {
-  isObservation,
-  formatKeySuffix,
-  show,
-  showState,
-  unknownFunctionMessage,
-} from './register.ts';
+import { declareFunctions, isObservation, formatKeySuffix, show, showState } from './register.ts';
 import { describeCall } from './describe.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
 
 const TXN_STEP_KINDS = ['if', 'read', 'write', 'delete'] as const;
-type TxnStepKind = (typeof TXN_STEP_KINDS)[number];
 
-/** One step of a transaction. */
 export interface TxnStep {
-  readonly kind: TxnStepKind;
+  readonly kind: (typeof TXN_STEP_KINDS)[number];
   readonly key: Json;
   readonly value: Json;
 }
@@ -33,9 +25,8 @@ export interface TxnStep {
  * The state is a list of [key, value], sorted by key.
  */
 export const txnKv: Model = {
-  name: 'txn-kv',
+  ...declareFunctions('txn-kv', { txn: validateTransaction }),
   about: 'a key-value store with conditional multi-key transactions',
-  functions: ['txn'],
   words: [
     exampleOperation(
       'txn',
@@ -51,21 +42,18 @@ export const txnKv: Model = {
         ['write', 'x', 4],
         ['delete', 'z', null],
       ],
-      'comparisons first; the other steps run if all of them hold',
+      'comparisons come first; the other steps run only if all comparisons hold',
     ),
     unappliedExample('txn', [['if', 'x', 3]], 'a comparison failed, so nothing was changed'),
   ],
   initial: [],
   begins: cellInitialStates(cellAccesses, true),
-  malformed: validateOperation,
   step(state, operation) {
     const parts = parseSteps(operation);
-    const holds = parts.every(
-      (part) => part.kind !== 'if' || stepMatchesCell(cellsOf(state), part),
-    );
+    let cells = listOf(state);
+    const holds = parts.every((part) => part.kind !== 'if' || stepMatchesCell(cells, part));
     if (isObservation(operation)) return holds ? REJECTED : state;
     if (!holds) return REJECTED;
-    let cells = cellsOf(state);
     for (const part of parts) {
       const isWrong =
         part.kind === 'read' && operation.outcome === 'ok' && !stepMatchesCell(cells, part);
@@ -91,25 +79,24 @@ export const txnKv: Model = {
   },
   describeState: describeCells,
   explainRejection(state, operation) {
-    let cells = cellsOf(state);
+    let cells = listOf(state);
     for (const part of parseSteps(operation)) {
       if (part.kind === 'if' || part.kind === 'read') {
         if (stepMatchesCell(cells, part)) continue;
-        if (isObservation(operation)) return 'the model accepts it';
+        if (isObservation(operation)) return 'the model accepts the transaction';
         const did = part.kind === 'if' ? 'expects' : 'read';
         const found = showState(readCell(cells, part.key));
-        return `it ${did} ${show(part.value)} for ${show(part.key)}, but the state is ${found}`;
+        return `the transaction ${did} ${show(part.value)} for ${show(part.key)}, but that key is ${found}`;
       }
       cells = applyStep(cells, part);
     }
     return isObservation(operation)
-      ? 'it reported a failed comparison, but all of them hold in this state'
-      : 'the model accepts it';
+      ? 'the transaction reported a failed comparison, but all its comparisons hold in this state'
+      : 'the model accepts the transaction';
   },
 };
 
-function validateOperation(operation: Operation): string | undefined {
-  if (operation.f !== 'txn') return unknownFunctionMessage('txn-kv', ['txn'], operation);
+function validateTransaction(operation: Operation): string | undefined {
   const { input, output, outcome } = operation;
   const requested = parseStepList(input);
   if (requested === undefined) {
@@ -120,12 +107,12 @@ function validateOperation(operation: Operation): string | undefined {
     return 'txn has a comparison after another step; comparisons must come first';
   }
   if (requested.some(({ kind, value }) => kind === 'write' && value === null)) {
-    return 'txn writes null, which means absent';
+    return 'txn must not write null, which means absent';
   }
   if (outcome === 'info') return undefined;
   if (isObservation(operation)) {
     return firstChange === 0 || requested.length === 0
-      ? 'txn has applied: false, but no comparison'
+      ? 'txn has applied: false, but contains no comparison that could have failed'
       : undefined;
   }
   const done = parseStepList(output);

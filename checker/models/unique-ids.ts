@@ -1,54 +1,41 @@
 import type { Json, Operation } from '../history/history.ts';
-import { canonicalJson, sameJson } from '../history/json.ts';
-import { stateElements, lowerBoundByJson, sortElements, Tally } from './elements.ts';
+import { canonicalJson, listOf } from '../history/json.ts';
+import { insertIfAbsent, sortElements, Tally } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
-import { validateUnconditional, show, unknownFunctionMessage } from './register.ts';
+import { declareFunctions, validateUnconditional, show } from './register.ts';
 import { counted, describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
-
-const ID_GENERATOR_FUNCTIONS = ['generate'] as const;
 
 /**
  * An id generator: `generate` → a non-null value that was never returned before. A crashed call has
  * no effect, because its id is unknown. The state lists the issued ids by canonical JSON.
  */
 export const uniqueIds: Model = {
-  name: 'unique-ids',
+  ...declareFunctions('unique-ids', {
+    generate: (operation) =>
+      operation.outcome === 'ok' && operation.output === null
+        ? 'generate returned null, expected an id'
+        : validateUnconditional(operation),
+  }),
   about: 'a generator of unique ids',
-  functions: ID_GENERATOR_FUNCTIONS,
-  words: [
-    exampleOperation('generate', null, 7, 'a number or string that was never returned before'),
-  ],
+  words: [exampleOperation('generate', null, 7, 'returns a new id: a number or a string')],
   structure: 'ids',
   initial: [],
-  malformed(operation) {
-    const { f, outcome, output } = operation;
-    if (f !== 'generate')
-      return unknownFunctionMessage('unique-ids', ID_GENERATOR_FUNCTIONS, operation);
-    if (outcome === 'ok' && output === null) return 'generate returned null, expected an id';
-    return validateUnconditional(operation);
-  },
-  step(state, { output, outcome }) {
-    if (outcome === 'info') return state;
-    const ids = stateElements(state);
-    const at = lowerBoundByJson(ids, output);
-    const found = ids[at];
-    if (found !== undefined && sameJson(found, output)) return REJECTED;
-    return ids.toSpliced(at, 0, output);
-  },
+  step: (state, { output, outcome }) =>
+    outcome === 'info' ? state : (insertIfAbsent(listOf(state), output) ?? REJECTED),
   isReadOnly: ({ outcome }) => outcome === 'info',
   effectKey: ({ output, outcome }) =>
     outcome === 'info' ? 'generate' : `generate ${canonicalJson(output)}`,
   // In either order, two calls are both accepted unless they return the same id.
   commutes: () => true,
-  replay: () => new IssuedIds(),
+  replay: () => new UniqueIdsReplay(),
   describe: (operation) => describeCall(operation, show(operation.output)),
-  describeState: (state) => `${counted(stateElements(state).length, 'id')} issued`,
-  explainRejection: (_: Json, { output }: Operation) =>
-    `it returned ${show(output)}, which had already been issued`,
+  describeState: (state) => `${counted(listOf(state).length, 'id')} issued`,
+  explainRejection: (_, { output }) =>
+    `the operation returned the id ${show(output)}, which had already been issued`,
 };
 
-class IssuedIds implements Replay {
+class UniqueIdsReplay implements Replay {
   readonly #ids = new Tally();
 
   apply({ output, outcome }: Operation): boolean {

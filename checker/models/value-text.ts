@@ -1,17 +1,13 @@
 /** Serializes any JavaScript value canonically: strings differ only if the contents do. */
-export function serializeValue(value: unknown): string {
-  return serializeNestedValue(value, []);
-}
-
-function serializeNestedValue(value: unknown, within: readonly unknown[]): string {
+export function serializeValue(value: unknown, ancestors: readonly unknown[] = []): string {
   if (typeof value === 'string') return JSON.stringify(value);
   if (typeof value === 'bigint') return `${value}n`;
   if (typeof value === 'symbol') return value.toString();
   if (typeof value === 'function') return `function ${value.name}`;
   if (typeof value !== 'object' || value === null)
     return Object.is(value, -0) ? '0' : String(value);
-  if (within.includes(value)) return '(itself)';
-  const inner = (each: unknown): string => serializeNestedValue(each, [...within, value]);
+  if (ancestors.includes(value)) return '(itself)';
+  const inner = (each: unknown): string => serializeValue(each, [...ancestors, value]);
   const sorted = (entries: Iterable<readonly [unknown, unknown]>): string =>
     Array.from(entries, ([name, its]) => `${inner(name)}:${inner(its)}`)
       .toSorted()

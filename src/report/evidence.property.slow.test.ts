@@ -117,7 +117,7 @@ function checkFailure(failure: ReportedFailure, facts: RecordedFacts): void {
     expect(precedes(other, culprit) || precedes(culprit, other)).toBe(false);
     if (operation.outcome === 'ok') expect(rejection ?? '').not.toContain('unknown');
     const isPending = (facts.ok(other)?.index ?? Infinity) > (culprit.end?.index ?? 0);
-    if (isPending) expect(rejection ?? '').not.toContain('it returned');
+    if (isPending) expect(rejection ?? '').not.toContain('the operation returned');
     else expect(operation.isResultIgnored).toBeUndefined();
   }
   const order = stuck.lastPlaced.filter(({ id }) => id >= 0).map(({ line }) => facts.at(line));

@@ -5,7 +5,7 @@ const CAPACITY = 3;
 /** A queue of capacity 3: `put` returns whether it succeeded, `take` the oldest element or null. */
 export const model: OwnModel<readonly Json[]> = {
   name: 'bounded-queue',
-  about: 'a FIFO queue of capacity 3: put (true or false) and take',
+  about: 'a FIFO queue of capacity 3; put returns false if the queue is full',
   functions: ['put', 'take'],
   initial: [],
   step(queue, { f, input }) {

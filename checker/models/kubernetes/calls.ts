@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { fieldsOf, isArray } from '../../history/json.ts';
 import { show, unknownFunctionMessage } from '../register.ts';
-import { exampleOperation, type Word } from '../example-operation.ts';
+import { exampleOperation, unappliedExample, type Word } from '../example-operation.ts';
 
 /** The fields of an operation that the model uses. */
 export type Call = Pick<Operation, 'f' | 'input' | 'output' | 'outcome' | 'applied'>;
@@ -28,51 +28,39 @@ export type StoredObject = {
 /** A watch event. A deletion has the value null, and a creation has `previous` 0. */
 export type WatchEvent = StoredObject & { readonly previous: number };
 
-const A = { name: 'a', mod: 7, value: 1 };
-const EXAMPLE_UPDATE_INPUT = { ...A, value: 2 };
+const EXAMPLE_OBJECT = { name: 'a', mod: 7, value: 1 };
+const EXAMPLE_UPDATE = { ...EXAMPLE_OBJECT, value: 2 };
+const EXAMPLE_LISTING = { revision: 8, objects: [EXAMPLE_OBJECT] };
+const EXAMPLE_EVENTS = [{ ...EXAMPLE_OBJECT, previous: 0 }];
+const EXAMPLE_CONFLICT = { revision: 9, objects: [] };
 
 export const EXAMPLE_OPERATIONS: readonly Word[] = [
   exampleOperation(
     'list',
     null,
-    { revision: 8, objects: [A] },
-    'all objects; mod is the revision of the last change',
+    EXAMPLE_LISTING,
+    '"mod" is the revision of the last change to an object',
   ),
   exampleOperation(
     'watch',
     { after: 5 },
-    [{ ...A, previous: 0 }],
-    'the next events; a null value is a deletion',
+    EXAMPLE_EVENTS,
+    'an event with the value null is a deletion',
   ),
-  exampleOperation(
-    'create',
-    { name: 'a', value: 1 },
-    { revision: 7 },
-    'succeeds if the object is absent',
-  ),
-  exampleOperation(
-    'update',
-    EXAMPLE_UPDATE_INPUT,
-    { revision: 9 },
-    'succeeds if the last change was in revision mod',
-  ),
+  exampleOperation('create', { name: 'a', value: 1 }, { revision: 7 }, 'the object must be absent'),
+  exampleOperation('update', EXAMPLE_UPDATE, { revision: 9 }, '"mod" must match the stored object'),
   {
-    ...exampleOperation(
-      'update',
-      EXAMPLE_UPDATE_INPUT,
-      { revision: 9, objects: [] },
-      'the precondition failed; returns the current object',
-    ),
-    isObservation: true,
+    ...unappliedExample('update', EXAMPLE_UPDATE, 'a conflict returns the stored object'),
+    output: EXAMPLE_CONFLICT,
   },
+  exampleOperation('delete', { name: 'a', mod: 9 }, { revision: 10 }, '"mod" must match, too'),
   exampleOperation(
-    'delete',
-    { name: 'a', mod: 9 },
-    { revision: 10 },
-    'has the same precondition as update',
+    'grant',
+    2,
+    '71',
+    'creates a lease of 2 s; writes may set "lease" and "expires"',
   ),
-  exampleOperation('grant', 2, '71', 'a lease of 2 s, for writes with "lease" and "expires"'),
-  exampleOperation('revoke', '71', { revision: 11 }, 'deletes the objects of this lease'),
+  exampleOperation('revoke', '71', { revision: 11 }, 'deletes the objects attached to the lease'),
 ];
 
 type Validator = (value: Json | undefined) => boolean;
@@ -85,7 +73,7 @@ const whole: Validator = (value) => Number.isSafeInteger(value) && Number(value)
 const revision: Validator = (value) => whole(value) && value !== 0;
 const lease: Validator = (value) => value === undefined || text(value);
 
-function recordValidator(tests: Readonly<Record<string, Validator>>): Validator {
+function objectValidator(tests: Readonly<Record<string, Validator>>): Validator {
   return (value) => Object.entries(tests).every(([name, test]) => test(fieldsOf(value)[name]));
 }
 
@@ -93,37 +81,32 @@ function arrayValidator(test: Validator): Validator {
   return (value) => value !== undefined && isArray(value) && value.every(test);
 }
 
-const STORED_OBJECT_VALIDATORS = { name: text, mod: revision, value: notNull, lease };
-const LIST_RESPONSE_VALIDATOR = recordValidator({
+const OBJECT_FIELD_VALIDATORS = { name: text, mod: revision, value: notNull, lease };
+const LIST_RESPONSE_VALIDATOR = objectValidator({
   revision,
-  objects: arrayValidator(recordValidator(STORED_OBJECT_VALIDATORS)),
+  objects: arrayValidator(objectValidator(OBJECT_FIELD_VALIDATORS)),
 });
-const WRITE_RESULT_VALIDATOR = recordValidator({ revision });
+const WRITE_RESULT_VALIDATOR = objectValidator({ revision });
 
-const VALIDATORS_BY_FUNCTION: ReadonlyMap<string, readonly [input: Validator, output: Validator]> =
-  new Map([
-    ['list', [anything, LIST_RESPONSE_VALIDATOR]],
-    [
-      'watch',
-      [
-        recordValidator({ after: whole }),
-        arrayValidator(
-          recordValidator({ ...STORED_OBJECT_VALIDATORS, value: given, previous: whole }),
-        ),
-      ],
-    ],
-    [
-      'create',
-      [
-        recordValidator({ ...STORED_OBJECT_VALIDATORS, mod: (value) => !given(value) }),
-        WRITE_RESULT_VALIDATOR,
-      ],
-    ],
-    ['update', [recordValidator(STORED_OBJECT_VALIDATORS), WRITE_RESULT_VALIDATOR]],
-    ['delete', [recordValidator({ name: text, mod: revision }), WRITE_RESULT_VALIDATOR]],
-    ['grant', [anything, text]],
-    ['revoke', [text, WRITE_RESULT_VALIDATOR]],
-  ]);
+const WATCH_EVENT_VALIDATOR = objectValidator({
+  ...OBJECT_FIELD_VALIDATORS,
+  value: given,
+  previous: whole,
+});
+const CREATE_INPUT_VALIDATOR = objectValidator({
+  ...OBJECT_FIELD_VALIDATORS,
+  mod: (mod) => !given(mod),
+});
+
+const VALIDATORS_BY_FUNCTION = new Map<string, readonly [input: Validator, output: Validator]>([
+  ['list', [anything, LIST_RESPONSE_VALIDATOR]],
+  ['watch', [objectValidator({ after: whole }), arrayValidator(WATCH_EVENT_VALIDATOR)]],
+  ['create', [CREATE_INPUT_VALIDATOR, WRITE_RESULT_VALIDATOR]],
+  ['update', [objectValidator(OBJECT_FIELD_VALIDATORS), WRITE_RESULT_VALIDATOR]],
+  ['delete', [objectValidator({ name: text, mod: revision }), WRITE_RESULT_VALIDATOR]],
+  ['grant', [anything, text]],
+  ['revoke', [text, WRITE_RESULT_VALIDATOR]],
+]);
 
 export const KUBERNETES_FUNCTIONS: readonly string[] = [...VALIDATORS_BY_FUNCTION.keys()];
 

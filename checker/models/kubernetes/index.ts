@@ -27,7 +27,7 @@ import { OperationLedger } from './ledger.ts';
  */
 export const kubernetes: Model = {
   name: 'kubernetes',
-  about: 'objects with revisions: lists, watches, conditional writes and leases',
+  about: 'Kubernetes objects in etcd: lists, watches, conditional writes and leases',
   functions: KUBERNETES_FUNCTIONS,
   words: EXAMPLE_OPERATIONS,
   initial: [],
@@ -59,9 +59,9 @@ export const kubernetes: Model = {
   explainRejection(state, operation) {
     const facts = extractFacts(operation);
     const breach = buildLedger(state).check(facts);
-    if (breach === undefined) return 'it violates no rule';
+    if (breach === undefined) return 'the operation violates no rule of the model';
     return explainRuleViolation(breach, (who) =>
-      who === facts ? 'it' : `an earlier ${who.call.f}`,
+      who === facts ? 'the operation' : `an earlier ${who.call.f}`,
     );
   },
 };

@@ -83,10 +83,10 @@ test('a list must return the state at its revision', () => {
 test('a watch must deliver events in order and exactly once, also after it resumes', () => {
   expect(judge(...TWO, watch(1, put(0, 2)), watch(2, put(2, 4)))).toBe('accepted');
   expect(judge(...TWO, watch(1, put(2, 4), put(0, 2)))).toBe(
-    `watch delivered the change of "a" in revision 2 after one in revision 4: ${RULES.ordered}`,
+    `watch delivered the change of "a" in revision 2 after a change in revision 4: ${RULES.ordered}`,
   );
   expect(judge(...TWO, watch(1, put(0, 2), put(0, 2)))).toContain('in revision 2 twice');
-  expect(judge(...TWO, watch(2, put(0, 2)))).toContain('although it began after revision 2');
+  expect(judge(...TWO, watch(2, put(0, 2)))).toContain('although the watch began after revision 2');
 });
 
 test('a watch must not skip an event, including a lease expiry', () => {
@@ -135,7 +135,7 @@ test('an object exists until it is deleted or its lease ends', () => {
   expect(judge(create(2, LEASED), lost(revoke(3)), list(5))).toBe('accepted');
   expect(judge(create(2, LEASED), list(5))).toBe(
     'create wrote "a" = 20 with lease "L" in revision 2, and list found no "a" at revision 5, ' +
-      `but no delete or lease expiry could have removed it: ${RULES.kept}`,
+      `but no delete or lease expiry could have removed the object: ${RULES.kept}`,
   );
   // The update detached the object from its lease.
   expect(judge(create(2, EXPIRING), update(2, 4), watch(4, gone(4, 5)))).toContain(RULES.kept);
@@ -144,7 +144,7 @@ test('an object exists until it is deleted or its lease ends', () => {
 test('an object is deleted when its lease is revoked', () => {
   expect(judge(create(2, LEASED), revoke(3), list(3), watch(2, gone(2, 3)))).toBe('accepted');
   expect(judge(create(2, LEASED), revoke(3), list(3, a(2, LEASED)))).toBe(
-    `list found "a" = 20 with lease "L" (written in revision 2) at revision 3, but revoke ended that lease by revision 3: ${RULES.revoked}`,
+    `list found "a" = 20 with lease "L" (written in revision 2) at revision 3, but revoke had revoked that lease by revision 3: ${RULES.revoked}`,
   );
   expect(judge(revoke(3), create(4, LEASED))).toContain(RULES.revoked);
 });

@@ -49,10 +49,7 @@ function checkPairwiseRule(
   return undefined;
 }
 
-function makeViolation(
-  rule: RuleViolation['rule'],
-  ...statements: readonly ExplanationClause[]
-): RuleViolation {
+function violation(rule: RuleViolation['rule'], ...statements: ExplanationClause[]): RuleViolation {
   return { rule, statements };
 }
 
@@ -63,14 +60,14 @@ function checkWatchOrder(one: Facts): RuleViolation | undefined {
   let last = after;
   for (const { name, mod } of events) {
     const wrong = (how: string): RuleViolation =>
-      makeViolation('ordered', [
+      violation('ordered', [
         one,
         `delivered the change of ${show(name)} in revision ${mod} ${how}`,
       ]);
-    if (mod <= after) return wrong(`although it began after revision ${after}`);
+    if (mod <= after) return wrong(`although the watch began after revision ${after}`);
     if (lastOf.get(name) === mod) return wrong('twice');
     // Events may share a revision, because a lease deletes all of its objects at once.
-    if (mod < last) return wrong(`after one in revision ${last}`);
+    if (mod < last) return wrong(`after a change in revision ${last}`);
     lastOf.set(name, mod);
     last = mod;
   }
@@ -81,10 +78,10 @@ function checkWatchOrder(one: Facts): RuleViolation | undefined {
 function checkSelfConsistency(one: Facts): RuleViolation | undefined {
   const { spans, call } = one;
   const early = spans.find(({ from, to }) => from > to);
-  if (early !== undefined) return makeViolation('snapshot', describeSpan(one, early));
+  if (early !== undefined) return violation('snapshot', describeSpan(one, early));
   if (call.f !== 'list') return undefined;
   const twice = spans.find((span) => spans.find(({ name }) => name === span.name) !== span);
-  return twice && makeViolation('snapshot', [one, `found ${show(twice.name)} twice`]);
+  return twice && violation('snapshot', [one, `found ${show(twice.name)} twice`]);
 }
 
 function checkRejectedWrite(one: Facts): RuleViolation | undefined {
@@ -93,7 +90,7 @@ function checkRejectedWrite(one: Facts): RuleViolation | undefined {
   const expected = one.spans.find((span) => span.name === name && span.mod === mod);
   if (expected === undefined) return undefined;
   const [, found] = describeSpan(one, expected);
-  return makeViolation(
+  return violation(
     'guarded',
     [one, 'was rejected'],
     [one, `${found}, which satisfies its precondition`],
@@ -110,7 +107,7 @@ function checkFreshness(one: Facts, earlier: readonly Facts[]): RuleViolation | 
   const other = newer.find((each) => each.write !== undefined) ?? newer[0];
   if (other === undefined) return undefined;
   const did = other.write === undefined ? 'seen' : `changed ${show(other.write.name)} in`;
-  return makeViolation(
+  return violation(
     other.revision === revision ? 'unique' : 'fresh',
     [one, `returned revision ${revision}`],
     [other, `had already ${did} revision ${other.revision}`],
@@ -130,16 +127,16 @@ function checkWatchComplete(one: Facts, other: Facts): RuleViolation | undefined
   );
   if (missed === undefined) return undefined;
   const text = `went from revision ${watch.after} to ${revision} without an event for ${show(missed.name)} in revision ${missed.from}`;
-  return makeViolation('complete', [one, text], describeSpan(other, missed));
+  return violation('complete', [one, text], describeSpan(other, missed));
 }
 
 function checkUniqueRevision(one: Facts, other: Facts): RuleViolation | undefined {
   if (one === other || one.write === undefined || other.write === undefined) return undefined;
   if (one.revision !== other.revision) return undefined;
-  return makeViolation(
+  return violation(
     'unique',
-    [one, `got revision ${one.revision}`],
-    [other, 'got the same revision'],
+    [one, `was assigned revision ${one.revision}`],
+    [other, 'was assigned the same revision'],
   );
 }
 
@@ -148,10 +145,8 @@ function checkRevokedLease(one: Facts, revoke: Facts): RuleViolation | undefined
   if (call.f !== 'revoke') return undefined;
   const left = one.spans.find(({ lease, to }) => lease === call.input && to >= revision);
   if (left === undefined) return undefined;
-  return makeViolation('revoked', describeSpan(one, left), [
-    revoke,
-    `ended that lease by revision ${revision}`,
-  ]);
+  const revoked = `had revoked that lease by revision ${revision}`;
+  return violation('revoked', describeSpan(one, left), [revoke, revoked]);
 }
 
 /** Returns an operation's spans. A list also implies that the objects it omits are absent. */
@@ -172,12 +167,8 @@ function checkSnapshotAgreement(one: Facts, other: Facts): RuleViolation | undef
     for (const a of one.spans) {
       if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
       if (a.name !== b.name || isSameVersion(a, b)) continue;
-      const areWrites = one.write !== undefined && other.write !== undefined;
-      return makeViolation(
-        areWrites ? 'guarded' : 'snapshot',
-        describeSpan(one, a),
-        describeSpan(other, b),
-      );
+      const rule = one.write !== undefined && other.write !== undefined ? 'guarded' : 'snapshot';
+      return violation(rule, describeSpan(one, a), describeSpan(other, b));
     }
   }
   return undefined;
@@ -200,10 +191,8 @@ function checkVersionCause(one: Facts, causes: ChangeCauseIndex): RuleViolation 
   );
   if (span === undefined) return undefined;
   const because = 'no write invoked by then could have created that version';
-  return {
-    ...makeViolation('written', describeSpan(one, span)),
-    unexplained: { name: span.name, because },
-  };
+  const unexplained = { name: span.name, because };
+  return { ...violation('written', describeSpan(one, span)), unexplained };
 }
 
 function checkRemovalCause(
@@ -216,10 +205,10 @@ function checkRemovalCause(
     for (const present of one.spans) {
       if (present.mod === 0 || present.to >= gone.from || present.name !== gone.name) continue;
       if (causes.explainsRemoval(present, gone.from)) continue;
-      const because = 'no delete or lease expiry could have removed it';
+      const because = 'no delete or lease expiry could have removed the object';
       const isOneEvent = one === other && gone.previous !== undefined;
       const before = isOneEvent ? [] : [describeSpan(one, present)];
-      const breach = makeViolation('kept', ...before, describeSpan(other, gone));
+      const breach = violation('kept', ...before, describeSpan(other, gone));
       return { ...breach, unexplained: { name: gone.name, because } };
     }
   }
