@@ -42,7 +42,7 @@ export class TransactionBuilder {
     detail: new GrowableInt32Array(),
     key: new GrowableInt32Array(),
   };
-  readonly appended: number[] = [];
+  readonly #appended: number[] = [];
   readonly #versions = new VersionStore();
   /** Maps the value id of each key to its key number. */
   readonly #keys = new Map<number, number>();
@@ -80,18 +80,14 @@ export class TransactionBuilder {
     for (let i = 0; i < used; i += 4) {
       const verb = numbers[i] as number;
       const value = numbers[i + 2] as number;
-      const number = this.#keyNumber(numbers[i + 1] as number);
+      const number = this.#internKey(numbers[i + 1] as number);
       key.push(number);
       if (!isRead(verb)) {
-        const error = this.#addWriteOperation(verb, value);
+        const error = this.#addWrite(verb, value);
         if (error !== undefined) return error;
       } else if (outcome === COMMITTED) {
-        const error = this.#addReadOperation(
-          number,
-          value,
-          numbers[i + 3] as number,
-          steps.elements,
-        );
+        const length = numbers[i + 3] as number;
+        const error = this.#addRead(number, value, length, steps.elements);
         if (error !== undefined) return error;
       } else {
         version.push(UNKNOWN_READ_VERSION);
@@ -122,7 +118,7 @@ export class TransactionBuilder {
       version: columns.version.view(),
       detail: columns.detail.view(),
       key: columns.key.view(),
-      appended: this.appended,
+      appended: this.#appended,
       versions: this.#versions.all,
       keys: keys.length,
       nameOfKey: (key) => formatValue(keyAt(key)),
@@ -134,23 +130,18 @@ export class TransactionBuilder {
     };
   }
 
-  #addWriteOperation(verb: number, value: number): string | undefined {
+  #addWrite(verb: number, value: number): string | undefined {
     const isAppend = verb === MICRO_OP_APPEND;
     if ((this.hasRegisters ??= !isAppend) === isAppend) return MIXED_TYPES_MESSAGE;
     if (!isAppend && value === NULL)
       return 'a write has no value (nil is reserved for absent keys)';
     this.#hasElleWrites ||= isAppend || verb === MICRO_OP_WRITE_SHORT;
     this.#columns.version.push(APPEND);
-    this.#columns.detail.push(this.appended.push(value) - 1);
+    this.#columns.detail.push(this.#appended.push(value) - 1);
     return undefined;
   }
 
-  #addReadOperation(
-    key: number,
-    value: number,
-    length: number,
-    elements: number[],
-  ): string | undefined {
+  #addRead(key: number, value: number, length: number, elements: number[]): string | undefined {
     const { detail, version } = this.#columns;
     if (length !== SCALAR_LENGTH_MARKER) {
       if ((this.hasRegisters ??= false)) return MIXED_TYPES_MESSAGE;
@@ -166,7 +157,7 @@ export class TransactionBuilder {
     return undefined;
   }
 
-  #keyNumber(id: number): number {
+  #internKey(id: number): number {
     const known = this.#keys.get(id);
     if (known !== undefined) return known;
     this.#keys.set(id, this.#keys.size);
@@ -183,7 +174,6 @@ function formatValue(value: Json): string {
   return isBare ? value : canonicalJson(value);
 }
 
-/** A growable array of 32-bit integers. */
 class GrowableInt32Array {
   #cells = new Int32Array(1 << 10);
   length = 0;
@@ -199,10 +189,6 @@ class GrowableInt32Array {
 
   set(row: number, value: number): void {
     this.#cells[row] = value;
-  }
-
-  get(row: number): number {
-    return this.#cells[row] as number;
   }
 
   /** Returns the values without copying. A later `push` may detach the view. */

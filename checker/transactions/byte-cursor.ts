@@ -24,7 +24,7 @@ const TOKEN_DELIMITER_TABLE = buildByteTable((character) => ' ,]}'.includes(char
 export class ByteCursor {
   bytes: Uint8Array = new Uint8Array(0);
   at = 0;
-  /** The integer that `digits` read, split into billions and the remainder. */
+  /** The integer that `readLongInteger` read, split into billions and the remainder. */
   billions = 0;
   rest = 0;
   readonly #values: Values;
@@ -47,12 +47,11 @@ export class ByteCursor {
     return new TextEncoder().encode(this.#isEdn ? `:${name}` : `"${name}"`);
   }
 
-  /** Skips `prefix` if it comes next. */
-  prefix(prefix: Uint8Array): void {
+  skipPrefix(prefix: Uint8Array): void {
     if (this.#startsWith(prefix)) this.at += prefix.length;
   }
 
-  token(token: Uint8Array): boolean {
+  consumeToken(token: Uint8Array): boolean {
     if (!this.#startsWith(token)) return false;
     const end = this.at + token.length;
     if (token[0] !== QUOTE && TOKEN_DELIMITER_TABLE[this.bytes[end] as number] === 0) return false;
@@ -61,18 +60,19 @@ export class ByteCursor {
   }
 
   /** Consumes the next token if it is in the list. Returns its index, or -1. */
-  oneOf(tokens: readonly Uint8Array[]): number {
-    for (let i = 0; i < tokens.length; i++) if (this.token(tokens[i] as Uint8Array)) return i;
+  consumeOneOf(tokens: readonly Uint8Array[]): number {
+    for (let i = 0; i < tokens.length; i++)
+      if (this.consumeToken(tokens[i] as Uint8Array)) return i;
     return -1;
   }
 
-  open(bracket: number): boolean {
+  consumeOpening(bracket: number): boolean {
     if (this.bytes[this.at] !== bracket) return false;
     this.at = this.#offsetAfterSpaces(this.at + 1);
     return true;
   }
 
-  close(bracket: number): boolean {
+  consumeClosing(bracket: number): boolean {
     const at = this.#offsetAfterSpaces(this.at);
     if (this.bytes[at] !== bracket) return false;
     this.at = at + 1;
@@ -80,12 +80,12 @@ export class ByteCursor {
   }
 
   /** Consumes the separator between a field name and its value. */
-  colon(): boolean {
+  consumeColon(): boolean {
     return this.#consumePunctuation(COLON);
   }
 
   /** Consumes the separator between two elements or fields. */
-  separator(): boolean {
+  consumeSeparator(): boolean {
     return this.#consumePunctuation(COMMA);
   }
 
@@ -94,8 +94,8 @@ export class ByteCursor {
     if (this.bytes[this.at] === RETURN) this.at++;
   }
 
-  /** Reads a scalar value. Returns its id, or NO_VALUE. */
-  atom(): number {
+  /** Reads a scalar value. Returns its id, or UNSUPPORTED_TOKEN_ID. */
+  readScalar(): number {
     const { bytes, at: start } = this;
     const first = bytes[start] as number;
     if ((first - ZERO) >>> 0 <= 9 || first === MINUS) return this.#readInteger();
@@ -108,7 +108,7 @@ export class ByteCursor {
       return this.#values.ascii(bytes, start + 1, at);
     }
     if (first !== COLON || !this.#isEdn) {
-      const literal = this.oneOf(this.#literals);
+      const literal = this.consumeOneOf(this.#literals);
       return literal < 0 ? UNSUPPORTED_TOKEN_ID : (this.#literalIds[literal] as number);
     }
     while (KEYWORD_BYTE_TABLE[bytes[at] as number] === 1) at++;
@@ -122,11 +122,11 @@ export class ByteCursor {
    * Reads the scalars of an opened list into `ids`, and consumes the closing bracket. Returns the
    * index after the last scalar, or -1.
    */
-  readAtoms(ids: number[], offset: number): number {
+  readScalarList(ids: number[], offset: number): number {
     const { bytes } = this;
     const separator = this.#isEdn ? SPACE : COMMA;
     let count = offset;
-    if (this.close(CLOSE_LIST)) return count;
+    if (this.consumeClosing(CLOSE_LIST)) return count;
     // Fast path: most bytes of a history are small integers in lists, which are their own ids.
     let begin = this.at;
     for (let at = begin, number = 0; ; at++) {
@@ -141,16 +141,16 @@ export class ByteCursor {
     }
     this.at = this.#offsetAfterSpaces(begin);
     do {
-      const id = this.atom();
+      const id = this.readScalar();
       if (id === UNSUPPORTED_TOKEN_ID) return -1;
       ids[count++] = id;
-      if (this.close(CLOSE_LIST)) return count;
-    } while (this.separator());
+      if (this.consumeClosing(CLOSE_LIST)) return count;
+    } while (this.consumeSeparator());
     return -1;
   }
 
   /** Reads an unsigned integer into `billions` and `rest`. */
-  digits(): boolean {
+  readLongInteger(): boolean {
     const { bytes, at: start } = this;
     const end = this.#digitsEnd(start, TIME_DIGITS_MAX);
     if (end < 0) return false;

@@ -30,7 +30,7 @@ export interface TransactionVerdict {
 
 /**
  * Decides which isolation levels a transaction history satisfies. A level is reported as violated
- * iff its definition is (Adya 1999; Cerone and Gotsman 2018; see `LEVEL_RULES`).
+ * iff its definition is (Adya 1999; Cerone and Gotsman 2018; see `ISOLATION_LEVEL_RULES`).
  *
  * @returns an error if a value was written to a key twice, because reads are then ambiguous
  */

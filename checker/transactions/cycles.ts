@@ -50,7 +50,7 @@ export function* findShortestCycle(
   for (const start of starts) {
     if (best !== undefined && (search.edgesExamined > EXAMINED_EDGES_MAX || best.length === 2))
       break;
-    best = (yield* search.from(start << graph.shift, best?.length ?? Infinity)) ?? best;
+    best = (yield* search.findCycleThrough(start << graph.shift, best?.length ?? Infinity)) ?? best;
   }
   return best;
 }
@@ -66,7 +66,6 @@ class BreadthFirstCycleSearch {
   /** The edge and the predecessor through which each node was reached. */
   readonly #edge: Int32Array;
   readonly #before: Int32Array;
-  /** The number of edges examined so far. */
   edgesExamined = 0;
   #searches = 0;
 
@@ -82,19 +81,15 @@ class BreadthFirstCycleSearch {
   }
 
   /** Returns the shortest cycle through `start` that has fewer than `limit` transactions. */
-  *from(start: number, limit: number): Task<readonly CycleEdge[] | undefined> {
+  *findCycleThrough(start: number, limit: number): Task<readonly CycleEdge[] | undefined> {
     const search = ++this.#searches;
     let reached = [start];
     for (let distance = 0; reached.length > 0 && distance < limit; distance++) {
       const frontier = { start, limit, distance, reached, further: [] };
       // Edges that lead to no other transaction have length 0, so `reached` grows during this loop.
       for (let i = 0; i < reached.length; i++) {
-        if (
-          this.#meter.spend(
-            HEAVY_STEP_COST + this.#relaxOutgoingEdges(reached[i] as number, frontier),
-          )
-        )
-          yield;
+        const edges = this.#relaxOutgoingEdges(reached[i] as number, frontier);
+        if (this.#meter.spend(HEAVY_STEP_COST + edges)) yield;
       }
       // No node that is reached later can shorten the cycle.
       if (this.#search[start] === search && this.#distance[start] === distance + 1) {

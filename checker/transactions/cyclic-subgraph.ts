@@ -1,13 +1,7 @@
-import {
-  DependencyEdges,
-  READ_WRITE,
-  REAL_TIME,
-  SESSION,
-  WRITE_READ,
-  WRITE_WRITE,
-} from './edges.ts';
+import { DependencyEdges, READ_WRITE, REAL_TIME, SESSION } from './edges.ts';
 import { findStrongComponents, buildGraph } from './graph.ts';
 import { NEVER_COMPLETED, NO_PROCESS, type TransactionHistory } from './history.ts';
+import { DATA_DEPENDENCY_EDGES } from './levels.ts';
 import { type WorkMeter, type Task } from './task.ts';
 
 /** The subgraph of the transactions that lie on cycles. The rest of the graph violates no level. */
@@ -25,8 +19,7 @@ export function* extractCyclicSubgraph(
   edges: DependencyEdges,
   meter: WorkMeter,
 ): Task<CyclicSubgraph | undefined> {
-  const all =
-    WRITE_WRITE | WRITE_READ | READ_WRITE | REAL_TIME | (needsSessionEdges(history) ? SESSION : 0);
+  const all = DATA_DEPENDENCY_EDGES | REAL_TIME | (needsSessionEdges(history) ? SESSION : 0);
   const component = yield* findStrongComponents(yield* buildGraph(edges, all, meter), meter);
   const members = new Int32Array(component.length);
   for (let i = 0; i < edges.transactions; i++) {
@@ -58,13 +51,8 @@ export function* extractCyclicSubgraph(
  * Returns true if real-time order does not imply session order: if the history lacks real time, or
  * a transaction starts exactly when the previous one of its process ends.
  */
-function needsSessionEdges({
-  size,
-  invoke,
-  complete,
-  process,
-  lacksRealTime,
-}: TransactionHistory): boolean {
+function needsSessionEdges(history: TransactionHistory): boolean {
+  const { size, invoke, complete, process, lacksRealTime } = history;
   if (lacksRealTime === true) return true;
   const ends: number[] = [];
   for (let i = 0; i < size; i++) {

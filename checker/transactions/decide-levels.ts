@@ -59,32 +59,31 @@ export function* decideLevels(
     }
   };
   /** Abandons the search as soon as the result for another level decides this one. */
-  function* search(level: Level, limit: SearchLimit): Task {
+  function* searchUntilDecided(level: Level, limit: SearchLimit): Task {
     if (!needsSearch(level)) return;
     const task = inference.search(level, limit);
     while (findings.isOpen(level) && task.next().done !== true) yield;
   }
-  function* searchBriefly(some: readonly Level[]): Task {
-    for (const level of some) yield* search(level, { meter: new WorkMeter(), stepsMax });
+  function* searchWithStepLimit(some: readonly Level[]): Task {
+    for (const level of some)
+      yield* searchUntilDecided(level, { meter: new WorkMeter(), stepsMax });
   }
-  function* decideStronger(): Task {
+  function* decideStrongerLevels(): Task {
     for (const level of levels) {
       if (cycles === undefined || !(yield* cycles.addExample(level))) onAcyclic(level);
     }
-    if (cycles !== undefined) yield* cycles.addFurtherKinds();
-    yield* searchBriefly(others.filter(isStronger));
+    if (cycles !== undefined) yield* cycles.addExamplesOfOtherClasses();
+    yield* searchWithStepLimit(others.filter(isStronger));
   }
 
-  const stronger = decideStronger();
-  const remaining = searchBriefly(others.filter((level) => !isStronger(level)));
+  const stronger = decideStrongerLevels();
+  const remaining = searchWithStepLimit(others.filter((level) => !isStronger(level)));
   if (first !== undefined) {
-    if (cycles === undefined || (yield* cycles.check(first)) === undefined) onAcyclic(first);
+    if (cycles === undefined || (yield* cycles.findForbiddenCycle(first)) === undefined)
+      onAcyclic(first);
     const meter = new WorkMeter();
-    const limit = {
-      meter,
-      stepsMax: budget.isCancellable ? Infinity : REQUESTED_LEVEL_STEP_FACTOR * stepsMax,
-    };
-    for (const _ of search(first, limit)) {
+    const longStepsMax = budget.isCancellable ? Infinity : REQUESTED_LEVEL_STEP_FACTOR * stepsMax;
+    for (const _ of searchUntilDecided(first, { meter, stepsMax: longStepsMax })) {
       yield;
       if (stronger.next().done === true && meter.steps > stepsMax) remaining.next();
       yield;

@@ -77,7 +77,6 @@ export class DependencyEdges {
     });
   }
 
-  /** Adds a junction node and returns its number. */
   junction(): number {
     return this.size++;
   }

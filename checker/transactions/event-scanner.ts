@@ -14,7 +14,7 @@ const EVENT_TYPE_NAMES = ['invoke', 'ok', 'fail', 'info'];
 const EVENT_FIELD_NAMES = ['type', 'process', 'f', 'value', 'time', 'applied'];
 const [TYPE, PROCESS, F, VALUE, TIME, APPLIED] = [0, 1, 2, 3, 4, 5];
 /** EDN has no field aliases, but the general reader also interprets these names. */
-const OTHER_EDN_FIELDS = ['key', 'input', 'output', 'start', 'end'];
+const GENERAL_READER_EDN_FIELDS = ['key', 'input', 'output', 'start', 'end'];
 /** The maximum number of fields. Duplicates are detected with one bit per field. */
 const EVENT_FIELDS_MAX = 30;
 
@@ -22,8 +22,8 @@ const [NEWLINE, OPEN_LIST, CLOSE_LIST, OPEN_MAP, CLOSE_MAP] = [0x0a, 0x5b, 0x5d,
 const JEPSEN_OP_TAG_BYTES = new TextEncoder().encode('#jepsen.history.Op');
 
 /**
- * Reads one transaction event from a line of JSON or EDN. `scan` reads the common spelling directly
- * from bytes, and `take` reads a parsed line. Both decline an event with a field or value that the
+ * Reads one transaction event from a line of JSON or EDN. `scanLine` reads the common spelling directly
+ * from bytes, and `readParsedEvent` reads a parsed line. Both decline an event with a field or value that the
  * general reader might interpret differently.
  */
 export class EventScanner {
@@ -62,32 +62,32 @@ export class EventScanner {
   }
 
   /** Scans a newline-terminated line. Returns the start of the next, or -1 if it needs a parser. */
-  scan(bytes: Uint8Array, start: number): number {
+  scanLine(bytes: Uint8Array, start: number): number {
     const cursor = this.#cursor;
     cursor.bytes = bytes;
     cursor.at = start;
-    if (this.#isEdn) cursor.prefix(JEPSEN_OP_TAG_BYTES);
-    if (!cursor.open(OPEN_MAP)) return -1;
+    if (this.#isEdn) cursor.skipPrefix(JEPSEN_OP_TAG_BYTES);
+    if (!cursor.consumeOpening(OPEN_MAP)) return -1;
     this.#resetEventFields();
     let seen = 0;
     for (let i = 0; ; i++) {
       const expected = this.#order[i] as number;
-      const field = cursor.token(this.#fields[expected] as Uint8Array)
+      const field = cursor.consumeToken(this.#fields[expected] as Uint8Array)
         ? expected
-        : cursor.oneOf(this.#fields);
-      if (field < 0 || (seen & (1 << field)) !== 0 || !cursor.colon()) return -1;
+        : cursor.consumeOneOf(this.#fields);
+      if (field < 0 || (seen & (1 << field)) !== 0 || !cursor.consumeColon()) return -1;
       this.#order[i] = field;
       seen |= 1 << field;
       if (!this.#scanField(field)) return -1;
-      if (cursor.close(CLOSE_MAP)) break;
-      if (!cursor.separator()) return -1;
+      if (cursor.consumeClosing(CLOSE_MAP)) break;
+      if (!cursor.consumeSeparator()) return -1;
     }
     cursor.skipLineEnd();
     return this.type >= 0 && bytes[cursor.at] === NEWLINE ? cursor.at + 1 : -1;
   }
 
-  /** Reads a parsed event. Returns false if the event needs the general reader. */
-  take(event: Json): boolean {
+  /** Returns false if the event needs the general reader. */
+  readParsedEvent(event: Json): boolean {
     const fields = fieldsOf(event);
     const { type, process = null, f = 'txn', value = null, time = null, applied = true } = fields;
     if (!Object.keys(fields).every((name) => this.#registerField(name))) return false;
@@ -113,7 +113,9 @@ export class EventScanner {
   /** Registers a field name. Returns false if the field may change the meaning of the event. */
   #registerField(name: string): boolean {
     if (this.#names.includes(name)) return true;
-    if (this.#isEdn ? OTHER_EDN_FIELDS.includes(name) : findSemanticField(name) !== undefined) {
+    if (
+      this.#isEdn ? GENERAL_READER_EDN_FIELDS.includes(name) : findSemanticField(name) !== undefined
+    ) {
       return false;
     }
     if (this.#names.length < EVENT_FIELDS_MAX && /^[a-z][\w-]*$/i.test(name)) {
@@ -137,52 +139,54 @@ export class EventScanner {
     const cursor = this.#cursor;
     switch (field) {
       case TYPE:
-        this.type = cursor.oneOf(this.#types);
+        this.type = cursor.consumeOneOf(this.#types);
         return this.type >= 0;
       case PROCESS:
-        this.process = cursor.atom();
+        this.process = cursor.readScalar();
         return this.process !== UNSUPPORTED_TOKEN_ID;
       case F:
-        return cursor.token(this.#txn);
+        return cursor.consumeToken(this.#txn);
       case VALUE:
-        return cursor.open(OPEN_LIST) ? this.#scanMicroOperations() : cursor.atom() === NULL;
+        return cursor.consumeOpening(OPEN_LIST)
+          ? this.#scanMicroOperations()
+          : cursor.readScalar() === NULL;
       case TIME:
-        if (!cursor.digits()) return false;
+        if (!cursor.readLongInteger()) return false;
         this.timeBillions = cursor.billions;
         this.timeRest = cursor.rest;
         return true;
       case APPLIED: {
-        const applied = cursor.atom();
+        const applied = cursor.readScalar();
         this.isApplied = applied === this.#true;
         return this.isApplied || applied === this.#false;
       }
       default:
-        return cursor.digits() || cursor.atom() !== UNSUPPORTED_TOKEN_ID;
+        return cursor.readLongInteger() || cursor.readScalar() !== UNSUPPORTED_TOKEN_ID;
     }
   }
 
   #scanMicroOperations(): boolean {
     const cursor = this.#cursor;
     const { steps } = this;
-    if (cursor.close(CLOSE_LIST)) return true;
+    if (cursor.consumeClosing(CLOSE_LIST)) return true;
     do {
-      const verb = cursor.open(OPEN_LIST) ? cursor.oneOf(this.#verbs) : -1;
-      if (verb < 0 || !cursor.separator()) return false;
-      const key = cursor.atom();
-      if (key === UNSUPPORTED_TOKEN_ID || !cursor.separator()) return false;
-      if (isRead(verb) && cursor.open(OPEN_LIST)) {
+      const verb = cursor.consumeOpening(OPEN_LIST) ? cursor.consumeOneOf(this.#verbs) : -1;
+      if (verb < 0 || !cursor.consumeSeparator()) return false;
+      const key = cursor.readScalar();
+      if (key === UNSUPPORTED_TOKEN_ID || !cursor.consumeSeparator()) return false;
+      if (isRead(verb) && cursor.consumeOpening(OPEN_LIST)) {
         const offset = steps.elementsUsed;
-        steps.elementsUsed = cursor.readAtoms(steps.elements, offset);
+        steps.elementsUsed = cursor.readScalarList(steps.elements, offset);
         if (steps.elementsUsed < 0) return false;
         steps.add(verb, key, offset, steps.elementsUsed - offset);
       } else {
-        const value = cursor.atom();
+        const value = cursor.readScalar();
         if (value === UNSUPPORTED_TOKEN_ID) return false;
         steps.add(verb, key, value, SCALAR_LENGTH_MARKER);
       }
-      if (!cursor.close(CLOSE_LIST)) return false;
-      if (cursor.close(CLOSE_LIST)) return true;
-    } while (cursor.separator());
+      if (!cursor.consumeClosing(CLOSE_LIST)) return false;
+      if (cursor.consumeClosing(CLOSE_LIST)) return true;
+    } while (cursor.consumeSeparator());
     return false;
   }
 }

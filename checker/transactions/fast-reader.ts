@@ -89,7 +89,7 @@ export class FastTransactionReader {
   #parseLines(bytes: Uint8Array, start: number, end: number): boolean {
     for (let at = start; at < end; this.#line++) {
       const scanner = this.#scanner;
-      const next = scanner === undefined ? -1 : scanner.scan(bytes, at);
+      const next = scanner === undefined ? -1 : scanner.scanLine(bytes, at);
       if (scanner !== undefined && next >= 0) {
         if (!this.#addEvent(scanner)) return false;
         at = next;
@@ -113,7 +113,7 @@ export class FastTransactionReader {
       }
       const event = this.#isEdn ? parseEdn(text) : parseJson(text);
       if (event === undefined) return true;
-      return this.#scanner.take(event) && this.#addEvent(this.#scanner);
+      return this.#scanner.readParsedEvent(event) && this.#addEvent(this.#scanner);
     } catch (error) {
       // The decoder throws a TypeError for invalid UTF-8.
       if (error instanceof EntryError || error instanceof TypeError) return false;

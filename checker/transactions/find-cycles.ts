@@ -29,7 +29,7 @@ export class CycleFinder {
   readonly #core: CyclicSubgraph;
   readonly #stepOf: EdgeCauseResolver;
   #suspects: readonly number[] | undefined;
-  /** The cached result of `check` for each level. */
+  /** The cached result of `findForbiddenCycle` for each level. */
   readonly #checked = new Map<Level, FoundCycle | undefined>();
   /** The cycles that are retained as examples. */
   readonly #examples: Anomaly[] = [];
@@ -45,7 +45,7 @@ export class CycleFinder {
   }
 
   /** Finds a shortest cycle that a level forbids. The search is complete. */
-  *check(level: Level): Task<FoundCycle | undefined> {
+  *findForbiddenCycle(level: Level): Task<FoundCycle | undefined> {
     if (this.#checked.has(level)) return this.#checked.get(level);
     const { meter } = this.#context;
     const { edges } = this.#core;
@@ -61,7 +61,7 @@ export class CycleFinder {
   }
 
   /**
-   * Like `check`, but reuses a cycle that violates a weaker level as the example. Call it for the
+   * Like `findForbiddenCycle`, but reuses a cycle that violates a weaker level as the example. Call it for the
    * weakest level first. Returns true if the level forbids a cycle.
    */
   *addExample(level: Level): Task<boolean> {
@@ -70,13 +70,13 @@ export class CycleFinder {
       if (replaced !== undefined) this.#context.findings.remove(replaced.anomaly);
       return true;
     }
-    const found = yield* this.check(level);
+    const found = yield* this.findForbiddenCycle(level);
     if (found !== undefined) yield* this.#keepCycleExample(found);
     return found !== undefined;
   }
 
   /** Adds an example of each remaining class of cycle. No verdict depends on these examples. */
-  *addFurtherKinds(): Task {
+  *addExamplesOfOtherClasses(): Task {
     const { edges } = ISOLATION_LEVEL_RULES.serializable;
     yield* this.#searchWithEdgeKinds('', edges);
     yield* this.#searchWithEdgeKinds('-process', edges | SESSION, edges);
@@ -86,19 +86,15 @@ export class CycleFinder {
 
   /** @param fewer - the edge kinds of the previous call. A new cycle needs another kind. */
   *#searchWithEdgeKinds(suffix: string, kinds: number, fewer?: number): Task {
-    const flow = (yield* this.#graphForEdgeKinds(
-      ISOLATION_LEVEL_RULES['strict-serializable'].edges & ~READ_WRITE,
-    )).component;
+    const flowKinds = ISOLATION_LEVEL_RULES['strict-serializable'].edges & ~READ_WRITE;
+    const flow = (yield* this.#graphForEdgeKinds(flowKinds)).component;
     // In an acyclic graph, each node is its own component.
     const hasFlowCycle = !flow.includes(flow.length - 1);
     const suspects = yield* this.#findCycleStartNodes();
     for (const pattern of CYCLE_PATTERNS) {
       const { name, knownAs, moves } = pattern;
-      if (
-        this.#hasAnomalyExample(name + suffix, knownAs) ||
-        (suffix !== '' && knownAs !== undefined)
-      )
-        continue;
+      if (suffix !== '' && knownAs !== undefined) continue;
+      if (this.#hasAnomalyExample(name + suffix, knownAs)) continue;
       // Nearly every stale read also lies on cycles with more anti-dependencies.
       const isMilder = name === 'G-nonadjacent' || name === 'G2-item';
       if (suffix !== '' && isMilder && this.#hasAnomalyExample(`G-single${suffix}`)) continue;
@@ -112,18 +108,16 @@ export class CycleFinder {
       const search = new CyclePatternSearch(graph, component, transactions, this.#context.meter);
       const isWanted = (cycle: readonly CycleEdge[]): Task<boolean> =>
         fewer === undefined
-          ? this.#hasCommonName(knownAs, cycle)
+          ? this.#matchesTextbookName(knownAs, cycle)
           : this.#isNovelCycle(name, cycle, fewer);
-      const links = yield* search.find({ pattern, suspects, avoided, isWanted });
+      const links = yield* search.findMatchingCycle({ pattern, suspects, avoided, isWanted });
       if (links !== undefined) yield* this.#keepCycleExample(yield* this.#reportCycle(links));
     }
   }
 
-  *#hasCommonName(knownAs: string | undefined, cycle: readonly CycleEdge[]): Task<boolean> {
-    return (
-      knownAs === undefined ||
-      textbookAnomalyName(yield* this.#resolveCycleSteps(cycle)) === knownAs
-    );
+  *#matchesTextbookName(knownAs: string | undefined, cycle: readonly CycleEdge[]): Task<boolean> {
+    if (knownAs === undefined) return true;
+    return textbookAnomalyName(yield* this.#resolveCycleSteps(cycle)) === knownAs;
   }
 
   /**
@@ -149,11 +143,10 @@ export class CycleFinder {
   }
 
   *#graphForEdgeKinds(kinds: number): Task<GraphWithComponents> {
-    const partitioned =
-      this.#graphs.get(kinds) ??
-      (yield* this.#computeComponents(
-        yield* buildGraph(this.#core.edges, kinds, this.#context.meter),
-      ));
+    const cached = this.#graphs.get(kinds);
+    if (cached !== undefined) return cached;
+    const graph = yield* buildGraph(this.#core.edges, kinds, this.#context.meter);
+    const partitioned = yield* this.#computeComponents(graph);
     this.#graphs.set(kinds, partitioned);
     return partitioned;
   }

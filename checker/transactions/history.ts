@@ -46,7 +46,7 @@ export interface TransactionHistory {
   /** The number of events. `invoke` and `complete` hold event positions. */
   readonly events: number;
   readonly invoke: Int32Array;
-  /** The completion position of each transaction, or NEVER if it is unknown. */
+  /** The completion position of each transaction, or NEVER_COMPLETED if it is unknown. */
   readonly complete: Int32Array;
   /** The outcome of each transaction: COMMITTED, CRASHED or ABORTED. */
   readonly outcome: Int32Array;
@@ -56,7 +56,7 @@ export interface TransactionHistory {
   readonly line: Int32Array;
   readonly begin: Int32Array;
   readonly end: Int32Array;
-  /** For each operation: the version that it read, UNREAD if the result is unknown, or APPEND. */
+  /** For each operation: the version that it read, UNKNOWN_READ_VERSION or APPEND. */
   readonly version: Int32Array;
   /** For each operation: an index into `appended` for a write, or the number of elements read. */
   readonly detail: Int32Array;

@@ -31,7 +31,7 @@ interface IsolationLevelRule {
   readonly usesSnapshots?: boolean;
 }
 
-const DATA_DEPENDENCY_EDGES = WRITE_WRITE | WRITE_READ | READ_WRITE;
+export const DATA_DEPENDENCY_EDGES: number = WRITE_WRITE | WRITE_READ | READ_WRITE;
 
 /** There are no predicate reads, so repeatable read (Adya's PL-2.99) implies serializability. */
 export const ISOLATION_LEVEL_RULES: Readonly<Record<Level, IsolationLevelRule>> = {

@@ -1,5 +1,5 @@
 import type { Step } from './anomaly.ts';
-import type { Level } from './levels.ts';
+import { CONSISTENT_READ_LEVELS, type Level } from './levels.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The classes of cycles, the most severe first (Adya 1999, with additional names from Elle). */
@@ -51,10 +51,7 @@ export function* mildestCycleClass(
   }
   if (name === 'G0') return { name, refutes: ['read-uncommitted'] };
   if (name === 'G1c') return { name, refutes: ['read-committed'] };
-  return {
-    name,
-    refutes: isMild ? ['repeatable-read'] : ['snapshot-isolation', 'repeatable-read'],
-  };
+  return { name, refutes: isMild ? ['repeatable-read'] : [...CONSISTENT_READ_LEVELS] };
 }
 
 /**
@@ -66,10 +63,10 @@ const TEXTBOOK_ANOMALY_NAMES: ReadonlyMap<string, string> = new Map([
   ['read-write read-write 2', 'write skew'],
   ['read-write write-read read-write write-read 2', 'long fork'],
 ]);
-const COMMON_NAME_EDGES_MAX = 4;
+const TEXTBOOK_CYCLE_EDGES_MAX = 4;
 
 export function textbookAnomalyName(cycle: readonly Step[]): string | undefined {
-  if (cycle.length > COMMON_NAME_EDGES_MAX) return undefined;
+  if (cycle.length > TEXTBOOK_CYCLE_EDGES_MAX) return undefined;
   const keys = new Set(cycle.map((step) => ('key' in step ? step.key : -1)));
   const types = rotateToAntiDependency(cycle).map(({ type }) => type);
   return TEXTBOOK_ANOMALY_NAMES.get(`${types.join(' ')} ${keys.size}`);

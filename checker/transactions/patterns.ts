@@ -105,15 +105,12 @@ export class CyclePatternSearch {
     this.#transactions = transactions;
   }
 
-  *find(query: PatternQuery): Task<readonly CycleEdge[] | undefined> {
+  *findMatchingCycle(query: PatternQuery): Task<readonly CycleEdge[] | undefined> {
     const { pattern, suspects } = query;
     const nearby = Math.min(NEARBY_EDGES_MAX, EDGES_PER_SUSPECT * suspects.length);
+    const all = suspects.length + this.#transactions;
     const rounds = [
-      {
-        starts: suspects.length + this.#transactions,
-        pathsMax: FIRST_ROUND_PATHS_MAX,
-        edgesMax: nearby,
-      },
+      { starts: all, pathsMax: FIRST_ROUND_PATHS_MAX, edgesMax: nearby },
       { starts: suspects.length, pathsMax: Infinity, edgesMax: SECOND_ROUND_EDGES_MAX },
     ];
     for (const { starts, pathsMax, edgesMax } of rounds) {
@@ -137,11 +134,8 @@ export class CyclePatternSearch {
 
   *#searchFromNode(start: number, round: SearchRound): Task<readonly CycleEdge[] | undefined> {
     const paths: SearchPathNode[] = [{ node: start, state: 0, kind: 0, before: undefined }];
-    for (
-      let i = 0;
-      i < paths.length && i < round.pathsMax && !this.#isRoundBudgetSpent(round);
-      i++
-    ) {
+    for (let i = 0; i < paths.length && i < round.pathsMax; i++) {
+      if (this.#isRoundBudgetSpent(round)) break;
       const examinedBefore = this.#edgesExamined;
       const closed = this.#extendPathByOneEdge(paths, paths[i] as SearchPathNode, round);
       if (this.#meter.spend(HEAVY_STEP_COST + this.#edgesExamined - examinedBefore)) yield;

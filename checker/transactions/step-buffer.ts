@@ -18,8 +18,8 @@ export function isRead(verb: number): boolean {
 /** A reusable buffer for the micro-operations of one event. Keys and values are value ids. */
 export class StepBuffer {
   /**
-   * Four numbers per operation: the verb, the key, and either a value and SINGLE, or the offset and
-   * length of a list in `elements`.
+   * Four numbers per operation: the verb, the key, and either a value and SCALAR_LENGTH_MARKER, or
+   * the offset and length of a list in `elements`.
    */
   readonly numbers: number[] = [];
   readonly elements: number[] = [];
@@ -64,7 +64,7 @@ export class StepBuffer {
         );
       }
       const key = parts[1];
-      if (key === undefined) return 'an operation has no key';
+      if (key === undefined) return 'an operation in a transaction has no key';
       if (parts.length > 3)
         return 'an operation has more than three elements, expected [function, key, value]';
       if (verb === MICRO_OP_APPEND && parts.length < 3) return 'an append has no value';

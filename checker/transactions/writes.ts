@@ -10,8 +10,6 @@ import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
  */
 export interface RepeatedValueError extends TransactionError {
   readonly kind: 'repeated-value';
-  /** For merged logs: the file that `line` refers to. */
-  readonly file?: string;
 }
 
 /** An index of all writes or appends in a history, by key and value. */
@@ -63,11 +61,10 @@ export class WriteIndex {
       const written = key[row] as number;
       const slot = index.#findHashSlot(written, valueAt(history, row) as number);
       const other = (index.#slots[slot] as number) - 1;
-      if (other >= 0)
-        error = index.#repeatedValueError(
-          row,
-          `again, as in ${formatLocation(history, owner[other] as number)}`,
-        );
+      if (other >= 0) {
+        const location = formatLocation(history, owner[other] as number);
+        error = index.#repeatedValueError(row, `again, as in ${location}`);
+      }
       index.#slots[slot] = row + 1;
       const at = next[written] as number;
       index.rows[at] = row;

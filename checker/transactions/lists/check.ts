@@ -56,12 +56,8 @@ export function* inferListDependencies(
       if (ordered.type === 'found') findings.satisfy(level);
       else if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else {
-        const { steps } = yield* buildRefutationProof(
-          ordered.cycles[0] ?? [],
-          findStep,
-          meter,
-          core.rows,
-        );
+        const [proof = []] = ordered.cycles;
+        const { steps } = yield* buildRefutationProof(proof, findStep, meter, core.rows);
         const cycle = yield* describeCycle(history, steps, meter);
         findings.add({ ...cycle, name: 'no-append-order', knownAs: undefined, refutes: [level] });
       }
@@ -116,7 +112,7 @@ function* decideReadUncommitted(original: CheckContext, writes: WriteIndex): Tas
   const core = yield* extractCyclicSubgraph(history, edges, context.meter);
   const cycles =
     core && new CycleFinder(context, core, (link) => resolveListStep(context, orders, link));
-  if (cycles !== undefined) yield* cycles.check('read-uncommitted');
+  if (cycles !== undefined) yield* cycles.findForbiddenCycle('read-uncommitted');
   const anomalies = context.findings.all.filter((anomaly) =>
     violatesLevel(anomaly, 'read-uncommitted'),
   );

@@ -111,11 +111,8 @@ class AppendOrderBuilder {
         scan.isValid = false;
         this.#reportInitialMismatch(initial, () => this.#findReadOfVersion(version));
       }
-      for (
-        let at = initial.values.length;
-        at < values.length && scan.isValid;
-        at += ELEMENTS_PER_BATCH
-      ) {
+      const first = initial.values.length;
+      for (let at = first; at < values.length && scan.isValid; at += ELEMENTS_PER_BATCH) {
         const end = Math.min(at + ELEMENTS_PER_BATCH, values.length);
         this.#scanVersionElements(scan, at, end);
         if (meter.spend(3 * (end - at))) yield;
@@ -186,7 +183,7 @@ class AppendOrderBuilder {
       this.#seenIn[row] = version;
       const owner = this.#writes.owner[row] as number;
       if (outcome[owner] === ABORTED) {
-        if (scan.effective === undefined) this.#onFirstAborted(scan, at, row);
+        if (scan.effective === undefined) this.#recordFirstAbortedAppend(scan, at, row);
         scan.dirty = row;
       } else rows.push(row);
       if (scan.effective !== undefined) scan.effective[at + 1] = rows.length;
@@ -198,7 +195,7 @@ class AppendOrderBuilder {
     }
   }
 
-  #onFirstAborted(scan: VersionScanState, at: number, row: number): void {
+  #recordFirstAbortedAppend(scan: VersionScanState, at: number, row: number): void {
     scan.effective = new Int32Array(scan.values.length + 1);
     const initial = at - scan.rows.length;
     for (let i = initial; i <= at; i++) scan.effective[i] = i - initial;
@@ -274,12 +271,8 @@ class AppendOrderBuilder {
         const prefix = this.#unwrittenPrefix(history.version[row] as number);
         const other = describeList(history, prefix.slice(0, history.detail[row]));
         const why = `they start from different initial states, ${describeList(history, values)} and ${other}`;
-        return describeConflictingReads(
-          history,
-          owner,
-          [this.#findReadOfVersion(shownBy), row],
-          why,
-        );
+        const first = this.#findReadOfVersion(shownBy);
+        return describeConflictingReads(history, owner, [first, row], why);
       }
       const read = `${describeKey(history, history.key[row] as number)} as ${describeRead(history, row)}`;
       return {
@@ -319,11 +312,8 @@ class AppendOrderBuilder {
       const index = a.values.findIndex((value, i) => value !== b.values[i]);
       const [one, other] = scans.map(({ values }) => history.nameOfValue(values[index] as number));
       const why = `neither is a prefix of the other (element ${index + 1} is ${one} and ${other})`;
-      const reads = [
-        this.#findReadOfVersion(a.version),
-        this.#findReadOfVersion(b.version),
-      ] as const;
-      const example = describeConflictingReads(history, owner, reads, why);
+      const reads = scans.map(({ version }) => this.#findReadOfVersion(version));
+      const example = describeConflictingReads(history, owner, reads as [number, number], why);
       if (doubtful === undefined) return example;
       const transactions = [...example.transactions, owner[doubtful] as number];
       const subject = `T${transactions.length}, which appended ${describeValue(history, doubtful)},`;

@@ -21,7 +21,7 @@ export function* resolveListStep(
   const valueOf = (row: number): number => valueAt(history, row) as number;
   if (kind === WRITE_READ) {
     const append = yield* findSeenAppend(context, orders, link);
-    assert(append >= 0, 'every write-read edge has a read');
+    assert(append >= 0, 'no read causes this write-read dependency');
     const key = history.key[append] as number;
     return { type: 'write-read', from, to, key, before: valueOf(append) };
   }
@@ -70,7 +70,7 @@ function* findLaterAppend(
     if (first >= 0 || at < 0 || (version[row] === APPEND) === (kind === READ_WRITE)) return;
     if ((lastRanks.get(key[row] as number) ?? -1) >= at) first = row;
   });
-  assert(first >= 0, `no operations cause this edge of kind ${kind}`);
+  assert(first >= 0, `no pair of operations causes this dependency edge (kind ${kind})`);
   yield* forEachOperationInTxn(history, to, meter, (row) => {
     if (second >= 0 || version[row] !== APPEND || key[row] !== key[first]) return;
     if (rankOf(row) >= (position[first] as number)) second = row;

@@ -49,7 +49,7 @@ export function* inferRegisterDependencies(
         }
       } else {
         const isReplayed = yield* replaySchedule(history, observed, ordered.schedule, meter);
-        assert(isReplayed, `the write order found for ${level} explains every read`);
+        assert(isReplayed, `the write order found for ${level} failed verification by replay`);
         findings.satisfy(level);
       }
     },

@@ -175,14 +175,7 @@ class RegisterDependencyBuilder {
     const value = valueAt(this.#history, row);
     const write = value === undefined ? -1 : this.#writes.find(key, value);
     if (write > row && this.#writes.owner[write] === transaction) {
-      // A value that is not yet written is not committed either, so this violates read committed.
-      this.#reportAnomaly(
-        'internal',
-        ['read-committed'],
-        [transaction],
-        () =>
-          `T1 read ${this.#describeVersion(this.#versionWrittenAt(write))} before writing that value itself`,
-      );
+      this.#reportFutureRead(transaction, this.#versionWrittenAt(write));
       return;
     }
     if (write >= 0) {
@@ -197,35 +190,32 @@ class RegisterDependencyBuilder {
     else this.#reportUnwrittenRead(transaction, row, register);
   }
 
+  /** A value that is not yet written is not committed either, so this violates read committed. */
+  #reportFutureRead(reader: number, seen: Version): void {
+    const describe = (): string =>
+      `T1 read ${this.#describeVersion(seen)} before writing that value itself`;
+    this.#reportAnomaly('internal', ['read-committed'], [reader], describe);
+  }
+
   /** Reports a read that returned neither a written value nor the initial value. */
-  #reportUnwrittenRead(
-    reader: number,
-    row: number,
-    { initial, initialRead }: RegisterScanState,
-  ): void {
+  #reportUnwrittenRead(reader: number, row: number, register: RegisterScanState): void {
+    const { initial, initialRead } = register;
     const history = this.#history;
-    const read = (): string =>
-      `T1 read ${describeKey(history, initial.key)} as ${describeValue(history, row)}`;
     if (initialRead >= 0) {
       const why = 'no transaction wrote either value, and a key has only one initial state';
       this.#context.findings.count('wrong-initial-state', ['read-uncommitted'], () =>
         describeConflictingReads(history, this.#writes.owner, [initialRead, row], why),
       );
-    } else if (valueAt(history, row) === undefined) {
-      this.#reportAnomaly(
-        'wrong-initial-state',
-        ['read-uncommitted'],
-        [reader],
-        () => `${read()}, but its initial value is ${this.#formatVersionValue(initial)}`,
-      );
-    } else {
-      this.#reportAnomaly(
-        'unwritten-element',
-        ['read-uncommitted'],
-        [reader],
-        () => `${read()}, which no transaction wrote`,
-      );
+      return;
     }
+    const isNil = valueAt(history, row) === undefined;
+    const name = isNil ? 'wrong-initial-state' : 'unwritten-element';
+    this.#reportAnomaly(name, ['read-uncommitted'], [reader], () => {
+      const read = `T1 read ${describeKey(history, initial.key)} as ${describeValue(history, row)}`;
+      return isNil
+        ? `${read}, but its initial value is ${this.#formatVersionValue(initial)}`
+        : `${read}, which no transaction wrote`;
+    });
   }
 
   #recordRead(reader: number, register: RegisterScanState, seen: Version): void {

@@ -27,9 +27,8 @@ export function* selectClearestProofs(
     const anomaly = yield* describeCycle(history, steps, meter);
     all.push(anomaly);
     if (budget.isOver) break;
-    for (const other of mainCycleMatchesName(anomaly) || cycles > INVERTIBLE_CYCLES_MAX
-      ? []
-      : invertProof(steps)) {
+    const shouldInvert = !mainCycleMatchesName(anomaly) && cycles <= INVERTIBLE_CYCLES_MAX;
+    for (const other of shouldInvert ? invertProof(steps) : []) {
       if ((yield* verifier.verify(other)) !== undefined) continue;
       all.push(yield* describeCycle(history, other, meter));
     }

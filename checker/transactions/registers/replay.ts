@@ -3,7 +3,7 @@ import type { TopologicalSchedule } from '../search/schedule.ts';
 import type { WorkMeter, Task } from '../task.ts';
 import type { RegisterObservations } from './dependencies.ts';
 
-const NONE = -1;
+const NO_ENTRY = -1;
 
 /**
  * Verifies a schedule by executing it. Each transaction must read the values that were committed
@@ -16,15 +16,14 @@ export function* replaySchedule(
   meter: WorkMeter,
 ): Task<boolean> {
   const { begin, end, key: keys, outcome, version } = history;
-  // For each key: the row of the committed write, the lock holder, and the row of the holder's
-  // write.
-  const committed = new Int32Array(history.keys).fill(NONE);
-  const holder = new Int32Array(history.keys).fill(NONE);
+  // For each key: the row of the committed write, the lock holder, and the row of its write.
+  const committed = new Int32Array(history.keys).fill(NO_ENTRY);
+  const holder = new Int32Array(history.keys).fill(NO_ENTRY);
   const pending = new Int32Array(history.keys);
   const execute = (transaction: number, row: number): boolean => {
     const key = keys[row] as number;
     if (version[row] === APPEND) {
-      if (holder[key] !== NONE && holder[key] !== transaction) return false;
+      if (holder[key] !== NO_ENTRY && holder[key] !== transaction) return false;
       holder[key] = transaction;
       pending[key] = row;
       return true;
@@ -32,10 +31,10 @@ export function* replaySchedule(
     if (outcome[transaction] !== COMMITTED) return true;
     const write = (holder[key] === transaction ? pending : committed)[key] as number;
     return (
-      valueAt(history, row) === (write === NONE ? initialValueOf(key) : valueAt(history, write))
+      valueAt(history, row) === (write === NO_ENTRY ? initialValueOf(key) : valueAt(history, write))
     );
   };
-  for (let position = 0; position < schedule.length; position++) {
+  for (let position = 0; position < schedule.positionCount; position++) {
     if (meter.spend(2)) yield;
     const transaction = schedule.transactionAt(position);
     if (happened[transaction] !== 1) continue;
@@ -50,7 +49,7 @@ export function* replaySchedule(
     for (let row = first; row < last; row++) {
       if (version[row] !== APPEND) continue;
       committed[keys[row] as number] = row;
-      holder[keys[row] as number] = NONE;
+      holder[keys[row] as number] = NO_ENTRY;
     }
   }
   return true;

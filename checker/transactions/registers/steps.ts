@@ -56,5 +56,5 @@ export function* resolveRegisterStep(
         ? { type: 'read-write', from, to, key, before, after }
         : { type: 'write-write', from, to, key, before: before as number, after };
   });
-  return defined<Step>(step, `no operations cause this edge of kind ${kind}`);
+  return defined<Step>(step, `no pair of operations causes this dependency edge (kind ${kind})`);
 }

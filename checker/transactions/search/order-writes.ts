@@ -141,7 +141,7 @@ class WriteOrderSearch {
   /** Returns the previous write to the key if the schedule does not separate it from this one. */
   #conflictingPredecessor({ write, list, at }: WriteEntry): Write | undefined {
     const before = at === 0 ? undefined : list[at - 1]?.write;
-    if (before === undefined || this.#schedule.separates(before, write)) return undefined;
+    if (before === undefined || this.#schedule.separatesWrites(before, write)) return undefined;
     return this.#refutedWrites.has(before) || this.#refutedWrites.has(write) ? undefined : before;
   }
 
@@ -154,19 +154,16 @@ class WriteOrderSearch {
     for (const guess of [{ ...likely, first: second, second: first }, likely]) {
       const cycle = yield* this.#schedule.findCycle(guess);
       if (cycle === undefined) continue;
-      yield* this.#addForcedClaim(
-        this.#oppositeOrderClaim(guess, cycle, yield* this.#collectGuesses(cycle)),
-      );
+      const premises = yield* this.#collectGuesses(cycle);
+      yield* this.#addForcedClaim(this.#oppositeOrderClaim(guess, cycle, premises));
       return;
     }
     this.#dependents.set(number, new Set());
-    this.#memory.retain(likely);
+    this.#memory.adjustReferenceCount(likely, 1);
     yield* this.#addClaim(likely);
   }
 
-  /**
-   * Rates how much real time contradicts an order. Stale reads are likelier than reordered writes.
-   */
+  /** Rates how much real time contradicts an order. Stale reads are likelier than swapped writes. */
   #realTimePenalty(first: Write, second: Write): number {
     const { invoke, complete } = this.#problem;
     const isLater = (transaction: number): boolean =>
@@ -195,11 +192,14 @@ class WriteOrderSearch {
         this.#stepsMax = Math.min(this.#stepsMax, steps + STEPS_AFTER_PROOF);
         return;
       }
-      const dependents = defined(this.#dependents.get(newest), 'an active guess');
-      const guess = defined(dependents.values().next().value, 'the guess among its own dependents');
+      const dependents = defined(
+        this.#dependents.get(newest),
+        'the guess to reverse is no longer active',
+      );
+      const guess = defined(dependents.values().next().value, 'an active guess has no claims');
       const refuted = claim;
       claim = this.#oppositeOrderClaim(guess, cycle, guesses);
-      this.#memory.release(refuted);
+      this.#memory.adjustReferenceCount(refuted, -1);
       this.#dependents.delete(newest);
       yield* this.#retractClaims(dependents);
     }
@@ -213,7 +213,7 @@ class WriteOrderSearch {
   ): WriteOrderClaim {
     const { first: second, second: first } = guess;
     const claim = { first, second, otherwise, guesses: guesses.slice(0, -1), references: 0 };
-    this.#memory.retain(claim);
+    this.#memory.adjustReferenceCount(claim, 1);
     return claim;
   }
 
@@ -229,8 +229,8 @@ class WriteOrderSearch {
   /** Retracts a guess and all claims that depend on it. */
   *#retractClaims(claims: ReadonlySet<WriteOrderClaim>): Task {
     for (const claim of claims) {
-      this.#schedule.remove(claim);
-      this.#memory.release(claim);
+      this.#schedule.removeClaim(claim);
+      this.#memory.adjustReferenceCount(claim, -1);
       for (const other of claim.guesses) this.#dependents.get(other)?.delete(claim);
       if (this.#meter.spend(claim.guesses.length)) yield;
     }
@@ -238,7 +238,9 @@ class WriteOrderSearch {
 
   #addClaim(claim: WriteOrderClaim): Task {
     for (const number of claim.guesses) this.#dependents.get(number)?.add(claim);
-    return this.#schedule.add(claim, (transactions) => this.#resortTransactionWrites(transactions));
+    return this.#schedule.addClaim(claim, (transactions) =>
+      this.#resortTransactionWrites(transactions),
+    );
   }
 
   *#resortTransactionWrites(transactions: readonly number[]): Task {
@@ -283,15 +285,7 @@ const [CLAIM_BYTES, GUESS_BYTES, LINK_BYTES] = [400, 48, 64];
 class ClaimMemoryEstimator {
   bytes = 0;
 
-  retain(claim: WriteOrderClaim): void {
-    this.#adjustReferenceCounts(claim, 1);
-  }
-
-  release(claim: WriteOrderClaim): void {
-    this.#adjustReferenceCounts(claim, -1);
-  }
-
-  #adjustReferenceCounts(root: WriteOrderClaim, change: 1 | -1): void {
+  adjustReferenceCount(root: WriteOrderClaim, change: 1 | -1): void {
     const stack = [root];
     for (let claim = stack.pop(); claim !== undefined; claim = stack.pop()) {
       const wasLive = claim.references > 0;

@@ -29,7 +29,7 @@ export interface WriteOrderClaim {
   readonly otherwise: Cycle | undefined;
   /** The ascending numbers of the guesses that the claim depends on. A guess depends on itself. */
   readonly guesses: readonly number[];
-  /** The reference count, maintained by `ClaimMemory`. */
+  /** The reference count, maintained by `ClaimMemoryEstimator`. */
   references: number;
 }
 

@@ -68,19 +68,15 @@ export class TopologicalSchedule {
   ): Task<TopologicalSchedule> {
     const { edges: kinds, usesSnapshots = false } = ISOLATION_LEVEL_RULES[level];
     const graph = yield* (usesSnapshots ? buildSnapshotGraph : buildGraph)(edges, kinds, meter);
-    const schedule = new TopologicalSchedule(
-      yield* reverseGraph(graph, meter),
-      edges.transactions,
-      meter,
-    );
+    const reversed = yield* reverseGraph(graph, meter);
+    const schedule = new TopologicalSchedule(reversed, edges.transactions, meter);
     yield* meter.each(edges.transactions, 1, () => schedule.#claims.push(undefined));
     yield* meter.each(graph.size, 1, () => schedule.#cause.push(undefined));
     yield* schedule.#sortTopologically(complete);
     return schedule;
   }
 
-  /** The number of positions. */
-  get length(): number {
+  get positionCount(): number {
     return this.#graph.size;
   }
 
@@ -98,7 +94,7 @@ export class TopologicalSchedule {
   }
 
   /** Returns true if `second` starts after `first` commits and commits after its readers start. */
-  separates(first: Write, second: Write): boolean {
+  separatesWrites(first: Write, second: Write): boolean {
     this.#meter.steps += 1 + first.readers.length;
     const commit = this.commitOf(second.writer);
     return (
@@ -132,7 +128,7 @@ export class TopologicalSchedule {
    *
    * @param onMoved - receives the transactions that moved to an earlier position, earliest first
    */
-  *add(claim: WriteOrderClaim, onMoved: (transactions: readonly number[]) => Task): Task {
+  *addClaim(claim: WriteOrderClaim, onMoved: (transactions: readonly number[]) => Task): Task {
     const { writer } = claim.second;
     for (let end = writer << this.#shift; end <= this.#commitNode(writer); end++) {
       this.#startBackwardTraversal(claim, end, Infinity);
@@ -143,7 +139,7 @@ export class TopologicalSchedule {
   }
 
   /** Deactivates a claim. No node moves, because the order still respects the remaining edges. */
-  remove(claim: WriteOrderClaim): void {
+  removeClaim(claim: WriteOrderClaim): void {
     const { writer } = claim.second;
     this.#meter.steps += this.#claims[writer]?.length ?? 0;
     this.#claims[writer] = this.#claims[writer]?.filter((other) => other !== claim);

@@ -4,7 +4,7 @@ import type { KeyType, HistoryAssumptions, SmallStep, SmallTransaction } from '.
 type ListsByKey = ReadonlyMap<string, readonly number[]>;
 
 /** Without real time, these levels are violated if their session variant is, else unknown. */
-const WITHOUT_REAL_TIME: Partial<Record<Level, Level>> = {
+const SESSION_VARIANT_BY_LEVEL: Partial<Record<Level, Level>> = {
   'strong-snapshot-isolation': 'strong-session-snapshot-isolation',
   'strict-serializable': 'strong-session-serializable',
 };
@@ -22,7 +22,7 @@ export function levelsByBruteForce(
     }
   }
   const verdicts = LEVELS.map((level) => {
-    const weaker = setting.lacksRealTime === true ? WITHOUT_REAL_TIME[level] : undefined;
+    const weaker = setting.lacksRealTime === true ? SESSION_VARIANT_BY_LEVEL[level] : undefined;
     return [
       level,
       weaker === undefined ? satisfied.has(level) : satisfied.has(weaker) ? undefined : false,
@@ -95,7 +95,11 @@ function levelsSatisfiedFrom(
         (later, i) => !order.slice(i + 1).some((candidate) => isBefore(candidate, later)),
       );
     const isOfLists = objects === 'lists';
-    if (isOfLists ? satisfiesReadUncommitted(order, aborted) : writesAfterReads(order, aborted))
+    if (
+      isOfLists
+        ? satisfiesReadUncommitted(order, aborted)
+        : writesFollowObservedValues(order, aborted)
+    )
       found.add('read-uncommitted');
     if (isOfLists ? satisfiesReadCommitted(order) : readsCommittedValues(order))
       found.add('read-committed');
@@ -115,7 +119,7 @@ function levelsSatisfiedFrom(
 }
 
 /** Returns the values that a read sees. A register shows only the last value written. */
-function visibleValues(values: readonly number[], objects: KeyType): readonly number[] {
+export function visibleValues(values: readonly number[], objects: KeyType): readonly number[] {
   return objects === 'lists' ? values : values.slice(-1);
 }
 
@@ -128,7 +132,7 @@ function valuesWrittenBy(some: readonly SmallTransaction[]): ReadonlySet<string>
  * Returns true if each register read sees nil or a written value, and each write follows the values
  * of other transactions that its transaction read from the key. Aborted writes are not ordered.
  */
-function writesAfterReads(
+function writesFollowObservedValues(
   order: readonly SmallTransaction[],
   aborted: ReadonlySet<string>,
 ): boolean {
@@ -191,29 +195,23 @@ function executeTransaction(
   objects: KeyType,
 ): ListsByKey | undefined {
   const lists = new Map(before);
+  const visible = (values: readonly number[]): string => visibleValues(values, objects).join();
   for (const [f, key, value] of steps) {
     const list = lists.get(key) ?? [];
     if (f === 'append') lists.set(key, [...list, value]);
-    else if (
-      outcome === 'ok' &&
-      visibleValues(value, objects).join() !== visibleValues(list, objects).join()
-    )
-      return undefined;
+    else if (outcome === 'ok' && visible(value) !== visible(list)) return undefined;
   }
   return lists;
 }
 
 function isValidSerialOrder(order: readonly SmallTransaction[], objects: KeyType): boolean {
   let lists: ListsByKey | undefined = new Map();
-  for (const each of order)
-    lists = lists === undefined ? undefined : executeTransaction(each, lists, objects);
+  for (const each of order) lists &&= executeTransaction(each, lists, objects);
   return lists !== undefined;
 }
 
 /** Returns the appends to each key if the transactions execute in this order. */
-function appendsByKeyInOrder(
-  order: readonly SmallTransaction[],
-): Map<string, { readonly value: number; readonly by: SmallTransaction; isLast: boolean }[]> {
+function appendsByKeyInOrder(order: readonly SmallTransaction[]) {
   const appends = new Map<string, { value: number; by: SmallTransaction; isLast: boolean }[]>();
   for (const by of order) {
     for (const [f, key, value] of by.steps) {
@@ -271,13 +269,10 @@ function hasSnapshotSchedule(
 ): boolean {
   const writes = ({ steps }: SmallTransaction): readonly string[] =>
     steps.flatMap(([f, key]) => (f === 'append' ? [key] : []));
-  const go = (
+  const canFinish = (
     lists: ListsByKey,
     waiting: readonly SmallTransaction[],
-    open: readonly {
-      readonly candidate: SmallTransaction;
-      readonly changed: ReadonlySet<string>;
-    }[],
+    open: readonly { candidate: SmallTransaction; changed: ReadonlySet<string> }[],
   ): boolean => {
     if (waiting.length === 0 && open.length === 0) return true;
     for (const [i, { candidate, changed }] of open.entries()) {
@@ -290,17 +285,17 @@ function hasSnapshotSchedule(
       const others = open
         .toSpliced(i, 1)
         .map((other) => ({ ...other, changed: other.changed.union(new Set(keys)) }));
-      if (go(after, waiting, others)) return true;
+      if (canFinish(after, waiting, others)) return true;
     }
     for (const [i, candidate] of waiting.entries()) {
       const isEarly = [...waiting, ...open.map((other) => other.candidate)].some((other) =>
         isBefore(other, candidate),
       );
       if (isEarly || executeTransaction(candidate, lists, objects) === undefined) continue;
-      if (go(lists, waiting.toSpliced(i, 1), [...open, { candidate, changed: new Set() }]))
+      if (canFinish(lists, waiting.toSpliced(i, 1), [...open, { candidate, changed: new Set() }]))
         return true;
     }
     return false;
   };
-  return go(new Map(), all, []);
+  return canFinish(new Map(), all, []);
 }

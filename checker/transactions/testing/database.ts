@@ -36,15 +36,9 @@ interface SimulatedWorkload {
  */
 export function simulateDatabase(
   level: Level,
-  {
-    seed,
-    transactions,
-    processes = 6,
-    keys = 3,
-    tail = Infinity,
-    hasDelays = false,
-  }: SimulatedWorkload,
+  workload: SimulatedWorkload,
 ): readonly SmallTransaction[] {
+  const { seed, transactions, processes = 6, keys = 3, tail = Infinity, hasDelays } = workload;
   const below = seededIntGenerator(seed);
   const lists = new Map<string, AppendedElement[]>(
     Array.from({ length: keys }, (_, key) => [`k${key}`, []]),
@@ -113,7 +107,7 @@ export function simulateDatabase(
     const { process, steps, invoke } = txn;
     const name = process + processes * (names.get(process) ?? 0);
     if (isCrashed) names.set(process, ++crashes);
-    const complete = hasDelays ? now + below(10 * processes) + 0.5 : now;
+    const complete = hasDelays === true ? now + below(10 * processes) + 0.5 : now;
     answered.set(process, complete);
     done.push({ process: name, steps, outcome, invoke, complete });
   };

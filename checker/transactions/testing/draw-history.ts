@@ -31,11 +31,8 @@ export function generateSmallHistory(seed: number): readonly SmallTransaction[] 
     if (at + 1 < list.length) list.splice(at, 2, list[at + 1] ?? 0, list[at] ?? 0);
     if (below(6) === 0) list.pop();
   }
-  const positions = shuffle(
-    Array.from({ length: 2 * count }, (_, i) => i),
-    below,
-    below(2 * count),
-  );
+  const positions = Array.from({ length: 2 * count }, (_, i) => i);
+  swapRandomPairs(positions, below, below(2 * count));
   const processes = 1 + below(4);
   const ends: number[] = [];
   return plans.map((plan, i) => {
@@ -59,13 +56,8 @@ export function generateSmallHistory(seed: number): readonly SmallTransaction[] 
     if ((ends[process] ?? -1) > invoke) process = i + 10;
     ends[process] = complete;
     const roll = below(12);
-    return {
-      process,
-      steps,
-      invoke,
-      complete,
-      outcome: roll > 1 ? 'ok' : roll > 0 ? 'info' : 'fail',
-    };
+    const outcome = roll > 1 ? 'ok' : roll > 0 ? 'info' : 'fail';
+    return { process, steps, invoke, complete, outcome };
   });
 }
 
@@ -82,14 +74,14 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
       return { list, value: below(2) === 0 ? list.values.push(list.values.length + 1) : undefined };
     }),
   );
-  for (const { values } of lists) shuffle(values, below, below(2));
+  for (const { values } of lists) swapRandomPairs(values, below, below(2));
   return plans.map((plan, i) => ({
     process: i,
     steps: plan.map(({ list: { key, values }, value }): SmallStep => {
       if (value !== undefined) return ['append', key, value];
       const seen = values.slice(0, below(values.length + 2));
       if (below(12) === 0) seen.splice(below(seen.length), 1);
-      if (below(12) === 0) shuffle(seen, below, Math.min(1, seen.length));
+      if (below(12) === 0) swapRandomPairs(seen, below, Math.min(1, seen.length));
       if (below(40) === 0) seen.push(seen[0] ?? 99);
       return ['r', key, seen];
     }),
@@ -149,16 +141,11 @@ export function addRandomAssumptions(
   };
 }
 
-function shuffle(
-  list: number[],
-  below: (limit: number) => number,
-  swaps: number,
-): readonly number[] {
+function swapRandomPairs(list: number[], below: (limit: number) => number, swaps: number): void {
   for (let i = 0; i < swaps; i++) {
     const [a, b] = [below(list.length), below(list.length)];
     [list[a], list[b]] = [list[b] ?? 0, list[a] ?? 0];
   }
-  return list;
 }
 
 /**
@@ -175,13 +162,8 @@ export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
         return [['append', key, values.push(values.length + 1)]];
       return [['r', key, values.slice(0, 1 + below(values.length))]];
     });
-    return {
-      process: i % 4,
-      steps,
-      outcome: 'ok',
-      invoke: 2 * i,
-      complete: 2 * (i + below(4)) + 1 + i / 10,
-    };
+    const complete = 2 * (i + below(4)) + 1 + i / 10;
+    return { process: i % 4, steps, outcome: 'ok', invoke: 2 * i, complete };
   });
 }
 
@@ -191,11 +173,7 @@ export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
  */
 export function drawAtomicRun(
   seed: number,
-  {
-    transactions,
-    processes,
-    keys,
-  }: Readonly<Record<'transactions' | 'processes' | 'keys', number>>,
+  { transactions, processes, keys }: Record<'transactions' | 'processes' | 'keys', number>,
 ): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const registers = new Map<string, readonly number[]>();

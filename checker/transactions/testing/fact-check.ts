@@ -1,8 +1,11 @@
+import { isDeepStrictEqual } from 'node:util';
+import { assert } from '../../assert.ts';
 import type { ReportedAnomaly } from '../result.ts';
+import { visibleValues } from './brute-force.ts';
 import type { KeyType, HistoryAssumptions, SmallTransaction } from './small-history.ts';
 import {
   TEMPLATES_BY_ANOMALY,
-  UNKNOWN_OUTCOME_FORMS,
+  UNKNOWN_OUTCOME_TEMPLATES,
   EDGE_TEMPLATES,
   type PlaceholderValues,
   type StatementTemplate,
@@ -10,7 +13,6 @@ import {
   formatList,
   WRITE_ORDER_TEMPLATES,
   type AnomalyContext,
-  visibleValues,
 } from './statements.ts';
 
 const OMITTED_ORDERS_PATTERN =
@@ -22,7 +24,7 @@ export const STATEMENT_TEMPLATES: readonly string[] = [
   ...[
     ...EDGE_TEMPLATES,
     ...WRITE_ORDER_TEMPLATES,
-    ...UNKNOWN_OUTCOME_FORMS,
+    ...UNKNOWN_OUTCOME_TEMPLATES,
     ...Object.values(TEMPLATES_BY_ANOMALY).flat(),
   ].map(({ text }) => text),
   OMITTED_ORDERS_PATTERN.source,
@@ -51,10 +53,6 @@ function templateToRegExp({ text }: StatementTemplate): RegExp {
   return pattern;
 }
 
-function assertFact(holds: boolean, what: string): asserts holds {
-  if (!holds) throw new Error(what);
-}
-
 /**
  * Verifies every statement of an anomaly against the history, and returns the forms of the
  * statements.
@@ -71,18 +69,18 @@ export function verifyAnomalyStatements(
   const lines = events.toSorted((a, b) => a.at - b.at);
   const named = anomaly.lines.map((line) => {
     const transaction = lines[line - 1]?.its;
-    assertFact(transaction !== undefined, `line ${line} is not an invocation`);
+    assert(transaction !== undefined, `line ${line} is not an invocation`);
     return transaction;
   });
-  assertFact(new Set(named).size === named.length, 'a transaction has two names');
+  assert(new Set(named).size === named.length, 'a transaction has two names');
   const expected = named.map(
     (entry, i) => `line ${anomaly.lines[i]}, ${describeTransaction(entry, objects)}`,
   );
-  assertFact(
+  assert(
     expected.join('\n') === anomaly.transactions.join('\n'),
     `expected ${expected.join('; ')}`,
   );
-  return new AnomalyFactChecker(anomaly, { all, named, objects, setting }).run();
+  return new AnomalyFactChecker(anomaly, { all, named, objects, setting }).verifyStatements();
 }
 
 function describeTransaction(
@@ -119,9 +117,9 @@ class AnomalyFactChecker {
     this.#context = context;
   }
 
-  run(): readonly string[] {
+  verifyStatements(): readonly string[] {
     const { count, edges, name, reasons, sentences } = this.#anomaly;
-    assertFact(
+    assert(
       (count === null) === edges.length > 0,
       'an anomaly must have a count iff it is not a cycle',
     );
@@ -132,14 +130,12 @@ class AnomalyFactChecker {
     for (const reason of reasons) this.#checkWriteOrderReason(reason);
     if (this.#forms.includes(OMITTED_ORDERS_PATTERN.source)) return this.#forms;
     for (const order of this.#needed) {
-      assertFact(
-        this.#proved.has(order) || this.#assumed.has(order),
-        `no reason justifies the write order ${order}`,
-      );
+      const isJustified = this.#proved.has(order) || this.#assumed.has(order);
+      assert(isJustified, `no reason justifies the write order ${order}`);
     }
     if (this.#forms.includes(OMITTED_EDGES_PATTERN.source)) return this.#forms;
     for (const order of this.#assumed)
-      assertFact(this.#used.has(order), `no edge uses the write order ${order}`);
+      assert(this.#used.has(order), `no edge uses the write order ${order}`);
     return this.#forms;
   }
 
@@ -150,21 +146,16 @@ class AnomalyFactChecker {
       type: form.type,
       key,
     }));
-    assertFact(
-      JSON.stringify(drawn) === JSON.stringify(edges),
-      'the edges differ from the explanation',
-    );
+    assert(isDeepStrictEqual(drawn, edges), 'the edges differ from the explanation');
     const types = edges.map(({ type }) => type);
     const shape = `${types.join(' ')} on ${new Set(edges.map(({ key }) => key)).size} keys`;
-    assertFact(
-      knownAs === null || COMMON_ANOMALY_SHAPES[knownAs] === shape,
+    assert(
+      knownAs === null || TEXTBOOK_CYCLE_SHAPES[knownAs] === shape,
       `${shape} is not a ${knownAs}`,
     );
     // With several cycles, the anomaly is named after the mildest.
-    assertFact(
-      reasons.length > 0 || name === classifyEdgeTypes(types),
-      `the cycle should be classified as ${classifyEdgeTypes(types)}`,
-    );
+    const expected = classifyEdgeTypes(types);
+    assert(reasons.length > 0 || name === expected, `the cycle should be a ${expected}`);
   }
 
   #checkCycle(
@@ -180,12 +171,10 @@ class AnomalyFactChecker {
       }
       const { form, fields, key } = edge;
       const previous = parts.at(i - 1)?.fields.u ?? fields.t;
-      assertFact(
-        previous === fields.t && fields.t !== fields.u,
-        `this edge does not continue the cycle: ${statements[i]}`,
-      );
+      const isLinked = previous === fields.t && fields.t !== fields.u;
+      assert(isLinked, `this edge does not continue the cycle: ${statements[i]}`);
       const facts = new KeyFacts(this.#context, key ?? '');
-      assertFact(facts.transaction(fields.t).outcome !== 'fail', `${fields.t} was aborted`);
+      assert(facts.transactionNamed(fields.t).outcome !== 'fail', `${fields.t} was aborted`);
       const order = `${key}: ${fields.a} < ${fields.b}`;
       this.#used.add(order);
       if (form.isOrderShown?.(facts, fields) === false) this.#needed.push(order);
@@ -196,7 +185,7 @@ class AnomalyFactChecker {
   #checkWriteOrderReason(reason: string): void {
     const [head = '', cycle] = reason.split(': ');
     if (OMITTED_ORDERS_PATTERN.test(reason)) this.#forms.push(OMITTED_ORDERS_PATTERN.source);
-    else if (cycle === undefined) this.#verifyStatement(reason, UNKNOWN_OUTCOME_FORMS);
+    else if (cycle === undefined) this.#verifyStatement(reason, UNKNOWN_OUTCOME_TEMPLATES);
     else {
       const { key, fields } = this.#verifyStatement(head, WRITE_ORDER_TEMPLATES);
       this.#proved.add(`${key}: ${fields.a} < ${fields.b}`);
@@ -214,10 +203,8 @@ class AnomalyFactChecker {
       if (match === null) continue;
       const fields = match.groups as PlaceholderValues;
       const key = match.groups?.['k']?.replace('key ', '') ?? null;
-      assertFact(
-        form.holds(new KeyFacts(this.#context, key ?? ''), fields, this.#context),
-        `untrue: ${text}`,
-      );
+      const facts = new KeyFacts(this.#context, key ?? '');
+      assert(form.holds(facts, fields, this.#context), `this statement is false: ${text}`);
       this.#forms.push(form.text);
       return { form, fields, key };
     }
@@ -225,7 +212,7 @@ class AnomalyFactChecker {
   }
 }
 
-const COMMON_ANOMALY_SHAPES: Readonly<Record<string, string>> = {
+const TEXTBOOK_CYCLE_SHAPES: Readonly<Record<string, string>> = {
   'read skew': 'read-write write-read on 2 keys',
   'write skew': 'read-write read-write on 2 keys',
   'long fork': 'read-write write-read read-write write-read on 2 keys',

@@ -1,5 +1,6 @@
 // Every form of statement that an anomaly explanation can contain, with the facts that it asserts.
 // The facts are checked against the generated transactions, without any checker code.
+import { visibleValues } from './brute-force.ts';
 import type { KeyType, HistoryAssumptions, SmallTransaction } from './small-history.ts';
 
 /** A write, or a read with a known result. A register read has at most one value. */
@@ -10,63 +11,59 @@ interface KeyAccess {
 
 /** The facts about one key, for the transactions T1, T2 and so on of one anomaly. */
 export class KeyFacts {
-  readonly #all: readonly SmallTransaction[];
-  readonly #named: readonly SmallTransaction[];
-  readonly #objects: KeyType;
+  readonly #context: AnomalyContext;
   readonly #key: string;
   readonly initial: readonly number[] | 'unknown';
 
   constructor(context: AnomalyContext, key: string) {
-    this.#all = context.all;
-    this.#named = context.named;
-    this.#objects = context.objects;
+    this.#context = context;
     this.#key = key;
     const initial = context.setting.initial?.[key] ?? [];
     this.initial = initial === 'unknown' ? initial : visibleValues(initial, context.objects);
   }
 
-  transaction(name: string): SmallTransaction {
-    const found = this.#named[Number(name.slice(1)) - 1];
+  transactionNamed(name: string): SmallTransaction {
+    const found = this.#context.named[Number(name.slice(1)) - 1];
     if (found === undefined) throw new Error(`${name} is not among the transactions`);
     return found;
   }
 
   /** Returns true if a transaction has accesses that match the patterns, in order. */
-  performed(name: string, ...patterns: readonly KeyAccessPredicate[]): boolean {
+  hasAccesses(name: string, ...patterns: readonly KeyAccessPredicate[]): boolean {
     let matched = 0;
-    for (const access of this.#listKeyAccesses(this.transaction(name))) {
+    for (const access of this.#accessesOf(name)) {
       if (patterns[matched]?.(access) === true) matched++;
     }
     return matched === patterns.length;
   }
 
-  /** Returns the read results of one transaction, or of all transactions. */
-  reads(name?: string): readonly (readonly number[])[] {
-    return (name === undefined ? this.#all : [this.transaction(name)])
-      .flatMap((transaction) => this.#listKeyAccesses(transaction))
-      .flatMap(({ isWrite, values }) => (isWrite ? [] : [values]));
+  readResults(name?: string): readonly (readonly number[])[] {
+    return this.#accessesOf(name).flatMap(({ isWrite, values }) => (isWrite ? [] : [values]));
   }
 
-  writes(name?: string): readonly number[] {
-    return (name === undefined ? this.#all : [this.transaction(name)])
-      .flatMap((transaction) => this.#listKeyAccesses(transaction))
-      .flatMap(({ isWrite, values }) => (isWrite ? values : []));
+  writtenValues(name?: string): readonly number[] {
+    return this.#accessesOf(name).flatMap(({ isWrite, values }) => (isWrite ? values : []));
   }
 
   /** Returns true if a register can have had this initial value. */
-  isInitial(value: string): boolean {
-    if (this.initial === 'unknown') return !this.writes().includes(Number(value));
+  mayBeInitial(value: string): boolean {
+    if (this.initial === 'unknown') return !this.writtenValues().includes(Number(value));
     return value === String(this.initial[0] ?? 'nil');
   }
 
-  #listKeyAccesses({ steps, outcome }: SmallTransaction): readonly KeyAccess[] {
-    return steps.flatMap(([f, key, value]): KeyAccess[] => {
-      if (key !== this.#key) return [];
-      if (f === 'append') return [{ isWrite: true, values: [value] }];
-      return outcome === 'ok'
-        ? [{ isWrite: false, values: visibleValues(value, this.#objects) }]
-        : [];
-    });
+  /** Returns the accesses to the key of the named transaction, or else of all transactions. */
+  #accessesOf(name?: string): readonly KeyAccess[] {
+    const { all, objects } = this.#context;
+    return (name === undefined ? all : [this.transactionNamed(name)]).flatMap(
+      ({ steps, outcome }) =>
+        steps.flatMap(([f, key, value]): KeyAccess[] => {
+          if (key !== this.#key) return [];
+          if (f === 'append') return [{ isWrite: true, values: [value] }];
+          return outcome === 'ok'
+            ? [{ isWrite: false, values: visibleValues(value, objects) }]
+            : [];
+        }),
+    );
   }
 }
 
@@ -76,10 +73,6 @@ export interface AnomalyContext {
   readonly named: readonly SmallTransaction[];
   readonly objects: KeyType;
   readonly setting: HistoryAssumptions;
-}
-
-export function visibleValues(values: readonly number[], objects: KeyType): readonly number[] {
-  return objects === 'lists' ? values : values.slice(-1);
 }
 
 export function formatList(values: readonly number[]): string {
@@ -122,8 +115,8 @@ export interface EdgeStatementTemplate extends StatementTemplate {
 }
 
 function endedBefore(key: KeyFacts, { t, u }: PlaceholderValues): boolean {
-  const first = key.transaction(t);
-  return first.outcome === 'ok' && first.complete < key.transaction(u).invoke;
+  const first = key.transactionNamed(t);
+  return first.outcome === 'ok' && first.complete < key.transactionNamed(u).invoke;
 }
 
 export const EDGE_TEMPLATES: readonly EdgeStatementTemplate[] = [
@@ -131,7 +124,8 @@ export const EDGE_TEMPLATES: readonly EdgeStatementTemplate[] = [
     type: 'session',
     text: '{t} ended before {u} began, in the same process',
     holds: (key, f) =>
-      endedBefore(key, f) && key.transaction(f.t).process === key.transaction(f.u).process,
+      endedBefore(key, f) &&
+      key.transactionNamed(f.t).process === key.transactionNamed(f.u).process,
   },
   {
     type: 'real-time',
@@ -141,34 +135,35 @@ export const EDGE_TEMPLATES: readonly EdgeStatementTemplate[] = [
   ...['appended', 'wrote'].map((verb): EdgeStatementTemplate => ({
     type: 'write-read',
     text: `{t} ${verb} {a} to {k}, and {u} read that value`,
-    holds: (key, { t, u, a }) => key.performed(t, wrote(a)) && key.performed(u, readWith(a)),
+    holds: (key, { t, u, a }) => key.hasAccesses(t, wrote(a)) && key.hasAccesses(u, readWith(a)),
   })),
   {
     type: 'write-write',
     text: '{t} appended {a} to {k} before {u} appended {b} to it',
-    holds: (key, { t, u, a, b }) => key.performed(t, wrote(a)) && key.performed(u, wrote(b)),
+    holds: (key, { t, u, a, b }) => key.hasAccesses(t, wrote(a)) && key.hasAccesses(u, wrote(b)),
     isOrderShown: (key, { a, b }) =>
       key
-        .reads()
+        .readResults()
         .some((list) => list.includes(+a) && !list.slice(0, list.indexOf(+a)).includes(+b)),
   },
   {
     type: 'write-write',
     text: '{t} wrote {a} to {k} before {u} wrote {b} to it',
-    holds: (key, { t, u, a, b }) => key.performed(t, wrote(a)) && key.performed(u, wrote(b)),
-    isOrderShown: (key, { u, a, b }) => key.performed(u, readAs(a), wrote(b)),
+    holds: (key, { t, u, a, b }) => key.hasAccesses(t, wrote(a)) && key.hasAccesses(u, wrote(b)),
+    isOrderShown: (key, { u, a, b }) => key.hasAccesses(u, readAs(a), wrote(b)),
   },
   {
     type: 'read-write',
     text: '{t} read {k} before {u} appended {b} to it',
     holds: (key, { t, u, b }) =>
-      key.reads(t).some((list) => !list.includes(+b)) && key.performed(u, wrote(b)),
+      key.readResults(t).some((list) => !list.includes(+b)) && key.hasAccesses(u, wrote(b)),
   },
   {
     type: 'read-write',
     text: '{t} read {k} as {a} before {u} wrote {b} to it',
-    holds: (key, { t, u, a, b }) => key.performed(t, readAs(a)) && key.performed(u, wrote(b)),
-    isOrderShown: (key, { u, a, b }) => key.isInitial(a) || key.performed(u, readAs(a), wrote(b)),
+    holds: (key, { t, u, a, b }) => key.hasAccesses(t, readAs(a)) && key.hasAccesses(u, wrote(b)),
+    isOrderShown: (key, { u, a, b }) =>
+      key.mayBeInitial(a) || key.hasAccesses(u, readAs(a), wrote(b)),
   },
 ];
 
@@ -179,13 +174,14 @@ export const WRITE_ORDER_TEMPLATES: readonly StatementTemplate[] = [
 ].flatMap((scope): StatementTemplate[] => [
   {
     text: `${scope}{a} was written to {k} before {b}, because the opposite order creates this cycle`,
-    holds: (key, { a, b }) => a !== b && [+a, +b].every((value) => key.writes().includes(value)),
+    holds: (key, { a, b }) =>
+      a !== b && [+a, +b].every((value) => key.writtenValues().includes(value)),
   },
   {
     text: `${scope}no transaction read {a} or {b} in {k}. If {b} was appended first, this cycle arises instead`,
     holds: (key, { a, b }) =>
       [+a, +b].every(
-        (value) => key.writes().includes(value) && !key.reads().flat().includes(value),
+        (value) => key.writtenValues().includes(value) && !key.readResults().flat().includes(value),
       ),
   },
 ]);
@@ -199,17 +195,17 @@ function isCrashedButObserved(
   context: AnomalyContext,
   only?: string,
 ): boolean {
-  const { outcome, steps } = facts.transaction(name);
+  const { outcome, steps } = facts.transactionNamed(name);
   const isSeen = steps.some(
     ([f, key, value]) =>
       f === 'append' &&
       (only === undefined || value === +only) &&
-      new KeyFacts(context, key).reads().flat().includes(value),
+      new KeyFacts(context, key).readResults().flat().includes(value),
   );
   return outcome === 'info' && isSeen;
 }
 
-export const UNKNOWN_OUTCOME_FORMS: readonly StatementTemplate[] = [
+export const UNKNOWN_OUTCOME_TEMPLATES: readonly StatementTemplate[] = [
   {
     text: `the outcome of {t} ${UNKNOWN_OUTCOME_TEXT}`,
     holds: (key, { t }, context) => isCrashedButObserved(t, key, context),
@@ -221,7 +217,7 @@ export const UNKNOWN_OUTCOME_FORMS: readonly StatementTemplate[] = [
 ];
 
 /** Returns the forms for two contradictory reads, by two transactions or by one. */
-function twoReadForms(
+function conflictingReadTemplates(
   value: readonly [string, string],
   why: string,
   differ: (
@@ -236,7 +232,7 @@ function twoReadForms(
     holds(key, fields) {
       const shownAs = (name: string, field: string): readonly (readonly number[])[] =>
         key
-          .reads(name)
+          .readResults(name)
           .filter((values) => isShownAs(values, fields[field as keyof PlaceholderValues]));
       const others = shownAs(second === 'T2' ? 'T2' : 'T1', value[1]);
       return shownAs('T1', value[0]).some((a) => others.some((b) => differ(a, b, key, fields)));
@@ -245,12 +241,12 @@ function twoReadForms(
 }
 
 function unwrittenPrefix(values: readonly number[], key: KeyFacts): readonly number[] {
-  const end = values.findIndex((value) => key.writes().includes(value));
+  const end = values.findIndex((value) => key.writtenValues().includes(value));
   return end < 0 ? values : values.slice(0, end);
 }
 
 const isAborted = (key: KeyFacts, name: string): boolean =>
-  key.transaction(name).outcome === 'fail';
+  key.transactionNamed(name).outcome === 'fail';
 
 /** The statement forms of the anomalies that are not cycles, by anomaly name. */
 export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTemplate[]>> = {
@@ -258,42 +254,44 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 read {a} in {k}, which T2 had appended, and T2 was aborted',
       holds: (key, { a }) =>
-        key.performed('T1', readWith(a)) && key.performed('T2', wrote(a)) && isAborted(key, 'T2'),
+        key.hasAccesses('T1', readWith(a)) &&
+        key.hasAccesses('T2', wrote(a)) &&
+        isAborted(key, 'T2'),
     },
     {
       text: 'T1 read {k} as {a}, which T2 had written, and T2 was aborted',
       holds: (key, { a }) =>
-        key.performed('T1', readAs(a)) && key.performed('T2', wrote(a)) && isAborted(key, 'T2'),
+        key.hasAccesses('T1', readAs(a)) && key.hasAccesses('T2', wrote(a)) && isAborted(key, 'T2'),
     },
   ],
   G1b: [
     {
       text: 'T1 read {a} in {k}, which T2 had appended, but not {b}, which T2 appended next',
       holds: (key, { a, b }) =>
-        key.reads('T1').some((list) => list.includes(+a) && !list.includes(+b)) &&
-        key.writes('T2').some((value, i, all) => value === +a && all[i + 1] === +b),
+        key.readResults('T1').some((list) => list.includes(+a) && !list.includes(+b)) &&
+        key.writtenValues('T2').some((value, i, all) => value === +a && all[i + 1] === +b),
     },
     {
       text: 'T1 read {k} as {a}, which T2 had written, and T2 then overwrote that value',
       holds: (key, { a }) =>
-        key.performed('T1', readAs(a)) && key.performed('T2', wrote(a), anyWrite),
+        key.hasAccesses('T1', readAs(a)) && key.hasAccesses('T2', wrote(a), anyWrite),
     },
   ],
   'dirty-update': [
     {
       text: 'T1 appended {b} to {k} after {a} and committed; T2 had appended {a} and was aborted',
       holds: (key, { a, b }) =>
-        key.performed('T1', wrote(b)) &&
-        key.transaction('T1').outcome === 'ok' &&
-        key.performed('T2', wrote(a)) &&
+        key.hasAccesses('T1', wrote(b)) &&
+        key.transactionNamed('T1').outcome === 'ok' &&
+        key.hasAccesses('T2', wrote(a)) &&
         isAborted(key, 'T2') &&
-        key.reads().some((list) => list.includes(+a) && list.indexOf(+a) < list.indexOf(+b)),
+        key.readResults().some((list) => list.includes(+a) && list.indexOf(+a) < list.indexOf(+b)),
     },
     {
       text: 'T1 read {k} as {a}, updated it and committed; T2 had written that value and was aborted',
       holds: (key, { a }) =>
-        key.performed('T1', readAs(a), anyWrite) &&
-        key.performed('T2', wrote(a)) &&
+        key.hasAccesses('T1', readAs(a), anyWrite) &&
+        key.hasAccesses('T2', wrote(a)) &&
         isAborted(key, 'T2'),
     },
   ],
@@ -301,54 +299,48 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 and T2 read the same version of {k}, and both then appended to it',
       holds: (key) =>
-        key.reads('T1').some((list) =>
-          ['T1', 'T2'].every((name) =>
-            key.performed(
-              name,
-              read((entry) => entry.join() === list.join()),
-              anyWrite,
-            ),
-          ),
-        ),
+        key.readResults('T1').some((list) => {
+          const readSameList = read((entry) => entry.join() === list.join());
+          return ['T1', 'T2'].every((name) => key.hasAccesses(name, readSameList, anyWrite));
+        }),
     },
     {
       text: 'T1 and T2 read {k} as {a}, and both then wrote to it',
-      holds: (key, { a }) => ['T1', 'T2'].every((name) => key.performed(name, readAs(a), anyWrite)),
+      holds: (key, { a }) =>
+        ['T1', 'T2'].every((name) => key.hasAccesses(name, readAs(a), anyWrite)),
     },
   ],
   internal: [
     {
       text: 'T1 read {a} in {k} before appending that value itself',
-      holds: (key, { a }) => key.performed('T1', readWith(a), wrote(a)),
+      holds: (key, { a }) => key.hasAccesses('T1', readWith(a), wrote(a)),
     },
     {
       text: 'T1 appended {a} to {k} and then read {l}, which does not end with {a}',
-      holds: (key, { a, l }) =>
-        key.performed(
-          'T1',
-          wrote(a),
-          read((list) => formatList(list) === l && list.at(-1) !== +a),
-        ),
+      holds(key, { a, l }) {
+        const readOtherEnd = read((list) => formatList(list) === l && list.at(-1) !== +a);
+        return key.hasAccesses('T1', wrote(a), readOtherEnd);
+      },
     },
     {
       text: 'T1 read {k} twice and got different lists',
-      holds: (key) => new Set(key.reads('T1').map(String)).size > 1,
+      holds: (key) => new Set(key.readResults('T1').map(String)).size > 1,
     },
     {
       text: 'T1 read {k} as {a} before writing that value itself',
-      holds: (key, { a }) => key.performed('T1', readAs(a), wrote(a)),
+      holds: (key, { a }) => key.hasAccesses('T1', readAs(a), wrote(a)),
     },
     {
       text: 'T1 wrote {k} as {a}, and then read {k} as {b}',
-      holds: (key, { a, b }) => a !== b && key.performed('T1', wrote(a), readAs(b)),
+      holds: (key, { a, b }) => a !== b && key.hasAccesses('T1', wrote(a), readAs(b)),
     },
     {
       text: 'T1 read {k} as {a}, and then {k} as {b}',
-      holds: (key, { a, b }) => a !== b && key.performed('T1', readAs(a), readAs(b)),
+      holds: (key, { a, b }) => a !== b && key.hasAccesses('T1', readAs(a), readAs(b)),
     },
   ],
   'incompatible-order': [
-    ...twoReadForms(
+    ...conflictingReadTemplates(
       ['l', 'm'],
       'neither is a prefix of the other (element {n} is {a} and {b})',
       (one, other, _, { n, a, b }) => a !== b && one[+n - 1] === +a && other[+n - 1] === +b,
@@ -356,59 +348,60 @@ export const TEMPLATES_BY_ANOMALY: Readonly<Record<string, readonly StatementTem
     {
       text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show only the second',
       holds(key, { a, b }) {
-        const seen = key.reads().flat();
-        return key.performed('T1', wrote(a), wrote(b)) && seen.includes(+b) && !seen.includes(+a);
+        const seen = key.readResults().flat();
+        return key.hasAccesses('T1', wrote(a), wrote(b)) && seen.includes(+b) && !seen.includes(+a);
       },
     },
     {
       text: 'T1 appended {a} to {k} and then {b} to {k}, but reads show them in the opposite order',
       holds: (key, { a, b }) =>
-        key.performed('T1', wrote(a), wrote(b)) &&
-        key.reads().some((list) => list.includes(+b) && list.indexOf(+b) < list.indexOf(+a)),
+        key.hasAccesses('T1', wrote(a), wrote(b)) &&
+        key.readResults().some((list) => list.includes(+b) && list.indexOf(+b) < list.indexOf(+a)),
     },
   ],
   'duplicate-elements': [
     {
       text: 'T1 read {a} in {k} twice, although it was appended only once',
       holds: (key, { a }) =>
-        key.writes().includes(+a) &&
-        key.reads('T1').some((list) => list.indexOf(+a) < list.lastIndexOf(+a)),
+        key.writtenValues().includes(+a) &&
+        key.readResults('T1').some((list) => list.indexOf(+a) < list.lastIndexOf(+a)),
     },
   ],
   'unwritten-element': [
     {
       text: 'T1 read {a} in {k} although no transaction appended it',
-      holds: (key, { a }) => key.performed('T1', readWith(a)) && !key.writes().includes(+a),
+      holds: (key, { a }) =>
+        key.hasAccesses('T1', readWith(a)) && !key.writtenValues().includes(+a),
     },
     {
       text: 'T1 read {k} as {a}, which no transaction wrote',
       holds: (key, { a }) =>
-        key.performed('T1', readAs(a)) && !key.writes().includes(+a) && !key.isInitial(a),
+        key.hasAccesses('T1', readAs(a)) &&
+        !key.writtenValues().includes(+a) &&
+        !key.mayBeInitial(a),
     },
   ],
   'wrong-initial-state': [
     {
       text: 'T1 read {k} as nil, but its initial value is {a}',
       holds: (key, { a }) =>
-        key.performed('T1', readAs('nil')) && key.initial !== 'unknown' && key.initial[0] === +a,
+        key.hasAccesses('T1', readAs('nil')) && key.initial !== 'unknown' && key.initial[0] === +a,
     },
     {
       text: 'T1 read {k} as {l}, which does not start with its initial state {i}',
       holds(key, { l, i }) {
         const { initial } = key;
         if (initial === 'unknown' || formatList(initial) !== i) return false;
-        return key.performed(
-          'T1',
-          read((list) => formatList(list) === l && initial.some((entry, at) => entry !== list[at])),
-        );
+        const lists = key.readResults('T1').filter((list) => formatList(list) === l);
+        return lists.some((list) => initial.some((entry, at) => entry !== list[at]));
       },
     },
-    ...twoReadForms(
+    ...conflictingReadTemplates(
       ['a', 'b'],
       'no transaction wrote either value, and a key has only one initial state',
-      (_, __, key, { a, b }) => a !== b && key.isInitial(a) && key.isInitial(b),
+      (_, __, key, { a, b }) => a !== b && key.mayBeInitial(a) && key.mayBeInitial(b),
     ),
-    ...twoReadForms(
+    ...conflictingReadTemplates(
       ['l', 'm'],
       'they start from different initial states, {i} and {j}',
       (one, other, key, { i, j }) =>
