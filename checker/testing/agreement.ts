@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { defined } from '../assert.ts';
-import { decideWithBestEngine, ENGINES, type EngineDecision } from '../engines/auto.ts';
-import type { Decision } from '../engines/decision.ts';
+import { decideWithBestEngine, ENGINES } from '../engines/auto.ts';
+import type { Decision, NotLinearizable } from '../engines/decision.ts';
 import { runToCompletion } from '../engines/run.ts';
 import { verifyWitness } from '../evidence/verify-witness.ts';
 import type { Operation } from '../history/history.ts';
@@ -97,15 +97,11 @@ export function findEngineDisagreement(
     expected ??= isValid;
     if (isValid !== expected)
       return `${name}: the verdict is ${decision.type}, but linearizable should be ${expected}`;
-    const wrong = isValid
-      ? verifyWitness(
-          table,
-          model,
-          decision.order.map((row) => table.id(row)),
-        )
-      : isBrute
-        ? findRefutationError(table, model, decision, coverage)
-        : undefined;
+    let wrong: string | undefined;
+    if (isValid) {
+      const witness = decision.order.map((row) => table.id(row));
+      wrong = verifyWitness(table, model, witness);
+    } else if (isBrute) wrong = findRefutationError(table, model, decision, coverage);
     if (wrong !== undefined) return `${name}: ${wrong}`;
   }
   if (expected !== undefined) coverage[expected ? 'valid' : 'invalid']++;
@@ -116,36 +112,31 @@ function* decideWithEachEngine(
   table: Table,
   model: Model,
   isUnlimited: boolean,
-): Generator<readonly [EngineName | 'auto', Decision | EngineDecision]> {
+): Generator<readonly [EngineName | 'auto', Decision]> {
   for (const engine of new Set(ENGINES.values())) {
     const decide = engine.prepare(table, model);
     if (decide === undefined) continue;
     const decision = runToCompletion(decide(deterministicBudget(isUnlimited)));
     if (decision.type !== 'unknown' || decision.reason !== 'engine') yield [engine.name, decision];
   }
-  yield [
-    'auto',
-    runToCompletion(decideWithBestEngine(table, model, deterministicBudget(isUnlimited))),
-  ];
+  const budget = deterministicBudget(isUnlimited);
+  yield ['auto', runToCompletion(decideWithBestEngine(table, model, budget))];
 }
 
 /** Returns a budget whose clock counts its own reads, so that timeouts are deterministic. */
 function deterministicBudget(isUnlimited: boolean): Budget {
   let clockReads = 0;
-  const memoryBytesMax = isUnlimited ? Infinity : 2 ** 26;
-  return {
-    now: () => ++clockReads,
-    deadlineNs: isUnlimited ? Infinity : TIMEOUT_CLOCK_READS,
-    memoryBytesMax,
-  };
+  const now = (): number => ++clockReads;
+  if (isUnlimited) return { now, deadlineNs: Infinity, memoryBytesMax: Infinity };
+  return { now, deadlineNs: CLOCK_READS_UNTIL_DEADLINE, memoryBytesMax: 2 ** 26 };
 }
 
-const TIMEOUT_CLOCK_READS = 8;
+const CLOCK_READS_UNTIL_DEADLINE = 8;
 
 function findRefutationError(
   table: Table,
   model: Model,
-  { conflict, byRank }: Extract<Decision, { readonly type: 'not-linearizable' }>,
+  { conflict, byRank }: NotLinearizable,
   coverage: CaseCoverageCounts,
 ): string | undefined {
   if (conflict !== undefined) {
@@ -163,8 +154,8 @@ function findRefutationError(
     const prefix = table.select(
       [...table.invoke.keys()].filter((row) => (table.invoke[row] as number) < byRank),
     );
-    const strong = (row: number): boolean =>
-      (prefix.columns.return[row] ?? 0) <= completionPosition(table, byRank);
+    const end = table.columns.return[(table.events[byRank] as number) >>> 1] as number;
+    const strong = (row: number): boolean => (prefix.columns.return[row] ?? 0) <= end;
     const rest = forgetOtherOutcomes(prefix, model, strong);
     if (rest.filter(({ outcome }) => outcome === 'info').length > UNKNOWN_OUTCOMES_MAX)
       return undefined;
@@ -178,11 +169,6 @@ function findRefutationError(
 
 /** The maximum number of operations with unknown outcomes that brute force can handle. */
 const UNKNOWN_OUTCOMES_MAX = 6;
-
-/** Returns the position in the whole history of the completion at `rank`. */
-function completionPosition(table: Table, rank: number): number {
-  return table.columns.return[(table.events[rank] as number) >>> 1] as number;
-}
 
 /** Weakens all but the strong rows: reads are dropped, and mutations get an unknown outcome. */
 export function forgetOtherOutcomes(

@@ -1,4 +1,3 @@
-import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { referenceModel } from './reference-models.ts';
 
@@ -14,68 +13,32 @@ export function isLinearizableByBruteForce(
   operations: readonly Operation[],
   model = 'register',
 ): boolean {
-  return new BruteForceSearch(operations, model).canFinish();
-}
-
-class BruteForceSearch {
-  readonly #operations: readonly Operation[];
-  /** The indexes of the completed operations, in completion order. */
-  readonly #byReturn: readonly number[];
-  readonly #isPlaced: Uint8Array;
-  /** `#isPlaced` as a bit set, for the memoization key. */
-  readonly #bits: Int32Array;
-  readonly #failedConfigurations = new Set<string>();
-  readonly #initial: Json;
-  readonly #apply: (state: Json, operation: Operation) => readonly Json[];
-  #open: number;
-
-  constructor(operations: readonly Operation[], model: string) {
-    const { initial, apply } = referenceModel(model);
-    this.#initial = initial;
-    this.#apply = apply;
-    this.#operations = operations;
-    this.#byReturn = [...operations.keys()]
-      .filter((at) => this.#operationAt(at).outcome === 'ok')
-      .sort((a, b) => this.#operationAt(a).return - this.#operationAt(b).return);
-    this.#open = this.#byReturn.length;
-    this.#isPlaced = new Uint8Array(operations.length);
-    this.#bits = new Int32Array((operations.length + 31) >>> 5);
-  }
-
-  canFinish(): boolean {
-    return this.#canLinearizeRest(this.#initial, 0);
-  }
-
-  /** @param returned - an index into `#byReturn` before which all operations are placed */
-  #canLinearizeRest(state: Json, returned: number): boolean {
-    if (this.#open === 0) return true;
-    let first = returned;
-    while (this.#isPlaced[this.#byReturn[first] as number] === 1) first++;
-    const configuration = `${this.#bits.join()} ${JSON.stringify(state)}`;
-    if (this.#failedConfigurations.has(configuration)) return false;
-    const end = this.#operationAt(this.#byReturn[first] as number).return;
-    for (let at = 0; at < this.#operations.length; at++) {
-      const operation = this.#operationAt(at);
-      if (operation.invoke > end) break;
-      if (this.#isPlaced[at] === 1) continue;
-      const change = operation.outcome === 'ok' ? 1 : 0;
-      this.#togglePlaced(at, -change);
-      for (const next of this.#apply(state, operation)) {
-        if (this.#canLinearizeRest(next, first)) return true;
-      }
-      this.#togglePlaced(at, change);
+  const { initial, apply } = referenceModel(model);
+  const byReturn = [...operations.entries()]
+    .filter(([, { outcome }]) => outcome === 'ok')
+    .sort(([, a], [, b]) => a.return - b.return);
+  /** A bit set of the indexes of the placed operations. */
+  const placed = new Int32Array((operations.length + 31) >>> 5);
+  const isPlaced = (at: number): boolean =>
+    (((placed[at >>> 5] as number) >>> (at & 31)) & 1) === 1;
+  const togglePlaced = (at: number): void => {
+    placed[at >>> 5] = (placed[at >>> 5] as number) ^ (1 << (at & 31));
+  };
+  const failedConfigurations = new Set<string>();
+  const canLinearizeRest = (state: Json): boolean => {
+    const nextToReturn = byReturn.find(([at]) => !isPlaced(at))?.[1];
+    if (nextToReturn === undefined) return true;
+    const configuration = `${placed.join()} ${JSON.stringify(state)}`;
+    if (failedConfigurations.has(configuration)) return false;
+    for (const [at, operation] of operations.entries()) {
+      if (operation.invoke > nextToReturn.return) break;
+      if (isPlaced(at)) continue;
+      togglePlaced(at);
+      if (apply(state, operation).some((next) => canLinearizeRest(next))) return true;
+      togglePlaced(at);
     }
-    this.#failedConfigurations.add(configuration);
+    failedConfigurations.add(configuration);
     return false;
-  }
-
-  #operationAt(at: number): Operation {
-    return defined(this.#operations[at], 'an operation');
-  }
-
-  #togglePlaced(at: number, open: number): void {
-    this.#isPlaced[at] = 1 - (this.#isPlaced[at] as number);
-    this.#bits[at >>> 5] = (this.#bits[at >>> 5] as number) ^ (1 << (at & 31));
-    this.#open += open;
-  }
+  };
+  return canLinearizeRest(initial);
 }

@@ -1,5 +1,6 @@
 import type { Json, Operation } from '../history/history.ts';
 import { perturbEtcdResponse } from './etcd-log.ts';
+import { tryPickRandom } from './generate.ts';
 import { perturbNamespaceResponse } from './namespace.ts';
 
 /** The functions that may respond with `applied: false`. */
@@ -50,22 +51,14 @@ export function corruptHistory(
 
 function corruptOneOperation(operations: Operation[], model: string, random: () => number): void {
   const completed = [...operations.keys()].filter((at) => operations[at]?.outcome === 'ok');
-  const pick = <T>(from: readonly T[]): T | undefined => from[Math.floor(random() * from.length)];
   const isObserving = (at: number): boolean =>
     OBSERVING_FUNCTIONS.includes(operations[at]?.f ?? '');
-  const at = pick(random() < 0.75 ? completed.filter(isObserving) : completed);
+  const at = tryPickRandom(random, random() < 0.75 ? completed.filter(isObserving) : completed);
   const chosen = at === undefined ? undefined : operations[at];
   if (at === undefined || chosen === undefined) return;
-  if (model === 'kubernetes') {
-    operations[at] = { ...chosen, output: perturbNamespaceResponse(chosen.output) };
-    return;
-  }
-  if (model === 'etcd') {
-    operations[at] = { ...chosen, output: perturbEtcdResponse(chosen.output, random) };
-    return;
-  }
-  if (model.endsWith('bank') && chosen.f === 'read') {
-    operations[at] = { ...chosen, output: corruptBalances(chosen.output, random) };
+  const perturb = findResponsePerturbation(model, chosen.f);
+  if (perturb !== undefined) {
+    operations[at] = { ...chosen, output: perturb(chosen.output, random) };
     return;
   }
   const kind = random();
@@ -73,7 +66,7 @@ function corruptOneOperation(operations: Operation[], model: string, random: () 
   // An unapplied operation has no result to corrupt, so its `applied` flag is flipped instead.
   const isFlipped = CONDITIONAL_FUNCTIONS.includes(chosen.f) || !chosen.applied;
   if (kind < 0.1) {
-    swapOperations(operations, at, pick(completed) ?? at);
+    swapOperations(operations, at, tryPickRandom(random, completed) ?? at);
   } else if (kind < 0.15) {
     if (operations.length > 3) operations.splice(at, 1);
   } else if (isFlipped) {
@@ -81,12 +74,22 @@ function corruptOneOperation(operations: Operation[], model: string, random: () 
   } else if (opposite !== undefined) {
     operations[at] = { ...chosen, f: opposite };
   } else if (chosen.f === 'txn') {
-    operations[at] = { ...chosen, output: corruptTransactionRead(chosen, operations, pick) };
+    operations[at] = { ...chosen, output: corruptTransactionRead(chosen, operations, random) };
   } else if (OBSERVING_FUNCTIONS.includes(chosen.f)) {
-    const other = kind < 0.6 ? pick(plausibleResults(chosen, operations, kind < 0.3)) : undefined;
+    const other =
+      kind < 0.6
+        ? tryPickRandom(random, plausibleResults(chosen, operations, kind < 0.3))
+        : undefined;
     const result = other === undefined ? perturbValue(chosen.output, random) : other;
     operations[at] = { ...chosen, output: result };
   }
+}
+
+/** Returns the function that corrupts the response, if it has a model-specific structure. */
+function findResponsePerturbation(model: string, f: string): typeof perturbValue | undefined {
+  if (model === 'kubernetes') return perturbNamespaceResponse;
+  if (model === 'etcd') return perturbEtcdResponse;
+  return model.endsWith('bank') && f === 'read' ? corruptBalances : undefined;
 }
 
 /**
@@ -172,13 +175,14 @@ type MicroOps = readonly (readonly [string, string, Json])[];
 function corruptTransactionRead(
   chosen: Operation,
   operations: readonly Operation[],
-  pick: <T>(from: readonly T[]) => T | undefined,
+  random: () => number,
 ): Json {
   const micros = chosen.output as MicroOps;
-  const at = pick([...micros.keys()].filter((index) => micros[index]?.[0] === 'read'));
+  const reads = [...micros.keys()].filter((index) => micros[index]?.[0] === 'read');
+  const at = tryPickRandom(random, reads);
   const values = operations
     .filter(({ outcome, applied }) => outcome === 'ok' && applied)
     .flatMap(({ output }) => (output as MicroOps).map(([, , value]) => value));
-  const other = pick(values) ?? null;
+  const other = tryPickRandom(random, values) ?? null;
   return micros.map(([f, key, value], index) => [f, key, index === at ? other : value]);
 }

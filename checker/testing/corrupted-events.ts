@@ -1,41 +1,36 @@
 import type { HistoryEvent, Json } from '../history/history.ts';
-import { mulberry32 } from './generate.ts';
+import { mulberry32, tryPickRandom } from './generate.ts';
 import { simulateEvents } from './simulate.ts';
 
 /** The functions whose result depends on the state of the object. */
-const OBSERVING_FUNCTIONS = ['read', 'get', 'incr', 'dequeue', 'pop', 'txn', 'generate'];
-
-type Random = () => number;
-
-function pickRandomElement<T>(random: Random, from: readonly T[]): T | undefined {
-  return from[Math.floor(random() * from.length)];
-}
+const STATE_READING_FUNCTIONS = ['read', 'get', 'incr', 'dequeue', 'pop', 'txn', 'generate'];
 
 /** Corrupts one event: substitutes a similar operation's result, or swaps `ok` and `fail`. */
-function corruptEvent(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
+function corruptEvent(
+  events: readonly HistoryEvent[],
+  random: () => number,
+): readonly HistoryEvent[] {
   const ended = events.filter(({ type }) => type === 'ok' || type === 'fail');
-  const one = pickRandomElement(random, ended);
+  const one = tryPickRandom(random, ended);
   if (one === undefined) return events;
   const change = (to: Partial<HistoryEvent>): readonly HistoryEvent[] =>
     events.map((event) => (event === one ? { ...event, ...to } : event));
-  if (!OBSERVING_FUNCTIONS.includes(one.f)) {
+  if (!STATE_READING_FUNCTIONS.includes(one.f)) {
     if (one.type === 'ok') return change({ type: 'fail', applied: true });
     const isToken = events.some(({ f, type, value }) => f === one.f && type === 'ok' && value);
     return isToken ? events : change({ type: 'ok' });
   }
   const others = events.filter(({ type, f }) =>
-    f === one.f ? type === 'ok' : type === 'invoke' && !OBSERVING_FUNCTIONS.includes(f),
+    f === one.f ? type === 'ok' : type === 'invoke' && !STATE_READING_FUNCTIONS.includes(f),
   );
-  const other = pickRandomElement(random, others)?.value ?? null;
+  const other = tryPickRandom(random, others)?.value ?? null;
   const isList = Array.isArray(one.value);
   if (one.f === 'txn' && Array.isArray(one.value)) {
     const microOps = one.value as readonly (readonly Json[])[];
     const values = events.flatMap(({ value }) => (value as readonly (readonly Json[])[]) ?? []);
-    const read = pickRandomElement(
-      random,
-      microOps.filter(([verb]) => verb === 'read'),
-    );
-    const [, , seen = null] = pickRandomElement(random, values) ?? [];
+    const reads = microOps.filter(([verb]) => verb === 'read');
+    const read = tryPickRandom(random, reads);
+    const [, , seen = null] = tryPickRandom(random, values) ?? [];
     const value = microOps.map((part) => (part === read ? [...part.slice(0, 2), seen] : part));
     return change(
       one.type === 'ok' && random() < 0.7 ? { value } : { type: 'fail', applied: true },
@@ -75,7 +70,7 @@ export function generateCorruptedEvents(model: string, seed: number): readonly H
   const merged: HistoryEvent[] = [];
   for (;;) {
     const open = parts.filter((part) => part.length > 0);
-    const event = pickRandomElement(random, open)?.shift();
+    const event = tryPickRandom(random, open)?.shift();
     if (event === undefined) return merged;
     merged.push({ ...event, index: merged.length, time: merged.length * 1_000_000 });
   }

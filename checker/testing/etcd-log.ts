@@ -12,15 +12,13 @@ import type {
 type KeyChangeRecord = readonly [revision: number, key: string, value: Json, lease: Json];
 
 /** A reference implementation of etcd that answers requests from a change log. */
-export interface EtcdLog {
+interface EtcdLog {
   readonly changes: readonly KeyChangeRecord[];
   readonly leases: readonly Json[];
 }
 
-export const EMPTY_LOG: EtcdLog = { changes: [], leases: [] };
-
 /** Executes a request. Returns the response and the updated log. */
-export function callEtcd(
+function callEtcd(
   log: EtcdLog,
   f: string,
   input: Json,
@@ -45,7 +43,7 @@ export function callEtcd(
   const { if: conditions, do: done, else: otherwise } = fieldsOf(input);
   const failure = listOf(conditions).some((each) => {
     const { key, mod, version } = fieldsOf(each);
-    const { mod: currentMod, version: currentVersion } = describeKey(log, textOf(key));
+    const { mod: currentMod, version: currentVersion } = keyValueRecord(log, textOf(key));
     return version === undefined ? currentMod !== mod : currentVersion !== version;
   });
   const results = listOf(failure ? otherwise : done).map((each): Json => {
@@ -73,7 +71,7 @@ function liveKeys(log: EtcdLog): readonly string[] {
   return all.filter((key) => (lastChange(log, key)?.[2] ?? null) !== null);
 }
 
-function describeKey(log: EtcdLog, key: string): Fields {
+function keyValueRecord(log: EtcdLog, key: string): Fields {
   const entry = log.changes.filter(([, name]) => name === key);
   const sinceMade = entry.length - 1 - entry.findLastIndex(([, , value]) => value === null);
   const [mod, , value] = entry.at(-1) ?? [0, key, null];
@@ -85,11 +83,11 @@ function readRange(log: EtcdLog, { start, end = null, limit = 0 }: Fields): Fiel
     end === null ? key === start : key >= textOf(start) && key < textOf(end);
   const keys = liveKeys(log).filter(isIn);
   const shown = limit === 0 ? keys : keys.slice(0, Number(limit));
-  return { count: keys.length, kvs: shown.map((key) => describeKey(log, key)) };
+  return { count: keys.length, kvs: shown.map((key) => keyValueRecord(log, key)) };
 }
 
 export function createReferenceEtcd(): ReferenceObject {
-  let log = EMPTY_LOG;
+  let log: EtcdLog = { changes: [], leases: [] };
   return {
     call(f, value): CallResponse {
       const called = callEtcd(log, f, value);
@@ -99,18 +97,10 @@ export function createReferenceEtcd(): ReferenceObject {
   };
 }
 
-export function generateEtcdCall({
-  random,
-  below,
-  value,
-  readRate,
-}: CallGeneratorContext): SimulatedCall {
+export function generateEtcdCall(context: CallGeneratorContext): SimulatedCall {
+  const { random, below, value, readRate } = context;
   const key = (): string => `k${below(3)}`;
-  const read = (): Json => ({
-    start: key(),
-    end: random() < 0.4 ? 'k9' : null,
-    limit: below(3),
-  });
+  const read = (): Json => ({ start: key(), end: random() < 0.4 ? 'k9' : null, limit: below(3) });
   const part = (): Json => {
     const drawn = random();
     if (drawn < 0.3) return { get: read() };
@@ -142,11 +132,8 @@ export function perturbEtcdResponse(answer: Json, random: () => number): Json {
   const { revision, ...rest } = fieldsOf(answer);
   const [first, ...others] = listOf(rest['kvs']);
   if (first !== undefined && random() < 0.5) {
-    return {
-      revision: revision ?? 1,
-      ...rest,
-      kvs: [{ ...fieldsOf(first), value: 99 }, ...others],
-    };
+    const kvs = [{ ...fieldsOf(first), value: 99 }, ...others];
+    return { revision: revision ?? 1, ...rest, kvs };
   }
   return { revision: Math.max(1, Number(revision) + (random() < 0.5 ? -1 : 1)), ...rest };
 }

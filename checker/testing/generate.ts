@@ -2,24 +2,27 @@ import { defined } from '../assert.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
 import type { CallResponse } from './objects.ts';
 
-export interface GenerateOptions {
+export interface WorkloadOptions {
   readonly seed: number;
-  readonly model: 'register' | 'cas-register' | 'kv';
   /** The number of operations to invoke. */
   readonly operations: number;
   readonly processes: number;
-  /** The number of keys, or 0 for a single object without a key. */
-  readonly keys?: number;
   /** The fraction of operations that end in `info`. */
   readonly crashRate?: number;
   /** The number of distinct values to write. By default, every value is unique. */
   readonly values?: number;
-  /** The fraction of operations that are reads. */
+  /** The fraction of operations that are reads, dequeues or pops. */
   readonly readRate?: number;
   /** If true, a CAS mismatch is recorded as `ok` with `applied: false` instead of as `fail`. */
   readonly isCasObserved?: boolean;
-  /** Whether the kv model appends strings. */
+  /** Whether the kv model appends strings instead of using CAS. */
   readonly hasAppends?: boolean;
+}
+
+export interface GenerateOptions extends WorkloadOptions {
+  readonly model: 'register' | 'cas-register' | 'kv';
+  /** The number of keys, or 0 for a single object without a key. */
+  readonly keys?: number;
   /** Plants a stale read or a lost write at about the fraction `at` of the history. */
   readonly plant?: { readonly kind: 'stale-read' | 'lost-write'; readonly at: number };
 }
@@ -44,14 +47,18 @@ export interface ClientCall {
   answer?: CallResponse | undefined;
 }
 
-export type EventContent = Omit<CallResponse, 'type'> & { readonly type: HistoryEvent['type'] };
+export type EventFields = Omit<CallResponse, 'type'> & { readonly type: HistoryEvent['type'] };
 
 /** The system that simulated clients call. It also records their events. */
-interface CalledSystem<Call> {
+interface SimulatedSystem<Call> {
   invoke(process: number): Call;
   /** Sets the call's `answer`, unless the call is blocked. */
   takeEffect(call: Call): void;
-  complete(call: Call, completion: EventContent): void;
+  complete(call: Call, completion: EventFields): void;
+  /** If true, every crash is recorded. Otherwise some invocations have no completion event. */
+  readonly recordsAllCrashes?: boolean;
+  /** Does background work, such as replication, after each step of a client. */
+  afterClientStep?(): void;
 }
 
 /**
@@ -59,9 +66,9 @@ interface CalledSystem<Call> {
  * completion. A crashed call takes effect at any later time, or never. A blocked call may time out.
  */
 export function runClients<Call extends ClientCall>(
-  options: Pick<GenerateOptions, 'operations' | 'processes' | 'crashRate'>,
+  options: WorkloadOptions,
   random: () => number,
-  system: CalledSystem<Call>,
+  system: SimulatedSystem<Call>,
 ): void {
   const processes = Array.from({ length: options.processes }, (_, i) => i);
   const pending = new Map<number, Call>();
@@ -75,8 +82,8 @@ export function runClients<Call extends ClientCall>(
     if (call === undefined) {
       if (invoked++ < options.operations) pending.set(process, system.invoke(process));
     } else if (random() < (options.crashRate ?? 0) / 2) {
-      // Some clients get no response at all, so their invocation has no completion event.
-      if (random() < 0.8) system.complete(call, { type: 'info', value: call.value });
+      if (system.recordsAllCrashes === true || random() < 0.8)
+        system.complete(call, { type: 'info', value: call.value });
       pending.delete(process);
       processes[slot] = process + options.processes;
       if (call.answer === undefined) crashedCalls.push(call);
@@ -90,6 +97,7 @@ export function runClients<Call extends ClientCall>(
         pending.delete(process);
       }
     }
+    system.afterClientStep?.();
     if (crashedCalls.length > 0 && random() < 0.05) {
       const [crashed] = crashedCalls.splice(Math.floor(random() * crashedCalls.length), 1);
       if (crashed !== undefined && random() < 0.7) system.takeEffect(crashed);
@@ -106,10 +114,10 @@ interface PendingCall extends ClientCall {
 
 /** Simulates clients of a correct register. */
 export function generateHistory(options: GenerateOptions): readonly HistoryEvent[] {
-  return new RegisterSimulation(options).run();
+  return new RegisterSimulation(options).generateEvents();
 }
 
-class RegisterSimulation implements CalledSystem<PendingCall> {
+class RegisterSimulation implements SimulatedSystem<PendingCall> {
   readonly #options: GenerateOptions;
   readonly #random: () => number;
   readonly #events: HistoryEvent[] = [];
@@ -130,13 +138,13 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
     }));
   }
 
-  run(): readonly HistoryEvent[] {
+  generateEvents(): readonly HistoryEvent[] {
     runClients(this.#options, this.#random, this);
     return this.#events;
   }
 
   invoke(process: number): PendingCall {
-    const store = defined(this.#stores[this.#randomIntBelow(this.#stores.length)], 'a store');
+    const store = pickRandom(this.#random, this.#stores);
     const { f, value } = this.#generateRandomCall();
     const call = { f, value, process, store, invoke: this.#events.length };
     this.#recordEvent(call, { type: 'invoke', value });
@@ -155,16 +163,12 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
       kv:
         this.#options.hasAppends === true ? ['put', 'append', 'delete'] : ['put', 'cas', 'delete'],
     }[this.#options.model];
-    const f = defined(others[this.#randomIntBelow(others.length)], 'a function');
+    const f = pickRandom(this.#random, others);
     if (f === 'delete') return { f, value: null };
     if (f !== 'cas') return { f, value: this.#nextValueToWrite() };
     // A CAS that expects a recent value is likely to succeed.
-    const { versions } = defined(
-      this.#stores[this.#randomIntBelow(this.#stores.length)],
-      'a store',
-    );
-    const late = versions.slice(-3);
-    const from = defined(late[this.#randomIntBelow(late.length)], 'a recent version').value;
+    const { versions } = pickRandom(this.#random, this.#stores);
+    const from = pickRandom(this.#random, versions.slice(-3)).value;
     return { f, value: [from, this.#nextValueToWrite()] };
   }
 
@@ -219,7 +223,7 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
     return this.#isPlanted;
   }
 
-  complete(call: PendingCall, completion: EventContent): void {
+  complete(call: PendingCall, completion: EventFields): void {
     if (call.version !== undefined && completion.type !== 'info') {
       call.version.return = this.#events.length;
     }
@@ -228,7 +232,7 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
 
   #recordEvent(
     { process, f, store: { key } }: PendingCall,
-    { type, value, applied }: EventContent,
+    { type, value, applied }: EventFields,
   ): void {
     this.#time += 1_000 + this.#randomIntBelow(2_000_000);
     this.#events.push({
@@ -247,6 +251,15 @@ class RegisterSimulation implements CalledSystem<PendingCall> {
   #randomIntBelow(bound: number): number {
     return Math.floor(this.#random() * bound);
   }
+}
+
+/** Returns a random element. It draws one number, and returns undefined for an empty list. */
+export function tryPickRandom<T>(random: () => number, from: readonly T[]): T | undefined {
+  return from[Math.floor(random() * from.length)];
+}
+
+export function pickRandom<T>(random: () => number, from: readonly T[]): T {
+  return defined(tryPickRandom(random, from), 'cannot pick from an empty list');
 }
 
 /** Returns a seeded pseudorandom generator of numbers in [0, 1). */

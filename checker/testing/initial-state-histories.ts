@@ -2,7 +2,7 @@ import { operationsOf } from '../initial-state/prepend-setup.ts';
 import type { Beginning } from '../initial-state/setup.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { REJECTED, type Model } from '../models/model.ts';
-import { mulberry32 } from './generate.ts';
+import { mulberry32, pickRandom } from './generate.ts';
 
 interface CallTemplate {
   readonly f: string;
@@ -26,7 +26,6 @@ const SAMPLE_NUMBERS = [1, 2, 3];
 /** The ids of the initial processes and of their replacements after crashes. */
 const PROCESS_IDS = [0, 1, 2, 3, 4, 5, 6, 7, 8];
 
-/** Returns all lists of up to `most` elements. */
 function allListsUpToLength(elements: readonly Json[], most: number): readonly (readonly Json[])[] {
   if (most === 0) return [[]];
   const shorter = allListsUpToLength(elements, most - 1);
@@ -35,6 +34,7 @@ function allListsUpToLength(elements: readonly Json[], most: number): readonly (
 }
 
 const SAMPLE_NUMBER_SUBSETS = [[], [1], [2], [3], [1, 2], [1, 3], [2, 3], [1, 2, 3]];
+const SAMPLE_LISTS = allListsUpToLength([1, 2], 4);
 const SAMPLE_STRINGS = allListsUpToLength(['a', 'b', '?'], 3).map((each) =>
   each.map(String).join(''),
 );
@@ -45,6 +45,11 @@ function allOrderedPairs(of: readonly Json[]): readonly (readonly [Json, Json])[
 
 function twoKeyStates(values: readonly Json[]): readonly Json[] {
   return allOrderedPairs(values).map(([x, y]) => Object.entries({ x, y }));
+}
+
+/** Pairs each process, as the owner of a lock, with each depth or token. */
+function heldLockStates(numbers: readonly number[]): readonly Json[] {
+  return PROCESS_IDS.flatMap((process) => numbers.map((number) => [process, number]));
 }
 
 const read = (key: string, value: Json): Json => ['read', key, value];
@@ -109,9 +114,9 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     model: 'append-list',
     calls: [
       { f: 'append', inputs: [1, 2] },
-      { f: 'read', inputs: NO_ARGUMENT, outputs: allListsUpToLength([1, 2], 4) },
+      { f: 'read', inputs: NO_ARGUMENT, outputs: SAMPLE_LISTS },
     ],
-    states: allListsUpToLength([1, 2], 4),
+    states: SAMPLE_LISTS,
   },
   {
     model: 'counter',
@@ -130,43 +135,26 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
     ],
     states: [0, 1, 2, 3, 4, 5],
   },
-  { model: 'queue', calls: QUEUE_CALLS, states: allListsUpToLength([1, 2], 4), operations: 7 },
-  {
-    model: 'unordered-queue',
-    calls: QUEUE_CALLS,
-    states: allListsUpToLength([1, 2], 4),
-    operations: 7,
-  },
+  { model: 'queue', calls: QUEUE_CALLS, states: SAMPLE_LISTS, operations: 7 },
+  { model: 'unordered-queue', calls: QUEUE_CALLS, states: SAMPLE_LISTS, operations: 7 },
   {
     model: 'stack',
     calls: [
       { f: 'push', inputs: [1, 2] },
       { f: 'pop', inputs: NO_ARGUMENT, outputs: [1, 2, null] },
     ],
-    states: allListsUpToLength([1, 2], 4),
+    states: SAMPLE_LISTS,
     operations: 7,
   },
   { model: 'mutex', calls: LOCK_CALLS, states: [false, true] },
-  {
-    model: 'reentrant-mutex',
-    calls: LOCK_CALLS,
-    states: [
-      null,
-      ...PROCESS_IDS.flatMap((process) => [1, 2, 3, 4].map((depth) => [process, depth])),
-    ],
-  },
+  { model: 'reentrant-mutex', calls: LOCK_CALLS, states: [null, ...heldLockStates([1, 2, 3, 4])] },
   {
     model: 'fenced-lock',
     calls: [
       { f: 'acquire', inputs: NO_ARGUMENT, outputs: [0, 1, 2, 3, 4] },
       { f: 'release', inputs: NO_ARGUMENT },
     ],
-    states: [
-      -1,
-      0,
-      1,
-      ...PROCESS_IDS.flatMap((process) => [0, 1, 2].map((token) => [process, token])),
-    ],
+    states: [-1, 0, 1, ...heldLockStates([0, 1, 2])],
   },
   {
     model: 'multi-register',
@@ -219,11 +207,7 @@ export function simulateFromInitialState(
   seed: number,
 ): readonly Operation[] {
   const random = mulberry32(seed);
-  const pick = <T>(from: readonly T[]): T => {
-    const one = from[Math.floor(random() * from.length)];
-    if (one === undefined) throw new Error('cannot pick from an empty list');
-    return one;
-  };
+  const pick = <T>(from: readonly T[]): T => pickRandom(random, from);
   const isRight = random() < 0.5;
   let state = model.initial;
   for (const operation of setupForState(model, pick(kind.states))) {

@@ -1,6 +1,12 @@
 import { defined } from '../assert.ts';
 import type { HistoryEvent, Json } from '../history/history.ts';
-import { mulberry32 } from './generate.ts';
+import {
+  type ClientCall,
+  type EventFields,
+  mulberry32,
+  pickRandom,
+  runClients,
+} from './generate.ts';
 
 export interface StaleReadSimOptions {
   readonly seed: number;
@@ -24,11 +30,9 @@ export interface StaleReadHistory {
   readonly seenBy: ReadonlyMap<number, number>;
 }
 
-interface PendingCall {
+interface PendingCall extends ClientCall {
+  /** The position of the invocation. */
   readonly id: number;
-  readonly f: 'read' | 'write' | 'cas';
-  readonly value: Json;
-  answer: { readonly type: 'ok' | 'fail'; readonly value: Json } | undefined;
 }
 
 /**
@@ -46,30 +50,26 @@ export function generateStaleReadHistory(options: StaleReadSimOptions): StaleRea
   const replicas = [0, 0];
   /** The probability per step that each replica catches up. */
   const rates = [0.1, 0.01];
-  const pending = new Map<number, PendingCall>();
-  const processes = Array.from({ length: options.processes }, (_, i) => i);
-  let crashedCalls: PendingCall[] = [];
-  let invoked = 0;
   let written = 0;
 
-  const record = (type: HistoryEvent['type'], process: number, f: string, value: Json): number => {
+  const record = ({ process, f }: ClientCall, { type, value }: EventFields): void => {
     const index = events.length;
     events.push({ index, time: index * 1_000_000, type, process, f, value });
-    return index;
   };
   const newValue = (): Json => (options.values === Infinity ? ++written : below(options.values));
-  const invoke = (process: number): void => {
-    invoked++;
-    const f = defined((['read', 'read', 'write', 'cas'] as const)[below(4)], 'a function');
+  const invoke = (process: number): PendingCall => {
+    const f = pickRandom(random, ['read', 'read', 'write', 'cas']);
     const from = defined(log[Math.max(0, log.length - 1 - below(2))], 'a recent value');
     const value = f === 'read' ? null : f === 'write' ? newValue() : [from, newValue()];
-    pending.set(process, { id: record('invoke', process, f, value), f, value, answer: undefined });
+    const call = { id: events.length, process, f, value };
+    record(call, { type: 'invoke', value });
+    return call;
   };
   const takeEffect = (call: PendingCall): void => {
     const last = log.length - 1;
     if (call.f === 'read') {
       const isStale = random() < options.staleRate;
-      const at = isStale ? defined(replicas[below(replicas.length)], 'a replica') : last;
+      const at = isStale ? pickRandom(random, replicas) : last;
       seenBy.set(call.id, at);
       call.answer = { type: 'ok', value: defined(log[at], 'a log entry') };
       return;
@@ -83,34 +83,12 @@ export function generateStaleReadHistory(options: StaleReadSimOptions): StaleRea
     indexOf.set(call.id, log.length - 1);
     call.answer = { type: 'ok', value: call.value };
   };
-  const step = (): void => {
-    const slot = below(processes.length);
-    const process = defined(processes[slot], 'a slot');
-    const call = pending.get(process);
-    if (call === undefined) {
-      if (invoked < options.operations) invoke(process);
-    } else if (random() < options.crashRate / 2) {
-      record('info', process, call.f, call.value);
-      pending.delete(process);
-      processes[slot] = process + options.processes;
-      if (call.answer === undefined) crashedCalls.push(call);
-    } else if (call.answer === undefined) {
-      takeEffect(call);
-    } else {
-      record(call.answer.type, process, call.f, call.answer.value);
-      pending.delete(process);
-    }
-  };
-  while (invoked < options.operations || pending.size > 0) {
-    step();
+  const afterClientStep = (): void => {
     for (const [i, applied] of replicas.entries()) {
       if (random() < (rates[i] ?? 0)) replicas[i] = applied + below(log.length - applied);
     }
-    if (crashedCalls.length > 0 && random() < 0.05) {
-      const crashed = defined(crashedCalls[below(crashedCalls.length)], 'a crashed operation');
-      crashedCalls = crashedCalls.filter((each) => each !== crashed);
-      if (random() < 0.7) takeEffect(crashed);
-    }
-  }
+  };
+  const system = { invoke, takeEffect, complete: record, afterClientStep, recordsAllCrashes: true };
+  runClients(options, random, system);
   return { events, indexOf, seenBy };
 }

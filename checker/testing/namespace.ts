@@ -99,12 +99,8 @@ export class ReferenceNamespace {
     return [first, ...rest].filter(({ mod }) => mod <= until);
   }
 
-  #writeObject({
-    name,
-    mod = 0,
-    value = null,
-    lease,
-  }: WriteRequest): NamespaceResponse | undefined {
+  #writeObject(request: WriteRequest): NamespaceResponse | undefined {
+    const { name, mod = 0, value = null, lease } = request;
     const objects = this.#objectsAtRevision(Infinity).filter((one) => one.name === name);
     const previous = objects[0]?.mod ?? 0;
     if (previous === mod ? this.#isDue('refused-without-reason') : !this.#isDue('guard-ignored')) {

@@ -1,6 +1,7 @@
 import { defined } from '../assert.ts';
 import type { Json } from '../history/history.ts';
 import { generateEtcdCall, createReferenceEtcd } from './etcd-log.ts';
+import { pickRandom } from './generate.ts';
 import { namespaceSimulation } from './namespace.ts';
 
 /** The response of a reference object to a call. */
@@ -33,9 +34,6 @@ export interface CallGeneratorContext {
   /** Returns a recently written value, or null. */
   readonly recent: () => Json;
   readonly readRate: number;
-  readonly isCasObserved: boolean;
-  /** Whether the kv model appends strings. */
-  readonly hasAppends: boolean;
   readonly process: number;
 }
 
@@ -44,6 +42,8 @@ export interface ObjectSimulation {
   make(isCasObserved: boolean): ReferenceObject;
   draw(draw: CallGeneratorContext): SimulatedCall;
 }
+
+const TRANSACTION_KEYS = ['x', 'y', 'z'];
 
 const ok = (value: Json): CallResponse => ({ type: 'ok', value });
 
@@ -80,17 +80,17 @@ function createRegister(isCasObserved: boolean): ReferenceObject {
   };
 }
 
-function drawRegisterCall(functions: readonly string[], readF: string) {
+function registerCallGenerator(functions: readonly string[], readF: string) {
   return (draw: CallGeneratorContext): SimulatedCall => {
     if (draw.random() < draw.readRate) return read(readF);
-    const f = defined(functions[draw.below(functions.length)], 'a function');
+    const f = pickRandom(draw.random, functions);
     if (f === 'delete') return read(f);
     return { f, value: f === 'cas' ? [draw.recent(), draw.value()] : draw.value() };
   };
 }
 
 /** Simulates a container that removes the element at the index that `at` chooses. */
-function container(
+function containerSimulation(
   put: string,
   take: string,
   at: (length: number, turn: number) => number,
@@ -110,46 +110,45 @@ function container(
       },
     };
   };
-  return { make, draw: drawContainerCall(put, take) };
+  return { make, draw: containerCallGenerator(put, take) };
 }
 
-function drawContainerCall(put: string, take: string) {
+function containerCallGenerator(put: string, take: string) {
   return (draw: CallGeneratorContext): SimulatedCall =>
     draw.random() < draw.readRate ? read(take) : { f: put, value: draw.value() };
 }
 
-function lockFactory(hasOwner: boolean, isReentrant: boolean, hasTokens: boolean) {
-  return (): ReferenceObject => {
+function lockSimulation(model: 'mutex' | 'reentrant-mutex' | 'fenced-lock'): ObjectSimulation {
+  const make = (): ReferenceObject => {
     let depth = 0;
     let owner = -1;
     let token = 0;
     return {
       call(f, _, process) {
         if (f === 'acquire') {
-          if (depth > 0 && !(isReentrant && owner === process)) return undefined;
+          if (depth > 0 && !(model === 'reentrant-mutex' && owner === process)) return undefined;
           depth++;
           owner = process;
           token += 1 + (token % 3);
-          return ok(hasTokens ? token : null);
+          return ok(model === 'fenced-lock' ? token : null);
         }
-        if (depth === 0 || (hasOwner && owner !== process)) return { type: 'fail', value: null };
+        if (depth === 0 || (model !== 'mutex' && owner !== process))
+          return { type: 'fail', value: null };
         depth--;
         return ok(null);
       },
     };
   };
-}
-
-/** Generates calls in which each client mostly alternates between acquire and release. */
-function lockCallGenerator(): (draw: CallGeneratorContext) => SimulatedCall {
+  // Each client mostly alternates between acquire and release.
   const holds = new Set<number>();
-  return ({ random, process }) => {
+  const draw: ObjectSimulation['draw'] = ({ random, process }) => {
     const isHolding = holds.has(process);
     const f = isHolding !== random() < 0.15 ? 'release' : 'acquire';
     if (f === 'acquire') holds.add(process);
     else holds.delete(process);
     return read(f);
   };
+  return { make, draw };
 }
 
 function createCounter(): ReferenceObject {
@@ -204,7 +203,6 @@ function createIdGenerator(): ReferenceObject {
   return { call: () => ok((++given * 7) % 1009) };
 }
 
-/** Returns a set of registers that are accessed by transactions. */
 function createMultiRegister(): ReferenceObject {
   const states = new Map<Json, Json>();
   return {
@@ -224,7 +222,7 @@ function createMultiRegister(): ReferenceObject {
 
 function generateTransaction(draw: CallGeneratorContext): SimulatedCall {
   const micros = Array.from({ length: 1 + draw.below(3) }, (): Json => {
-    const key = defined(['x', 'y', 'z'][draw.below(3)], 'a key');
+    const key = pickRandom(draw.random, TRANSACTION_KEYS);
     return draw.random() < draw.readRate ? ['read', key, null] : ['write', key, draw.value()];
   });
   return { f: 'txn', value: micros };
@@ -295,7 +293,6 @@ function generateIncrementCas({ random, readRate, below }: CallGeneratorContext)
   return { f: 'cas', value: [from === 0 ? null : from, from + 1] };
 }
 
-/** Returns a key-value store with conditional transactions. */
 function createTxnStore(isCasObserved: boolean): ReferenceObject {
   const states = new Map<Json, Json>();
   return {
@@ -317,10 +314,9 @@ function createTxnStore(isCasObserved: boolean): ReferenceObject {
 }
 
 function generateConditionalTxn(draw: CallGeneratorContext): SimulatedCall {
-  const key = (): string => defined(['x', 'y', 'z'][draw.below(3)], 'a key');
-  const comparisons = Array.from({ length: draw.below(3) }, (): Json => {
-    return ['if', key(), draw.random() < 0.3 ? null : draw.recent()];
-  });
+  const key = (): string => pickRandom(draw.random, TRANSACTION_KEYS);
+  const compare = (): Json => ['if', key(), draw.random() < 0.3 ? null : draw.recent()];
+  const comparisons = Array.from({ length: draw.below(3) }, compare);
   const rest = Array.from({ length: 1 + draw.below(2) }, (): Json => {
     if (draw.random() < draw.readRate) return ['read', key(), null];
     return draw.random() < 0.2 ? ['delete', key(), null] : ['write', key(), draw.value()];
@@ -351,33 +347,31 @@ function collectionFactory(f: 'add' | 'append'): () => ReferenceObject {
 export function simulationForModel(model: string, hasAppends: boolean): ObjectSimulation {
   switch (model) {
     case 'register':
-      return { make: createRegister, draw: drawRegisterCall(['write'], 'read') };
+      return { make: createRegister, draw: registerCallGenerator(['write'], 'read') };
     case 'cas-register':
-      return { make: createRegister, draw: drawRegisterCall(['write', 'cas', 'cas'], 'read') };
+      return { make: createRegister, draw: registerCallGenerator(['write', 'cas', 'cas'], 'read') };
     case 'kv': {
       const functions = hasAppends ? ['put', 'append', 'delete'] : ['put', 'cas', 'delete'];
-      return { make: createRegister, draw: drawRegisterCall(functions, 'get') };
+      return { make: createRegister, draw: registerCallGenerator(functions, 'get') };
     }
     case 'set':
-      return { make: collectionFactory('add'), draw: drawContainerCall('add', 'read') };
+      return { make: collectionFactory('add'), draw: containerCallGenerator('add', 'read') };
     case 'append-list':
-      return { make: collectionFactory('append'), draw: drawContainerCall('append', 'read') };
+      return { make: collectionFactory('append'), draw: containerCallGenerator('append', 'read') };
     case 'counter':
       return { make: createCounter, draw: drawCounterCall(-3) };
     case 'grow-counter':
       return { make: createCounter, draw: drawCounterCall(0) };
     case 'queue':
-      return container('enqueue', 'dequeue', () => 0);
+      return containerSimulation('enqueue', 'dequeue', () => 0);
     case 'stack':
-      return container('push', 'pop', (length) => length - 1);
+      return containerSimulation('push', 'pop', (length) => length - 1);
     case 'unordered-queue':
-      return container('enqueue', 'dequeue', (length, turn) => turn % length);
+      return containerSimulation('enqueue', 'dequeue', (length, turn) => turn % length);
     case 'mutex':
-      return { make: lockFactory(false, false, false), draw: lockCallGenerator() };
     case 'reentrant-mutex':
-      return { make: lockFactory(true, true, false), draw: lockCallGenerator() };
     case 'fenced-lock':
-      return { make: lockFactory(true, false, true), draw: lockCallGenerator() };
+      return lockSimulation(model);
     case 'lease-lock':
       return { make: createLeaseLock, draw: leaseCallGenerator() };
     case 'bank':

@@ -1,3 +1,4 @@
+import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { applyEtcdOperation } from './etcd-log.ts';
 
@@ -8,94 +9,57 @@ export interface ReferenceModel {
   readonly apply: (state: Json, operation: Operation) => readonly Json[];
 }
 
+const REFERENCE_MODELS: Readonly<Record<string, ReferenceModel>> = {
+  register: { initial: null, apply: applyRegister },
+  'cas-register': { initial: null, apply: applyRegister },
+  kv: { initial: null, apply: applyRegister },
+  set: { initial: '', apply: applySet },
+  'append-list': { initial: '', apply: applyList },
+  counter: { initial: 0, apply: applyCounter },
+  'grow-counter': { initial: 0, apply: applyCounter },
+  queue: { initial: [], apply: applyQueueOrStack },
+  stack: { initial: [], apply: applyQueueOrStack },
+  'unordered-queue': { initial: [], apply: applyBag },
+  mutex: { initial: 'free', apply: applyMutex },
+  'reentrant-mutex': { initial: '', apply: applyReentrantLock },
+  'fenced-lock': { initial: '-1', apply: applyFencedLock },
+  'lease-lock': { initial: { holder: null, mayExpire: false, last: -1 }, apply: applyLeaseLock },
+  'lagging-register': { initial: [null], apply: applyLaggingRegister },
+  bank: { initial: { log: [] }, apply: (state, op) => applyBank(state, op, 0) },
+  'overdraft-bank': { initial: { log: [] }, apply: (state, op) => applyBank(state, op, -Infinity) },
+  'unique-ids': { initial: [], apply: applyIdGenerator },
+  'multi-register': { initial: '{}', apply: applyTransaction },
+  'txn-kv': { initial: '{}', apply: applyConditionalTxn },
+  etcd: { initial: { changes: [], leases: [] }, apply: applyEtcdOperation },
+};
+
 export function referenceModel(model: string): ReferenceModel {
-  switch (model) {
-    case 'register':
-    case 'cas-register':
-    case 'kv':
-      return { initial: null, apply: applyRegister };
-    case 'set':
-      return { initial: '', apply: applySet };
-    case 'append-list':
-      return { initial: '', apply: applyList };
-    case 'counter':
-    case 'grow-counter':
-      return {
-        initial: 0,
-        apply: (state, { f, input, output, outcome }) => {
-          const sum = (state as number) + (f === 'read' ? 0 : (input as number));
-          return f === 'add' || outcome === 'info' || output === sum ? [sum] : [];
-        },
-      };
-    case 'queue':
-      return {
-        initial: [],
-        apply: (state, operation) => applyQueueOrStack(state, operation, (n) => [n, 0]),
-      };
-    case 'stack':
-      return {
-        initial: [],
-        apply: (state, operation) => applyQueueOrStack(state, operation, (n) => [n, n - 1]),
-      };
-    case 'unordered-queue':
-      return { initial: [], apply: applyBag };
-    case 'mutex':
-      return {
-        initial: 'free',
-        apply: (state, { f }) => {
-          if (f === 'acquire') return state === 'free' ? ['held'] : [];
-          return state === 'held' ? ['free'] : [];
-        },
-      };
-    case 'reentrant-mutex':
-      return { initial: '', apply: applyReentrantLock };
-    case 'fenced-lock':
-      return { initial: '-1', apply: applyFencedLock };
-    case 'lease-lock':
-      return { initial: { holder: null, mayExpire: false, last: -1 }, apply: applyLeaseWithExpiry };
-    case 'lagging-register':
-      return {
-        initial: [null],
-        // The state is the list of all values that the register has held, newest last.
-        apply: (state, operation) => {
-          const held = state as readonly Json[];
-          if (operation.f === 'read') {
-            return operation.outcome === 'info' || held.includes(operation.output) ? [held] : [];
-          }
-          const now = held.at(-1) ?? null;
-          return applyRegister(now, operation).map((next) =>
-            next === now ? held : [...held, next],
-          );
-        },
-      };
-    case 'bank':
-    case 'overdraft-bank': {
-      const least = model === 'bank' ? 0 : -Infinity;
-      return {
-        initial: { log: [] },
-        apply: (state, operation) => applyBank(state, operation, least),
-      };
-    }
-    case 'unique-ids':
-      return {
-        initial: [],
-        apply: (state, { output, outcome }) => {
-          const given = state as readonly Json[];
-          if (outcome === 'info') return [given];
-          return given.includes(output)
-            ? []
-            : [[...given, output].sort((a, b) => Number(a) - Number(b))];
-        },
-      };
-    case 'multi-register':
-      return { initial: '{}', apply: applyTransaction };
-    case 'txn-kv':
-      return { initial: '{}', apply: applyConditionalTxn };
-    case 'etcd':
-      return { initial: { changes: [], leases: [] }, apply: applyEtcdOperation };
-    default:
-      throw new Error(`brute force does not support the model ${model}`);
-  }
+  return defined(REFERENCE_MODELS[model], `brute force does not support the model ${model}`);
+}
+
+function applyCounter(state: Json, { f, input, output, outcome }: Operation): readonly Json[] {
+  const sum = (state as number) + (f === 'read' ? 0 : (input as number));
+  return f === 'add' || outcome === 'info' || output === sum ? [sum] : [];
+}
+
+function applyMutex(state: Json, { f }: Operation): readonly Json[] {
+  if (f === 'acquire') return state === 'free' ? ['held'] : [];
+  return state === 'held' ? ['free'] : [];
+}
+
+/** The state is the list of all values that the register has held, newest last. */
+function applyLaggingRegister(state: Json, operation: Operation): readonly Json[] {
+  const held = state as readonly Json[];
+  const { f, outcome, output } = operation;
+  if (f === 'read') return outcome === 'info' || held.includes(output) ? [held] : [];
+  const now = held.at(-1) ?? null;
+  return applyRegister(now, operation).map((next) => (next === now ? held : [...held, next]));
+}
+
+function applyIdGenerator(state: Json, { output, outcome }: Operation): readonly Json[] {
+  const given = state as readonly Json[];
+  if (outcome === 'info') return [given];
+  return given.includes(output) ? [] : [[...given, output].sort((a, b) => Number(a) - Number(b))];
 }
 
 /** The initial balances are those of the first read, with all earlier transfers undone. */
@@ -104,22 +68,22 @@ function applyBank(
   { f, input, output, outcome }: Operation,
   least: number,
 ): readonly Json[] {
-  type Moved = { readonly from: string; readonly to: string; readonly amount: number };
+  type Transfer = { readonly from: string; readonly to: string; readonly amount: number };
   type Balances = Readonly<Record<string, number>>;
   const { log, now, sum } = state as {
-    readonly log?: readonly Moved[];
+    readonly log?: readonly Transfer[];
     readonly now?: Balances;
     readonly sum?: number;
   };
   const together = (balances: Balances): number =>
     Object.values(balances).reduce((all, each) => all + each, 0);
-  const moved = (balances: Balances, { from, to, amount }: Moved): Balances | undefined => {
+  const moved = (balances: Balances, { from, to, amount }: Transfer): Balances | undefined => {
     const [source, target] = [balances[from], balances[to]];
     if (source === undefined || target === undefined || source - amount < least) return undefined;
     return from === to ? balances : { ...balances, [from]: source - amount, [to]: target + amount };
   };
   if (f === 'transfer') {
-    const transfer = input as unknown as Moved;
+    const transfer = input as unknown as Transfer;
     if (now === undefined) {
       const moves: unknown = { ...(state as object), log: [...(log ?? []), transfer] };
       return [moves as Json];
@@ -210,15 +174,10 @@ function applyList(state: Json, { f, input, output, outcome }: Operation): reado
   return ((output ?? []) as readonly Json[]).map(text).join('') === state ? [state] : [];
 }
 
-/** @param ends - returns the insertion and removal indexes for a given number of elements */
-function applyQueueOrStack(
-  state: Json,
-  { f, input, output, outcome }: Operation,
-  ends: (count: number) => readonly [number, number],
-): readonly Json[] {
+function applyQueueOrStack(state: Json, { f, input, output, outcome }: Operation): readonly Json[] {
   const elements = state as readonly Json[];
-  const [putAt, takeAt] = ends(elements.length);
-  if (f === 'enqueue' || f === 'push') return [elements.toSpliced(putAt, 0, input)];
+  if (f === 'enqueue' || f === 'push') return [[...elements, input]];
+  const takeAt = f === 'dequeue' ? 0 : elements.length - 1;
   const rest = elements.toSpliced(takeAt, 1);
   if (outcome === 'info') return [rest];
   if (output === null) return elements.length === 0 ? [state] : [];
@@ -262,7 +221,7 @@ interface LeaseState {
 }
 
 /** Time passes before every operation, so a lease with a time limit may or may not have expired. */
-function applyLeaseWithExpiry(state: Json, operation: Operation): readonly Json[] {
+function applyLeaseLock(state: Json, operation: Operation): readonly Json[] {
   const lease = state as unknown as LeaseState;
   const expired = { ...lease, holder: null, mayExpire: false };
   return [lease, ...(lease.mayExpire ? [expired] : [])]
@@ -292,41 +251,42 @@ function applyLeaseOperation(lease: LeaseState, operation: Operation): readonly 
   return canBeOther ? [lease] : [];
 }
 
+type MicroOps = readonly (readonly [f: string, key: string, value: Json])[];
+
+function serializeCells(cells: Record<string, Json>): string {
+  const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  return JSON.stringify(Object.fromEntries(sorted));
+}
+
 /** Conditions apply to the previous state. A crashed transaction has no result to check. */
 function applyConditionalTxn(state: Json, operation: Operation): readonly Json[] {
   const { input, output, outcome, applied } = operation;
   const cells = JSON.parse(state as string) as Record<string, Json>;
-  const microOps = input as readonly (readonly [string, string, Json])[];
+  const microOps = input as MicroOps;
   const holds = microOps.every(
     ([verb, key, value]) => verb !== 'if' || jsonEquals(cells[key] ?? null, value),
   );
   if (outcome === 'ok' && holds !== applied) return [];
   if (!holds) return [state];
-  const results = output as typeof microOps;
+  const results = output as MicroOps;
   for (const [at, [verb, key, value]] of microOps.entries()) {
     if (verb === 'write') cells[key] = value;
     if (verb === 'delete') delete cells[key];
     const isRead = verb === 'read' && outcome === 'ok';
     if (isRead && !jsonEquals(cells[key] ?? null, results[at]?.[2] ?? null)) return [];
   }
-  const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return [JSON.stringify(Object.fromEntries(sorted))];
+  return [serializeCells(cells)];
 }
 
 function applyTransaction(state: Json, operation: Operation): readonly Json[] {
   const { input, output, outcome } = operation;
   const cells = JSON.parse(state as string) as Record<string, Json>;
-  const micros = (outcome === 'ok' ? output : input) as readonly (readonly [
-    string,
-    string,
-    Json,
-  ])[];
+  const micros = (outcome === 'ok' ? output : input) as MicroOps;
   for (const [f, key, value] of micros) {
     if (f === 'write') cells[key] = value;
     else if (outcome === 'ok' && key in cells && !jsonEquals(cells[key] ?? null, value)) return [];
     // A key that was never written may be read as null or as 0.
     else if (outcome === 'ok' && !(key in cells) && value !== null && value !== 0) return [];
   }
-  const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return [JSON.stringify(Object.fromEntries(sorted))];
+  return [serializeCells(cells)];
 }

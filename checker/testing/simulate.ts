@@ -1,24 +1,11 @@
 import { pair, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
 import { corruptHistory } from './corrupt.ts';
-import { mulberry32, runClients, type ClientCall, type EventContent } from './generate.ts';
+import { mulberry32, runClients } from './generate.ts';
+import type { ClientCall, EventFields, WorkloadOptions } from './generate.ts';
 import { simulationForModel, type ObjectSimulation } from './objects.ts';
 
-export interface SimulateOptions {
-  readonly seed: number;
+export interface SimulateOptions extends WorkloadOptions {
   readonly model: string;
-  /** The number of operations to invoke. */
-  readonly operations: number;
-  readonly processes: number;
-  /** The fraction of operations that end in `info`. */
-  readonly crashRate?: number;
-  /** The number of distinct values to write. By default, every value is unique. */
-  readonly values?: number;
-  /** The fraction of operations that are reads, dequeues or pops. */
-  readonly readRate?: number;
-  /** If true, a CAS mismatch is recorded as `ok` with `applied: false` instead of as `fail`. */
-  readonly isCasObserved?: boolean;
-  /** Whether the kv model appends strings instead of using CAS. */
-  readonly hasAppends?: boolean;
   /** The number of results to corrupt afterwards, which usually causes a violation. */
   readonly changes?: number;
   /** Overrides the default object and clients of the model. */
@@ -52,8 +39,8 @@ export function simulateEvents(options: SimulateOptions): readonly HistoryEvent[
     return drawn;
   };
   const recent = (): Json => recentValues[below(4)] ?? null;
-  const context = { random, values, below, recent, readRate, isCasObserved, hasAppends };
-  const record = ({ process, f }: ClientCall, { type, value, applied }: EventContent): void => {
+  const context = { random, values, below, recent, readRate };
+  const record = ({ process, f }: ClientCall, { type, value, applied }: EventFields): void => {
     const index = events.length;
     const event = { index, time: index * 1_000_000, type, process, f, value };
     events.push(applied === undefined ? event : { ...event, applied });

@@ -22,13 +22,8 @@ export interface ObjectHistoryOptions {
   readonly putRate?: number;
 }
 
-/** The result of an operation at its linearization point. */
-interface OperationResult {
-  readonly output: Json;
-}
-
-/** Applies a call to the simulated object. Returns undefined if the call would block. */
-type ApplyCallFunction = (f: string, input: Json, process: number) => OperationResult | undefined;
+/** Applies a call to the simulated object. Returns its output, or undefined if it would block. */
+type ApplyCallFunction = (f: string, input: Json, process: number) => Json | undefined;
 
 /**
  * Simulates clients of a container or lock with unique values. Each operation takes effect at a
@@ -61,7 +56,7 @@ function simulateObjectEvents(
   interface PendingCall {
     readonly f: string;
     readonly value: Json;
-    effect: OperationResult | undefined;
+    output: Json | undefined;
   }
   const pending = new Map<number, PendingCall>();
   const crashedCalls: (PendingCall & { readonly process: number })[] = [];
@@ -86,21 +81,20 @@ function simulateObjectEvents(
       const f = putOrTakeFunctionName(kind, isPut);
       const value = isPut && !isLock(kind) ? ++written : null;
       record('invoke', process, f, value);
-      pending.set(process, { f, value, effect: undefined });
+      pending.set(process, { f, value, output: undefined });
     } else if (random() < crashRate / 2) {
       if (random() < 0.8) record('info', process, call.f, call.value);
       pending.delete(process);
       processes[slot] = process + options.processes;
-      if (call.effect === undefined) crashedCalls.push({ ...call, process });
-    } else if (call.effect === undefined) {
-      call.effect = apply(call.f, call.value, process);
-      if (call.effect === undefined && isLock(kind) && random() < 0.3) {
+      if (call.output === undefined) crashedCalls.push({ ...call, process });
+    } else if (call.output === undefined) {
+      call.output = apply(call.f, call.value, process);
+      if (call.output === undefined && isLock(kind) && random() < 0.3) {
         record('fail', process, call.f, call.value);
         pending.delete(process);
       }
     } else {
-      const { output } = call.effect;
-      record('ok', process, call.f, call.value === null ? output : call.value);
+      record('ok', process, call.f, call.value === null ? call.output : call.value);
       const isAcquire = call.f === 'acquire';
       holds.set(process, Math.max(0, (holds.get(process) ?? 0) + (isAcquire ? 1 : -1)));
       pending.delete(process);
@@ -132,12 +126,12 @@ function createSimulatedObject(
   return (f, input, process) => {
     if (f === 'enqueue' || f === 'push') {
       inside.push(input);
-      return { output: input };
+      return input;
     }
     if (f === 'dequeue' || f === 'pop') {
       const at = kind === 'queue' ? 0 : kind === 'stack' ? inside.length - 1 : below(inside.length);
       const [output] = inside.splice(Math.max(0, at), 1);
-      return { output: output ?? null };
+      return output ?? null;
     }
     const isOwner = kind === 'mutex' || owner === process;
     if (f === 'acquire') {
@@ -146,12 +140,12 @@ function createSimulatedObject(
       owner = process;
       depth++;
       token += 1 + below(2);
-      return { output: kind === 'fenced-lock' ? token : null };
+      return kind === 'fenced-lock' ? token : null;
     }
     if ((depth === 0 || !isOwner) && random() >= 0.1 * damages) return undefined;
     depth = Math.max(0, depth - 1);
     if (depth === 0) owner = undefined;
-    return { output: null };
+    return null;
   };
 }
 
