@@ -6,7 +6,7 @@ import type { Slice } from './run.ts';
 import { unknownDecision } from './wgl/slots.ts';
 
 /** The number of events between two deadline checks: a few milliseconds of work. */
-const EVENTS_PER_SLICE = 1 << 16;
+const EVENTS_PER_DEADLINE_CHECK = 1 << 16;
 
 /**
  * An object whose sequence of states is known in advance. Every legal order applies mutations of
@@ -48,7 +48,7 @@ export interface StateChain {
  *
  * The running time is linear if few operations are pending at once.
  *
- * @param refutingRank - returns the end of a refuted prefix, given the rank of the failing completion
+ * @param refutingRank - returns the end of a refuted prefix, given the failing completion's rank
  *   and the number of steps taken. The prefix must include the results that determined the steps.
  */
 export function* walkStateChain(
@@ -61,19 +61,19 @@ export function* walkStateChain(
   const { events } = table;
   for (let rank = 0; rank < events.length; rank++) {
     const event = events[rank] as number;
-    if ((event & 1) === 0) walk.invoke(event >>> 1);
-    else if (!walk.complete(event >>> 1)) {
+    if ((event & 1) === 0) walk.onInvocation(event >>> 1);
+    else if (!walk.tryLinearize(event >>> 1)) {
       return {
         type: 'not-linearizable',
-        byRank: refutingRank(rank, walk.position),
+        byRank: refutingRank(rank, walk.stepsTaken),
         conflict: undefined,
       };
     }
-    if ((rank + 1) % EVENTS_PER_SLICE !== 0) continue;
+    if ((rank + 1) % EVENTS_PER_DEADLINE_CHECK !== 0) continue;
     if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
     yield 'running';
   }
-  return { type: 'linearizable', order: walk.order };
+  return { type: 'linearizable', order: walk.linearization };
 }
 
 class StateChainWalker {
@@ -107,15 +107,15 @@ class StateChainWalker {
     this.#state = chain.stateAfter[0] as number;
   }
 
-  get order(): Int32Array {
+  get linearization(): Int32Array {
     return this.#order.slice(0, this.#linearizedCount);
   }
 
-  get position(): number {
+  get stepsTaken(): number {
     return this.#position;
   }
 
-  invoke(row: number): void {
+  onInvocation(row: number): void {
     const { classOf, expectedState } = this.#chain;
     const mutationClass = classOf[row] as number;
     const isCrashed = this.#returns[row] === NEVER;
@@ -139,7 +139,7 @@ class StateChainWalker {
   }
 
   /** Linearizes a returning operation. Returns false if no legal order can contain it. */
-  complete(row: number): boolean {
+  tryLinearize(row: number): boolean {
     const { classOf, steps } = this.#chain;
     while (this.#isLinearized[row] === 0) {
       if (this.#position < steps.length) {

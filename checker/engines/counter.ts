@@ -5,7 +5,7 @@ import { NONE } from './numbering.ts';
 import { unknownDecision, fitsMemoryBudget, refutationFromConflict } from './wgl/slots.ts';
 
 /** The class of mutations whose result does not reveal their position in the order. */
-const ANY_POSITION_CLASS = 0;
+const UNPOSITIONED_ADD_CLASS = 0;
 
 /**
  * Decides counter histories in linear time if overlapping adds always add the same amount. This
@@ -36,7 +36,9 @@ export const counterEngine: Engine = {
       return undefined;
     return function* (budget): Generator<'running', Decision> {
       if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
-      const chain = returnsSum ? buildIncrChain(table, amounts) : buildSumChain(table, amounts);
+      const chain = returnsSum
+        ? buildSumChainWithIncr(table, amounts)
+        : buildSumChain(table, amounts);
       if ('conflict' in chain) return refutationFromConflict(table, chain.conflict);
       return yield* walkStateChain(table, chain, budget, (rank, position) =>
         returnsSum ? findRefutingRank(table, chain, rank, position) : rank,
@@ -112,7 +114,7 @@ function buildSumChain(table: Table, amounts: Float64Array): StateChain {
  * Builds the chain of sums for a history with `incr` operations and equal amounts. Returns a
  * conflict instead if an incr returned an impossible or duplicate result.
  */
-function buildIncrChain(
+function buildSumChainWithIncr(
   table: Table,
   amounts: Float64Array,
 ): StateChain | { readonly conflict: readonly number[] } {
@@ -121,7 +123,7 @@ function buildIncrChain(
   const stepCount = amounts.reduce((count, amount) => count + (amount === 0 ? 0 : 1), 0);
   const classOf = new Int32Array(rows).fill(NONE);
   const expectedState = new Float64Array(rows).fill(NaN);
-  const steps = new Int32Array(stepCount).fill(ANY_POSITION_CLASS);
+  const steps = new Int32Array(stepCount).fill(UNPOSITIONED_ADD_CLASS);
   /** The row of the `incr` that returned each sum. */
   const incrOfSum = new Int32Array(stepCount).fill(NONE);
   const add = columns.functions.indexOf('add');
@@ -135,7 +137,7 @@ function buildIncrChain(
       expectedState[row] = returnedSum;
       continue;
     }
-    classOf[row] = returnsSum ? classes++ : ANY_POSITION_CLASS;
+    classOf[row] = returnsSum ? classes++ : UNPOSITIONED_ADD_CLASS;
     if (!returnsSum) continue;
     const step = returnedSum / size - 1;
     const other = incrOfSum[step];
@@ -165,7 +167,7 @@ function findRefutingRank(
   for (let row = 0; row < table.size; row++) {
     const returned = table.return[row] as number;
     const mutationClass = classOf[row] as number;
-    if (returned === NEVER || mutationClass <= ANY_POSITION_CLASS) continue;
+    if (returned === NEVER || mutationClass <= UNPOSITIONED_ADD_CLASS) continue;
     const isPending = (table.invoke[row] as number) < rank;
     if (isPending || isNeeded.has(mutationClass)) byRank = Math.max(byRank, returned);
   }

@@ -106,7 +106,11 @@ test('IntervalTree returns every interval that covers a point exactly once', () 
           ends[begin] = 0;
         }
         const taken: number[] = [];
-        for (let next = tree.takeCovering(point); next >= 0; next = tree.takeCovering(point)) {
+        for (
+          let next = tree.removeIntervalCovering(point);
+          next >= 0;
+          next = tree.removeIntervalCovering(point)
+        ) {
           taken.push(next);
         }
         expect(taken.toSorted((a, b) => a - b)).toEqual(expected);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { checkKey } from '../check.ts';
 import { defined } from '../assert.ts';
 import type { Json, Operation } from '../history/history.ts';
-import { modelNamed, forgetOtherOutcomes } from '../testing/agreement.ts';
+import { modelNamed, weakenOtherOperations } from '../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import {
   type CallGeneratorContext,
@@ -26,8 +26,8 @@ function transferKind(): ObjectSimulation {
   const kind = simulationForModel('txn-kv', false);
   let balances = new Map<string, number>();
   return {
-    make(isCasObserved) {
-      const store = kind.make(isCasObserved);
+    createObject(isCasObserved) {
+      const store = kind.createObject(isCasObserved);
       balances = new Map();
       return {
         call(f, value, process) {
@@ -40,7 +40,7 @@ function transferKind(): ObjectSimulation {
         },
       };
     },
-    draw: (draw) => ({ f: 'txn', value: drawTransaction(draw, balances) }),
+    generateCall: (draw) => ({ f: 'txn', value: drawTransaction(draw, balances) }),
   };
 }
 
@@ -116,7 +116,7 @@ test('the invariant engine (laws) rejects every read of a wrong total and no lin
       coverage.refuted++;
       expect(isValid).toBe(false);
       // The conflict must refute the history even if all other outcomes are unknown.
-      const rest = forgetOtherOutcomes(Table.of(operations), modelNamed('txn-kv'), (row) =>
+      const rest = weakenOtherOperations(Table.of(operations), modelNamed('txn-kv'), (row) =>
         conflict.includes(row),
       );
       expect(isLinearizableByBruteForce(rest, 'txn-kv')).toBe(false);

@@ -14,7 +14,7 @@ import {
 } from './wgl/slots.ts';
 
 /** The number of result elements between two deadline checks: a few milliseconds of work. */
-const ELEMENTS_PER_SLICE = 1 << 19;
+const ELEMENTS_PER_DEADLINE_CHECK = 1 << 19;
 
 /**
  * Decides every history of an append-only list whose reads return the whole list. The running time
@@ -51,7 +51,7 @@ function* decideListHistory(table: Table, budget: Budget): Generator<Slice, Deci
       return refutationFromConflict(table, [firstToReturn, longest.firstToReturn]);
     }
     work += ids.length;
-    if (work < ELEMENTS_PER_SLICE) continue;
+    if (work < ELEMENTS_PER_DEADLINE_CHECK) continue;
     if (budget.now() >= budget.deadlineNs) return unknownDecision('time');
     work = 0;
     yield 'running';

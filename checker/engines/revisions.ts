@@ -16,7 +16,7 @@ import { decideBySearch } from './wgl/search.ts';
 import { unknownDecision, refutationFromConflict } from './wgl/slots.ts';
 
 /** The number of operations between two deadline checks. */
-const OPERATIONS_PER_SLICE = 64;
+const OPERATIONS_PER_DEADLINE_CHECK = 64;
 
 /**
  * Decides histories of the `kubernetes` model in quadratic time. Responses carry revisions, which
@@ -35,7 +35,7 @@ function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, 
     defined(table.rowOf(call.id), 'an operation id is missing from the operation table');
   let steps = 0;
   function* isOutOfTime(): Generator<Slice, boolean> {
-    if (++steps % OPERATIONS_PER_SLICE !== 0) return false;
+    if (++steps % OPERATIONS_PER_DEADLINE_CHECK !== 0) return false;
     yield 'running';
     return budget.now() >= budget.deadlineNs;
   }
@@ -43,7 +43,7 @@ function* decideByRevisionRules(table: Table, budget: Budget): Generator<Slice, 
   const order = sortByRevision(table, all);
   const ledger = new OperationLedger();
   for (const one of order) {
-    if (ledger.check(one) !== undefined) break;
+    if (ledger.findViolation(one) !== undefined) break;
     ledger.add(one);
     if (yield* isOutOfTime()) return unknownDecision('time');
   }

@@ -10,16 +10,16 @@ export type Slice = 'running';
 export type Step = Slice | 'refuted';
 
 /** The number of rows that a linear pass handles before it yields. */
-const ROWS_PER_SLICE = 1 << 14;
+const ROWS_PER_YIELD = 1 << 14;
 
 /** Runs a linear pass in slices. A pass over few rows never yields. */
 export function* runInSlices(
   size: number,
   pass: (from: number, to: number) => void,
 ): Generator<Slice, void> {
-  for (let from = 0; from < size; from += ROWS_PER_SLICE) {
+  for (let from = 0; from < size; from += ROWS_PER_YIELD) {
     if (from > 0) yield 'running';
-    pass(from, Math.min(size, from + ROWS_PER_SLICE));
+    pass(from, Math.min(size, from + ROWS_PER_YIELD));
   }
 }
 

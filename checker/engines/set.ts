@@ -14,7 +14,7 @@ import {
 } from './wgl/slots.ts';
 
 /** The number of result elements between two deadline checks: a few milliseconds of work. */
-const ELEMENTS_PER_SLICE = 1 << 19;
+const ELEMENTS_PER_DEADLINE_CHECK = 1 << 19;
 
 /**
  * Decides every history of a grow-only set whose reads return all elements. The running time is
@@ -43,7 +43,7 @@ export const setEngine: Engine = {
 };
 
 /** The distinct read results, ordered so that each contains the previous one. */
-interface NestedReadResults {
+interface ReadSubsetChain {
   /** The level (position in the chain) of the largest result, called m in the proof above. */
   readonly last: number;
   /** The level of the first result that contains each element, or NONE. */
@@ -83,7 +83,7 @@ function* buildSubsetChain(
   table: Table,
   contents: CollectionIndex,
   budget: Budget,
-): Generator<Slice, NestedReadResults | { readonly conflict: readonly number[] } | undefined> {
+): Generator<Slice, ReadSubsetChain | { readonly conflict: readonly number[] } | undefined> {
   const { elements, numberOf, results } = contents;
   const levelOf = new Int32Array(elements).fill(NONE);
   const levelOfResult = new Int32Array(results.length);
@@ -121,7 +121,7 @@ function* buildSubsetChain(
       firstRead[level] = firstToReturn;
     before = result;
     work += ids.length;
-    if (work < ELEMENTS_PER_SLICE) continue;
+    if (work < ELEMENTS_PER_DEADLINE_CHECK) continue;
     if (budget.now() >= budget.deadlineNs) return undefined;
     work = 0;
     yield 'running';
@@ -132,7 +132,7 @@ function* buildSubsetChain(
 function assignOrderSlots(
   table: Table,
   contents: CollectionIndex,
-  chain: NestedReadResults,
+  chain: ReadSubsetChain,
 ): OrderSlotAssignment {
   const { elementOf, firstPut, resultOf } = contents;
   const { last, levelOf, levelOfResult } = chain;

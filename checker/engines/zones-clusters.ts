@@ -16,9 +16,9 @@ export interface ValueClusters {
   readonly count: number;
   /** The row of the writer of each cluster, or NONE for the initial value. */
   readonly writer: Int32Array;
-  /** The cluster that the writer's CAS expects, or UNWRITTEN_VALUE_ or NO_PREDECESSOR_CLUSTER. */
+  /** The cluster that the writer of each cluster expects, or one of the negative markers above. */
   readonly from: Int32Array;
-  /** The cluster that each operation reads or writes, or UNWRITTEN_VALUE_ or IGNORED_OP_CLUSTER. */
+  /** The cluster that each operation reads or writes, or one of the negative markers above. */
   readonly of: Int32Array;
   readonly isRead: Uint8Array;
   /** False if constraints were dropped, so that the clusters can only refute the history. */

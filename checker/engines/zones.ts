@@ -3,7 +3,7 @@ import type { Budget } from '../verdict.ts';
 import type { Decision, Engine } from './decision.ts';
 import { collectRowEffects } from './wgl/problem.ts';
 import type { Slice } from './run.ts';
-import { sortUniqueRows, unknownDecision, yieldDecision } from './wgl/slots.ts';
+import { sortUniqueRows, unknownDecision, decisionAsGenerator } from './wgl/slots.ts';
 import { findWriteShortage, type RefutedPrefix } from './wgl/visits.ts';
 import { NONE } from './numbering.ts';
 import {
@@ -18,7 +18,7 @@ import {
 const VISITED_CLUSTER_MARK = -2;
 
 /** The number of events between two deadline checks: a few milliseconds of work. */
-const EVENTS_PER_SLICE = 100_000;
+const EVENTS_PER_DEADLINE_CHECK = 100_000;
 
 /**
  * Decides register histories with unique values in linear time (the zone algorithm of Gibbons &
@@ -42,7 +42,7 @@ export const zonesEngine: Engine = {
       findWriteShortage(table, overwrites, initial);
     if (found === undefined) return undefined;
     const { rank, conflict } = found;
-    return () => yieldDecision({ type: 'not-linearizable', byRank: rank, conflict });
+    return () => decisionAsGenerator({ type: 'not-linearizable', byRank: rank, conflict });
   },
 };
 
@@ -65,7 +65,7 @@ function* decideByZones(
   const events = table.events.length;
   if (pass.bytes > budget.memoryBytesMax) return unknownDecision('memory');
   while (pass.rank < events) {
-    const conflict = pass.checkUpToRank(Math.min(events, pass.rank + EVENTS_PER_SLICE));
+    const conflict = pass.checkUpToRank(Math.min(events, pass.rank + EVENTS_PER_DEADLINE_CHECK));
     if (conflict !== undefined) {
       const byRank = pass.rank;
       const orderBefore = (): Int32Array => {
@@ -115,11 +115,11 @@ function* decideByZones(
  * forward zone. The chain of the initial value begins before all events.
  *
  * *Sufficiency.* Without such a pair, sorting the chains by min(begin, end) gives a legal order, as
- * `buildLinearization` does. Let A precede B, with x in A and y in B. We show that y did not complete before x
- * was invoked. Since x ≤ end(A) and y ≥ begin(B), that would require begin(B) < end(A). No pair
- * conflicts, so end(B) ≤ begin(A). Then min(B) ≤ end(B) ≤ begin(A) and min(B) ≤ begin(B) < end(A),
- * which gives min(B) ≤ min(A). That contradicts the sort order, because no two events have the same
- * rank.
+ * `buildLinearization` does. Let A precede B, with x in A and y in B. We show that y did not
+ * complete before x was invoked. Since x ≤ end(A) and y ≥ begin(B), that would require begin(B) <
+ * end(A). No pair conflicts, so end(B) ≤ begin(A). Then min(B) ≤ end(B) ≤ begin(A) and min(B) ≤
+ * begin(B) < end(A), which gives min(B) ≤ min(A). That contradicts the sort order, because no two
+ * events have the same rank.
  *
  * *Linear time.* Chains are numbered in order of `begin`. Only `end` ever grows, and only for the
  * chain whose operation completes. A new chain conflicts with no other, because all ends are in the

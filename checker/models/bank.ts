@@ -60,7 +60,12 @@ function bankModel(name: string, least: number): Model {
     about: `bank accounts with transfers${least === 0 ? '' : ' and overdrafts'}`,
     words: [
       exampleOperation('transfer', EXAMPLE_TRANSFER, EXAMPLE_TRANSFER, ''),
-      exampleOperation('read', null, { a: 40, b: 60 }, 'or [["a", 40], ["b", 60]], or the sum 100'),
+      exampleOperation(
+        'read',
+        null,
+        { a: 40, b: 60 },
+        'returns all balances, also as [["a", 40], ["b", 60]], or only their sum',
+      ),
     ],
     structure: 'bank',
     initial: { total: null, moved: [] },

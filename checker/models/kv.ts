@@ -8,7 +8,7 @@ import {
   parseCasArguments,
   describeOperation,
   explainRejectedEffect,
-  isObservation,
+  isFailedCondition,
   validateCas,
   validateUnconditional,
   validateWrite,
@@ -59,7 +59,7 @@ export const kv: Model = {
     if (operation.f === 'get') return state === null || state === '' ? state : REJECTED;
     return applyAppend(state, operation);
   },
-  isReadOnly: (operation) => operation.f === 'get' || isObservation(operation),
+  isReadOnly: (operation) => operation.f === 'get' || isFailedCondition(operation),
   effectKey(operation) {
     const effect = operationEffect(operation);
     if (effect !== undefined) return serializeEffect(effect);
@@ -87,7 +87,7 @@ function operationEffect(operation: Operation): Overwrite | undefined {
     case 'put':
       return { produces: operation.input };
     case 'delete':
-      return isObservation(operation) ? { requires: null } : { produces: null };
+      return isFailedCondition(operation) ? { requires: null } : { produces: null };
     case 'cas':
       return casEffect(operation);
     default:

@@ -5,7 +5,7 @@ import {
   parseCasArguments,
   describeOperation,
   explainRejectedEffect,
-  isObservation,
+  isFailedCondition,
   validateCas,
   serializeEffect,
   show,
@@ -41,7 +41,7 @@ export const laggingRegister: Model = {
       ? state
       : REJECTED;
   },
-  isReadOnly: (operation) => operation.f === 'read' || isObservation(operation),
+  isReadOnly: (operation) => operation.f === 'read' || isFailedCondition(operation),
   effectKey: (operation) =>
     operation.f === 'cas'
       ? serializeEffect(casEffect(operation))

@@ -30,7 +30,12 @@ export const leaseLock: Model = {
   }),
   about: 'an expiring lock with fencing tokens, renewed and released by token',
   words: [
-    exampleOperation('acquire', 5, 7, 'takes a lease duration or null; returns a higher token'),
+    exampleOperation(
+      'acquire',
+      5,
+      7,
+      'takes a lease duration (null for no expiry); returns a token greater than all earlier tokens',
+    ),
     unappliedExample('acquire', 5, 'the lock was already held'),
     exampleOperation('renew', [7, 5], [7, 5], 'renews the lease of token 7 for a duration of 5'),
     unappliedExample('renew', [7, 5], 'the lock was not held with token 7'),

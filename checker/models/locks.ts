@@ -63,7 +63,7 @@ export const reentrantMutex: Model = {
     if (owner === null) return 'free';
     return `held by process ${owner}${depth === 1 ? '' : `, ${depth} times`}`;
   },
-  explainRejection: (state) => explainOwner(parseLockState(state, 0).owner),
+  explainRejection: (state) => describeLockOwner(parseLockState(state, 0).owner),
 };
 
 /**
@@ -109,7 +109,7 @@ export const fencedLock: Model = {
   },
   explainRejection(state, { f, output }) {
     const { owner, value: last } = parseLockState(state, -1);
-    if (f === 'release' || owner !== null) return explainOwner(owner);
+    if (f === 'release' || owner !== null) return describeLockOwner(owner);
     return `the operation returned token ${show(output)}, but token ${last} had already been issued`;
   },
 };
@@ -133,6 +133,6 @@ function parseLockState(
   return { owner: typeof owner === 'number' ? owner : null, value: Number(value) };
 }
 
-function explainOwner(owner: number | null): string {
+function describeLockOwner(owner: number | null): string {
   return owner === null ? 'the lock is free' : `the lock is held by process ${owner}`;
 }

@@ -39,7 +39,7 @@ export const stack: Model = orderedContainerModel('stack', 'a stack');
  *   removing the smallest element each time does too.
  */
 export const unorderedQueue: Model = {
-  ...sharedContainerMembers('unordered-queue', 'enqueue', 'dequeue'),
+  ...queueModelBase('unordered-queue', 'enqueue', 'dequeue'),
   about: 'a queue that returns its elements in any order',
   structure: 'bag',
   step(state, operation) {
@@ -69,7 +69,7 @@ function orderedContainerModel(name: 'queue' | 'stack', about: string): Model {
   const next = name === 'queue' ? 'oldest' : 'newest';
   const at = name === 'queue' ? 0 : -1;
   return {
-    ...sharedContainerMembers(name, put, take),
+    ...queueModelBase(name, put, take),
     about,
     structure: name,
     step: (state, operation) =>
@@ -82,7 +82,7 @@ function orderedContainerModel(name: 'queue' | 'stack', about: string): Model {
 }
 
 /** The members that the queue and stack models share. */
-function sharedContainerMembers(name: string, put: string, take: string) {
+function queueModelBase(name: string, put: string, take: string) {
   return {
     ...declareFunctions(name, { [put]: validateInsertion, [take]: validateUnconditional }),
     words: [

@@ -39,7 +39,7 @@ function registerModel(name: string, about: string, hasCas: boolean): Model {
     initial: null,
     begins: registerInitialStates(operationEffect),
     step: (state, operation) => applyRegisterEffect(state, operationEffect(operation)),
-    isReadOnly: (operation) => operation.f === 'read' || isObservation(operation),
+    isReadOnly: (operation) => operation.f === 'read' || isFailedCondition(operation),
     effectKey: (operation) => serializeEffect(operationEffect(operation)),
     overwrite: operationEffect,
     assign: (state) => (state === null ? undefined : { f: 'write', input: state }),
@@ -57,14 +57,14 @@ function operationEffect(operation: Operation): Overwrite {
 }
 
 /** Whether the operation completed and observed that its condition did not hold. */
-export function isObservation(operation: Operation): boolean {
+export function isFailedCondition(operation: Operation): boolean {
   return operation.outcome === 'ok' && !operation.applied;
 }
 
 /** Returns the effect of a well-formed `cas`. */
 export function casEffect(operation: Operation): Overwrite {
   const [from, to] = parseCasArguments(operation.input) ?? [null, null];
-  return isObservation(operation) ? { forbids: from } : { requires: from, produces: to };
+  return isFailedCondition(operation) ? { forbids: from } : { requires: from, produces: to };
 }
 
 export function parseCasArguments(input: Json): readonly [Json, Json] | undefined {

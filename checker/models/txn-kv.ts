@@ -3,7 +3,13 @@ import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray, listOf, sameJson } from '../history/json.ts';
 import { describeCells, readCell, writeCell } from './cells.ts';
 import { REJECTED, type Model } from './model.ts';
-import { declareFunctions, isObservation, formatKeySuffix, show, showState } from './register.ts';
+import {
+  declareFunctions,
+  isFailedCondition,
+  formatKeySuffix,
+  show,
+  showState,
+} from './register.ts';
 import { describeCall } from './describe.ts';
 import { unappliedExample, exampleOperation } from './example-operation.ts';
 
@@ -52,7 +58,7 @@ export const txnKv: Model = {
     const parts = parseSteps(operation);
     let cells = listOf(state);
     const holds = parts.every((part) => part.kind !== 'if' || stepMatchesCell(cells, part));
-    if (isObservation(operation)) return holds ? REJECTED : state;
+    if (isFailedCondition(operation)) return holds ? REJECTED : state;
     if (!holds) return REJECTED;
     for (const part of parts) {
       const isWrong =
@@ -62,19 +68,20 @@ export const txnKv: Model = {
     }
     return cells;
   },
-  isReadOnly: (operation) => isObservation(operation) || !parseSteps(operation).some(isMutation),
+  isReadOnly: (operation) =>
+    isFailedCondition(operation) || !parseSteps(operation).some(isMutation),
   effectKey(operation) {
     const isKnown = operation.outcome === 'ok';
     const parts = parseSteps(operation).filter(({ kind }) =>
-      isObservation(operation) ? kind === 'if' : kind !== 'read' || isKnown,
+      isFailedCondition(operation) ? kind === 'if' : kind !== 'read' || isKnown,
     );
     const text = canonicalJson(parts.map(({ kind, key, value }) => [kind, key, value]));
-    return isObservation(operation) ? `not ${text}` : text;
+    return isFailedCondition(operation) ? `not ${text}` : text;
   },
   describe(operation) {
     if (operation.outcome === 'info') return describeCall(operation);
-    const found = isObservation(operation) ? ' (comparison failed)' : '';
-    const value = isObservation(operation) ? operation.input : operation.output;
+    const found = isFailedCondition(operation) ? ' (comparison failed)' : '';
+    const value = isFailedCondition(operation) ? operation.input : operation.output;
     return `txn${formatKeySuffix(operation)} ${show(value)}${found}`;
   },
   describeState: describeCells,
@@ -83,14 +90,14 @@ export const txnKv: Model = {
     for (const part of parseSteps(operation)) {
       if (part.kind === 'if' || part.kind === 'read') {
         if (stepMatchesCell(cells, part)) continue;
-        if (isObservation(operation)) return 'the model accepts the transaction';
+        if (isFailedCondition(operation)) return 'the model accepts the transaction';
         const did = part.kind === 'if' ? 'expects' : 'read';
         const found = showState(readCell(cells, part.key));
         return `the transaction ${did} ${show(part.value)} for ${show(part.key)}, but that key is ${found}`;
       }
       cells = applyStep(cells, part);
     }
-    return isObservation(operation)
+    return isFailedCondition(operation)
       ? 'the transaction reported a failed comparison, but all its comparisons hold in this state'
       : 'the model accepts the transaction';
   },
@@ -110,7 +117,7 @@ function validateTransaction(operation: Operation): string | undefined {
     return 'txn must not write null, which means absent';
   }
   if (outcome === 'info') return undefined;
-  if (isObservation(operation)) {
+  if (isFailedCondition(operation)) {
     return firstChange === 0 || requested.length === 0
       ? 'txn has applied: false, but contains no comparison that could have failed'
       : undefined;
@@ -148,7 +155,7 @@ function cellAccesses(operation: Operation): readonly CellAccess[] {
   const { invoke, return: end, outcome } = operation;
   return parseSteps(operation).flatMap(({ kind, key, value }): readonly CellAccess[] => {
     const common = { cell: key, invoke, return: end };
-    if (isObservation(operation)) return kind === 'if' ? [{ ...common, isOther: true }] : [];
+    if (isFailedCondition(operation)) return kind === 'if' ? [{ ...common, isOther: true }] : [];
     if (kind === 'write' || kind === 'delete') return [{ ...common, produces: value }];
     return kind === 'read' && outcome === 'info' ? [] : [{ ...common, wants: [value] }];
   });

@@ -66,6 +66,7 @@ function assertAgreement(model: string, oracle: 'brute force' | 'each other', nu
   expect(coverage.decided.get('auto')).toBeGreaterThan(numRuns * 0.8);
   expect(coverage.decided.get('wgl')).toBeGreaterThan(numRuns * 0.75);
   const name = SPECIALISED_ENGINE_BY_MODEL[model];
-  if (name !== undefined) expect(coverage.decided.get(name), name).toBeGreaterThan(numRuns / 20);
+  if (name === undefined) return coverage;
+  expect(coverage.decided.get(name), name).toBeGreaterThan(numRuns / 20);
   return coverage;
 }

@@ -142,8 +142,8 @@ function findRefutationError(
   if (conflict !== undefined) {
     if (conflict.some((row) => !table.isCompleted(row)))
       return 'the conflict contains a crashed operation';
-    const rest = forgetOtherOutcomes(table, model, (row) => conflict.includes(row));
-    if (rest.length - conflict.length > UNKNOWN_OUTCOMES_MAX) return undefined;
+    const rest = weakenOtherOperations(table, model, (row) => conflict.includes(row));
+    if (rest.length - conflict.length > BRUTE_FORCE_CRASHED_OPS_MAX) return undefined;
     coverage.conflicts++;
     if (isLinearizableByBruteForce(rest, model.name))
       return `the conflict ${conflict.join()} does not refute the history`;
@@ -156,8 +156,8 @@ function findRefutationError(
     );
     const end = table.columns.return[(table.events[byRank] as number) >>> 1] as number;
     const strong = (row: number): boolean => (prefix.columns.return[row] ?? 0) <= end;
-    const rest = forgetOtherOutcomes(prefix, model, strong);
-    if (rest.filter(({ outcome }) => outcome === 'info').length > UNKNOWN_OUTCOMES_MAX)
+    const rest = weakenOtherOperations(prefix, model, strong);
+    if (rest.filter(({ outcome }) => outcome === 'info').length > BRUTE_FORCE_CRASHED_OPS_MAX)
       return undefined;
     coverage.ranks++;
     if (isLinearizableByBruteForce(rest, model.name)) {
@@ -168,10 +168,10 @@ function findRefutationError(
 }
 
 /** The maximum number of operations with unknown outcomes that brute force can handle. */
-const UNKNOWN_OUTCOMES_MAX = 6;
+const BRUTE_FORCE_CRASHED_OPS_MAX = 6;
 
 /** Weakens all but the strong rows: reads are dropped, and mutations get an unknown outcome. */
-export function forgetOtherOutcomes(
+export function weakenOtherOperations(
   table: Table,
   model: Model,
   isStrong: (row: number) => boolean,

@@ -70,7 +70,7 @@ function corruptOneOperation(operations: Operation[], model: string, random: () 
   } else if (kind < 0.15) {
     if (operations.length > 3) operations.splice(at, 1);
   } else if (isFlipped) {
-    operations[at] = flipApplied(chosen);
+    operations[at] = flipAppliedFlag(chosen);
   } else if (opposite !== undefined) {
     operations[at] = { ...chosen, f: opposite };
   } else if (chosen.f === 'txn') {
@@ -110,7 +110,7 @@ function plausibleResults(
     });
 }
 
-function flipApplied(chosen: Operation): Operation {
+function flipAppliedFlag(chosen: Operation): Operation {
   const applied = !chosen.applied;
   if (chosen.f === 'txn') return { ...chosen, applied, output: chosen.input };
   return chosen.f === 'acquire' ? { ...chosen, applied, output: 4 } : { ...chosen, applied };

@@ -32,7 +32,7 @@ const REGISTER_FIXTURES: readonly (readonly [
 ];
 
 /** The other models, each with a seed for which two corrupted results are a violation. */
-const SIMULATED_FIXTURES: readonly (readonly [string, number, Partial<SimulateOptions>])[] = [
+const OTHER_MODEL_FIXTURES: readonly (readonly [string, number, Partial<SimulateOptions>])[] = [
   ['set', 1, {}],
   ['grow-counter', 2, {}],
   ['counter', 12, {}],
@@ -62,7 +62,7 @@ export const HISTORY_FIXTURES: readonly HistoryFixture[] = [
     model,
     events: () => generateHistory({ ...small, ...options, model }),
   })),
-  ...SIMULATED_FIXTURES.flatMap(([model, seed, options]) =>
+  ...OTHER_MODEL_FIXTURES.flatMap(([model, seed, options]) =>
     [0, 2].map((changes) => {
       const all = { operations: 45, processes: 4, crashRate: 0.05, ...options };
       return {

@@ -43,7 +43,7 @@ function allOrderedPairs(of: readonly Json[]): readonly (readonly [Json, Json])[
   return of.flatMap((x) => of.map((y) => [x, y] as const));
 }
 
-function twoKeyStates(values: readonly Json[]): readonly Json[] {
+function allTwoKeyStates(values: readonly Json[]): readonly Json[] {
   return allOrderedPairs(values).map(([x, y]) => Object.entries({ x, y }));
 }
 
@@ -175,7 +175,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
         ]),
       },
     ],
-    states: twoKeyStates([null, 0, 1, 2, 9]),
+    states: allTwoKeyStates([null, 0, 1, 2, 9]),
   },
   {
     model: 'txn-kv',
@@ -196,7 +196,7 @@ export const INITIAL_STATE_CASES: readonly InitialStateCase[] = [
         outputs: allOrderedPairs([null, 1, 2]).map(([x, y]) => [read('x', x), read('y', y)]),
       },
     ],
-    states: twoKeyStates([null, 1, 2, 9]),
+    states: allTwoKeyStates([null, 1, 2, 9]),
   },
 ];
 

@@ -134,7 +134,7 @@ export function namespaceSimulation(
   const mods = new Map<Json | undefined, Json>();
   let leased: Readonly<Record<string, Json>> = {};
   return {
-    make: () => ({
+    createObject: () => ({
       call(f, value) {
         const done = namespace.call(f, value);
         if (done === undefined) return { type: 'fail', value };
@@ -144,7 +144,7 @@ export function namespaceSimulation(
         return { type: 'ok', ...done };
       },
     }),
-    draw({ random, below, value }) {
+    generateCall({ random, below, value }) {
       const name = below(2) === 0 ? 'a' : 'b';
       const mod = mods.get(name) ?? 1;
       const drawn = random();

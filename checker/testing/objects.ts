@@ -39,8 +39,8 @@ export interface CallGeneratorContext {
 
 /** A reference object together with the generator of its clients' calls. */
 export interface ObjectSimulation {
-  make(isCasObserved: boolean): ReferenceObject;
-  draw(draw: CallGeneratorContext): SimulatedCall;
+  createObject(isCasObserved: boolean): ReferenceObject;
+  generateCall(draw: CallGeneratorContext): SimulatedCall;
 }
 
 const TRANSACTION_KEYS = ['x', 'y', 'z'];
@@ -95,7 +95,7 @@ function containerSimulation(
   take: string,
   at: (length: number, turn: number) => number,
 ): ObjectSimulation {
-  const make = (): ReferenceObject => {
+  const createObject = (): ReferenceObject => {
     const elements: Json[] = [];
     let turn = 0;
     return {
@@ -110,7 +110,7 @@ function containerSimulation(
       },
     };
   };
-  return { make, draw: containerCallGenerator(put, take) };
+  return { createObject, generateCall: containerCallGenerator(put, take) };
 }
 
 function containerCallGenerator(put: string, take: string) {
@@ -119,7 +119,7 @@ function containerCallGenerator(put: string, take: string) {
 }
 
 function lockSimulation(model: 'mutex' | 'reentrant-mutex' | 'fenced-lock'): ObjectSimulation {
-  const make = (): ReferenceObject => {
+  const createObject = (): ReferenceObject => {
     let depth = 0;
     let owner = -1;
     let token = 0;
@@ -141,14 +141,14 @@ function lockSimulation(model: 'mutex' | 'reentrant-mutex' | 'fenced-lock'): Obj
   };
   // Each client mostly alternates between acquire and release.
   const holds = new Set<number>();
-  const draw: ObjectSimulation['draw'] = ({ random, process }) => {
+  const generateCall: ObjectSimulation['generateCall'] = ({ random, process }) => {
     const isHolding = holds.has(process);
     const f = isHolding !== random() < 0.15 ? 'release' : 'acquire';
     if (f === 'acquire') holds.add(process);
     else holds.delete(process);
     return read(f);
   };
-  return { make, draw };
+  return { createObject, generateCall };
 }
 
 function createCounter(): ReferenceObject {
@@ -347,21 +347,36 @@ function collectionFactory(f: 'add' | 'append'): () => ReferenceObject {
 export function simulationForModel(model: string, hasAppends: boolean): ObjectSimulation {
   switch (model) {
     case 'register':
-      return { make: createRegister, draw: registerCallGenerator(['write'], 'read') };
+      return {
+        createObject: createRegister,
+        generateCall: registerCallGenerator(['write'], 'read'),
+      };
     case 'cas-register':
-      return { make: createRegister, draw: registerCallGenerator(['write', 'cas', 'cas'], 'read') };
+      return {
+        createObject: createRegister,
+        generateCall: registerCallGenerator(['write', 'cas', 'cas'], 'read'),
+      };
     case 'kv': {
       const functions = hasAppends ? ['put', 'append', 'delete'] : ['put', 'cas', 'delete'];
-      return { make: createRegister, draw: registerCallGenerator(functions, 'get') };
+      return {
+        createObject: createRegister,
+        generateCall: registerCallGenerator(functions, 'get'),
+      };
     }
     case 'set':
-      return { make: collectionFactory('add'), draw: containerCallGenerator('add', 'read') };
+      return {
+        createObject: collectionFactory('add'),
+        generateCall: containerCallGenerator('add', 'read'),
+      };
     case 'append-list':
-      return { make: collectionFactory('append'), draw: containerCallGenerator('append', 'read') };
+      return {
+        createObject: collectionFactory('append'),
+        generateCall: containerCallGenerator('append', 'read'),
+      };
     case 'counter':
-      return { make: createCounter, draw: drawCounterCall(-3) };
+      return { createObject: createCounter, generateCall: drawCounterCall(-3) };
     case 'grow-counter':
-      return { make: createCounter, draw: drawCounterCall(0) };
+      return { createObject: createCounter, generateCall: drawCounterCall(0) };
     case 'queue':
       return containerSimulation('enqueue', 'dequeue', () => 0);
     case 'stack':
@@ -373,23 +388,23 @@ export function simulationForModel(model: string, hasAppends: boolean): ObjectSi
     case 'fenced-lock':
       return lockSimulation(model);
     case 'lease-lock':
-      return { make: createLeaseLock, draw: leaseCallGenerator() };
+      return { createObject: createLeaseLock, generateCall: leaseCallGenerator() };
     case 'bank':
-      return { make: bankFactory(0), draw: generateBankCall };
+      return { createObject: bankFactory(0), generateCall: generateBankCall };
     case 'overdraft-bank':
-      return { make: bankFactory(-Infinity), draw: generateBankCall };
+      return { createObject: bankFactory(-Infinity), generateCall: generateBankCall };
     case 'unique-ids':
-      return { make: createIdGenerator, draw: () => read('generate') };
+      return { createObject: createIdGenerator, generateCall: () => read('generate') };
     case 'txn-kv':
-      return { make: createTxnStore, draw: generateConditionalTxn };
+      return { createObject: createTxnStore, generateCall: generateConditionalTxn };
     case 'lagging-register':
-      return { make: createLaggingRegister, draw: generateIncrementCas };
+      return { createObject: createLaggingRegister, generateCall: generateIncrementCas };
     case 'multi-register':
-      return { make: createMultiRegister, draw: generateTransaction };
+      return { createObject: createMultiRegister, generateCall: generateTransaction };
     case 'kubernetes':
       return namespaceSimulation();
     case 'etcd':
-      return { make: createReferenceEtcd, draw: generateEtcdCall };
+      return { createObject: createReferenceEtcd, generateCall: generateEtcdCall };
     default:
       throw new Error(`the simulation does not support the model ${model}`);
   }

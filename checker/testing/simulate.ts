@@ -28,7 +28,7 @@ export function simulateEvents(options: SimulateOptions): readonly HistoryEvent[
   const random = mulberry32(options.seed);
   const below = (bound: number): number => Math.floor(random() * bound);
   const kind = options.kind ?? simulationForModel(model, hasAppends);
-  const object = kind.make(isCasObserved);
+  const object = kind.createObject(isCasObserved);
   const events: HistoryEvent[] = [];
   const recentValues: Json[] = [];
   let written = 0;
@@ -47,7 +47,7 @@ export function simulateEvents(options: SimulateOptions): readonly HistoryEvent[
   };
   runClients<ClientCall>(options, random, {
     invoke(process) {
-      const call = { ...kind.draw({ ...context, value: drawValue, process }), process };
+      const call = { ...kind.generateCall({ ...context, value: drawValue, process }), process };
       record(call, { type: 'invoke', value: call.value });
       return call;
     },

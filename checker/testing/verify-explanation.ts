@@ -1,75 +1,40 @@
 import type { HistoryEvent, Json } from '../history/history.ts';
-
-/** An operation as recorded in the events, with any outcome. */
-interface RecordedOp {
-  readonly f: string;
-  readonly process: number;
-  readonly input: Json;
-  readonly output: Json;
-  /** The invocation time in milliseconds. */
-  readonly begin: number;
-  /** The completion time in milliseconds, or Infinity if the outcome is unknown. */
-  readonly end: number;
-  readonly type: 'ok' | 'fail' | 'info';
-  readonly applied: boolean;
-  readonly node: string | undefined;
-  readonly servedBy: string | undefined;
-}
+import {
+  same,
+  pairEvents,
+  writtenValueOf,
+  observedValueOf,
+  mayHaveApplied,
+  isAcknowledged,
+  millisecond,
+  findInvoked,
+  findCompleted,
+  containsElement,
+  sum,
+  accountName,
+  balancesReadBy,
+  totalOf,
+  type RecordedOp,
+} from './recorded-operations.ts';
 
 /** The capture groups of a match. A group that did not take part is an empty string. */
 type RegexCaptureGroups = readonly [
-  ...FourStrings,
-  ...FourStrings,
-  ...FourStrings,
-  ...FourStrings,
+  ...FourCaptureGroups,
+  ...FourCaptureGroups,
+  ...FourCaptureGroups,
+  ...FourCaptureGroups,
   ...string[],
 ];
-type FourStrings = readonly [string, string, string, string];
+type FourCaptureGroups = readonly [string, string, string, string];
 
 type ExplanationClaimCheck = (groups: RegexCaptureGroups, ops: readonly RecordedOp[]) => boolean;
 
 const skip = (groups: RegexCaptureGroups, count: number) =>
   groups.slice(count) as unknown as RegexCaptureGroups;
 
-const same = (a: Json | undefined, b: Json | undefined): boolean =>
-  JSON.stringify(a) === JSON.stringify(b);
-
 /** Parses a value as explanations print it. */
 const parseValue = (text: string): Json =>
   text === 'null (absent)' ? null : (JSON.parse(text) as Json);
-
-/** Pairs the events of one object into operations. */
-function pairEvents(events: readonly HistoryEvent[]): readonly RecordedOp[] {
-  return events.flatMap((event, at): RecordedOp[] => {
-    const { type, process, f, value, node } = event;
-    if (type !== 'invoke' || process === 'nemesis') return [];
-    const after = events.slice(at + 1).find((each) => each.process === process);
-    const begin = event.time / 1e6;
-    const invocation = { f, process, input: value, begin, node, servedBy: after?.servedBy };
-    if (after === undefined || after.type === 'info' || after.type === 'invoke') {
-      return [{ ...invocation, output: null, end: Infinity, type: 'info', applied: true }];
-    }
-    const { time, value: output, applied = true } = after;
-    return [{ ...invocation, output, end: time / 1e6, type: after.type, applied }];
-  });
-}
-
-/** Returns the value that the operation writes or inserts, if any. */
-function writtenValueOf({ f, input }: RecordedOp): Json | undefined {
-  if (f === 'cas') return (input as readonly Json[])[1];
-  if (f === 'delete') return null;
-  return ['write', 'put', 'enqueue', 'push', 'add', 'append'].includes(f) ? input : undefined;
-}
-
-/** Returns the value that the operation read, took or expected, if any. */
-function observedValueOf({ f, input, output }: RecordedOp): Json | undefined {
-  if (f === 'cas') return (input as readonly Json[])[0];
-  return ['read', 'get', 'dequeue', 'pop'].includes(f) ? output : undefined;
-}
-
-const mayHaveApplied = ({ type, applied }: RecordedOp): boolean => type !== 'fail' && applied;
-const isAcknowledged = (each: RecordedOp): boolean => each.type === 'ok' && each.applied;
-const millisecond = (text: string): number => Math.round(Number(text) * 1000);
 
 const INVOKED_BY_PATTERN = String.raw`by process (\d+) at (\d+\.\d{3}) s`;
 const COMPLETED_AT = String.raw`at (\d+\.\d{3}) s by process (\d+)`;
@@ -78,29 +43,6 @@ const OPERATION = String.raw`(\w+)${KEY_SUFFIX_PATTERN} ${INVOKED_BY_PATTERN}`;
 const TIME_GAP_PATTERN = String.raw`(?: \((\d+(?:\.\d+)?) (ms|s) earlier\))?`;
 const DIRTY_READ_CAUSES_TEXT = ': either a dirty read, or a timeout that was recorded as a failure';
 const FIRST_FAILED_OP_PATTERN = String.raw`(?:\((the first )?${INVOKED_BY_PATTERN}\))`;
-
-/** Finds the operation that a process invoked at a time. */
-function findInvoked(
-  ops: readonly RecordedOp[],
-  f: string,
-  process: string,
-  time: string,
-): RecordedOp {
-  const found = ops.find(
-    (each) => each.f === f && each.process === Number(process) && each.begin === millisecond(time),
-  );
-  if (found === undefined) throw new Error(`process ${process} invoked no ${f} at ${time}`);
-  return found;
-}
-
-/** Finds the successful operation of a process that completed at a time. */
-function findCompleted(ops: readonly RecordedOp[], time: string, process: string): RecordedOp {
-  const found = ops.find(
-    (each) => each.process === Number(process) && each.end === millisecond(time),
-  );
-  if (found?.type !== 'ok') throw new Error(`process ${process} received no response at ${time}`);
-  return found;
-}
 
 function matchesStatedTimeGap(
   from: RecordedOp,
@@ -128,30 +70,26 @@ function parseObservation(
   const it = findInvoked(ops, f, process, time);
   const [, , , , , , input, end, expected] = groups;
   if (it.type !== 'ok') throw new Error('the operation did not complete successfully');
-  if (absent !== '') return { it, value: assertResult(it.output === null, null) };
+  if (absent !== '') return { it, value: requireStatedResult(it.output === null, null) };
   if (expected !== '') {
     const stated = parseValue(expected);
     const isTrue = same(it.input, parseValue(input)) && it.end === millisecond(end);
-    return { it, value: assertResult(isTrue && same(observedValueOf(it), stated), stated) };
+    return { it, value: requireStatedResult(isTrue && same(observedValueOf(it), stated), stated) };
   }
   const actual = parseValue(value);
   const isTrue =
     verb === 'returned element' ? containsElement(it.output, actual) : same(it.output, actual);
-  return { it, value: assertResult(isTrue, actual) };
+  return { it, value: requireStatedResult(isTrue, actual) };
 }
 const OBSERVATION_GROUP_COUNT = 9;
 
-function containsElement(elements: Json, element: Json): boolean {
-  return Array.isArray(elements) && elements.some((each) => same(each as Json, element));
-}
-
-function assertResult<T>(isTrue: boolean, value: T): T {
+function requireStatedResult<T>(isTrue: boolean, value: T): T {
   if (!isTrue) throw new Error('the operation did not return the stated result');
   return value;
 }
 
 /** Verifies which failed operation a clause names first, and whether there were several. */
-function verifyFailedClause(
+function verifyFailedOpsClause(
   ops: readonly RecordedOp[],
   groups: readonly string[],
   matches: (each: RecordedOp) => boolean,
@@ -163,31 +101,11 @@ function verifyFailedClause(
   return isFirst && all.length > 1 === (several !== '');
 }
 
-const sum = (all: readonly RecordedOp[]): number =>
-  all.reduce((total, { f, input }) => total + (f === 'read' ? 0 : Number(input)), 0);
-
-const accountName = (name: Json): string =>
-  typeof name === 'string' ? name : JSON.stringify(name);
-
-/** Returns the balance of each account that a read returned. */
-function balancesReadBy({ output }: RecordedOp): ReadonlyMap<string, Json> {
-  const pairs = Array.isArray(output)
-    ? (output as readonly (readonly [Json, Json])[])
-    : Object.entries(output ?? {});
-  return new Map(pairs.map(([account, balance]) => [accountName(account), balance]));
-}
-
-/** Returns the total of all accounts. A read may return only the total. */
-const totalOf = (it: RecordedOp): number =>
-  typeof it.output === 'number'
-    ? it.output
-    : [...balancesReadBy(it).values()].reduce<number>((total, each) => total + Number(each), 0);
-
 const accountOf = (text: string): string => accountName(parseValue(text));
 
 const PRIOR_STATE_PATTERN = String.raw`earlier operations had ended in state (.+?)`;
 const FAILED_OPS_PATTERN = String.raw`(?:(?:a failed|an unapplied) \w+|(?:failed|unapplied) (?:\w+ )?operations)`;
-const UNCOUNTED_OPS_PATTERN = String.raw`(?:, not counting (\d+) that failed ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT})?`;
+const EXCLUDED_FAILURES_PATTERN = String.raw`(?:, not counting (\d+) that failed ${FIRST_FAILED_OP_PATTERN}${DIRTY_READ_CAUSES_TEXT})?`;
 
 const returnedSameNumber: ExplanationClaimCheck = ([f1, p1, t1, number, f2, p2, t2], ops) => {
   const both = [findInvoked(ops, f1, p1, t1), findInvoked(ops, f2, p2, t2)];
@@ -197,7 +115,7 @@ const returnedSameNumber: ExplanationClaimCheck = ([f1, p1, t1, number, f2, p2, 
 const didComplete: ExplanationClaimCheck = ([f, p, t], ops) =>
   findInvoked(ops, f, p, t).type === 'ok';
 
-/** Each form of explanation: actual name, actual pattern, and the check that actual claims are true. */
+/** Each form of explanation: its name, its pattern, and the check that its claims are true. */
 const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimCheck])[] = [
   [
     'unwritten value',
@@ -225,7 +143,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const others = ops.filter((each) => mayHaveApplied(each) && matches(each));
       return (
         others.length === 0 &&
-        verifyFailedClause(ops, skip(groups, OBSERVATION_GROUP_COUNT), matches)
+        verifyFailedOpsClause(ops, skip(groups, OBSERVATION_GROUP_COUNT), matches)
       );
     },
   ],
@@ -305,7 +223,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   [
     'duplicate take',
     `(\\w+)${KEY_SUFFIX_PATTERN} returned (.+?) (${COMPLETED_AT}(?: and ${COMPLETED_AT})*), but (\\w+) of that value had been ` +
-      `invoked only (once|\\d+ times)${UNCOUNTED_OPS_PATTERN}`,
+      `invoked only (once|\\d+ times)${EXCLUDED_FAILURES_PATTERN}`,
     (groups, ops) => {
       const [take, text, takers] = groups;
       const value = parseValue(text);
@@ -344,10 +262,10 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const matches = (each: RecordedOp): boolean => takes(each) && each.begin > inside.begin;
       const failed = ops.filter((each) => !mayHaveApplied(each) && matches(each));
       const [stated, others, ...failedGroups] = skip(groups, 9);
-      // The count includes every invoked take, whatever actual outcome.
+      // The count includes every invoked take, whatever its outcome.
       const count = stated.startsWith('no other') ? 0 : others === '' ? 1 : Number(others);
       const isTrue = stated.startsWith('only')
-        ? verifyFailedClause(ops, failedGroups, matches)
+        ? verifyFailedOpsClause(ops, failedGroups, matches)
         : failed.length === 0 && (count === 0 || ops.filter(takes).length === count);
       return (
         empty.output === null &&
@@ -409,7 +327,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   ],
   [
     'duplicate element',
-    `${OPERATION} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${UNCOUNTED_OPS_PATTERN}`,
+    `${OPERATION} returned element (.+?) twice, but (\\w+) of that value had been invoked only once${EXCLUDED_FAILURES_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, text, put, beside] = groups;
       const read = findInvoked(ops, f, p, t);
@@ -472,7 +390,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
   [
     'sum too high',
     `${OPERATION} returned (-?\\d+), but (?:no addition|only (\\d+) additions? totalling (\\d+)) ` +
-      `had been invoked by then${UNCOUNTED_OPS_PATTERN}`,
+      `had been invoked by then${EXCLUDED_FAILURES_PATTERN}`,
     (groups, ops) => {
       const [f, p, t, output, count, most, beside] = groups;
       const it = findInvoked(ops, f, p, t);
@@ -506,7 +424,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const isTrue =
         failedGroups[1] === ''
           ? !ops.some(matches)
-          : verifyFailedClause(ops, failedGroups, matches);
+          : verifyFailedOpsClause(ops, failedGroups, matches);
       return (
         both.every(isAcknowledged) &&
         isTrue &&
@@ -525,7 +443,7 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const isTrue =
         failedGroups[1] === ''
           ? !ops.some(matches)
-          : verifyFailedClause(ops, failedGroups, matches);
+          : verifyFailedOpsClause(ops, failedGroups, matches);
       return (
         isAcknowledged(it) && isTrue && !ops.some((each) => mayHaveApplied(each) && matches(each))
       );
@@ -594,7 +512,9 @@ const EXPLANATION_FORMS: readonly (readonly [string, string, ExplanationClaimChe
       const matches = (each: RecordedOp): boolean =>
         each.begin < it.end && has(each.input, 'write');
       const isWritten = ops.some((each) => mayHaveApplied(each) && matches(each));
-      return has(it.output, 'read') && !isWritten && verifyFailedClause(ops, failedGroups, matches);
+      return (
+        has(it.output, 'read') && !isWritten && verifyFailedOpsClause(ops, failedGroups, matches)
+      );
     },
   ],
   [
@@ -674,7 +594,7 @@ function verifyAndStripNodeNames(text: string, ops: readonly RecordedOp[]): stri
 }
 
 /**
- * Parses an explanation and verifies actual claims against the events. The verifier shares no code
+ * Parses an explanation and verifies its claims against the events. The verifier shares no code
  * with the generator of explanations.
  *
  * @param events - the events of one object, with strictly increasing whole-millisecond times

@@ -18,7 +18,7 @@ export interface TransactionOptions {
 }
 
 /** The slices that a task may still run after the budget ends: enough for small histories. */
-const SLICES_PAST_BUDGET_MAX = 24;
+const SLICES_AFTER_CANCEL_MAX = 24;
 
 /** The limits that the caller has set for one check. */
 export class IsolationBudget {
@@ -36,8 +36,8 @@ export class IsolationBudget {
   }
 
   /** Runs a task. Returns its result, or undefined if the budget ends first. */
-  *run<T>(task: Task<T>): Task<T | undefined> {
-    for (let grace = SLICES_PAST_BUDGET_MAX; grace > 0; grace -= Number(this.isOver)) {
+  *runTask<T>(task: Task<T>): Task<T | undefined> {
+    for (let grace = SLICES_AFTER_CANCEL_MAX; grace > 0; grace -= Number(this.isOver)) {
       const step = task.next();
       if (step.done === true) return step.value;
       yield;

@@ -6,7 +6,7 @@ export const UNSUPPORTED_TOKEN_ID = 0x7fff_ffff;
 const [RETURN, SPACE, QUOTE, COMMA, MINUS, ZERO] = [0x0d, 0x20, 0x22, 0x2c, 0x2d, 0x30];
 const [COLON, BACKSLASH, CLOSE_LIST] = [0x3a, 0x5c, 0x5d];
 /** A double represents every integer with this many digits exactly. */
-const EXACT_DIGITS_MAX = 15;
+const SAFE_INTEGER_DIGITS_MAX = 15;
 const TIME_DIGITS_MAX = 19;
 
 function buildByteTable(isSet: (character: string) => boolean): Uint8Array {
@@ -168,7 +168,7 @@ export class ByteCursor {
     const { bytes } = this;
     const isNegative = bytes[this.at] === MINUS;
     const start = isNegative ? this.at + 1 : this.at;
-    const end = this.#digitsEnd(start, EXACT_DIGITS_MAX);
+    const end = this.#digitsEnd(start, SAFE_INTEGER_DIGITS_MAX);
     if (end < 0) return UNSUPPORTED_TOKEN_ID;
     let number = 0;
     for (let at = start; at < end; at++) number = number * 10 + (bytes[at] as number) - ZERO;

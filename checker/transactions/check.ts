@@ -48,7 +48,7 @@ export function* decideTransactions(
   wanted: Level | undefined,
 ): Task<TransactionVerdict | RepeatedValueError> {
   const findings = new IsolationFindings();
-  const error = yield* budget.run(
+  const error = yield* budget.runTask(
     runIsolationCheck({ history, meter: new WorkMeter(), budget, findings }, wanted),
   );
   if (error !== undefined) return error;

@@ -15,11 +15,11 @@ export function* mergeSessionEdges<T extends CycleEdge>(
   meter: WorkMeter,
 ): Task<readonly T[]> {
   const links: T[] = [];
-  yield* meter.each(cycle.length, 1, (i) => {
+  yield* meter.forEach(cycle.length, 1, (i) => {
     const link = cycle[i] as T;
     if (link.kind !== SESSION || cycle.at(i - 1)?.kind !== SESSION) links.push(link);
   });
-  yield* meter.each(links.length, 1, (i) => {
+  yield* meter.forEach(links.length, 1, (i) => {
     const link = links[i] as T;
     const to = (links[(i + 1) % links.length] as T).from;
     if (link.to !== to) links[i] = { ...link, to };

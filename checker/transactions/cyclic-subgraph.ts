@@ -29,16 +29,16 @@ export function* extractCyclicSubgraph(
   const isInside = (node: number): boolean => (members[component[node] as number] as number) > 1;
   const rows: number[] = [];
   const numbers = new Int32Array(edges.size).fill(-1);
-  yield* meter.each(edges.transactions, 1, (i) => {
+  yield* meter.forEach(edges.transactions, 1, (i) => {
     if (isInside(i)) numbers[i] = rows.push(i) - 1;
   });
   if (rows.length === 0) return undefined;
   const core = new DependencyEdges(rows.length);
   for (let i = edges.transactions; i < edges.size; i++) {
-    if (isInside(i)) numbers[i] = core.junction();
+    if (isInside(i)) numbers[i] = core.addJunction();
   }
   const { from, to, kind } = edges.columns();
-  yield* meter.each(from.length, 2, (i) => {
+  yield* meter.forEach(from.length, 2, (i) => {
     const a = from[i] as number;
     const b = to[i] as number;
     if (component[a] !== component[b] || !isInside(a)) return;
@@ -83,7 +83,7 @@ export function* findCycleStarts(
   for (let i = 0; i < rows.length; i++) ends[i] = complete[rows[i] as number] as number;
   const lags = new Float64Array(rows.length).fill(-Infinity);
   const suspects: number[] = [];
-  yield* meter.each(from.length, 2, (i) => {
+  yield* meter.forEach(from.length, 2, (i) => {
     const source = from[i] as number;
     const end = ends[to[i] as number] as number;
     if (kind[i] === REAL_TIME || (ends[source] as number) < end) return;

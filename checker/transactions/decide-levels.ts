@@ -23,7 +23,7 @@ export interface InferredDependencies {
 /** The step limit of a short search: a base amount plus an amount per transaction. */
 const [STEPS_MIN, STEPS_PER_TRANSACTION] = [20_000_000, 2000];
 /** Without a caller's budget, the requested level gets this multiple of the short step limit. */
-const REQUESTED_LEVEL_STEP_FACTOR = 10;
+const REQUESTED_LEVEL_STEPS_MULTIPLIER = 10;
 
 /**
  * Decides the requested level first, with the whole budget, and the others with a short search.
@@ -55,14 +55,14 @@ export function* decideLevels(
   const onAcyclic = (level: Level): void => {
     for (const weaker of LEVELS) {
       if (!includes(level, weaker) || needsSearch(weaker)) continue;
-      if (findings.isOpen(weaker)) findings.satisfy(weaker);
+      if (findings.isUndecided(weaker)) findings.markSatisfied(weaker);
     }
   };
   /** Abandons the search as soon as the result for another level decides this one. */
   function* searchUntilDecided(level: Level, limit: SearchLimit): Task {
     if (!needsSearch(level)) return;
     const task = inference.search(level, limit);
-    while (findings.isOpen(level) && task.next().done !== true) yield;
+    while (findings.isUndecided(level) && task.next().done !== true) yield;
   }
   function* searchWithStepLimit(some: readonly Level[]): Task {
     for (const level of some)
@@ -82,7 +82,9 @@ export function* decideLevels(
     if (cycles === undefined || (yield* cycles.findForbiddenCycle(first)) === undefined)
       onAcyclic(first);
     const meter = new WorkMeter();
-    const longStepsMax = budget.isCancellable ? Infinity : REQUESTED_LEVEL_STEP_FACTOR * stepsMax;
+    const longStepsMax = budget.isCancellable
+      ? Infinity
+      : REQUESTED_LEVEL_STEPS_MULTIPLIER * stepsMax;
     for (const _ of searchUntilDecided(first, { meter, stepsMax: longStepsMax })) {
       yield;
       if (stronger.next().done === true && meter.steps > stepsMax) remaining.next();

@@ -2,11 +2,11 @@ import { assertNever } from '../assert.ts';
 import type { Anomaly, Step } from './anomaly.ts';
 import { describeUnknownOutcome, describeKey } from './describe.ts';
 import { CRASHED, type TransactionHistory } from './history.ts';
-import { mildestCycleClass, textbookAnomalyName, rotateToAntiDependency } from './names.ts';
+import { leastSevereCycleClass, textbookAnomalyName, rotateToAntiDependency } from './names.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The maximum number of write orders to justify in a report. The verifier replays all of them. */
-const JUSTIFIED_ORDERS_MAX = 8;
+const EXPLAINED_WRITE_ORDERS_MAX = 8;
 /** Descriptions omit the middle of longer cycles. The verifier replays all edges. */
 const [EDGES_MAX, REASON_EDGES_MAX] = [200, 12];
 
@@ -42,7 +42,7 @@ export function* describeCycle(
       if (!('otherwise' in step) || step.otherwise === undefined || cycles.has(step.otherwise))
         continue;
       cycles.add(step.otherwise);
-      if (reasons.length === JUSTIFIED_ORDERS_MAX) {
+      if (reasons.length === EXPLAINED_WRITE_ORDERS_MAX) {
         unexplained.add(
           `${step.key} ${[step.before ?? 0, step.after].toSorted((a, b) => a - b).join(' ')}`,
         );
@@ -59,9 +59,9 @@ export function* describeCycle(
       `the order of ${unexplained.size} more ${pairs} of writes follows in the same way`,
     );
   }
-  const { name, refutes } = yield* mildestCycleClass([...cycles], meter);
+  const { name, refutes } = yield* leastSevereCycleClass([...cycles], meter);
   const knownAs =
-    (yield* mildestCycleClass([cycle], meter)).name === name
+    (yield* leastSevereCycleClass([cycle], meter)).name === name
       ? textbookAnomalyName(cycle)
       : undefined;
   // Read uncommitted allows reads of aborted appends, which are not part of any order.

@@ -50,7 +50,7 @@ export class DependencyEdges {
     meter: WorkMeter,
   ): Task {
     if (readers.length <= 2 || writers.length <= 2) {
-      yield* meter.each(readers.length * writers.length, 1, (pair) => {
+      yield* meter.forEach(readers.length * writers.length, 1, (pair) => {
         const reader = readers[Math.floor(pair / writers.length)] as number;
         const writer = writers[pair % writers.length] as number;
         if (reader !== writer) this.add(reader, writer, READ_WRITE);
@@ -62,14 +62,16 @@ export class DependencyEdges {
     const last = writers.length - 1;
     const upTo = this.size;
     const from = upTo + 2 * last + 1;
-    yield* meter.each(2 * writers.length, 2, (i) => {
-      const junction = this.junction();
+    yield* meter.forEach(2 * writers.length, 2, (i) => {
+      const junction = this.addJunction();
       this.add(junction, writers[i <= last ? i : from - junction] as number, READ_WRITE);
       if (i % writers.length > 0) this.add(junction, junction - 1, READ_WRITE);
     });
     const indexes = new Map<number, number>();
-    yield* meter.each(writers.length, HEAVY_STEP_COST, (i) => indexes.set(writers[i] as number, i));
-    yield* meter.each(readers.length, HEAVY_STEP_COST, (i) => {
+    yield* meter.forEach(writers.length, HEAVY_STEP_COST, (i) =>
+      indexes.set(writers[i] as number, i),
+    );
+    yield* meter.forEach(readers.length, HEAVY_STEP_COST, (i) => {
       const reader = readers[i] as number;
       const index = indexes.get(reader) ?? writers.length;
       if (index > 0) this.add(reader, upTo + index - 1, READ_WRITE);
@@ -77,7 +79,7 @@ export class DependencyEdges {
     });
   }
 
-  junction(): number {
+  addJunction(): number {
     return this.size++;
   }
 

@@ -22,9 +22,9 @@ const [NEWLINE, OPEN_LIST, CLOSE_LIST, OPEN_MAP, CLOSE_MAP] = [0x0a, 0x5b, 0x5d,
 const JEPSEN_OP_TAG_BYTES = new TextEncoder().encode('#jepsen.history.Op');
 
 /**
- * Reads one transaction event from a line of JSON or EDN. `scanLine` reads the common spelling directly
- * from bytes, and `readParsedEvent` reads a parsed line. Both decline an event with a field or value that the
- * general reader might interpret differently.
+ * Reads one transaction event from a line of JSON or EDN. `scanLine` reads the common spelling
+ * directly from bytes, and `readParsedEvent` reads a parsed line. Both decline an event with a
+ * field or value that the general reader might interpret differently.
  */
 export class EventScanner {
   type: number = EVENT_TYPE_INVOKE;

@@ -91,7 +91,9 @@ test('the verifier of anomaly explanations rejects false and unknown statements'
     verifyAnomalyStatements({ ...anomaly, ...change }, small, 'lists', {});
   const [, second = ''] = anomaly.sentences;
   expect(check({})).not.toThrow();
-  expect(check({ sentences: ['T1 read x before T2 appended 2 to it', second] })).toThrow('untrue');
+  expect(check({ sentences: ['T1 read x before T2 appended 2 to it', second] })).toThrow(
+    'is false',
+  );
   expect(check({ sentences: ['T1 missed T2', second] })).toThrow('unknown form');
   expect(check({ lines: [1, 1] })).toThrow('two names');
 });

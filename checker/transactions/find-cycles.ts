@@ -61,8 +61,8 @@ export class CycleFinder {
   }
 
   /**
-   * Like `findForbiddenCycle`, but reuses a cycle that violates a weaker level as the example. Call it for the
-   * weakest level first. Returns true if the level forbids a cycle.
+   * Like `findForbiddenCycle`, but reuses a cycle that violates a weaker level as the example. Call
+   * it for the weakest level first. Returns true if the level forbids a cycle.
    */
   *addExample(level: Level): Task<boolean> {
     if (this.#examples.some((cycle) => violatesLevel(cycle, level))) {
@@ -182,7 +182,7 @@ export class CycleFinder {
 
   *#keepCycleExample({ links, anomaly }: FoundCycle): Task {
     this.#examples.push(anomaly);
-    yield* this.#context.meter.each(links.length, HEAVY_STEP_COST, (i) => {
+    yield* this.#context.meter.forEach(links.length, HEAVY_STEP_COST, (i) => {
       const { from, to, kind } = links[i] as CycleEdge;
       if (kind === READ_WRITE) this.#antiDependencies.set(from, to);
     });

@@ -30,7 +30,7 @@ export class IsolationFindings {
    *
    * @param describe - called only for the first anomaly of a name, or for a more severe one
    */
-  count(name: string, levels: readonly Level[], describe: () => AnomalyEvidence): void {
+  countAnomaly(name: string, levels: readonly Level[], describe: () => AnomalyEvidence): void {
     const known = this.#counted.get(name);
     const count = (known?.count ?? 0) + 1;
     if (known !== undefined && severityRank(known.example) <= severityRank({ refutes: levels })) {
@@ -48,7 +48,7 @@ export class IsolationFindings {
   }
 
   /** Records that the history satisfies a level, and therefore every level that it implies. */
-  satisfy(level: Level): void {
+  markSatisfied(level: Level): void {
     this.#satisfied.add(level);
   }
 
@@ -65,22 +65,22 @@ export class IsolationFindings {
 
   /** Returns whether the level is satisfied, or undefined if it is neither proven nor refuted. */
   verdict(level: Level): boolean | undefined {
-    if (this.all.some((anomaly) => violatesLevel(anomaly, level))) return false;
+    if (this.anomalies.some((anomaly) => violatesLevel(anomaly, level))) return false;
     return this.#satisfied.values().some((other) => includes(other, level)) || undefined;
   }
 
-  isOpen(level: Level): boolean {
+  isUndecided(level: Level): boolean {
     return this.verdict(level) === undefined;
   }
 
-  get all(): readonly Anomaly[] {
+  get anomalies(): readonly Anomaly[] {
     const counted = this.#counted.values().map(({ example, count }) => ({ ...example, count }));
     return [...counted, ...this.#added];
   }
 
   /** The best example of each anomaly name, the most severe first. */
   get examples(): readonly Anomaly[] {
-    return [...Map.groupBy(this.all, ({ name }) => name).values()]
+    return [...Map.groupBy(this.anomalies, ({ name }) => name).values()]
       .flatMap((same) => same.toSorted(compareAnomalyExamples).slice(0, 1))
       .toSorted(
         (a, b) =>

@@ -43,7 +43,7 @@ export function* buildSnapshotGraph(
     kind[length++] = edgeKind;
   };
   const committed = (node: number): number => 2 * node + Number(node < transactions);
-  yield* meter.each(count, 1, (i) => {
+  yield* meter.forEach(count, 1, (i) => {
     const type = columns.kind[i] as number;
     if ((type & kinds) === 0) return;
     const a = columns.from[i] as number;
@@ -51,7 +51,7 @@ export function* buildSnapshotGraph(
     if (type === READ_WRITE) add(2 * a, committed(b), type);
     else add(committed(a), 2 * b, type);
   });
-  yield* meter.each(transactions, 1, (i) => add(2 * i, 2 * i + 1, START_TO_COMMIT_EDGE));
+  yield* meter.forEach(transactions, 1, (i) => add(2 * i, 2 * i + 1, START_TO_COMMIT_EDGE));
   const graph = yield* buildCsrGraph(2 * size, { from: from.subarray(0, length), to, kind }, meter);
   return { ...graph, shift: 1 };
 }
@@ -62,7 +62,7 @@ export function* reverseGraph(
   meter: WorkMeter,
 ): Task<Graph> {
   const from = new Int32Array(to.length);
-  yield* meter.each(size, 2, (node) => {
+  yield* meter.forEach(size, 2, (node) => {
     const end = begin[node + 1] as number;
     for (let edge = begin[node] as number; edge < end; edge++) from[edge] = node;
   });
@@ -78,7 +78,7 @@ function* buildCsrGraph(
 ): Task<Graph> {
   const { from, to: targets, kind: types } = edges;
   const begin = new Int32Array(size + 2);
-  yield* meter.each(from.length, 1, (i) => {
+  yield* meter.forEach(from.length, 1, (i) => {
     if (kinds !== undefined && ((types[i] as number) & kinds) === 0) return;
     const at = (from[i] as number) + 2;
     begin[at] = (begin[at] as number) + 1;
@@ -88,7 +88,7 @@ function* buildCsrGraph(
   }
   const to = new Int32Array(begin[size + 1] as number);
   const kind = new Uint8Array(to.length);
-  yield* meter.each(from.length, 1, (i) => {
+  yield* meter.forEach(from.length, 1, (i) => {
     if (kinds !== undefined && ((types[i] as number) & kinds) === 0) return;
     const at = (from[i] as number) + 1;
     const edgeIndex = begin[at] as number;
@@ -121,7 +121,7 @@ export function* findStrongComponents(
     path[++depth] = node;
   };
   // Each iteration follows one edge or leaves one node.
-  yield* meter.each(size + to.length, 1, () => {
+  yield* meter.forEach(size + to.length, 1, () => {
     if (depth < 0) {
       while (visited[root] !== 0) root++;
       enter(root);

@@ -27,13 +27,13 @@ export function classifyCycle(cycle: readonly Step[]): CycleClass {
 }
 
 /** Returns the mildest class of the cycles, since only one of them is certain to exist. */
-export function* mildestCycleClass(
+export function* leastSevereCycleClass(
   cycles: readonly (readonly Step[])[],
   meter: WorkMeter,
 ): Task<{ readonly name: string; readonly refutes: readonly Level[] }> {
   const classes = new Set<CycleClass>();
   const types = new Set<Step['type']>();
-  yield* meter.each(cycles.length, HEAVY_STEP_COST, (i) => {
+  yield* meter.forEach(cycles.length, HEAVY_STEP_COST, (i) => {
     const cycle = cycles[i] as readonly Step[];
     classes.add(classifyCycle(cycle));
     for (const { type } of cycle) types.add(type);

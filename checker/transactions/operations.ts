@@ -2,7 +2,7 @@ import type { TransactionHistory } from './history.ts';
 import { HEAVY_STEP_COST, type WorkMeter, type Task } from './task.ts';
 
 /** The number of operations that are visited between two reports to the meter. */
-const OPERATIONS_PER_BATCH = 64;
+const OPERATIONS_PER_YIELD_CHECK = 64;
 
 /** Visits the operations of all transactions in order. It may yield within a large transaction. */
 export function* forEachOperation(
@@ -14,7 +14,7 @@ export function* forEachOperation(
   let transaction = 0;
   let done = 0;
   const visitBatch = (): boolean => {
-    for (let left = OPERATIONS_PER_BATCH; left > 0 && transaction < size; left--) {
+    for (let left = OPERATIONS_PER_YIELD_CHECK; left > 0 && transaction < size; left--) {
       const row = (begin[transaction] as number) + done++;
       if (row < (end[transaction] as number)) visit(transaction, row);
       if (row + 1 < (end[transaction] as number)) continue;
@@ -24,7 +24,7 @@ export function* forEachOperation(
     return transaction < size;
   };
   while (visitBatch()) {
-    if (meter.spend(cost * OPERATIONS_PER_BATCH)) yield;
+    if (meter.spend(cost * OPERATIONS_PER_YIELD_CHECK)) yield;
   }
 }
 
@@ -36,5 +36,7 @@ export function forEachOperationInTxn(
   visit: (row: number) => void,
 ): Task {
   const first = begin[transaction] as number;
-  return meter.each((end[transaction] as number) - first, HEAVY_STEP_COST, (i) => visit(first + i));
+  return meter.forEach((end[transaction] as number) - first, HEAVY_STEP_COST, (i) =>
+    visit(first + i),
+  );
 }

@@ -14,8 +14,8 @@ export interface CyclePattern {
   readonly end: number;
 }
 
-const ORDERING_EDGE_MASK = WRITE_WRITE | SESSION | REAL_TIME;
-const NON_ANTI_EDGES = ORDERING_EDGE_MASK | WRITE_READ;
+const WW_OR_TIME_EDGES = WRITE_WRITE | SESSION | REAL_TIME;
+const WW_WR_OR_TIME_EDGES = WW_OR_TIME_EDGES | WRITE_READ;
 
 /** Builds the automaton for the edge kinds `kinds` in order, followed by any number of `more`. */
 function edgeSequenceAutomaton(
@@ -27,10 +27,10 @@ function edgeSequenceAutomaton(
 }
 
 export const CYCLE_PATTERNS: readonly CyclePattern[] = [
-  { name: 'G0', ...edgeSequenceAutomaton([WRITE_WRITE], ORDERING_EDGE_MASK) },
-  { name: 'G1c', ...edgeSequenceAutomaton([WRITE_READ], NON_ANTI_EDGES) },
+  { name: 'G0', ...edgeSequenceAutomaton([WRITE_WRITE], WW_OR_TIME_EDGES) },
+  { name: 'G1c', ...edgeSequenceAutomaton([WRITE_READ], WW_WR_OR_TIME_EDGES) },
   { name: 'G-single', knownAs: 'read skew', ...edgeSequenceAutomaton([READ_WRITE, WRITE_READ]) },
-  { name: 'G-single', ...edgeSequenceAutomaton([READ_WRITE], NON_ANTI_EDGES) },
+  { name: 'G-single', ...edgeSequenceAutomaton([READ_WRITE], WW_WR_OR_TIME_EDGES) },
   {
     name: 'G-nonadjacent',
     knownAs: 'long fork',
@@ -40,14 +40,14 @@ export const CYCLE_PATTERNS: readonly CyclePattern[] = [
     name: 'G-nonadjacent',
     moves: [
       [[READ_WRITE, 1]],
-      [[NON_ANTI_EDGES, 2]],
+      [[WW_WR_OR_TIME_EDGES, 2]],
       [
-        [NON_ANTI_EDGES, 2],
+        [WW_WR_OR_TIME_EDGES, 2],
         [READ_WRITE, 3],
       ],
-      [[NON_ANTI_EDGES, 4]],
+      [[WW_WR_OR_TIME_EDGES, 4]],
       [
-        [NON_ANTI_EDGES, 4],
+        [WW_WR_OR_TIME_EDGES, 4],
         [READ_WRITE, 3],
       ],
     ],
@@ -56,7 +56,7 @@ export const CYCLE_PATTERNS: readonly CyclePattern[] = [
   { name: 'G2-item', knownAs: 'write skew', ...edgeSequenceAutomaton([READ_WRITE, READ_WRITE]) },
   {
     name: 'G2-item',
-    ...edgeSequenceAutomaton([READ_WRITE, READ_WRITE], NON_ANTI_EDGES | READ_WRITE),
+    ...edgeSequenceAutomaton([READ_WRITE, READ_WRITE], WW_WR_OR_TIME_EDGES | READ_WRITE),
   },
 ];
 
@@ -67,7 +67,7 @@ const [EDGES_PER_SUSPECT, NEARBY_EDGES_MAX] = [1000, 5_000_000];
 /** The edge limit of the second round, which follows all paths from the start nodes. */
 const SECOND_ROUND_EDGES_MAX = 100_000;
 /** Limits all work of a round, including edges that leave the component and rejected cycles. */
-const ROUND_STEPS_MAX = 100_000_000;
+const SEARCH_ROUND_STEPS_MAX = 100_000_000;
 
 export interface PatternQuery {
   readonly pattern: CyclePattern;
@@ -116,7 +116,7 @@ export class CyclePatternSearch {
     for (const { starts, pathsMax, edgesMax } of rounds) {
       const seenFrom = new Int32Array(this.#graph.size * pattern.moves.length).fill(-1);
       if (this.#meter.spend(seenFrom.length)) yield;
-      const stepsMax = this.#meter.steps + ROUND_STEPS_MAX;
+      const stepsMax = this.#meter.steps + SEARCH_ROUND_STEPS_MAX;
       const round = { ...query, pathsMax, edgesMax, stepsMax, seenFrom };
       this.#edgesExamined = 0;
       for (let i = 0; i < starts && !this.#isRoundBudgetSpent(round); i++) {

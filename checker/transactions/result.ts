@@ -107,7 +107,7 @@ export function* decideIsolation(
   onDecided?.();
   // The replay only guards against checker bugs, so the anomalies stand if the budget cuts it
   // short.
-  if (isVerified) yield* budget.run(verifyAnomalyCycles(history, verdict.anomalies));
+  if (isVerified) yield* budget.runTask(verifyAnomalyCycles(history, verdict.anomalies));
   const { unknownReasons } = verdict;
   const levels = Object.fromEntries(
     LEVELS.map((level) => [level, verdict.levels[level] ?? 'unknown']),

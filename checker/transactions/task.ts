@@ -2,7 +2,7 @@
 export type Task<T = void> = Generator<void, T, void>;
 
 /** A step is roughly one visit of an edge: 10 to 100 ns, depending on the processor cache. */
-const STEPS_PER_SLICE = 250_000;
+const WORK_STEPS_PER_YIELD = 250_000;
 /** The cost in steps of a loop iteration that allocates objects or uses hash tables. */
 export const HEAVY_STEP_COST = 8;
 /** The length of the runs that the built-in sort handles without yielding. */
@@ -11,18 +11,18 @@ const SORT_RUN_LENGTH = 1 << 14;
 /** Counts the steps of a task and divides them into slices. The task yields after each slice. */
 export class WorkMeter {
   steps = 0;
-  #sliceEnd = STEPS_PER_SLICE;
+  #sliceEnd = WORK_STEPS_PER_YIELD;
 
   /** Adds to the step count. Returns true if a slice has ended, and the caller must then yield. */
   spend(steps: number): boolean {
     this.steps += steps;
     if (this.steps < this.#sliceEnd) return false;
-    this.#sliceEnd = this.steps + STEPS_PER_SLICE;
+    this.#sliceEnd = this.steps + WORK_STEPS_PER_YIELD;
     return true;
   }
 
   /** Visits the indexes below `count`. Each visit costs `cost` steps, plus any that it adds itself. */
-  *each(count: number, cost: number, visit: (index: number) => void): Task {
+  *forEach(count: number, cost: number, visit: (index: number) => void): Task {
     for (let index = 0; index < count;) {
       index = this.#visitSlice(index, count, cost, visit);
       if (this.spend(0)) yield;
@@ -32,7 +32,7 @@ export class WorkMeter {
   /** Sorts with a stable merge sort that yields regularly. */
   *sort<T>(items: readonly T[], compare: (a: T, b: T) => number): Task<T[]> {
     const runs: T[][] = [];
-    yield* this.each(Math.ceil(items.length / SORT_RUN_LENGTH), 0, (i) => {
+    yield* this.forEach(Math.ceil(items.length / SORT_RUN_LENGTH), 0, (i) => {
       const run = items.slice(i * SORT_RUN_LENGTH, (i + 1) * SORT_RUN_LENGTH).sort(compare);
       this.steps += HEAVY_STEP_COST * run.length;
       runs.push(run);
@@ -42,7 +42,7 @@ export class WorkMeter {
         const [left = [], right = []] = runs.slice(i, i + 2);
         const merged: T[] = [];
         let [l, r] = [0, 0];
-        yield* this.each(left.length + right.length, 2, () => {
+        yield* this.forEach(left.length + right.length, 2, () => {
           const isLeft =
             r === right.length || (l < left.length && compare(left[l] as T, right[r] as T) <= 0);
           merged.push((isLeft ? left[l++] : right[r++]) as T);

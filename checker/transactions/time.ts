@@ -3,21 +3,21 @@ import { NEVER_COMPLETED, NO_PROCESS, type TransactionHistory } from './history.
 import type { WorkMeter, Task } from './task.ts';
 
 /** Adds the session edges, and the real-time edges if the history records real time. */
-export function* addTimeOrder(
+export function* addTimeOrderEdges(
   history: TransactionHistory,
   happened: Uint8Array,
   edges: DependencyEdges,
   meter: WorkMeter,
 ): Task {
   yield* addSessionEdges(history, happened, edges, meter);
-  if (history.lacksRealTime !== true) yield* addRealTime(history, happened, edges, meter);
+  if (history.lacksRealTime !== true) yield* addRealTimeEdges(history, happened, edges, meter);
 }
 
 /**
  * Adds the real-time edges. Each point at which transactions start after others have ended becomes
  * a junction, which keeps the number of edges linear.
  */
-function* addRealTime(
+function* addRealTimeEdges(
   { size, events, invoke, complete }: TransactionHistory,
   happened: Uint8Array,
   edges: DependencyEdges,
@@ -31,13 +31,13 @@ function* addRealTime(
   let junction = -1;
   let isPassed = true;
   let at = 0;
-  yield* meter.each(size, 3, (i) => {
+  yield* meter.forEach(size, 3, (i) => {
     if (happened[i] === 0) return;
     for (; at < (invoke[i] as number); at++) {
       const before = ended[at] as number;
       if (before < 0) continue;
       if (isPassed) {
-        const next = edges.junction();
+        const next = edges.addJunction();
         if (junction >= 0) edges.add(junction, next, REAL_TIME);
         junction = next;
         isPassed = false;
@@ -58,7 +58,7 @@ function* addSessionEdges(
   meter: WorkMeter,
 ): Task {
   const last = new Map<number, number>();
-  yield* meter.each(size, 3, (i) => {
+  yield* meter.forEach(size, 3, (i) => {
     const session = process[i] as number;
     if (happened[i] === 0 || session === NO_PROCESS) return;
     const before = last.get(session);

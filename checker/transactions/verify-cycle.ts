@@ -99,7 +99,7 @@ export class CycleVerifier {
     for (const transaction of [from, to]) {
       if (outcome[transaction] === COMMITTED) continue;
       // A crashed transaction committed if one of its writes was read.
-      this.#seenCrashed ??= yield* this.#findSeenCrashed();
+      this.#seenCrashed ??= yield* this.#findObservedCrashedTxns();
       if (!this.#seenCrashed.has(transaction)) return false;
     }
     const isBefore = (complete[from] as number) < (invoke[to] as number);
@@ -111,10 +111,12 @@ export class CycleVerifier {
     if (step.type !== 'read-write' && this.#findWrite(from, step.key, step.before) < 0)
       return false;
     if (step.type !== 'write-read' && this.#findWrite(to, step.key, step.after) < 0) return false;
-    return yield* hasRegisters ? this.#supportsOnRegister(step) : this.#supportsOnList(step);
+    return yield* hasRegisters
+      ? this.#registerReadsSupportEdge(step)
+      : this.#listReadsSupportEdge(step);
   }
 
-  *#supportsOnRegister(step: DataDependencyEdge): Task<boolean | 'if-ordered'> {
+  *#registerReadsSupportEdge(step: DataDependencyEdge): Task<boolean | 'if-ordered'> {
     const { from, to, key, before } = step;
     const findRead = (transaction: number): number | undefined =>
       this.#findReadRows(transaction, key).find((row) => valueAt(this.#history, row) === before);
@@ -137,7 +139,7 @@ export class CycleVerifier {
     return this.#unknownKeyWriters.get(key)?.has(value) !== true;
   }
 
-  *#supportsOnList(step: DataDependencyEdge): Task<boolean | 'if-ordered'> {
+  *#listReadsSupportEdge(step: DataDependencyEdge): Task<boolean | 'if-ordered'> {
     const { detail, version } = this.#history;
     if (step.type === 'write-write') {
       // Lists only grow, so a read must contain the first append without the second before it.
@@ -163,7 +165,7 @@ export class CycleVerifier {
   *#groupVersionsByKey(): Task<ReadonlyMap<number, readonly number[]>> {
     const { versions } = this.#history;
     const byKey = new Map<number, number[]>();
-    yield* this.#meter.each(versions.length, HEAVY_STEP_COST, (number) => {
+    yield* this.#meter.forEach(versions.length, HEAVY_STEP_COST, (number) => {
       const key = versions[number]?.key as number;
       if (byKey.get(key)?.push(number) === undefined) byKey.set(key, [number]);
     });
@@ -176,7 +178,7 @@ export class CycleVerifier {
     if (known !== undefined) return known;
     const values = this.#history.versions[number]?.values ?? [];
     const indexes = new Map<number, number>();
-    yield* this.#meter.each(values.length, HEAVY_STEP_COST, (at) => {
+    yield* this.#meter.forEach(values.length, HEAVY_STEP_COST, (at) => {
       if (!indexes.has(values[at] as number)) indexes.set(values[at] as number, at);
     });
     this.#indexes.set(number, indexes);
@@ -198,7 +200,7 @@ export class CycleVerifier {
     return writers;
   }
 
-  *#findSeenCrashed(): Task<ReadonlySet<number>> {
+  *#findObservedCrashedTxns(): Task<ReadonlySet<number>> {
     const { outcome, versions } = this.#history;
     const writers = yield* this.#findWriters((transaction) => outcome[transaction] === CRASHED);
     const seen = new Set<number>();

@@ -5,7 +5,7 @@ interface GrowableVersion extends ListVersion {
 }
 
 /** The maximum number of a key's incompatible versions that a new read is compared with. */
-const COMPARED_VERSIONS_MAX = 8;
+const PREFIX_COMPARISONS_MAX = 8;
 
 /** Stores the list versions that were read. A prefix of another version shares its memory. */
 export class VersionStore {
@@ -16,7 +16,7 @@ export class VersionStore {
   /** Returns the number of a version that starts with the `length` elements from index `begin`. */
   intern(key: number, elements: readonly number[], begin: number, length: number): number {
     const known = (this.#ofKey[key] ??= []);
-    for (let i = 0; i < known.length && i < COMPARED_VERSIONS_MAX; i++) {
+    for (let i = 0; i < known.length && i < PREFIX_COMPARISONS_MAX; i++) {
       const number = known[i] as number;
       const { values } = this.all[number] as GrowableVersion;
       const common = Math.min(length, values.length);

@@ -70,7 +70,7 @@ export class WriteIndex {
       index.rows[at] = row;
       next[written] = at + 1;
     });
-    return error ?? (yield* index.#findRewrittenInitial()) ?? index;
+    return error ?? (yield* index.#findWriteOfInitialValue()) ?? index;
   }
 
   /** Returns the row that wrote a value to a key, or -1. */
@@ -95,7 +95,7 @@ export class WriteIndex {
   }
 
   /** Finds a write of an initial value that some read returned. */
-  *#findRewrittenInitial(): Task<RepeatedValueError | undefined> {
+  *#findWriteOfInitialValue(): Task<RepeatedValueError | undefined> {
     const { initial = [], versions } = this.#history;
     const rewrites = new Set<number>();
     for (const [key, state] of initial) {

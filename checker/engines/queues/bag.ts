@@ -15,8 +15,8 @@ import { unknownDecision } from '../wgl/slots.ts';
  *
  * Suppose first that no take (dequeue) found the queue empty. Then the history is linearizable iff
  * every taken value was put (enqueued) exactly once, by an operation invoked before the take
- * returned. `pairPutsWithTakes` checks that. A legal order linearizes each operation at its tightened
- * invocation, with the put of a value before its take if the two coincide.
+ * returned. `pairPutsWithTakes` checks that. A legal order linearizes each operation at its
+ * tightened invocation, with the put of a value before its take if the two coincide.
  *
  * A take that found the queue empty only needs a point at which the queue can be empty: see
  * `empties.ts`. Crashed takes only have to remove the values that would be present at such points:

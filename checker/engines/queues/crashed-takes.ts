@@ -3,7 +3,7 @@ import { NEVER } from '../../history/table.ts';
 import type { NotLinearizable } from '../decision.ts';
 import {
   buildEmptyTakeConflict,
-  countCertainlyPresent,
+  countValuesCertainlyPresent,
   linearizeEmptyTakes,
   type EmptyTakePoints,
 } from './empties.ts';
@@ -82,7 +82,7 @@ function countSpareCrashedTakes(pairs: ValuePairs, need: Int32Array): Int32Array
  * @param need - the rank before which each value must be gone. Values with a completed take are
  *   ignored.
  */
-export function findFirstShortage(pairs: ValuePairs, need: Int32Array): number {
+export function findCrashedTakeShortage(pairs: ValuePairs, need: Int32Array): number {
   return countSpareCrashedTakes(pairs, need).findIndex((slack) => slack < 0);
 }
 
@@ -97,7 +97,7 @@ export function resolveEmptyTakes(
   pairs: ValuePairs,
   refutation: BestRefutation,
 ): EmptyTakePoints | NotLinearizable {
-  const counts = countCertainlyPresent(pairs);
+  const counts = countValuesCertainlyPresent(pairs);
   const certain = linearizeEmptyTakes(pairs, counts);
   if (typeof certain === 'number') {
     const { byRank, rows } = buildEmptyTakeConflict(pairs, certain);

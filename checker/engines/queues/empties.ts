@@ -39,7 +39,7 @@ import type { ValuePairs } from './pairs.ts';
  * Counts the values that are certainly in the container at each point. A value that no completed
  * take returned is not counted if a crashed take may have removed it.
  */
-export function countCertainlyPresent(pairs: ValuePairs): Int32Array {
+export function countValuesCertainlyPresent(pairs: ValuePairs): Int32Array {
   const { putReturn, takeInvoke, takeRow, crashedTakes } = pairs;
   const points = pairs.table.events.length;
   const counts = new Int32Array(points);
@@ -127,7 +127,7 @@ export function buildEmptyTakeConflict(
   const rows = new Set([row]);
   let byRank = end;
   let needsAllTakes = false;
-  const lasting = findLongestPresent(pairs, end);
+  const lasting = findLongestPresentValues(pairs, end);
   let point = table.invoke[row] as number;
   while (point < end) {
     let value = lasting.taken[point] as number;
@@ -165,7 +165,7 @@ export function completedTakesBefore(pairs: ValuePairs, rank: number): readonly 
  * value taken last among the taken values whose put has returned. `untaken` is the value whose put
  * returned first among those never taken.
  */
-function findLongestPresent(
+function findLongestPresentValues(
   pairs: ValuePairs,
   end: number,
 ): { readonly taken: Int32Array; readonly untaken: number } {

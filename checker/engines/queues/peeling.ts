@@ -50,7 +50,7 @@ export interface ValueRemovalResult {
 }
 
 /** The number of values to remove between two yields. */
-const VALUES_PER_SLICE = 4_096;
+const VALUES_PER_YIELD = 4_096;
 
 /**
  * Removes values from a stack history one by one, as long as no other value blocks their put and
@@ -73,12 +73,12 @@ export function* removeUnblockedValues(
   const takePoint = new Int32Array(pairs.size);
   const values = new Int32Array(chosen.length);
   let peeled = 0;
-  let pause = VALUES_PER_SLICE;
+  let pause = VALUES_PER_YIELD;
   while (cover.minimum === 0) {
     const point = cover.indexOfMinimum();
     cover.remove(point);
     for (;;) {
-      const begin = spans.takeCovering(point);
+      const begin = spans.removeIntervalCovering(point);
       if (begin === NONE) break;
       const value = valueAt[begin] as number;
       const isPut = (events.putReturn[value] as number) > begin;
@@ -90,7 +90,7 @@ export function* removeUnblockedValues(
       cover.add(events.putReturn[value] as number, events.takeInvoke[value] as number, -1);
     }
     if (peeled >= pause) {
-      pause = peeled + VALUES_PER_SLICE;
+      pause = peeled + VALUES_PER_YIELD;
       yield 'running';
     }
   }
@@ -99,11 +99,11 @@ export function* removeUnblockedValues(
 }
 
 /** The events of the chosen values, renumbered. Point i lies right after event i. */
-interface RenumberedEvents {
+interface SelectedValueEvents {
   /** The rank of each event in the whole history. */
   readonly rankOf: Int32Array;
   readonly valueAt: Int32Array;
-  /** For an invocation: the index of its completion, or the event count if it has none. Otherwise 0. */
+  /** For an invocation: the index of its completion, or else the event count. Otherwise 0. */
   readonly endOf: Int32Array;
   /** The number of values that are certainly on the stack at each point. */
   readonly inside: Int32Array;
@@ -112,7 +112,7 @@ interface RenumberedEvents {
   readonly takeInvoke: Int32Array;
 }
 
-function renumberEvents(pairs: ValuePairs, chosen: Int32Array): RenumberedEvents {
+function renumberEvents(pairs: ValuePairs, chosen: Int32Array): SelectedValueEvents {
   const { putInvoke, putReturn, takeInvoke, takeReturn, table } = pairs;
   const ranks = table.events.length;
   const owner = new Int32Array(ranks).fill(NONE);

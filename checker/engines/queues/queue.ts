@@ -1,7 +1,7 @@
 import { assert } from '../../assert.ts';
 import { NEVER } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
-import { assignCrashedTakes, findFirstShortage, resolveEmptyTakes } from './crashed-takes.ts';
+import { assignCrashedTakes, findCrashedTakeShortage, resolveEmptyTakes } from './crashed-takes.ts';
 import type { Decision, Engine } from '../decision.ts';
 import { completedTakesBefore, type EmptyTakePoints } from './empties.ts';
 import { NONE } from '../numbering.ts';
@@ -56,8 +56,8 @@ function* decideQueueHistory(pairs: ValuePairs, budget: Budget): Generator<Slice
   yield 'running';
   const refutation = new BestRefutation();
   findFifoViolation(pairs, need, refutation);
-  const shortage = findFirstShortage(pairs, need);
-  if (shortage !== NONE) reportTakeShortage(pairs, need, shortage, refutation);
+  const shortage = findCrashedTakeShortage(pairs, need);
+  if (shortage !== NONE) reportCrashedTakeShortage(pairs, need, shortage, refutation);
   const placed = resolveEmptyTakes(pairs, refutation);
   if ('type' in placed) return placed;
   const isInTime = assignCrashedTakes(pairs, need, placed.rowAt);
@@ -107,7 +107,7 @@ function findFifoViolation(pairs: ValuePairs, need: Int32Array, refutation: Best
  * Reports that more values were overtaken and never returned than crashed takes can have removed.
  * The conflict includes all completed takes invoked earlier, because each returned another value.
  */
-function reportTakeShortage(
+function reportCrashedTakeShortage(
   pairs: ValuePairs,
   need: Int32Array,
   shortage: number,

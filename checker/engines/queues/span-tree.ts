@@ -12,7 +12,7 @@ export class IntervalTree {
   /** @param ends - the end of the interval that begins at each point, or 0 if there is none */
   constructor(ends: Int32Array) {
     let leaves = 2;
-    // With more leaves than points, the loop in `takeCovering` never starts past the last leaf.
+    // With more leaves than points, `removeIntervalCovering` never starts past the last leaf.
     while (leaves <= ends.length) leaves *= 2;
     this.#leaves = leaves;
     this.#latest = new Int32Array(2 * leaves);
@@ -21,7 +21,7 @@ export class IntervalTree {
   }
 
   /** Removes an interval that covers the point. Returns its start, or -1 if there is none. */
-  takeCovering(point: number): number {
+  removeIntervalCovering(point: number): number {
     const latest = this.#latest;
     // Visit the subtrees that together make up the leaves from 0 to the point.
     for (let node = point + 1 + this.#leaves; node > 1; node >>>= 1) {

@@ -3,7 +3,7 @@ import { NEVER } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import {
   assignCrashedTakes,
-  findFirstShortage,
+  findCrashedTakeShortage,
   resolveEmptyTakes,
   unassignCrashedTakes,
 } from './crashed-takes.ts';
@@ -19,7 +19,7 @@ import {
   refutationFromConflict,
   sortUniqueRows,
   unknownDecision,
-  yieldDecision,
+  decisionAsGenerator,
 } from '../wgl/slots.ts';
 
 /*
@@ -55,7 +55,7 @@ export const stackEngine: Engine = {
     if (model.structure !== 'stack') return undefined;
     const pairs = pairPutsWithTakes(table, 'push', 'pop');
     if (pairs === undefined) return undefined;
-    if ('type' in pairs) return () => yieldDecision(pairs);
+    if ('type' in pairs) return () => decisionAsGenerator(pairs);
     if (pairs.crashedTakes.length > 0) return (budget) => decideWithCrashedPops(pairs, budget);
     return (budget) => decideStackHistory(pairs, budget);
   },
@@ -102,7 +102,7 @@ function* decideWithCrashedPops(pairs: ValuePairs, budget: Budget): Generator<Sl
 /** Decides a history whose completed pops have a legal order on their own. */
 function* assignCrashedPops(pairs: ValuePairs): Generator<Slice, Decision> {
   const need = computePopDeadlines(pairs);
-  if (findFirstShortage(pairs, need) !== NONE) {
+  if (findCrashedTakeShortage(pairs, need) !== NONE) {
     return { type: 'not-linearizable', byRank: undefined, conflict: undefined };
   }
   const empty = resolveEmptyTakes(pairs, new BestRefutation());

@@ -74,7 +74,7 @@ test('the search cache reports a hit only if an equal or dominating configuratio
           expect([isDominated, isDominated && bytesMax === Infinity]).toContain(!isNew);
           added.push([position, stepKey, stepConstraints, stepUsed]);
         }
-        seen.forgotten += memo.evicted;
+        seen.forgotten += memo.evictedCount;
         expect(memo.bytes).toBeLessThanOrEqual(Math.max(bytesMax, 2_000));
       },
     ),

@@ -56,7 +56,7 @@ export class ConfigurationCache {
   }
 
   /** The number of entries evicted to save memory. */
-  get evicted(): number {
+  get evictedCount(): number {
     return this.#evicted;
   }
 

@@ -203,11 +203,9 @@ function* compileOverwriteModel(
     const required = stateOf(overwrites.requires[row] as number) + 1;
     const forbidden = stateOf(overwrites.forbids[row] as number) + 1;
     const condition =
-      forbidden === 0
-        ? required
-        : width + internOperationClass(conditions, required * width + forbidden);
+      forbidden === 0 ? required : width + internClassKey(conditions, required * width + forbidden);
     const produced = stateOf(overwrites.produces[row] as number) + 1;
-    return internOperationClass(classNumbers, condition * width + produced);
+    return internClassKey(classNumbers, condition * width + produced);
   });
   const { rows } = numbered;
   const requires = new Int32Array(size);
@@ -261,7 +259,7 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
   }
   const classNumbers = new Map<string, number>();
   const numbered = yield* numberOperations(table, completed, crashed, (row) =>
-    internOperationClass(classNumbers, model.effectKey(cursor.at(row))),
+    internClassKey(classNumbers, model.effectKey(cursor.at(row))),
   );
   const { rows, classOf } = numbered;
   const operations: Operation[] = [];
@@ -282,14 +280,14 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
     ...numbered,
     isReadOnly: Uint8Array.from(rows, (row) => isReadOnly[row] as number),
     classes: classNumbers.size,
-    initial: states.number(fold(model.initial)),
+    initial: states.intern(fold(model.initial)),
     transition: (from, operation) => {
       const operationClass = classOf[operation] as number;
       const seen = known.get(from, operationClass);
       if (seen !== undefined) return seen;
       bytesVisited += states.bytesOf(from);
-      const step = model.step(states.value(from), cursor.at(rows[operation] as number));
-      const next = step === REJECTED ? NONE : states.number(fold(step));
+      const step = model.step(states.stateOf(from), cursor.at(rows[operation] as number));
+      const next = step === REJECTED ? NONE : states.intern(fold(step));
       known.set(from, operationClass, next);
       return next;
     },
@@ -307,7 +305,7 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
         states = new StateInterner();
         known.clear();
         for (let i = 0; i < live.length; i++) {
-          live[i] = states.number(old.value(live[i] as number));
+          live[i] = states.intern(old.stateOf(live[i] as number));
         }
       },
     },
@@ -319,7 +317,7 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
  * would not finish in time anyway.
  */
 const COMMUTATIVITY_PAIRS_MAX = 4_000_000;
-const PAIRS_PER_SLICE = 50_000;
+const COMMUTATIVITY_PAIRS_PER_YIELD = 50_000;
 
 function* findCommutingOperations(
   { size, completed, classOf, invoke, return: returns }: NumberedOperations,
@@ -342,7 +340,7 @@ function* findCommutingOperations(
   );
   let open: number[] = [];
   let pairs = 0;
-  let sliceEnd = PAIRS_PER_SLICE;
+  let sliceEnd = COMMUTATIVITY_PAIRS_PER_YIELD;
   for (const operation of order) {
     const begin = invoke[operation] as number;
     open = open.filter((other) => (returns[other] as number) > begin);
@@ -355,7 +353,7 @@ function* findCommutingOperations(
     }
     open.push(operation);
     if (pairs < sliceEnd) continue;
-    sliceEnd = pairs + PAIRS_PER_SLICE;
+    sliceEnd = pairs + COMMUTATIVITY_PAIRS_PER_YIELD;
     yield 'running';
   }
   return commutesWithConcurrent;
@@ -371,7 +369,7 @@ export function rowsCompletedBefore(table: Table, end: number): Int32Array {
   return rows.subarray(0, next);
 }
 
-function internOperationClass<T>(numbers: Map<T, number>, text: T): number {
+function internClassKey<T>(numbers: Map<T, number>, text: T): number {
   const known = numbers.get(text);
   if (known !== undefined) return known;
   numbers.set(text, numbers.size);

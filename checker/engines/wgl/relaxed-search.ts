@@ -48,7 +48,7 @@ export class RelaxedSearch {
   }
 
   /** The number of searches started, each with a different way of counting crashed operations. */
-  get rounds(): number {
+  get searchCount(): number {
     return this.#rounds;
   }
 

@@ -6,7 +6,11 @@ import { kv } from '../../models/kv.ts';
 import type { Model } from '../../models/model.ts';
 import type { Operation } from '../../history/history.ts';
 import { Table } from '../../history/table.ts';
-import { largeHistoryArbitrary, modelNamed, forgetOtherOutcomes } from '../../testing/agreement.ts';
+import {
+  largeHistoryArbitrary,
+  modelNamed,
+  weakenOtherOperations,
+} from '../../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { mulberry32 } from '../../testing/generate.ts';
 import { scaleRuns } from '../../testing/runs.ts';
@@ -88,7 +92,7 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
         const result = search.advance(STEPS_MAX);
         if (result === undefined) return;
         seen[expected ? 'valid' : 'invalid']++;
-        if (search.evicted > 0) seen.forgotten++;
+        if (search.evictedCount > 0) seen.forgotten++;
         expect(result.type).toBe(expected ? 'linearizable' : 'not-linearizable');
         if (result.type !== 'linearizable') return;
         const witness = operationsToRows(problem, result.order).map((row) => table.id(row));
@@ -110,7 +114,7 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
         const problem = compileSearchProblem(table, model);
         const search = new WglSearch(problem);
         if (search.advance(steps)?.type === 'linearizable') return;
-        const { deepest } = search;
+        const deepest = search.deepestProgress;
         if (deepest === undefined) return;
         cut++;
         const rank = problem.return[deepest.blocked] as number;
@@ -181,8 +185,8 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
             let result = search.advance(1_000);
             while (result === undefined) result = search.advance(1_000);
             seen[expected ? 'valid' : 'invalid']++;
-            if (search.rounds > 1) seen.refined++;
-            if (search.rounds > 3) seen.alone++;
+            if (search.searchCount > 1) seen.refined++;
+            if (search.searchCount > 3) seen.alone++;
             expect(result.type).toBe(expected ? 'linearizable' : 'not-linearizable');
             if (result.type !== 'linearizable') return;
             const witness = operationsToRows(problem, result.order).map((row) => table.id(row));
@@ -217,7 +221,7 @@ test('the search reports a read of a never-written value as a single-operation c
         conflict: [at],
         byRank: table.return[at],
       });
-      const rest = forgetOtherOutcomes(table, model, (row) => row === at);
+      const rest = weakenOtherOperations(table, model, (row) => row === at);
       expect(isLinearizableByBruteForce(rest, 'cas-register')).toBe(false);
       refuted++;
     }),

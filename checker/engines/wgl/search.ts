@@ -18,13 +18,13 @@ export const wglEngine: Engine = {
  * The search decides most linearizable histories within this many steps, since those rarely need
  * backtracking. Counting steps instead of time makes the strategy independent of the machine.
  */
-const EXPECTED_STEPS_BASE = 10_000;
-const EXPECTED_STEPS_PER_OPERATION = 2;
+const EXACT_SEARCH_STEPS_BASE = 10_000;
+const EXACT_SEARCH_STEPS_PER_OPERATION = 2;
 
 /** The number of steps between two budget checks: a few milliseconds of work. */
-const STEPS_PER_SLICE = 2_000;
+const STEPS_PER_BUDGET_CHECK = 2_000;
 /** The number of steps between two budget checks if the model must compute each state. */
-const STEPS_PER_SLICE_WITH_MODEL = 1_000;
+const MODEL_STEPS_PER_BUDGET_CHECK = 1_000;
 
 /**
  * Runs the search. If it does not finish quickly and there are crashed operations, a second search
@@ -41,8 +41,8 @@ export function* decideBySearch(
   const isCounting = problem.values !== undefined && problem.crashedRuns.length > 0;
   const share = isCounting ? budget.memoryBytesMax / 2 : budget.memoryBytesMax;
   const search = new WglSearch(problem, { memoryBytesMax: share });
-  const steps = problem.space === undefined ? STEPS_PER_SLICE : STEPS_PER_SLICE_WITH_MODEL;
-  const relaxAfterSteps = EXPECTED_STEPS_BASE + EXPECTED_STEPS_PER_OPERATION * problem.size;
+  const steps = problem.space === undefined ? STEPS_PER_BUDGET_CHECK : MODEL_STEPS_PER_BUDGET_CHECK;
+  const relaxAfterSteps = EXACT_SEARCH_STEPS_BASE + EXACT_SEARCH_STEPS_PER_OPERATION * problem.size;
   let relaxed: RelaxedSearch | undefined;
   for (;;) {
     const result = search.advance(steps) ?? relaxed?.advance(steps);
@@ -68,10 +68,10 @@ function searchResultToDecision(
   const provenRank = provenPrefixEnd(problem, search);
   if (result.type === 'unknown') return unknownDecision(result.reason, provenRank);
   const refuted = { type: 'not-linearizable' } as const;
-  if (search.unsatisfiable !== undefined) {
+  if (search.unsatisfiableOp !== undefined) {
     // No operation produces the state that this one requires, so it refutes the history on its own.
-    const row = problem.rows[search.unsatisfiable] as number;
-    return { ...refuted, byRank: problem.return[search.unsatisfiable], conflict: [row] };
+    const row = problem.rows[search.unsatisfiableOp] as number;
+    return { ...refuted, byRank: problem.return[search.unsatisfiableOp], conflict: [row] };
   }
   // The shortest non-linearizable prefix may end after `provenRank`. The search uses the results of
   // later completions, which may rule out orders that a shorter prefix still allows.
@@ -80,6 +80,6 @@ function searchResultToDecision(
 
 /** Returns the rank up to which the search has proven the history linearizable. */
 function provenPrefixEnd(problem: SearchProblem, search: WglSearch): number {
-  const { blocked } = search;
+  const blocked = search.blockedOperation;
   return blocked === undefined ? 0 : (problem.return[blocked] as number);
 }

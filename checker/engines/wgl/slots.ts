@@ -88,7 +88,7 @@ export function lastReturnRank(table: Table, rows: readonly number[]): number {
 }
 
 /** Wraps a decision that is already known as the work of an engine. */
-export function* yieldDecision(decision: Decision): Generator<Slice, Decision> {
+export function* decisionAsGenerator(decision: Decision): Generator<Slice, Decision> {
   yield 'running';
   return decision;
 }

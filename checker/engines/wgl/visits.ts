@@ -56,7 +56,7 @@ export function findWriteShortage(
   const sinceApart = new Int32Array(count).fill(NONE);
   const visits = new Int32Array(count);
   // The new visits in completion order. They never outnumber the crashed mutations.
-  const newVisits: OpNeedingCrashedWrite[] = [];
+  const newVisits: ReadOfCrashedWrite[] = [];
   sinceMade[0] = 0;
   let invoked = 0;
   for (let rank = 0; rank < events.length; rank++) {
@@ -98,7 +98,7 @@ export function findWriteShortage(
 }
 
 /** An operation whose observed value can only be explained by one more crashed mutation. */
-interface OpNeedingCrashedWrite {
+interface ReadOfCrashedWrite {
   readonly row: number;
   readonly value: number;
   /** The ranks of two completions that prove that earlier writes of the value were overwritten. */
@@ -114,7 +114,7 @@ interface OpNeedingCrashedWrite {
 function collectConflictingOps(
   table: Table,
   produced: Int32Array,
-  visits: OpNeedingCrashedWrite[],
+  visits: ReadOfCrashedWrite[],
 ): number[] | undefined {
   const { events, invoke, return: returns, size } = table;
   const rows = new Set<number>();

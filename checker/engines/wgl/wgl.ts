@@ -147,7 +147,7 @@ export class WglSearch {
    * operations, and such a slice must end early.
    */
   #work = 0;
-  #workEnd = FIRST_STEP_WORK_MAX;
+  #workEnd = FIRST_STEP_EXAMINED_OPS_MAX;
   readonly #workPerStep: number;
   readonly #ends = new Map<number, readonly number[]>();
 
@@ -220,13 +220,13 @@ export class WglSearch {
   }
 
   /** The number of configurations evicted from the cache to save memory. */
-  get evicted(): number {
-    return this.#memo.evicted;
+  get evictedCount(): number {
+    return this.#memo.evictedCount;
   }
 
   /**
-   * Up to `FINAL_STATES_MAX` orders, each ending in a different state, of all completed operations
-   * except the last to return, which was illegal after them.
+   * Up to `REPORTED_FINAL_STATES_MAX` orders, each ending in a different state, of all completed
+   * operations except the last to return, which was illegal after them.
    */
   get ends(): Iterable<readonly number[]> {
     return this.#ends.values();
@@ -236,19 +236,20 @@ export class WglSearch {
    * The completed operation that no branch of the search got past, and a longest order before it.
    * The order contains every operation that completed earlier.
    */
-  get deepest(): { readonly blocked: number; readonly order: readonly number[] } | undefined {
+  get deepestProgress():
+    { readonly blocked: number; readonly order: readonly number[] } | undefined {
     if (this.#blocked === NONE) return undefined;
     const trail = this.#deepest.subarray(0, this.#deepestLength);
     return { blocked: this.#blocked, order: [...trailToLinearization(this.#problem, trail)] };
   }
 
-  /** The blocking operation of `deepest`, without the cost of building the order. */
-  get blocked(): number | undefined {
+  /** The blocking operation of `deepestProgress`, without the cost of building the order. */
+  get blockedOperation(): number | undefined {
     return this.#blocked === NONE ? undefined : this.#blocked;
   }
 
   /** An operation that requires a never-produced state, which refutes the history at once. */
-  get unsatisfiable(): number | undefined {
+  get unsatisfiableOp(): number | undefined {
     return this.#unsatisfiable;
   }
 
@@ -256,9 +257,9 @@ export class WglSearch {
   advance(steps: number): SearchResult | undefined {
     const { space } = this.#problem;
     const until = this.#steps + steps;
-    const bytesEnd = (space?.bytesVisited ?? 0) + steps * STATE_BYTES_PER_STEP;
+    const bytesEnd = (space?.bytesVisited ?? 0) + steps * STATE_BYTES_PER_STEP_MAX;
     this.#work = 0;
-    this.#workEnd = steps * WORK_PER_STEP;
+    this.#workEnd = steps * EXAMINED_OPS_PER_STEP_MAX;
     while (this.#result === undefined && this.#steps < until && this.#work < this.#workEnd) {
       if (space !== undefined) {
         if (space.bytesVisited > bytesEnd) break;
@@ -280,7 +281,7 @@ export class WglSearch {
       const candidate = this.#candidates[at] as number;
       const state = this.#frames[frame + FRAME_STATE_OFFSET] as number;
       if (candidate < 0) {
-        this.#deferBlindWrite(~candidate);
+        this.#omitBlindWrite(~candidate);
         this.#enterConfiguration(state, true);
       } else {
         const next = this.#problem.transition(state, candidate);
@@ -298,7 +299,7 @@ export class WglSearch {
   #enterConfiguration(state: number, isSameState = false): void {
     this.#steps++;
     this.#work += this.#workPerStep;
-    if (!isSameState) this.#onStateChange(state);
+    if (!isSameState) this.#updateOpenOpsForState(state);
     const blocked = this.#advanceToNextReturn(state);
     if (blocked === NONE) {
       const order = this.#currentOrder();
@@ -312,7 +313,7 @@ export class WglSearch {
     this.#work += this.#memo.drainWorkCount();
     if (!isNew) return;
     if (this.#unplacedCount === 1) this.#recordFinalState(state);
-    this.#recordProgress(blocked);
+    this.#recordDeepestPosition(blocked);
     const begin = this.#candidatesLength;
     if (this.#mayOmitWrites) this.#collectUsefulMutations(state, blocked);
     else this.#collectCandidates(state, blocked);
@@ -320,7 +321,7 @@ export class WglSearch {
   }
 
   /** Places the pending reads that match a new state, and marks its writes as not fresh. */
-  #onStateChange(state: number): void {
+  #updateOpenOpsForState(state: number): void {
     const { isReadOnly } = this.#problem;
     for (let word = 0; word < this.#open.length; word++) {
       let bits = this.#open[word] as number;
@@ -351,7 +352,7 @@ export class WglSearch {
         const isOpen = ((this.#open[word] as number) & bit) !== 0;
         if (
           isOpen &&
-          !(this.#mayOmitWrites && this.#settleUnobservedWrite(state, operation, word, bit))
+          !(this.#mayOmitWrites && this.#tryPlaceOrOmitWrite(state, operation, word, bit))
         ) {
           return operation;
         }
@@ -415,7 +416,7 @@ export class WglSearch {
    * placed if it writes the current state, and is otherwise omitted, because it can take effect
    * unobserved earlier. Returns false if the search must branch on the write as usual.
    */
-  #settleUnobservedWrite(state: number, operation: number, word: number, bit: number): boolean {
+  #tryPlaceOrOmitWrite(state: number, operation: number, word: number, bit: number): boolean {
     if (!this.#isBlindWrite(operation) || ((this.#fresh[word] as number) & bit) !== 0) return false;
     if (this.#isVisible[operation] !== 0) return false;
     // Many writes may return in one step, and each examines all open operations.
@@ -432,9 +433,9 @@ export class WglSearch {
         if (requires[other] === produces[operation] || forbids[other] !== NONE) return false;
       }
     }
-    if (this.#isLastProducer(state, operation)) return false;
+    if (this.#isLastWriterOfValue(state, operation)) return false;
     if (this.#isBlindWriteOf(operation, state)) this.#linearizeOperation(operation);
-    else this.#deferBlindWrite(operation);
+    else this.#omitBlindWrite(operation);
     return true;
   }
 
@@ -460,7 +461,7 @@ export class WglSearch {
     const stamp = ++this.#stamp;
     const begin = this.#candidatesLength;
     for (let word = 0; word < this.#open.length; word++) {
-      if (word > 0 && this.#runsOutOfMemory()) return;
+      if (word > 0 && this.#abortIfOutOfMemory()) return;
       let bits = this.#open[word] as number;
       while (bits !== 0) {
         const bit = bits & -bits;
@@ -484,14 +485,14 @@ export class WglSearch {
         continue;
       if (this.#isLegalInState(state, operation) && this.#isCrashedOpUseful(state, operation))
         this.#pushCandidate(operation);
-      if (run >= 32 && this.#runsOutOfMemory()) return;
+      if (run >= 32 && this.#abortIfOutOfMemory()) return;
     }
   }
 
   /** Gives up if the states far exceed the memory limit. One step may compute thousands. */
-  #runsOutOfMemory(): boolean {
+  #abortIfOutOfMemory(): boolean {
     const bytes = this.#problem.space?.bytes ?? 0;
-    if (bytes <= Math.max(this.#memoryBytesMax, STATE_BYTES_MIN_LIMIT)) return false;
+    if (bytes <= Math.max(this.#memoryBytesMax, STATE_BYTES_ALWAYS_ALLOWED)) return false;
     this.#result = { type: 'unknown', reason: 'memory' };
     return true;
   }
@@ -504,16 +505,16 @@ export class WglSearch {
     const stamp = ++this.#stamp;
     const isLeaving = this.#markRequiredStates(state, firstReturn, stamp);
     const needs = this.#stampOfNeed;
-    const hasFresh = this.#hasFresh();
+    const hasFresh = this.#hasFreshWrite();
     let begin = this.#candidatesLength;
     const produced = produces[blocked] as number;
     // Placing a write of the current state is better, because it ends the freshness of other
     // writes.
     const mayBeLeftOut =
       this.#isBlindWrite(blocked) &&
-      !this.#isFresh(blocked) &&
+      !this.#isFreshWrite(blocked) &&
       !(hasFresh && produced === state) &&
-      !this.#isLastProducer(state, blocked);
+      !this.#isLastWriterOfValue(state, blocked);
     const isLeftOutLast = mayBeLeftOut && this.#nextRequiredState(state) === produced;
     if (mayBeLeftOut && !isLeftOutLast) {
       this.#pushCandidate(~blocked);
@@ -528,7 +529,7 @@ export class WglSearch {
         if (isReadOnly[operation] === 1) continue;
         const required = requires[operation] as number;
         if (required !== NONE) {
-          if (required === state) this.#considerUnlessDead(state, operation, stamp);
+          if (required === state) this.#considerUnlessDeadEnd(state, operation, stamp);
           continue;
         }
         const next = produces[operation] as number;
@@ -536,7 +537,7 @@ export class WglSearch {
           next === state
             ? hasFresh && (needs[next] === stamp || operation === blocked)
             : needs[next] === stamp || isLeaving || operation === blocked;
-        if (isUseful) this.#considerUnlessDead(state, operation, stamp);
+        if (isUseful) this.#considerUnlessDeadEnd(state, operation, stamp);
         else this.#excludeOperationClass(classOf[operation] as number, stamp);
       }
     }
@@ -602,7 +603,7 @@ export class WglSearch {
   /** Returns the state that the next returning operations require, or NONE if it is current. */
   #nextRequiredState(state: number): number {
     const { requires } = this.#values as StateEffects;
-    const end = Math.min(this.#events.length, this.#position + LOOK_AHEAD_EVENTS);
+    const end = Math.min(this.#events.length, this.#position + LOOKAHEAD_EVENTS_MAX);
     for (let at = this.#position + 1; at < end; at++) {
       const event = this.#events[at] as number;
       if ((event & 1) === 0) continue;
@@ -641,12 +642,12 @@ export class WglSearch {
     return produces[operation] === state && requires[operation] === NONE;
   }
 
-  #isFresh(operation: number): boolean {
+  #isFreshWrite(operation: number): boolean {
     const slot = this.#slotOf[operation] as number;
     return ((this.#fresh[slot >>> 5] as number) & (1 << (slot & 31))) !== 0;
   }
 
-  #hasFresh(): boolean {
+  #hasFreshWrite(): boolean {
     for (let word = 0; word < this.#fresh.length; word++) {
       if (this.#fresh[word] !== 0) return true;
     }
@@ -666,7 +667,7 @@ export class WglSearch {
   }
 
   /** Returns true if a write must not be omitted, as the last producer of a required value. */
-  #isLastProducer(state: number, operation: number): boolean {
+  #isLastWriterOfValue(state: number, operation: number): boolean {
     const produced = (this.#values as StateEffects).produces[operation] as number;
     return produced !== state && this.#demand[produced] !== 0 && this.#supply[produced] === 1;
   }
@@ -699,7 +700,7 @@ export class WglSearch {
     return NONE;
   }
 
-  #considerUnlessDead(state: number, operation: number, stamp: number): void {
+  #considerUnlessDeadEnd(state: number, operation: number, stamp: number): void {
     if (!this.#isDeadEnd(state, operation)) this.#considerCandidate(operation, stamp);
   }
 
@@ -766,7 +767,7 @@ export class WglSearch {
   }
 
   /** Lets a pending write return without being placed. `trailToLinearization` inserts it later. */
-  #deferBlindWrite(operation: number): void {
+  #omitBlindWrite(operation: number): void {
     this.#appendToTrail(operation, ~operation);
     this.#clearOpenSlot(operation);
   }
@@ -854,7 +855,7 @@ export class WglSearch {
   }
 
   #recordFinalState(state: number): void {
-    if (this.#ends.size >= FINAL_STATES_MAX || this.#ends.has(state)) return;
+    if (this.#ends.size >= REPORTED_FINAL_STATES_MAX || this.#ends.has(state)) return;
     if (this.#position !== this.#events.length - 1) return;
     this.#ends.set(state, [...this.#currentOrder()]);
   }
@@ -863,7 +864,7 @@ export class WglSearch {
     return trailToLinearization(this.#problem, this.#trail.subarray(0, this.#trailLength));
   }
 
-  #recordProgress(blocked: number): void {
+  #recordDeepestPosition(blocked: number): void {
     const difference = this.#position - this.#blockedAt;
     if (difference < 0 || (difference === 0 && this.#trailLength <= this.#deepestLength)) return;
     this.#blocked = blocked;
@@ -907,19 +908,19 @@ function doubleCapacity(array: Int32Array): Int32Array {
 }
 
 /** A slice ends early if its steps average more work, or larger states, than these limits. */
-const WORK_PER_STEP = 500;
-const STATE_BYTES_PER_STEP = 32_000;
+const EXAMINED_OPS_PER_STEP_MAX = 500;
+const STATE_BYTES_PER_STEP_MAX = 32_000;
 /** The work limit of the first step, which runs in the constructor. */
-const FIRST_STEP_WORK_MAX = 1_000_000;
+const FIRST_STEP_EXAMINED_OPS_MAX = 1_000_000;
 /** States of up to this many bytes in total never abort a step, regardless of the memory limit. */
-const STATE_BYTES_MIN_LIMIT = 2 ** 24;
+const STATE_BYTES_ALWAYS_ALLOWED = 2 ** 24;
 const INSERTION_SORT_SIZE_MAX = 256;
 
 /** The maximum number of orders with different final states that are kept as evidence. */
-const FINAL_STATES_MAX = 8;
+const REPORTED_FINAL_STATES_MAX = 8;
 
 /** The number of events that `#nextRequiredState` scans, roughly the number of pending operations. */
-const LOOK_AHEAD_EVENTS = 24;
+const LOOKAHEAD_EVENTS_MAX = 24;
 
 // The offsets of the fields of a stack frame.
 const FRAME_POSITION_OFFSET = 0;

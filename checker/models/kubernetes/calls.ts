@@ -53,7 +53,12 @@ export const EXAMPLE_OPERATIONS: readonly Word[] = [
     ...unappliedExample('update', EXAMPLE_UPDATE, 'a conflict returns the stored object'),
     output: EXAMPLE_CONFLICT,
   },
-  exampleOperation('delete', { name: 'a', mod: 9 }, { revision: 10 }, '"mod" must match, too'),
+  exampleOperation(
+    'delete',
+    { name: 'a', mod: 9 },
+    { revision: 10 },
+    '"mod" must match the stored object',
+  ),
   exampleOperation(
     'grant',
     2,

@@ -1,5 +1,5 @@
 import { sameJson } from '../../history/json.ts';
-import type { Facts, Span } from './facts.ts';
+import type { Facts, VersionSpan } from './facts.ts';
 
 /**
  * The operations that may have changed objects. An indeterminate operation can explain a change at
@@ -11,7 +11,7 @@ export class ChangeCauseIndex {
   readonly #writes = new Map<string, Facts[]>();
   readonly #revokes: Facts[] = [];
   /** The earliest revision by which the removal of a version is known to be explained. */
-  readonly #removedBy = new Map<Span, number>();
+  readonly #removedBy = new Map<VersionSpan, number>();
 
   add(facts: Facts): void {
     if (facts.call.f === 'revoke') this.#revokes.push(facts);
@@ -22,19 +22,21 @@ export class ChangeCauseIndex {
   }
 
   /** Whether some write may have created this version. */
-  explainsVersion(span: Span): boolean {
-    return this.#markCauseUsed(this.#writes.get(span.name)?.find((one) => mayHaveMade(one, span)));
+  explainsVersion(span: VersionSpan): boolean {
+    return this.#markCauseUsed(
+      this.#writes.get(span.name)?.find((one) => mayHaveWrittenVersion(one, span)),
+    );
   }
 
   /** Whether a delete or a lease expiry may have removed an object by revision `goneAt`. */
-  explainsRemoval(present: Span, goneAt: number): boolean {
+  explainsRemoval(present: VersionSpan, goneAt: number): boolean {
     if ((this.#removedBy.get(present) ?? Infinity) <= goneAt) return true;
     const isExplained = this.#markCauseUsed(this.#findRemovingOperation(present, goneAt));
     if (isExplained) this.#removedBy.set(present, goneAt);
     return isExplained;
   }
 
-  #findRemovingOperation(present: Span, goneAt: number): Facts | undefined {
+  #findRemovingOperation(present: VersionSpan, goneAt: number): Facts | undefined {
     const isBetween = ({ revision }: Facts): boolean =>
       revision === undefined || (revision > present.to && revision <= goneAt);
     // The removed version is this one or a later one.
@@ -43,7 +45,8 @@ export class ChangeCauseIndex {
       const { mod = 0, lease, expires } = one.write ?? {};
       if (one.call.f === 'delete') return (mod === present.mod || isLater(mod)) && isBetween(one);
       if (lease === undefined) return false;
-      if (!isLater(one.revision ?? goneAt - 1) && !mayHaveMade(one, present)) return false;
+      if (!isLater(one.revision ?? goneAt - 1) && !mayHaveWrittenVersion(one, present))
+        return false;
       // A lease may expire at any time, since only the store's clock decides that.
       if (expires === true) return true;
       return this.#markCauseUsed(
@@ -59,7 +62,7 @@ export class ChangeCauseIndex {
   }
 }
 
-function mayHaveMade({ call, write, revision }: Facts, span: Span): boolean {
+function mayHaveWrittenVersion({ call, write, revision }: Facts, span: VersionSpan): boolean {
   if (write === undefined || call.f === 'delete') return false;
   const { mod: guard = 0, value = null, lease } = write;
   if ((revision ?? span.mod) !== span.mod || guard >= span.mod) return false;

@@ -9,7 +9,7 @@ import {
 } from './calls.ts';
 
 /** An inclusive range of revisions in which an object did not change. */
-export interface Span {
+export interface VersionSpan {
   readonly name: string;
   readonly from: number;
   readonly to: number;
@@ -31,7 +31,7 @@ export interface Facts<C extends Call = Call> {
   readonly revision?: number | undefined;
   /** The oldest revision that the operation observes. */
   readonly oldest: number;
-  readonly spans: readonly Span[];
+  readonly spans: readonly VersionSpan[];
   /** A write that took effect, or may have. */
   readonly write?: WriteRequest | undefined;
   readonly watch?: { readonly after: number; readonly events: readonly WatchEvent[] } | undefined;
@@ -39,7 +39,7 @@ export interface Facts<C extends Call = Call> {
 
 /** Extracts the observations of a well-formed call. */
 export function extractFacts<C extends Call>(call: C): Facts<C> {
-  const { revision, spans, write, watch } = observeCall(call);
+  const { revision, spans, write, watch } = extractResponseFacts(call);
   const oldest = spans.reduce(
     (least, { from }) => Math.min(least, from),
     watch?.after ?? revision ?? Infinity,
@@ -48,24 +48,25 @@ export function extractFacts<C extends Call>(call: C): Facts<C> {
 }
 
 /** Gives all spans the same fields in the same order, which makes comparing them faster. */
-function normalizeSpan({ name, from, to, mod, value, lease, previous, isReplaced }: Span): Span {
+function normalizeSpan(span: VersionSpan): VersionSpan {
+  const { name, from, to, mod, value, lease, previous, isReplaced } = span;
   return { name, from, to, mod, value, lease, previous, isReplaced };
 }
 
-type CallObservations = Omit<Facts, 'call' | 'oldest'>;
+type ResponseFacts = Omit<Facts, 'call' | 'oldest'>;
 
-function observeCall(call: Call): CallObservations {
+function extractResponseFacts(call: Call): ResponseFacts {
   const { f, input, output, outcome, applied } = call;
   const write = input as WriteRequest;
   if (outcome === 'info' || f === 'grant') {
     return isWrite(f) ? { spans: [], write } : { spans: [] };
   }
-  if (f === 'watch') return observeWatch(call);
+  if (f === 'watch') return extractWatchFacts(call);
   const revision = Number(fieldsOf(output)['revision']);
   if (f === 'revoke') return { revision, spans: [] };
   if (f === 'list' || !applied) {
     const objects = listOf(fieldsOf(output)['objects']) as readonly StoredObject[];
-    const spans = objects.map(({ name, mod, value, lease }): Span => {
+    const spans = objects.map(({ name, mod, value, lease }): VersionSpan => {
       return { name, mod, value, lease, from: mod, to: revision };
     });
     if (!applied && spans.length === 0) spans.push(absentObjectSpan(write.name, revision));
@@ -76,12 +77,12 @@ function observeCall(call: Call): CallObservations {
   return { revision, write, spans: spansAroundEvent(event, { from: revision - 1, to: revision }) };
 }
 
-export function absentObjectSpan(name: string, revision: number): Span {
+export function absentObjectSpan(name: string, revision: number): VersionSpan {
   return normalizeSpan({ name, mod: 0, from: revision, to: revision });
 }
 
 /** A watch proves that nothing changed between its events, but nothing about later revisions. */
-function observeWatch(call: Call): CallObservations {
+function extractWatchFacts(call: Call): ResponseFacts {
   const after = Number(fieldsOf(call.input)['after']);
   const events = call.output as readonly WatchEvent[];
   const revision = events.at(-1)?.mod;
@@ -98,8 +99,8 @@ function observeWatch(call: Call): CallObservations {
 /** Returns the spans before and after an event, which is the object's only change in the range. */
 function spansAroundEvent(
   event: WatchEvent,
-  { from, to }: Pick<Span, 'from' | 'to'>,
-): readonly Span[] {
+  { from, to }: Pick<VersionSpan, 'from' | 'to'>,
+): readonly VersionSpan[] {
   const { name, mod, value, lease, previous } = event;
   return [
     { name, mod: previous, from: previous === 0 ? from : previous, to: mod - 1, isReplaced: true },

@@ -34,7 +34,7 @@ export const kubernetes: Model = {
   malformed: validateCall,
   step(state, operation) {
     if (isNoOp(operation)) return state;
-    if (buildLedger(state).check(extractFacts(operation)) !== undefined) return REJECTED;
+    if (buildLedger(state).findViolation(extractFacts(operation)) !== undefined) return REJECTED;
     return [...serializedCallsIn(state), serializeCall(operation)].toSorted();
   },
   replay() {
@@ -43,7 +43,7 @@ export const kubernetes: Model = {
       apply(operation) {
         if (isNoOp(operation)) return true;
         const facts = extractFacts(pickCallFields(operation));
-        if (ledger.check(facts) !== undefined) return false;
+        if (ledger.findViolation(facts) !== undefined) return false;
         ledger.add(facts);
         return true;
       },
@@ -58,7 +58,7 @@ export const kubernetes: Model = {
   describeState: (state) => `revision ${latestRevisionOf(state)}`,
   explainRejection(state, operation) {
     const facts = extractFacts(operation);
-    const breach = buildLedger(state).check(facts);
+    const breach = buildLedger(state).findViolation(facts);
     if (breach === undefined) return 'the operation violates no rule of the model';
     return explainRuleViolation(breach, (who) =>
       who === facts ? 'the operation' : `an earlier ${who.call.f}`,

@@ -10,7 +10,7 @@ export class OperationLedger {
   readonly causes: ChangeCauseIndex = new ChangeCauseIndex();
 
   /** Returns the violation that appending this operation would cause, if any. */
-  check(facts: Facts): RuleViolation | undefined {
+  findViolation(facts: Facts): RuleViolation | undefined {
     const { entries, causes } = this;
     return findRuleViolation(facts, { others: entries, earlier: entries, causes });
   }

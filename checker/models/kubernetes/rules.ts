@@ -3,7 +3,7 @@ import { show } from '../register.ts';
 import { type RuleViolation, type ExplanationClause, describeSpan } from './violation.ts';
 import type { WriteRequest } from './calls.ts';
 import type { ChangeCauseIndex } from './causes.ts';
-import { absentObjectSpan, type Facts, type Span } from './facts.ts';
+import { absentObjectSpan, type Facts, type VersionSpan } from './facts.ts';
 
 /** The operations that an operation is checked against. */
 export interface RuleCheckContext {
@@ -49,7 +49,10 @@ function checkPairwiseRule(
   return undefined;
 }
 
-function violation(rule: RuleViolation['rule'], ...statements: ExplanationClause[]): RuleViolation {
+function ruleViolation(
+  rule: RuleViolation['rule'],
+  ...statements: ExplanationClause[]
+): RuleViolation {
   return { rule, statements };
 }
 
@@ -60,7 +63,7 @@ function checkWatchOrder(one: Facts): RuleViolation | undefined {
   let last = after;
   for (const { name, mod } of events) {
     const wrong = (how: string): RuleViolation =>
-      violation('ordered', [
+      ruleViolation('ordered', [
         one,
         `delivered the change of ${show(name)} in revision ${mod} ${how}`,
       ]);
@@ -78,10 +81,10 @@ function checkWatchOrder(one: Facts): RuleViolation | undefined {
 function checkSelfConsistency(one: Facts): RuleViolation | undefined {
   const { spans, call } = one;
   const early = spans.find(({ from, to }) => from > to);
-  if (early !== undefined) return violation('snapshot', describeSpan(one, early));
+  if (early !== undefined) return ruleViolation('snapshot', describeSpan(one, early));
   if (call.f !== 'list') return undefined;
   const twice = spans.find((span) => spans.find(({ name }) => name === span.name) !== span);
-  return twice && violation('snapshot', [one, `found ${show(twice.name)} twice`]);
+  return twice && ruleViolation('snapshot', [one, `found ${show(twice.name)} twice`]);
 }
 
 function checkRejectedWrite(one: Facts): RuleViolation | undefined {
@@ -90,7 +93,7 @@ function checkRejectedWrite(one: Facts): RuleViolation | undefined {
   const expected = one.spans.find((span) => span.name === name && span.mod === mod);
   if (expected === undefined) return undefined;
   const [, found] = describeSpan(one, expected);
-  return violation(
+  return ruleViolation(
     'guarded',
     [one, 'was rejected'],
     [one, `${found}, which satisfies its precondition`],
@@ -107,7 +110,7 @@ function checkFreshness(one: Facts, earlier: readonly Facts[]): RuleViolation | 
   const other = newer.find((each) => each.write !== undefined) ?? newer[0];
   if (other === undefined) return undefined;
   const did = other.write === undefined ? 'seen' : `changed ${show(other.write.name)} in`;
-  return violation(
+  return ruleViolation(
     other.revision === revision ? 'unique' : 'fresh',
     [one, `returned revision ${revision}`],
     [other, `had already ${did} revision ${other.revision}`],
@@ -127,13 +130,13 @@ function checkWatchComplete(one: Facts, other: Facts): RuleViolation | undefined
   );
   if (missed === undefined) return undefined;
   const text = `went from revision ${watch.after} to ${revision} without an event for ${show(missed.name)} in revision ${missed.from}`;
-  return violation('complete', [one, text], describeSpan(other, missed));
+  return ruleViolation('complete', [one, text], describeSpan(other, missed));
 }
 
 function checkUniqueRevision(one: Facts, other: Facts): RuleViolation | undefined {
   if (one === other || one.write === undefined || other.write === undefined) return undefined;
   if (one.revision !== other.revision) return undefined;
-  return violation(
+  return ruleViolation(
     'unique',
     [one, `was assigned revision ${one.revision}`],
     [other, 'was assigned the same revision'],
@@ -146,14 +149,14 @@ function checkRevokedLease(one: Facts, revoke: Facts): RuleViolation | undefined
   const left = one.spans.find(({ lease, to }) => lease === call.input && to >= revision);
   if (left === undefined) return undefined;
   const revoked = `had revoked that lease by revision ${revision}`;
-  return violation('revoked', describeSpan(one, left), [revoke, revoked]);
+  return ruleViolation('revoked', describeSpan(one, left), [revoke, revoked]);
 }
 
 /** Returns an operation's spans. A list also implies that the objects it omits are absent. */
 function spansWithAbsentObjects(
   { call, spans, revision }: Facts,
-  objects: readonly Span[],
-): readonly Span[] {
+  objects: readonly VersionSpan[],
+): readonly VersionSpan[] {
   if (call.f !== 'list' || revision === undefined) return spans;
   const all = [...spans];
   for (const { name } of objects) {
@@ -168,31 +171,31 @@ function checkSnapshotAgreement(one: Facts, other: Facts): RuleViolation | undef
       if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
       if (a.name !== b.name || isSameVersion(a, b)) continue;
       const rule = one.write !== undefined && other.write !== undefined ? 'guarded' : 'snapshot';
-      return violation(rule, describeSpan(one, a), describeSpan(other, b));
+      return ruleViolation(rule, describeSpan(one, a), describeSpan(other, b));
     }
   }
   return undefined;
 }
 
-function isSameVersion(a: Span, b: Span): boolean {
+function isSameVersion(a: VersionSpan, b: VersionSpan): boolean {
   if (a.mod !== b.mod) return false;
   if (a.value === undefined || b.value === undefined) return true;
   return sameJson(a.value, b.value) && a.lease === b.lease;
 }
 
 /** A write is the cause of its own result. */
-function isOwnChange({ write }: Facts, { previous }: Span): boolean {
+function isWrittenByOperation({ write }: Facts, { previous }: VersionSpan): boolean {
   return write !== undefined && previous !== undefined;
 }
 
 function checkVersionCause(one: Facts, causes: ChangeCauseIndex): RuleViolation | undefined {
   const span = one.spans.find(
-    (each) => each.mod > 0 && !isOwnChange(one, each) && !causes.explainsVersion(each),
+    (each) => each.mod > 0 && !isWrittenByOperation(one, each) && !causes.explainsVersion(each),
   );
   if (span === undefined) return undefined;
   const because = 'no write invoked by then could have created that version';
   const unexplained = { name: span.name, because };
-  return { ...violation('written', describeSpan(one, span)), unexplained };
+  return { ...ruleViolation('written', describeSpan(one, span)), unexplained };
 }
 
 function checkRemovalCause(
@@ -201,14 +204,14 @@ function checkRemovalCause(
   causes: ChangeCauseIndex,
 ): RuleViolation | undefined {
   for (const gone of spansWithAbsentObjects(other, one.spans)) {
-    if (gone.mod > 0 || isOwnChange(other, gone)) continue;
+    if (gone.mod > 0 || isWrittenByOperation(other, gone)) continue;
     for (const present of one.spans) {
       if (present.mod === 0 || present.to >= gone.from || present.name !== gone.name) continue;
       if (causes.explainsRemoval(present, gone.from)) continue;
       const because = 'no delete or lease expiry could have removed the object';
       const isOneEvent = one === other && gone.previous !== undefined;
       const before = isOneEvent ? [] : [describeSpan(one, present)];
-      const breach = violation('kept', ...before, describeSpan(other, gone));
+      const breach = ruleViolation('kept', ...before, describeSpan(other, gone));
       return { ...breach, unexplained: { name: gone.name, because } };
     }
   }

@@ -1,5 +1,5 @@
 import { show } from '../register.ts';
-import type { Facts, Span } from './facts.ts';
+import type { Facts, VersionSpan } from './facts.ts';
 
 /** The guarantees that a Kubernetes informer relies on. Every explanation ends with one of them. */
 export const RULES = {
@@ -41,7 +41,7 @@ export function explainRuleViolation(
 }
 
 /** Describes the observation that one span of an operation represents. */
-export function describeSpan(subject: Facts, span: Span): ExplanationClause {
+export function describeSpan(subject: Facts, span: VersionSpan): ExplanationClause {
   const { name, from, to, mod, value, lease, previous, isReplaced = false } = span;
   const object = show(name);
   const leased = lease === undefined ? '' : ` with lease ${show(lease)}`;

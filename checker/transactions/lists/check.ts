@@ -12,11 +12,11 @@ import { searchWriteOrder } from '../search/order-writes.ts';
 import type { WriteOrderProblem, Write } from '../search/problem.ts';
 import { buildRefutationProof } from '../search/proof.ts';
 import { HEAVY_STEP_COST, type Task } from '../task.ts';
-import { addTimeOrder } from '../time.ts';
+import { addTimeOrderEdges } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addListDependencies } from './dependencies.ts';
 import { inferAppendOrder, type AppendOrders } from './orders.ts';
-import { resolveListStep } from './steps.ts';
+import { resolveListEdge } from './steps.ts';
 
 /** Infers dependencies on lists. Reads reveal the order of all appends except the unread ones. */
 export function* inferListDependencies(
@@ -27,13 +27,13 @@ export function* inferListDependencies(
   const orders = yield* inferAppendOrder(context, writes);
   const edges = new DependencyEdges(history.size, 2 * history.key.length + 4 * history.size);
   yield* addListDependencies(context, orders, edges);
-  yield* addTimeOrder(history, orders.happened, edges, meter);
+  yield* addTimeOrderEdges(history, orders.happened, edges, meter);
   const core = yield* extractCyclicSubgraph(history, edges, meter);
   const problem = core && (yield* findUnorderedAppends(context, core, orders));
   const hasSeenCrashed = history.outcome.some(
     (recorded, i) => recorded === CRASHED && orders.happened[i] === 1,
   );
-  const findStep: EdgeCauseResolver = (link) => resolveListStep(context, orders, link);
+  const findStep: EdgeCauseResolver = (link) => resolveListEdge(context, orders, link);
   return {
     core,
     stepOf: findStep,
@@ -53,7 +53,7 @@ export function* inferListDependencies(
       }
       if (core === undefined || problem === undefined) return;
       const ordered = yield* searchWriteOrder(problem, level, limit, budget);
-      if (ordered.type === 'found') findings.satisfy(level);
+      if (ordered.type === 'found') findings.markSatisfied(level);
       else if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);
       else {
         const [proof = []] = ordered.cycles;
@@ -86,7 +86,7 @@ function* findUnorderedAppends(
   if (groups.length === 0) return undefined;
   const invoke = new Int32Array(transactions.length);
   const complete = new Int32Array(transactions.length);
-  yield* meter.each(transactions.length, 1, (i) => {
+  yield* meter.forEach(transactions.length, 1, (i) => {
     invoke[i] = history.invoke[transactions[i] as number] as number;
     complete[i] = history.complete[transactions[i] as number] as number;
   });
@@ -111,11 +111,11 @@ function* decideReadUncommitted(original: CheckContext, writes: WriteIndex): Tas
   yield* addListDependencies(context, orders, edges);
   const core = yield* extractCyclicSubgraph(history, edges, context.meter);
   const cycles =
-    core && new CycleFinder(context, core, (link) => resolveListStep(context, orders, link));
+    core && new CycleFinder(context, core, (link) => resolveListEdge(context, orders, link));
   if (cycles !== undefined) yield* cycles.findForbiddenCycle('read-uncommitted');
-  const anomalies = context.findings.all.filter((anomaly) =>
+  const anomalies = context.findings.anomalies.filter((anomaly) =>
     violatesLevel(anomaly, 'read-uncommitted'),
   );
   for (const anomaly of anomalies) original.findings.add(anomaly);
-  if (anomalies.length === 0) original.findings.satisfy('read-uncommitted');
+  if (anomalies.length === 0) original.findings.markSatisfied('read-uncommitted');
 }

@@ -16,7 +16,7 @@ export function addListDependencies(
   orders: AppendOrders,
   edges: DependencyEdges,
 ): Task {
-  return new ListDependencyBuilder(context, orders, edges).run();
+  return new ListDependencyBuilder(context, orders, edges).addAllEdges();
 }
 
 class ListDependencyBuilder {
@@ -50,12 +50,12 @@ class ListDependencyBuilder {
     this.#updater = new Int32Array(orders.order.length + history.keys).fill(-1);
   }
 
-  *run(): Task {
+  *addAllEdges(): Task {
     const { happened, order } = this.#orders;
     yield* forEachOperation(this.#history, this.#meter, 2, (transaction, row) => {
       if (happened[transaction] === 1) this.#checkReadsOwnAppends(transaction, row);
     });
-    yield* this.#meter.each(order.length, 2, (i) => this.#addWriteWriteEdge(i));
+    yield* this.#meter.forEach(order.length, 2, (i) => this.#addWriteWriteEdge(i));
     yield* forEachOperation(this.#history, this.#meter, 3, (transaction, row) => {
       if (happened[transaction] === 1) this.#addReadEdges(transaction, row);
     });
@@ -99,7 +99,7 @@ class ListDependencyBuilder {
     const transaction = this.#orders.owner[before] as number;
     const isCrashed = this.#history.outcome[transaction] === CRASHED;
     const level = isCrashed ? 'read-committed' : 'read-uncommitted';
-    this.#context.findings.count('incompatible-order', [level], () => ({
+    this.#context.findings.countAnomaly('incompatible-order', [level], () => ({
       transactions: [transaction],
       reasons: isCrashed ? [describeUnknownOutcome('T1')] : [],
       sentences: [
@@ -122,7 +122,7 @@ class ListDependencyBuilder {
     const isIdentical = version[other] === version[read] && detail[other] === detail[read];
     if (!isIdentical && (this.#findAbortedAppend(other) >= 0 || this.#findAbortedAppend(read) >= 0))
       return;
-    this.#context.findings.count('lost-update', CONSISTENT_READ_LEVELS, () => ({
+    this.#context.findings.countAnomaly('lost-update', CONSISTENT_READ_LEVELS, () => ({
       transactions: [owner[other] as number, owner[read] as number],
       sentences: [
         `T1 and T2 read the same version of ${this.#describeKeyOf(read)}, and both then appended to it`,
@@ -198,7 +198,7 @@ class ListDependencyBuilder {
 
   #reportAbortedRead(read: number, append: number): void {
     const { owner } = this.#orders;
-    this.#context.findings.count('G1a', ['read-committed'], () => ({
+    this.#context.findings.countAnomaly('G1a', ['read-committed'], () => ({
       transactions: [owner[read] as number, owner[append] as number],
       sentences: [
         `T1 read ${this.#describeAppend(append, 'in')}, which T2 had appended, and T2 was aborted`,
@@ -213,7 +213,7 @@ class ListDependencyBuilder {
     const at = position[next] as number;
     // A read with both appends has them in the wrong order, which `#checkAppendOrder` reports.
     if (at >= 0 && at < (position[read] as number)) return;
-    this.#context.findings.count('G1b', ['read-committed'], () => ({
+    this.#context.findings.countAnomaly('G1b', ['read-committed'], () => ({
       transactions: [owner[read] as number, owner[append] as number],
       sentences: [
         `T1 read ${this.#describeAppend(append, 'in')}, which T2 had appended, ` +
@@ -224,7 +224,7 @@ class ListDependencyBuilder {
 
   /** A value that is not yet written is not committed either, so this violates read committed. */
   #reportFutureRead(append: number): void {
-    this.#context.findings.count('internal', ['read-committed'], () => ({
+    this.#context.findings.countAnomaly('internal', ['read-committed'], () => ({
       transactions: [this.#orders.owner[append] as number],
       sentences: [
         `T1 read ${this.#describeAppend(append, 'in')} before appending that value itself`,
@@ -234,7 +234,7 @@ class ListDependencyBuilder {
 
   #reportMissedAppend(read: number, append: number): void {
     const history = this.#history;
-    this.#context.findings.count('internal', CONSISTENT_READ_LEVELS, () => ({
+    this.#context.findings.countAnomaly('internal', CONSISTENT_READ_LEVELS, () => ({
       transactions: [this.#orders.owner[read] as number],
       sentences: [
         `T1 appended ${this.#describeAppend(append)} and then read ${describeRead(history, read)}, ` +
@@ -244,7 +244,7 @@ class ListDependencyBuilder {
   }
 
   #reportChangedList(read: number): void {
-    this.#context.findings.count('internal', CONSISTENT_READ_LEVELS, () => ({
+    this.#context.findings.countAnomaly('internal', CONSISTENT_READ_LEVELS, () => ({
       transactions: [this.#orders.owner[read] as number],
       sentences: [`T1 read ${this.#describeKeyOf(read)} twice and got different lists`],
     }));

@@ -34,7 +34,7 @@ export interface AppendOrders {
 
 /** Infers the order of the appends, and reports the reads that no order explains. */
 export function inferAppendOrder(context: CheckContext, writes: WriteIndex): Task<AppendOrders> {
-  return new AppendOrderBuilder(context, writes).run();
+  return new AppendOrderBuilder(context, writes).buildOrders();
 }
 
 class AppendOrderBuilder {
@@ -66,13 +66,13 @@ class AppendOrderBuilder {
     for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#happened[i] = 1;
   }
 
-  *run(): Task<AppendOrders> {
+  *buildOrders(): Task<AppendOrders> {
     const { history, meter } = this.#context;
     const { key, keys, versions } = history;
     // The versions of each key form a linked list.
     const firstVersion = new Int32Array(keys).fill(-1);
     const nextVersion = new Int32Array(versions.length);
-    yield* meter.each(versions.length, 1, (i) => {
+    yield* meter.forEach(versions.length, 1, (i) => {
       const version = versions.length - 1 - i;
       const read = versions[version]?.key as number;
       nextVersion[version] = firstVersion[read] as number;
@@ -84,7 +84,7 @@ class AppendOrderBuilder {
       if (firstVersion[i] !== -1)
         yield* this.#orderAppendsOfKey(i, firstVersion[i] as number, nextVersion);
     }
-    yield* meter.each(key.length, 1, (row) => this.#locateReadInOrder(row));
+    yield* meter.forEach(key.length, 1, (row) => this.#locateReadInOrder(row));
     return {
       owner: this.#writes.owner,
       begin: this.#begin,
@@ -112,8 +112,8 @@ class AppendOrderBuilder {
         this.#reportInitialMismatch(initial, () => this.#findReadOfVersion(version));
       }
       const first = initial.values.length;
-      for (let at = first; at < values.length && scan.isValid; at += ELEMENTS_PER_BATCH) {
-        const end = Math.min(at + ELEMENTS_PER_BATCH, values.length);
+      for (let at = first; at < values.length && scan.isValid; at += ELEMENTS_PER_YIELD_CHECK) {
+        const end = Math.min(at + ELEMENTS_PER_YIELD_CHECK, values.length);
         this.#scanVersionElements(scan, at, end);
         if (meter.spend(3 * (end - at))) yield;
       }
@@ -221,7 +221,7 @@ class AppendOrderBuilder {
     const { history, meter } = this.#context;
     const { owner, rows } = this.#writes;
     const unread = new Map<number, number[]>();
-    yield* meter.each(rows.length, 2, (i) => {
+    yield* meter.forEach(rows.length, 2, (i) => {
       const row = rows[i] as number;
       if ((this.#position[row] as number) >= 0) return;
       const key = history.key[row] as number;
@@ -253,7 +253,7 @@ class AppendOrderBuilder {
   ): void {
     const { findings, history } = this.#context;
     scan.isValid = false;
-    findings.count(name, ['read-uncommitted'], () => ({
+    findings.countAnomaly(name, ['read-uncommitted'], () => ({
       transactions: [this.#writes.owner[this.#findReadOfVersion(scan.version)] as number],
       sentences: [
         `T1 read ${history.nameOfValue(value)} in ${describeKey(history, scan.key)} ${INVALID_ELEMENT_MESSAGES[name]}`,
@@ -265,7 +265,7 @@ class AppendOrderBuilder {
   #reportInitialMismatch({ values, shownBy }: InitialState, findRead: () => number): void {
     const { findings, history } = this.#context;
     const { owner } = this.#writes;
-    findings.count('wrong-initial-state', ['read-uncommitted'], () => {
+    findings.countAnomaly('wrong-initial-state', ['read-uncommitted'], () => {
       const row = findRead();
       if (shownBy !== undefined) {
         const prefix = this.#unwrittenPrefix(history.version[row] as number);
@@ -286,7 +286,7 @@ class AppendOrderBuilder {
 
   #reportDirtyUpdate(version: number, aborted: number, committed: number): void {
     const { findings, history } = this.#context;
-    findings.count('dirty-update', ['read-committed'], () => {
+    findings.countAnomaly('dirty-update', ['read-committed'], () => {
       const [lower, upper] = [aborted, committed].map((row) => describeValue(history, row));
       const key = describeKey(history, history.key[aborted] as number);
       const rows = [committed, aborted, this.#findReadOfVersion(version)];
@@ -307,7 +307,7 @@ class AppendOrderBuilder {
     const appends = scans.map(({ rows }) => rows[at] as number);
     const doubtful = appends.find((row) => history.outcome[owner[row] as number] === CRASHED);
     const level = doubtful === undefined ? 'read-uncommitted' : 'read-committed';
-    findings.count('incompatible-order', [level], () => {
+    findings.countAnomaly('incompatible-order', [level], () => {
       const [a, b] = scans;
       const index = a.values.findIndex((value, i) => value !== b.values[i]);
       const [one, other] = scans.map(({ values }) => history.nameOfValue(values[index] as number));
@@ -323,7 +323,7 @@ class AppendOrderBuilder {
 }
 
 /** The number of elements that are scanned between two reports to the meter. */
-const ELEMENTS_PER_BATCH = 1024;
+const ELEMENTS_PER_YIELD_CHECK = 1024;
 
 const INVALID_ELEMENT_MESSAGES = {
   'unwritten-element': 'although no transaction appended it',

@@ -9,7 +9,7 @@ import type { Task } from '../task.ts';
 import type { AppendOrders } from './orders.ts';
 
 /** Finds the operations that cause an edge, in time linear in the size of its two transactions. */
-export function* resolveListStep(
+export function* resolveListEdge(
   context: CheckContext,
   orders: AppendOrders,
   link: CycleEdge,
@@ -20,12 +20,12 @@ export function* resolveListStep(
   const { history } = context;
   const valueOf = (row: number): number => valueAt(history, row) as number;
   if (kind === WRITE_READ) {
-    const append = yield* findSeenAppend(context, orders, link);
+    const append = yield* findAppendReadByTarget(context, orders, link);
     assert(append >= 0, 'no read causes this write-read dependency');
     const key = history.key[append] as number;
     return { type: 'write-read', from, to, key, before: valueOf(append) };
   }
-  const [first, second] = yield* findLaterAppend(context, orders, link);
+  const [first, second] = yield* findOverwritingAppend(context, orders, link);
   const step = { from, to, key: history.key[first] as number, after: valueOf(second) };
   return kind === READ_WRITE
     ? { type: 'read-write', ...step }
@@ -33,7 +33,7 @@ export function* resolveListStep(
 }
 
 /** Returns the first append of `from` with which a read of `to` ends. */
-function* findSeenAppend(
+function* findAppendReadByTarget(
   { history, meter }: CheckContext,
   { begin, order, owner, position }: AppendOrders,
   { from, to }: CycleEdge,
@@ -49,7 +49,7 @@ function* findSeenAppend(
 }
 
 /** Returns the first read or append of `from` that an append of `to` follows, and that append. */
-function* findLaterAppend(
+function* findOverwritingAppend(
   { history, meter }: CheckContext,
   { position }: AppendOrders,
   { from, to, kind }: CycleEdge,

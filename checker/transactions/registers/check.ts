@@ -7,19 +7,19 @@ import type { EdgeCauseResolver } from '../find-cycles.ts';
 import { includes } from '../levels.ts';
 import { searchWriteOrder } from '../search/order-writes.ts';
 import { WorkMeter, type Task } from '../task.ts';
-import { addTimeOrder } from '../time.ts';
+import { addTimeOrderEdges } from '../time.ts';
 import type { WriteIndex } from '../writes.ts';
 import { addRegisterDependencies } from './dependencies.ts';
 import { selectClearestProofs } from './examples.ts';
 import { replaySchedule } from './replay.ts';
-import { resolveRegisterStep } from './steps.ts';
+import { resolveRegisterEdge } from './steps.ts';
 
 /** If one of these levels is refuted without a search, a short one seeks its typical anomaly. */
 const TYPICAL_ANOMALY_BY_LEVEL = [
   ['snapshot-isolation', 'read skew'],
   ['serializable', 'write skew'],
 ] as const;
-const TYPICAL_ANOMALY_STEPS_MAX = 5_000_000;
+const EXAMPLE_SEARCH_STEPS_MAX = 5_000_000;
 
 /** Infers dependencies on registers. A level holds if some order of the writes satisfies it. */
 export function* inferRegisterDependencies(
@@ -30,10 +30,10 @@ export function* inferRegisterDependencies(
   const edges = new DependencyEdges(history.size, history.key.length + 4 * history.size);
   const observed = yield* addRegisterDependencies(context, writes, edges);
   const { happened, groups, initialValueOf } = observed;
-  yield* addTimeOrder(history, happened, edges, meter);
+  yield* addTimeOrderEdges(history, happened, edges, meter);
   const problem = { edges, groups, invoke: history.invoke, complete: history.complete };
   const findStep: EdgeCauseResolver = (link) =>
-    resolveRegisterStep(context, writes, initialValueOf, link);
+    resolveRegisterEdge(context, writes, initialValueOf, link);
   return {
     core: yield* extractCyclicSubgraph(history, edges, meter),
     stepOf: findStep,
@@ -50,17 +50,17 @@ export function* inferRegisterDependencies(
       } else {
         const isReplayed = yield* replaySchedule(history, observed, ordered.schedule, meter);
         assert(isReplayed, `the write order found for ${level} failed verification by replay`);
-        findings.satisfy(level);
+        findings.markSatisfied(level);
       }
     },
     *addExamples() {
       const missing = TYPICAL_ANOMALY_BY_LEVEL.filter(
         ([level, name]) =>
           findings.verdict(level) === false &&
-          !findings.all.some(({ knownAs }) => knownAs === name),
+          !findings.anomalies.some(({ knownAs }) => knownAs === name),
       );
       for (const [level] of missing) {
-        const limit = { meter: new WorkMeter(), stepsMax: TYPICAL_ANOMALY_STEPS_MAX };
+        const limit = { meter: new WorkMeter(), stepsMax: EXAMPLE_SEARCH_STEPS_MAX };
         const ordered = yield* searchWriteOrder(problem, level, limit, budget);
         if (ordered.type !== 'refuted') continue;
         for (const example of yield* selectClearestProofs(context, ordered.cycles, findStep)) {

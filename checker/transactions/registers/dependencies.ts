@@ -28,7 +28,7 @@ export function addRegisterDependencies(
   writes: WriteIndex,
   edges: DependencyEdges,
 ): Task<RegisterObservations> {
-  return new RegisterDependencyBuilder(context, writes, edges).run();
+  return new RegisterDependencyBuilder(context, writes, edges).addAllEdges();
 }
 
 /** The writer of a register's initial version. */
@@ -86,11 +86,11 @@ class RegisterDependencyBuilder {
     this.#happened = new Uint8Array(context.history.size);
   }
 
-  *run(): Task<RegisterObservations> {
+  *addAllEdges(): Task<RegisterObservations> {
     const { history, meter } = this.#context;
     const { keys, outcome, size } = history;
     for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#happened[i] = 1;
-    yield* meter.each(keys, HEAVY_STEP_COST, (key) => {
+    yield* meter.forEach(keys, HEAVY_STEP_COST, (key) => {
       const state = history.initial?.get(key);
       this.#registers.push({
         initial: createVersion(key, 0, INITIAL_VERSION_WRITER, true),
@@ -102,7 +102,7 @@ class RegisterDependencyBuilder {
         sources: undefined,
       });
     });
-    yield* meter.each(this.#writes.rows.length, HEAVY_STEP_COST, (i) => this.#addVersion(i));
+    yield* meter.forEach(this.#writes.rows.length, HEAVY_STEP_COST, (i) => this.#addVersion(i));
     yield* forEachOperation(history, meter, HEAVY_STEP_COST, (transaction, row) => {
       if (outcome[transaction] === COMMITTED) this.#visitOperation(transaction, row);
     });
@@ -203,7 +203,7 @@ class RegisterDependencyBuilder {
     const history = this.#history;
     if (initialRead >= 0) {
       const why = 'no transaction wrote either value, and a key has only one initial state';
-      this.#context.findings.count('wrong-initial-state', ['read-uncommitted'], () =>
+      this.#context.findings.countAnomaly('wrong-initial-state', ['read-uncommitted'], () =>
         describeConflictingReads(history, this.#writes.owner, [initialRead, row], why),
       );
       return;
@@ -284,7 +284,10 @@ class RegisterDependencyBuilder {
     transactions: readonly number[],
     describe: () => string,
   ): void {
-    this.#context.findings.count(name, levels, () => ({ transactions, sentences: [describe()] }));
+    this.#context.findings.countAnomaly(name, levels, () => ({
+      transactions,
+      sentences: [describe()],
+    }));
   }
 
   /** Formats a version, such as "x as 5". */

@@ -9,7 +9,7 @@ import { WorkMeter, type Task } from '../task.ts';
 import { CycleVerifier } from '../verify-cycle.ts';
 
 /** Only proofs with at most this many cycles are rearranged to find a clearer form. */
-const INVERTIBLE_CYCLES_MAX = 10;
+const INVERTED_PROOF_CYCLES_MAX = 10;
 /** The number of steps after which no further proof is examined. */
 const PROOF_SELECTION_STEPS_MAX = 5_000_000;
 
@@ -27,20 +27,20 @@ export function* selectClearestProofs(
     const anomaly = yield* describeCycle(history, steps, meter);
     all.push(anomaly);
     if (budget.isOver) break;
-    const shouldInvert = !mainCycleMatchesName(anomaly) && cycles <= INVERTIBLE_CYCLES_MAX;
+    const shouldInvert = !cycleMatchesAnomalyName(anomaly) && cycles <= INVERTED_PROOF_CYCLES_MAX;
     for (const other of shouldInvert ? invertProof(steps) : []) {
       if ((yield* verifier.verify(other)) !== undefined) continue;
       all.push(yield* describeCycle(history, other, meter));
     }
     if (meter.steps > PROOF_SELECTION_STEPS_MAX) break;
   }
-  const clear = all.filter(mainCycleMatchesName);
+  const clear = all.filter(cycleMatchesAnomalyName);
   return (clear.length > 0 ? clear : all)
     .toSorted(compareAnomalyExamples)
     .filter(({ knownAs }, i) => i === 0 || knownAs !== undefined);
 }
 
-function mainCycleMatchesName({ name, cycle = [] }: Anomaly): boolean {
+function cycleMatchesAnomalyName({ name, cycle = [] }: Anomaly): boolean {
   return anomalySortRank(classifyCycle(cycle)) === anomalySortRank(name);
 }
 

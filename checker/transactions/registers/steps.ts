@@ -10,7 +10,7 @@ import type { WriteIndex } from '../writes.ts';
 import type { RegisterObservations } from './dependencies.ts';
 
 /** Finds the operations that cause an edge that holds in every write order. */
-export function* resolveRegisterStep(
+export function* resolveRegisterEdge(
   context: CheckContext,
   writes: WriteIndex,
   initialValueOf: RegisterObservations['initialValueOf'],

@@ -20,12 +20,12 @@ export interface SearchLimit {
 }
 
 /** The number of steps that a search may take even after the budget has ended. */
-const GUARANTEED_SEARCH_STEPS = 100_000;
+const STEPS_BEFORE_CANCEL_MIN = 100_000;
 /** The number of searches that can share the memory budget. */
 const CONCURRENT_SEARCH_COUNT = 2;
 /** The search continues briefly after the first proof, because another may be shorter. */
 const COLLECTED_PROOFS_MAX = 200;
-const STEPS_AFTER_PROOF = 2_000_000;
+const STEPS_AFTER_FIRST_PROOF_MAX = 2_000_000;
 
 /**
  * Searches for an order of the writes to each key under which the history satisfies a level. The
@@ -45,7 +45,7 @@ export function* searchWriteOrder(
   budget: IsolationBudget,
 ): Task<WriteOrderResult> {
   const schedule = yield* TopologicalSchedule.build(problem, level, limit.meter);
-  return yield* new WriteOrderSearch(problem, schedule, limit, budget).run();
+  return yield* new WriteOrderSearch(problem, schedule, limit, budget).findOrder();
 }
 
 /** A write in the list of its key, which is sorted by commit. */
@@ -89,7 +89,7 @@ class WriteOrderSearch {
     this.#stepsMax = limit.stepsMax;
   }
 
-  *run(): Task<WriteOrderResult> {
+  *findOrder(): Task<WriteOrderResult> {
     yield* this.#prepareWriteLists();
     const waiting = this.#waiting;
     this.#firstStep = this.#meter.steps;
@@ -113,14 +113,14 @@ class WriteOrderSearch {
     const meter = this.#meter;
     const byCommit = (a: Write, b: Write): number =>
       this.#schedule.commitOf(a.writer) - this.#schedule.commitOf(b.writer);
-    yield* meter.each(this.#problem.edges.transactions, 1, () => this.#entries.push(undefined));
+    yield* meter.forEach(this.#problem.edges.transactions, 1, () => this.#entries.push(undefined));
     const waiting: WriteEntry[] = [];
     for (const group of this.#problem.groups) {
       if (meter.spend(1)) yield;
       if (group.length < 2) continue;
       const sorted = yield* meter.sort(group, byCommit);
       const list: WriteEntry[] = [];
-      yield* meter.each(sorted.length, HEAVY_STEP_COST, (at) => {
+      yield* meter.forEach(sorted.length, HEAVY_STEP_COST, (at) => {
         const entry = { write: sorted[at] as Write, list, at, isWaiting: false };
         list.push(entry);
         (this.#entries[entry.write.writer] ??= []).push(entry);
@@ -134,7 +134,7 @@ class WriteOrderSearch {
   #exceededLimit(): UnknownReason | undefined {
     const steps = this.#meter.steps - this.#firstStep;
     if (this.#memory.bytes * CONCURRENT_SEARCH_COUNT > this.#budget.memoryBytesMax) return 'memory';
-    if (this.#budget.isOver && steps >= GUARANTEED_SEARCH_STEPS) return 'stopped';
+    if (this.#budget.isOver && steps >= STEPS_BEFORE_CANCEL_MIN) return 'stopped';
     return steps >= this.#stepsMax ? 'steps' : undefined;
   }
 
@@ -147,7 +147,7 @@ class WriteOrderSearch {
 
   *#orderConflictingWrites(a: Write, b: Write): Task {
     const [first, second] =
-      this.#realTimePenalty(a, b) <= this.#realTimePenalty(b, a) ? [a, b] : [b, a];
+      this.#rateRealTimeConflict(a, b) <= this.#rateRealTimeConflict(b, a) ? [a, b] : [b, a];
     const number = ++this.#guesses;
     const guesses = [number];
     const likely: WriteOrderClaim = { first, second, otherwise: undefined, guesses, references: 0 };
@@ -164,7 +164,7 @@ class WriteOrderSearch {
   }
 
   /** Rates how much real time contradicts an order. Stale reads are likelier than swapped writes. */
-  #realTimePenalty(first: Write, second: Write): number {
+  #rateRealTimeConflict(first: Write, second: Write): number {
     const { invoke, complete } = this.#problem;
     const isLater = (transaction: number): boolean =>
       (invoke[transaction] as number) > (complete[second.writer] as number);
@@ -189,7 +189,7 @@ class WriteOrderSearch {
         this.#proofs.push(cycle);
         this.#refutedWrites.add(claim.first);
         const steps = this.#meter.steps - this.#firstStep;
-        this.#stepsMax = Math.min(this.#stepsMax, steps + STEPS_AFTER_PROOF);
+        this.#stepsMax = Math.min(this.#stepsMax, steps + STEPS_AFTER_FIRST_PROOF_MAX);
         return;
       }
       const dependents = defined(

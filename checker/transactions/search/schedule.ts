@@ -70,8 +70,8 @@ export class TopologicalSchedule {
     const graph = yield* (usesSnapshots ? buildSnapshotGraph : buildGraph)(edges, kinds, meter);
     const reversed = yield* reverseGraph(graph, meter);
     const schedule = new TopologicalSchedule(reversed, edges.transactions, meter);
-    yield* meter.each(edges.transactions, 1, () => schedule.#claims.push(undefined));
-    yield* meter.each(graph.size, 1, () => schedule.#cause.push(undefined));
+    yield* meter.forEach(edges.transactions, 1, () => schedule.#claims.push(undefined));
+    yield* meter.forEach(graph.size, 1, () => schedule.#cause.push(undefined));
     yield* schedule.#sortTopologically(complete);
     return schedule;
   }
@@ -161,7 +161,7 @@ export class TopologicalSchedule {
     const edge = begin.slice();
     const isSeen = new Uint8Array(size);
     const transactions: number[] = [];
-    yield* meter.each(complete.length, 1, (i) => transactions.push(i));
+    yield* meter.forEach(complete.length, 1, (i) => transactions.push(i));
     const latestFirst = yield* meter.sort(
       transactions,
       (a, b) => (complete[b] as number) - (complete[a] as number),
@@ -169,7 +169,7 @@ export class TopologicalSchedule {
     let placed = 0;
     const path: number[] = [];
     // Each iteration takes the next root, follows one edge or positions one node.
-    yield* meter.each(complete.length + to.length + size, 1, () => {
+    yield* meter.forEach(complete.length + to.length + size, 1, () => {
       const node = path.at(-1);
       if (node === undefined) {
         const root = latestFirst.pop();

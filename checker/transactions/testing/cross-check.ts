@@ -4,11 +4,11 @@ import { verifyCycle } from '../verify-cycle.ts';
 import { levelsByBruteForce } from './brute-force.ts';
 import { simulateDatabase } from './database.ts';
 import {
-  drawBlindWrites,
-  drawDirtyHistory,
+  generateBlindWrites,
+  generateDirtyReadHistory,
   generateSmallHistory,
-  addRandomAssumptions,
-  drawUnreadAppends,
+  addRandomInitialState,
+  generateUnreadAppends,
 } from './draw-history.ts';
 import {
   buildHistory,
@@ -54,10 +54,10 @@ export function checkAgainstBruteForce(
 }
 
 /** Generates a small history. A third have an initial state, and half of those no real time. */
-export function generateRandomCase(seed: number): ReturnType<typeof addRandomAssumptions> {
-  const rare = { 0: drawUnreadAppends, 24: drawBlindWrites }[seed % 25];
-  const small = (rare ?? (seed % 5 === 3 ? drawDirtyHistory : generateSmallHistory))(seed);
-  return seed % 3 === 2 ? addRandomAssumptions(seed, small) : { small, setting: {} };
+export function generateRandomCase(seed: number): ReturnType<typeof addRandomInitialState> {
+  const rare = { 0: generateUnreadAppends, 24: generateBlindWrites }[seed % 25];
+  const small = (rare ?? (seed % 5 === 3 ? generateDirtyReadHistory : generateSmallHistory))(seed);
+  return seed % 3 === 2 ? addRandomInitialState(seed, small) : { small, setting: {} };
 }
 
 /** Compares random small histories with brute force. Returns the strongest levels that occurred. */

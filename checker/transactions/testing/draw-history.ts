@@ -65,7 +65,7 @@ export function generateSmallHistory(seed: number): readonly SmallTransaction[] 
  * Generates three or four transactions, many of them crashed, with appends in random order. Some
  * reads lack an element or swap two. Most such histories are borderline for read uncommitted.
  */
-export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
+export function generateDirtyReadHistory(seed: number): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const lists = ['x', 'y'].map((key) => ({ key, values: [] as number[] }));
   const plans = Array.from({ length: 3 + below(2) }, () =>
@@ -95,7 +95,7 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
  * Generates three to five concurrent transactions that read empty keys and append to others. No
  * append is read, so on lists only the write-order search can decide snapshot isolation.
  */
-export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
+export function generateUnreadAppends(seed: number): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const count = 3 + below(3);
   return Array.from({ length: count }, (_, i) => ({
@@ -117,7 +117,7 @@ export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
  * Gives the keys of a history a known or unknown initial state, and sometimes removes real time.
  * Most reads start with that state, but some lack part of it or start with another.
  */
-export function addRandomAssumptions(
+export function addRandomInitialState(
   seed: number,
   plain: readonly SmallTransaction[],
 ): { readonly small: readonly SmallTransaction[]; readonly setting: HistoryAssumptions } {
@@ -152,7 +152,7 @@ function swapRandomPairs(list: number[], below: (limit: number) => number, swaps
  * Generates five or six transactions with blind writes to three keys. Reads see earlier writes, but
  * not always the newest. On registers, the write order is mostly unknown, so the search decides.
  */
-export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
+export function generateBlindWrites(seed: number): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const lists = ['x', 'y', 'z'].map((key) => ({ key, values: [] as number[] }));
   return Array.from({ length: 5 + below(2) }, (_, i) => {
