@@ -80,13 +80,14 @@ function createRegister(isCasObserved: boolean): ReferenceObject {
   };
 }
 
-function registerCallGenerator(functions: readonly string[], readF: string) {
-  return (draw: CallGeneratorContext): SimulatedCall => {
+function registerSimulation(readF: string, functions: readonly string[]): ObjectSimulation {
+  const generateCall = (draw: CallGeneratorContext): SimulatedCall => {
     if (draw.random() < draw.readRate) return read(readF);
     const f = pickRandom(draw.random, functions);
     if (f === 'delete') return read(f);
     return { f, value: f === 'cas' ? [draw.recent(), draw.value()] : draw.value() };
   };
+  return { createObject: createRegister, generateCall };
 }
 
 /** Simulates a container that removes the element at the index that `at` chooses. */
@@ -324,8 +325,8 @@ function generateConditionalTxn(draw: CallGeneratorContext): SimulatedCall {
   return { f: 'txn', value: [...comparisons, ...rest] };
 }
 
-function collectionFactory(f: 'add' | 'append'): () => ReferenceObject {
-  return () => {
+function collectionSimulation(f: 'add' | 'append'): ObjectSimulation {
+  const createObject = (): ReferenceObject => {
     const inside: Json[] = [];
     const added = new Set<Json>();
     return {
@@ -341,38 +342,22 @@ function collectionFactory(f: 'add' | 'append'): () => ReferenceObject {
       },
     };
   };
+  return { createObject, generateCall: containerCallGenerator(f, 'read') };
 }
 
 /** Returns the simulation of a model. Call it once per history, because some clients keep state. */
 export function simulationForModel(model: string, hasAppends: boolean): ObjectSimulation {
   switch (model) {
     case 'register':
-      return {
-        createObject: createRegister,
-        generateCall: registerCallGenerator(['write'], 'read'),
-      };
+      return registerSimulation('read', ['write']);
     case 'cas-register':
-      return {
-        createObject: createRegister,
-        generateCall: registerCallGenerator(['write', 'cas', 'cas'], 'read'),
-      };
-    case 'kv': {
-      const functions = hasAppends ? ['put', 'append', 'delete'] : ['put', 'cas', 'delete'];
-      return {
-        createObject: createRegister,
-        generateCall: registerCallGenerator(functions, 'get'),
-      };
-    }
+      return registerSimulation('read', ['write', 'cas', 'cas']);
+    case 'kv':
+      return registerSimulation('get', ['put', hasAppends ? 'append' : 'cas', 'delete']);
     case 'set':
-      return {
-        createObject: collectionFactory('add'),
-        generateCall: containerCallGenerator('add', 'read'),
-      };
+      return collectionSimulation('add');
     case 'append-list':
-      return {
-        createObject: collectionFactory('append'),
-        generateCall: containerCallGenerator('append', 'read'),
-      };
+      return collectionSimulation('append');
     case 'counter':
       return { createObject: createCounter, generateCall: drawCounterCall(-3) };
     case 'grow-counter':
