@@ -1,4 +1,3 @@
-import { assertNever } from '../assert.ts';
 import { NEVER, type Table } from '../history/table.ts';
 import { walkStateChain, type StateChain } from './chain.ts';
 import type { Decision, Engine } from './decision.ts';
@@ -6,7 +5,7 @@ import { NONE } from './numbering.ts';
 import { unknownDecision, fitsMemoryBudget, refutationFromConflict } from './wgl/slots.ts';
 
 /** The class of mutations whose result does not reveal their position in the order. */
-const ANY_POSITION_CLASS = 0;
+const UNPOSITIONED_ADD_CLASS = 0;
 
 /**
  * Decides counter histories in linear time if overlapping adds always add the same amount. This
@@ -33,27 +32,17 @@ export const counterEngine: Engine = {
     if (model.structure !== 'counter' && model.structure !== 'grow-counter') return undefined;
     const amounts = collectIncrements(table);
     const returnsSum = table.columns.f.includes(table.columns.functions.indexOf('incr'));
-    if (!(returnsSum ? areIncrementsEqual(amounts) : isAmountOrderFixed(table, amounts)))
+    if (!(returnsSum ? areNonzeroAmountsEqual(amounts) : areOverlappingAddsEqual(table, amounts)))
       return undefined;
     return function* (budget): Generator<'running', Decision> {
       if (!fitsMemoryBudget(table, budget)) return unknownDecision('memory');
-      const chain = returnsSum ? buildIncrChain(table, amounts) : buildStateChain(table, amounts);
+      const chain = returnsSum
+        ? buildSumChainWithIncr(table, amounts)
+        : buildSumChain(table, amounts);
       if ('conflict' in chain) return refutationFromConflict(table, chain.conflict);
-      const result = yield* walkStateChain(table, chain, budget);
-      switch (result.type) {
-        case 'order':
-          return { type: 'linearizable', order: result.order };
-        case 'stuck':
-          return {
-            type: 'not-linearizable',
-            byRank: returnsSum ? findRefutingRank(table, chain, result) : result.rank,
-            conflict: undefined,
-          };
-        case 'late':
-          return unknownDecision('time');
-        default:
-          return assertNever(result);
-      }
+      return yield* walkStateChain(table, chain, budget, (rank, position) =>
+        returnsSum ? findRefutingRank(table, chain, rank, position) : rank,
+      );
     };
   },
 };
@@ -70,14 +59,12 @@ function collectIncrements(table: Table): Float64Array {
   return amounts;
 }
 
-/** Returns true if all nonzero amounts are equal. */
-function areIncrementsEqual(amounts: Float64Array): boolean {
+function areNonzeroAmountsEqual(amounts: Float64Array): boolean {
   const size = amounts.find((amount) => amount !== 0);
   return amounts.every((amount) => amount === 0 || amount === size);
 }
 
-/** Returns true if overlapping adds always add the same amount. */
-function isAmountOrderFixed(table: Table, amounts: Float64Array): boolean {
+function areOverlappingAddsEqual(table: Table, amounts: Float64Array): boolean {
   let pending = 0;
   let size = 0;
   for (const event of table.events) {
@@ -94,7 +81,7 @@ function isAmountOrderFixed(table: Table, amounts: Float64Array): boolean {
   return true;
 }
 
-function buildStateChain(table: Table, amounts: Float64Array): StateChain {
+function buildSumChain(table: Table, amounts: Float64Array): StateChain {
   const { columns, size } = table;
   const classes = new Map<number, number>();
   const classOf = new Int32Array(size).fill(NONE);
@@ -127,7 +114,7 @@ function buildStateChain(table: Table, amounts: Float64Array): StateChain {
  * Builds the chain of sums for a history with `incr` operations and equal amounts. Returns a
  * conflict instead if an incr returned an impossible or duplicate result.
  */
-function buildIncrChain(
+function buildSumChainWithIncr(
   table: Table,
   amounts: Float64Array,
 ): StateChain | { readonly conflict: readonly number[] } {
@@ -136,7 +123,7 @@ function buildIncrChain(
   const stepCount = amounts.reduce((count, amount) => count + (amount === 0 ? 0 : 1), 0);
   const classOf = new Int32Array(rows).fill(NONE);
   const expectedState = new Float64Array(rows).fill(NaN);
-  const steps = new Int32Array(stepCount).fill(ANY_POSITION_CLASS);
+  const steps = new Int32Array(stepCount).fill(UNPOSITIONED_ADD_CLASS);
   /** The row of the `incr` that returned each sum. */
   const incrOfSum = new Int32Array(stepCount).fill(NONE);
   const add = columns.functions.indexOf('add');
@@ -150,7 +137,7 @@ function buildIncrChain(
       expectedState[row] = returnedSum;
       continue;
     }
-    classOf[row] = returnsSum ? classes++ : ANY_POSITION_CLASS;
+    classOf[row] = returnsSum ? classes++ : UNPOSITIONED_ADD_CLASS;
     if (!returnsSum) continue;
     const step = returnedSum / size - 1;
     const other = incrOfSum[step];
@@ -172,14 +159,15 @@ function buildIncrChain(
 function findRefutingRank(
   table: Table,
   { classOf, steps }: StateChain,
-  { rank, position }: { readonly rank: number; readonly position: number },
+  rank: number,
+  position: number,
 ): number {
   const isNeeded = new Set(steps.subarray(0, position + 1));
   let byRank = rank;
   for (let row = 0; row < table.size; row++) {
     const returned = table.return[row] as number;
     const mutationClass = classOf[row] as number;
-    if (returned === NEVER || mutationClass <= ANY_POSITION_CLASS) continue;
+    if (returned === NEVER || mutationClass <= UNPOSITIONED_ADD_CLASS) continue;
     const isPending = (table.invoke[row] as number) < rank;
     if (isPending || isNeeded.has(mutationClass)) byRank = Math.max(byRank, returned);
   }

@@ -60,7 +60,7 @@ test('RangeMinimumTree finds the same range minima as a linear scan', () => {
           for (let i = begin; i < end; i++) array[i] = (array[i] ?? 0) + amount;
         }
         const least = Math.min(...array);
-        expect(sentinelToInfinity(tree.least)).toBe(least);
+        expect(sentinelToInfinity(tree.minimum)).toBe(least);
         const first = least === Infinity ? 0 : tree.indexOfMinimum();
         expect(first).toBe(least === Infinity ? 0 : array.indexOf(least));
         const beyond = Math.min(end + 1, array.length);
@@ -106,7 +106,11 @@ test('IntervalTree returns every interval that covers a point exactly once', () 
           ends[begin] = 0;
         }
         const taken: number[] = [];
-        for (let next = tree.takeCovering(point); next >= 0; next = tree.takeCovering(point)) {
+        for (
+          let next = tree.removeIntervalCovering(point);
+          next >= 0;
+          next = tree.removeIntervalCovering(point)
+        ) {
           taken.push(next);
         }
         expect(taken.toSorted((a, b) => a - b)).toEqual(expected);

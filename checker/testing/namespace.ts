@@ -99,12 +99,8 @@ export class ReferenceNamespace {
     return [first, ...rest].filter(({ mod }) => mod <= until);
   }
 
-  #writeObject({
-    name,
-    mod = 0,
-    value = null,
-    lease,
-  }: WriteRequest): NamespaceResponse | undefined {
+  #writeObject(request: WriteRequest): NamespaceResponse | undefined {
+    const { name, mod = 0, value = null, lease } = request;
     const objects = this.#objectsAtRevision(Infinity).filter((one) => one.name === name);
     const previous = objects[0]?.mod ?? 0;
     if (previous === mod ? this.#isDue('refused-without-reason') : !this.#isDue('guard-ignored')) {
@@ -138,7 +134,7 @@ export function namespaceSimulation(
   const mods = new Map<Json | undefined, Json>();
   let leased: Readonly<Record<string, Json>> = {};
   return {
-    make: () => ({
+    createObject: () => ({
       call(f, value) {
         const done = namespace.call(f, value);
         if (done === undefined) return { type: 'fail', value };
@@ -148,7 +144,7 @@ export function namespaceSimulation(
         return { type: 'ok', ...done };
       },
     }),
-    draw({ random, below, value }) {
+    generateCall({ random, below, value }) {
       const name = below(2) === 0 ? 'a' : 'b';
       const mod = mods.get(name) ?? 1;
       const drawn = random();

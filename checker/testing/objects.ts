@@ -1,6 +1,7 @@
 import { defined } from '../assert.ts';
 import type { Json } from '../history/history.ts';
 import { generateEtcdCall, createReferenceEtcd } from './etcd-log.ts';
+import { pickRandom } from './generate.ts';
 import { namespaceSimulation } from './namespace.ts';
 
 /** The response of a reference object to a call. */
@@ -33,17 +34,16 @@ export interface CallGeneratorContext {
   /** Returns a recently written value, or null. */
   readonly recent: () => Json;
   readonly readRate: number;
-  readonly isCasObserved: boolean;
-  /** Whether the kv model appends strings. */
-  readonly hasAppends: boolean;
   readonly process: number;
 }
 
 /** A reference object together with the generator of its clients' calls. */
 export interface ObjectSimulation {
-  make(isCasObserved: boolean): ReferenceObject;
-  draw(draw: CallGeneratorContext): SimulatedCall;
+  createObject(isCasObserved: boolean): ReferenceObject;
+  generateCall(draw: CallGeneratorContext): SimulatedCall;
 }
+
+const TRANSACTION_KEYS = ['x', 'y', 'z'];
 
 const ok = (value: Json): CallResponse => ({ type: 'ok', value });
 
@@ -80,22 +80,23 @@ function createRegister(isCasObserved: boolean): ReferenceObject {
   };
 }
 
-function drawRegisterCall(functions: readonly string[], readF: string) {
-  return (draw: CallGeneratorContext): SimulatedCall => {
+function registerSimulation(readF: string, functions: readonly string[]): ObjectSimulation {
+  const generateCall = (draw: CallGeneratorContext): SimulatedCall => {
     if (draw.random() < draw.readRate) return read(readF);
-    const f = defined(functions[draw.below(functions.length)], 'a function');
+    const f = pickRandom(draw.random, functions);
     if (f === 'delete') return read(f);
     return { f, value: f === 'cas' ? [draw.recent(), draw.value()] : draw.value() };
   };
+  return { createObject: createRegister, generateCall };
 }
 
 /** Simulates a container that removes the element at the index that `at` chooses. */
-function container(
+function containerSimulation(
   put: string,
   take: string,
   at: (length: number, turn: number) => number,
 ): ObjectSimulation {
-  const make = (): ReferenceObject => {
+  const createObject = (): ReferenceObject => {
     const elements: Json[] = [];
     let turn = 0;
     return {
@@ -110,46 +111,45 @@ function container(
       },
     };
   };
-  return { make, draw: drawContainerCall(put, take) };
+  return { createObject, generateCall: containerCallGenerator(put, take) };
 }
 
-function drawContainerCall(put: string, take: string) {
+function containerCallGenerator(put: string, take: string) {
   return (draw: CallGeneratorContext): SimulatedCall =>
     draw.random() < draw.readRate ? read(take) : { f: put, value: draw.value() };
 }
 
-function lockFactory(hasOwner: boolean, isReentrant: boolean, hasTokens: boolean) {
-  return (): ReferenceObject => {
+function lockSimulation(model: 'mutex' | 'reentrant-mutex' | 'fenced-lock'): ObjectSimulation {
+  const createObject = (): ReferenceObject => {
     let depth = 0;
     let owner = -1;
     let token = 0;
     return {
       call(f, _, process) {
         if (f === 'acquire') {
-          if (depth > 0 && !(isReentrant && owner === process)) return undefined;
+          if (depth > 0 && !(model === 'reentrant-mutex' && owner === process)) return undefined;
           depth++;
           owner = process;
           token += 1 + (token % 3);
-          return ok(hasTokens ? token : null);
+          return ok(model === 'fenced-lock' ? token : null);
         }
-        if (depth === 0 || (hasOwner && owner !== process)) return { type: 'fail', value: null };
+        if (depth === 0 || (model !== 'mutex' && owner !== process))
+          return { type: 'fail', value: null };
         depth--;
         return ok(null);
       },
     };
   };
-}
-
-/** Generates calls in which each client mostly alternates between acquire and release. */
-function lockCallGenerator(): (draw: CallGeneratorContext) => SimulatedCall {
+  // Each client mostly alternates between acquire and release.
   const holds = new Set<number>();
-  return ({ random, process }) => {
+  const generateCall: ObjectSimulation['generateCall'] = ({ random, process }) => {
     const isHolding = holds.has(process);
     const f = isHolding !== random() < 0.15 ? 'release' : 'acquire';
     if (f === 'acquire') holds.add(process);
     else holds.delete(process);
     return read(f);
   };
+  return { createObject, generateCall };
 }
 
 function createCounter(): ReferenceObject {
@@ -204,7 +204,6 @@ function createIdGenerator(): ReferenceObject {
   return { call: () => ok((++given * 7) % 1009) };
 }
 
-/** Returns a set of registers that are accessed by transactions. */
 function createMultiRegister(): ReferenceObject {
   const states = new Map<Json, Json>();
   return {
@@ -224,7 +223,7 @@ function createMultiRegister(): ReferenceObject {
 
 function generateTransaction(draw: CallGeneratorContext): SimulatedCall {
   const micros = Array.from({ length: 1 + draw.below(3) }, (): Json => {
-    const key = defined(['x', 'y', 'z'][draw.below(3)], 'a key');
+    const key = pickRandom(draw.random, TRANSACTION_KEYS);
     return draw.random() < draw.readRate ? ['read', key, null] : ['write', key, draw.value()];
   });
   return { f: 'txn', value: micros };
@@ -295,7 +294,6 @@ function generateIncrementCas({ random, readRate, below }: CallGeneratorContext)
   return { f: 'cas', value: [from === 0 ? null : from, from + 1] };
 }
 
-/** Returns a key-value store with conditional transactions. */
 function createTxnStore(isCasObserved: boolean): ReferenceObject {
   const states = new Map<Json, Json>();
   return {
@@ -317,10 +315,9 @@ function createTxnStore(isCasObserved: boolean): ReferenceObject {
 }
 
 function generateConditionalTxn(draw: CallGeneratorContext): SimulatedCall {
-  const key = (): string => defined(['x', 'y', 'z'][draw.below(3)], 'a key');
-  const comparisons = Array.from({ length: draw.below(3) }, (): Json => {
-    return ['if', key(), draw.random() < 0.3 ? null : draw.recent()];
-  });
+  const key = (): string => pickRandom(draw.random, TRANSACTION_KEYS);
+  const compare = (): Json => ['if', key(), draw.random() < 0.3 ? null : draw.recent()];
+  const comparisons = Array.from({ length: draw.below(3) }, compare);
   const rest = Array.from({ length: 1 + draw.below(2) }, (): Json => {
     if (draw.random() < draw.readRate) return ['read', key(), null];
     return draw.random() < 0.2 ? ['delete', key(), null] : ['write', key(), draw.value()];
@@ -328,8 +325,8 @@ function generateConditionalTxn(draw: CallGeneratorContext): SimulatedCall {
   return { f: 'txn', value: [...comparisons, ...rest] };
 }
 
-function collectionFactory(f: 'add' | 'append'): () => ReferenceObject {
-  return () => {
+function collectionSimulation(f: 'add' | 'append'): ObjectSimulation {
+  const createObject = (): ReferenceObject => {
     const inside: Json[] = [];
     const added = new Set<Json>();
     return {
@@ -345,57 +342,54 @@ function collectionFactory(f: 'add' | 'append'): () => ReferenceObject {
       },
     };
   };
+  return { createObject, generateCall: containerCallGenerator(f, 'read') };
 }
 
 /** Returns the simulation of a model. Call it once per history, because some clients keep state. */
 export function simulationForModel(model: string, hasAppends: boolean): ObjectSimulation {
   switch (model) {
     case 'register':
-      return { make: createRegister, draw: drawRegisterCall(['write'], 'read') };
+      return registerSimulation('read', ['write']);
     case 'cas-register':
-      return { make: createRegister, draw: drawRegisterCall(['write', 'cas', 'cas'], 'read') };
-    case 'kv': {
-      const functions = hasAppends ? ['put', 'append', 'delete'] : ['put', 'cas', 'delete'];
-      return { make: createRegister, draw: drawRegisterCall(functions, 'get') };
-    }
+      return registerSimulation('read', ['write', 'cas', 'cas']);
+    case 'kv':
+      return registerSimulation('get', ['put', hasAppends ? 'append' : 'cas', 'delete']);
     case 'set':
-      return { make: collectionFactory('add'), draw: drawContainerCall('add', 'read') };
+      return collectionSimulation('add');
     case 'append-list':
-      return { make: collectionFactory('append'), draw: drawContainerCall('append', 'read') };
+      return collectionSimulation('append');
     case 'counter':
-      return { make: createCounter, draw: drawCounterCall(-3) };
+      return { createObject: createCounter, generateCall: drawCounterCall(-3) };
     case 'grow-counter':
-      return { make: createCounter, draw: drawCounterCall(0) };
+      return { createObject: createCounter, generateCall: drawCounterCall(0) };
     case 'queue':
-      return container('enqueue', 'dequeue', () => 0);
+      return containerSimulation('enqueue', 'dequeue', () => 0);
     case 'stack':
-      return container('push', 'pop', (length) => length - 1);
+      return containerSimulation('push', 'pop', (length) => length - 1);
     case 'unordered-queue':
-      return container('enqueue', 'dequeue', (length, turn) => turn % length);
+      return containerSimulation('enqueue', 'dequeue', (length, turn) => turn % length);
     case 'mutex':
-      return { make: lockFactory(false, false, false), draw: lockCallGenerator() };
     case 'reentrant-mutex':
-      return { make: lockFactory(true, true, false), draw: lockCallGenerator() };
     case 'fenced-lock':
-      return { make: lockFactory(true, false, true), draw: lockCallGenerator() };
+      return lockSimulation(model);
     case 'lease-lock':
-      return { make: createLeaseLock, draw: leaseCallGenerator() };
+      return { createObject: createLeaseLock, generateCall: leaseCallGenerator() };
     case 'bank':
-      return { make: bankFactory(0), draw: generateBankCall };
+      return { createObject: bankFactory(0), generateCall: generateBankCall };
     case 'overdraft-bank':
-      return { make: bankFactory(-Infinity), draw: generateBankCall };
+      return { createObject: bankFactory(-Infinity), generateCall: generateBankCall };
     case 'unique-ids':
-      return { make: createIdGenerator, draw: () => read('generate') };
+      return { createObject: createIdGenerator, generateCall: () => read('generate') };
     case 'txn-kv':
-      return { make: createTxnStore, draw: generateConditionalTxn };
+      return { createObject: createTxnStore, generateCall: generateConditionalTxn };
     case 'lagging-register':
-      return { make: createLaggingRegister, draw: generateIncrementCas };
+      return { createObject: createLaggingRegister, generateCall: generateIncrementCas };
     case 'multi-register':
-      return { make: createMultiRegister, draw: generateTransaction };
+      return { createObject: createMultiRegister, generateCall: generateTransaction };
     case 'kubernetes':
       return namespaceSimulation();
     case 'etcd':
-      return { make: createReferenceEtcd, draw: generateEtcdCall };
+      return { createObject: createReferenceEtcd, generateCall: generateEtcdCall };
     default:
       throw new Error(`the simulation does not support the model ${model}`);
   }

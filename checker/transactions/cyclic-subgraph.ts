@@ -1,13 +1,7 @@
-import {
-  DependencyEdges,
-  READ_WRITE,
-  REAL_TIME,
-  SESSION,
-  WRITE_READ,
-  WRITE_WRITE,
-} from './edges.ts';
+import { DependencyEdges, READ_WRITE, REAL_TIME, SESSION } from './edges.ts';
 import { findStrongComponents, buildGraph } from './graph.ts';
 import { NEVER_COMPLETED, NO_PROCESS, type TransactionHistory } from './history.ts';
+import { DATA_DEPENDENCY_EDGES } from './levels.ts';
 import { type WorkMeter, type Task } from './task.ts';
 
 /** The subgraph of the transactions that lie on cycles. The rest of the graph violates no level. */
@@ -25,8 +19,7 @@ export function* extractCyclicSubgraph(
   edges: DependencyEdges,
   meter: WorkMeter,
 ): Task<CyclicSubgraph | undefined> {
-  const all =
-    WRITE_WRITE | WRITE_READ | READ_WRITE | REAL_TIME | (needsSessionEdges(history) ? SESSION : 0);
+  const all = DATA_DEPENDENCY_EDGES | REAL_TIME | (needsSessionEdges(history) ? SESSION : 0);
   const component = yield* findStrongComponents(yield* buildGraph(edges, all, meter), meter);
   const members = new Int32Array(component.length);
   for (let i = 0; i < edges.transactions; i++) {
@@ -36,16 +29,16 @@ export function* extractCyclicSubgraph(
   const isInside = (node: number): boolean => (members[component[node] as number] as number) > 1;
   const rows: number[] = [];
   const numbers = new Int32Array(edges.size).fill(-1);
-  yield* meter.each(edges.transactions, 1, (i) => {
+  yield* meter.forEach(edges.transactions, 1, (i) => {
     if (isInside(i)) numbers[i] = rows.push(i) - 1;
   });
   if (rows.length === 0) return undefined;
   const core = new DependencyEdges(rows.length);
   for (let i = edges.transactions; i < edges.size; i++) {
-    if (isInside(i)) numbers[i] = core.junction();
+    if (isInside(i)) numbers[i] = core.addJunction();
   }
   const { from, to, kind } = edges.columns();
-  yield* meter.each(from.length, 2, (i) => {
+  yield* meter.forEach(from.length, 2, (i) => {
     const a = from[i] as number;
     const b = to[i] as number;
     if (component[a] !== component[b] || !isInside(a)) return;
@@ -58,13 +51,8 @@ export function* extractCyclicSubgraph(
  * Returns true if real-time order does not imply session order: if the history lacks real time, or
  * a transaction starts exactly when the previous one of its process ends.
  */
-function needsSessionEdges({
-  size,
-  invoke,
-  complete,
-  process,
-  lacksRealTime,
-}: TransactionHistory): boolean {
+function needsSessionEdges(history: TransactionHistory): boolean {
+  const { size, invoke, complete, process, lacksRealTime } = history;
   if (lacksRealTime === true) return true;
   const ends: number[] = [];
   for (let i = 0; i < size; i++) {
@@ -95,7 +83,7 @@ export function* findCycleStarts(
   for (let i = 0; i < rows.length; i++) ends[i] = complete[rows[i] as number] as number;
   const lags = new Float64Array(rows.length).fill(-Infinity);
   const suspects: number[] = [];
-  yield* meter.each(from.length, 2, (i) => {
+  yield* meter.forEach(from.length, 2, (i) => {
     const source = from[i] as number;
     const end = ends[to[i] as number] as number;
     if (kind[i] === REAL_TIME || (ends[source] as number) < end) return;

@@ -10,8 +10,6 @@ import { HEAVY_STEP_COST, WorkMeter, runTask, type Task } from './task.ts';
  */
 export interface RepeatedValueError extends TransactionError {
   readonly kind: 'repeated-value';
-  /** For merged logs: the file that `line` refers to. */
-  readonly file?: string;
 }
 
 /** An index of all writes or appends in a history, by key and value. */
@@ -63,17 +61,16 @@ export class WriteIndex {
       const written = key[row] as number;
       const slot = index.#findHashSlot(written, valueAt(history, row) as number);
       const other = (index.#slots[slot] as number) - 1;
-      if (other >= 0)
-        error = index.#repeatedValueError(
-          row,
-          `again, as in ${formatLocation(history, owner[other] as number)}`,
-        );
+      if (other >= 0) {
+        const location = formatLocation(history, owner[other] as number);
+        error = index.#repeatedValueError(row, `again, as in ${location}`);
+      }
       index.#slots[slot] = row + 1;
       const at = next[written] as number;
       index.rows[at] = row;
       next[written] = at + 1;
     });
-    return error ?? (yield* index.#findRewrittenInitial()) ?? index;
+    return error ?? (yield* index.#findWriteOfInitialValue()) ?? index;
   }
 
   /** Returns the row that wrote a value to a key, or -1. */
@@ -98,7 +95,7 @@ export class WriteIndex {
   }
 
   /** Finds a write of an initial value that some read returned. */
-  *#findRewrittenInitial(): Task<RepeatedValueError | undefined> {
+  *#findWriteOfInitialValue(): Task<RepeatedValueError | undefined> {
     const { initial = [], versions } = this.#history;
     const rewrites = new Set<number>();
     for (const [key, state] of initial) {

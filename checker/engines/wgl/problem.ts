@@ -1,11 +1,9 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { REJECTED, type Model } from '../../models/model.ts';
-import { Cursor, type Table } from '../../history/table.ts';
+import { Cursor, NEVER, type Table } from '../../history/table.ts';
 import { NONE, Numbering } from '../numbering.ts';
 import { runToCompletion, runInSlices, type Slice } from '../run.ts';
 import { StateInterner, TransitionCache } from './states.ts';
-
-export { NEVER } from '../../history/table.ts';
 
 /**
  * The history of one object, compiled for the search. Completed operations are numbered first, by
@@ -101,7 +99,6 @@ export function collectRowEffects(table: Table, model: Model): Overwrites | unde
   return { requires, forbids, produces, isReadOnly };
 }
 
-/** Compiles the history of one object for the search. */
 export function compileSearchProblem(table: Table, model: Model): SearchProblem {
   return runToCompletion(compileProblemInSlices(table, model));
 }
@@ -133,7 +130,7 @@ export function* compileProblemInSlices(
  *   been retained if any operation forbade any value.
  * - The next mutation produces the same state regardless of the previous state.
  */
-export function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly number[] {
+function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly number[] {
   const { requires, forbids, produces, isReadOnly } = overwrites;
   if (table.completed === table.size) return [];
   const required = new Set<number>();
@@ -179,7 +176,7 @@ function* compileOverwriteModel(
   overwrites: Overwrites,
 ): Generator<Slice, SearchProblem> {
   const { values } = table.columns;
-  const completed = completedRows(table);
+  const completed = rowsCompletedBefore(table, NEVER);
   // A crashed CAS from a value to itself changes nothing, so it can be omitted.
   const crashed = findRelevantCrashed(table, overwrites).filter(
     (row) => overwrites.requires[row] !== overwrites.produces[row],
@@ -206,11 +203,9 @@ function* compileOverwriteModel(
     const required = stateOf(overwrites.requires[row] as number) + 1;
     const forbidden = stateOf(overwrites.forbids[row] as number) + 1;
     const condition =
-      forbidden === 0
-        ? required
-        : width + internOperationClass(conditions, required * width + forbidden);
+      forbidden === 0 ? required : width + internClassKey(conditions, required * width + forbidden);
     const produced = stateOf(overwrites.produces[row] as number) + 1;
-    return internOperationClass(classNumbers, condition * width + produced);
+    return internClassKey(classNumbers, condition * width + produced);
   });
   const { rows } = numbered;
   const requires = new Int32Array(size);
@@ -257,14 +252,14 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
     for (let row = from; row < to; row++)
       isReadOnly[row] = model.isReadOnly(cursor.at(row)) ? 1 : 0;
   });
-  const completed = completedRows(table);
+  const completed = rowsCompletedBefore(table, NEVER);
   const crashed: number[] = [];
   for (let row = 0; row < table.size; row++) {
     if (!table.isCompleted(row) && isReadOnly[row] === 0) crashed.push(row);
   }
   const classNumbers = new Map<string, number>();
   const numbered = yield* numberOperations(table, completed, crashed, (row) =>
-    internOperationClass(classNumbers, model.effectKey(cursor.at(row))),
+    internClassKey(classNumbers, model.effectKey(cursor.at(row))),
   );
   const { rows, classOf } = numbered;
   const operations: Operation[] = [];
@@ -285,14 +280,14 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
     ...numbered,
     isReadOnly: Uint8Array.from(rows, (row) => isReadOnly[row] as number),
     classes: classNumbers.size,
-    initial: states.number(fold(model.initial)),
+    initial: states.intern(fold(model.initial)),
     transition: (from, operation) => {
       const operationClass = classOf[operation] as number;
       const seen = known.get(from, operationClass);
       if (seen !== undefined) return seen;
       bytesVisited += states.bytesOf(from);
-      const step = model.step(states.value(from), cursor.at(rows[operation] as number));
-      const next = step === REJECTED ? NONE : states.number(fold(step));
+      const step = model.step(states.stateOf(from), cursor.at(rows[operation] as number));
+      const next = step === REJECTED ? NONE : states.intern(fold(step));
       known.set(from, operationClass, next);
       return next;
     },
@@ -310,7 +305,7 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
         states = new StateInterner();
         known.clear();
         for (let i = 0; i < live.length; i++) {
-          live[i] = states.number(old.value(live[i] as number));
+          live[i] = states.intern(old.stateOf(live[i] as number));
         }
       },
     },
@@ -322,7 +317,7 @@ function* compileGenericModel(table: Table, model: Model): Generator<Slice, Sear
  * would not finish in time anyway.
  */
 const COMMUTATIVITY_PAIRS_MAX = 4_000_000;
-const PAIRS_PER_SLICE = 50_000;
+const COMMUTATIVITY_PAIRS_PER_YIELD = 50_000;
 
 function* findCommutingOperations(
   { size, completed, classOf, invoke, return: returns }: NumberedOperations,
@@ -345,7 +340,7 @@ function* findCommutingOperations(
   );
   let open: number[] = [];
   let pairs = 0;
-  let sliceEnd = PAIRS_PER_SLICE;
+  let sliceEnd = COMMUTATIVITY_PAIRS_PER_YIELD;
   for (const operation of order) {
     const begin = invoke[operation] as number;
     open = open.filter((other) => (returns[other] as number) > begin);
@@ -358,20 +353,23 @@ function* findCommutingOperations(
     }
     open.push(operation);
     if (pairs < sliceEnd) continue;
-    sliceEnd = pairs + PAIRS_PER_SLICE;
+    sliceEnd = pairs + COMMUTATIVITY_PAIRS_PER_YIELD;
     yield 'running';
   }
   return commutesWithConcurrent;
 }
 
-function completedRows(table: Table): Int32Array {
+/** Returns the operations that completed before the rank `end`, in invocation order. */
+export function rowsCompletedBefore(table: Table, end: number): Int32Array {
   const rows = new Int32Array(table.completed);
   let next = 0;
-  for (let row = 0; row < table.size; row++) if (table.isCompleted(row)) rows[next++] = row;
-  return rows;
+  for (let row = 0; row < table.size; row++) {
+    if ((table.return[row] as number) < end) rows[next++] = row;
+  }
+  return rows.subarray(0, next);
 }
 
-function internOperationClass<T>(numbers: Map<T, number>, text: T): number {
+function internClassKey<T>(numbers: Map<T, number>, text: T): number {
   const known = numbers.get(text);
   if (known !== undefined) return known;
   numbers.set(text, numbers.size);
@@ -399,10 +397,10 @@ function* numberOperations(
     for (let i = from; i < to; i++) classOf[i] = classOfRow(rows[i] as number);
   });
   const sorted = crashed
-    .map((row, i) => ({ row, itsClass: classOf[completed.length + i] as number }))
-    .toSorted((a, b) => a.itsClass - b.itsClass);
+    .map((row, i) => ({ row, operationClass: classOf[completed.length + i] as number }))
+    .toSorted((a, b) => a.operationClass - b.operationClass);
   const crashedRuns: { first: number; end: number }[] = [];
-  for (const [i, { row, itsClass: operationClass }] of sorted.entries()) {
+  for (const [i, { row, operationClass }] of sorted.entries()) {
     const at = completed.length + i;
     rows[at] = row;
     classOf[at] = operationClass;
@@ -416,11 +414,9 @@ function* numberOperations(
     invoke[i] = table.invoke[rows[i] as number] as number;
     returns[i] = table.return[rows[i] as number] as number;
   }
-  const common = { size, rows, completed: completed.length, classOf, crashedRuns };
-  return { ...common, invoke, return: returns };
+  return { size, rows, completed: completed.length, classOf, crashedRuns, invoke, return: returns };
 }
 
-/** Converts operation numbers to table rows. */
 export function operationsToRows(problem: SearchProblem, order: ArrayLike<number>): Int32Array {
   return Int32Array.from(order, (operation) => problem.rows[operation] as number);
 }

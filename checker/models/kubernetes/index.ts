@@ -27,14 +27,14 @@ import { OperationLedger } from './ledger.ts';
  */
 export const kubernetes: Model = {
   name: 'kubernetes',
-  about: 'objects with revisions: lists, watches, conditional writes and leases',
+  about: 'Kubernetes objects in etcd: lists, watches, conditional writes and leases',
   functions: KUBERNETES_FUNCTIONS,
   words: EXAMPLE_OPERATIONS,
   initial: [],
   malformed: validateCall,
   step(state, operation) {
     if (isNoOp(operation)) return state;
-    if (buildLedger(state).check(extractFacts(operation)) !== undefined) return REJECTED;
+    if (buildLedger(state).findViolation(extractFacts(operation)) !== undefined) return REJECTED;
     return [...serializedCallsIn(state), serializeCall(operation)].toSorted();
   },
   replay() {
@@ -43,7 +43,7 @@ export const kubernetes: Model = {
       apply(operation) {
         if (isNoOp(operation)) return true;
         const facts = extractFacts(pickCallFields(operation));
-        if (ledger.check(facts) !== undefined) return false;
+        if (ledger.findViolation(facts) !== undefined) return false;
         ledger.add(facts);
         return true;
       },
@@ -58,10 +58,10 @@ export const kubernetes: Model = {
   describeState: (state) => `revision ${latestRevisionOf(state)}`,
   explainRejection(state, operation) {
     const facts = extractFacts(operation);
-    const breach = buildLedger(state).check(facts);
-    if (breach === undefined) return 'it violates no rule';
+    const breach = buildLedger(state).findViolation(facts);
+    if (breach === undefined) return 'the operation violates no rule of the model';
     return explainRuleViolation(breach, (who) =>
-      who === facts ? 'it' : `an earlier ${who.call.f}`,
+      who === facts ? 'the operation' : `an earlier ${who.call.f}`,
     );
   },
 };

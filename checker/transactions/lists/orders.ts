@@ -34,7 +34,7 @@ export interface AppendOrders {
 
 /** Infers the order of the appends, and reports the reads that no order explains. */
 export function inferAppendOrder(context: CheckContext, writes: WriteIndex): Task<AppendOrders> {
-  return new AppendOrderBuilder(context, writes).run();
+  return new AppendOrderBuilder(context, writes).buildOrders();
 }
 
 class AppendOrderBuilder {
@@ -66,13 +66,13 @@ class AppendOrderBuilder {
     for (let i = 0; i < size; i++) if (outcome[i] === COMMITTED) this.#happened[i] = 1;
   }
 
-  *run(): Task<AppendOrders> {
+  *buildOrders(): Task<AppendOrders> {
     const { history, meter } = this.#context;
     const { key, keys, versions } = history;
     // The versions of each key form a linked list.
     const firstVersion = new Int32Array(keys).fill(-1);
     const nextVersion = new Int32Array(versions.length);
-    yield* meter.each(versions.length, 1, (i) => {
+    yield* meter.forEach(versions.length, 1, (i) => {
       const version = versions.length - 1 - i;
       const read = versions[version]?.key as number;
       nextVersion[version] = firstVersion[read] as number;
@@ -84,7 +84,7 @@ class AppendOrderBuilder {
       if (firstVersion[i] !== -1)
         yield* this.#orderAppendsOfKey(i, firstVersion[i] as number, nextVersion);
     }
-    yield* meter.each(key.length, 1, (row) => this.#locateReadInOrder(row));
+    yield* meter.forEach(key.length, 1, (row) => this.#locateReadInOrder(row));
     return {
       owner: this.#writes.owner,
       begin: this.#begin,
@@ -111,12 +111,9 @@ class AppendOrderBuilder {
         scan.isValid = false;
         this.#reportInitialMismatch(initial, () => this.#findReadOfVersion(version));
       }
-      for (
-        let at = initial.values.length;
-        at < values.length && scan.isValid;
-        at += ELEMENTS_PER_BATCH
-      ) {
-        const end = Math.min(at + ELEMENTS_PER_BATCH, values.length);
+      const first = initial.values.length;
+      for (let at = first; at < values.length && scan.isValid; at += ELEMENTS_PER_YIELD_CHECK) {
+        const end = Math.min(at + ELEMENTS_PER_YIELD_CHECK, values.length);
         this.#scanVersionElements(scan, at, end);
         if (meter.spend(3 * (end - at))) yield;
       }
@@ -186,7 +183,7 @@ class AppendOrderBuilder {
       this.#seenIn[row] = version;
       const owner = this.#writes.owner[row] as number;
       if (outcome[owner] === ABORTED) {
-        if (scan.effective === undefined) this.#onFirstAborted(scan, at, row);
+        if (scan.effective === undefined) this.#recordFirstAbortedAppend(scan, at, row);
         scan.dirty = row;
       } else rows.push(row);
       if (scan.effective !== undefined) scan.effective[at + 1] = rows.length;
@@ -198,7 +195,7 @@ class AppendOrderBuilder {
     }
   }
 
-  #onFirstAborted(scan: VersionScanState, at: number, row: number): void {
+  #recordFirstAbortedAppend(scan: VersionScanState, at: number, row: number): void {
     scan.effective = new Int32Array(scan.values.length + 1);
     const initial = at - scan.rows.length;
     for (let i = initial; i <= at; i++) scan.effective[i] = i - initial;
@@ -224,7 +221,7 @@ class AppendOrderBuilder {
     const { history, meter } = this.#context;
     const { owner, rows } = this.#writes;
     const unread = new Map<number, number[]>();
-    yield* meter.each(rows.length, 2, (i) => {
+    yield* meter.forEach(rows.length, 2, (i) => {
       const row = rows[i] as number;
       if ((this.#position[row] as number) >= 0) return;
       const key = history.key[row] as number;
@@ -256,7 +253,7 @@ class AppendOrderBuilder {
   ): void {
     const { findings, history } = this.#context;
     scan.isValid = false;
-    findings.count(name, ['read-uncommitted'], () => ({
+    findings.countAnomaly(name, ['read-uncommitted'], () => ({
       transactions: [this.#writes.owner[this.#findReadOfVersion(scan.version)] as number],
       sentences: [
         `T1 read ${history.nameOfValue(value)} in ${describeKey(history, scan.key)} ${INVALID_ELEMENT_MESSAGES[name]}`,
@@ -268,18 +265,14 @@ class AppendOrderBuilder {
   #reportInitialMismatch({ values, shownBy }: InitialState, findRead: () => number): void {
     const { findings, history } = this.#context;
     const { owner } = this.#writes;
-    findings.count('wrong-initial-state', ['read-uncommitted'], () => {
+    findings.countAnomaly('wrong-initial-state', ['read-uncommitted'], () => {
       const row = findRead();
       if (shownBy !== undefined) {
         const prefix = this.#unwrittenPrefix(history.version[row] as number);
         const other = describeList(history, prefix.slice(0, history.detail[row]));
         const why = `they start from different initial states, ${describeList(history, values)} and ${other}`;
-        return describeConflictingReads(
-          history,
-          owner,
-          [this.#findReadOfVersion(shownBy), row],
-          why,
-        );
+        const first = this.#findReadOfVersion(shownBy);
+        return describeConflictingReads(history, owner, [first, row], why);
       }
       const read = `${describeKey(history, history.key[row] as number)} as ${describeRead(history, row)}`;
       return {
@@ -293,7 +286,7 @@ class AppendOrderBuilder {
 
   #reportDirtyUpdate(version: number, aborted: number, committed: number): void {
     const { findings, history } = this.#context;
-    findings.count('dirty-update', ['read-committed'], () => {
+    findings.countAnomaly('dirty-update', ['read-committed'], () => {
       const [lower, upper] = [aborted, committed].map((row) => describeValue(history, row));
       const key = describeKey(history, history.key[aborted] as number);
       const rows = [committed, aborted, this.#findReadOfVersion(version)];
@@ -314,16 +307,13 @@ class AppendOrderBuilder {
     const appends = scans.map(({ rows }) => rows[at] as number);
     const doubtful = appends.find((row) => history.outcome[owner[row] as number] === CRASHED);
     const level = doubtful === undefined ? 'read-uncommitted' : 'read-committed';
-    findings.count('incompatible-order', [level], () => {
+    findings.countAnomaly('incompatible-order', [level], () => {
       const [a, b] = scans;
       const index = a.values.findIndex((value, i) => value !== b.values[i]);
       const [one, other] = scans.map(({ values }) => history.nameOfValue(values[index] as number));
       const why = `neither is a prefix of the other (element ${index + 1} is ${one} and ${other})`;
-      const reads = [
-        this.#findReadOfVersion(a.version),
-        this.#findReadOfVersion(b.version),
-      ] as const;
-      const example = describeConflictingReads(history, owner, reads, why);
+      const reads = scans.map(({ version }) => this.#findReadOfVersion(version));
+      const example = describeConflictingReads(history, owner, reads as [number, number], why);
       if (doubtful === undefined) return example;
       const transactions = [...example.transactions, owner[doubtful] as number];
       const subject = `T${transactions.length}, which appended ${describeValue(history, doubtful)},`;
@@ -333,7 +323,7 @@ class AppendOrderBuilder {
 }
 
 /** The number of elements that are scanned between two reports to the meter. */
-const ELEMENTS_PER_BATCH = 1024;
+const ELEMENTS_PER_YIELD_CHECK = 1024;
 
 const INVALID_ELEMENT_MESSAGES = {
   'unwritten-element': 'although no transaction appended it',

@@ -10,7 +10,7 @@ import type { WriteIndex } from '../writes.ts';
 import type { RegisterObservations } from './dependencies.ts';
 
 /** Finds the operations that cause an edge that holds in every write order. */
-export function* resolveRegisterStep(
+export function* resolveRegisterEdge(
   context: CheckContext,
   writes: WriteIndex,
   initialValueOf: RegisterObservations['initialValueOf'],
@@ -56,5 +56,5 @@ export function* resolveRegisterStep(
         ? { type: 'read-write', from, to, key, before, after }
         : { type: 'write-write', from, to, key, before: before as number, after };
   });
-  return defined<Step>(step, `no operations cause this edge of kind ${kind}`);
+  return defined<Step>(step, `no pair of operations causes this dependency edge (kind ${kind})`);
 }

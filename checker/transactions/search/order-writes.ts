@@ -20,12 +20,12 @@ export interface SearchLimit {
 }
 
 /** The number of steps that a search may take even after the budget has ended. */
-const GUARANTEED_SEARCH_STEPS = 100_000;
+const STEPS_BEFORE_CANCEL_MIN = 100_000;
 /** The number of searches that can share the memory budget. */
 const CONCURRENT_SEARCH_COUNT = 2;
 /** The search continues briefly after the first proof, because another may be shorter. */
 const COLLECTED_PROOFS_MAX = 200;
-const STEPS_AFTER_PROOF = 2_000_000;
+const STEPS_AFTER_FIRST_PROOF_MAX = 2_000_000;
 
 /**
  * Searches for an order of the writes to each key under which the history satisfies a level. The
@@ -45,7 +45,7 @@ export function* searchWriteOrder(
   budget: IsolationBudget,
 ): Task<WriteOrderResult> {
   const schedule = yield* TopologicalSchedule.build(problem, level, limit.meter);
-  return yield* new WriteOrderSearch(problem, schedule, limit, budget).run();
+  return yield* new WriteOrderSearch(problem, schedule, limit, budget).findOrder();
 }
 
 /** A write in the list of its key, which is sorted by commit. */
@@ -89,7 +89,7 @@ class WriteOrderSearch {
     this.#stepsMax = limit.stepsMax;
   }
 
-  *run(): Task<WriteOrderResult> {
+  *findOrder(): Task<WriteOrderResult> {
     yield* this.#prepareWriteLists();
     const waiting = this.#waiting;
     this.#firstStep = this.#meter.steps;
@@ -113,14 +113,14 @@ class WriteOrderSearch {
     const meter = this.#meter;
     const byCommit = (a: Write, b: Write): number =>
       this.#schedule.commitOf(a.writer) - this.#schedule.commitOf(b.writer);
-    yield* meter.each(this.#problem.edges.transactions, 1, () => this.#entries.push(undefined));
+    yield* meter.forEach(this.#problem.edges.transactions, 1, () => this.#entries.push(undefined));
     const waiting: WriteEntry[] = [];
     for (const group of this.#problem.groups) {
       if (meter.spend(1)) yield;
       if (group.length < 2) continue;
       const sorted = yield* meter.sort(group, byCommit);
       const list: WriteEntry[] = [];
-      yield* meter.each(sorted.length, HEAVY_STEP_COST, (at) => {
+      yield* meter.forEach(sorted.length, HEAVY_STEP_COST, (at) => {
         const entry = { write: sorted[at] as Write, list, at, isWaiting: false };
         list.push(entry);
         (this.#entries[entry.write.writer] ??= []).push(entry);
@@ -134,40 +134,37 @@ class WriteOrderSearch {
   #exceededLimit(): UnknownReason | undefined {
     const steps = this.#meter.steps - this.#firstStep;
     if (this.#memory.bytes * CONCURRENT_SEARCH_COUNT > this.#budget.memoryBytesMax) return 'memory';
-    if (this.#budget.isOver && steps >= GUARANTEED_SEARCH_STEPS) return 'stopped';
+    if (this.#budget.isOver && steps >= STEPS_BEFORE_CANCEL_MIN) return 'stopped';
     return steps >= this.#stepsMax ? 'steps' : undefined;
   }
 
   /** Returns the previous write to the key if the schedule does not separate it from this one. */
   #conflictingPredecessor({ write, list, at }: WriteEntry): Write | undefined {
     const before = at === 0 ? undefined : list[at - 1]?.write;
-    if (before === undefined || this.#schedule.separates(before, write)) return undefined;
+    if (before === undefined || this.#schedule.separatesWrites(before, write)) return undefined;
     return this.#refutedWrites.has(before) || this.#refutedWrites.has(write) ? undefined : before;
   }
 
   *#orderConflictingWrites(a: Write, b: Write): Task {
     const [first, second] =
-      this.#realTimePenalty(a, b) <= this.#realTimePenalty(b, a) ? [a, b] : [b, a];
+      this.#rateRealTimeConflict(a, b) <= this.#rateRealTimeConflict(b, a) ? [a, b] : [b, a];
     const number = ++this.#guesses;
     const guesses = [number];
     const likely: WriteOrderClaim = { first, second, otherwise: undefined, guesses, references: 0 };
     for (const guess of [{ ...likely, first: second, second: first }, likely]) {
       const cycle = yield* this.#schedule.findCycle(guess);
       if (cycle === undefined) continue;
-      yield* this.#addForcedClaim(
-        this.#oppositeOrderClaim(guess, cycle, yield* this.#collectGuesses(cycle)),
-      );
+      const premises = yield* this.#collectGuesses(cycle);
+      yield* this.#addForcedClaim(this.#oppositeOrderClaim(guess, cycle, premises));
       return;
     }
     this.#dependents.set(number, new Set());
-    this.#memory.retain(likely);
+    this.#memory.adjustReferenceCount(likely, 1);
     yield* this.#addClaim(likely);
   }
 
-  /**
-   * Rates how much real time contradicts an order. Stale reads are likelier than reordered writes.
-   */
-  #realTimePenalty(first: Write, second: Write): number {
+  /** Rates how much real time contradicts an order. Stale reads are likelier than swapped writes. */
+  #rateRealTimeConflict(first: Write, second: Write): number {
     const { invoke, complete } = this.#problem;
     const isLater = (transaction: number): boolean =>
       (invoke[transaction] as number) > (complete[second.writer] as number);
@@ -192,14 +189,17 @@ class WriteOrderSearch {
         this.#proofs.push(cycle);
         this.#refutedWrites.add(claim.first);
         const steps = this.#meter.steps - this.#firstStep;
-        this.#stepsMax = Math.min(this.#stepsMax, steps + STEPS_AFTER_PROOF);
+        this.#stepsMax = Math.min(this.#stepsMax, steps + STEPS_AFTER_FIRST_PROOF_MAX);
         return;
       }
-      const dependents = defined(this.#dependents.get(newest), 'an active guess');
-      const guess = defined(dependents.values().next().value, 'the guess among its own dependents');
+      const dependents = defined(
+        this.#dependents.get(newest),
+        'the guess to reverse is no longer active',
+      );
+      const guess = defined(dependents.values().next().value, 'an active guess has no claims');
       const refuted = claim;
       claim = this.#oppositeOrderClaim(guess, cycle, guesses);
-      this.#memory.release(refuted);
+      this.#memory.adjustReferenceCount(refuted, -1);
       this.#dependents.delete(newest);
       yield* this.#retractClaims(dependents);
     }
@@ -213,7 +213,7 @@ class WriteOrderSearch {
   ): WriteOrderClaim {
     const { first: second, second: first } = guess;
     const claim = { first, second, otherwise, guesses: guesses.slice(0, -1), references: 0 };
-    this.#memory.retain(claim);
+    this.#memory.adjustReferenceCount(claim, 1);
     return claim;
   }
 
@@ -229,8 +229,8 @@ class WriteOrderSearch {
   /** Retracts a guess and all claims that depend on it. */
   *#retractClaims(claims: ReadonlySet<WriteOrderClaim>): Task {
     for (const claim of claims) {
-      this.#schedule.remove(claim);
-      this.#memory.release(claim);
+      this.#schedule.removeClaim(claim);
+      this.#memory.adjustReferenceCount(claim, -1);
       for (const other of claim.guesses) this.#dependents.get(other)?.delete(claim);
       if (this.#meter.spend(claim.guesses.length)) yield;
     }
@@ -238,7 +238,9 @@ class WriteOrderSearch {
 
   #addClaim(claim: WriteOrderClaim): Task {
     for (const number of claim.guesses) this.#dependents.get(number)?.add(claim);
-    return this.#schedule.add(claim, (transactions) => this.#resortTransactionWrites(transactions));
+    return this.#schedule.addClaim(claim, (transactions) =>
+      this.#resortTransactionWrites(transactions),
+    );
   }
 
   *#resortTransactionWrites(transactions: readonly number[]): Task {
@@ -283,15 +285,7 @@ const [CLAIM_BYTES, GUESS_BYTES, LINK_BYTES] = [400, 48, 64];
 class ClaimMemoryEstimator {
   bytes = 0;
 
-  retain(claim: WriteOrderClaim): void {
-    this.#adjustReferenceCounts(claim, 1);
-  }
-
-  release(claim: WriteOrderClaim): void {
-    this.#adjustReferenceCounts(claim, -1);
-  }
-
-  #adjustReferenceCounts(root: WriteOrderClaim, change: 1 | -1): void {
+  adjustReferenceCount(root: WriteOrderClaim, change: 1 | -1): void {
     const stack = [root];
     for (let claim = stack.pop(); claim !== undefined; claim = stack.pop()) {
       const wasLive = claim.references > 0;

@@ -31,11 +31,8 @@ export function generateSmallHistory(seed: number): readonly SmallTransaction[] 
     if (at + 1 < list.length) list.splice(at, 2, list[at + 1] ?? 0, list[at] ?? 0);
     if (below(6) === 0) list.pop();
   }
-  const positions = shuffle(
-    Array.from({ length: 2 * count }, (_, i) => i),
-    below,
-    below(2 * count),
-  );
+  const positions = Array.from({ length: 2 * count }, (_, i) => i);
+  swapRandomPairs(positions, below, below(2 * count));
   const processes = 1 + below(4);
   const ends: number[] = [];
   return plans.map((plan, i) => {
@@ -59,13 +56,8 @@ export function generateSmallHistory(seed: number): readonly SmallTransaction[] 
     if ((ends[process] ?? -1) > invoke) process = i + 10;
     ends[process] = complete;
     const roll = below(12);
-    return {
-      process,
-      steps,
-      invoke,
-      complete,
-      outcome: roll > 1 ? 'ok' : roll > 0 ? 'info' : 'fail',
-    };
+    const outcome = roll > 1 ? 'ok' : roll > 0 ? 'info' : 'fail';
+    return { process, steps, invoke, complete, outcome };
   });
 }
 
@@ -73,7 +65,7 @@ export function generateSmallHistory(seed: number): readonly SmallTransaction[] 
  * Generates three or four transactions, many of them crashed, with appends in random order. Some
  * reads lack an element or swap two. Most such histories are borderline for read uncommitted.
  */
-export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
+export function generateDirtyReadHistory(seed: number): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const lists = ['x', 'y'].map((key) => ({ key, values: [] as number[] }));
   const plans = Array.from({ length: 3 + below(2) }, () =>
@@ -82,14 +74,14 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
       return { list, value: below(2) === 0 ? list.values.push(list.values.length + 1) : undefined };
     }),
   );
-  for (const { values } of lists) shuffle(values, below, below(2));
+  for (const { values } of lists) swapRandomPairs(values, below, below(2));
   return plans.map((plan, i) => ({
     process: i,
     steps: plan.map(({ list: { key, values }, value }): SmallStep => {
       if (value !== undefined) return ['append', key, value];
       const seen = values.slice(0, below(values.length + 2));
       if (below(12) === 0) seen.splice(below(seen.length), 1);
-      if (below(12) === 0) shuffle(seen, below, Math.min(1, seen.length));
+      if (below(12) === 0) swapRandomPairs(seen, below, Math.min(1, seen.length));
       if (below(40) === 0) seen.push(seen[0] ?? 99);
       return ['r', key, seen];
     }),
@@ -103,7 +95,7 @@ export function drawDirtyHistory(seed: number): readonly SmallTransaction[] {
  * Generates three to five concurrent transactions that read empty keys and append to others. No
  * append is read, so on lists only the write-order search can decide snapshot isolation.
  */
-export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
+export function generateUnreadAppends(seed: number): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const count = 3 + below(3);
   return Array.from({ length: count }, (_, i) => ({
@@ -125,7 +117,7 @@ export function drawUnreadAppends(seed: number): readonly SmallTransaction[] {
  * Gives the keys of a history a known or unknown initial state, and sometimes removes real time.
  * Most reads start with that state, but some lack part of it or start with another.
  */
-export function addRandomAssumptions(
+export function addRandomInitialState(
   seed: number,
   plain: readonly SmallTransaction[],
 ): { readonly small: readonly SmallTransaction[]; readonly setting: HistoryAssumptions } {
@@ -149,23 +141,18 @@ export function addRandomAssumptions(
   };
 }
 
-function shuffle(
-  list: number[],
-  below: (limit: number) => number,
-  swaps: number,
-): readonly number[] {
+function swapRandomPairs(list: number[], below: (limit: number) => number, swaps: number): void {
   for (let i = 0; i < swaps; i++) {
     const [a, b] = [below(list.length), below(list.length)];
     [list[a], list[b]] = [list[b] ?? 0, list[a] ?? 0];
   }
-  return list;
 }
 
 /**
  * Generates five or six transactions with blind writes to three keys. Reads see earlier writes, but
  * not always the newest. On registers, the write order is mostly unknown, so the search decides.
  */
-export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
+export function generateBlindWrites(seed: number): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const lists = ['x', 'y', 'z'].map((key) => ({ key, values: [] as number[] }));
   return Array.from({ length: 5 + below(2) }, (_, i) => {
@@ -175,13 +162,8 @@ export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
         return [['append', key, values.push(values.length + 1)]];
       return [['r', key, values.slice(0, 1 + below(values.length))]];
     });
-    return {
-      process: i % 4,
-      steps,
-      outcome: 'ok',
-      invoke: 2 * i,
-      complete: 2 * (i + below(4)) + 1 + i / 10,
-    };
+    const complete = 2 * (i + below(4)) + 1 + i / 10;
+    return { process: i % 4, steps, outcome: 'ok', invoke: 2 * i, complete };
   });
 }
 
@@ -191,11 +173,7 @@ export function drawBlindWrites(seed: number): readonly SmallTransaction[] {
  */
 export function drawAtomicRun(
   seed: number,
-  {
-    transactions,
-    processes,
-    keys,
-  }: Readonly<Record<'transactions' | 'processes' | 'keys', number>>,
+  { transactions, processes, keys }: Record<'transactions' | 'processes' | 'keys', number>,
 ): readonly SmallTransaction[] {
   const below = seededIntGenerator(seed);
   const registers = new Map<string, readonly number[]>();
