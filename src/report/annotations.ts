@@ -5,12 +5,12 @@ import { describeAppliedEntry } from './known-failures.ts';
 import { truncate } from './markdown.ts';
 import type { RunFacts } from './record.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
-import { type ViolatingOperation, findCulprits } from '../results/verdict.ts';
+import { findCulprits } from '../results/verdict.ts';
 import { forbiddenAnomalies } from '../results/run-isolation.ts';
 import { explainEdges, formatTransactions } from './isolation/wording.ts';
 
 /** GitHub shows at most ten annotations per level and step. */
-const ERROR_ANNOTATIONS_MAX = 10;
+const ANNOTATIONS_PER_LEVEL_MAX = 10;
 const MESSAGE_LENGTH_MAX = 2_000;
 
 type AnnotationLevel = 'error' | 'warning';
@@ -23,16 +23,13 @@ interface Annotation {
 
 /** Returns the workflow commands, one per line, that GitHub turns into annotations. */
 export function githubAnnotations(facts: RunFacts): readonly string[] {
-  const all = [...violationAnnotations(facts), ...otherAnnotations(facts)];
+  const all = [...violationAnnotations(facts), ...runProblemAnnotations(facts)];
   return (['error', 'warning'] as const).flatMap((level) => {
     const ofLevel = all.filter((annotation) => annotation.level === level);
-    const shown =
-      ofLevel.length > ERROR_ANNOTATIONS_MAX
-        ? ofLevel.slice(0, ERROR_ANNOTATIONS_MAX - 1)
-        : ofLevel;
-    const more = ofLevel.length - shown.length;
-    const last = { level, title: 'Gong', message: `… and ${more} more, in summary.md` };
-    return [...shown, ...(more > 0 ? [last] : [])].map(formatWorkflowCommand);
+    if (ofLevel.length <= ANNOTATIONS_PER_LEVEL_MAX) return ofLevel.map(formatWorkflowCommand);
+    const shown = ofLevel.slice(0, ANNOTATIONS_PER_LEVEL_MAX - 1);
+    const message = `… and ${ofLevel.length - shown.length} more, in summary.md`;
+    return [...shown, { level, title: 'Gong', message }].map(formatWorkflowCommand);
   });
 }
 
@@ -48,19 +45,14 @@ function violationAnnotations({ verdict, outcome }: RunFacts): readonly Annotati
       message: [...explainEdges(anomaly), ...formatTransactions(anomaly)].join('\n'),
     }));
   }
-  return findCulprits(verdict).map((culprit): Annotation => ({
-    level: 'error',
-    title: `Not linearizable: ${keyName(culprit.key)}`,
-    message: describeCulprit(culprit),
-  }));
+  return findCulprits(verdict).map((culprit): Annotation => {
+    const key = `key: ${culprit.key ?? '(single object)'}`;
+    const message = [culprit.sentence, key, ...describeViolationSite(culprit)].join('\n');
+    return { level: 'error', title: `Not linearizable: ${keyName(culprit.key)}`, message };
+  });
 }
 
-function describeCulprit(culprit: ViolatingOperation): string {
-  const key = `key: ${culprit.key ?? '(single object)'}`;
-  return [culprit.sentence, key, ...describeViolationSite(culprit)].join('\n');
-}
-
-function otherAnnotations(facts: RunFacts): Annotation[] {
+function runProblemAnnotations(facts: RunFacts): Annotation[] {
   const { gateFailures, statistics, verdict, exits, outcome } = facts;
   const annotations: Annotation[] = [];
   const add = (level: AnnotationLevel, title: string, message: string): void => {
@@ -98,13 +90,13 @@ function otherAnnotations(facts: RunFacts): Annotation[] {
 
 /** Formats `::error title=…::…` with the escaping that the runner expects. */
 function formatWorkflowCommand({ level, title, message }: Annotation): string {
-  return `::${level} title=${escapeProperty(truncate(title))}::${escapeData(truncate(message, MESSAGE_LENGTH_MAX))}\n`;
+  return `::${level} title=${escapeCommandProperty(truncate(title))}::${escapeCommandMessage(truncate(message, MESSAGE_LENGTH_MAX))}\n`;
 }
 
-function escapeData(text: string): string {
+function escapeCommandMessage(text: string): string {
   return text.toWellFormed().replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
 }
 
-function escapeProperty(text: string): string {
-  return escapeData(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
+function escapeCommandProperty(text: string): string {
+  return escapeCommandMessage(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
 }

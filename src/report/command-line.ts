@@ -8,20 +8,19 @@ export function formatRunCommand({ argv, seed }: Pick<Manifest, 'argv' | 'seed'>
   return ['npx', ...args.map(shellQuote)].join(' ');
 }
 
+/** Removes options and their values, in the forms `--name value` and `--name=value`. */
+function removeOptions(argv: readonly string[], names: readonly string[]): string[] {
+  const isRemoved = (arg: string, i: number): boolean =>
+    names.some((name) => arg === name || arg.startsWith(`${name}=`) || argv[i - 1] === name);
+  return argv.filter((arg, i) => !isRemoved(arg, i));
+}
+
 export function withoutDefectFlag<T extends Pick<Manifest, 'argv'>>(run: T): T {
-  const argv = run.argv.filter(
-    (word, i) => !/^--defect(=|$)/.test(word) && run.argv[i - 1] !== '--defect',
-  );
-  return { ...run, argv };
+  return { ...run, argv: removeOptions(run.argv, ['--defect']) };
 }
 
 export function withoutFaultFlags<T extends Pick<Manifest, 'argv'>>(run: T): T {
-  const isFault = (word: string | undefined): boolean =>
-    word !== undefined && /^--(nemesis|schedule|from|to)$/.test(word);
-  const argv = run.argv.filter(
-    (word, i) =>
-      !isFault(word) && !/^--(nemesis|schedule|from|to)=/.test(word) && !isFault(run.argv[i - 1]),
-  );
+  const argv = removeOptions(run.argv, ['--nemesis', '--schedule', '--from', '--to']);
   // The flag must be explicit, because a planted bug brings its own default faults.
   return { ...run, argv: [...argv, '--nemesis', 'none'] };
 }

@@ -24,37 +24,33 @@ const STATISTICS_FIELDS = [
   'endNs',
 ] as const;
 
-export async function readVerdict({
-  verdict,
-}: RunPaths): Promise<DocumentReadResult<JudgeVerdict>> {
+export function readVerdict({ verdict }: RunPaths): Promise<DocumentReadResult<JudgeVerdict>> {
   return readDocument(verdict, VERDICT_FIELDS, 'the history was not checked');
 }
 
 /** The contents of `stats.json`: the statistics and the load report. */
 export type StoredStatistics = RunStatisticsSnapshot & { readonly load?: LoadReport };
 
-export async function readStatistics({
-  stats,
-}: RunPaths): Promise<DocumentReadResult<StoredStatistics>> {
+export function readStatistics({ stats }: RunPaths): Promise<DocumentReadResult<StoredStatistics>> {
   return readDocument(stats, STATISTICS_FIELDS, 'the clients never started, or the run was killed');
 }
 
 async function readDocument<T>(
   path: string,
   fields: readonly (keyof T & string)[],
-  without: string,
+  whyMissing: string,
 ): Promise<DocumentReadResult<T>> {
   const name = basename(path);
-  if (!existsSync(path)) return { missing: `there is no ${name}: ${without}` };
+  if (!existsSync(path)) return { missing: `there is no ${name}: ${whyMissing}` };
   try {
     const parsed: unknown = JSON.parse(await readFile(path, 'utf8'));
     if (typeof parsed !== 'object' || parsed === null) {
       return { missing: `${name} is corrupt: it is not a JSON object` };
     }
-    const lost = fields.find((field) => !(field in parsed));
-    return lost === undefined
+    const absent = fields.find((field) => !(field in parsed));
+    return absent === undefined
       ? { document: parsed as T }
-      : { missing: `${name} is corrupt: it has no "${lost}"` };
+      : { missing: `${name} is corrupt: it has no "${absent}"` };
   } catch (error) {
     return { missing: `${name} is corrupt: ${describeReadError(error)}` };
   }

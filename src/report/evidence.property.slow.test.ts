@@ -246,7 +246,7 @@ async function checkMinimalHistories(
   for (const [i, { counterexample }] of failuresInOrder(verdict).entries()) {
     if (counterexample === null) continue;
     const file = join(directory, `explain-${i + 1}.jsonl`);
-    if (!isReread) writeFileSync(file, new MinimalHistory(counterexample).lines.join(''));
+    if (!isReread) writeFileSync(file, new MinimalHistory(counterexample).toJsonlLines().join(''));
     expect((await judgeFile(file, { model, isHinting: false })).verdict.valid).toBe(false);
   }
 }

@@ -6,11 +6,10 @@ const DETAILS_LENGTH_MAX = 10_000;
 
 export interface TestCase {
   readonly name: string;
-  readonly result: PassedResult | FailedResult | SkippedResult;
-}
-
-export interface PassedResult {
-  readonly type: 'passed';
+  readonly result:
+    | { readonly type: 'passed' }
+    | { readonly type: 'skipped'; readonly message: string }
+    | FailedResult;
 }
 
 export interface FailedResult {
@@ -18,12 +17,7 @@ export interface FailedResult {
   readonly type: 'failure' | 'error';
   readonly kind: string;
   readonly message: string;
-  readonly details?: readonly string[];
-}
-
-export interface SkippedResult {
-  readonly type: 'skipped';
-  readonly message: string;
+  readonly details?: readonly string[] | undefined;
 }
 
 export interface Suite {

@@ -6,6 +6,7 @@ import type {
   Expectation,
 } from '../results/expectations.ts';
 import type { ReportedFailure } from '../results/verdict.ts';
+import type { RunFacts } from './record.ts';
 
 /** Returns the entry that excuses a failed key, if all of the key's violations are known. */
 export function findMatchingExpectation(
@@ -34,7 +35,9 @@ export function warnOfMissingKinds(
 }
 
 /** Returns the lines of `describeExpectations` plus the warning about missing kinds. */
-export function reportExpectations(applied: AppliedExpectations): readonly string[] {
+export function listKnownFailures({ outcome }: RunFacts): readonly string[] {
+  const applied = outcome?.expectations;
+  if (!applied) return [];
   const entries = applied.entries.map(({ expectation }) => expectation);
   return [...describeExpectations(applied), ...warnOfMissingKinds(entries, applied.file)];
 }

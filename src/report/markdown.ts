@@ -18,13 +18,10 @@ export function escapeMarkdown(text: string): string {
 /** Wraps lines in a code fence that is longer than any backtick run inside them. */
 export function codeBlock(lines: readonly string[], language: string = 'text'): readonly string[] {
   const safe = lines.map((line) => sanitizeLine(truncate(line, TEXT_LENGTH_MAX * 5)));
-  const longest = Math.max(2, ...safe.flatMap((line) => backtickRunLengths(line)));
+  const backtickRuns = safe.flatMap((line) => line.match(/`+/g) ?? []);
+  const longest = Math.max(2, ...backtickRuns.map((run) => run.length));
   const fence = '`'.repeat(longest + 1);
   return [`${fence}${language}`, ...safe, fence];
-}
-
-function backtickRunLengths(line: string): readonly number[] {
-  return [...line.matchAll(/`+/g)].map(([run]) => run.length);
 }
 
 /** Formats a Markdown table that is also aligned as plain text, with numbers on the right. */

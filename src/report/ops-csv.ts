@@ -1,9 +1,9 @@
-import { createReadStream } from 'node:fs';
 import { stringify } from 'csv-stringify/sync';
-import { type HistoryEvent, JsonlReader } from '../../checker/index.ts';
+import type { HistoryEvent } from '../../checker/index.ts';
 import { streamAtomically } from '../results/atomic-file.ts';
 import { jsonCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
+import { readHistoryChunks } from './history-chunks.ts';
 
 /** The columns of `ops.csv`. Times are nanoseconds since the start of the run. */
 const COLUMNS = [
@@ -29,8 +29,6 @@ const COLUMNS = [
   'latency_ns',
   'error',
 ] as const;
-
-const READ_CHUNK_BYTES = 1 << 17;
 
 type CsvRow = readonly (string | number)[];
 
@@ -59,20 +57,15 @@ export async function writeOpsCsv(
     rows.length === 0 ? '' : stringify(rows.map((cells) => [...cells, ...mark]));
   const pending = new Map<number, HistoryEvent>();
   let problem: string | undefined;
-  async function* text(): AsyncGenerator<string> {
-    const reader = new JsonlReader();
+  async function* generateCsvChunks(): AsyncGenerator<string> {
     yield stringify([[...COLUMNS, ...title]]);
-    for await (const chunk of createReadStream(history, { highWaterMark: READ_CHUNK_BYTES })) {
-      const { events, error } = reader.push(chunk as Uint8Array);
-      yield csv(completedOperationRows(events, pending));
-      if (error === undefined) continue;
-      problem = `history.jsonl, line ${error.line}: ${error.message}`;
-      break;
+    for await (const chunk of readHistoryChunks(history)) {
+      yield csv(completedOperationRows(chunk.events, pending));
+      problem = chunk.problem;
     }
-    if (problem === undefined) yield csv(completedOperationRows(reader.end().events, pending));
     yield csv([...pending.values()].map((invoke) => buildOperationRow(invoke, undefined)));
   }
-  await streamAtomically(path, text());
+  await streamAtomically(path, generateCsvChunks());
   return problem;
 }
 

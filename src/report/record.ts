@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { UserError } from '../lib/user-error.ts';
+import { usageError } from '../lib/failure-message.ts';
 import type { FaultRecord } from '../contracts/fault-record.ts';
 import {
   type GateFailure,
@@ -61,8 +61,7 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
   const missing: string[] = [];
   const { manifest: manifestPath, history, cluster } = paths;
   if (![manifestPath, history, cluster].some((path) => existsSync(path))) {
-    throw new UserError({
-      kind: 'usage',
+    throw usageError({
       code: 'GONG-E181',
       what: `${directory} is not a run directory`,
       why: 'it contains none of manifest.json, history.jsonl and cluster.jsonl',
@@ -73,23 +72,16 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     missing.push(`manifest.json cannot be read: ${describeReadError(error)}`);
     return undefined;
   });
-  if (
-    !existsSync(manifestPath) &&
-    !existsSync(cluster) &&
-    existsSync(join(directory, SCHEDULE_FILE_NAME))
-  ) {
-    throw new UserError({
-      kind: 'usage',
+  const schedule = join(directory, SCHEDULE_FILE_NAME);
+  if (!existsSync(manifestPath) && !existsSync(cluster) && existsSync(schedule)) {
+    throw usageError({
       code: 'GONG-E181',
       what: `${directory} contains a simulated run, which has no reports`,
       why: `it contains ${SCHEDULE_FILE_NAME}, but neither manifest.json nor cluster.jsonl`,
-      fix: `gong sim --schedule ${join(directory, SCHEDULE_FILE_NAME)} replays the run`,
+      fix: `gong sim --schedule ${schedule} replays the run`,
     });
   }
-  const historyBytes = await stat(history).then(
-    ({ size }) => size,
-    () => undefined,
-  );
+  const historyBytes = (await stat(history).catch(() => undefined))?.size;
   if (historyBytes === undefined) {
     missing.push(
       wasHistoryRemoved(paths)
@@ -101,13 +93,13 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
   const statistics = await readStatistics(paths);
   for (const each of [verdict, statistics])
     if (each.missing !== undefined) missing.push(each.missing);
-  const log = await readClusterFacts(cluster, missing);
+  const log = await readClusterRecords(cluster, missing);
   return {
     paths,
     manifest,
     historyBytes,
     verdict: verdict.document && (await restoreRecordedOutcomes(verdict.document, history)),
-    ...splitStatistics(statistics.document),
+    ...separateLoadReport(statistics.document),
     ...log,
     missing,
   };
@@ -118,7 +110,7 @@ export function wasHistoryRemoved({ history, verdict }: RunPaths): boolean {
   return !existsSync(history) && existsSync(verdict);
 }
 
-function splitStatistics(
+function separateLoadReport(
   stored: StoredStatistics | undefined,
 ): Pick<RunFacts, 'statistics' | 'load'> {
   if (stored === undefined) return { statistics: undefined, load: undefined };
@@ -126,9 +118,9 @@ function splitStatistics(
   return { statistics, load };
 }
 
-type ClusterFacts = Pick<RunFacts, 'faults' | 'gateFailures' | 'exits' | 'outcome'>;
+type ClusterLogRecords = Pick<RunFacts, 'faults' | 'gateFailures' | 'exits' | 'outcome'>;
 
-async function readClusterFacts(path: string, missing: string[]): Promise<ClusterFacts> {
+async function readClusterRecords(path: string, missing: string[]): Promise<ClusterLogRecords> {
   // Faults are keyed by number, because a run that fails while saving writes them twice.
   const faults = new Map<number, FaultRecord>();
   const gates = new Map<string, GateFailure>();
@@ -164,14 +156,8 @@ export async function timeSinceLastWrite({
   paths,
 }: RunRecord): Promise<string | undefined> {
   if (outcome !== undefined) return undefined;
-  const changed = await Promise.all(
-    [paths.history, paths.cluster, paths.manifest].map((file) =>
-      stat(file).then(
-        ({ mtimeMs }) => mtimeMs,
-        () => 0,
-      ),
-    ),
-  );
-  const silentMs = Math.max(0, Date.now() - Math.max(...changed));
+  const files = [paths.history, paths.cluster, paths.manifest];
+  const stats = await Promise.all(files.map((file) => stat(file).catch(() => undefined)));
+  const silentMs = Math.max(0, Date.now() - Math.max(...stats.map((each) => each?.mtimeMs ?? 0)));
   return silentMs > RUN_IDLE_MS_MAX ? undefined : formatDuration(silentMs * 1e6);
 }

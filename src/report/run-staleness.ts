@@ -9,11 +9,9 @@ import type { RunRecord } from './record.ts';
 
 export interface StalenessMeasurement {
   /** Undefined if staleness was not measured. */
-  readonly staleness: StalenessReport | undefined;
+  readonly staleness?: StalenessReport | undefined;
   readonly problem?: string;
 }
-
-const NOT_MEASURED: StalenessMeasurement = { staleness: undefined };
 
 /** Several reports need the staleness, so it is cached per run. */
 const cache = new WeakMap<RunRecord, Promise<StalenessMeasurement>>();
@@ -28,22 +26,17 @@ export function shouldMeasureStaleness({ manifest, historyBytes = 0 }: RunRecord
 }
 
 export function cachedRunStaleness(record: RunRecord): Promise<StalenessMeasurement> {
-  const known = cache.get(record);
-  if (known !== undefined) return known;
-  const measuring = measure(record);
+  const measuring = cache.get(record) ?? measureStaleness(record);
   cache.set(record, measuring);
   return measuring;
 }
 
-async function measure(record: RunRecord): Promise<StalenessMeasurement> {
+async function measureStaleness(record: RunRecord): Promise<StalenessMeasurement> {
   const { manifest, paths } = record;
-  if (manifest === undefined || !shouldMeasureStaleness(record)) return NOT_MEASURED;
+  if (manifest === undefined || !shouldMeasureStaleness(record)) return {};
   try {
     return { staleness: await measureRunStaleness(paths, manifest) };
   } catch (error) {
-    return {
-      staleness: undefined,
-      problem: `history.jsonl cannot be read: ${describeReadError(error)}`,
-    };
+    return { problem: `history.jsonl cannot be read: ${describeReadError(error)}` };
   }
 }

@@ -57,14 +57,14 @@ export async function writeStaleCsv(
   const [title, mark] = plantedBug === undefined ? [[], []] : [['planted_bug'], [plantedBug]];
   const reads = [...(staleness?.stale ?? []), ...(staleness?.corrupt ?? [])];
   // oxlint-disable-next-line require-await -- the writer requires an async iterable
-  async function* text(): AsyncGenerator<string> {
+  async function* generateCsvChunks(): AsyncGenerator<string> {
     yield stringify([[...COLUMNS, ...title]]);
     for (let at = 0; at < reads.length; at += ROWS_PER_CHUNK) {
       const rows = reads.slice(at, at + ROWS_PER_CHUNK);
       yield stringify(rows.map((read) => [...buildReadRow(read), ...mark]));
     }
   }
-  await streamAtomically(path, text());
+  await streamAtomically(path, generateCsvChunks());
 }
 
 function buildReadRow(

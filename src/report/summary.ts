@@ -6,7 +6,7 @@ import type { LatencyRow } from '../analysis/statistics/snapshot.ts';
 import { summarizeCrashes } from './node-exit.ts';
 import { describeFault, describeActiveFaults } from './text/faults.ts';
 import { describeAnomaly } from './text/anomalies.ts';
-import { reportExpectations } from './known-failures.ts';
+import { listKnownFailures } from './known-failures.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
 import { opsCsvNote } from './ops-csv-limit.ts';
 import type { ReportFormat } from './format.ts';
@@ -27,7 +27,7 @@ import { describeOutcome, keyName, listProblems } from './text/run-details.ts';
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
 const LISTED_FAILURES_MAX = 10;
 const LISTED_FAULTS_MAX = 100;
-const FAILED_CHECKS_MAX = 50;
+const SECTION_ITEMS_MAX = 50;
 const TABLE_ROWS_MAX = 50;
 
 export const summary: ReportFormat = {
@@ -38,26 +38,23 @@ export const summary: ReportFormat = {
 
 /** Formats a run as Markdown of bounded size for GitHub's job summary. */
 export function summaryMarkdown(record: RunRecord, measuredReads?: StalenessReport): string {
+  const thresholds = listThresholdResults(record.statistics).map(describeThreshold);
   const sections = [
     headlineSection(record),
-    anomaliesSection(record),
+    bulletSection('Violations by kind', (record.outcome?.anomalies ?? []).map(describeAnomaly)),
     failuresSection(record),
     crashesSection(record),
-    knownFailuresSection(record),
+    bulletSection('Known failures', listKnownFailures(record), SECTION_ITEMS_MAX),
     sanityChecksSection(record),
     problemsSection(record),
     measurementsSection(record),
     measuredReads === undefined
-      ? formatWorkloadStaleness(record)
+      ? workloadStalenessSection(record)
       : staleReadsSection(measuredReads),
-    listSection(
-      'Thresholds',
-      listThresholdResults(record.statistics).map(describeThreshold),
-      FAILED_CHECKS_MAX,
-    ),
-    listSection('Faults', record.faults.map(describeFault), LISTED_FAULTS_MAX),
+    bulletSection('Thresholds', thresholds, SECTION_ITEMS_MAX),
+    bulletSection('Faults', record.faults.map(describeFault), LISTED_FAULTS_MAX),
     reproduceSection(record),
-    listSection('Missing data', record.missing),
+    bulletSection('Missing data', record.missing),
   ].filter((lines) => lines.length > 0);
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }
@@ -92,10 +89,6 @@ function headlineSection(record: RunRecord): readonly string[] {
     );
   }
   return lines;
-}
-
-function anomaliesSection({ outcome }: RunRecord): readonly string[] {
-  return listSection('Violations by kind', (outcome?.anomalies ?? []).map(describeAnomaly));
 }
 
 function failuresSection({ verdict }: RunRecord): readonly string[] {
@@ -136,12 +129,6 @@ function crashesSection({ exits }: RunRecord): readonly string[] {
   return lines;
 }
 
-function knownFailuresSection({ outcome }: RunRecord): readonly string[] {
-  const applied = outcome?.expectations;
-  if (applied === undefined || applied === null) return [];
-  return listSection('Known failures', reportExpectations(applied), FAILED_CHECKS_MAX);
-}
-
 function sanityChecksSection({ gateFailures, outcome }: RunRecord): readonly string[] {
   const passedCount = outcome?.gatesKept.length ?? 0;
   if (gateFailures.length === 0) {
@@ -151,7 +138,7 @@ function sanityChecksSection({ gateFailures, outcome }: RunRecord): readonly str
   }
   const items = gateFailures.map(({ gate, sentence }) => `${gate}: ${sentence}`);
   return [
-    ...listSection('Sanity checks failed: this run proved nothing', items, FAILED_CHECKS_MAX),
+    ...bulletSection('Sanity checks failed: this run proved nothing', items, SECTION_ITEMS_MAX),
     ...(passedCount === 0 ? [] : ['', `${plural(passedCount, 'other check')} passed.`]),
   ];
 }
@@ -159,12 +146,12 @@ function sanityChecksSection({ gateFailures, outcome }: RunRecord): readonly str
 function problemsSection(record: RunRecord): readonly string[] {
   const { verdict } = record;
   const lines = listProblems(record);
-  for (const { key, reason } of verdict?.unknown.slice(0, FAILED_CHECKS_MAX) ?? []) {
+  for (const { key, reason } of verdict?.unknown.slice(0, SECTION_ITEMS_MAX) ?? []) {
     lines.push(`${keyName(key)} was not decided (${reason})`);
   }
-  const more = (verdict?.unknown.length ?? 0) - FAILED_CHECKS_MAX;
+  const more = (verdict?.unknown.length ?? 0) - SECTION_ITEMS_MAX;
   if (more > 0) lines.push(`… and ${more} more keys that were not decided`);
-  return listSection('Other problems', lines, FAILED_CHECKS_MAX * 2);
+  return bulletSection('Other problems', lines, SECTION_ITEMS_MAX * 2);
 }
 
 function measurementsSection({ statistics, load }: RunRecord): readonly string[] {
@@ -176,7 +163,7 @@ function measurementsSection({ statistics, load }: RunRecord): readonly string[]
     '',
     ...markdownTable(
       ['operation', 'outcome', 'count', 'per s', 'p50', 'p90', 'p99', 'max'],
-      statistics.rows.slice(0, TABLE_ROWS_MAX).map(latencyCells),
+      statistics.rows.slice(0, TABLE_ROWS_MAX).map(formatLatencyRow),
     ),
     '',
     `${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
@@ -184,12 +171,12 @@ function measurementsSection({ statistics, load }: RunRecord): readonly string[]
       `${formatDuration(unavailability.durationNs)}, from ` +
       `${formatTimestamp(unavailability.startNs)}.`,
     ...(errors === undefined ? [] : [`Errors: ${escapeMarkdown(errors)}.`]),
-    ...describeLoad(load),
+    ...describeRequestedRate(load),
   ];
 }
 
 /** Compares the requested and the achieved rate of an open-loop load. */
-function describeLoad(load: RunRecord['load']): readonly string[] {
+function describeRequestedRate(load: RunRecord['load']): readonly string[] {
   if (load === undefined || load.askedPerSecond === null) return [];
   const { askedPerSecond, startedPerSecond, neverStarted } = load;
   const short =
@@ -201,15 +188,10 @@ function describeLoad(load: RunRecord['load']): readonly string[] {
   ];
 }
 
-function latencyCells({ f, outcome, perSecond, latency }: LatencyRow): readonly string[] {
+function formatLatencyRow({ f, outcome, perSecond, latency }: LatencyRow): readonly string[] {
   const { count, p50Ns, p90Ns, p99Ns, maxNs } = latency;
-  return [
-    f,
-    outcome,
-    String(count),
-    perSecond.toFixed(1),
-    ...[p50Ns, p90Ns, p99Ns, maxNs].map(formatDuration),
-  ];
+  const latencies = [p50Ns, p90Ns, p99Ns, maxNs].map(formatDuration);
+  return [f, outcome, String(count), perSecond.toFixed(1), ...latencies];
 }
 
 /** Formats the staleness measured from the history, which works for any workload. */
@@ -218,19 +200,12 @@ function staleReadsSection(report: StalenessReport): readonly string[] {
   const title = ['## Stale reads', '', `${escapeMarkdown(headline)}.`];
   if (rows.length === 0 || !hasAnomalies(report)) return title;
   const items = [...properties, ...worst].map((line) => `- ${escapeMarkdown(line)}`);
-  return [
-    ...title,
-    '',
-    ...markdownTable(header, rows),
-    '',
-    ...items,
-    '',
-    'All stale reads are listed in `stale.csv`.',
-  ];
+  const footer = 'All stale reads are listed in `stale.csv`.';
+  return [...title, '', ...markdownTable(header, rows), '', ...items, '', footer];
 }
 
 /** Formats the staleness that the workload itself recorded. */
-function formatWorkloadStaleness({ statistics }: RunRecord): readonly string[] {
+function workloadStalenessSection({ statistics }: RunRecord): readonly string[] {
   const items = describeStaleness(statistics?.staleness ?? []).flatMap(
     ({ headline, header, rows }) => [
       '',
@@ -269,7 +244,7 @@ function reproduceSection({ manifest, verdict, historyBytes }: RunRecord): reado
 }
 
 /** Formats a heading and a list of the first `max` lines. Without lines, the section is omitted. */
-function listSection(title: string, lines: readonly string[], max = Infinity): readonly string[] {
+function bulletSection(title: string, lines: readonly string[], max = Infinity): readonly string[] {
   const items = lines.slice(0, max).map((line) => `- ${escapeMarkdown(line)}`);
   if (lines.length > max) items.push(`- … and ${lines.length - max} more`);
   return lines.length === 0 ? [] : [`## ${title}`, '', ...items];

@@ -7,18 +7,12 @@ export interface XmlElement {
 
 /** Serializes a UTF-8 document, indented by two spaces. Whitespace in text is preserved. */
 export function writeXml(root: XmlElement): string {
-  return `<?xml version="1.0" encoding="UTF-8"?>\n${serializeElement(root, '')}`;
+  return `<?xml version="1.0" encoding="UTF-8"?>\n${writeElement(root)}`;
 }
 
 /** Serializes an element without the XML declaration, for embedding in another document. */
-export function writeElement(root: XmlElement): string {
-  return serializeElement(root, '');
-}
-
-function serializeElement(
-  { name, attributes = {}, text, children = [] }: XmlElement,
-  indent: string,
-): string {
+export function writeElement(element: XmlElement, indent: string = ''): string {
+  const { name, attributes = {}, text, children = [] } = element;
   const written = Object.entries(attributes)
     .filter(([, value]) => value !== undefined)
     .map(([key, value]) => ` ${key}="${escapeAttribute(String(value))}"`)
@@ -26,7 +20,7 @@ function serializeElement(
   const head = `${indent}<${name}${written}`;
   if (text !== undefined) return `${head}>${escapeText(text)}</${name}>\n`;
   if (children.length === 0) return `${head}/>\n`;
-  const inside = children.map((child) => serializeElement(child, `${indent}  `)).join('');
+  const inside = children.map((child) => writeElement(child, `${indent}  `)).join('');
   return `${head}>\n${inside}${indent}</${name}>\n`;
 }
 

@@ -8,18 +8,7 @@ const LEFT_MARGIN_PX = 62;
 
 const TIME_TICK_STEPS_SECONDS = [
   ...[-5, -4, -3, -2, -1].flatMap((power) => [1, 2, 5].map((step) => step * 10 ** power)),
-  1,
-  2,
-  5,
-  10,
-  15,
-  30,
-  60,
-  120,
-  300,
-  600,
-  900,
-  1800,
+  ...[1, 60].flatMap((unit) => [1, 2, 5, 10, 15, 30].map((step) => step * unit)),
   ...[1, 2, 4, 6, 12, 24, 48, 120, 240].map((hours) => hours * 3600),
 ];
 

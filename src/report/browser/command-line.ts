@@ -6,12 +6,8 @@ export function renderCopyableCommand(command: string): HTMLElement {
   const copy = createButton('Copy', `Copy the command: ${command.slice(0, 80)}`, () => {
     getSelection()?.selectAllChildren(code);
     navigator.clipboard?.writeText(command).then(
-      () => {
-        copy.textContent = 'Copied';
-      },
-      () => {
-        copy.textContent = 'Selected';
-      },
+      () => (copy.textContent = 'Copied'),
+      () => (copy.textContent = 'Selected'),
     );
   });
   return h('div', { class: 'command' }, code, copy);

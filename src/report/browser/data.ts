@@ -38,12 +38,9 @@ export interface SideBySide {
   readonly settings: Table;
 }
 
-export interface SideBySideRun {
+export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'facts'> {
   readonly name: string;
   readonly href: string;
-  readonly headline: string;
-  readonly tone: VerdictSeverity;
-  readonly facts: readonly string[];
   /** Times count from the run's first operation. */
   readonly charts: Charts | null;
 }
@@ -113,7 +110,6 @@ export interface Charts {
   readonly startNs: number;
   readonly endNs: number;
   readonly functions: readonly string[];
-  readonly nodes: readonly string[];
   readonly faults: readonly PageFault[];
   /** The individual operations; null if there are too many. */
   readonly points: LatencyPoints | null;

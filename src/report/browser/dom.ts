@@ -10,16 +10,14 @@ export function h<K extends keyof HTMLElementTagNameMap>(
   return populateElement(document.createElement(tag), attributes, children);
 }
 
+/** Creates an SVG element. */
 export function s<K extends keyof SVGElementTagNameMap>(
   tag: K,
   attributes: Attributes = {},
   ...children: readonly Child[]
 ): SVGElementTagNameMap[K] {
-  return populateElement(
-    document.createElementNS('http://www.w3.org/2000/svg', tag),
-    attributes,
-    children,
-  );
+  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  return populateElement(element, attributes, children);
 }
 
 function populateElement<E extends Element>(
@@ -47,4 +45,10 @@ export function section(id: string, title: string, ...children: readonly Child[]
     h('h2', { id: `${id}-title` }, title),
     ...children,
   );
+}
+
+/** Renders a bulleted list; undefined if there are no lines. */
+export function renderList(lines: readonly string[], attributes?: Attributes): Child {
+  if (lines.length === 0) return undefined;
+  return h('ul', attributes, ...lines.map((line) => h('li', {}, line)));
 }

@@ -5,7 +5,7 @@ import type { TimeChart } from './time-axis.ts';
 import type { Charts, NodeRoleTimeline, RoleInterval } from './data.ts';
 import { h } from './dom.ts';
 import { colour } from './theme.ts';
-import { drawClipped } from './points.ts';
+import { drawClipped, visibleSpan } from './points.ts';
 
 const LANE_HEIGHT = 26;
 const AXIS_HEIGHT = 48;
@@ -46,9 +46,7 @@ export function createNodeRoleChart({ lanes, startNs, endNs }: Charts): TimeChar
 
 function drawLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): void {
   const { ctx, bbox } = plot;
-  const ratio = devicePixelRatio;
-
-  ctx.font = `${FONT_SIZE_PX * ratio}px system-ui, sans-serif`;
+  ctx.font = `${FONT_SIZE_PX * devicePixelRatio}px system-ui, sans-serif`;
   ctx.textBaseline = 'middle';
   ctx.textAlign = 'left';
   const height = bbox.height / lanes.length;
@@ -61,10 +59,9 @@ function drawLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): void {
 }
 
 function drawRoleInterval(plot: uPlot, interval: RoleInterval, middle: number, lane: number): void {
-  const { ctx, bbox } = plot;
+  const { ctx } = plot;
   const { role, term, startNs, endNs } = interval;
-  const from = Math.max(bbox.left, plot.valToPos(startNs / 1e9, 'x', true));
-  const to = Math.min(bbox.left + bbox.width, plot.valToPos(endNs / 1e9, 'x', true));
+  const [from, to] = visibleSpan(plot, startNs, endNs);
   if (role === 'silent' || to < from) return;
   const width = Math.max(devicePixelRatio, to - from);
   const isLeader = role === 'leader';

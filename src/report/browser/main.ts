@@ -1,5 +1,5 @@
 import type { Charts, PageData, SideBySide } from './data.ts';
-import { h, section } from './dom.ts';
+import { h, renderList, section } from './dom.ts';
 import {
   renderQuestionsSection,
   renderFindingsSection,
@@ -36,8 +36,10 @@ function renderRun(run: PageData): readonly HTMLElement[] {
   const links = parts.map((part) =>
     h('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
   );
+  const { explanation, following } = run;
+  const reloadLink = following && h('p', {}, h('a', { href: following.href }, following.text));
   return [
-    renderHeader(run),
+    renderHeader(run, h('p', { class: 'verdict' }, explanation), reloadLink),
     h('nav', { 'aria-label': 'Sections of this page' }, ...links),
     h('main', {}, ...parts),
   ];
@@ -47,15 +49,9 @@ function renderRun(run: PageData): readonly HTMLElement[] {
 function renderTimeCharts(charts: Charts | null): readonly HTMLElement[] {
   if (charts === null) return [];
   const time = new TimeAxis([{ charts }]);
-  const missing = charts.unavailable.map(({ explanation }) => h('li', {}, explanation));
-  const parts = [
-    section(
-      'time',
-      'Over time',
-      time.element,
-      missing.length === 0 ? undefined : h('ul', { class: 'unavailable' }, ...missing.slice(0, 12)),
-    ),
-  ];
+  const outages = charts.unavailable.slice(0, 12).map(({ explanation }) => explanation);
+  const outageList = renderList(outages, { class: 'unavailable' });
+  const parts = [section('time', 'Over time', time.element, outageList)];
   if (charts.faults.length > 0) {
     const list = charts.faults.map(({ number, evidence }) =>
       h('li', { id: `fault-${number}`, tabindex: -1 }, evidence),

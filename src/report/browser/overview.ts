@@ -1,36 +1,26 @@
-import type { QuestionAndAnswer, Finding, PageData, VerdictSeverity } from './data.ts';
-import { h, section } from './dom.ts';
+import type { QuestionAndAnswer, PageData, VerdictSeverity } from './data.ts';
+import { type Child, h, renderList, section } from './dom.ts';
 import { renderCopyableCommand } from './command-line.ts';
 
 /** Each tone also has a symbol, for readers who cannot distinguish the colours. */
-export const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
+const SEVERITY_SYMBOLS: Readonly<Record<VerdictSeverity, string>> = {
   good: '✓',
   bad: '✕',
   doubt: '?',
 };
 
-export function renderHeader({
-  headline,
-  tone,
-  explanation,
-  facts,
-  following,
-}: PageData): HTMLElement {
-  return h(
-    'header',
-    { class: tone },
-    h(
-      'h1',
-      {},
-      h('span', { class: 'sign', 'aria-hidden': 'true' }, SEVERITY_SYMBOLS[tone]),
-      headline,
-    ),
-    h('p', { class: 'verdict' }, explanation),
-    following === undefined
-      ? undefined
-      : h('p', {}, h('a', { href: following.href }, following.text)),
-    ...facts.map((fact) => h('p', { class: 'fact' }, fact)),
-  );
+function renderSeveritySymbol(tone: VerdictSeverity): HTMLElement {
+  return h('span', { class: 'sign', 'aria-hidden': 'true' }, SEVERITY_SYMBOLS[tone]);
+}
+
+/** Renders the verdict of a run, then `details`, then the facts about the run. */
+export function renderHeader(
+  { headline, tone, facts }: Pick<PageData, 'headline' | 'tone' | 'facts'>,
+  ...details: readonly Child[]
+): HTMLElement {
+  const title = h('h1', {}, renderSeveritySymbol(tone), headline);
+  const lines = facts.map((fact) => h('p', { class: 'fact' }, fact));
+  return h('header', { class: tone }, title, ...details, ...lines);
 }
 
 /** Returns undefined if the run has no violation. */
@@ -40,12 +30,7 @@ export function renderQuestionsSection({ answers: all }: PageData): HTMLElement 
   return section('answers', 'What went wrong', list);
 }
 
-function renderAnswerRow({
-  question,
-  answer,
-  more,
-  command,
-}: QuestionAndAnswer): readonly HTMLElement[] {
+function renderAnswerRow({ question, answer, more, command }: QuestionAndAnswer): HTMLElement[] {
   const lines = answer.map((line) => h('p', {}, line));
   if (more !== undefined) lines.at(-1)?.append(' ', h('a', { href: more.href }, more.text));
   return [
@@ -62,21 +47,11 @@ export function renderIsolationSection({ isolationHtml }: PageData): HTMLElement
   return part;
 }
 
-export function renderFindingsSection({ findings: all }: PageData): HTMLElement | undefined {
-  if (all.length === 0) return undefined;
-  return section(
-    'findings',
-    'Sanity checks, thresholds and findings',
-    ...all.map(renderFindingBox),
-  );
-}
-
-function renderFindingBox({ title, tone, lines }: Finding): HTMLElement {
-  const sign = h('span', { class: 'sign', 'aria-hidden': 'true' }, SEVERITY_SYMBOLS[tone]);
-  return h(
-    'div',
-    { class: `finding ${tone}` },
-    h('h3', {}, sign, title),
-    h('ul', {}, ...lines.map((line) => h('li', {}, line))),
-  );
+export function renderFindingsSection({ findings }: PageData): HTMLElement | undefined {
+  if (findings.length === 0) return undefined;
+  const boxes = findings.map(({ title, tone, lines }) => {
+    const heading = h('h3', {}, renderSeveritySymbol(tone), title);
+    return h('div', { class: `finding ${tone}` }, heading, renderList(lines));
+  });
+  return section('findings', 'Sanity checks, thresholds and findings', ...boxes);
 }

@@ -1,24 +1,13 @@
 import type { SideBySide } from './data.ts';
 import { h, section } from './dom.ts';
-import { SEVERITY_SYMBOLS } from './overview.ts';
+import { renderHeader } from './overview.ts';
 import { renderTable } from './tables.ts';
 import { type ChartedRun, TimeAxis } from './time-axis.ts';
 
 /** Renders several runs on one time axis, with their statistics and differing settings. */
 export function sideBySide({ runs, figures, settings }: SideBySide): readonly HTMLElement[] {
-  const heads = runs.map(({ name, href, headline, tone, facts }) =>
-    h(
-      'header',
-      { class: tone },
-      h(
-        'h1',
-        {},
-        h('span', { class: 'sign', 'aria-hidden': 'true' }, SEVERITY_SYMBOLS[tone]),
-        headline,
-      ),
-      h('p', {}, h('a', { href }, name)),
-      ...facts.map((fact) => h('p', { class: 'fact' }, fact)),
-    ),
+  const heads = runs.map((run) =>
+    renderHeader(run, h('p', {}, h('a', { href: run.href }, run.name))),
   );
   const charted = runs.flatMap(({ name, charts }): readonly ChartedRun[] =>
     charts === null ? [] : [{ name, charts }],

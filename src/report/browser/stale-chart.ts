@@ -42,25 +42,18 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
   };
 }
 
-function drawReads(plot: uPlot, reads: StaleReadPoints): void {
-  const marks = buildMarkers(plot, reads);
-  drawClipped(plot, () => {
-    const { ctx } = plot;
-    ctx.globalAlpha = 0.6;
-    ctx.fillStyle = colour('fail');
-    ctx.fill(marks);
-  });
-}
-
-function buildMarkers(plot: uPlot, { timeUs, lateUs, node }: StaleReadPoints): Path2D {
-  const path = new Path2D();
-  const r = 3 * devicePixelRatio;
+function drawReads(plot: uPlot, { timeUs, lateUs, node }: StaleReadPoints): void {
+  const markers = new Path2D();
   for (const [i, us] of timeUs.entries()) {
     const x = plot.valToPos(us / 1e6, 'x', true);
     const y = plot.valToPos(Math.max(1, lateUs[i] ?? 1) * 1e3, 'y', true);
-    addMarkerToPath(path, node[i] ?? 0, [x, y, r]);
+    addMarkerToPath(markers, node[i] ?? 0, [x, y, 3 * devicePixelRatio]);
   }
-  return path;
+  drawClipped(plot, () => {
+    plot.ctx.globalAlpha = 0.6;
+    plot.ctx.fillStyle = colour('fail');
+    plot.ctx.fill(markers);
+  });
 }
 
 function describeStalePoint(

@@ -1,6 +1,6 @@
 import { renderCopyableCommand } from './command-line.ts';
-import type { PageData, Setting, Table } from './data.ts';
-import { h, section } from './dom.ts';
+import type { PageData, Table } from './data.ts';
+import { h, renderList, section } from './dom.ts';
 
 export function renderTables({ tables: all }: PageData): readonly HTMLElement[] {
   return all.map(({ title, note, ...table }, i) =>
@@ -17,16 +17,14 @@ export function renderTables({ tables: all }: PageData): readonly HTMLElement[] 
 export function renderStaleReads({ staleReads: staleness }: PageData): HTMLElement | undefined {
   if (staleness === null) return undefined;
   const { headline, table, properties, worst } = staleness;
-  const list = (lines: readonly string[]): HTMLElement | undefined =>
-    lines.length === 0 ? undefined : h('ul', {}, ...lines.map((line) => h('li', {}, line)));
   return section(
     'stale',
     'Stale reads',
     h('p', { class: 'sentence' }, headline),
     table === null ? undefined : renderTable(table, table.title),
-    list(properties),
+    renderList(properties),
     worst.length === 0 ? undefined : h('h3', {}, 'Stalest reads'),
-    list(worst),
+    renderList(worst),
   );
 }
 
@@ -43,30 +41,24 @@ export function renderTable(
   return h('div', { class: 'scroll', tabindex: 0, role: 'region', 'aria-label': label }, table);
 }
 
-export function renderSettings({ settings: all }: PageData): HTMLElement | undefined {
-  if (all.length === 0) return undefined;
-  const others = all.filter(({ defaultValue }) => defaultValue !== undefined);
-  const unchanged = all.filter((setting) => setting.defaultValue === undefined);
-  const rows = (some: readonly Setting[]): readonly (readonly string[])[] =>
-    some.map(({ name, value, defaultValue: before }) =>
-      before === undefined ? [name, value] : [name, value, before],
-    );
-  return section(
-    'settings',
-    'Settings',
-    others.length === 0
-      ? h('p', {}, 'All settings have their default values.')
-      : renderTable(
-          { header: ['setting', 'value', 'default'], rows: rows(others) },
-          'Changed settings',
-        ),
-    h(
-      'details',
-      {},
-      h('summary', {}, `${unchanged.length} other settings`),
-      renderTable({ header: ['setting', 'value'], rows: rows(unchanged) }, 'Other settings'),
-    ),
+export function renderSettings({ settings }: PageData): HTMLElement | undefined {
+  if (settings.length === 0) return undefined;
+  const changed = settings.flatMap(({ name, value, defaultValue }) =>
+    defaultValue === undefined ? [] : [[name, value, defaultValue]],
   );
+  const unchanged = settings.flatMap(({ name, value, defaultValue }) =>
+    defaultValue === undefined ? [[name, value]] : [],
+  );
+  const changedTable =
+    changed.length === 0
+      ? h('p', {}, 'All settings have their default values.')
+      : renderTable({ header: ['setting', 'value', 'default'], rows: changed }, 'Changed settings');
+  const summary = h('summary', {}, `${unchanged.length} other settings`);
+  const otherTable = renderTable(
+    { header: ['setting', 'value'], rows: unchanged },
+    'Other settings',
+  );
+  return section('settings', 'Settings', changedTable, h('details', {}, summary, otherTable));
 }
 
 export function renderCommands({ commands, files }: PageData): HTMLElement {
@@ -74,10 +66,6 @@ export function renderCommands({ commands, files }: PageData): HTMLElement {
     h('div', { class: 'again' }, h('p', {}, about), renderCopyableCommand(command)),
   );
   const links = files.flatMap((file) => [h('a', { href: file }, file), ' ']);
-  return section(
-    'again',
-    'Reproduce',
-    ...list,
-    h('p', {}, 'Files in the run directory: ', ...links),
-  );
+  const fileList = h('p', {}, 'Files in the run directory: ', ...links);
+  return section('again', 'Reproduce', ...list, fileList);
 }

@@ -4,6 +4,7 @@ import type { TimeChart } from './time-axis.ts';
 import type { Charts } from './data.ts';
 import { h } from './dom.ts';
 import { colour } from './theme.ts';
+import { visibleSpan } from './points.ts';
 
 const CHART_HEIGHT_PX = 180;
 const OUTAGE_STRIP_HEIGHT_PX = 8;
@@ -61,8 +62,7 @@ function drawUnavailable(plot: uPlot, unavailable: Charts['unavailable']): void 
   ctx.save();
   ctx.fillStyle = colour('none');
   for (const { startNs, endNs } of unavailable) {
-    const from = Math.max(bbox.left, plot.valToPos(startNs / 1e9, 'x', true));
-    const to = Math.min(bbox.left + bbox.width, plot.valToPos(endNs / 1e9, 'x', true));
+    const [from, to] = visibleSpan(plot, startNs, endNs);
     if (to > from) ctx.fillRect(from, bbox.top + bbox.height - height, to - from, height);
   }
   ctx.restore();

@@ -3,11 +3,12 @@ import type { Charts, PageFault } from './data.ts';
 import { createButton, h } from './dom.ts';
 import { createNodeRoleChart } from './lanes-chart.ts';
 import { latencyChart } from './latency-chart.ts';
+import { visibleSpan } from './points.ts';
 import { staleChart } from './stale-chart.ts';
 import { isDark, onThemeChange } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
 
-const ROW_HEIGHT = 24;
+const LABEL_ROW_HEIGHT_PX = 24;
 const LABEL_WIDTH_PX_MIN = 26;
 
 /** One of the stacked charts. Its x axis is the time of the run in seconds. */
@@ -17,23 +18,14 @@ export interface TimeChart {
   readonly height: number;
   readonly options: Omit<uPlot.Options, 'width' | 'height'>;
   readonly data: uPlot.AlignedData;
-  readonly onCursor?: (chart: uPlot) => string;
+  /** Returns the text to show for the cursor's position. */
+  readonly onCursor: (chart: uPlot) => string;
 }
 
 export interface ChartedRun {
   /** The label of the run's charts on a page with several runs. */
   readonly name?: string;
   readonly charts: Charts;
-}
-
-/** A chart's elements in the page, with the faults of its run. */
-interface ChartSlot {
-  readonly chart: TimeChart;
-  readonly faults: readonly PageFault[];
-  /** Only the first chart of a run has the fault labels. */
-  readonly strip: FaultLabelRow | undefined;
-  readonly box: HTMLElement;
-  readonly reading: HTMLElement;
 }
 
 /** Charts are grouped by kind rather than by run, so that runs are easy to compare. */
@@ -65,7 +57,7 @@ export class TimeAxis {
     }
     onThemeChange(() => {
       for (const plot of this.#plots) plot.redraw(true, true);
-      for (const strip of strips.values()) strip.colour();
+      for (const strip of strips.values()) strip.applyThemeColours();
     });
   }
 
@@ -82,30 +74,27 @@ export class TimeAxis {
     );
   }
 
-  #addChart(
-    { name, charts }: ChartedRun,
-    chart: TimeChart,
-    strip: FaultLabelRow | undefined,
-  ): void {
+  /** @param strip - the fault labels, which only the first chart of a run has */
+  #addChart({ name, charts }: ChartedRun, chart: TimeChart, strip?: FaultLabelRow): void {
     const title = name === undefined ? chart.title : `${chart.title}, ${name}`;
-    const slot = {
-      chart: { ...chart, title },
-      faults: charts.faults,
-      strip,
-      box: h('div', { class: 'plot' }),
-      reading: h('output', { class: 'reading' }),
-    };
-    const legend = h('p', { class: 'legend' }, ...chart.legend);
+    const slot = { box: h('div', { class: 'plot' }), reading: h('output', { class: 'reading' }) };
     if (name === undefined && strip !== undefined) this.element.append(strip.element);
-    this.element.append(h('h3', {}, title), legend);
+    this.element.append(h('h3', {}, title), h('p', { class: 'legend' }, ...chart.legend));
     if (name !== undefined && strip !== undefined) this.element.append(strip.element);
     this.element.append(slot.box, slot.reading);
+    const drawBackground = (plot: uPlot): void => {
+      drawFaults(plot, charts.faults);
+      strip?.positionLabels(plot);
+    };
     // The width is known only after the element is attached to the page.
-    requestAnimationFrame(() => this.#drawChart(slot));
+    requestAnimationFrame(() => this.#drawChart({ ...chart, title }, slot, drawBackground));
   }
 
-  #drawChart({ chart, faults, strip, box, reading }: ChartSlot): void {
-    const { options, data, height, title } = chart;
+  #drawChart(
+    { options, data, height, title, onCursor }: TimeChart,
+    { box, reading }: Record<'box' | 'reading', HTMLElement>,
+    drawBackground: (plot: uPlot) => void,
+  ): void {
     const width = box.clientWidth;
     const plot = new uPlot(
       {
@@ -117,14 +106,9 @@ export class TimeAxis {
         scales: { ...options.scales, x: { time: false, range: (_, min, max) => [min, max] } },
         hooks: {
           ...options.hooks,
-          drawClear: [
-            (u: uPlot) => {
-              drawFaults(u, faults);
-              strip?.place(u);
-            },
-          ],
+          drawClear: [drawBackground],
           setScale: [(u: uPlot, key: string) => this.#syncTimeRange(u, key)],
-          setCursor: [(u: uPlot) => (reading.textContent = chart.onCursor?.(u) ?? '')],
+          setCursor: [(u: uPlot) => (reading.textContent = onCursor(u))],
         },
       },
       data,
@@ -167,15 +151,18 @@ export class TimeAxis {
   }
 }
 
+function faultColour({ light, dark }: PageFault): string {
+  return isDark() ? dark : light;
+}
+
 function drawFaults(plot: uPlot, faults: readonly PageFault[]): void {
   const { ctx, bbox } = plot;
   ctx.save();
   for (const fault of faults) {
-    const from = Math.max(bbox.left, plot.valToPos(fault.startNs / 1e9, 'x', true));
-    const to = Math.min(bbox.left + bbox.width, plot.valToPos(fault.healNs / 1e9, 'x', true));
+    const [from, to] = visibleSpan(plot, fault.startNs, fault.healNs);
     if (to <= from) continue;
     ctx.globalAlpha = 0.14;
-    ctx.fillStyle = FaultLabelRow.colourOf(fault);
+    ctx.fillStyle = faultColour(fault);
     ctx.fillRect(from, bbox.top, to - from, bbox.height);
   }
   ctx.restore();
@@ -195,26 +182,17 @@ class FaultLabelRow {
         return [fault, h('a', { href: `#fault-${number}`, title: `fault ${text}` }, text)];
       }),
     );
-    this.element = h(
-      'div',
-      { class: 'faults', role: 'group', 'aria-label': 'Faults' },
-      ...this.#links.values(),
-    );
-    this.colour();
+    const attributes = { class: 'faults', role: 'group', 'aria-label': 'Faults' };
+    this.element = h('div', attributes, ...this.#links.values());
+    this.applyThemeColours();
   }
 
-  static colourOf({ light, dark }: PageFault): string {
-    return isDark() ? dark : light;
-  }
-
-  colour(): void {
-    for (const [fault, link] of this.#links) {
-      link.style.setProperty('--band', FaultLabelRow.colourOf(fault));
-    }
+  applyThemeColours(): void {
+    for (const [fault, link] of this.#links) link.style.setProperty('--band', faultColour(fault));
   }
 
   /** Positions each label over its band. Overlapping labels move to separate rows. */
-  place(plot: uPlot): void {
+  positionLabels(plot: uPlot): void {
     const offset = plot.bbox.left / devicePixelRatio;
     const width = plot.bbox.width / devicePixelRatio;
     const rows: number[] = [];
@@ -229,8 +207,8 @@ class FaultLabelRow {
       rows[row] = from + size;
       link.style.left = `${offset + Math.min(from, width - size)}px`;
       link.style.width = `${size}px`;
-      link.style.top = `${row * ROW_HEIGHT}px`;
+      link.style.top = `${row * LABEL_ROW_HEIGHT_PX}px`;
     }
-    this.element.style.height = `${rows.length * ROW_HEIGHT}px`;
+    this.element.style.height = `${rows.length * LABEL_ROW_HEIGHT_PX}px`;
   }
 }

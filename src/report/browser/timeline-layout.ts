@@ -1,6 +1,5 @@
 import type { PageOperation, Violation } from './data.ts';
 
-/** The width of one label character, in pixels. */
 const CHARACTER_WIDTH_PX = 6.7;
 const LABEL_LENGTH_MAX = 34;
 const TALL_LANE_HEIGHT_PX = 46;
@@ -41,55 +40,37 @@ export interface TimelineLayout {
   }[];
 }
 
-/** Decides which operations of a violation are highlighted and how they are labelled. */
-class Highlighter {
-  readonly #culprit: number;
-  readonly #faults: Violation['faults'];
+function isHighlighted({ isProof, isWeak, line }: PageOperation, { culprit }: Violation): boolean {
+  return isProof || isWeak || line === culprit;
+}
 
-  constructor({ culprit, faults }: Violation) {
-    this.#culprit = culprit;
-    this.#faults = faults;
-  }
+function formatBarLabel({ text, line }: PageOperation, { culprit }: Violation): string {
+  const short = text.length <= LABEL_LENGTH_MAX ? text : `${text.slice(0, LABEL_LENGTH_MAX - 1)}…`;
+  return line === culprit ? `✕ ${short}` : short;
+}
 
-  isCulprit({ line }: PageOperation): boolean {
-    return line === this.#culprit;
-  }
+/** Returns the node and the faults that were active during the operation. */
+function formatBarCaption({ node, begin, end }: PageOperation, { faults }: Violation): string {
+  const active = faults
+    .filter((fault) => fault.begin < (end ?? Infinity) && (fault.end ?? Infinity) > begin)
+    .map(({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' (affected)' : ''}`);
+  return [node, ...active.slice(0, 2)].join(' · ');
+}
 
-  isNamed(operation: PageOperation): boolean {
-    return operation.isProof || operation.isWeak || this.isCulprit(operation);
-  }
-
-  label(operation: PageOperation): string {
-    const { text } = operation;
-    const short =
-      text.length <= LABEL_LENGTH_MAX ? text : `${text.slice(0, LABEL_LENGTH_MAX - 1)}…`;
-    return this.isCulprit(operation) ? `✕ ${short}` : short;
-  }
-
-  /** Returns the caption: the node and the faults that were active during the operation. */
-  below({ node, begin, end }: PageOperation): string {
-    const inForce = this.#faults
-      .filter((fault) => fault.begin < (end ?? Infinity) && (fault.end ?? Infinity) > begin)
-      .map(
-        ({ shortName, victims }) => `${shortName}${victims.includes(node) ? ' (affected)' : ''}`,
-      );
-    return [node, ...inForce.slice(0, 2)].join(' · ');
-  }
-
-  widthOf(operation: PageOperation): number {
-    const longest = Math.max(this.label(operation).length, this.below(operation).length);
-    return longest * CHARACTER_WIDTH_PX + 28;
-  }
+/** Returns the width that a bar needs for its texts, or for its position in the linearization. */
+function minimumBarWidth(operation: PageOperation, violation: Violation): number {
+  if (!isHighlighted(operation, violation))
+    return violation.order.includes(operation.line) ? 18 : 0;
+  const texts = [formatBarLabel(operation, violation), formatBarCaption(operation, violation)];
+  return Math.max(...texts.map(({ length }) => length)) * CHARACTER_WIDTH_PX + 28;
 }
 
 /** Returns the event spacing at which the timeline fits `width` pixels, if possible. */
 export function fitEventSpacing(violation: Violation, width: number): number {
   const events = 2 * violation.operations.length;
   const availableWidth = width - layoutTimeline(violation, 0).width;
-  return Math.min(
-    EVENT_SPACING_PX_MAX,
-    Math.max(EVENT_SPACING_PX_MIN, availableWidth / Math.max(1, events)),
-  );
+  const spacing = availableWidth / Math.max(1, events);
+  return Math.min(EVENT_SPACING_PX_MAX, Math.max(EVENT_SPACING_PX_MIN, spacing));
 }
 
 /**
@@ -101,15 +82,14 @@ export function fitEventSpacing(violation: Violation, width: number): number {
  */
 export function layoutTimeline(violation: Violation, step: number): TimelineLayout {
   const { operations, order, faults } = violation;
-  const highlighter = new Highlighter(violation);
   const closings = findBarEnds(operations);
-  const places = layoutEvents(violation, { highlighter, step, closings });
+  const places = layoutEvents(violation, step, closings);
   const last = Math.max(LEFT_MARGIN_PX, ...places.values());
   const width = last + RIGHT_MARGIN_PX;
   const xs = [...places].toSorted(([a], [b]) => a - b);
   const xOf = (position: number): number =>
     places.get(position) ?? xs.find(([at]) => at >= position)?.[1] ?? width;
-  const lanes = layoutLanes(operations, highlighter);
+  const lanes = layoutLanes(violation);
   const bottom = Math.max(TOP_MARGIN_PX, ...[...lanes.values()].map(({ y, height }) => y + height));
   const bars = operations.map((operation): TimelineBar => {
     const lane = lanes.get(operation.client);
@@ -117,9 +97,9 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
     const closing = closings.get(operation);
     const end =
       closing === undefined ? width : xOf(closing) - (operation.outcome === 'info' ? 2 : 0);
-    const isNamed = highlighter.isNamed(operation);
+    const isNamed = isHighlighted(operation, violation);
     const place = order.indexOf(operation.line);
-    const label = highlighter.label(operation);
+    const label = formatBarLabel(operation, violation);
     const hasSpace = isNamed || end - x > label.length * CHARACTER_WIDTH_PX + 24;
     return {
       operation,
@@ -128,9 +108,9 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
       y: (lane?.y ?? 0) + (isNamed ? 3 : lane?.height === TALL_LANE_HEIGHT_PX ? 6 : 2),
       height: isNamed ? 22 : 15,
       label: hasSpace ? label : '',
-      below: highlighter.below(operation),
+      below: formatBarCaption(operation, violation),
       place: place < 0 ? undefined : place + 1,
-      isCulprit: highlighter.isCulprit(operation),
+      isCulprit: operation.line === violation.culprit,
       isNamed,
     };
   });
@@ -147,13 +127,11 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
 }
 
 /** Assigns one lane per client. Lanes with highlighted operations come first and are taller. */
-function layoutLanes(
-  operations: readonly PageOperation[],
-  highlighter: Highlighter,
-): ReadonlyMap<string, { readonly y: number; readonly height: number }> {
-  const clients = [...Map.groupBy(operations, ({ client }) => client)].map(([name, own]) => ({
+function layoutLanes(violation: Violation): ReadonlyMap<string, { y: number; height: number }> {
+  const byClient = Map.groupBy(violation.operations, ({ client }) => client);
+  const clients = [...byClient].map(([name, own]) => ({
     name,
-    isHigh: own.some((operation) => highlighter.isNamed(operation)),
+    isHigh: own.some((operation) => isHighlighted(operation, violation)),
   }));
   let y = TOP_MARGIN_PX;
   const lanes = new Map<string, { y: number; height: number }>();
@@ -177,16 +155,13 @@ function findBarEnds(operations: readonly PageOperation[]): ReadonlyMap<PageOper
   return closings;
 }
 
-interface EventLayoutOptions {
-  readonly highlighter: Highlighter;
-  readonly step: number;
-  readonly closings: ReadonlyMap<PageOperation, number>;
-}
-
+/** Returns the x coordinate of each event, by its position in the history. */
 function layoutEvents(
-  { operations, order }: Violation,
-  { highlighter, step, closings }: EventLayoutOptions,
+  violation: Violation,
+  step: number,
+  closings: ReadonlyMap<PageOperation, number>,
 ): ReadonlyMap<number, number> {
+  const { operations } = violation;
   const ends = new Map([...closings].map(([operation, closing]) => [closing, operation]));
   const positions = [...new Set(operations.flatMap(({ begin, end }) => [begin, end ?? begin]))];
   const places = new Map<number, number>();
@@ -195,13 +170,7 @@ function layoutEvents(
     if (i > 0) x += step;
     const ended = ends.get(position);
     if (ended !== undefined) {
-      const isPlaced = order.includes(ended.line);
-      const availableWidth = highlighter.isNamed(ended)
-        ? highlighter.widthOf(ended)
-        : isPlaced
-          ? 18
-          : 0;
-      x = Math.max(x, (places.get(ended.begin) ?? x) + availableWidth);
+      x = Math.max(x, (places.get(ended.begin) ?? x) + minimumBarWidth(ended, violation));
     }
     places.set(position, x);
   }

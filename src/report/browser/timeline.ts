@@ -25,15 +25,11 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
   const inTime = bars.toSorted((a, b) => a.operation.begin - b.operation.begin);
   const chosen = inTime.find(({ operation }) => operation.line === selected) ?? inTime[0];
   const groups = new Map(inTime.map((bar) => [bar, drawOperationBar(bar, bar === chosen)]));
+  const sizeOf = (px: number) => ({ width: px, height, viewBox: `0 0 ${px} ${height}` });
+  const hint = 'Operations; use the arrow keys to move between them';
   const drawing = s(
     'svg',
-    {
-      width,
-      height,
-      viewBox: `0 0 ${width} ${height}`,
-      role: 'group',
-      'aria-label': 'Operations; use the arrow keys to move between them',
-    },
+    { ...sizeOf(width), role: 'group', 'aria-label': hint },
     hatchPattern(),
     ...layout.faults.flatMap((fault) => drawFaultBand(fault, height)),
     ...lanes.map(({ y }) => s('line', { x1: 0, x2: width, y1: y, y2: y, class: 'rule' })),
@@ -53,25 +49,12 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
       onSelect((next ?? bar).operation);
     });
   }
-  const names = lanes.map(({ name, y, height: high }) =>
-    s(
-      'text',
-      { x: 0, y: y + Math.min(18, high - 4), class: high > 20 ? 'lane' : 'lane faint' },
-      name,
-    ),
-  );
+  const names = lanes.map(({ name, y, height: high }) => {
+    const style = high > 20 ? 'lane' : 'lane faint';
+    return s('text', { x: 0, y: y + Math.min(18, high - 4), class: style }, name);
+  });
   const sideWidth = laneLabelsWidth(violation);
-  const side = s(
-    'svg',
-    {
-      width: sideWidth,
-      height,
-      viewBox: `0 0 ${sideWidth} ${height}`,
-      'aria-hidden': 'true',
-      class: 'lanes',
-    },
-    ...names,
-  );
+  const side = s('svg', { ...sizeOf(sideWidth), 'aria-hidden': 'true', class: 'lanes' }, ...names);
   const scroll = h('div', { class: 'scroll' }, drawing);
   // The print style sheet scales both parts to the page by these shares.
   side.style.setProperty('--share', String(sideWidth));
@@ -119,9 +102,6 @@ function drawFaultBand(
 function hatchPattern(): SVGElement {
   const line = s('rect', { width: 2, height: 8, class: 'hatch' });
   const size = { width: 8, height: 8, patternUnits: 'userSpaceOnUse' };
-  return s(
-    'defs',
-    {},
-    s('pattern', { id: 'hatch', ...size, patternTransform: 'rotate(45)' }, line),
-  );
+  const pattern = s('pattern', { id: 'hatch', ...size, patternTransform: 'rotate(45)' }, line);
+  return s('defs', {}, pattern);
 }

@@ -8,18 +8,15 @@ import { fitEventSpacing } from './timeline-layout.ts';
 const ZOOM_LEVEL_MAX = 5;
 
 /** Renders the history around each failed key; undefined if no key failed. */
-export function renderViolations({
-  violations: all,
-  violationsLeftOut,
-}: PageData): HTMLElement | undefined {
-  const [first] = all;
-  if (first === undefined) return undefined;
-  const view = new ViolationView(all);
+export function renderViolations(page: PageData): HTMLElement | undefined {
+  const { violations, violationsLeftOut } = page;
+  if (violations.length === 0) return undefined;
+  const view = new ViolationView(violations);
   const more =
     violationsLeftOut === 0
       ? undefined
       : h('p', { class: 'fact' }, `${violationsLeftOut} more keys failed: see verdict.json`);
-  return section('violations', 'History around the violation', ...view.parts, more);
+  return section('violations', 'History around the violation', ...view.createElements(), more);
 }
 
 class ViolationView {
@@ -55,7 +52,7 @@ class ViolationView {
     }).observe(this.#drawing);
   }
 
-  get parts(): readonly HTMLElement[] {
+  createElements(): readonly HTMLElement[] {
     const step = (by: number) => (): void =>
       this.#showViolation((this.#index + by + this.#all.length) % this.#all.length);
     const zoom = (by: number) => (): void => {

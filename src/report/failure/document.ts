@@ -20,7 +20,7 @@ import type {
 } from '../../results/verdict.ts';
 
 const SHOWN_OPERATIONS_MAX = 24;
-const LINEARIZED_TAIL_MAX = 5;
+const LAST_LINEARIZED_OPS_MAX = 5;
 
 export interface ExplainedFailure {
   readonly failure: ReportedFailure;
@@ -28,7 +28,7 @@ export interface ExplainedFailure {
   readonly histories: readonly { readonly what: string; readonly file: string }[];
 }
 
-export interface ExplainDocumentOptions {
+export interface ExplanationInput {
   readonly verdict: JudgeVerdict;
   readonly failures: readonly ExplainedFailure[];
   readonly plantedBug?: string | undefined;
@@ -48,9 +48,7 @@ export interface ExplanationFile {
  *
  * @returns the Markdown file, followed by the images
  */
-export function renderExplanationFiles(
-  options: ExplainDocumentOptions,
-): readonly ExplanationFile[] {
+export function renderExplanationFiles(options: ExplanationInput): readonly ExplanationFile[] {
   const { verdict, failures, plantedBug, stem } = options;
   const pictures: ExplanationFile[] = [];
   const lines = ['# Why this history is not linearizable', ''];
@@ -59,12 +57,9 @@ export function renderExplanationFiles(
   lines.push(...formatVerdictCounts(verdict));
   for (const failure of failures) {
     const name = `${stem}-${pictures.length + 1}.svg`;
-    const picture = renderImage(failure, plantedBug);
+    const picture = renderTimelineImage(failure.failure, plantedBug);
     if (picture !== undefined) pictures.push({ name, text: picture });
-    lines.push(
-      '',
-      ...renderFailureSection(failure, verdict.model, picture === undefined ? undefined : name),
-    );
+    lines.push('', ...renderFailureSection(failure, verdict.model, name));
   }
   const more = verdict.keys.invalid - failures.length;
   if (more > 0) lines.push('', `${plural(more, 'more key')} failed.`);
@@ -85,35 +80,31 @@ function formatVerdictCounts(verdict: JudgeVerdict): readonly string[] {
   return lines;
 }
 
-function renderImage(
-  { failure }: ExplainedFailure,
+function renderTimelineImage(
+  { counterexample, couldNotPlace, key }: ReportedFailure,
   plantedBug: string | undefined,
 ): string | undefined {
-  const drawn = selectDrawnOperations(failure.counterexample);
-  if (drawn === undefined) return undefined;
-  const timeline = buildTimeline(drawn, failure.couldNotPlace.id);
-  const key = failure.key === null ? '' : `key ${failure.key}: `;
-  const strong = failure.counterexample?.operations.filter(({ isWeak }) => !isWeak).length;
-  const count = plural(strong ?? 0, 'operation');
+  if (!counterexample) return undefined;
+  const timeline = buildTimeline(selectDrawnOperations(counterexample), couldNotPlace.id);
+  const prefix = key === null ? '' : `key ${key}: `;
+  const count = plural(
+    counterexample.operations.filter(({ isWeak }) => !isWeak).length,
+    'operation',
+  );
   const cause = plantedBug === undefined ? '' : ` (planted bug ${plantedBug})`;
-  return timelineSvg(timeline, `${key}${count} cannot be linearized${cause}`);
+  return timelineSvg(timeline, `${prefix}${count} cannot be linearized${cause}`);
 }
 
 /** Selects the operations to draw. If there are too many, only those of the proof are kept. */
-function selectDrawnOperations(
-  counterexample: ReportedCounterexample | null | undefined,
-): readonly CounterexampleOperation[] | undefined {
-  if (counterexample === null || counterexample === undefined) return undefined;
-  const { operations } = counterexample;
+function selectDrawnOperations({ operations }: ReportedCounterexample) {
   if (operations.length <= SHOWN_OPERATIONS_MAX) return operations;
-  const strong = operations.filter(({ isWeak }) => !isWeak);
-  return strong.slice(-SHOWN_OPERATIONS_MAX);
+  return operations.filter(({ isWeak }) => !isWeak).slice(-SHOWN_OPERATIONS_MAX);
 }
 
 function renderFailureSection(
   { failure, histories }: ExplainedFailure,
   model: string,
-  picture: string | undefined,
+  picture: string,
 ): readonly string[] {
   const lines = [
     failure.key === null ? '## Violation' : `## Key ${escapeMarkdown(failure.key)}`,
@@ -121,17 +112,16 @@ function renderFailureSection(
     `${escapeMarkdown(failure.sentence)}.`,
   ];
   const { counterexample } = failure;
-  const drawn = selectDrawnOperations(counterexample);
-  if (counterexample === null || counterexample === undefined || drawn === undefined) {
+  if (!counterexample) {
     lines.push('', 'No counterexample small enough to show was found within the budget.');
   } else {
-    lines.push('', ...describeCounterexample(counterexample, drawn.length));
+    const drawn = selectDrawnOperations(counterexample);
+    lines.push('', describeCounterexample(counterexample, drawn.length));
     const timeline = buildTimeline(drawn, failure.couldNotPlace.id);
-    if (picture !== undefined) lines.push('', `![Timeline](${picture})`);
-    lines.push('', ...codeBlock(timelineText(timeline)));
-    lines.push('', ...renderOperationRows(drawn, failure.couldNotPlace));
+    lines.push('', `![Timeline](${picture})`, '', ...codeBlock(timelineText(timeline)));
+    lines.push('', ...renderOperationTable(drawn, failure.couldNotPlace));
   }
-  lines.push('', ...describeFailurePoint(failure));
+  lines.push('', ...describeFirstNonLinearizable(failure));
   for (const fault of failure.duringFaults) {
     const described = describeActiveFault(fault, failure.instantForm);
     lines.push('', `Active fault: ${escapeMarkdown(described)}.`);
@@ -147,40 +137,36 @@ function renderFailureSection(
 function describeCounterexample(
   { isMinimal, before, operations }: ReportedCounterexample,
   drawn: number,
-): readonly string[] {
+): string {
   const weak = operations.filter(({ isWeak }) => isWeak).length;
   const strong = operations.length - weak;
   const crashed = operations.filter(({ outcome }) => outcome === 'info').length;
   const own = operations.some(({ isOwn }) => isOwn);
   const statements = [
-    before === null
-      ? undefined
-      : `Every linearization of the earlier history leaves ${escapeMarkdown(before)}.`,
+    before !== null &&
+      `Every linearization of the earlier history leaves ${escapeMarkdown(before)}.`,
     strong === 1
       ? 'This operation cannot be linearized, regardless of the outcome of all others.'
       : `These ${strong} operations cannot be linearized, regardless of the outcome of all others.`,
-    isMinimal && strong > 1
-      ? 'The counterexample is minimal: it becomes linearizable if the outcome of any one of them is unknown.'
-      : undefined,
-    isMinimal ? undefined : 'The budget ran out before the counterexample was proven minimal.',
-    weak > crashed
-      ? `${weak - crashed} more completed, but the proof does not need the result (white, or in parentheses).`
-      : undefined,
-    crashed > 0
-      ? `${crashed} more with unknown outcome (dashed) may take effect once at any time after ` +
-        'the invocation, or never.'
-      : undefined,
-    own ? 'The grey operation is synthetic: it summarizes the earlier history.' : undefined,
-    drawn < operations.length
-      ? drawn === strong
+    isMinimal &&
+      strong > 1 &&
+      'The counterexample is minimal: it becomes linearizable if the outcome of any one of them is unknown.',
+    !isMinimal && 'The budget ran out before the counterexample was proven minimal.',
+    weak > crashed &&
+      `${weak - crashed} more completed, but the proof does not need the result (white, or in parentheses).`,
+    crashed > 0 &&
+      `${crashed} more with unknown outcome (dashed) may take effect once at any time after ` +
+        'the invocation, or never.',
+    own && 'The grey operation is synthetic: it summarizes the earlier history.',
+    drawn < operations.length &&
+      (drawn === strong
         ? 'Only the operations that the proof needs are shown.'
-        : `The last ${drawn} are shown.`
-      : undefined,
+        : `The last ${drawn} are shown.`),
   ];
-  return [statements.filter((statement) => statement !== undefined).join(' ')];
+  return statements.filter((statement) => statement !== false).join(' ');
 }
 
-function renderOperationRows(
+function renderOperationTable(
   operations: readonly CounterexampleOperation[],
   culprit: ReportedOperation,
 ): readonly string[] {
@@ -198,18 +184,18 @@ function renderOperationRows(
       return [
         description,
         String(i + 1),
-        isOwn ? '' : processCell(operation),
+        isOwn ? '' : formatProcess(operation).replace(/^process /, ''),
         isOwn ? '' : formatNodeCell(operation),
         isOwn ? '' : (instants[2 * i] ?? ''),
         isOwn && invokeTime === null ? '' : end,
         isOwn ? '' : String(operation.line),
-        describeOperationRole(operation, culprit),
+        describeRoleInProof(operation, culprit),
       ];
     }),
   );
 }
 
-function describeOperationRole(
+function describeRoleInProof(
   { id, outcome, isWeak, isOwn }: CounterexampleOperation,
   culprit: ReportedOperation,
 ): string {
@@ -218,18 +204,13 @@ function describeOperationRole(
   return id === culprit.id ? 'done, cannot be linearized' : 'done';
 }
 
-/** Omits the word "process", because the column header has it. */
-function processCell(operation: ReportedOperation): string {
-  return formatProcess(operation).replace(/^process /, '');
-}
-
 function formatNodeCell({ node, servedBy }: ReportedOperation): string {
   if (servedBy === null || servedBy === node) return node ?? '';
   return `${node ?? ''} (served by ${servedBy})`;
 }
 
 /** Describes the point at which the history stops being linearizable. */
-function describeFailurePoint(failure: ReportedFailure): readonly string[] {
+function describeFirstNonLinearizable(failure: ReportedFailure): readonly string[] {
   const { couldNotPlace, stuck, instantForm } = failure;
   const where = stuck.isExact
     ? 'The history is linearizable up to this operation, which cannot be linearized:'
@@ -241,7 +222,7 @@ function describeFailurePoint(failure: ReportedFailure): readonly string[] {
     const rejected = stuck.rejection === null ? '' : `: ${escapeMarkdown(stuck.rejection)}`;
     lines.push(`- after a valid linearization of ${plural(stuck.placed, 'operation')}${rejected}`);
   }
-  const last = stuck.lastPlaced.slice(-LINEARIZED_TAIL_MAX);
+  const last = stuck.lastPlaced.slice(-LAST_LINEARIZED_OPS_MAX);
   if (last.length > 0) {
     const items = last.map((each) => `- ${escapeMarkdown(describeOperation(each, instantForm))}`);
     lines.push('', 'That linearization ends with:', '', ...items);

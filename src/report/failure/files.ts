@@ -4,7 +4,7 @@ import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
 import { streamHistoryEvents } from '../../analysis/histories/events.ts';
 import { type HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { STANDARD_INPUT } from '../../analysis/histories/source.ts';
-import { renderExplanationFiles, type ExplainedFailure } from '../index.ts';
+import { renderExplanationFiles, type ExplainedFailure } from './document.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { LineWriter } from '../../results/line-writer.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
@@ -12,7 +12,7 @@ import type { RunPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import { writeError } from '../../results/write-error.ts';
 import { MinimalHistory } from './minimal-history.ts';
-import { type JudgeVerdict, type ReportedFailure, failuresInOrder } from '../../results/verdict.ts';
+import { type JudgeVerdict, failuresInOrder } from '../../results/verdict.ts';
 import { isolationMarkdown } from '../isolation/documents.ts';
 
 export interface ExplainOptions {
@@ -28,7 +28,7 @@ const EXPLAINED_KEYS_MAX = 5;
  * How much of a file is read again for the original events of its counterexamples. Later
  * counterexamples are written from the verdict, so that the time does not grow with the file.
  */
-const REREAD_CHUNKS_MAX = 2;
+const HISTORY_CHUNKS_REREAD_MAX = 2;
 
 /**
  * Writes `failure/`: the explanation with its images, and for each failed key the minimal
@@ -45,16 +45,15 @@ export async function writeFailure(
 ): Promise<void> {
   await makeDirectory(paths.failureDir);
   if (verdict.transactions !== undefined) {
-    return writeAtomically(
-      path.join(paths.failureDir, 'explain.md'),
-      isolationMarkdown(verdict.transactions),
-    );
+    const file = path.join(paths.failureDir, 'explain.md');
+    return writeAtomically(file, isolationMarkdown(verdict.transactions));
   }
   const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
-  const names = assignFileNames(failures.map(({ key }) => key));
+  const names = assignKeyFileNames(failures.map(({ key }) => key));
   const minimal = failures.map((failure) => new MinimalHistory(failure.counterexample));
-  const files = (await writeHistories(paths, names, minimal, signal)) ? names : new Map();
-  await writeExplanation(paths.failureDir, 'explain', { verdict, failures, minimal, files });
+  const files = (await writeKeyHistories(paths, names, minimal, signal)) ? names : undefined;
+  const output = { directory: paths.failureDir, stem: 'explain' };
+  await writeExplanation(output, verdict, minimal, files);
 }
 
 /**
@@ -81,12 +80,13 @@ export async function explainHistoryFile(
   if (history !== STANDARD_INPUT && verdict.isRearranged !== true) {
     let chunks = 0;
     for await (const events of readEventChunks(history, reading)) {
-      for (const event of events) for (const each of minimal) each.add(event);
+      for (const event of events) for (const each of minimal) each.recordOriginalEvent(event);
       if (signal?.aborted === true) break;
-      if (++chunks === REREAD_CHUNKS_MAX || minimal.every(({ isComplete }) => isComplete)) break;
+      if (++chunks === HISTORY_CHUNKS_REREAD_MAX || minimal.every((each) => each.hasAllOriginals))
+        break;
     }
   }
-  await writeExplanation(directory, stem, { verdict, failures, minimal, files: new Map() });
+  await writeExplanation({ directory, stem }, verdict, minimal);
   return file;
 }
 
@@ -97,27 +97,24 @@ export async function makeDirectory(directory: string, fix?: string): Promise<vo
   });
 }
 
+/** @param files - the file name of each key's full history, if those were written */
 async function writeExplanation(
-  directory: string,
-  stem: string,
-  options: {
-    readonly verdict: JudgeVerdict;
-    readonly failures: readonly ReportedFailure[];
-    readonly minimal: readonly MinimalHistory[];
-    readonly files: ReadonlyMap<string | null, string>;
-  },
+  { directory, stem }: ExplainOptions,
+  verdict: JudgeVerdict,
+  minimal: readonly MinimalHistory[],
+  files?: ReadonlyMap<string | null, string>,
 ): Promise<void> {
-  const { verdict, failures, minimal, files } = options;
+  const failures = failuresInOrder(verdict).slice(0, EXPLAINED_KEYS_MAX);
   const explained: ExplainedFailure[] = [];
   for (const [i, failure] of failures.entries()) {
-    const lines = minimal[i]?.lines ?? [];
+    const lines = minimal[i]?.toJsonlLines() ?? [];
     const histories: { what: string; file: string }[] = [];
     const file = `${stem}-${i + 1}.jsonl`;
     if (lines.length > 0) {
       await writeAtomically(path.join(directory, file), lines.join(''));
       histories.push({ what: 'the counterexample', file });
     }
-    const whole = files.get(failure.key);
+    const whole = files?.get(failure.key);
     if (whole !== undefined) histories.push({ what: 'the full history of this key', file: whole });
     explained.push({ failure, histories });
   }
@@ -127,7 +124,7 @@ async function writeExplanation(
 }
 
 /** Writes each key's history atomically and feeds the counterexamples; false if interrupted. */
-async function writeHistories(
+async function writeKeyHistories(
   { history, failureDir }: RunPaths,
   files: ReadonlyMap<string | null, string>,
   minimal: readonly MinimalHistory[],
@@ -140,15 +137,15 @@ async function writeHistories(
     for await (const events of readEventChunks(history)) {
       signal?.throwIfAborted();
       for (const event of events) {
-        for (const each of minimal) each.add(event);
+        for (const each of minimal) each.recordOriginalEvent(event);
         if (event.process === 'nemesis')
-          for (const extract of extracts.values()) extract.add(event);
-        else extracts.get(event.key ?? null)?.add(event);
+          for (const extract of extracts.values()) extract.append(event);
+        else extracts.get(event.key ?? null)?.append(event);
       }
     }
-    for (const extract of extracts.values()) await extract.finish();
+    for (const extract of extracts.values()) await extract.closeAndRename();
   } catch (error) {
-    for (const extract of extracts.values()) await extract.abandon();
+    for (const extract of extracts.values()) await extract.closeAndDelete();
     if (signal?.aborted === true) return false;
     throw error;
   }
@@ -178,16 +175,16 @@ class KeyHistoryWriter {
     this.#writer = new LineWriter(`${target}.${process.pid}.tmp`);
   }
 
-  add(event: HistoryEvent): void {
+  append(event: HistoryEvent): void {
     this.#writer.append(writeJsonlLine({ ...event, index: this.#index++ }).trimEnd());
   }
 
-  async finish(): Promise<void> {
+  async closeAndRename(): Promise<void> {
     this.#writer.close();
     await rename(this.#writer.path, this.#path);
   }
 
-  async abandon(): Promise<void> {
+  async closeAndDelete(): Promise<void> {
     try {
       this.#writer.close();
     } catch {
@@ -197,19 +194,15 @@ class KeyHistoryWriter {
   }
 }
 
-function assignFileNames(keys: readonly (string | null)[]): ReadonlyMap<string | null, string> {
+function assignKeyFileNames(keys: readonly (string | null)[]): ReadonlyMap<string | null, string> {
   const names = new Map<string | null, string>();
   const taken = new Set<string>();
   for (const key of keys) {
-    const base = key === null ? 'history' : keyToFileName(key);
+    const base = key === null ? 'history' : key.replaceAll(/[^A-Za-z0-9._-]/g, '_').slice(0, 60);
     let name = `${base}.jsonl`;
     for (let next = 2; taken.has(name); next++) name = `${base}-${next}.jsonl`;
     taken.add(name);
     names.set(key, name);
   }
   return names;
-}
-
-function keyToFileName(key: string): string {
-  return key.replaceAll(/[^A-Za-z0-9._-]/g, '_').slice(0, 60);
 }

@@ -3,7 +3,7 @@ import type { ReportedFailure, CounterexampleOperation } from '../../results/ver
 import { findPlantedBug } from '../../results/planted-bug.ts';
 
 /** A process id far above those of any real history. */
-const UNUSED_PROCESS_ID = 1_000_000_000;
+const SYNTHETIC_PROCESS_ID_BASE = 1_000_000_000;
 
 /**
  * A counterexample as a history that can be checked by itself. Weak operations are invoked and never
@@ -28,20 +28,21 @@ export class MinimalHistory {
     return this.#mark === undefined ? undefined : findPlantedBug(this.#mark);
   }
 
-  get isComplete(): boolean {
+  get hasAllOriginals(): boolean {
     return this.#originals.size === this.#wanted.size;
   }
 
-  add(event: HistoryEvent): void {
+  /** Keeps the event if the counterexample contains it, or if it names a planted bug. */
+  recordOriginalEvent(event: HistoryEvent): void {
     if (findPlantedBug(event) !== undefined) this.#mark = event;
     if (this.#wanted.has(event.index)) this.#originals.set(event.index, event);
   }
 
-  get lines(): readonly string[] {
+  toJsonlLines(): readonly string[] {
     const events = this.#parts.flatMap((part) => {
       const process = this.#assignProcessId(part);
-      const isOriginal = this.isComplete && !part.isOwn;
-      return toEvents(part).map((event) => ({
+      const isOriginal = this.hasAllOriginals && !part.isOwn;
+      return rebuildEvents(part).map((event) => ({
         ...((isOriginal ? this.#originals.get(event.index) : undefined) ?? event),
         process,
       }));
@@ -69,13 +70,13 @@ export class MinimalHistory {
       if (returnIndex === null) return id < (other.returnIndex ?? other.id);
       return other.returnIndex !== null && id < other.returnIndex && other.id < returnIndex;
     };
-    if (this.#parts.some(conflicts)) return UNUSED_PROCESS_ID + id;
-    return process < 0 ? 2 * UNUSED_PROCESS_ID + process : process;
+    if (this.#parts.some(conflicts)) return SYNTHETIC_PROCESS_ID_BASE + id;
+    return process < 0 ? 2 * SYNTHETIC_PROCESS_ID_BASE + process : process;
   }
 }
 
 /** Reconstructs the events of an operation from the verdict, at their positions in the history. */
-function toEvents(part: CounterexampleOperation): readonly HistoryEvent[] {
+function rebuildEvents(part: CounterexampleOperation): readonly HistoryEvent[] {
   const { id, process, f, key, input, output, applied, node, servedBy, returnIndex } = part;
   const common = { process, f, ...(key !== null && { key }), ...(node !== null && { node }) };
   const time = part.invokeTime ?? 0;

@@ -1,6 +1,7 @@
 import {
   formatTimestamps,
   formatBarLabel,
+  layoutEvents,
   type OperationBar,
   type Timestamp,
   type Timeline,
@@ -40,18 +41,14 @@ export function timelineSvg(timeline: Timeline, title: string): string {
   const { lanes, timestamps } = timeline;
   const titles = Math.max(...lanes.map((lane) => lane.title.length)) * CHARACTER_WIDTH;
   const left = MARGIN + Math.ceil(titles) + 14;
-  const xs = layoutEvents(timeline, left);
+  const xs = layoutEvents(timeline, { left, gap: EVENT_GAP_PX_MIN }, barLabelWidth);
   const last = xs.at(-1) ?? left;
-  const openWidth = Math.max(
-    0,
-    ...lanes.flatMap(({ bars }) =>
-      bars
-        .filter(({ end }) => end === undefined)
-        .map((bar) => (xs[bar.begin] ?? left) + barLabelWidth(bar) - last),
-    ),
-  );
-  const right = last + Math.max(24, openWidth);
-  const legend = formatLegend(lanes.flatMap(({ bars }) => bars));
+  const bars = lanes.flatMap((lane) => lane.bars);
+  const openOverhangs = bars
+    .filter(({ end }) => end === undefined)
+    .map((bar) => (xs[bar.begin] ?? left) + barLabelWidth(bar) - last);
+  const right = last + Math.max(24, ...openOverhangs);
+  const legend = formatLegend(bars);
   const texts = Math.max(title.length, legend.length) * CHARACTER_WIDTH;
   const width = Math.ceil(Math.max(right, last + LAST_TIMESTAMP_WIDTH, MARGIN + texts) + MARGIN);
   const top = MARGIN + 24;
@@ -73,7 +70,10 @@ export function timelineSvg(timeline: Timeline, title: string): string {
       { name: 'defs', children: [hatchPattern()] },
       svgRectangle({ x: 0, y: 0, width, height, fill: '#ffffff' }),
       svgText({ x: MARGIN, y: MARGIN + 10, fill: COLOURS.text, 'font-weight': 600 }, title),
-      ...xs.map((x) => verticalLine(x, top, bottom)),
+      ...xs.map((x) => ({
+        name: 'line',
+        attributes: { x1: x, y1: top, x2: x, y2: bottom + 4, stroke: COLOURS.rule },
+      })),
       ...lanes.flatMap((lane, i) => {
         const y = top + i * LANE_HEIGHT;
         return [
@@ -90,27 +90,11 @@ export function timelineSvg(timeline: Timeline, title: string): string {
 function formatLegend(bars: readonly OperationBar[]): string {
   const parts = ['events in order, not to scale'];
   if (bars.some(({ isCulprit }) => isCulprit)) parts.push('red: cannot be linearized');
-  if (
-    bars.some(({ end, operation }) => end !== undefined && operation.isWeak && !operation.isOwn)
-  ) {
-    parts.push('white: result not needed');
-  }
+  const recorded = bars.filter(({ end, operation }) => end !== undefined && !operation.isOwn);
+  if (recorded.some(({ operation }) => operation.isWeak)) parts.push('white: result not needed');
   if (bars.some(({ end }) => end === undefined)) parts.push('dashed: outcome unknown');
   if (bars.some(({ operation }) => operation.isOwn)) parts.push('grey: earlier history');
   return parts.join(' · ');
-}
-
-/** Returns the x coordinate of each event, so that every bar fits its label. */
-function layoutEvents({ lanes, timestamps }: Timeline, left: number): readonly number[] {
-  const ending = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
-  const xs: number[] = [];
-  for (let position = 0; position < timestamps.length; position++) {
-    const before = xs.at(-1);
-    const bar = ending.get(position);
-    const minX = bar === undefined ? 0 : (xs[bar.begin] ?? left) + barLabelWidth(bar);
-    xs.push(Math.max(before === undefined ? left : before + EVENT_GAP_PX_MIN, minX));
-  }
-  return xs;
 }
 
 function barLabelWidth(bar: OperationBar): number {
@@ -135,16 +119,13 @@ function renderBar(
       ? { fill: COLOURS.culprit, stroke: COLOURS.culpritEdge }
       : { fill: bar.operation.isWeak ? '#ffffff' : COLOURS.strong, stroke: COLOURS.strongEdge };
   const open = { fill: 'url(#hatch)', stroke: COLOURS.openEdge, 'stroke-dasharray': '5 4' };
+  const shape = { x, y, width: end - x, height: BAR_HEIGHT, rx: 4 };
+  const style = {
+    'stroke-width': bar.isCulprit ? 2 : 1,
+    ...(bar.end === undefined ? open : colours),
+  };
   return [
-    svgRectangle({
-      x,
-      y,
-      width: end - x,
-      height: BAR_HEIGHT,
-      rx: 4,
-      'stroke-width': bar.isCulprit ? 2 : 1,
-      ...(bar.end === undefined ? open : colours),
-    }),
+    svgRectangle({ ...shape, ...style }),
     svgText({ x: x + 8, y: y + 15, fill: COLOURS.text }, barLabel(bar)),
   ];
 }
@@ -164,26 +145,14 @@ function renderTimeAxis(
 }
 
 function hatchPattern(): XmlElement {
+  const size = { width: 8, height: 8, patternUnits: 'userSpaceOnUse' };
   return {
     name: 'pattern',
-    attributes: {
-      id: 'hatch',
-      width: 8,
-      height: 8,
-      patternUnits: 'userSpaceOnUse',
-      patternTransform: 'rotate(45)',
-    },
+    attributes: { id: 'hatch', ...size, patternTransform: 'rotate(45)' },
     children: [
       svgRectangle({ x: 0, y: 0, width: 8, height: 8, fill: '#ffffff' }),
       svgRectangle({ x: 0, y: 0, width: 2, height: 8, fill: '#e7ebef' }),
     ],
-  };
-}
-
-function verticalLine(x: number, top: number, bottom: number): XmlElement {
-  return {
-    name: 'line',
-    attributes: { x1: x, y1: top, x2: x, y2: bottom + 4, stroke: COLOURS.rule },
   };
 }
 

@@ -54,7 +54,7 @@ export function buildTimeline(
   for (const [slot, { i, isEnd }] of events.entries()) (isEnd ? completes : begins).set(i, slot);
   const lanes: { readonly title: string; readonly bars: OperationBar[] }[] = [];
   for (const [i, operation] of operations.entries()) {
-    const title = laneTitleOf(operation);
+    const title = operation.isOwn ? 'before' : formatProcess(operation);
     const bar: OperationBar = {
       operation,
       number: i + 1,
@@ -74,20 +74,31 @@ export function buildTimeline(
   };
 }
 
+/** Returns the x coordinate of each event, so that every bar is at least `widthOf(bar)` wide. */
+export function layoutEvents(
+  { lanes, timestamps }: Timeline,
+  { left, gap }: { readonly left: number; readonly gap: number },
+  widthOf: (bar: OperationBar) => number,
+): readonly number[] {
+  const endingAt = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
+  const xs: number[] = [];
+  for (const position of timestamps.keys()) {
+    const previous = xs.at(-1);
+    const bar = endingAt.get(position);
+    const barEnd = bar === undefined ? 0 : (xs[bar.begin] ?? left) + widthOf(bar);
+    xs.push(Math.max(previous === undefined ? left : previous + gap, barEnd));
+  }
+  return xs;
+}
+
 export function invokeTimestampOf(operation: ReportedOperation): Timestamp {
   return operation.invokeTime ?? `line ${operation.line}`;
 }
 
 /** Returns undefined if the operation never completed. */
-export function returnTimestampOf({
-  returnTime,
-  returnLine,
-}: ReportedOperation): Timestamp | undefined {
+export function returnTimestampOf(operation: ReportedOperation): Timestamp | undefined {
+  const { returnTime, returnLine } = operation;
   return returnTime ?? (returnLine === undefined ? undefined : `line ${returnLine}`);
-}
-
-function laneTitleOf(operation: CounterexampleOperation): string {
-  return operation.isOwn ? 'before' : formatProcess(operation);
 }
 
 /** Returns the label of a bar: the call and its result, without the key that all bars share. */

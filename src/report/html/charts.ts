@@ -1,11 +1,9 @@
-import { existsSync } from 'node:fs';
 import { nemeses } from '../../../nemesis/index.ts';
 import type {
   Charts,
   NodeRoleTimeline,
   PageFault,
   LatencyQuantileSeries,
-  RoleInterval,
   OutageInterval,
 } from '../browser/data.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
@@ -19,15 +17,14 @@ import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.t
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import type { RunRecord } from '../record.ts';
 import { describeFault, formatVictims } from '../text/faults.ts';
-import { type FaultSpan, formatFaultName } from './fault-spans.ts';
+import type { FaultSpan } from './fault-spans.ts';
 import type { PageHistoryData } from './history-pass.ts';
 import { buildStalePoints } from './stale-reads.ts';
 import { displayText } from './texts.ts';
 import { type ClusterEvent, readClusterLog } from '../../results/cluster-log.ts';
 
 /** The maximum number of role changes per node. An election loop would otherwise fill the page. */
-const INTERVALS_MAX = 1_000;
-const UNKNOWN_FAULT_COLOURS = { light: '#57606a', dark: '#9da7b3' } as const;
+const ROLE_CHANGES_MAX = 1_000;
 const CHARTED_FAULTS_MAX = 500;
 
 /** Builds the data of all charts; null if there is nothing to draw. */
@@ -37,9 +34,9 @@ export async function buildCharts(
   staleness: StalenessReport | undefined,
 ): Promise<Charts | null> {
   const { statistics, paths } = record;
-  const lanes = await readRoleLanes(paths.cluster);
+  const lanes = await readRoleTimelines(paths.cluster);
   if (cells.isEmpty && lanes.length === 0) return null;
-  const drawn = cells.result();
+  const drawn = cells.toChartData();
   const { throughput } = drawn;
   const startNs = throughput.first * throughput.widthNs;
   const endNs = startNs + throughput.counts.ok.length * throughput.widthNs;
@@ -49,23 +46,26 @@ export async function buildCharts(
     startNs: isCounted ? Math.min(startNs, statistics.startNs) : startNs,
     endNs: isCounted ? Math.max(endNs, statistics.endNs) : endNs,
     functions: drawn.functions.map((f) => displayText(f, 40)),
-    nodes: lanes.map(({ node }) => node),
     // Fault records are written when a run ends. Until then, only the history has the times.
     faults:
       record.faults.length > 0
         ? toPageFaults(record)
         : faults.map((span) => spanToPageFault(span, endNs)),
-    quantiles: statistics === undefined ? null : computeQuantiles(statistics),
+    quantiles: statistics === undefined ? null : buildLatencyQuantiles(statistics),
     staleReads: staleness === undefined ? null : buildStalePoints(staleness),
     lanes,
-    unavailable: statistics === undefined ? [] : listUnavailability(statistics),
+    unavailable: statistics === undefined ? [] : listOutages(statistics),
   };
+}
+
+function faultColours(kind: string): Pick<PageFault, 'light' | 'dark'> {
+  const { light, dark } = nemeses.get(kind)?.band ?? { light: '#57606a', dark: '#9da7b3' };
+  return { light, dark };
 }
 
 function toPageFaults({ faults }: RunRecord): readonly PageFault[] {
   return faults.slice(0, CHARTED_FAULTS_MAX).flatMap((fault) => {
     if (fault.outcome !== 'injected') return [];
-    const { light, dark } = nemeses.get(fault.kind)?.band ?? UNKNOWN_FAULT_COLOURS;
     return {
       number: fault.fault + 1,
       name: displayText(`${fault.kind}:${fault.shape}`, 80),
@@ -73,16 +73,14 @@ function toPageFaults({ faults }: RunRecord): readonly PageFault[] {
       startNs: fault.startedNs,
       healNs: fault.healedNs,
       evidence: displayText(describeFault(fault), 1_000),
-      light,
-      dark,
+      ...faultColours(fault.kind),
     };
   });
 }
 
 function spanToPageFault(span: FaultSpan, endNs: number): PageFault {
-  const { fault = 0, kind, shape, victims, beginNs, endNs: healNs } = span;
-  const { light, dark } = nemeses.get(kind)?.band ?? UNKNOWN_FAULT_COLOURS;
-  const name = displayText(formatFaultName(kind, shape), 80);
+  const { fault = 0, kind, victims, beginNs, endNs: healNs } = span;
+  const name = displayText(span.name, 80);
   const until = healNs === null ? 'still active' : `until ${formatTimestamp(healNs)}`;
   return {
     number: fault + 1,
@@ -91,13 +89,12 @@ function spanToPageFault(span: FaultSpan, endNs: number): PageFault {
     startNs: beginNs,
     healNs: healNs ?? Math.max(beginNs, endNs),
     evidence: `fault ${fault + 1} ${name}${formatVictims(victims)}, from ${formatTimestamp(beginNs)}, ${until}`,
-    light,
-    dark,
+    ...faultColours(kind),
   };
 }
 
 /** Computes quantiles over all operations by merging the per-function series. */
-function computeQuantiles({ series }: RunStatisticsSnapshot): LatencyQuantileSeries {
+function buildLatencyQuantiles({ series }: RunStatisticsSnapshot): LatencyQuantileSeries {
   const intervals = [...Map.groupBy(series.points, ({ startNs }) => startNs)];
   const latencies = intervals.map(([, points]) => ({
     counts: points
@@ -114,7 +111,7 @@ function computeQuantiles({ series }: RunStatisticsSnapshot): LatencyQuantileSer
   };
 }
 
-function listUnavailability(statistics: RunStatisticsSnapshot): readonly OutageInterval[] {
+function listOutages(statistics: RunStatisticsSnapshot): readonly OutageInterval[] {
   // Runs of the first release did not record the windows.
   const windows = statistics.unavailabilityWindows?.all.windows ?? [];
   return windows.map(({ startNs, endNs, durationNs, fault }) => ({
@@ -128,13 +125,13 @@ function listUnavailability(statistics: RunStatisticsSnapshot): readonly OutageI
   }));
 }
 
-class NodeRoleLane {
+class RoleTimelineBuilder {
   readonly #intervals: { startNs: number; endNs: number; role: string; term: number | null }[] = [];
   readonly #restartsNs: number[] = [];
   #pid: number | null = null;
   #isFull = false;
 
-  add(event: Extract<ClusterEvent, { readonly type: 'status' | 'unreachable' }>): void {
+  recordStatus(event: Extract<ClusterEvent, { readonly type: 'status' | 'unreachable' }>): void {
     const { time } = event;
     const isSilent = event.type === 'unreachable';
     const role = isSilent ? 'silent' : (event.role ?? 'running');
@@ -147,34 +144,33 @@ class NodeRoleLane {
     const last = this.#intervals.at(-1);
     if (last !== undefined) last.endNs = time;
     if (last?.role === role && last.term === term) return;
-    if (this.#intervals.length < INTERVALS_MAX) {
+    if (this.#intervals.length < ROLE_CHANGES_MAX) {
       this.#intervals.push({ startNs: time, endNs: time, role, term });
     } else {
       this.#isFull = true;
     }
   }
 
-  lane(node: string): NodeRoleTimeline {
-    const intervals: readonly RoleInterval[] = this.#intervals;
-    return { node, intervals, restartsNs: this.#restartsNs.slice(0, INTERVALS_MAX) };
+  toTimeline(node: string): NodeRoleTimeline {
+    const restartsNs = this.#restartsNs.slice(0, ROLE_CHANGES_MAX);
+    return { node, intervals: this.#intervals, restartsNs };
   }
 }
 
 /** Reads the role and term of each node over time. A corrupt log is read as far as possible. */
-async function readRoleLanes(path: string): Promise<readonly NodeRoleTimeline[]> {
-  const lanes = new Map<string, NodeRoleLane>();
-  if (!existsSync(path)) return [];
+async function readRoleTimelines(path: string): Promise<readonly NodeRoleTimeline[]> {
+  const lanes = new Map<string, RoleTimelineBuilder>();
   try {
     for await (const event of readClusterLog(path)) {
       if (event.type !== 'status' && event.type !== 'unreachable') continue;
-      const lane = lanes.get(event.node) ?? new NodeRoleLane();
+      const lane = lanes.get(event.node) ?? new RoleTimelineBuilder();
       lanes.set(event.node, lane);
-      lane.add(event);
+      lane.recordStatus(event);
     }
   } catch {
-    // `readRunRecord` already reports the corrupt log.
+    // `readRunRecord` already reports a missing or corrupt log.
   }
   return [...lanes]
-    .map(([node, lane]) => lane.lane(node))
+    .map(([node, lane]) => lane.toTimeline(node))
     .toSorted((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
 }

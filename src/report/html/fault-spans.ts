@@ -7,64 +7,43 @@ export interface FaultSpan {
   /** The fault's index, from 0; undefined if the history does not number its faults. */
   readonly fault: number | undefined;
   readonly kind: string;
-  readonly shape: string | undefined;
+  /** The kind with its shape, if any, such as `partition:bridge`. */
+  readonly name: string;
   readonly victims: readonly string[];
   /** The history position of the start event. */
   readonly begin: number;
   readonly beginNs: number;
   /** Null if the fault stays active until the end. */
-  readonly end: number | null;
-  readonly endNs: number | null;
+  end: number | null;
+  endNs: number | null;
 }
 
-export class FaultSpans {
-  readonly #spans: FaultSpan[] = [];
-
-  get all(): readonly FaultSpan[] {
-    return this.#spans;
-  }
-
-  add({ f, value, index, time }: HistoryEvent): void {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) return;
-    const { phase, shape, victims, fault } = value as Readonly<Record<string, unknown>>;
-    const number = typeof fault === 'number' ? fault : undefined;
-    if (phase === 'start') {
-      this.#spans.push({
-        fault: number,
-        kind: f,
-        shape: typeof shape === 'string' ? shape : undefined,
-        victims: Array.isArray(victims)
-          ? victims.map((victim) => displayText(String(victim), 40))
-          : [],
-        begin: index,
-        beginNs: time,
-        end: null,
-        endNs: null,
-      });
-    } else if (phase === 'heal') {
-      const open = this.#spans.findLastIndex(
-        (span) => span.end === null && span.kind === f && span.fault === number,
-      );
-      const span = this.#spans[open];
-      if (span !== undefined) this.#spans[open] = { ...span, end: index, endNs: time };
-    }
-  }
-
-  /** Returns the faults in the form that the violation timeline uses. */
-  named(): Violation['faults'] {
-    return this.#spans.map(({ fault, kind, shape, victims, begin, end }) => ({
-      name: displayText(
-        `${fault === undefined ? '' : `fault ${fault + 1}, `}${formatFaultName(kind, shape)}`,
-        80,
-      ),
-      shortName: fault === undefined ? displayText(kind, 80) : `fault ${fault + 1}`,
-      victims,
-      begin,
-      end,
-    }));
+/** Opens or closes a span for a nemesis event. */
+export function recordFaultEvent(spans: FaultSpan[], event: HistoryEvent): void {
+  const { f: kind, value, index, time } = event;
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return;
+  const { phase, shape, victims, fault: number } = value as Readonly<Record<string, unknown>>;
+  const fault = typeof number === 'number' ? number : undefined;
+  if (phase === 'start') {
+    spans.push({
+      fault,
+      kind,
+      name: typeof shape === 'string' ? `${kind}:${shape}` : kind,
+      victims: Array.isArray(victims) ? victims.map((one) => displayText(String(one), 40)) : [],
+      begin: index,
+      beginNs: time,
+      end: null,
+      endNs: null,
+    });
+  } else if (phase === 'heal') {
+    const open = spans.findLast((s) => s.end === null && s.kind === kind && s.fault === fault);
+    if (open !== undefined) [open.end, open.endNs] = [index, time];
   }
 }
 
-export function formatFaultName(kind: string, shape: string | undefined): string {
-  return shape === undefined ? kind : `${kind}:${shape}`;
+export function toTimelineFault(span: FaultSpan): Violation['faults'][number] {
+  const { fault, kind, name, victims, begin, end } = span;
+  const number = fault === undefined ? undefined : `fault ${fault + 1}`;
+  const fullName = displayText(number === undefined ? name : `${number}, ${name}`, 80);
+  return { name: fullName, shortName: number ?? displayText(kind, 80), victims, begin, end };
 }

@@ -1,7 +1,7 @@
 import { plural } from '../../lib/text.ts';
 import type { Finding } from '../browser/data.ts';
 import { summarizeCrashes } from '../node-exit.ts';
-import { reportExpectations } from '../known-failures.ts';
+import { listKnownFailures } from '../known-failures.ts';
 import type { RunRecord } from '../record.ts';
 import { describeAnomaly } from '../text/anomalies.ts';
 import { describeThreshold, listThresholdResults } from '../thresholds.ts';
@@ -18,7 +18,7 @@ export function buildFindings(record: RunRecord): readonly Finding[] {
     buildSanityFinding(record),
     buildThresholdFinding(record),
     buildProblemFinding(record),
-    knownFailureFinding(record),
+    { title: 'Known failures', tone: 'doubt', lines: listKnownFailures(record) } as const,
     { title: 'Missing data', tone: 'doubt', lines: record.missing } as const,
   ];
   return findings
@@ -66,12 +66,6 @@ function buildProblemFinding(record: RunRecord): Finding {
     lines.push(`${keyName(key && displayText(key))} was not decided (${reason})`);
   }
   return { title: 'Other problems', tone: 'doubt', lines };
-}
-
-function knownFailureFinding({ outcome }: RunRecord): Finding {
-  const applied = outcome?.expectations ?? undefined;
-  const lines = applied === undefined ? [] : reportExpectations(applied);
-  return { title: 'Known failures', tone: 'doubt', lines };
 }
 
 function limitLines(lines: readonly string[]): readonly string[] {

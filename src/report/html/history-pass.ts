@@ -1,8 +1,8 @@
-import { createReadStream } from 'node:fs';
-import { type HistoryEvent, JsonlReader } from '../../../checker/index.ts';
+import type { HistoryEvent } from '../../../checker/index.ts';
 import type { Violation } from '../browser/data.ts';
 import { failuresInOrder, type JudgeVerdict, worstStaleRead } from '../../results/verdict.ts';
-import { type FaultSpan, FaultSpans } from './fault-spans.ts';
+import { readHistoryChunks } from '../history-chunks.ts';
+import { type FaultSpan, recordFaultEvent, toTimelineFault } from './fault-spans.ts';
 import { OperationBuckets } from './operation-buckets.ts';
 import { ViolationContext } from './violation-context.ts';
 
@@ -11,8 +11,6 @@ const SHOWN_VIOLATIONS_MAX = 50;
 /** The maximum number of surrounding operations, in total and per key. */
 const CONTEXT_OPERATIONS_MAX = 6_000;
 const CONTEXT_OPS_PER_KEY_MAX = 200;
-
-const READ_CHUNK_BYTES = 1 << 18;
 
 export interface PageHistoryData {
   readonly cells: OperationBuckets;
@@ -41,44 +39,26 @@ export async function readHistoryForPage(
     ]),
   );
   const cells = new OperationBuckets();
-  const faults = new FaultSpans();
+  const faults: FaultSpan[] = [];
   const pending = new Map<number, HistoryEvent>();
-  const add = (event: HistoryEvent): void => {
-    if (event.process === 'nemesis') {
-      faults.add(event);
-      return;
-    }
-    if (contexts.size > 0) contexts.get(event.key ?? null)?.add(event);
+  const recordEvent = (event: HistoryEvent): void => {
+    if (event.process === 'nemesis') return recordFaultEvent(faults, event);
+    if (contexts.size > 0) contexts.get(event.key ?? null)?.recordEvent(event);
     if (event.type === 'invoke') {
       pending.set(event.process, event);
       return;
     }
     const invoke = pending.get(event.process);
     pending.delete(event.process);
-    if (invoke !== undefined) cells.add(invoke, event);
+    if (invoke !== undefined) cells.recordOperation(invoke, event);
   };
-  const problem = history === undefined ? undefined : await readEvents(history, add);
-  const violations = [...contexts.values()].map((context) => context.violation(faults.named()));
-  const [first] = contexts.values();
-  return {
-    cells,
-    violations,
-    faults: faults.all,
-    fateOfMissedWrite: first?.fateOfMissedWrite,
-    problem,
-  };
-}
-
-async function readEvents(
-  history: string,
-  add: (event: HistoryEvent) => void,
-): Promise<string | undefined> {
-  const reader = new JsonlReader();
-  for await (const chunk of createReadStream(history, { highWaterMark: READ_CHUNK_BYTES })) {
-    const { events, error } = reader.push(chunk as Uint8Array);
-    for (const event of events) add(event);
-    if (error !== undefined) return `history.jsonl, line ${error.line}: ${error.message}`;
+  let problem: string | undefined;
+  for await (const chunk of history === undefined ? [] : readHistoryChunks(history)) {
+    for (const event of chunk.events) recordEvent(event);
+    problem = chunk.problem;
   }
-  for (const event of reader.end().events) add(event);
-  return undefined;
+  const timelineFaults = faults.map(toTimelineFault);
+  const violations = [...contexts.values()].map((each) => each.buildViolation(timelineFaults));
+  const [first] = contexts.values();
+  return { cells, violations, faults, fateOfMissedWrite: first?.fateOfMissedWrite, problem };
 }

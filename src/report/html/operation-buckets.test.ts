@@ -9,7 +9,7 @@ function cellsOf(operations: number): OperationBuckets {
     const invoke = { index: i, time: i * 1e8, process: 1, f: 'read', value: null } as const;
     const type = i % 10 === 0 ? 'fail' : 'ok';
     const completion: HistoryEvent = { ...invoke, type, time: invoke.time + 2e6 };
-    cells.add({ ...invoke, type: 'invoke' }, completion);
+    cells.recordOperation({ ...invoke, type: 'invoke' }, completion);
   }
   return cells;
 }
@@ -17,10 +17,10 @@ function cellsOf(operations: number): OperationBuckets {
 const sum = (counts: readonly number[]): number => counts.reduce((a, b) => a + b, 0);
 
 test('the latency chart switches from points to a density without losing operations', () => {
-  const few = cellsOf(SCATTER_POINTS_MAX).result();
+  const few = cellsOf(SCATTER_POINTS_MAX).toChartData();
   expect(few.density).toBeNull();
   expect(few.points?.timeUs).toHaveLength(SCATTER_POINTS_MAX);
-  const many = cellsOf(SCATTER_POINTS_MAX + 10).result();
+  const many = cellsOf(SCATTER_POINTS_MAX + 10).toChartData();
   expect(many.points).toBeNull();
   expect(sum(many.density?.count ?? [])).toBe(SCATTER_POINTS_MAX + 10);
   expect(sum(many.throughput.counts.ok)).toBe((SCATTER_POINTS_MAX + 10) * 0.9);
@@ -28,7 +28,7 @@ test('the latency chart switches from points to a density without losing operati
 });
 
 test('the chart data of a run of many hours stays bounded', () => {
-  const { density, throughput } = cellsOf(300_000).result();
+  const { density, throughput } = cellsOf(300_000).toChartData();
   expect(density?.count.length).toBeLessThan(2_000);
   expect(throughput.counts.ok.length).toBeLessThanOrEqual(121);
   // There are ten operations per second, and one of them fails.

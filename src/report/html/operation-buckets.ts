@@ -1,10 +1,9 @@
-import type {
-  Charts,
-  LatencyDensityGrid,
-  LatencyPoints,
-  ThroughputSeries,
+import {
+  type Charts,
+  type LatencyDensityGrid,
+  OUTCOMES,
+  type ThroughputSeries,
 } from '../browser/data.ts';
-import { OUTCOMES } from '../browser/data.ts';
 import type { HistoryEvent } from '../../../checker/index.ts';
 
 /** Above this number of operations, the page shows a density instead of individual points. */
@@ -34,7 +33,7 @@ export class OperationBuckets {
   #last = 0;
   #total = 0;
 
-  add(invoke: HistoryEvent, completion: HistoryEvent): void {
+  recordOperation(invoke: HistoryEvent, completion: HistoryEvent): void {
     const outcome = OUTCOMES.findIndex((one) => one === completion.type);
     if (outcome < 0) return;
     const kind = this.#functionIndexOf(invoke.f) * OUTCOMES.length + outcome;
@@ -60,11 +59,11 @@ export class OperationBuckets {
     return this.#total === 0;
   }
 
-  result(): Pick<Charts, 'functions' | 'points' | 'density' | 'throughput'> {
+  toChartData(): Pick<Charts, 'functions' | 'points' | 'density' | 'throughput'> {
     const hasPoints = this.#total <= SCATTER_POINTS_MAX;
     return {
       functions: this.#functions,
-      points: hasPoints ? (this.#points satisfies LatencyPoints) : null,
+      points: hasPoints ? this.#points : null,
       density: hasPoints ? null : this.#buildDensityGrid(),
       throughput: this.#computeThroughput(),
     };

@@ -30,9 +30,9 @@ import { formatTransactionCounts } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { describeOutcome } from '../text/run-details.ts';
+import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 
 const TABLE_ROWS_MAX = 100;
-const RUN_PHASES = ['steady', 'fault', 'recovery'] as const;
 
 /** Builds the data of the report page. `problem` is set if the history is partly unreadable. */
 export async function buildPageData(
@@ -50,7 +50,7 @@ export async function buildPageData(
     headline: displayText(verdictText),
     tone: verdictSeverityOf(record),
     explanation: describeVerdict(record),
-    facts: describeRun(record),
+    facts: listRunFacts(record),
     answers: buildViolationAnswers(record, pass.fateOfMissedWrite),
     ...(verdict?.transactions && { isolationHtml: isolationHtml(verdict.transactions) }),
     violations,
@@ -59,9 +59,9 @@ export async function buildPageData(
     charts: await buildCharts(record, pass, staleness),
     staleReads: staleness === undefined ? null : buildStaleReads(staleness),
     // If the history was not measured, the staleness that the workload recorded is shown.
-    tables: buildTables(record, staleness === undefined),
+    tables: buildStatisticsTables(record, staleness === undefined),
     settings: record.manifest === undefined ? [] : listSettings(record.manifest, defaults),
-    commands: listCommands(record),
+    commands: listReproduceCommands(record),
     files: listLinkedFiles(record),
   };
   return { data, problem };
@@ -91,7 +91,7 @@ function describeVerdict(record: RunRecord): string {
   return `All ${completed} operations are linearizable (${exit}).`;
 }
 
-function describeRun({ manifest, verdict, statistics }: RunRecord): readonly string[] {
+function listRunFacts({ manifest, verdict, statistics }: RunRecord): readonly string[] {
   const facts: string[] = [];
   if (manifest?.plantedBug !== undefined) facts.push(describePlantedBug(manifest.plantedBug));
   if (manifest !== undefined) {
@@ -119,7 +119,7 @@ function describeRun({ manifest, verdict, statistics }: RunRecord): readonly str
   return facts.map((fact) => displayText(fact, 1_000));
 }
 
-function buildTables({ statistics }: RunRecord, hasAges: boolean): readonly Table[] {
+function buildStatisticsTables({ statistics }: RunRecord, hasAges: boolean): readonly Table[] {
   if (statistics === undefined) return [];
   const header = ['operation', 'count', 'per s', 'p50', 'p99', 'max'];
   const rows = statistics.rows.map(({ f, outcome, perSecond, latency }) => [
@@ -153,27 +153,26 @@ function buildTables({ statistics }: RunRecord, hasAges: boolean): readonly Tabl
   ];
 }
 
-function listCommands({ manifest, historyBytes, faults }: RunRecord): readonly SuggestedCommand[] {
+function listReproduceCommands({
+  manifest,
+  historyBytes,
+  faults,
+}: RunRecord): readonly SuggestedCommand[] {
   const commands: SuggestedCommand[] = [];
-  if (manifest !== undefined) {
-    commands.push({ about: 'with the same fault plan', command: formatRunCommand(manifest) });
-    if (faults.length > 0) {
-      const { argv, seed } = withoutFaultFlags(manifest);
-      const same = { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed };
-      const about =
-        'with the same faults on the same nodes at the same times; DIR is this directory';
-      commands.push({ about, command: formatRunCommand(same) });
-      commands.push({ about: 'without faults', command: formatRunCommand({ argv, seed }) });
-    }
-    if (manifest.plantedBug !== undefined) {
-      const about = 'without the planted bug';
-      commands.push({ about, command: formatRunCommand(withoutDefectFlag(manifest)) });
-    }
+  const suggest = (about: string, run: Pick<Manifest, 'argv' | 'seed'>): void => {
+    commands.push({ about, command: displayText(formatRunCommand(run), 4_000) });
+  };
+  if (manifest !== undefined) suggest('with the same fault plan', manifest);
+  if (manifest !== undefined && faults.length > 0) {
+    const { argv, seed } = withoutFaultFlags(manifest);
+    const about = 'with the same faults on the same nodes at the same times; DIR is this directory';
+    suggest(about, { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed });
+    suggest('without faults', { argv, seed });
   }
-  if (historyBytes !== undefined) {
-    commands.push({ about: 'check the history again', command: 'npx gong check DIR' });
-  }
-  return commands.map(({ about, command }) => ({ about, command: displayText(command, 4_000) }));
+  if (manifest?.plantedBug !== undefined)
+    suggest('without the planted bug', withoutDefectFlag(manifest));
+  if (historyBytes === undefined) return commands;
+  return [...commands, { about: 'check the history again', command: 'npx gong check DIR' }];
 }
 
 function listLinkedFiles({ verdict, historyBytes }: RunRecord): readonly string[] {
@@ -194,15 +193,13 @@ const LISTED_SETTINGS_MAX = 300;
 export type DefaultSettings = Readonly<Record<string, Json>>;
 
 /** Lists every option with its value. Options that differ from their defaults come first. */
-function listSettings(
-  { config }: Pick<Manifest, 'config'>,
-  defaults: DefaultSettings,
-): readonly Setting[] {
-  const settings = Object.entries(flattenOptions(config)).map(([name, value]): Setting => {
-    const before = flattenOptions(defaults)[name];
-    const isDefault = before === undefined || formatValue(before) === formatValue(value);
-    const setting = { name: displayText(name, 80), value: formatValue(value) };
-    return isDefault ? setting : { ...setting, defaultValue: formatValue(before) };
+function listSettings({ config }: Manifest, defaults: DefaultSettings): readonly Setting[] {
+  const settings = Object.entries(flattenWorkloadOptions(config)).map(([name, value]): Setting => {
+    const before = flattenWorkloadOptions(defaults)[name];
+    const isDefault =
+      before === undefined || formatSettingValue(before) === formatSettingValue(value);
+    const setting = { name: displayText(name, 80), value: formatSettingValue(value) };
+    return isDefault ? setting : { ...setting, defaultValue: formatSettingValue(before) };
   });
   return settings
     .toSorted((a, b) => Number(b.defaultValue !== undefined) - Number(a.defaultValue !== undefined))
@@ -210,14 +207,14 @@ function listSettings(
 }
 
 /** Flattens the nested workload options to `workload.NAME`. */
-function flattenOptions(config: DefaultSettings): DefaultSettings {
+function flattenWorkloadOptions(config: DefaultSettings): DefaultSettings {
   const { workload, ...rest } = config;
   if (typeof workload !== 'object' || workload === null || Array.isArray(workload)) return config;
   const own = Object.entries(workload).map(([name, value]) => [`workload.${name}`, value]);
   return { ...rest, ...(Object.fromEntries(own) as DefaultSettings) };
 }
 
-function formatValue(value: Json): string {
+function formatSettingValue(value: Json): string {
   if (value === null || (Array.isArray(value) && value.length === 0)) return '–';
   return displayText(typeof value === 'string' ? value : JSON.stringify(value));
 }

@@ -1,4 +1,4 @@
-import type { Json } from '../../../checker/index.ts';
+import type { HistoryEvent, Json } from '../../../checker/index.ts';
 import { sanitizeLine, truncate } from '../markdown.ts';
 
 /** The maximum length of history text on the page. A value can be megabytes long. */
@@ -10,13 +10,11 @@ export function displayText(text: string, lengthMax: number = TEXT_LENGTH_MAX): 
 }
 
 /** Formats an operation briefly, such as `write 5` or `read → 2`. */
-export function formatBriefOperation(operation: {
-  readonly f: string;
-  readonly input: Json;
-  readonly output: Json | undefined;
-  readonly isApplied: boolean;
-}): string {
-  const { f, input, output, isApplied } = operation;
+export function formatBriefOperation(
+  { f, value: input }: HistoryEvent,
+  output: Json | undefined,
+  isApplied: boolean,
+): string {
   const argument = input === null ? '' : ` ${formatShortValue(input)}`;
   const isAnswer =
     output !== undefined &&
@@ -27,7 +25,5 @@ export function formatBriefOperation(operation: {
 
 function formatShortValue(value: Json): string {
   // A long string is cut before it is serialized.
-  return typeof value === 'string'
-    ? displayText(JSON.stringify(value.slice(0, 100)), 60)
-    : displayText(JSON.stringify(value), 60);
+  return displayText(JSON.stringify(typeof value === 'string' ? value.slice(0, 100) : value), 60);
 }

@@ -26,7 +26,7 @@ interface OperationEvents {
 
 /** Collects the operations around one failed key from a stream of events, with bounded memory. */
 export class ViolationContext {
-  readonly failure: ReportedFailure;
+  readonly #failure: ReportedFailure;
   /** The stale read that the page presents for this key. */
   readonly #stale: ReportedStaleRead | undefined;
   readonly #othersMax: number;
@@ -39,14 +39,14 @@ export class ViolationContext {
   #foundAgain: number | undefined;
 
   constructor(failure: ReportedFailure, stale: ReportedStaleRead | undefined, othersMax: number) {
-    this.failure = failure;
+    this.#failure = failure;
     this.#stale = stale;
     this.#othersMax = othersMax;
     for (const { id } of listNamedOperations(failure, stale)) this.#named.set(id, undefined);
     this.#lastNamed = Math.max(...this.#named.keys());
   }
 
-  add(event: HistoryEvent): void {
+  recordEvent(event: HistoryEvent): void {
     const { process, index, type } = event;
     if (type !== 'invoke') {
       const events = this.#pending.get(process);
@@ -94,14 +94,11 @@ export class ViolationContext {
     }
   }
 
-  violation(faults: Violation['faults']): Violation {
-    const { failure } = this;
+  buildViolation(faults: Violation['faults']): Violation {
+    const failure = this.#failure;
     const { key, couldNotPlace, stuck, counterexample } = failure;
-    const proof = new Map(
-      (counterexample?.operations ?? [])
-        .slice(-COUNTEREXAMPLE_OPS_MAX)
-        .map((part) => [part.id, part]),
-    );
+    const parts = (counterexample?.operations ?? []).slice(-COUNTEREXAMPLE_OPS_MAX);
+    const proof = new Map(parts.map((part) => [part.id, part]));
     const operations = new Map<number, PageOperation>();
     for (const events of this.#others.slice(-this.#othersMax - TRAILING_OPERATIONS_MAX)) {
       operations.set(events.invoke.index, operationFromHistory(events));
@@ -167,7 +164,7 @@ function operationFromVerdict(
 }
 
 function operationFromHistory({ invoke, completion }: OperationEvents): PageOperation {
-  const { index, process, f, value, node = '?', time } = invoke;
+  const { index, process, node = '?', time } = invoke;
   const type = completion?.type ?? 'info';
   const outcome = type === 'ok' || type === 'fail' ? type : 'info';
   const servedBy = completion?.servedBy ?? node;
@@ -175,12 +172,7 @@ function operationFromHistory({ invoke, completion }: OperationEvents): PageOper
   return {
     line: index + 1,
     client: `process ${process}`,
-    text: formatBriefOperation({
-      f,
-      input: value,
-      output,
-      isApplied: completion?.applied !== false,
-    }),
+    text: formatBriefOperation(invoke, output, completion?.applied !== false),
     node: displayText(servedBy === node ? node : `${node} → ${servedBy}`, 80),
     outcome,
     begin: index,
@@ -215,14 +207,9 @@ function buildNotes(failure: ReportedFailure): readonly string[] {
   if (stuck.note !== null) notes.push(stuck.note);
   const [worst] = staleReads;
   if (worst !== undefined && staleReadsTotal > 1) {
-    notes.push(
-      `Proven stale reads of this key: ${staleReadsTotal}; the stalest${describeStaleness(worst)}.`,
-    );
+    const by = worst.staleByNs === null ? '' : ` is ${formatDuration(worst.staleByNs)} stale and`;
+    const stalest = `the stalest${by} is in line ${worst.read.line}`;
+    notes.push(`Proven stale reads of this key: ${staleReadsTotal}; ${stalest}.`);
   }
   return notes.map((note) => displayText(note, 1_000));
-}
-
-function describeStaleness({ staleByNs, read }: ReportedStaleRead): string {
-  const by = staleByNs === null ? '' : ` is ${formatDuration(staleByNs)} stale and`;
-  return `${by} is in line ${read.line}`;
 }

@@ -12,18 +12,18 @@ import {
 } from './wording.ts';
 import { writeElement, type XmlElement } from '../xml.ts';
 
-const PICTURE_WIDTH = 100;
+const DIAGRAM_WIDTH_COLUMNS = 100;
 
 /** Formats the result as a self-contained `explain.md`, with diagrams as text. */
 export function isolationMarkdown(result: IsolationResult): string {
   const blocks = [
     [`# ${isolationHeadline(result)}: ${result.isolation}`],
-    listed([formatTransactionCounts(result), ...summarizeIsolation(result)]),
+    markdownList([formatTransactionCounts(result), ...summarizeIsolation(result)]),
     result.anomalies.some(({ edges }) => edges.length > 0) ? [CYCLE_LEGEND_TEXT] : [],
     ...result.anomalies.flatMap((anomaly) => [
       [`## ${formatAnomalyTitle(anomaly, result)}`],
-      anomaly.edges.length === 0 ? [] : codeBlock(cycleText(anomaly.edges, PICTURE_WIDTH)),
-      listed(explainEdges(anomaly)),
+      anomaly.edges.length === 0 ? [] : codeBlock(cycleText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS)),
+      markdownList(explainEdges(anomaly)),
       ...anomaly.reasons.map((reason) => [escapeMarkdown(reason)]),
       codeBlock(formatTransactions(anomaly)),
     ]),
@@ -31,7 +31,7 @@ export function isolationMarkdown(result: IsolationResult): string {
   return blocks.flatMap((lines) => (lines.length === 0 ? [] : `${lines.join('\n')}\n`)).join('\n');
 }
 
-function listed(lines: readonly string[]): readonly string[] {
+function markdownList(lines: readonly string[]): readonly string[] {
   return lines.map((line) => `- ${escapeMarkdown(line)}`);
 }
 
@@ -42,7 +42,7 @@ function listed(lines: readonly string[]): readonly string[] {
 export function isolationHtml(result: IsolationResult): string {
   const hasCycle = result.anomalies.some(({ edges }) => edges.length > 0);
   const children = [
-    list([formatTransactionCounts(result), ...summarizeIsolation(result)]),
+    htmlList([formatTransactionCounts(result), ...summarizeIsolation(result)]),
     ...(hasCycle ? [textElement('p', CYCLE_LEGEND_TEXT, 'legend')] : []),
     ...result.anomalies.map((anomaly) => renderAnomalyExample(anomaly, result)),
   ];
@@ -54,14 +54,14 @@ function renderAnomalyExample(anomaly: ReportedAnomaly, result: IsolationResult)
   const children = [
     textElement('h3', formatAnomalyTitle(anomaly, result)),
     ...(edges.length === 0 ? [] : [cycleSvg(edges)]),
-    list(explainEdges(anomaly)),
+    htmlList(explainEdges(anomaly)),
     ...reasons.map((reason) => textElement('p', reason)),
     ...formatTransactions(anomaly).map((line) => textElement('p', line, 'transaction')),
   ];
   return { name: 'article', attributes: { class: isAllowed ? 'doubt' : 'bad' }, children };
 }
 
-function list(lines: readonly string[]): XmlElement {
+function htmlList(lines: readonly string[]): XmlElement {
   return { name: 'ul', children: lines.map((line) => textElement('li', line)) };
 }
 

@@ -17,18 +17,16 @@ const DIAGRAM_WIDTH_COLUMNS = 76;
 
 export function isolationText(
   result: IsolationResult,
-  {
-    elapsedNs,
-    notes = [],
-  }: { readonly elapsedNs?: number; readonly notes?: readonly string[] } = {},
+  options: { readonly elapsedNs?: number; readonly notes?: readonly string[] } = {},
 ): string {
+  const { elapsedNs, notes = [] } = options;
   const time = elapsedNs === undefined ? '' : ` · decided in ${formatDuration(elapsedNs)}`;
   const lines = [
     `${isolationHeadline(result)}  ${result.isolation}`,
     ...indent([
       formatTransactionCounts(result) + time,
       ...summarizeIsolation(result),
-      ...notes.map((its) => `note: ${its}`),
+      ...notes.map((note) => `note: ${note}`),
     ]),
   ];
   for (const anomaly of result.anomalies.slice(0, ANOMALY_EXAMPLES_MAX)) {

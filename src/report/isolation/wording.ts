@@ -19,8 +19,8 @@ export function formatTransactionCounts({ completed, crashed, failed }: Isolatio
 /** Returns one line each for the strongest levels, the undecided levels and the anomaly names. */
 export function summarizeIsolation(result: IsolationResult): readonly string[] {
   const { anomalies, caveat, isolation } = result;
-  const lines = caveat === undefined ? describeLevels(result) : [caveat];
-  for (const [isAllowed, some] of Map.groupBy(anomalies, (its) => its.isAllowed)) {
+  const lines = caveat === undefined ? describeSatisfiedLevels(result) : [caveat];
+  for (const [isAllowed, some] of Map.groupBy(anomalies, (each) => each.isAllowed)) {
     const verb = isAllowed ? 'allows' : 'forbids';
     lines.push(`anomalies that ${isolation} ${verb}: ${some.map(formatAnomalyName).join(', ')}`);
   }
@@ -29,18 +29,14 @@ export function summarizeIsolation(result: IsolationResult): readonly string[] {
 
 const RAISE_BUDGET_HINT = 'Select one level with --isolation and raise --budget';
 const UNKNOWN_REASON_TEXTS: Readonly<Record<UnknownReason, string>> = {
-  steps: `The search for a write order reached its step limit. ${RAISE_BUDGET_HINT}`,
+  steps: `The search for a write order reached each step limit. ${RAISE_BUDGET_HINT}`,
   stopped: `The budget ran out, or the check was interrupted. ${RAISE_BUDGET_HINT}`,
-  'no-real-time': 'The history has no invocations, so its real-time order is unknown',
+  'no-real-time': 'The history has no invocations, so each real-time order is unknown',
   memory: `The search for a write order ran out of memory. ${RAISE_BUDGET_HINT}`,
 };
 
-function describeLevels({
-  completed,
-  levels,
-  strongest,
-  unknownReasons,
-}: IsolationResult): string[] {
+function describeSatisfiedLevels(result: IsolationResult): string[] {
+  const { completed, levels, strongest, unknownReasons } = result;
   if (completed === 0) return [];
   const open = ISOLATION_LEVELS.filter((level) => levels[level] === 'unknown');
   // Stored verdicts of earlier versions have no reasons.
@@ -57,13 +53,10 @@ function formatAnomalyName({ name, knownAs }: ReportedAnomaly): string {
   return knownAs === null ? name : `${name} (${knownAs})`;
 }
 
-export function formatAnomalyTitle(
-  anomaly: ReportedAnomaly,
-  { isolation }: IsolationResult,
-): string {
+export function formatAnomalyTitle(anomaly: ReportedAnomaly, result: IsolationResult): string {
   const { breaks, count, isAllowed } = anomaly;
   const times = count === null || count === 1 ? '' : `, found ${count} times`;
-  const allowed = isAllowed ? `; ${isolation} allows it` : '';
+  const allowed = isAllowed ? `; ${result.isolation} allows it` : '';
   return `${formatAnomalyName(anomaly)} violates ${breaks.join(' and ')}${times}${allowed}`;
 }
 

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatSize } from '../../lib/size.ts';
-import type { ListedRun } from '../index.ts';
+import type { ListedRun } from '../json.ts';
 import { Html, html } from '../html/html.ts';
 import { type RunFilter, type RunListPage, verdictOf } from './run-index.ts';
 import { renderHtmlPage } from '../html/shell.ts';
@@ -27,12 +27,8 @@ export function renderRunListPage(
   { size, hasNightlyReports }: { readonly size: number; readonly hasNightlyReports: boolean },
 ): string {
   const { runs, hasMore, total } = found;
-  const options = Object.entries({
-    '': 'all',
-    ...verdictLabels(),
-    valid: '✓ valid',
-    invalid: '✗ violation',
-  }).map(
+  const labels = { '': 'all', ...verdictLabels(), valid: '✓ valid', invalid: '✗ violation' };
+  const options = Object.entries(labels).map(
     ([value, label]) =>
       html`<option value="${value}" ${new Html(value === filter.verdict ? 'selected' : '')}>
         ${label}
@@ -159,7 +155,7 @@ function runUrlOf(run: ListedRun): string {
   return `/runs/${runNameOf(run).split('/').map(encodeURIComponent).join('/')}/`;
 }
 
-const TREND_BAR_SIZE_PX = { width: 10, height: 60 } as const;
+const [BAR_WIDTH_PX, BAR_HEIGHT_PX_MAX] = [10, 60];
 
 /** Draws the throughput of the listed runs as a bar chart, oldest first. */
 function renderThroughputTrend(runs: readonly ListedRun[]): Html {
@@ -167,28 +163,20 @@ function renderThroughputTrend(runs: readonly ListedRun[]): Html {
   if (known.length < 2) return html``;
   const most = Math.max(...known.map(({ okPerSecond }) => okPerSecond ?? 0), 1);
   const bars = known.map((run, i) => {
-    const height = ((run.okPerSecond ?? 0) / most) * TREND_BAR_SIZE_PX.height;
+    const height = ((run.okPerSecond ?? 0) / most) * BAR_HEIGHT_PX_MAX;
+    const [x, y] = [i * BAR_WIDTH_PX, BAR_HEIGHT_PX_MAX - height];
     const isBad = run.valid === false;
-    const mark = isBad
-      ? html`<text x="${i * TREND_BAR_SIZE_PX.width + 1}" y="${TREND_BAR_SIZE_PX.height + 12}"
-          >✗</text
-        >`
-      : '';
+    const mark = isBad ? html`<text x="${x + 1}" y="${BAR_HEIGHT_PX_MAX + 12}">✗</text>` : '';
     return html`<a href="${runUrlOf(run)}report.html" class="${isBad ? 'bad' : ''}">
       <title>${runNameOf(run)}: ${run.okPerSecond?.toFixed(0)} ok/s, ${verdictText(run)}</title>
-      <rect
-        x="${i * TREND_BAR_SIZE_PX.width}"
-        y="${TREND_BAR_SIZE_PX.height - height}"
-        width="${TREND_BAR_SIZE_PX.width - 2}"
-        height="${height}"
-      />
+      <rect x="${x}" y="${y}" width="${BAR_WIDTH_PX - 2}" height="${height}" />
       ${mark}
     </a>`;
   });
   return html`<figure>
     <svg
       class="trend"
-      viewBox="0 0 ${known.length * TREND_BAR_SIZE_PX.width} ${TREND_BAR_SIZE_PX.height + 14}"
+      viewBox="0 0 ${known.length * BAR_WIDTH_PX} ${BAR_HEIGHT_PX_MAX + 14}"
       role="img"
       aria-label="operations per second, the oldest run on the left"
     >

@@ -1,10 +1,6 @@
-import {
-  timeSinceLastWrite,
-  type NamedRun,
-  renderReportPage,
-  readRunRecord,
-  sideBySidePage,
-} from '../index.ts';
+import { renderReportPage } from '../html/index.ts';
+import { type NamedRun, sideBySidePage } from '../html/side-by-side.ts';
+import { readRunRecord, timeSinceLastWrite } from '../record.ts';
 import { findFile } from './run-files.ts';
 
 /** A live page reloads at most this often, and rarely enough to use at most a fifth of one core. */
@@ -29,17 +25,7 @@ export async function makeReport(directory: string, isFollowed: boolean): Promis
   const record = await readRunRecord(directory);
   const idleTime = await timeSinceLastWrite(record);
   if (idleTime === undefined) return renderReportPage(record);
-  const { text } = await renderReportPage(record, {}, inProgressOverrides(idleTime, isFollowed));
-  if (!isFollowed) return { text };
-  const seconds = Math.ceil((REFRESH_TO_RENDER_RATIO * (performance.now() - beganMs)) / 1000);
-  return { text, refreshS: Math.max(PAGE_REFRESH_S_MIN, seconds) };
-}
-
-function inProgressOverrides(
-  idleTime: string,
-  isFollowed: boolean,
-): Parameters<typeof renderReportPage>[2] {
-  return {
+  const inProgress = {
     title: 'in progress: Gong',
     headline: 'IN PROGRESS',
     // Missing files are normal while the run is in progress.
@@ -49,6 +35,10 @@ function inProgressOverrides(
       ? { text: 'This page reloads automatically. Stop reloading.', href: '?still' }
       : { text: 'Reload automatically.', href: '?' },
   };
+  const { text } = await renderReportPage(record, {}, inProgress);
+  if (!isFollowed) return { text };
+  const seconds = Math.ceil((REFRESH_TO_RENDER_RATIO * (performance.now() - beganMs)) / 1000);
+  return { text, refreshS: Math.max(PAGE_REFRESH_S_MIN, seconds) };
 }
 
 /**

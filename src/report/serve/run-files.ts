@@ -17,11 +17,12 @@ export interface FoundFile {
  * @returns undefined if the file does not exist or must not be served
  */
 export async function findFile(root: string, requested: string): Promise<FoundFile | undefined> {
-  const names = requested.replace(/\/$/, '').split('/').map(decodeSegment);
-  if (!names.every((name) => name !== undefined && isPlainName(name))) return undefined;
   try {
+    // Decoding throws for a malformed escape sequence.
+    const names = requested.replace(/\/$/, '').split('/').map(decodeURIComponent);
+    if (!names.every(isSafePathSegment)) return undefined;
     const top = await realpath(root);
-    const file = await realpath(path.join(top, ...names.map(String)));
+    const file = await realpath(path.join(top, ...names));
     if (!file.startsWith(top + path.sep)) return undefined;
     const found = await stat(file);
     if (!found.isFile() && !found.isDirectory()) return undefined;
@@ -31,15 +32,7 @@ export async function findFile(root: string, requested: string): Promise<FoundFi
   }
 }
 
-function decodeSegment(segment: string): string | undefined {
-  try {
-    return decodeURIComponent(segment);
-  } catch {
-    return undefined;
-  }
-}
-
-function isPlainName(name: string): boolean {
+function isSafePathSegment(name: string): boolean {
   // oxlint-disable-next-line no-control-regex -- no file of a run has control characters in its name
   return name !== '' && !/^\.\.?$/.test(name) && !/[/\\\u0000-\u001F]/.test(name);
 }

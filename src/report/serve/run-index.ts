@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
-import { type ListedRun, readListedRun, listRunDirectories } from '../index.ts';
+import type { ListedRun } from '../json.ts';
+import { readListedRun, listRunDirectories } from '../list.ts';
 
 export interface RunFilter {
   /** `valid`, `invalid`, `unknown` or `none`; any other value matches all runs. */
@@ -31,22 +32,15 @@ export class RunIndex {
     this.#resultsDir = resultsDir;
   }
 
-  async page({ verdict, text, from }: RunFilter, size: number): Promise<RunListPage> {
+  async listPage({ verdict, text, from }: RunFilter, size: number): Promise<RunListPage> {
     const directories = await listRunDirectories(this.#resultsDir);
     const terms = text.toLowerCase().split(/\s+/);
     const matching: ListedRun[] = [];
-    for (
-      let i = 0;
-      i < directories.length && matching.length <= from + size;
-      i += READ_CONCURRENCY
-    ) {
+    for (let i = 0; i < directories.length; i += READ_CONCURRENCY) {
+      if (matching.length > from + size) break;
       const some = directories.slice(i, i + READ_CONCURRENCY);
       const runs = await Promise.all(some.map((directory) => this.#readCachedRun(directory)));
-      matching.push(
-        ...runs
-          .filter((run) => run !== undefined)
-          .filter((run) => matchesFilter(run, verdict, terms)),
-      );
+      for (const run of runs) if (run && matchesFilter(run, verdict, terms)) matching.push(run);
     }
     return {
       runs: matching.slice(from, from + size),
@@ -56,7 +50,7 @@ export class RunIndex {
   }
 
   /** Reads all runs in advance, so that the first search is fast. */
-  async readAhead(signal: AbortSignal): Promise<void> {
+  async preloadCache(signal: AbortSignal): Promise<void> {
     for (const directory of await listRunDirectories(this.#resultsDir)) {
       if (signal.aborted) return;
       await this.#readCachedRun(directory);
@@ -66,10 +60,7 @@ export class RunIndex {
   /** Returns undefined if the run was deleted in the meantime. */
   async #readCachedRun(directory: string): Promise<ListedRun | undefined> {
     // Reports are written as new files, so they change the directory's modification time.
-    const changedMs = await stat(directory).then(
-      ({ mtimeMs }) => mtimeMs,
-      () => undefined,
-    );
+    const changedMs = (await stat(directory).catch(() => undefined))?.mtimeMs;
     if (changedMs === undefined) return undefined;
     const known = this.#known.get(directory);
     if (known?.changedMs === changedMs) return known.run;

@@ -1,7 +1,10 @@
+import { once } from 'node:events';
 import { createReadStream, existsSync } from 'node:fs';
-import { open, readdir } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import http from 'node:http';
+import type { AddressInfo } from 'node:net';
 import path from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -15,9 +18,11 @@ import { cspHashSource } from '../html/shell.ts';
 const LISTEN_HOST = '127.0.0.1';
 const RUNS_PER_PAGE = 100;
 /** The policy of a page and the style of an image are searched for in this many leading bytes. */
-const CSP_SCAN_BYTES = 1 << 16;
+const CSP_SEARCH_BYTES_MAX = 1 << 16;
 const DEFAULT_CSP =
   "default-src 'none'; style-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+const SANDBOX_CSP = "default-src 'none'; sandbox";
+const HTML_CONTENT_TYPE = 'text/html; charset=utf-8';
 
 export interface RunServer extends AsyncDisposable {
   readonly url: string;
@@ -41,11 +46,8 @@ export async function serveRuns(resultsDir: string, port: number): Promise<RunSe
       else sendError(response, httpStatusOf(error), errorMessage(error));
     });
   });
-  const listening = Promise.withResolvers<void>();
-  server.once('error', listening.reject);
-  server.listen(port, LISTEN_HOST, listening.resolve);
   try {
-    await listening.promise;
+    await once(server.listen(port, LISTEN_HOST), 'listening');
   } catch (cause) {
     throw new UserError({
       kind: 'infrastructure',
@@ -57,18 +59,15 @@ export async function serveRuns(resultsDir: string, port: number): Promise<RunSe
     });
   }
   const closing = new AbortController();
-  const reading = site.runs.readAhead(closing.signal).catch(() => {});
-  const address = server.address();
-  const actual = typeof address === 'object' && address !== null ? address.port : port;
+  const reading = site.runs.preloadCache(closing.signal).catch(() => {});
   return {
-    url: `http://${LISTEN_HOST}:${actual}/`,
+    url: `http://${LISTEN_HOST}:${(server.address() as AddressInfo).port}/`,
     async [Symbol.asyncDispose]() {
       closing.abort();
       await reading;
-      const closed = Promise.withResolvers<void>();
-      server.close(() => closed.resolve());
+      const closed = server[Symbol.asyncDispose]();
       server.closeAllConnections();
-      await closed.promise;
+      await closed;
     },
   };
 }
@@ -78,13 +77,13 @@ function httpStatusOf(error: unknown): number {
   return error instanceof UserError && error.kind === 'usage' ? 404 : 500;
 }
 
-interface ServedResults {
+interface ResultsDirectory {
   readonly resultsDir: string;
   readonly runs: RunIndex;
 }
 
 async function handleRequest(
-  site: ServedResults,
+  site: ResultsDirectory,
   request: http.IncomingMessage,
   response: http.ServerResponse,
 ): Promise<void> {
@@ -92,14 +91,14 @@ async function handleRequest(
   response.setHeader('referrer-policy', 'no-referrer');
   response.setHeader('cross-origin-resource-policy', 'same-origin');
   response.setHeader('content-security-policy', DEFAULT_CSP);
-  if (!isOwnHost(request)) return sendError(response, 403, 'invalid Host header');
+  if (!hasLocalHostHeader(request)) return sendError(response, 403, 'invalid Host header');
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD');
     return sendError(response, 405, 'method not allowed: the server is read-only');
   }
   // The path is split by hand, because `URL` would resolve `..` before it could be rejected.
   const [target = '/', query = ''] = (request.url ?? '/').split('?', 2);
-  if (target === '/') return sendRuns(site, new URLSearchParams(query), response);
+  if (target === '/') return sendRunList(site, new URLSearchParams(query), response);
   if (target === '/style.css') return sendText(response, 'text/css; charset=utf-8', STYLE_SHEET);
   if (target === '/side-by-side') {
     return sendSideBySide(site, new URLSearchParams(query).getAll('run'), response);
@@ -120,13 +119,13 @@ async function handleRequest(
   response.writeHead(308, { location: `${target}/` }).end();
 }
 
-function isOwnHost({ headers, socket }: http.IncomingMessage): boolean {
+function hasLocalHostHeader({ headers, socket }: http.IncomingMessage): boolean {
   const names = [LISTEN_HOST, 'localhost'].map((name) => `${name}:${socket.localPort}`);
   return names.includes(headers.host ?? '');
 }
 
-async function sendRuns(
-  { resultsDir, runs }: ServedResults,
+async function sendRunList(
+  { resultsDir, runs }: ResultsDirectory,
   query: URLSearchParams,
   response: http.ServerResponse,
 ): Promise<void> {
@@ -136,23 +135,20 @@ async function sendRuns(
     text: query.get('text') ?? '',
     from: Number.isSafeInteger(from) && from > 0 ? from : 0,
   };
-  const found = await runs.page(filter, RUNS_PER_PAGE);
+  const found = await runs.listPage(filter, RUNS_PER_PAGE);
   const hasNightlyReports = existsSync(path.join(resultsDir, 'nights'));
-  sendText(
-    response,
-    'text/html; charset=utf-8',
-    renderRunListPage(found, filter, { size: RUNS_PER_PAGE, hasNightlyReports }),
-  );
+  const page = renderRunListPage(found, filter, { size: RUNS_PER_PAGE, hasNightlyReports });
+  sendText(response, HTML_CONTENT_TYPE, page);
 }
 
 /** Sends a report with the content security policy that it declares. */
 function sendReport(text: string, response: http.ServerResponse): void {
   response.setHeader('content-security-policy', readDeclaredCsp(text));
-  sendText(response, 'text/html; charset=utf-8', text);
+  sendText(response, HTML_CONTENT_TYPE, text);
 }
 
 async function sendSideBySide(
-  { resultsDir }: ServedResults,
+  { resultsDir }: ResultsDirectory,
   names: readonly string[],
   response: http.ServerResponse,
 ): Promise<void> {
@@ -176,7 +172,7 @@ async function sendDirectory(
     if (found === undefined) continue;
     files.push({ name, bytes: found.isDirectory ? undefined : found.bytes });
   }
-  sendText(response, 'text/html; charset=utf-8', renderFileListPage(decodeURI(address), files));
+  sendText(response, HTML_CONTENT_TYPE, renderFileListPage(decodeURI(address), files));
 }
 
 async function sendFile(
@@ -193,9 +189,8 @@ async function sendFile(
     response.setHeader('content-disposition', `attachment; filename*=UTF-8''${name}`);
   }
   response.writeHead(200, { 'content-type': type, 'content-length': bytes });
-  if (method === 'HEAD') return void response.end();
+  if (method === 'HEAD' || bytes === 0) return void response.end();
   // A run in progress may have grown since, so the response is limited to the announced length.
-  if (bytes === 0) return void response.end();
   await pipeline(createReadStream(file, { end: bytes - 1 }), response);
 }
 
@@ -205,15 +200,8 @@ async function sendFile(
  */
 async function chooseCspHeader(file: string): Promise<string> {
   const extension = path.extname(file);
-  if (extension !== '.html' && extension !== '.svg') return "default-src 'none'; sandbox";
-  await using handle = await open(file);
-  const { buffer, bytesRead } = await handle.read(
-    Buffer.alloc(CSP_SCAN_BYTES),
-    0,
-    CSP_SCAN_BYTES,
-    0,
-  );
-  const head = buffer.toString('utf8', 0, bytesRead);
+  if (extension !== '.html' && extension !== '.svg') return SANDBOX_CSP;
+  const head = (await buffer(createReadStream(file, { end: CSP_SEARCH_BYTES_MAX - 1 }))).toString();
   if (extension === '.html') return readDeclaredCsp(head);
   const hashes = Array.from(head.matchAll(/<style>([^<]*)<\/style>/g), ([, style = '']) =>
     cspHashSource(style),
@@ -226,7 +214,7 @@ function readDeclaredCsp(text: string): string {
   const own = /<meta http-equiv="Content-Security-Policy" content="([^"<>]*)"\s*\/?>/i.exec(
     text,
   )?.[1];
-  return own === undefined || /unsafe|https?:|\*/.test(own) ? "default-src 'none'; sandbox" : own;
+  return own === undefined || /unsafe|https?:|\*/.test(own) ? SANDBOX_CSP : own;
 }
 
 function sendText(response: http.ServerResponse, type: string, text: string): void {

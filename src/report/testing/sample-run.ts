@@ -100,44 +100,23 @@ function sampleHistory({
   const fault = { phase: 'start', fault: 0, shape: 'leader-minority', victims: ['n1'] };
   const write = { process: 0, f: 'write', key, node: 'n2' };
   const read = { process: 1, f: 'read', key, node: 'n1' };
+  const cas = { process: 2, f: 'cas', key: 'k2', node: 'n3', value: [1, 2] };
+  const failedRead = { process: 3, f: 'read', key: 'k2', node: 'n3', value: null };
+  const partition = { type: 'info', process: 'nemesis', f: 'partition' } as const;
   const served = { servedBy: 'n1', term: 1, appliedIndex: 4 };
   const events: Omit<HistoryEvent, 'index'>[] = [
     { time: 1e9, type: 'invoke', ...write, value: 1, intended: 0.9e9 },
     { time: 1.1e9, type: 'ok', ...write, value: 1, servedBy: 'n2', term: 1 },
-    { time: 2e9, type: 'info', process: 'nemesis', f: 'partition', value: fault },
+    { time: 2e9, ...partition, value: fault },
     { time: 3e9, type: 'invoke', ...write, value: 2 },
     { time: 3.1e9, type: 'ok', ...write, value: 2, servedBy: 'n2', term: 2 },
     { time: 5e9, type: 'invoke', ...read, value: null },
     { time: 5.1e9, type: 'ok', ...read, value: isStale ? 1 : 2, ...served },
-    { time: 6e9, type: 'invoke', process: 2, f: 'cas', key: 'k2', node: 'n3', value: [1, 2] },
-    {
-      time: 7e9,
-      type: 'info',
-      process: 2,
-      f: 'cas',
-      key: 'k2',
-      node: 'n3',
-      value: [1, 2],
-      error: '=late',
-    },
-    { time: 7.5e9, type: 'invoke', process: 3, f: 'read', key: 'k2', node: 'n3', value: null },
-    {
-      time: 7.6e9,
-      type: 'fail',
-      process: 3,
-      f: 'read',
-      key: 'k2',
-      node: 'n3',
-      value: null,
-      error: 'no leader',
-    },
-    {
-      time: 8e9,
-      type: 'info',
-      process: 'nemesis',
-      f: 'partition',
-      value: { ...fault, phase: 'heal' },
-    },
+    { time: 6e9, type: 'invoke', ...cas },
+    { time: 7e9, type: 'info', ...cas, error: '=late' },
+    { time: 7.5e9, type: 'invoke', ...failedRead },
+    { time: 7.6e9, type: 'fail', ...failedRead, error: 'no leader' },
+    { time: 8e9, ...partition, value: { ...fault, phase: 'heal' } },
     { time: 9e9, type: 'invoke', process: 4, f: 'write', key, node: 'n2', value: 3 },
   ];
   const valued = (value: Json): Json => {

@@ -44,9 +44,7 @@ export class LiveBlock {
   }
 
   erase(): void {
-    if (this.#drawn.length === 0) return;
-    this.#screen.write(this.#ansiClearSequence());
-    this.#drawn = [];
+    if (this.#drawn.length > 0) this.print('');
   }
 
   get #columns(): number {

@@ -1,25 +1,20 @@
 import { formatPercent, plural } from '../../lib/text.ts';
-import {
-  summarizeCrashes,
-  describeEarlyEnd,
-  describeExit,
-  describeExpectations,
-  describeFault,
-  hasCrashed,
-  type RunFacts,
-} from '../index.ts';
+import { describeExpectations } from '../known-failures.ts';
+import { describeExit, hasCrashed, summarizeCrashes } from '../node-exit.ts';
+import type { RunFacts } from '../record.ts';
+import { describeEarlyEnd } from './run-details.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
-import { formatVictims } from './faults.ts';
+import { describeFault, formatVictims } from './faults.ts';
 import { describeStatistics } from './statistics.ts';
 import { countUnsentOperations, type LoadReport } from '../../analysis/statistics/load.ts';
 
 /** Above this CPU share, the load generator is the bottleneck. */
-const CPU_SHARE_LIMIT = 0.9;
-const BUSY_SHARE_LIMIT = 0.9;
+const SATURATED_CPU_SHARE = 0.9;
+const SATURATED_CLIENTS_SHARE = 0.9;
 /** A smaller shortfall counts as reaching the requested rate. */
 const RATE_SHORTFALL_TOLERANCE = 0.01;
-const FAULTS_BEFORE_CRASH = 3;
+const PRE_CRASH_FAULTS_SHOWN_MAX = 3;
 
 /** Formats the measurements and faults of a run. The verdict is printed separately. */
 export function describeResult(facts: RunFacts): string {
@@ -46,7 +41,7 @@ export function describeCaveats({ exits, faults, gateFailures, outcome }: RunFac
   );
   return (
     describeCrashes(exits) +
-    describeFaultSchedule(exits, faults) +
+    describeFaultsBeforeCrash(exits, faults) +
     failed.join('') +
     describeKnownFailures(outcome?.expectations ?? undefined)
   );
@@ -55,25 +50,24 @@ export function describeCaveats({ exits, faults, gateFailures, outcome }: RunFac
 /** Formats each node crash with the node's last log lines; empty if no node crashed. */
 function describeCrashes(exits: RunFacts['exits']): string {
   const { listed, more } = summarizeCrashes(exits);
-  const lines = listed.flatMap(({ node, description, lastLines }) => [
-    `NODE CRASHED  ${description}`,
-    ...(lastLines === undefined
-      ? []
-      : lastLines.length === 0
-        ? ['  its log is empty']
-        : [`  last lines of logs/${node}.log:`, ...lastLines.map((line) => `    ${line}`)]),
-  ]);
+  const lines: string[] = [];
+  for (const { node, description, lastLines } of listed) {
+    lines.push(`NODE CRASHED  ${description}`);
+    if (lastLines === undefined) continue;
+    if (lastLines.length === 0) lines.push('  its log is empty');
+    else lines.push(`  last lines of logs/${node}.log:`, ...lastLines.map((line) => `    ${line}`));
+  }
   if (more > 0) lines.push(`NODE CRASHED  ${more} more times`);
   return lines.map((line) => `${line}\n`).join('');
 }
 
 /** Formats the last faults before the first crash, if any, and how to replay them. */
-function describeFaultSchedule(exits: RunFacts['exits'], faults: RunFacts['faults']): string {
+function describeFaultsBeforeCrash(exits: RunFacts['exits'], faults: RunFacts['faults']): string {
   const crash = exits.find(hasCrashed);
   const before = faults
     .filter((fault) => fault.outcome === 'injected')
     .filter(({ startedNs }) => crash !== undefined && startedNs <= crash.atNs)
-    .slice(-FAULTS_BEFORE_CRASH)
+    .slice(-PRE_CRASH_FAULTS_SHOWN_MAX)
     .map(
       (one) =>
         `${one.kind}:${one.shape}${formatVictims(one.victims)} at ${formatTimestamp(one.startedNs)}`,
@@ -100,11 +94,11 @@ export function describeLoad(load: LoadReport): string[] {
     askedPerSecond === null
       ? ''
       : `, start delay p50 ${formatDuration(lateNs.p50)}, max ${formatDuration(lateNs.max)}`;
-  const isSaturated = generatorCpuShare >= CPU_SHARE_LIMIT;
+  const isSaturated = generatorCpuShare >= SATURATED_CPU_SHARE;
   return [
-    `load  ${perSecond(startedPerSecond)} started${late}; the generator used ` +
+    `load  ${formatRate(startedPerSecond)} started${late}; the generator used ` +
       `${formatPercent(generatorCpuShare, 0)} of a core`,
-    ...(isBelowRequestedRate(load) ? [describeShortfall(load)] : []),
+    ...(isBelowRequestedRate(load) ? [describeRateShortfall(load)] : []),
     ...(isSaturated
       ? ['  the load generator was the bottleneck: latencies include its own queueing']
       : []),
@@ -115,20 +109,20 @@ function isBelowRequestedRate(load: LoadReport): boolean {
   return load.due !== null && countUnsentOperations(load) > load.due * RATE_SHORTFALL_TOLERANCE;
 }
 
-function describeShortfall(load: LoadReport): string {
+function describeRateShortfall(load: LoadReport): string {
   const { askedPerSecond, startedPerSecond, neverStarted, clientsBusyShare, concurrency } = load;
   const clients =
-    clientsBusyShare >= BUSY_SHARE_LIMIT
+    clientsBusyShare >= SATURATED_CLIENTS_SHARE
       ? `all clients were busy (${formatPercent(clientsBusyShare, 0)} of the time), so a higher ` +
         `--concurrency (now ${concurrency}) may help if the store has spare capacity`
       : `the clients were busy ${formatPercent(clientsBusyShare, 0)} of the time`;
   return (
-    `  requested ${perSecond(askedPerSecond ?? 0)}, started ${perSecond(startedPerSecond)}: ` +
+    `  requested ${formatRate(askedPerSecond ?? 0)}, started ${formatRate(startedPerSecond)}: ` +
     `${clients}; ${neverStarted} scheduled operations never started and are missing from the ` +
     'latencies'
   );
 }
 
-function perSecond(rate: number): string {
+function formatRate(rate: number): string {
   return rate < 10 ? `${Number(rate.toPrecision(2))}/s` : `${Math.round(rate)}/s`;
 }

@@ -25,11 +25,7 @@ export function listProblems({ exits, outcome }: RunFacts): string[] {
 }
 
 /** Lists the operation, the node and the active faults of a violation. */
-export function describeViolationSite({
-  operation,
-  node,
-  faults,
-}: ViolatingOperation): readonly string[] {
+export function describeViolationSite({ operation, node, faults }: ViolatingOperation): string[] {
   return [
     `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
     `node: ${node ?? 'unknown'}`,
@@ -49,7 +45,7 @@ export function describeEarlyEnd(end: EarlyEnd): string {
       return `stopped at ${at}, at the first violation (--stop-on-violation)`;
     case 'disk':
       return (
-        `stopped at ${at}: ${formatSize(end.usedBytes)} of ${formatSize(end.maxBytes)} ` +
+        `stopped at ${at}: ${formatMebibytes(end.usedBytes)} of ${formatMebibytes(end.maxBytes)} ` +
         'written, and the rest is reserved for the results (--max-disk)'
       );
     default:
@@ -57,6 +53,6 @@ export function describeEarlyEnd(end: EarlyEnd): string {
   }
 }
 
-function formatSize(bytes: number): string {
+function formatMebibytes(bytes: number): string {
   return `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
 }

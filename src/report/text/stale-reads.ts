@@ -24,7 +24,7 @@ export interface StaleReadsText {
 }
 
 const WORST_READS_SHOWN_MAX = 5;
-const DAY = 86_400 * SECOND;
+const DAY_NS = 86_400 * SECOND;
 
 const GUARANTEE_NAMES: Readonly<Record<Guarantee, string>> = {
   readYourWrites: 'read your writes',
@@ -57,19 +57,19 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
   const worst = stale.toSorted(
     (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
   );
-  const [first] = corrupt;
   return {
     headline: formatHeadline(report),
     header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions', 'worst at'],
-    rows: isMeasured ? rows.map(formatRow) : [],
+    rows: isMeasured ? rows.map(formatNodeRow) : [],
     properties: [
-      ...(first === undefined
-        ? []
-        : [
+      ...corrupt
+        .slice(0, 1)
+        .map(
+          ({ value, why, line }) =>
             `CORRUPT: ${plural(corrupt.length, 'read')} returned a value that was never ` +
-              `stored, which is not staleness; the first returned ${formatValue(first.value)}, which ` +
-              `${CORRUPT_READ_TEXTS[first.why]} (line ${first.line})`,
-          ]),
+            `stored, which is not staleness; the first returned ${formatValue(value)}, which ` +
+            `${CORRUPT_READ_TEXTS[why]} (line ${line})`,
+        ),
       ...unmeasured.map(
         ({ why, reads }) =>
           `${plural(reads, 'read')} not measured: ${UNMEASURED_REASON_TEXTS[why]}`,
@@ -78,7 +78,7 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
         ? describeConsistency(report)
         : []),
     ],
-    worst: worst.slice(0, WORST_READS_SHOWN_MAX).map(describeRead),
+    worst: worst.slice(0, WORST_READS_SHOWN_MAX).map(describeStaleRead),
   };
 }
 
@@ -93,7 +93,7 @@ function describeConsistency(report: StalenessReport): readonly string[] {
     describeDeltaAtomicity(report.delta),
     describeKAtomicity(report.k),
     ...SESSION_GUARANTEES.map((each) => describeGuarantee(report, each)),
-    describePossibleModels(report),
+    describeUnrefutedGuarantees(report),
   ];
 }
 
@@ -110,7 +110,7 @@ function formatHeadline({ rows, readMode }: StalenessReport): string {
   );
 }
 
-function formatRow(row: NodeStalenessRow): readonly string[] {
+function formatNodeRow(row: NodeStalenessRow): readonly string[] {
   const { node, reads, stale, p50Ns, p99Ns, maxNs, versionsMax, worstAtNs } = row;
   return [
     node ?? 'all',
@@ -124,15 +124,12 @@ function formatRow(row: NodeStalenessRow): readonly string[] {
 
 /** Formats a staleness: `0` without a unit, and long durations in days. */
 export function formatStaleness(ns: number): string {
-  if (ns >= 2 * DAY) return `${(ns / DAY).toFixed(ns < 100 * DAY ? 1 : 0)} days`;
+  if (ns >= 2 * DAY_NS) return `${(ns / DAY_NS).toFixed(ns < 100 * DAY_NS ? 1 : 0)} days`;
   return ns === 0 ? '0' : formatDuration(ns);
 }
 
 /** Formats the share of stale reads. A nonzero share is never rounded to 0.0 %. */
-export function formatStaleShare({
-  stale,
-  reads,
-}: Pick<NodeStalenessRow, 'stale' | 'reads'>): string {
+export function formatStaleShare({ stale, reads }: { stale: number; reads: number }): string {
   if (stale === 0) return '0 %';
   const percent = (100 * stale) / reads;
   return `${percent < 0.1 ? '<0.1' : percent.toFixed(1)} %`;
@@ -164,16 +161,15 @@ function describeKAtomicity({ value, isExact }: LowerBound): string {
 
 function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
   const { tested, broken, undecided } = guarantees[name];
+  const label = GUARANTEE_NAMES[name];
   if (undecided !== null)
-    return `${GUARANTEE_NAMES[name]}: undecided, because ${UNDECIDED_REASON_TEXTS[undecided]}`;
-  if (broken > 0)
-    return `${GUARANTEE_NAMES[name]}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
-  return tested === 0
-    ? `${GUARANTEE_NAMES[name]}: not tested by any operation`
-    : `${GUARANTEE_NAMES[name]}: satisfied by ${plural(tested, 'operation')}`;
+    return `${label}: undecided, because ${UNDECIDED_REASON_TEXTS[undecided]}`;
+  if (broken > 0) return `${label}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
+  if (tested === 0) return `${label}: not tested by any operation`;
+  return `${label}: satisfied by ${plural(tested, 'operation')}`;
 }
 
-function describePossibleModels(report: StalenessReport): string {
+function describeUnrefutedGuarantees(report: StalenessReport): string {
   const possible = findUnrefutedConsistency(report);
   if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
   if (possible.type === 'nothing')
@@ -184,7 +180,7 @@ function describePossibleModels(report: StalenessReport): string {
     : `the history is still consistent with ${guarantees.map((each) => GUARANTEE_NAMES[each]).join(', ')}`;
 }
 
-function describeRead(read: ReportedStaleRead): string {
+function describeStaleRead(read: ReportedStaleRead): string {
   const { line, key, process, atNs, node, role, term, faults, value, newerValue } = read;
   const state = [role, term === null ? null : `term ${term}`].filter((word) => word !== null);
   const where =
@@ -198,8 +194,6 @@ function describeRead(read: ReportedStaleRead): string {
   );
 }
 
-function formatValue(value: StalenessReport['stale'][number]['value']): string {
-  if (value === null) return 'null (absent)';
-  const text = JSON.stringify(value);
-  return truncate(text, 40);
+function formatValue(value: ReportedStaleRead['value']): string {
+  return value === null ? 'null (absent)' : truncate(JSON.stringify(value), 40);
 }

@@ -17,7 +17,9 @@ export function describeStaleness(rows: readonly StalenessRow[]): readonly Stale
     .map((all) => ({
       headline: formatHeadline(all),
       header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions p50', 'p99', 'max'],
-      rows: rows.filter((row) => row.readMode === all.readMode && row.node !== null).map(formatRow),
+      rows: rows
+        .filter((row) => row.readMode === all.readMode && row.node !== null)
+        .map(formatNodeRow),
     }));
 }
 
@@ -30,7 +32,7 @@ function formatHeadline({ readMode, reads, stale, age, versions }: StalenessRow)
   );
 }
 
-function formatRow({ node, reads, stale, age, versions }: StalenessRow): readonly string[] {
+function formatNodeRow({ node, reads, stale, age, versions }: StalenessRow): readonly string[] {
   const late = [
     ...[age.p50Ns, age.p99Ns, age.maxNs].map(formatDuration),
     ...[versions.p50, versions.p99, versions.max].map(String),

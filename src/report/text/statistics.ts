@@ -1,9 +1,9 @@
 import { plural } from '../../lib/text.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
-import { describeStaleness } from '../index.ts';
+import { describeStaleness } from './staleness.ts';
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
-import { RUN_PHASES, type Phase } from '../../analysis/statistics/phase.ts';
-import type { FunctionSummary, RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
+import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
+import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
 import type {
   UnavailabilitySnapshot,
   UnavailabilityWindow,
@@ -12,7 +12,7 @@ import { formatTable } from './table.ts';
 
 const OUTAGES_SHOWN_MAX = 3;
 /** Write outages are listed separately if they exceed overall outages by this factor. */
-const MUTATION_OUTAGE_FACTOR = 1.1;
+const WRITE_OUTAGE_SHOWN_RATIO = 1.1;
 
 /** Formats the client statistics: totals, latencies per function, and periods of unavailability. */
 export function describeStatistics(statistics: RunStatisticsSnapshot): string[] {
@@ -22,12 +22,12 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
   return [
     `operations  ${operations.ok} ok, ${operations.fail} fail, ${operations.info} info; ` +
       `${Math.round(okPerSecond)} ok/s`,
-    ...latencyTable(statistics),
+    ...formatLatencyTables(statistics),
     ...(errors === undefined ? [] : [`errors  ${errors}`]),
     ...describeUnavailability('unavailable', all),
     // The overall figures hide a period in which only writes failed.
     ...(mutations === null ||
-    mutations.longest.durationNs <= MUTATION_OUTAGE_FACTOR * all.longest.durationNs
+    mutations.longest.durationNs <= WRITE_OUTAGE_SHOWN_RATIO * all.longest.durationNs
       ? []
       : describeUnavailability('  mutations', mutations)),
     ...describeStaleness(staleness).flatMap(({ headline, header, rows }) => [
@@ -38,24 +38,25 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
 }
 
 /** Formats the latencies of ok operations. Phases need a second table to fit 80 columns. */
-function latencyTable(statistics: RunStatisticsSnapshot): string[] {
-  const phases = statistics.faultStretches.length === 0 ? [] : RUN_PHASES;
-  const rows = statistics.functions.map((of) => [
-    of.f,
-    of.okPerSecond < 10 ? of.okPerSecond.toFixed(1) : of.okPerSecond.toFixed(0),
-    `${((of.okRatio ?? 0) * 100).toFixed(1)} %`,
-    ...formatLatencies(of, statistics),
-  ]);
-  const inPhases = statistics.functions.map((of) => [
-    of.f,
-    ...phases.map((phase) => formatPhaseLatencies(phase, of, statistics)),
-  ]);
-  return [
-    ...formatIndentedTable(['', 'ok/s', 'ok', 'p50', 'p99', 'max'], rows),
-    ...(phases.length === 0
-      ? []
-      : formatIndentedTable(['', ...phases.map((phase) => `${phase} p50, p99`)], inPhases)),
-  ];
+function formatLatencyTables(statistics: RunStatisticsSnapshot): string[] {
+  const { functions, rows, phases, faultStretches } = statistics;
+  const overall = functions.map(({ f, okPerSecond, okRatio }) => {
+    const latency = rows.find((row) => row.f === f && row.outcome === 'ok')?.latency;
+    const cells = latency && [latency.p50Ns, latency.p99Ns, latency.maxNs].map(formatDuration);
+    const rate = okPerSecond.toFixed(okPerSecond < 10 ? 1 : 0);
+    return [f, rate, `${((okRatio ?? 0) * 100).toFixed(1)} %`, ...(cells ?? ['-', '-', '-'])];
+  });
+  const lines = formatIndentedTable(['', 'ok/s', 'ok', 'p50', 'p99', 'max'], overall);
+  if (faultStretches.length === 0) return lines;
+  const byPhase = functions.map(({ f }) => {
+    const cells = RUN_PHASES.map((phase) => {
+      const row = phases.find((one) => one.phase === phase && one.f === f && one.outcome === 'ok');
+      return row ? [row.latency.p50Ns, row.latency.p99Ns].map(formatDuration).join(', ') : '-';
+    });
+    return [f, ...cells];
+  });
+  const header = ['', ...RUN_PHASES.map((phase) => `${phase} p50, p99`)];
+  return [...lines, ...formatIndentedTable(header, byPhase)];
 }
 
 /** Formats an indented table with right-aligned numbers; empty without rows. */
@@ -65,23 +66,6 @@ function formatIndentedTable(
 ): string[] {
   if (rows.length === 0) return [];
   return formatTable([header, ...rows], { alignRight: (column) => column > 0, indent: '  ' });
-}
-
-function formatLatencies({ f }: FunctionSummary, { rows }: RunStatisticsSnapshot): string[] {
-  const latency = rows.find((row) => row.f === f && row.outcome === 'ok')?.latency;
-  return latency === undefined
-    ? ['-', '-', '-']
-    : [latency.p50Ns, latency.p99Ns, latency.maxNs].map(formatDuration);
-}
-
-function formatPhaseLatencies(
-  phase: Phase,
-  { f }: FunctionSummary,
-  { phases }: RunStatisticsSnapshot,
-): string {
-  const of = phases.find((row) => row.phase === phase && row.f === f && row.outcome === 'ok');
-  if (of === undefined) return '-';
-  return `${formatDuration(of.latency.p50Ns)}, ${formatDuration(of.latency.p99Ns)}`;
 }
 
 function describeUnavailability(name: string, seen: UnavailabilitySnapshot): string[] {

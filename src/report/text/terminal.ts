@@ -10,11 +10,8 @@ const LINE_STYLES: readonly (readonly [RegExp, Parameters<typeof styleText>[0]])
   [/^LINEARIZABLE( BUT FOR .*)?$/, ['bold', 'green']],
   [/^NOT LINEARIZABLE$/, ['bold', 'red']],
   [/^ISOLATION KEPT\b/, ['bold', 'green']],
-  [/^ISOLATION BROKEN\b/, ['bold', 'red']],
-  [/^NODE CRASHED\b/, ['bold', 'red']],
-  [/^UNKNOWN\b/, ['bold', 'yellow']],
-  [/^NOTHING PROVED\b/, ['bold', 'yellow']],
-  [/^PROVED NOTHING\b/, ['bold', 'yellow']],
+  [/^(ISOLATION BROKEN|NODE CRASHED)\b/, ['bold', 'red']],
+  [/^(UNKNOWN|NOTHING PROVED|PROVED NOTHING)\b/, ['bold', 'yellow']],
   [/^KNOWN FAILURES\b/, 'yellow'],
   [/^threshold {2}.*, BROKEN$/, 'red'],
 ];
@@ -24,16 +21,12 @@ export function formatForTerminal(text: string, stream: OutputStream): string {
   const isTerminal = stream.isTTY === true;
   const lines = (isTerminal && !isUnicodeLocale() ? toAscii(text) : text).split('\n');
   const broken = isTerminal ? lines.flatMap((line) => wrapLine(line, stream.columns ?? 80)) : lines;
-  return broken
-    .map((line) => {
-      for (const [pattern, style] of LINE_STYLES) {
-        if (pattern.test(line)) {
-          return line.replace(pattern, (found) => styleText(style, found, { stream }));
-        }
-      }
-      return line;
-    })
-    .join('\n');
+  const styled = broken.map((line) => {
+    const [pattern, style] = LINE_STYLES.find(([each]) => each.test(line)) ?? [];
+    if (pattern === undefined || style === undefined) return line;
+    return line.replace(pattern, (found) => styleText(style, found, { stream }));
+  });
+  return styled.join('\n');
 }
 
 /** ASCII replacements for the symbols that Gong prints, for terminals without Unicode. */

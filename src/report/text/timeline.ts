@@ -2,6 +2,7 @@ import { sanitizeLine, truncate } from '../markdown.ts';
 import {
   formatBarLabel,
   buildTimeline,
+  layoutEvents,
   type OperationBar,
   type Timeline,
 } from '../failure/timeline.ts';
@@ -55,17 +56,14 @@ export function drawFailure(
   return [...lines, names.join(', ')];
 }
 
-function drawLanes(
-  { lanes, timestamps }: Timeline,
-  label: (bar: OperationBar) => string,
-): readonly string[] {
-  const columns = layoutColumns({ lanes, timestamps }, label);
+function drawLanes(timeline: Timeline, label: (bar: OperationBar) => string): readonly string[] {
+  const { lanes } = timeline;
+  const spacing = { left: 0, gap: EVENT_GAP_COLUMNS };
+  const columns = layoutEvents(timeline, spacing, (bar) => label(bar).length + 1);
   const width = (columns.at(-1) ?? 0) + 1;
   const bars = lanes.flatMap((lane) => lane.bars);
-  const until = Math.max(
-    width,
-    ...bars.map((bar) => (columns[bar.begin] ?? 0) + label(bar).length + 5),
-  );
+  const labelEnds = bars.map((bar) => (columns[bar.begin] ?? 0) + label(bar).length + 5);
+  const until = Math.max(width, ...labelEnds);
   const margin = Math.max(...lanes.map(({ title }) => title.length));
   return lanes.map(({ title, bars: its }) => {
     let line = '';
@@ -82,20 +80,4 @@ function drawLanes(
     }
     return `${title.padEnd(margin)}  ${line}`.trimEnd();
   });
-}
-
-/** Returns the column of each event, so that every bar fits its label. */
-function layoutColumns(
-  { lanes, timestamps }: Timeline,
-  label: (bar: OperationBar) => string,
-): readonly number[] {
-  const endingAt = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
-  const columns: number[] = [];
-  for (let position = 0; position < timestamps.length; position++) {
-    const before = position === 0 ? 0 : (columns[position - 1] ?? 0) + EVENT_GAP_COLUMNS;
-    const bar = endingAt.get(position);
-    const space = bar === undefined ? 0 : (columns[bar.begin] ?? 0) + label(bar).length + 1;
-    columns.push(Math.max(before, space));
-  }
-  return columns;
 }

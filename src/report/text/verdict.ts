@@ -45,8 +45,8 @@ export interface ExplainOptions {
 /** Formats a verdict as about one screen of plain text that ends with a newline. */
 export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): string {
   if (verdict.transactions !== undefined) return isolationText(verdict.transactions, verdict);
-  const { draw = () => [], notes = [], elements } = options;
-  const lines = [verdictHeadline(verdict), formatCounts(verdict)];
+  const { draw, notes = [], elements } = options;
+  const lines = [verdictHeadline(verdict), formatCheckSummary(verdict)];
   lines.push(...notes.map((note) => `  note: ${note}`));
   if (elements !== undefined) lines.push(...explainElements(elements));
   const { total, worst } = verdict.stale;
@@ -57,7 +57,9 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
     lines.push('', total === 1 ? 'stale read:' : `stalest of ${total} stale reads:`);
     lines.push(
       worst.sentence,
-      ...worst.duringFaults.map((fault) => explainFault(fault, worst.read, first?.instantForm)),
+      ...worst.duringFaults.map((fault) =>
+        explainActiveFault(fault, worst.read, first?.instantForm),
+      ),
     );
   }
   if (first !== undefined) lines.push('', ...explainFailure(first, draw));
@@ -72,7 +74,7 @@ export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): st
   return `${lines.map(escapeToOneLine).join('\n')}\n`;
 }
 
-function formatCounts(verdict: JudgeVerdict): string {
+function formatCheckSummary(verdict: JudgeVerdict): string {
   const { keys } = verdict;
   const parts = [
     `model ${verdict.model}`,
@@ -97,12 +99,9 @@ function formatCounts(verdict: JudgeVerdict): string {
 }
 
 /** Explains one failed key with its counterexample, stale reads and active faults. */
-export function explainFailure(
-  failure: ReportedFailure,
-  draw: CounterexampleRenderer = () => [],
-): readonly string[] {
+export function explainFailure(failure: ReportedFailure, draw?: CounterexampleRenderer): string[] {
   const { stuck, couldNotPlace, instantForm: form } = failure;
-  const drawing = draw(failure);
+  const drawing = draw?.(failure) ?? [];
   const lines = [
     failure.sentence,
     ...(drawing.length === 0 ? [] : ['', ...drawing.map((each) => `  ${each}`), '']),
@@ -119,21 +118,14 @@ export function explainFailure(
     lines.push(`    after a valid linearization of ${before}${rejected}`);
   }
   if (stuck.states.length > 1) {
-    lines.push(
-      `    other linearizations end in state ${stuck.states.slice(1).map(formatState).join(', ')}`,
-    );
+    const states = stuck.states.slice(1).map(formatModelState).join(', ');
+    lines.push(`    other linearizations end in state ${states}`);
   }
-  const last = stuck.lastPlaced.slice(-3);
-  if (last.length > 0)
-    lines.push(
-      '  that linearization ends with:',
-      ...last.map((each) => `    ${describeOperation(each, form)}`),
-    );
+  const last = stuck.lastPlaced.slice(-3).map((each) => `    ${describeOperation(each, form)}`);
+  if (last.length > 0) lines.push('  that linearization ends with:', ...last);
   if (stuck.concurrent.length > 0) lines.push('  concurrent operations:');
-  for (const { operation, isPlaced, rejection } of stuck.concurrent.slice(
-    0,
-    CONCURRENT_OPS_SHOWN_MAX,
-  )) {
+  const concurrent = stuck.concurrent.slice(0, CONCURRENT_OPS_SHOWN_MAX);
+  for (const { operation, isPlaced, rejection } of concurrent) {
     const why = isPlaced ? ' [linearized earlier]' : rejection === null ? '' : ` [${rejection}]`;
     lines.push(`    ${describeOperation(operation, form)}${why}`);
   }
@@ -142,16 +134,13 @@ export function explainFailure(
   if (hidden > 0) lines.push(`    … and at least ${hidden} more`);
   lines.push(
     ...explainStaleReads(failure),
-    ...failure.duringFaults.map((fault) => explainFault(fault, couldNotPlace, form)),
+    ...failure.duringFaults.map((fault) => explainActiveFault(fault, couldNotPlace, form)),
   );
   return lines;
 }
 
-function explainCounterexample({
-  counterexample,
-  couldNotPlace,
-  instantForm: form,
-}: ReportedFailure): readonly string[] {
+function explainCounterexample(failure: ReportedFailure): readonly string[] {
+  const { counterexample, couldNotPlace, instantForm: form } = failure;
   if (!counterexample) return [];
   const { isMinimal, before, operations } = counterexample;
   // When there are too many operations, show only those that the proof needs.
@@ -179,13 +168,10 @@ function explainCounterexample({
 
 /** Formats one line per key with the line and the explanation of its violation. */
 function formatFailedKeyTable(failures: readonly ReportedFailure[]): readonly string[] {
-  const rows = failures.map(({ key, sentence, couldNotPlace }) => {
-    const what =
-      sentence.length > EXPLANATION_LENGTH_MAX
-        ? `${sentence.slice(0, EXPLANATION_LENGTH_MAX - 1)}…`
-        : sentence;
-    return [key ?? '(no key)', `line ${couldNotPlace.line}: ${what}`];
-  });
+  const rows = failures.map(({ key, sentence, couldNotPlace }) => [
+    key ?? '(no key)',
+    `line ${couldNotPlace.line}: ${abbreviate(sentence, EXPLANATION_LENGTH_MAX)}`,
+  ]);
   return formatTable(rows, { indent: '  ' });
 }
 
@@ -201,7 +187,7 @@ function explainStaleReads(failure: ReportedFailure): readonly string[] {
   return [`  proven stale reads of this key: ${failure.staleReadsTotal}`, ...shownReads];
 }
 
-function explainFault(
+function explainActiveFault(
   fault: FaultWindow,
   { node, servedBy }: ReportedOperation,
   form: InstantForm | undefined,
@@ -241,9 +227,12 @@ function explainUndecidedKeys(verdict: JudgeVerdict): readonly string[] {
   });
 }
 
-function formatState(state: Json): string {
-  const text = state === null ? 'absent' : JSON.stringify(state);
-  return text.length > 80 ? `${text.slice(0, 79)}…` : text;
+function formatModelState(state: Json): string {
+  return abbreviate(state === null ? 'absent' : JSON.stringify(state), 80);
+}
+
+function abbreviate(text: string, lengthMax: number): string {
+  return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
 }
 
 /** Summarizes what happened to the elements of a queue or set. Empty kinds are omitted. */
@@ -252,43 +241,28 @@ export function explainElements(elements: QueueElements | SetElements): readonly
   const totals = `elements: ${attempted} attempted, ${acknowledged} acknowledged`;
   if (elements.type === 'queue') {
     const { lost, left, duplicated, recovered, unexpected } = elements;
-    return [
-      line([
-        totals,
-        formatElementGroup('lost', lost),
-        formatElementGroup('duplicated', duplicated),
-        formatElementGroup('unexpected', unexpected),
-        formatElementGroup('recovered (enqueue outcome unknown)', recovered),
-        formatElementGroup('not dequeued', left),
-      ]),
-    ];
+    const recoveredLabel = 'recovered (enqueue outcome unknown)';
+    const groups = { lost, duplicated, unexpected, [recoveredLabel]: recovered };
+    return [formatElementGroups(totals, { ...groups, 'not dequeued': left })];
   }
   const { stable, stale, lost, neverRead, unexpected, stableLatency, lostLatency } = elements;
   const isLate = stableLatency !== null && stableLatency.maxNs > 0;
+  const groups = { lost, unexpected, stale, 'never read': neverRead };
   return [
-    line([
-      totals,
-      `${stable} stable`,
-      formatElementGroup('lost', lost),
-      formatElementGroup('unexpected', unexpected),
-      formatElementGroup('stale', stale),
-      formatElementGroup('never read', neverRead),
-    ]),
+    formatElementGroups(`${totals} · ${stable} stable`, groups),
     ...(isLate ? [`  time until stable in all reads: ${formatLatencies(stableLatency)}`] : []),
     ...(lostLatency === null ? [] : [`  time until lost: ${formatLatencies(lostLatency)}`]),
   ];
 }
 
-function line(parts: readonly string[]): string {
-  return `  ${parts.filter((part) => part !== '').join(' · ')}`;
+function formatElementGroups(totals: string, groups: Record<string, SomeElements>): string {
+  const nonEmpty = Object.entries(groups).filter(([, { count }]) => count !== 0);
+  return `  ${[totals, ...nonEmpty.map((group) => formatElementGroup(...group))].join(' · ')}`;
 }
 
 function formatElementGroup(what: string, { count, first }: SomeElements): string {
-  if (count === 0) return '';
   const texts = first.slice(0, EXAMPLE_ELEMENTS_MAX).map(({ key, element }) => {
-    const text = JSON.stringify(element);
-    const short =
-      text.length > ELEMENT_LENGTH_MAX ? `${text.slice(0, ELEMENT_LENGTH_MAX - 1)}…` : text;
+    const short = abbreviate(JSON.stringify(element), ELEMENT_LENGTH_MAX);
     return key === null ? short : `${short} of ${key.slice(0, ELEMENT_LENGTH_MAX)}`;
   });
   return `${count} ${what}: ${texts.join(', ')}${count > texts.length ? ', …' : ''}`;
