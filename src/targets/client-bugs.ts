@@ -1,10 +1,11 @@
+import type { Json } from '../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
 
-type Json = Invocation['value'];
+type OkCompletion = Extract<Completion, { readonly type: 'ok' }>;
 
 /** A buggy client falsifies one in this many operations. */
-const OPERATIONS_PER_BUG = 50;
+const FALSIFY_EVERY_NTH = 50;
 
 /** A bug injected into the clients. It works with any store, and shows what a run would detect. */
 export interface ClientBug {
@@ -12,44 +13,38 @@ export interface ClientBug {
   readonly clientSees: string;
   readonly source: string;
   /** Returns a fake completion that replaces the operation, or undefined to run it normally. */
-  readonly fakeCompletion: (
-    invocation: Invocation,
-    memory: SharedReadHistory,
-  ) => Extract<Completion, { readonly type: 'ok' }> | undefined;
+  readonly fakeCompletion?: (op: Invocation, state: ClientBugState) => OkCompletion | undefined;
   /** Modifies the value of a successful operation. */
-  readonly distort?: (value: Json, memory: SharedReadHistory) => Json;
+  readonly distort?: (value: Json, state: ClientBugState) => Json;
 }
 
 /** The state that all clients of a run share. */
-class SharedReadHistory {
+class ClientBugState {
   /** The last two distinct read results of each key, oldest first. */
-  readonly #values = new Map<string, Completion[]>();
+  readonly #values = new Map<string, OkCompletion[]>();
   readonly #counts = new Map<string, number>();
 
-  /** Returns true on every `OPERATIONS_PER_BUG`th call for an operation type. */
-  isDue(f: string): boolean {
+  /** Returns true on every `FALSIFY_EVERY_NTH`th call for an operation type. */
+  shouldFalsify(f: string): boolean {
     const count = (this.#counts.get(f) ?? 0) + 1;
     this.#counts.set(f, count);
-    return count % OPERATIONS_PER_BUG === 0;
+    return count % FALSIFY_EVERY_NTH === 0;
   }
 
   recordRead({ key = '' }: Invocation, completion: Completion): void {
     if (completion.type !== 'ok') return;
     const seen = this.#values.get(key) ?? [];
     const last = seen.at(-1);
-    const isNew = last?.type !== 'ok' || !isSameJson(last.value, completion.value);
+    const isNew =
+      last === undefined || JSON.stringify(last.value) !== JSON.stringify(completion.value);
     if (isNew) this.#values.set(key, [...seen, completion].slice(-2));
   }
 
   /** Returns the read result that preceded the key's current value. */
-  previousRead({ key = '' }: Invocation): Extract<Completion, { readonly type: 'ok' }> | undefined {
+  findOverwrittenRead({ key = '' }: Invocation): OkCompletion | undefined {
     const [old, ...newer] = this.#values.get(key) ?? [];
-    return newer.length > 0 && old?.type === 'ok' ? old : undefined;
+    return newer.length > 0 ? old : undefined;
   }
-}
-
-function isSameJson(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
 }
 
 export const READ_FUNCTIONS: ReadonlySet<string> = new Set(['read', 'get']);
@@ -63,40 +58,40 @@ export const WRITE_FUNCTIONS: ReadonlySet<string> = new Set([
 
 const losesWrites: ClientBug = {
   name: 'client-loses-writes',
-  clientSees: `one write in ${OPERATIONS_PER_BUG} is acknowledged but never reaches the store`,
+  clientSees: `one write in ${FALSIFY_EVERY_NTH} is acknowledged but never reaches the store`,
   source: 'any store that acknowledges a write before storing it',
-  fakeCompletion: ({ f, value }, memory) =>
-    WRITE_FUNCTIONS.has(f) && memory.isDue(f) ? { type: 'ok', value } : undefined,
+  fakeCompletion: ({ f, value }, state) =>
+    WRITE_FUNCTIONS.has(f) && state.shouldFalsify(f) ? { type: 'ok', value } : undefined,
 };
 
 const readsStaleValues: ClientBug = {
   name: 'client-reads-old-values',
-  clientSees: `one read in ${OPERATIONS_PER_BUG} returns an overwritten value`,
+  clientSees: `one read in ${FALSIFY_EVERY_NTH} returns an overwritten value`,
   source: 'any store that reads from a lagging replica',
-  fakeCompletion(invocation, memory) {
+  fakeCompletion(invocation, state) {
     if (!READ_FUNCTIONS.has(invocation.f)) return undefined;
-    const old = memory.previousRead(invocation);
-    return old !== undefined && memory.isDue(invocation.f) ? old : undefined;
+    const old = state.findOverwrittenRead(invocation);
+    return old !== undefined && state.shouldFalsify(invocation.f) ? old : undefined;
   },
 };
 
 /** Transaction workloads never write a negative number. */
-const INVENTED_VALUE = -1;
+const NEVER_WRITTEN_VALUE = -1;
 
 /** The client bug for transactions. Weak isolation allows stale reads, but never this. */
 export const INVENTED_VALUES_BUG: ClientBug = {
   name: 'client-invents-values',
-  clientSees: `one read in ${OPERATIONS_PER_BUG} within transactions returns a value that was never written`,
+  clientSees: `one read in ${FALSIFY_EVERY_NTH} within transactions returns a value that was never written`,
   source: 'any store that corrupts data',
-  fakeCompletion: () => undefined,
-  distort(microOps, memory) {
+  distort(microOps, state) {
     if (!Array.isArray(microOps)) return microOps;
     return microOps.map((microOp: Json): Json => {
       const isRead = Array.isArray(microOp) && (microOp[0] === 'r' || microOp[0] === 'read');
-      if (!isRead || !memory.isDue('read')) return microOp;
+      if (!isRead || !state.shouldFalsify('read')) return microOp;
+      const [, , read] = microOp;
       return microOp.with(
         2,
-        Array.isArray(microOp[2]) ? [...microOp[2], INVENTED_VALUE] : INVENTED_VALUE,
+        Array.isArray(read) ? [...read, NEVER_WRITTEN_VALUE] : NEVER_WRITTEN_VALUE,
       );
     });
   },
@@ -108,19 +103,19 @@ export const CLIENT_BUGS: ReadonlyMap<string, ClientBug> = new Map(
 
 /** Wraps a target so that its clients have the bug. */
 export function withClientBug(target: Target, { fakeCompletion, distort }: ClientBug): Target {
-  const memory = new SharedReadHistory();
+  const state = new ClientBugState();
   return {
     ...target,
     connect(url, options): Client {
       const client = target.connect(url, options);
       return {
         async invoke(invocation, deadlineNs) {
-          const faked = fakeCompletion(invocation, memory);
+          const faked = fakeCompletion?.(invocation, state);
           if (faked !== undefined) return faked;
           const completion = await client.invoke(invocation, deadlineNs);
-          if (READ_FUNCTIONS.has(invocation.f)) memory.recordRead(invocation, completion);
+          if (READ_FUNCTIONS.has(invocation.f)) state.recordRead(invocation, completion);
           if (distort === undefined || completion.type !== 'ok') return completion;
-          return { ...completion, value: distort(completion.value, memory) };
+          return { ...completion, value: distort(completion.value, state) };
         },
         [Symbol.asyncDispose]: () => client[Symbol.asyncDispose](),
       };

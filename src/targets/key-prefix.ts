@@ -1,7 +1,6 @@
+import type { Json } from '../../checker/index.ts';
 import type { Invocation } from '../contracts/client.ts';
 import type { Target } from '../contracts/target.ts';
-
-type Json = Invocation['value'];
 
 /**
  * Wraps a target so that its clients prefix every key, which isolates a run from the data of

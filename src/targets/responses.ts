@@ -2,7 +2,12 @@ import type { Served } from '../contracts/client.ts';
 import type { Members } from '../contracts/cluster.ts';
 import { nodeId } from '../contracts/names.ts';
 
-type JsonObject = Readonly<Record<string, unknown>>;
+/** An unvalidated JSON object. */
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+export function isRecord(value: unknown): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
 
 /** Returns undefined for invalid JSON. */
 export function tryParseJson(text: string): unknown {

@@ -13,7 +13,7 @@ interface KeyEntry {
 }
 
 type ApiFailure = { readonly type: 'refused' | 'unknown'; readonly error: string };
-type ApiResult =
+export type ApiResult =
   { readonly type: 'answer'; readonly status: number; readonly body: string } | ApiFailure;
 
 /** The entries that a transaction returned, or the reason for its rollback. */
@@ -39,7 +39,7 @@ export class ConsulApi {
     this.#connection = connection;
   }
 
-  async entry(key: string, readMode: string, endMs: number): Promise<KeyEntry | ApiFailure> {
+  async readEntry(key: string, readMode: string, endMs: number): Promise<KeyEntry | ApiFailure> {
     const mode = readMode === 'default' ? '' : `?${readMode}`;
     const reply = await this.send({ method: 'GET', path: `${keyPath(key)}${mode}` }, endMs);
     if (reply.type !== 'answer') return reply;
@@ -50,7 +50,7 @@ export class ConsulApi {
   }
 
   /** Applies the key-value operations atomically. */
-  async transact(operations: readonly object[], endMs: number): Promise<TransactionResult> {
+  async runTransaction(operations: readonly object[], endMs: number): Promise<TransactionResult> {
     const body = JSON.stringify(operations.map((KV) => ({ KV })));
     const reply = await this.send({ method: 'PUT', path: '/v1/txn', body }, endMs);
     if (reply.type !== 'answer') return reply;
@@ -112,10 +112,12 @@ function parseEntry(body: string): KeyEntry | undefined {
  * - "rpc error making call: EOF", "… connection reset by peer", "… i/o deadline reached": the
  *   leader may have received the request before the connection broke.
  */
-const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
-  ['No cluster leader', 'the request was not forwarded to any server'],
-  ['Raft leader not found in server lookup mapping', 'the request was not forwarded to any server'],
-  ['node is not the leader', 'Raft rejected the request before appending it to any log'],
+const DEFINITE_ERRORS: ReadonlySet<string> = new Set([
+  // The request was not forwarded to any server.
+  'No cluster leader',
+  'Raft leader not found in server lookup mapping',
+  // Raft rejected the request before appending it to any log.
+  'node is not the leader',
 ]);
 
 /** The prefix that a server adds to an error from the leader. */

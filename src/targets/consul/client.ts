@@ -10,7 +10,7 @@ import { ConsulLocks } from './locks.ts';
 type CasCommand = Extract<Extract<Call, { type: 'command' }>['command'], { type: 'cas' }>;
 
 export const SUPPORTED_MODELS: readonly string[] = ['register', 'cas-register', 'lease-lock'];
-const TARGET_ERROR_CONTEXT = { target: 'consul', code: 'GONG-E404', models: SUPPORTED_MODELS };
+const UNSUPPORTED_ERROR_FIELDS = { target: 'consul', code: 'GONG-E404', models: SUPPORTED_MODELS };
 
 const CAS_CONFLICT_OUTCOME: AttemptOutcome = {
   type: 'refused',
@@ -30,96 +30,86 @@ export function connectTo(
   server: ConsulServerInfo,
 ): Client {
   const connection = new Connection(url);
-  const requests = new ConsulOperations(new ConsulApi(connection), readMode, server);
+  const api = new ConsulApi(connection);
+  const locks = new ConsulLocks(api, server.sessionSecondsMin);
+
+  async function read(key: string, endMs: number): Promise<AttemptOutcome> {
+    const entry = await api.readEntry(key, readMode, endMs);
+    if ('error' in entry) return entry;
+    const name = readMode === 'stale' ? server.nameOf() : undefined;
+    const served: Served = name === undefined ? {} : { servedBy: name };
+    return { type: 'ok', value: entry.value, applied: true, served };
+  }
+
+  /** Returns undefined for an operation that Consul's key-value store does not support. */
+  function performCall(call: Call, endMs: number): Promise<AttemptOutcome> | undefined {
+    if (call.type === 'read') return call.of === 'value' ? read(call.key, endMs) : undefined;
+    const { command } = call;
+    if (command.type === 'put')
+      return sendWrite(api, putRequest(command.key, command.value), endMs);
+    if (command.type === 'delete') return sendWrite(api, deleteRequest(command.key), endMs);
+    if (command.type === 'acquire' || command.type === 'renew' || command.type === 'release') {
+      return locks.performLockCommand(command, endMs);
+    }
+    return command.type === 'cas' ? compareAndSet(api, command, endMs) : undefined;
+  }
+
   return {
     async invoke(invocation, deadlineNs) {
       const call = toStoreCall(model, invocation);
-      const attempted = call && requests.attempt(call, performance.now() + deadlineNs / 1e6);
+      const attempted = call && performCall(call, performance.now() + deadlineNs / 1e6);
       if (attempted === undefined)
-        throw unsupportedOperationError(invocation, model, TARGET_ERROR_CONTEXT);
+        throw unsupportedOperationError(invocation, model, UNSUPPORTED_ERROR_FIELDS);
       return outcomeToCompletion(model, invocation, await attempted);
     },
     [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
   };
 }
 
-class ConsulOperations {
-  readonly #api: ConsulApi;
-  readonly #locks: ConsulLocks;
-  readonly #readMode: string;
-  readonly #nameOf: () => string | undefined;
+/** Sends an unconditional write. */
+async function sendWrite(api: ConsulApi, request: HttpRequest, endMs: number) {
+  const response = await api.send(request, endMs);
+  if (response.type !== 'answer') return response;
+  return response.body.trim() === 'true' ? okResult(true) : unexpectedResponse(response.body);
+}
 
-  constructor(api: ConsulApi, readMode: string, { nameOf, sessionSecondsMin }: ConsulServerInfo) {
-    this.#api = api;
-    this.#locks = new ConsulLocks(api, sessionSecondsMin);
-    this.#readMode = readMode;
-    this.#nameOf = nameOf;
-  }
+/**
+ * Consul compares modify indexes instead of values, so the value is read first. The read is
+ * always `consistent`, because a mismatch is recorded as an observation. Nothing is retried.
+ */
+async function compareAndSet(
+  api: ConsulApi,
+  { key, from, to }: CasCommand,
+  endMs: number,
+): Promise<AttemptOutcome> {
+  const read = await api.readEntry(key, 'consistent', endMs);
+  // Only the read failed, so the key was certainly not changed.
+  if ('error' in read)
+    return { type: 'refused', error: `read before compare-and-set failed: ${read.error}` };
+  if (read.value !== from) return okResult(false);
+  if (to === null)
+    return from === null ? okResult(true) : deleteIfUnchanged(api, key, read.modifyIndex, endMs);
+  const request = putRequest(key, to);
+  const path = `${request.path}?cas=${read.modifyIndex}`;
+  const response = await api.send({ ...request, path }, endMs);
+  if (response.type !== 'answer') return response;
+  const body = response.body.trim();
+  if (body === 'true') return okResult(true);
+  return body === 'false' ? CAS_CONFLICT_OUTCOME : unexpectedResponse(response.body);
+}
 
-  /** Returns undefined for an operation that Consul's key-value store does not support. */
-  attempt(call: Call, endMs: number): Promise<AttemptOutcome> | undefined {
-    if (call.type === 'read') return call.of === 'value' ? this.#read(call.key, endMs) : undefined;
-    const { command } = call;
-    if (command.type === 'put')
-      return this.#sendWrite(putRequest(command.key, command.value), endMs);
-    if (command.type === 'delete') return this.#sendWrite(deleteRequest(command.key), endMs);
-    if (command.type === 'acquire' || command.type === 'renew' || command.type === 'release') {
-      return this.#locks.attempt(command, endMs);
-    }
-    return command.type === 'cas' ? this.#compareAndSet(command, endMs) : undefined;
-  }
-
-  async #read(key: string, endMs: number): Promise<AttemptOutcome> {
-    const read = await this.#api.entry(key, this.#readMode, endMs);
-    if ('error' in read) return read;
-    const name = this.#readMode === 'stale' ? this.#nameOf() : undefined;
-    const served: Served = name === undefined ? {} : { servedBy: name };
-    return { type: 'ok', value: read.value, applied: true, served };
-  }
-
-  /** Sends an unconditional write. */
-  async #sendWrite(request: HttpRequest, endMs: number): Promise<AttemptOutcome> {
-    const response = await this.#api.send(request, endMs);
-    if (response.type !== 'answer') return response;
-    if (response.body.trim() === 'true') return okResult(true);
-    return unexpectedResponse(response.body);
-  }
-
-  /**
-   * Consul compares modify indexes instead of values, so the value is read first. The read is
-   * always `consistent`, because a mismatch is recorded as an observation. Nothing is retried.
-   */
-  async #compareAndSet({ key, from, to }: CasCommand, endMs: number): Promise<AttemptOutcome> {
-    const read = await this.#api.entry(key, 'consistent', endMs);
-    // Only the read failed, so the key was certainly not changed.
-    if ('error' in read)
-      return { type: 'refused', error: `read before compare-and-set failed: ${read.error}` };
-    if (read.value !== from) return okResult(false);
-    if (to === null)
-      return from === null ? okResult(true) : this.#deleteIfUnchanged(key, read.modifyIndex, endMs);
-    const request = putRequest(key, to);
-    const path = `${request.path}?cas=${read.modifyIndex}`;
-    const response = await this.#api.send({ ...request, path }, endMs);
-    if (response.type !== 'answer') return response;
-    if (response.body.trim() === 'true') return okResult(true);
-    return response.body.trim() === 'false'
-      ? CAS_CONFLICT_OUTCOME
-      : unexpectedResponse(response.body);
-  }
-
-  /**
-   * `DELETE ?cas=` also returns true when the key is already gone (`kvsDeleteCASTxn`), so two clients could
-   * both delete one version. `check-index` fails for a missing key.
-   */
-  async #deleteIfUnchanged(Key: string, Index: number, endMs: number): Promise<AttemptOutcome> {
-    const operations = [
-      { Verb: 'check-index', Key, Index },
-      { Verb: 'delete', Key },
-    ];
-    const result = await this.#api.transact(operations, endMs);
-    if (result.type === 'committed') return okResult(true);
-    return result.type === 'rolled-back' ? CAS_CONFLICT_OUTCOME : result;
-  }
+/**
+ * `DELETE ?cas=` also returns true when the key is already gone (`kvsDeleteCASTxn`), so two clients could
+ * both delete one version. `check-index` fails for a missing key.
+ */
+async function deleteIfUnchanged(api: ConsulApi, Key: string, Index: number, endMs: number) {
+  const operations = [
+    { Verb: 'check-index', Key, Index },
+    { Verb: 'delete', Key },
+  ];
+  const result = await api.runTransaction(operations, endMs);
+  if (result.type === 'committed') return okResult(true);
+  return result.type === 'rolled-back' ? CAS_CONFLICT_OUTCOME : result;
 }
 
 function putRequest(key: string, body: string): HttpRequest {

@@ -35,11 +35,8 @@ export function makeConsulTarget(): Target & LaunchableTarget {
       sessionSecondsMin = SESSION_TTL_SECONDS_MIN.launched;
       const program = requireProgram('consul', request.version);
       hasGrpcTls ??= hasGrpcTlsPort(program);
-      return consulLaunchSpec(request, {
-        program,
-        hasGrpcTls,
-        wrapper: [process.execPath, WRAPPER_PATH],
-      });
+      const wrapper = [process.execPath, WRAPPER_PATH] as const;
+      return consulLaunchSpec(request, { program, hasGrpcTls, wrapper });
     },
     container: {
       image: 'consul',
@@ -53,7 +50,7 @@ export function makeConsulTarget(): Target & LaunchableTarget {
     electionTimeoutNsMax: (settings) => 4 * SECOND * consulSettings.parse(settings).raftMultiplier,
     probe: (url, timeoutNs) => prober.probe(url, timeoutNs),
     connect: (url, options) =>
-      connectTo(url, options, { nameOf: () => prober.nameOf(url), sessionSecondsMin }),
+      connectTo(url, options, { nameOf: () => prober.nodeNameAtUrl(url), sessionSecondsMin }),
   };
 }
 
@@ -62,21 +59,16 @@ const FATAL_LOG_PATTERNS = [/^(panic|fatal error): /, /\bhttp: panic serving /];
 
 /** Returns the guarantee that Consul's documentation gives for a consistency mode. */
 function promisedConsistency(readMode: string): ConsistencyPromise {
-  if (readMode === 'consistent') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
+  const models = SUPPORTED_MODELS;
+  if (readMode === 'consistent') return { consistency: 'linearizable', models };
   const needsOldLeader = readMode === 'default';
   const note = needsOldLeader
     ? 'a deposed leader serves reads until its lease expires'
     : 'any server serves reads from its local state, without contacting the others';
-  return {
-    consistency: 'weaker',
-    models: SUPPORTED_MODELS,
-    allows: ['stale-read'],
-    note,
-    needsOldLeader,
-  };
+  return { consistency: 'weaker', models, allows: ['stale-read'], note, needsOldLeader };
 }
 
-const ROLES: Readonly<Record<string, Role>> = {
+const ROLE_BY_RAFT_STATE: Readonly<Record<string, Role>> = {
   Leader: 'leader',
   Follower: 'follower',
   Candidate: 'candidate',
@@ -103,7 +95,7 @@ export class Prober {
   /** The last term in which each node was reported as the leader. */
   readonly #terms = new Map<string, number>();
 
-  nameOf(url: string): string | undefined {
+  nodeNameAtUrl(url: string): string | undefined {
     return this.#names.get(url);
   }
 
@@ -113,13 +105,15 @@ export class Prober {
     const leaderAddress = getJson(second, '/v1/status/leader', timeoutNs);
     const self = (await getJson(first, '/v1/agent/self', timeoutNs)) as
       AgentSelfResponse | undefined;
-    return this.#fromAgent(url, self) ?? this.#fromLeaderAddress(url, await leaderAddress);
+    return (
+      this.#parseAgentStatus(url, self) ?? this.#inferStatusFromLeader(url, await leaderAddress)
+    );
   }
 
-  #fromAgent(url: string, self: AgentSelfResponse | undefined): NodeStatus | undefined {
+  #parseAgentStatus(url: string, self: AgentSelfResponse | undefined): NodeStatus | undefined {
     const id = self?.Config?.NodeName;
     const raft = self?.Stats?.raft;
-    const role = ROLES[raft?.['state'] ?? ''];
+    const role = ROLE_BY_RAFT_STATE[raft?.['state'] ?? ''];
     if (id === undefined || raft === undefined || role === undefined) return undefined;
     this.#names.set(url, id);
     this.#names.set(`${self?.Member?.Addr}:${self?.Member?.Tags?.port}`, id);
@@ -137,7 +131,7 @@ export class Prober {
     };
   }
 
-  #fromLeaderAddress(url: string, address: unknown): NodeStatus | undefined {
+  #inferStatusFromLeader(url: string, address: unknown): NodeStatus | undefined {
     const id = this.#names.get(url);
     const leader = typeof address === 'string' ? this.#names.get(address) : undefined;
     const term = leader === undefined ? undefined : this.#terms.get(leader);

@@ -2,7 +2,7 @@ import type { Call } from '../../raft/client/calls.ts';
 import type { AttemptOutcome } from '../../raft/client/session-client.ts';
 import { TTL_MS_MAX } from '../../raft/kv/limits.ts';
 import { tryParseJson } from '../responses.ts';
-import { type ConsulApi, okResult, keyPath, unexpectedResponse } from './api.ts';
+import { type ApiResult, type ConsulApi, okResult, keyPath, unexpectedResponse } from './api.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
 type LockCommand = Extract<Command, { type: 'acquire' | 'renew' | 'release' }>;
@@ -31,11 +31,11 @@ export class ConsulLocks {
     this.#secondsMin = secondsMin;
   }
 
-  async attempt(command: LockCommand, endMs: number): Promise<AttemptOutcome> {
+  async performLockCommand(command: LockCommand, endMs: number): Promise<AttemptOutcome> {
     const { key } = command;
     if (command.type === 'acquire') return this.#acquire(key, command.ttlMs, endMs);
     // Any client may present a token, so read the key to find the token's session.
-    const entry = await this.#api.entry(key, 'consistent', endMs);
+    const entry = await this.#api.readEntry(key, 'consistent', endMs);
     // Only a read was sent.
     if ('error' in entry)
       return { type: 'refused', error: `could not check the token: ${entry.error}` };
@@ -55,7 +55,10 @@ export class ConsulLocks {
       return { type: 'refused', error: 'the response contains no session id' };
 
     // Unlike `?acquire`, a transaction returns the token in the same step.
-    const result = await this.#api.transact([{ Verb: 'lock', Key: key, Session: session }], endMs);
+    const result = await this.#api.runTransaction(
+      [{ Verb: 'lock', Key: key, Session: session }],
+      endMs,
+    );
     if (result.type === 'committed') {
       const token = result.results[0]?.KV?.LockIndex;
       if (typeof token !== 'number') return unexpectedResponse(JSON.stringify(result.results));
@@ -69,7 +72,7 @@ export class ConsulLocks {
   }
 
   /** Creates a session, registering `SESSION_OWNER_NODE` in the catalog first if it is missing. */
-  async #createSession(ttlMs: number, endMs: number): ReturnType<ConsulApi['send']> {
+  async #createSession(ttlMs: number, endMs: number): Promise<ApiResult> {
     const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
     const session = {
       Name: 'gong',
@@ -81,20 +84,19 @@ export class ConsulLocks {
       LockDelay: '0s',
       ...(ttlMs >= TTL_MS_MAX ? {} : { TTL: `${seconds}s` }),
     };
-    const created = await this.#put('/v1/session/create', endMs, session);
+    const created = await this.#sendPut('/v1/session/create', endMs, session);
     if (created.type === 'answer' || !/missing node registration/i.test(created.error))
       return created;
-    const registered = await this.#put('/v1/catalog/register', endMs, SESSION_OWNER_NODE);
+    const registered = await this.#sendPut('/v1/catalog/register', endMs, SESSION_OWNER_NODE);
     if (registered.type !== 'answer') return registered;
-    return this.#put('/v1/session/create', endMs, session);
+    return this.#sendPut('/v1/session/create', endMs, session);
   }
 
   async #renew(session: string, ttlMs: number, endMs: number): Promise<AttemptOutcome> {
-    const response = await this.#put(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
+    const response = await this.#sendPut(`/v1/session/renew/${encodeURIComponent(session)}`, endMs);
     if (response.type !== 'answer') return response;
-    const ttl = (
-      tryParseJson(response.body) as readonly { readonly TTL?: unknown }[] | undefined
-    )?.[0]?.TTL;
+    const sessions = tryParseJson(response.body) as { readonly TTL?: unknown }[] | undefined;
+    const ttl = sessions?.[0]?.TTL;
     if (typeof ttl !== 'string') return unexpectedResponse(response.body);
     if ((ttl === '') === ttlMs >= TTL_MS_MAX) return okResult(true);
     // The lock is unchanged.
@@ -102,10 +104,8 @@ export class ConsulLocks {
   }
 
   async #release(key: string, session: string, endMs: number): Promise<AttemptOutcome> {
-    const response = await this.#put(
-      `${keyPath(key)}?release=${encodeURIComponent(session)}`,
-      endMs,
-    );
+    const path = `${keyPath(key)}?release=${encodeURIComponent(session)}`;
+    const response = await this.#sendPut(path, endMs);
     if (response.type !== 'answer') return response;
     const isReleased = tryParseJson(response.body);
     if (typeof isReleased !== 'boolean') return unexpectedResponse(response.body);
@@ -115,10 +115,10 @@ export class ConsulLocks {
 
   /** Removes a session that holds no lock, so the outcome does not matter. */
   async #destroySession(session: string, endMs: number): Promise<void> {
-    await this.#put(`/v1/session/destroy/${encodeURIComponent(session)}`, endMs);
+    await this.#sendPut(`/v1/session/destroy/${encodeURIComponent(session)}`, endMs);
   }
 
-  #put(path: string, endMs: number, json?: object): ReturnType<ConsulApi['send']> {
+  #sendPut(path: string, endMs: number, json?: object): Promise<ApiResult> {
     const body = json === undefined ? '' : JSON.stringify(json);
     return this.#api.send({ method: 'PUT', path, body }, endMs);
   }

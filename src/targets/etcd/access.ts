@@ -28,7 +28,7 @@ export function anonymousCredentials(): EtcdCredentials {
 
 /** @throws UserError (`usage`, GONG-E229) for a missing or invalid file or password */
 export function readCredentials(settings: EtcdSettings): EtcdCredentials {
-  return { tls: readTls(settings), user: readUser(settings), tokens: new Map() };
+  return { tls: loadTlsContext(settings), user: readUserAndPassword(settings), tokens: new Map() };
 }
 
 /** Returns the `Authorization` header with the node's most recent token, if there is one. */
@@ -40,19 +40,16 @@ export function authHeaders(
   return token === '' ? {} : { Authorization: token };
 }
 
-function readUser({ user: name, passwordFile }: EtcdSettings): User | undefined {
+function readUserAndPassword({ user: name, passwordFile }: EtcdSettings): User | undefined {
   if (name === '') {
     if (passwordFile === '') return undefined;
-    throw accessError(
-      'etcd.passwordFile requires etcd.user',
-      'a password needs a user name',
-      CREDENTIALS_HINT,
-    );
+    const what = 'etcd.passwordFile requires etcd.user';
+    throw accessError(what, 'a password needs a user name', CREDENTIALS_HINT);
   }
   const password =
     passwordFile === ''
       ? (process.env[PASSWORD_ENV_VAR] ?? '')
-      : readFile('etcd.passwordFile', passwordFile)
+      : readSettingFile('etcd.passwordFile', passwordFile)
           .toString()
           .replace(/\r?\n$/, '');
   if (password !== '') return { name, password };
@@ -64,7 +61,7 @@ const CREDENTIALS_HINT =
   'pass --set etcd.user=NAME, with the password in the environment variable ' +
   `${PASSWORD_ENV_VAR} or in --set etcd.passwordFile=FILE`;
 
-function readTls({ cert, key, cacert }: EtcdSettings): tls.SecureContext | undefined {
+function loadTlsContext({ cert, key, cacert }: EtcdSettings): tls.SecureContext | undefined {
   if (cert === '' && key === '' && cacert === '') return undefined;
   const fix =
     'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' +
@@ -73,29 +70,24 @@ function readTls({ cert, key, cacert }: EtcdSettings): tls.SecureContext | undef
     throw accessError('etcd.cert and etcd.key must be set together', 'one of them is missing', fix);
   }
   const own =
-    cert === '' ? {} : { cert: readFile('etcd.cert', cert), key: readFile('etcd.key', key) };
-  const trusted = cacert === '' ? {} : { ca: readFile('etcd.cacert', cacert) };
+    cert === ''
+      ? {}
+      : { cert: readSettingFile('etcd.cert', cert), key: readSettingFile('etcd.key', key) };
+  const trusted = cacert === '' ? {} : { ca: readSettingFile('etcd.cacert', cacert) };
   try {
     return tls.createSecureContext({ ...own, ...trusted });
   } catch (cause) {
-    const why = errorMessage(cause);
-    throw accessError(
-      'etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration',
-      why,
-      fix,
-    );
+    const what = 'etcd.cert, etcd.key and etcd.cacert are not a valid TLS configuration';
+    throw accessError(what, errorMessage(cause), fix);
   }
 }
 
-function readFile(setting: string, file: string): Buffer {
+function readSettingFile(setting: string, file: string): Buffer {
   try {
     return readFileSync(file);
   } catch (cause) {
-    throw accessError(
-      `cannot read ${setting}=${file}`,
-      errorMessage(cause),
-      'pass the path of a readable file',
-    );
+    const fix = 'pass the path of a readable file';
+    throw accessError(`cannot read ${setting}=${file}`, errorMessage(cause), fix);
   }
 }
 
@@ -117,11 +109,7 @@ export function explainAccessError(
 }
 
 /** Patterns for the error messages of etcd, Go's TLS library and Node's TLS library. */
-const ACCESS_ERROR_PATTERNS: readonly {
-  readonly pattern: RegExp;
-  readonly why: string;
-  readonly fix: string;
-}[] = [
+const ACCESS_ERROR_PATTERNS = [
   { pattern: /user name is empty/, why: 'the cluster requires a user', fix: CREDENTIALS_HINT },
   {
     pattern: /authentication failed|user name not found/,

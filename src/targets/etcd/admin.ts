@@ -3,8 +3,7 @@ import { nodeId } from '../../contracts/names.ts';
 import type { TargetAdmin } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { Gateway, type GatewayResult, asRecords } from './gateway.ts';
-import type { LaunchedNodes } from './launched-nodes.ts';
-import type { MemberNames } from './members.ts';
+import type { LaunchedNodes, MemberNames } from './members.ts';
 import { type JoinInvitation, JOIN_PATH } from './standby.ts';
 
 /** Implements membership changes and leadership transfers for etcd. */
@@ -27,16 +26,16 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
       const step = nextMembershipStep(members, voters);
       switch (step.type) {
         case 'add': {
-          const peerURLs = [nodes.peerUrlOf(step.name)];
+          const peerURLs = [nodes.peerUrls.get(step.name)];
           const added = await gateway.send('/v3/cluster/member/add', { peerURLs }, timeoutNs);
-          return partialOutcome(added, `${step.name} was added but has not started`);
+          return intermediateStepOutcome(added, `${step.name} was added but has not started`);
         }
         case 'invite':
           return await inviteStandbyNode(step.member, members, { nodes, timeoutNs });
         case 'remove': {
           const { id: ID, name } = step.member;
           const removed = await gateway.send('/v3/cluster/member/remove', { ID }, timeoutNs);
-          return partialOutcome(removed, `${name} was removed`);
+          return intermediateStepOutcome(removed, `${name} was removed`);
         }
         case 'none':
           return { type: 'done' };
@@ -48,7 +47,7 @@ export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<Ta
     async transferLeadership(url, to, timeoutNs) {
       await using gateway = new Gateway(url);
       // Refresh the ids, because a member that was removed and added again has a new one.
-      await names.load(gateway, timeoutNs);
+      await names.loadMemberList(gateway, timeoutNs);
       const targetID = names.idOf(to);
       if (targetID === undefined) {
         return { type: 'refused', error: `no member is named ${to}` };
@@ -78,7 +77,8 @@ async function listMembers(
   return asRecords(result.response['members']).map(({ ID, name, peerURLs }) => {
     const [peerUrl = '']: readonly unknown[] = Array.isArray(peerURLs) ? peerURLs : [];
     const hasStarted = typeof name === 'string' && name !== '';
-    const known = hasStarted ? name : (nodes.nameByPeerUrl(peerUrl) ?? '');
+    const [launched = ''] = nodes.peerUrls.entries().find(([, url]) => url === peerUrl) ?? [];
+    const known = hasStarted ? name : launched;
     return { id: String(ID), name: known, peerUrl: String(peerUrl), hasStarted };
   });
 }
@@ -105,7 +105,7 @@ async function inviteStandbyNode(
   members: readonly Member[],
   { nodes, timeoutNs }: { readonly nodes: LaunchedNodes; readonly timeoutNs: number },
 ): Promise<AdminOutcome> {
-  const url = nodes.standbyUrlOf(name);
+  const url = nodes.standbyUrls.get(name);
   if (url === undefined)
     return { type: 'unknown', error: `${name} was added but is not in standby` };
   const invitation: JoinInvitation = {
@@ -119,6 +119,6 @@ async function inviteStandbyNode(
 }
 
 /** Reports a successful step as `unknown`, because further steps may be needed. */
-function partialOutcome(result: GatewayResult, progress: string): AdminOutcome {
+function intermediateStepOutcome(result: GatewayResult, progress: string): AdminOutcome {
   return result.type === 'answer' ? { type: 'unknown', error: progress } : result;
 }

@@ -1,14 +1,11 @@
 import { Connection } from '../http/connection.ts';
-import { tryParseJson } from '../responses.ts';
+import { isRecord, type JsonObject, tryParseJson } from '../responses.ts';
 import { type EtcdCredentials, authHeaders, anonymousCredentials, type User } from './access.ts';
 import { NOT_A_MEMBER_ERROR } from './standby.ts';
 
-/** An unvalidated JSON object from a response. */
-export type JsonFields = Readonly<Record<string, unknown>>;
-
 /** The result of one request to etcd's JSON gateway. */
 export type GatewayResult =
-  { readonly type: 'answer'; readonly response: JsonFields } | GatewayFailure;
+  { readonly type: 'answer'; readonly response: JsonObject } | GatewayFailure;
 
 export interface GatewayFailure {
   /** `refused`: the request certainly had no effect. `unknown`: it may have, now or later. */
@@ -67,18 +64,16 @@ export class Gateway implements AsyncDisposable {
     }
     const response = asFields(tryParseJson(result.body));
     if (response === undefined) {
-      return {
-        type: 'unknown',
-        error: `status ${result.status} with a body that is not a JSON object: ${result.body.slice(0, 200).trim()}`,
-      };
+      const problem = `status ${result.status} with a body that is not a JSON object`;
+      return { type: 'unknown', error: `${problem}: ${result.body.slice(0, 200).trim()}` };
     }
-    if (result.status === 200) return { type: 'answer', response: response };
+    if (result.status === 200) return { type: 'answer', response };
     // etcd 3.4 and 3.5 set both fields; later versions set only `message`.
     const text = response['message'] ?? response['error'];
     const error = `${result.status} ${JSON.stringify(text ?? null)}`;
     // The next request logs in again.
-    if (isAuthTokenInvalid(text)) this.#access.tokens.delete(this.#url);
-    return { type: isDefinite(text) ? 'refused' : 'unknown', error };
+    if (INVALID_TOKEN_ERRORS.has(text)) this.#access.tokens.delete(this.#url);
+    return { type: DEFINITE_ERRORS.has(text) ? 'refused' : 'unknown', error };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -87,19 +82,13 @@ export class Gateway implements AsyncDisposable {
 }
 
 /** Returns the value if it is a JSON object, and otherwise undefined. */
-export function asFields(value: unknown): JsonFields | undefined {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? (value as JsonFields)
-    : undefined;
+export function asFields(value: unknown): JsonObject | undefined {
+  return isRecord(value) ? value : undefined;
 }
 
 /** Reads a list of objects. Protocol Buffers omit empty lists, so a missing list is empty. */
-export function asRecords(value: unknown): readonly JsonFields[] {
-  if (!Array.isArray(value)) return [];
-  return value.flatMap((one: unknown) => {
-    const fields = asFields(one);
-    return fields === undefined ? [] : [fields];
-  });
+export function asRecords(value: unknown): readonly JsonObject[] {
+  return Array.isArray(value) ? value.filter(isRecord) : [];
 }
 
 /** Reads an integer, which the gateway encodes as a string and omits if it is 0. */
@@ -130,42 +119,34 @@ const OLD_AUTH_REVISION_ERROR = 'etcdserver: revision of auth store is old';
  * - "etcdserver: leader changed", "etcdserver: no leader", "etcdserver: server stopped", "context
  *   deadline exceeded", "context canceled": a proposal in flight is not withdrawn.
  */
-const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
-  [NOT_A_MEMBER_ERROR, 'etcd is not running on the node'],
-  ['etcdserver: too many requests', 'checked before the request is proposed'],
-  ['etcdserver: request is too large', 'checked before the request is proposed'],
-  ['etcdserver: not capable', 'a node that has just started rejects all calls'],
-  ['etcdserver: rpc not supported for learner', 'a learner rejects the call'],
-  ['etcdserver: key is not provided', 'the request is validated first'],
-  ['etcdserver: duplicate key given in txn request', 'the request is validated first'],
-  ['etcdserver: too many operations in txn request', 'the request is validated first'],
-  ['etcdserver: requested lease not found', 'every member looks up the lease before any change'],
+const DEFINITE_ERRORS: ReadonlySet<unknown> = new Set([
+  NOT_A_MEMBER_ERROR, // etcd is not running on the node.
+  'etcdserver: not capable', // A node that has just started rejects all calls.
+  'etcdserver: rpc not supported for learner',
+  // These conditions are checked before the request is proposed.
+  'etcdserver: too many requests',
+  'etcdserver: request is too large',
+  'etcdserver: invalid auth token',
+  'etcdserver: key is not provided',
+  'etcdserver: duplicate key given in txn request',
+  'etcdserver: too many operations in txn request',
+  'etcdserver: requested lease not found', // Every member looks up the lease before any change.
   // Returned by a follower that knows no leader, or by a leader that did not append the entry.
-  ['raft proposal dropped', 'Raft neither appended nor forwarded the proposal'],
-  [
-    'etcdserver: not leader',
-    'only the leader transfers leadership, and a follower does not forward the request',
-  ],
-  ['etcdserver: bad leader transferee', 'checked before any message is sent'],
-  ['etcdserver: invalid auth token', 'checked before the request is proposed'],
-  // All members reject the entry alike, because users and roles are replicated like keys.
-  ['etcdserver: user name is empty', 'permissions are checked before the request is applied'],
-  ['etcdserver: permission denied', 'permissions are checked before the request is applied'],
-  [OLD_AUTH_REVISION_ERROR, 'permissions are checked before the request is applied'],
+  // Raft neither appended nor forwarded the proposal.
+  'raft proposal dropped',
+  // Only the leader transfers leadership, and a follower does not forward the request.
+  'etcdserver: not leader',
+  'etcdserver: bad leader transferee', // The transferee is checked before any message is sent.
+  // Permissions are checked before the request is applied. All members reject the entry alike,
+  // because users and roles are replicated like keys.
+  'etcdserver: user name is empty',
+  'etcdserver: permission denied',
+  OLD_AUTH_REVISION_ERROR,
 ]);
 
-/** Returns whether this error proves that the request did not take effect. */
-function isDefinite(error: unknown): boolean {
-  return typeof error === 'string' && DEFINITE_ERRORS.has(error);
-}
-
 /** Errors that require a new login, because the token expired or a restarted node forgot it. */
-const TOKEN_LOST_ERRORS: ReadonlySet<unknown> = new Set([
+const INVALID_TOKEN_ERRORS: ReadonlySet<unknown> = new Set([
   'etcdserver: invalid auth token',
   'etcdserver: user name is empty',
   OLD_AUTH_REVISION_ERROR,
 ]);
-
-function isAuthTokenInvalid(error: unknown): boolean {
-  return TOKEN_LOST_ERRORS.has(error);
-}

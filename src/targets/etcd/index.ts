@@ -3,8 +3,7 @@ import type { Invocation } from '../../contracts/client.ts';
 import type {
   ConsistencyPromise,
   HttpRequest,
-  LaunchRequest,
-  LaunchSpec,
+  LaunchableTarget,
   NodeStatus,
   ProbeFailure,
   Target,
@@ -22,8 +21,7 @@ import { etcdAdmin } from './admin.ts';
 import { connectTo } from './client.ts';
 import { Gateway, type GatewayFailure, type GatewayResult, asNumber, toBase64 } from './gateway.ts';
 import { etcdLaunchSpec, requireEtcd } from './launch.ts';
-import { LaunchedNodes } from './launched-nodes.ts';
-import { headerOf, MemberNames } from './members.ts';
+import { headerOf, LaunchedNodes, MemberNames } from './members.ts';
 import { SUPPORTED_FUNCTIONS, SUPPORTED_MODELS, toGatewayRequest } from './requests.ts';
 import { parseSettings, resolveSettings } from './settings.ts';
 import { STANDBY_STATUS_FIELD } from './standby.ts';
@@ -45,9 +43,7 @@ const FATAL_LOG_PATTERNS: readonly RegExp[] = [
   /alarm CORRUPT raised|"alarm raised".*"CORRUPT"/,
 ];
 
-export interface EtcdTarget extends Target {
-  launch(request: LaunchRequest): LaunchSpec;
-}
+export type EtcdTarget = Target & LaunchableTarget;
 
 /** Creates the target for etcd 3.4 and later, which uses the JSON gateway of the v3 API. */
 export function makeEtcdTarget(): EtcdTarget {
@@ -114,13 +110,13 @@ function toHttpRequest(
 }
 
 /** Adds a TLS hint, because a TLS listener closes a plain connection without a message. */
-function explainNoResponse(url: string, { error, isClosedByServer }: GatewayFailure): string {
+function describeProbeFailure(url: string, { error, isClosedByServer }: GatewayFailure): string {
   const isPlain = url.startsWith('http:') && isClosedByServer === true;
   return isPlain ? `${error}; the node may require https:// instead of http://` : error;
 }
 
 /** A range request for the key prefix that Gong uses in an existing cluster. */
-const GONG_KEY_RANGE = {
+const ACCESS_CHECK_RANGE_REQUEST = {
   key: toBase64('gong-'),
   range_end: toBase64('gong.'),
   limit: '1',
@@ -130,12 +126,8 @@ const GONG_KEY_RANGE = {
 
 function promisedConsistency(readMode: string): ConsistencyPromise {
   if (readMode !== 'serializable') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
-  return {
-    consistency: 'weaker',
-    models: SUPPORTED_MODELS,
-    allows: ['stale-read'],
-    note: 'a member serves reads from its local state, without contacting the others',
-  };
+  const note = 'a member serves reads from its local state, without contacting the others';
+  return { consistency: 'weaker', models: SUPPORTED_MODELS, allows: ['stale-read'], note };
 }
 
 interface ProbeContext {
@@ -158,7 +150,7 @@ async function probeMemberStatus(
   { names, nodes, access, admitted }: ProbeContext,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   await using gateway = new Gateway(url, access);
-  const mustCheckAccess = !nodes.hasNodes && !admitted.has(url);
+  const mustCheckAccess = nodes.peerUrls.size === 0 && !admitted.has(url);
   const requireAccess = (result: GatewayResult): void => {
     const refusal =
       result.type === 'answer' ? undefined : explainAccessError(url, result.error, access);
@@ -167,17 +159,17 @@ async function probeMemberStatus(
   const result = await gateway.send('/v3/maintenance/status', {}, timeoutNs);
   requireAccess(result);
   if (result.type !== 'answer')
-    return mustCheckAccess ? { failure: explainNoResponse(url, result) } : undefined;
+    return mustCheckAccess ? { failure: describeProbeFailure(url, result) } : undefined;
   if (mustCheckAccess) {
     // Many releases report their status without authentication, so also try reading keys.
-    const read = await gateway.send('/v3/kv/range', GONG_KEY_RANGE, timeoutNs);
+    const read = await gateway.send('/v3/kv/range', ACCESS_CHECK_RANGE_REQUEST, timeoutNs);
     requireAccess(read);
     if (read.type === 'answer') admitted.add(url);
   }
   const { response } = result;
   const { [STANDBY_STATUS_FIELD]: name } = response;
   if (typeof name === 'string') {
-    nodes.recordStandby(name, url);
+    nodes.standbyUrls.set(name, url);
     return { id: name, role: 'follower', term: 0 };
   }
   const { member_id: id } = headerOf(response);
@@ -185,7 +177,7 @@ async function probeMemberStatus(
   if (typeof id !== 'string') return undefined;
   const isKnown = (member: unknown): boolean => names.nameOf(member) !== undefined;
   if (!isKnown(id) || (leader !== undefined && !isKnown(leader))) {
-    await names.load(gateway, timeoutNs);
+    await names.loadMemberList(gateway, timeoutNs);
   }
   return {
     id: names.nameOf(id),

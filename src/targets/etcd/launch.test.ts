@@ -4,7 +4,7 @@ import type { LaunchRequest } from '../../contracts/target.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeEtcdTarget } from './index.ts';
 import { etcdLaunchSpec } from './launch.ts';
-import { LaunchedNodes } from './launched-nodes.ts';
+import { LaunchedNodes } from './members.ts';
 
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [LaunchRequest['node'], LaunchRequest['node']];
 const nodeOf = (request: LaunchRequest) =>

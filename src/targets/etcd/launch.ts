@@ -1,10 +1,11 @@
 import path from 'node:path';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
+import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { findInCatalog } from '../install/catalog.ts';
 import { findProgram } from '../install/find.ts';
-import type { LaunchedNodes } from './launched-nodes.ts';
+import type { LaunchedNodes } from './members.ts';
 import { AUTH_SETTING_NAMES, parseSettings } from './settings.ts';
 import type { EtcdLaunch } from './standby.ts';
 
@@ -34,7 +35,7 @@ export function etcdLaunchSpec(
       : `http://${common.hosts[peer.id]}:${PEER_PORT}`;
   const own = { id: node, host, port: peerPort };
   const urls = new Map([own, ...peers].map((peer) => [peer.id, urlOf(peer)]));
-  nodes.recordLaunch(node, urlOf(own));
+  nodes.peerUrls.set(node, urlOf(own));
   const flags = toFlags({
     name: node,
     'data-dir': dataDir,
@@ -75,8 +76,7 @@ export function etcdLaunchSpec(
 function rejectCredentialSettings(settings: LaunchRequest['settings']): void {
   const name = AUTH_SETTING_NAMES.find((one) => (settings[one] ?? '') !== '');
   if (name === undefined) return;
-  throw new UserError({
-    kind: 'usage',
+  throw usageError({
     code: 'GONG-E229',
     what: `${name} applies only to an existing cluster`,
     why: 'nodes that Gong starts use neither users nor client certificates',

@@ -1,4 +1,13 @@
-import { type JsonFields, asFields, type Gateway, asRecords } from './gateway.ts';
+import type { JsonObject } from '../responses.ts';
+import { asFields, type Gateway, asRecords } from './gateway.ts';
+
+/** The URLs of launched nodes by name. etcd's member list omits non-members. */
+export class LaunchedNodes {
+  /** The advertised URLs, by which etcd identifies a member that has not started. */
+  readonly peerUrls: Map<string, string> = new Map();
+  /** The client URLs at which nodes were seen in standby. */
+  readonly standbyUrls: Map<string, string> = new Map();
+}
 
 /** Maps etcd's numeric member ids to the node names that histories use. */
 export class MemberNames {
@@ -15,7 +24,7 @@ export class MemberNames {
   }
 
   /** Loads the member list from one node. A stale list is fine, because names never change. */
-  async load(gateway: Gateway, timeoutNs: number): Promise<void> {
+  async loadMemberList(gateway: Gateway, timeoutNs: number): Promise<void> {
     const result = await gateway.send('/v3/cluster/member/list', {}, timeoutNs);
     if (result.type !== 'answer') return;
     for (const { ID: id, name } of asRecords(result.response['members'])) {
@@ -28,6 +37,6 @@ export class MemberNames {
   }
 }
 
-export function headerOf(response: JsonFields): JsonFields {
+export function headerOf(response: JsonObject): JsonObject {
   return asFields(response['header']) ?? {};
 }

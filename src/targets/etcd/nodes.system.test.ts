@@ -10,7 +10,8 @@ import { type NodeId, nodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { present } from '../../dev/testing/present.ts';
-import { type JsonFields, Gateway, toBase64 } from './gateway.ts';
+import type { JsonObject } from '../responses.ts';
+import { Gateway, toBase64 } from './gateway.ts';
 import { makeEtcdTarget } from './index.ts';
 import { headerOf } from './members.ts';
 
@@ -220,7 +221,7 @@ describe.runIf(await present('etcd'))('a local etcd cluster of three members', (
     expect(await invokeOk('append-list', 'watch', 'nothing')).toEqual([]);
   });
 
-  async function post(path: string, body: object): Promise<JsonFields> {
+  async function post(path: string, body: object): Promise<JsonObject> {
     await using gateway = new Gateway(cluster.url(n2));
     const result = await gateway.send(path, body, 20 * SECOND);
     if (result.type !== 'answer') throw new Error(result.error);

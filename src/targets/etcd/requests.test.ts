@@ -1,8 +1,8 @@
+import type { JsonObject } from '../responses.ts';
 import { expect, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import { toStoreCall, responseToCompletion } from '../../raft/client/calls.ts';
 import { defined } from '../../lib/assert.ts';
-import type { JsonFields } from './gateway.ts';
 import {
   SUPPORTED_FUNCTIONS,
   type GatewayRequest,
@@ -33,7 +33,7 @@ function describeRequest(model: string, f: string, value: Json = null): unknown 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /** Returns the value that the history records for an etcd response. */
-function recordedValue(model: string, f: string, value: Json, response: JsonFields): unknown {
+function recordedValue(model: string, f: string, value: Json, response: JsonObject): unknown {
   const parsed = defined(
     requestFor(model, f, value).parseResponse(response),
     'the response can be parsed',

@@ -1,7 +1,8 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Call, CallResponse } from '../../raft/client/calls.ts';
 import { TTL_MS_MAX } from '../../raft/kv/limits.ts';
-import { type JsonFields, asFields, fromBase64, asNumber, asRecords, toBase64 } from './gateway.ts';
+import type { JsonObject } from '../responses.ts';
+import { asFields, fromBase64, asNumber, asRecords, toBase64 } from './gateway.ts';
 import { headerOf } from './members.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
@@ -18,7 +19,7 @@ export interface GatewayRequest {
   /** @param lease - the id of the granted lease */
   readonly body: (lease?: string) => object;
   /** Returns undefined if nothing was applied, because the key's value is incompatible. */
-  readonly parseResponse: (response: JsonFields) => CallResponse | undefined;
+  readonly parseResponse: (response: JsonObject) => CallResponse | undefined;
 }
 
 /** The models in which each operation is a single etcd request. */
@@ -65,7 +66,7 @@ export function toGatewayRequest(
   call: Call,
   options: { readonly isSerializable: boolean },
 ): GatewayRequest | undefined {
-  if (call.type === 'command') return commandRequest(model, call.command, options);
+  if (call.type === 'command') return commandRequest(model, call.command, options.isSerializable);
   const { key } = call;
   const serializable = options.isSerializable ? { serializable: true } : {};
   if (model === 'set' || model === 'append-list') {
@@ -84,7 +85,7 @@ export function toGatewayRequest(
     body: () => ({ key: toBase64(key), ...serializable }),
     parseResponse: ({ kvs }) => {
       const [found] = asRecords(kvs);
-      if (model === 'counter') return { value: String(counterValue(found)), applied: true };
+      if (model === 'counter') return { value: String(decodeCounter(found)), applied: true };
       return { value: decodeStoredValue(found), applied: true };
     },
   };
@@ -100,43 +101,34 @@ const SORT_BY_CREATION = { sort_order: 'ASCEND', sort_target: 'CREATE' };
 function commandRequest(
   model: string,
   command: Command,
-  { isSerializable }: { readonly isSerializable: boolean },
+  isSerializable: boolean,
 ): GatewayRequest | undefined {
   switch (command.type) {
     case 'put':
-      return requestWithoutResult('/v3/kv/put', putOperation(command.key, command.value));
+      return putRequest(command.key, command.value);
     case 'delete':
       return requestWithoutResult('/v3/kv/deleterange', { key: toBase64(command.key) });
     case 'cas': {
       const { key, from, to } = command;
       const change = to === null ? deleteOperation(key) : { request_put: putOperation(key, to) };
-      return txnRequest([compareValue(key, from)], [change]);
+      return conditionalTxnRequest([valueEqualsCondition(key, from)], [change]);
     }
     case 'incr':
       return model === 'counter' ? incrementRequest(command.key, command.by) : undefined;
     case 'set-add':
       // Adding the same element again is idempotent.
-      return requestWithoutResult(
-        '/v3/kv/put',
-        putOperation(`${command.key}/${command.element}`, command.element),
-      );
+      return putRequest(`${command.key}/${command.element}`, command.element);
     case 'append':
       // Each element gets a unique key, and its revision determines its position.
-      return requestWithoutResult(
-        '/v3/kv/put',
-        putOperation(`${command.key}/${crypto.randomUUID()}`, command.value),
-      );
+      return putRequest(`${command.key}/${crypto.randomUUID()}`, command.value);
     case 'txn': {
       const { compares, success } = command;
-      if (TRANSACTION_MODELS.includes(model)) {
-        return transactionRequest(model, success, { isSerializable });
-      }
+      if (TRANSACTION_MODELS.includes(model))
+        return multiKeyTxnRequest(model, success, isSerializable);
+      const conditions = compares.map(({ key, value }) => valueEqualsCondition(key, value));
       const requests = success.map((operation) => toTxnOperation(operation, isSerializable));
       return {
-        ...txnRequest(
-          compares.map(({ key, value }) => compareValue(key, value)),
-          requests,
-        ),
+        ...conditionalTxnRequest(conditions, requests),
         parseResponse: ({ succeeded, responses }) => ({
           value: asRecords(responses).map(({ response_range: range }) =>
             decodeStoredValue(asRecords(asFields(range)?.['kvs'])[0]),
@@ -147,7 +139,7 @@ function commandRequest(
     }
     case 'acquire':
       return {
-        ...putLockRequest(command.key, { is: compareAbsent(command.key), ttlMs: command.ttlMs }),
+        ...putLockRequest(command.key, keyAbsentCondition(command.key), command.ttlMs),
         // The fencing token is the revision that created the key, which always increases.
         parseResponse: (response) =>
           response['succeeded'] === true
@@ -156,11 +148,11 @@ function commandRequest(
       };
     case 'renew': {
       const { key, token, ttlMs } = command;
-      return putLockRequest(key, { is: compareCreateRevision(key, token), ttlMs });
+      return putLockRequest(key, createRevisionCondition(key, token), ttlMs);
     }
     case 'release':
-      return txnRequest(
-        [compareCreateRevision(command.key, command.token)],
+      return conditionalTxnRequest(
+        [createRevisionCondition(command.key, command.token)],
         [deleteOperation(command.key)],
       );
     // etcd cannot find and delete the first key of a range in one request, and has no sessions.
@@ -180,8 +172,15 @@ function requestWithoutResult(path: string, body: object): GatewayRequest {
   return { path, body: () => body, parseResponse: () => ({ value: null, applied: true }) };
 }
 
+function putRequest(key: string, value: string): GatewayRequest {
+  return requestWithoutResult('/v3/kv/put', putOperation(key, value));
+}
+
 /** Proto3 omits false values, so `succeeded` is absent when the comparison fails. */
-function txnRequest(compare: readonly object[], success: readonly object[]): GatewayRequest {
+function conditionalTxnRequest(
+  compare: readonly object[],
+  success: readonly object[],
+): GatewayRequest {
   return {
     path: '/v3/kv/txn',
     body: () => ({ compare, success }),
@@ -199,16 +198,16 @@ function deleteOperation(key: string): object {
 }
 
 /** Compares a key's value, where null means that the key is absent. */
-function compareValue(key: string, value: string | null): object {
-  if (value === null) return compareAbsent(key);
+function valueEqualsCondition(key: string, value: string | null): object {
+  if (value === null) return keyAbsentCondition(key);
   return { key: toBase64(key), target: 'VALUE', result: 'EQUAL', value: toBase64(value) };
 }
 
-function compareAbsent(key: string): object {
+function keyAbsentCondition(key: string): object {
   return { key: toBase64(key), target: 'VERSION', result: 'EQUAL', version: '0' };
 }
 
-function compareCreateRevision(key: string, revision: number): object {
+function createRevisionCondition(key: string, revision: number): object {
   const create_revision = String(revision);
   return { key: toBase64(key), target: 'CREATE', result: 'EQUAL', create_revision };
 }
@@ -226,17 +225,14 @@ function toTxnOperation(operation: TxnOperation, isSerializable: boolean): objec
  * Puts a lock's key, which lives as long as its lease, or forever without one. Putting it again
  * attaches the new lease and preserves the create revision.
  */
-function putLockRequest(
-  key: string,
-  { is, ttlMs }: { readonly is: object; readonly ttlMs: number },
-): GatewayRequest {
+function putLockRequest(key: string, condition: object, ttlMs: number): GatewayRequest {
   const neverExpires = ttlMs >= TTL_MS_MAX;
   return {
-    ...txnRequest([], []),
+    ...conditionalTxnRequest([], []),
     // Lease TTLs are whole seconds, and etcd may extend them.
     ...(neverExpires ? {} : { leaseSeconds: Math.ceil(ttlMs / 1000) }),
     body: (lease) => ({
-      compare: [is],
+      compare: [condition],
       success: [{ request_put: putOperation(key, 'held', lease) }],
     }),
   };
@@ -251,11 +247,11 @@ function incrementRequest(key: string, by: number): GatewayRequest {
     { request_put: putOperation(key, String(by)) },
     { request_range: { key: toBase64(key) } },
   ];
-  const first = { compare: [compareAbsent(key)], success: count };
+  const first = { compare: [keyAbsentCondition(key)], success: count };
   return {
     path: '/v3/kv/txn',
     body: () => ({
-      compare: [compareValue(key, String(by))],
+      compare: [valueEqualsCondition(key, String(by))],
       success: count,
       failure: [{ request_txn: first }],
     }),
@@ -264,16 +260,16 @@ function incrementRequest(key: string, by: number): GatewayRequest {
       const done = succeeded === true ? responses : inner?.['responses'];
       const range = asFields(asRecords(done)[1]?.['response_range']);
       const [found] = asRecords(range?.['kvs']);
-      return found === undefined ? undefined : { value: counterValue(found), applied: true };
+      return found === undefined ? undefined : { value: decodeCounter(found), applied: true };
     },
   };
 }
 
-function counterValue(found: JsonFields | undefined): number {
+function decodeCounter(found: JsonObject | undefined): number {
   return found === undefined ? 0 : Number(fromBase64(found['value'])) * asNumber(found['version']);
 }
 
-function decodeStoredValue(found: JsonFields | undefined): string | null {
+function decodeStoredValue(found: JsonObject | undefined): string | null {
   return found === undefined ? null : fromBase64(found['value']);
 }
 
@@ -284,23 +280,21 @@ function decodeStoredValue(found: JsonFields | undefined): string | null {
  * key range, and each write puts one key. Revisions order writes across transactions, and key names
  * order them within one. A list is all values in that order; a register is the last value.
  */
-function transactionRequest(
+function multiKeyTxnRequest(
   model: string,
   operations: readonly TxnOperation[],
-  { isSerializable }: { readonly isSerializable: boolean },
+  isSerializable: boolean,
 ): GatewayRequest {
   const success = operations.map((operation, i) => {
     const { key } = operation;
     if (!('value' in operation)) {
-      // '0' is the character after '/'.
-      const range = { key: toBase64(`${key}/`), range_end: toBase64(`${key}0`) };
-      return { request_range: { ...range, serializable: isSerializable } };
+      return { request_range: { ...prefixRange(key), serializable: isSerializable } };
     }
     // A transaction's nth write to a register overwrites the nth write of earlier transactions.
     const earlier = operations.slice(0, i).filter((item) => item.key === key && 'value' in item);
     const unique = operation.type === 'append' ? `-${operation.value}` : '';
     const name = `${key}/${String(earlier.length).padStart(3, '0')}${unique}`;
-    return { request_put: { key: toBase64(name), value: toBase64(operation.value) } };
+    return { request_put: putOperation(name, operation.value) };
   });
   return {
     path: '/v3/kv/txn',
@@ -316,7 +310,7 @@ function transactionRequest(
 }
 
 /** etcd returns keys sorted by name, and this stable sort keeps that order within a revision. */
-function valuesInRevisionOrder({ response_range: range }: JsonFields): readonly string[] {
+function valuesInRevisionOrder({ response_range: range }: JsonObject): readonly string[] {
   return asRecords(asFields(range)?.['kvs'])
     .toSorted((a, b) => asNumber(a['mod_revision']) - asNumber(b['mod_revision']))
     .map(({ value }) => fromBase64(value));

@@ -72,7 +72,7 @@ async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promis
   if (request.url !== JOIN_PATH)
     return { status: 503, body: { error: NOT_A_MEMBER_ERROR, message: NOT_A_MEMBER_ERROR } };
   const invitation = JSON.parse(message) as JoinInvitation;
-  const unaware = await findUnawareMembers(node, invitation);
+  const unaware = await findLaggingMembers(node, invitation);
   if (unaware.length === 0) return { status: 200, body: {}, invitation };
   const error = `these members do not know the new member yet: ${unaware.join(', ')}`;
   return { status: 503, body: { error, message: error } };
@@ -83,7 +83,7 @@ async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promis
  * one of them. SAFETY: a lagging member could return this node's id from before its removal. With
  * that id and no data, the node could vote twice in one term.
  */
-async function findUnawareMembers(
+async function findLaggingMembers(
   { name, peers }: EtcdLaunch,
   { id, members }: JoinInvitation,
 ): Promise<readonly string[]> {

@@ -1,13 +1,13 @@
 import type { Connection } from '../http/connection.ts';
-import { tryParseJson } from '../responses.ts';
-import { type JsonFields, asFields } from './gateway.ts';
+import { type JsonObject, tryParseJson } from '../responses.ts';
+import { asFields } from './gateway.ts';
 
-export interface WatchStream {
+export interface WatchStreamOptions {
   /** etcd's `create_request`. */
   readonly request: object;
   readonly headers: Readonly<Record<string, string>>;
   /** Called for each message, including a cancellation. A message never splits a revision. */
-  readonly onResult: (result: JsonFields) => void;
+  readonly onResult: (result: JsonObject) => void;
   /** May be called more than once. The caller must close the connection. */
   readonly onEnd: (reason: string) => void;
 }
@@ -15,12 +15,12 @@ export interface WatchStream {
 /** Opens a watch on a dedicated connection. */
 export function streamWatch(
   connection: Connection,
-  { request, headers, onResult, onEnd }: WatchStream,
+  { request, headers, onResult, onEnd }: WatchStreamOptions,
 ): void {
   // Each message is one line, which may arrive in several chunks.
   const decoder = new TextDecoder();
   let rest = '';
-  const take = (chunk: Uint8Array): void => {
+  const parseChunk = (chunk: Uint8Array): void => {
     const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines.filter((each) => each !== '')) {
@@ -35,6 +35,6 @@ export function streamWatch(
   };
   const body = JSON.stringify({ create_request: request });
   void connection
-    .exchange({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, take)
+    .exchange({ method: 'POST', path: '/v3/watch', headers, body }, Infinity, parseChunk)
     .then((ended) => onEnd(ended.type === 'answer' ? 'the server ended the watch' : ended.error));
 }

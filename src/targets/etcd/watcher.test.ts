@@ -44,14 +44,14 @@ const revisionsOf = (events: readonly { readonly revision: number }[] | string):
 
 test('the watcher records duplicate and reordered events exactly as received', async () => {
   const { watcher } = await startFakeWatchServer([CREATED, put(3, 5), put(4), put(5), put(9)]);
-  const events = await watcher.until(9, 10 * SECOND);
+  const events = await watcher.waitForRevision(9, 10 * SECOND);
   expect(revisionsOf(events)).toEqual([3, 5, 4, 5, 9]);
   expect(events[0]).toEqual({ revision: 3, value: 'v3' });
 });
 
 test('the watcher stops waiting for a lost event once a later one arrives', async () => {
   const { watcher } = await startFakeWatchServer([CREATED, put(3, 9)]);
-  expect(revisionsOf(await watcher.until(5, 10 * SECOND))).toEqual([3, 9]);
+  expect(revisionsOf(await watcher.waitForRevision(5, 10 * SECOND))).toEqual([3, 9]);
 });
 
 test('a cancelled or dropped watch resumes after the last event on the next wait', async () => {
@@ -60,15 +60,15 @@ test('a cancelled or dropped watch resumes after the last event on the next wait
     [],
     [CREATED, put(7)],
   );
-  expect(await watcher.until(7, 10 * SECOND)).toBe('the watch was cancelled');
-  expect(await watcher.until(7, 10 * SECOND)).toBeTypeOf('string');
-  expect(revisionsOf(await watcher.until(7, 10 * SECOND))).toEqual([3, 4, 7]);
+  expect(await watcher.waitForRevision(7, 10 * SECOND)).toBe('the watch was cancelled');
+  expect(await watcher.waitForRevision(7, 10 * SECOND)).toBeTypeOf('string');
+  expect(revisionsOf(await watcher.waitForRevision(7, 10 * SECOND))).toEqual([3, 4, 7]);
   expect(startRevisions).toEqual(['1', '5', '5']);
 });
 
 test('waiting for a watch event ends at the deadline', async () => {
   const { watcher } = await startFakeWatchServer([CREATED]);
-  expect(await watcher.until(2, 100 * MILLISECOND)).toBe(
+  expect(await watcher.waitForRevision(2, 100 * MILLISECOND)).toBe(
     'timed out waiting for an event of revision 2',
   );
 });
@@ -80,13 +80,15 @@ test('the watcher reads compacted revisions from the store once and then resumes
     [{ kvs: [{ mod_revision: '6', value: 'djY=' }] }],
     [CREATED, put(8, 9)],
   );
-  expect(revisionsOf(await watcher.until(3, 10 * SECOND))).toEqual([3]);
-  expect(revisionsOf(await watcher.until(9, 10 * SECOND))).toEqual([3, 6, 8, 9]);
+  expect(revisionsOf(await watcher.waitForRevision(3, 10 * SECOND))).toEqual([3]);
+  expect(revisionsOf(await watcher.waitForRevision(9, 10 * SECOND))).toEqual([3, 6, 8, 9]);
   expect(startRevisions).toEqual(['1', { min_mod_revision: 4, max_mod_revision: 7 }, '8']);
 });
 
 test("a cancelled watch reports etcd's reason", async () => {
   const refused = { canceled: true, cancel_reason: 'permission denied' };
   const { watcher } = await startFakeWatchServer([{ result: refused }]);
-  expect(await watcher.until(1, 10 * SECOND)).toBe('the watch was cancelled: permission denied');
+  expect(await watcher.waitForRevision(1, 10 * SECOND)).toBe(
+    'the watch was cancelled: permission denied',
+  );
 });

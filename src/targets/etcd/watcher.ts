@@ -1,6 +1,7 @@
 import { Connection } from '../http/connection.ts';
+import type { JsonObject } from '../responses.ts';
 import { type EtcdCredentials, authHeaders, anonymousCredentials } from './access.ts';
-import { type JsonFields, asFields, fromBase64, Gateway, asNumber, asRecords } from './gateway.ts';
+import { asFields, fromBase64, Gateway, asNumber, asRecords } from './gateway.ts';
 import { streamWatch } from './watch-stream.ts';
 
 export interface PutEvent {
@@ -40,17 +41,20 @@ export class Watcher implements AsyncDisposable {
    *
    * @param deadlineNs - the timeout, relative to now
    */
-  async until(revision: number, deadlineNs: number): Promise<readonly PutEvent[] | string> {
+  async waitForRevision(
+    revision: number,
+    deadlineNs: number,
+  ): Promise<readonly PutEvent[] | string> {
     const endMs = performance.now() + deadlineNs / 1e6;
     const leftNs = (): number => Math.max(0, (endMs - performance.now()) * 1e6);
     for (;;) {
-      if (this.#isCompacted) {
+      if (this.#hasCompactedGap) {
         const error = await this.#readCompactedKeys(leftNs());
         if (error !== undefined) return error;
       }
       if (this.#lastRevision >= revision) return this.#events;
-      const events = await this.#awaitEventsOnce(revision, leftNs());
-      if (typeof events !== 'string' || !this.#isCompacted) return events;
+      const events = await this.#waitWithoutReconnect(revision, leftNs());
+      if (typeof events !== 'string' || !this.#hasCompactedGap) return events;
     }
   }
 
@@ -61,7 +65,7 @@ export class Watcher implements AsyncDisposable {
   }
 
   /** True when events that have not been received yet were compacted. */
-  get #isCompacted(): boolean {
+  get #hasCompactedGap(): boolean {
     return this.#firstRevision > this.#lastRevision + 1;
   }
 
@@ -80,8 +84,8 @@ export class Watcher implements AsyncDisposable {
     return undefined;
   }
 
-  /** Like `until`, but does not reconnect. */
-  async #awaitEventsOnce(
+  /** Like `waitForRevision`, but does not reconnect. */
+  async #waitWithoutReconnect(
     revision: number,
     deadlineNs: number,
   ): Promise<readonly PutEvent[] | string> {
@@ -116,12 +120,12 @@ export class Watcher implements AsyncDisposable {
     streamWatch(connection, {
       request,
       headers: authHeaders(this.#access, this.#url),
-      onResult: (result) => this.#handleResult(result),
+      onResult: (result) => this.#recordWatchMessage(result),
       onEnd: end,
     });
   }
 
-  #handleResult(result: JsonFields): void {
+  #recordWatchMessage(result: JsonObject): void {
     if (result['canceled'] === true) this.#firstRevision = asNumber(result['compact_revision']);
     for (const event of asRecords(result['events'])) {
       // Proto3 omits the type of a put event, because its value is 0.
@@ -131,7 +135,7 @@ export class Watcher implements AsyncDisposable {
     this.#listener?.();
   }
 
-  #recordPutEvent(pair: JsonFields): void {
+  #recordPutEvent(pair: JsonObject): void {
     const revision = asNumber(pair['mod_revision']);
     this.#events.push({ revision, value: fromBase64(pair['value']) });
     this.#lastRevision = Math.max(this.#lastRevision, revision);

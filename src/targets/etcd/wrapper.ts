@@ -33,13 +33,8 @@ function hasJoinedCluster(): boolean {
   return existsSync(path.join(memberDir, 'wal'));
 }
 
-interface StartOptions {
-  readonly flags: readonly string[];
-  readonly isInvited: boolean;
-}
-
 /** Returns etcd's initial-cluster flags, waiting for an invitation if the node is not a member. */
-async function waitForStartOptions(): Promise<StartOptions> {
+async function waitForClusterFlags(): Promise<{ flags: string[]; isInvited: boolean }> {
   if (hasJoinedCluster()) return { flags: [], isInvited: false };
   const isFounder = node.founders !== null && !existsSync(formerMemberDir);
   const members = isFounder ? node.founders : (await waitForInvitation(node)).members;
@@ -64,7 +59,7 @@ async function runEtcd(flags: readonly string[]): Promise<boolean> {
 }
 
 for (;;) {
-  const { flags, isInvited } = await waitForStartOptions();
+  const { flags, isInvited } = await waitForClusterFlags();
   const isRemoved = await runEtcd(flags);
   if (isEnding) process.exit(0);
   const isJoinRejected = isInvited && !hasJoinedCluster();

@@ -3,10 +3,10 @@ import type { ConsistencyPromise, TargetAdmin, TargetDefinition } from '../../co
 import { usageError } from '../../lib/failure-message.ts';
 import type { NodeRole } from '../../lib/roles.ts';
 import type { UserError } from '../../lib/user-error.ts';
+import { isRecord } from '../responses.ts';
 
 const SEE_DOCS_HINT = 'see docs/guides/own-store.md';
 
-/** Returns the error for a target member that is missing or has the wrong type. */
 function invalidPropertyError(file: string, member: string, why: string): UserError {
   return usageError({
     code: 'GONG-E143',
@@ -16,29 +16,39 @@ function invalidPropertyError(file: string, member: string, why: string): UserEr
   });
 }
 
-/** Returns the error for an unknown target member, which would otherwise be ignored silently. */
-function unknownPropertyError(file: string, member: string, known: readonly string[]): UserError {
-  return usageError({
+/** Rejects an unknown property, which would otherwise be ignored silently. */
+function rejectUnknownProperty(file: string, prefix: string, of: object, known: string[]): void {
+  const name = Object.keys(of).find((each) => !known.includes(each));
+  if (name === undefined) return;
+  throw usageError({
     code: 'GONG-E143',
-    what: `${file}: target.${member} is not a known member`,
+    what: `${file}: target.${prefix}${name} is not a known member`,
     why: `the known members are ${known.join(', ')}; a misspelled one would be ignored silently`,
     fix: `correct the name, or declare it outside the target object; ${SEE_DOCS_HINT}`,
   });
 }
 
-type PropertyType =
-  | 'string'
-  | 'function'
-  | 'boolean'
-  | 'list'
-  | 'list of regular expressions'
-  | 'list of strings'
-  | 'object of functions';
+const isNonEmptyString = (value: unknown): boolean => typeof value === 'string' && value !== '';
+const isFunction = (value: unknown): boolean => typeof value === 'function';
+const isStringList = (value: unknown): boolean =>
+  Array.isArray(value) && value.length > 0 && value.every(isNonEmptyString);
+
+/** The check of each property type, by its name in error messages. */
+const TYPE_CHECKS = {
+  string: isNonEmptyString,
+  function: isFunction,
+  boolean: (value) => typeof value === 'boolean',
+  list: Array.isArray,
+  'list of regular expressions': (value) =>
+    Array.isArray(value) && value.every((one) => one instanceof RegExp),
+  'list of strings': isStringList,
+  'object of functions': (value) => isRecord(value) && Object.values(value).every(isFunction),
+} satisfies Record<string, (value: unknown) => boolean>;
 
 /** The members of a target definition, with their types and whether they are optional. */
 const DEFINITION_PROPERTIES: readonly (readonly [
   member: keyof TargetDefinition,
-  kind: PropertyType,
+  kind: keyof typeof TYPE_CHECKS,
   isOptional: boolean,
 ])[] = [
   ['name', 'string', true],
@@ -57,11 +67,11 @@ const DEFINITION_PROPERTIES: readonly (readonly [
   ['admin', 'object of functions', true],
 ];
 
-const ADMIN_METHOD_NAMES: readonly string[] = [
+const ADMIN_METHOD_NAMES: (keyof TargetAdmin)[] = [
   'members',
   'changeMembers',
   'transferLeadership',
-] satisfies (keyof TargetAdmin)[];
+];
 
 /**
  * Validates the export of a target file.
@@ -82,41 +92,28 @@ export function validateTargetDefinition(file: string, exported: unknown): Targe
     if (value === undefined && isOptional) continue;
     if (value === undefined)
       throw invalidPropertyError(file, member, `is missing (expected type: ${kind})`);
-    if (!hasPropertyType(value, kind))
+    if (!TYPE_CHECKS[kind](value))
       throw invalidPropertyError(file, member, `has the wrong type (expected: ${kind})`);
   }
   const known = DEFINITION_PROPERTIES.map(([member]): string => member);
-  const unknown = Object.keys(exported).filter((name) => !known.includes(name));
-  if (unknown[0] !== undefined && isPlainObject(exported)) {
-    throw unknownPropertyError(file, unknown[0], known);
-  }
+  const isPlainObject = Object.getPrototypeOf(exported) === Object.prototype;
+  if (isPlainObject) rejectUnknownProperty(file, '', exported, known);
   const definition = exported as TargetDefinition;
-  const unknownName = Object.keys(definition.admin ?? {}).find(
-    (name) => !ADMIN_METHOD_NAMES.includes(name),
-  );
-  if (unknownName !== undefined)
-    throw unknownPropertyError(file, `admin.${unknownName}`, ADMIN_METHOD_NAMES);
-  if (definition.roles !== undefined) checkRoles(file, definition.roles);
+  rejectUnknownProperty(file, 'admin.', definition.admin ?? {}, ADMIN_METHOD_NAMES);
+  if (definition.roles !== undefined) validateRoles(file, definition.roles);
   return definition;
 }
 
-const ROLE_PROPERTY_NAMES: readonly string[] = [
-  'name',
-  'nodes',
-  'servesClients',
-] satisfies (keyof NodeRole)[];
+const ROLE_PROPERTY_NAMES: (keyof NodeRole)[] = ['name', 'nodes', 'servesClients'];
 
-function checkRoles(file: string, list: readonly unknown[]): void {
+function validateRoles(file: string, list: readonly unknown[]): void {
   const roles = list.map((role, i) => validateRole(file, `roles[${i}]`, role));
   if (new Set(roles.map(({ name }) => name)).size < roles.length) {
     throw invalidPropertyError(file, 'roles', 'contains a duplicate name');
   }
   if (roles.filter(({ nodes }) => nodes === undefined).length !== 1) {
-    throw invalidPropertyError(
-      file,
-      'roles',
-      'must have exactly one role without a nodes count, which gets the remaining nodes',
-    );
+    const why = 'must have exactly one role without a nodes count, which gets the remaining nodes';
+    throw invalidPropertyError(file, 'roles', why);
   }
   if (roles.every(({ servesClients }) => servesClients === false)) {
     throw invalidPropertyError(file, 'roles', 'has no role that serves clients');
@@ -124,12 +121,10 @@ function checkRoles(file: string, list: readonly unknown[]): void {
 }
 
 function validateRole(file: string, member: string, role: unknown): Record<string, unknown> {
-  if (!isRecord(role) || !hasPropertyType(role['name'], 'string')) {
+  if (!isRecord(role) || !isNonEmptyString(role['name'])) {
     throw invalidPropertyError(file, member, 'must be an object with a name');
   }
-  const unknownName = Object.keys(role).find((name) => !ROLE_PROPERTY_NAMES.includes(name));
-  if (unknownName !== undefined)
-    throw unknownPropertyError(file, `${member}.${unknownName}`, ROLE_PROPERTY_NAMES);
+  rejectUnknownProperty(file, `${member}.`, role, ROLE_PROPERTY_NAMES);
   const { nodes = 1, servesClients = true } = role;
   if (!Number.isInteger(nodes) || Number(nodes) < 1) {
     throw invalidPropertyError(file, `${member}.nodes`, 'must be a positive integer');
@@ -138,43 +133,12 @@ function validateRole(file: string, member: string, role: unknown): Record<strin
   throw invalidPropertyError(file, `${member}.servesClients`, 'must be a boolean');
 }
 
-function isPlainObject(value: object): boolean {
-  return Object.getPrototypeOf(value) === Object.prototype;
-}
-
-function hasPropertyType(value: unknown, kind: PropertyType): boolean {
-  switch (kind) {
-    case 'string':
-      return typeof value === 'string' && value !== '';
-    case 'function':
-      return typeof value === 'function';
-    case 'boolean':
-      return typeof value === 'boolean';
-    case 'list':
-      return Array.isArray(value);
-    case 'list of regular expressions':
-      return Array.isArray(value) && value.every((one) => one instanceof RegExp);
-    case 'list of strings':
-      return (
-        Array.isArray(value) &&
-        value.length > 0 &&
-        value.every((one) => hasPropertyType(one, 'string'))
-      );
-    case 'object of functions':
-      return (
-        isRecord(value) && Object.values(value).every((one) => hasPropertyType(one, 'function'))
-      );
-    default:
-      return false;
-  }
-}
-
 /** Returns undefined unless the value is a valid consistency guarantee. */
 export function asConsistencyPromise(value: unknown): ConsistencyPromise | undefined {
   if (!isRecord(value)) return undefined;
   const { consistency, note, models } = value;
-  if (models !== undefined && !hasPropertyType(models, 'list of strings')) return undefined;
-  const isWeaker = consistency === 'weaker' && hasPropertyType(note, 'string');
+  if (models !== undefined && !isStringList(models)) return undefined;
+  const isWeaker = consistency === 'weaker' && isNonEmptyString(note);
   return consistency === 'linearizable' || isWeaker ? (value as ConsistencyPromise) : undefined;
 }
 
@@ -184,7 +148,8 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
   if (allows !== undefined && consistency === 'linearizable') {
     return "allows requires consistency: 'weaker'; a linearizable guarantee may only have weaknesses";
   }
-  if (allows !== undefined && !areAnomalyKinds(allows)) return `allows ${MUST_BE_KINDS}`;
+  if (allows !== undefined && !areAnomalyKinds(allows))
+    return `allows ${ANOMALY_KINDS_REQUIREMENT}`;
   if (!Array.isArray(weaknesses)) return 'weaknesses must be an array';
   for (const [i, weakness] of weaknesses.entries()) {
     const label = `weaknesses[${i}]`;
@@ -193,23 +158,19 @@ export function findWeaknessProblem(promise: ConsistencyPromise): string | undef
     const [unknown] = Object.keys(rest);
     if (unknown !== undefined)
       return `${label}.${unknown} is not a known member (allows, note, faults)`;
-    if (!areAnomalyKinds(kinds)) return `${label}.allows ${MUST_BE_KINDS}`;
-    if (!hasPropertyType(note, 'string')) return `${label}.note must be a string`;
-    if (faults !== undefined && !hasPropertyType(faults, 'list of strings')) {
+    if (!areAnomalyKinds(kinds)) return `${label}.allows ${ANOMALY_KINDS_REQUIREMENT}`;
+    if (!isNonEmptyString(note)) return `${label}.note must be a string`;
+    if (faults !== undefined && !isStringList(faults)) {
       return `${label}.faults must be an array of fault kinds, such as ['kill']`;
     }
   }
   return undefined;
 }
 
-const MUST_BE_KINDS = `must be an array of anomaly kinds: ${ANOMALY_KINDS.join(', ')}`;
+const ANOMALY_KINDS_REQUIREMENT = `must be an array of anomaly kinds: ${ANOMALY_KINDS.join(', ')}`;
 
 function areAnomalyKinds(value: unknown): boolean {
   return Array.isArray(value) && value.every((name) => ANOMALY_KINDS.some((kind) => kind === name));
-}
-
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export function isStringRecord(value: unknown): value is Readonly<Record<string, string>> {

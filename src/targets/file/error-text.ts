@@ -4,7 +4,7 @@ const ERROR_LENGTH_MAX = 300;
 /** Formats any thrown value as one line of bounded length. Never throws. */
 export function formatError(error: unknown): string {
   try {
-    return firstLine(error instanceof Error ? formatWithName(error) : formatValue(error));
+    return firstLine(error instanceof Error ? formatNameAndMessage(error) : formatValue(error));
   } catch {
     // A getter of the error threw.
     return '(unprintable error)';
@@ -34,7 +34,7 @@ export function formatValue(value: unknown): string {
   }
 }
 
-function formatWithName(error: Error): string {
+function formatNameAndMessage(error: Error): string {
   const { name } = error;
   const message = messageOf(error);
   // The completion type already shows that a request was never sent.

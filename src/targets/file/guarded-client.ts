@@ -1,16 +1,15 @@
 import { setImmediate as immediate } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import type { Json } from '../../../checker/index.ts';
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { ClientDefinition } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { parseRespondingNode } from '../responses.ts';
-import { isRecord } from './definition.ts';
+import { isRecord, parseRespondingNode } from '../responses.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { UserCodeTimeoutError, type UserCode } from './user-code.ts';
-import { asJsonValue, sameJson, type WrittenTypeTracker } from './values.ts';
+import { isJson, type WrittenTypeTracker } from './values.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
-
-type Json = Invocation['value'];
 
 /** How far a client may overrun its deadline before it is abandoned. */
 const DEADLINE_GRACE_MS = 500;
@@ -47,7 +46,7 @@ export class GuardedClient implements Client {
    *   result, GONG-E146 after an uncaught error in the target file
    */
   async invoke(invocation: Invocation, deadlineNs: number): Promise<Completion> {
-    this.#code.throwUncaught();
+    this.#code.rethrowUncaughtError();
     const endMs = performance.now() + deadlineNs / MILLISECOND;
     if (this.#client === undefined) {
       const refused = await this.#openConnection(endMs);
@@ -57,11 +56,11 @@ export class GuardedClient implements Client {
     const leftMs = endMs - performance.now();
     if (client === undefined || leftMs <= 0)
       return { type: 'fail', error: 'timed out while connecting' };
-    const hasTurned = eventLoopTurn();
+    const hasTurned = watchEventLoopTurn();
     let response: unknown;
-    this.#written.record(invocation.value);
+    this.#written.recordWrittenValue(invocation.value);
     try {
-      response = await this.#code.within(leftMs + DEADLINE_GRACE_MS, () =>
+      response = await this.#code.runWithTimeout(leftMs + DEADLINE_GRACE_MS, () =>
         client.invoke(invocation, leftMs * MILLISECOND),
       );
     } catch (error) {
@@ -86,7 +85,7 @@ export class GuardedClient implements Client {
     this.#client = undefined;
     if (client === undefined) return;
     try {
-      await this.#code.within(CLOSE_TIMEOUT_MS, () => close(client));
+      await this.#code.runWithTimeout(CLOSE_TIMEOUT_MS, () => closeClient(client));
     } catch {
       // Errors from closing an abandoned connection do not matter.
     }
@@ -103,7 +102,7 @@ export class GuardedClient implements Client {
     let client: unknown;
     try {
       const limitMs = endMs - performance.now() + DEADLINE_GRACE_MS;
-      client = await this.#code.within(limitMs, () => opening);
+      client = await this.#code.runWithTimeout(limitMs, () => opening);
     } catch (error) {
       if (error instanceof UserCodeTimeoutError) closeLateConnection(this.#code, opening);
       return { type: 'fail', error: `connection failed: ${formatError(error)}` };
@@ -122,7 +121,7 @@ export class GuardedClient implements Client {
       return { type, error: formatError(error), ...served };
     }
     if (type !== 'ok') throw bad("must have the type 'ok', 'fail' or 'info'");
-    const value = this.#validateResultValue(invocation, response, bad);
+    const value = this.#validateResultValue(invocation, response['value'], bad);
     // The transaction's condition did not hold.
     if (invocation.f === 'txn' && response['applied'] === false) {
       return isMultiKeyTransaction(invocation)
@@ -130,7 +129,7 @@ export class GuardedClient implements Client {
         : { type, value, applied: false, ...served };
     }
     const problem = isMultiKeyTransaction(invocation)
-      ? findTxnProblem(this.#model, invocation.value, response['value'])
+      ? findTxnResultProblem(this.#model, invocation.value, response['value'])
       : undefined;
     if (problem !== undefined) throw bad(problem);
     const { applied } = response;
@@ -143,16 +142,15 @@ export class GuardedClient implements Client {
 
   #validateResultValue(
     { f, value: invoked }: Invocation,
-    response: Record<string, unknown>,
+    value: unknown,
     bad: (why: string) => UserError,
   ): Json {
     if (WRITE_FUNCTIONS.includes(f)) {
-      if (response['value'] === undefined || sameJson(response['value'], invoked)) return invoked;
+      if (value === undefined || isDeepStrictEqual(value, invoked)) return invoked;
       throw bad(`must have the value passed to ${f}, or no value`);
     }
-    if (response['value'] === undefined && invoked !== null) return invoked;
-    const value = asJsonValue(response['value']);
-    if (value === undefined) throw bad('must have a JSON value; use null for an absent key');
+    if (value === undefined && invoked !== null) return invoked;
+    if (!isJson(value)) throw bad('must have a JSON value; use null for an absent key');
     const unexpectedType = this.#written.findUnwrittenType(value);
     if (unexpectedType !== undefined) {
       throw bad(`has a ${unexpectedType} value, but no ${unexpectedType} was ever written`);
@@ -188,7 +186,7 @@ let turns = 0;
 let isTurnAwaited = false;
 
 /** Returns a function that reports whether the event loop has run since this call. */
-function eventLoopTurn(): () => boolean {
+function watchEventLoopTurn(): () => boolean {
   const before = turns;
   if (!isTurnAwaited) {
     isTurnAwaited = true;
@@ -205,7 +203,7 @@ function isClient(value: unknown): value is ClientDefinition {
 }
 
 /** Closes a client through `close` or `Symbol.asyncDispose`, if it has either. */
-async function close(client: ClientDefinition): Promise<void> {
+async function closeClient(client: ClientDefinition): Promise<void> {
   if (typeof client.close === 'function') await client.close();
   else await (client as Partial<AsyncDisposable>)[Symbol.asyncDispose]?.();
 }
@@ -215,7 +213,7 @@ function closeLateConnection(code: UserCode, opening: unknown): void {
   void code
     .run(async () => {
       const client: unknown = await opening;
-      if (isClient(client)) await close(client);
+      if (isClient(client)) await closeClient(client);
     })
     .catch(() => {});
 }
@@ -226,14 +224,13 @@ function closeLateConnection(code: UserCode, opening: unknown): void {
  *
  * @returns the problem, as the end of an error message, or undefined if the result is valid
  */
-function findTxnProblem(model: string, invoked: Json, returned: unknown): string | undefined {
+function findTxnResultProblem(model: string, invoked: Json, returned: unknown): string | undefined {
   if (!Array.isArray(invoked)) return undefined;
   if (!Array.isArray(returned) || returned.length !== invoked.length) {
     return 'must contain all micro-operations of the transaction, with the reads filled in';
   }
-  for (const [i, [operation, key, written]] of (
-    invoked as readonly (readonly Json[])[]
-  ).entries()) {
+  const microOps = invoked as readonly (readonly Json[])[];
+  for (const [i, [operation, key, written]] of microOps.entries()) {
     const microOp: readonly unknown[] = Array.isArray(returned[i]) ? returned[i] : [];
     const [actualType, actualKey, value] = microOp;
     if (actualType !== operation || actualKey !== key || (operation !== 'r' && value !== written)) {

@@ -1,6 +1,5 @@
 import type { AdminOutcome, Members } from '../../contracts/cluster.ts';
 import type {
-  ConnectOptions,
   ConsistencyPromise,
   LaunchRequest,
   LaunchSpec,
@@ -12,30 +11,27 @@ import type {
   TargetAdmin,
 } from '../../contracts/target.ts';
 import path from 'node:path';
-import type { Client } from '../../contracts/client.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
+import type { RawSettings } from '../define-settings.ts';
 import { NeverSentError } from '../http/http-client.ts';
-import { parseMembers } from '../responses.ts';
+import { isRecord, parseMembers } from '../responses.ts';
 import { roleNames } from '../roles.ts';
-import {
-  asConsistencyPromise,
-  findWeaknessProblem,
-  isRecord,
-  isStringRecord,
-} from './definition.ts';
+import { asConsistencyPromise, findWeaknessProblem, isStringRecord } from './definition.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { GuardedClient } from './guarded-client.ts';
 import { resolveLaunchPaths } from './launch-paths.ts';
 import { UserCodeTimeoutError, type UserCode } from './user-code.ts';
 import { WrittenTypeTracker } from './values.ts';
 
-type Settings = Readonly<Record<string, string>>;
+/** How far a probe or admin request may overrun its timeout before it is abandoned. */
+const TIMEOUT_GRACE_MS = 250;
 
-/** How far a probe may overrun its timeout before it is abandoned. */
-const PROBE_GRACE_MS = 250;
-
-export const DEFAULT_READ_MODE = 'default';
+/** A target file's definition, and the error boundary in which its functions must run. */
+interface TargetFile {
+  readonly definition: TargetDefinition;
+  readonly code: UserCode;
+}
 
 /** Wraps a target file's definition and enforces the contract that the harness relies on. */
 export function guardTarget(
@@ -43,6 +39,7 @@ export function guardTarget(
   setup: { readonly code: UserCode; readonly name: string },
 ): Target {
   const { code } = setup;
+  const file = { definition, code };
   const written = new WrittenTypeTracker();
   const hasLeader = definition.hasLeader ?? false;
   const searchDirs = { workingDir: process.cwd(), folder: path.dirname(path.resolve(code.file)) };
@@ -58,19 +55,16 @@ export function guardTarget(
   };
   return {
     name: definition.name ?? setup.name,
-    readModes: [...(definition.readModes ?? [DEFAULT_READ_MODE])],
+    readModes: [...(definition.readModes ?? ['default'])],
     functions: [...definition.functions],
     hasLeader,
     roles,
     answersAlone,
-    promises: (context) => readPromisedConsistency(definition, code, context),
-    resolveSettings: (settings) => resolveSettings(definition, code, settings),
+    promises: (context) => readPromisedConsistency(file, context),
+    resolveSettings: (settings) => resolveSettings(file, settings),
     ...(definition.launch !== undefined && {
       launch(request: LaunchRequest) {
-        const found = resolveLaunchPaths(
-          readLaunchSpec(definition, code, withRoles(request)),
-          searchDirs,
-        );
+        const found = resolveLaunchPaths(readLaunchSpec(file, withRoles(request)), searchDirs);
         for (const one of found.missing) missing.add(one);
         return found.spec;
       },
@@ -79,26 +73,26 @@ export function guardTarget(
       fatalPatterns: [...(definition.fatalPatterns ?? [])],
     }),
     ...(definition.electionTimeoutNsMax !== undefined && {
-      electionTimeoutNsMax: (settings: Settings) => readElectionTimeout(definition, code, settings),
+      electionTimeoutNsMax: (settings: RawSettings) => readElectionTimeout(file, settings),
     }),
     probe: (url, timeoutNs) =>
-      probeNodeStatus({ definition, code, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
-    connect: (url: string, options: ConnectOptions): Client =>
+      probeNodeStatus({ ...file, hasLeader, role: roleByUrl.get(url) }, url, timeoutNs),
+    connect: (url, options) =>
       new GuardedClient(code, () => definition.connect(url, options), written, options.model),
     ...(definition.admin === undefined ? {} : { admin: guardAdmin(definition.admin, code) }),
   };
 }
 
 /** Calls a synchronous function of the target file. @throws UserError (`usage`, GONG-E144) */
-function callTarget<T>(code: UserCode, member: string, act: () => T): T {
+function callUserFunction<T>(code: UserCode, member: string, act: () => T): T {
   try {
     return code.run(act);
   } catch (error) {
-    throw targetError(code, `${member} threw: ${formatError(error)}`, error);
+    throw targetFileError(code, `${member} threw: ${formatError(error)}`, error);
   }
 }
 
-function targetError(code: UserCode, what: string, cause?: unknown): UserError {
+function targetFileError(code: UserCode, what: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E144',
@@ -110,30 +104,25 @@ function targetError(code: UserCode, what: string, cause?: unknown): UserError {
 }
 
 function readPromisedConsistency(
-  definition: TargetDefinition,
-  code: UserCode,
+  { definition, code }: TargetFile,
   context: PromiseContext,
 ): ConsistencyPromise {
   const promise = asConsistencyPromise(
-    callTarget(code, 'promises', () => definition.promises(context)),
+    callUserFunction(code, 'promises', () => definition.promises(context)),
   );
   if (promise === undefined) {
-    throw targetError(
+    throw targetFileError(
       code,
       "promises returned neither { consistency: 'linearizable' } nor { consistency: 'weaker', note }",
     );
   }
   const problem = findWeaknessProblem(promise);
-  if (problem !== undefined) throw targetError(code, `in the result of promises, ${problem}`);
+  if (problem !== undefined) throw targetFileError(code, `in the result of promises, ${problem}`);
   return promise;
 }
 
 /** An exception from the file's `resolveSettings` means invalid settings, not a broken file. */
-function resolveSettings(
-  definition: TargetDefinition,
-  code: UserCode,
-  settings: Settings,
-): Settings {
+function resolveSettings({ definition, code }: TargetFile, settings: RawSettings): RawSettings {
   const [first] = Object.keys(settings);
   if (definition.resolveSettings === undefined) {
     if (first === undefined) return settings;
@@ -159,59 +148,46 @@ function resolveSettings(
     });
   }
   if (isStringRecord(resolved)) return resolved;
-  throw targetError(code, 'resolveSettings must return an object of strings');
+  throw targetFileError(code, 'resolveSettings must return an object of strings');
 }
 
-function readLaunchSpec(
-  definition: TargetDefinition,
-  code: UserCode,
-  request: LaunchRequest,
-): LaunchSpec {
-  const spec: unknown = callTarget(code, 'launch', () => definition.launch?.(request));
-  if (!isRecord(spec)) throw targetError(code, 'launch must return an object with a command');
+function readLaunchSpec({ definition, code }: TargetFile, request: LaunchRequest): LaunchSpec {
+  const spec: unknown = callUserFunction(code, 'launch', () => definition.launch?.(request));
+  if (!isRecord(spec)) throw targetFileError(code, 'launch must return an object with a command');
   const { command, args = [], env = {}, cwd } = spec;
   if (typeof command !== 'string' || command === '') {
-    throw targetError(code, 'launch returned no command');
+    throw targetFileError(code, 'launch returned no command');
   }
   if (!Array.isArray(args) || !args.every((one) => typeof one === 'string')) {
-    throw targetError(code, 'launch must return args as an array of strings');
+    throw targetFileError(code, 'launch must return args as an array of strings');
   }
   if (!isStringRecord(env))
-    throw targetError(code, 'launch must return env as an object of strings');
+    throw targetFileError(code, 'launch must return env as an object of strings');
   if (cwd !== undefined && typeof cwd !== 'string') {
-    throw targetError(code, 'launch must return cwd as a string');
+    throw targetFileError(code, 'launch must return cwd as a string');
   }
   return { command, args, env, ...(cwd === undefined ? {} : { cwd }) };
 }
 
-function readElectionTimeout(
-  definition: TargetDefinition,
-  code: UserCode,
-  settings: Settings,
-): number {
-  const ns: unknown = callTarget(code, 'electionTimeoutNsMax', () =>
+function readElectionTimeout({ definition, code }: TargetFile, settings: RawSettings): number {
+  const ns: unknown = callUserFunction(code, 'electionTimeoutNsMax', () =>
     definition.electionTimeoutNsMax?.(settings),
   );
   if (typeof ns === 'number' && Number.isFinite(ns) && ns > 0) return ns;
-  throw targetError(code, 'electionTimeoutNsMax must return a positive number of nanoseconds');
+  throw targetFileError(code, 'electionTimeoutNsMax must return a positive number of nanoseconds');
 }
 
 /** @throws UserError (`usage`, GONG-E146) only after an uncaught error in the target file */
 async function probeNodeStatus(
-  setup: {
-    readonly definition: TargetDefinition;
-    readonly code: UserCode;
-    readonly hasLeader: boolean;
-    readonly role: string | undefined;
-  },
+  setup: TargetFile & { readonly hasLeader: boolean; readonly role: string | undefined },
   url: string,
   timeoutNs: number,
 ): Promise<NodeStatus | ProbeFailure | undefined> {
   const { definition, code, hasLeader, role } = setup;
-  code.throwUncaught();
+  code.rethrowUncaughtError();
   let status: unknown;
   try {
-    status = await code.within(timeoutNs / MILLISECOND + PROBE_GRACE_MS, () =>
+    status = await code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, () =>
       definition.probe(url, timeoutNs, role),
     );
   } catch (error) {
@@ -220,7 +196,7 @@ async function probeNodeStatus(
   }
   if (status === undefined) return undefined;
   if (!isRecord(status)) return { failure: 'the probe returned neither an object nor undefined' };
-  const read = parseStatus(status);
+  const read = parseNodeStatus(status);
   const isOutsideElections =
     role !== undefined && read.role === undefined && read.term === undefined;
   if (hasLeader && !isOutsideElections && (read.role === undefined || read.term === undefined)) {
@@ -236,7 +212,7 @@ async function probeNodeStatus(
 const RAFT_ROLES = ['leader', 'follower', 'candidate', 'pre-candidate'] as const;
 
 /** Treats fields of the wrong type as absent. */
-function parseStatus(status: Record<string, unknown>): NodeStatus {
+function parseNodeStatus(status: Record<string, unknown>): NodeStatus {
   const text = (name: string): string | undefined => {
     const value = status[name];
     return typeof value === 'string' ? value : undefined;
@@ -257,13 +233,10 @@ function parseStatus(status: Record<string, unknown>): NodeStatus {
   };
 }
 
-/** How far an admin request may overrun its timeout before it is abandoned. */
-const GRACE_MS = 250;
-
 /** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */
 export function guardAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
   const within = <T>(timeoutNs: number, act: () => T | Promise<T>): Promise<T> =>
-    code.within(timeoutNs / MILLISECOND + GRACE_MS, act);
+    code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, act);
   const guarded: Required<TargetAdmin> = {
     members: (url, timeoutNs) =>
       within(timeoutNs, () => admin.members?.(url, timeoutNs)).then(
@@ -271,20 +244,18 @@ export function guardAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
         () => undefined,
       ),
     changeMembers: (url, voters, timeoutNs) =>
-      toAdminOutcome(() =>
-        within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs)),
-      ),
+      toAdminOutcome(within(timeoutNs, () => admin.changeMembers?.(url, [...voters], timeoutNs))),
     transferLeadership: (url, to, timeoutNs) =>
-      toAdminOutcome(() => within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
+      toAdminOutcome(within(timeoutNs, () => admin.transferLeadership?.(url, to, timeoutNs))),
   };
   const entries = Object.entries(guarded);
   return Object.fromEntries(entries.filter(([name]) => Reflect.get(admin, name) !== undefined));
 }
 
-async function toAdminOutcome(request: () => Promise<unknown>): Promise<AdminOutcome> {
+async function toAdminOutcome(request: Promise<unknown>): Promise<AdminOutcome> {
   let returned: unknown;
   try {
-    returned = await request();
+    returned = await request;
   } catch (error) {
     const isUnsent = error instanceof Error && error.name === NeverSentError.name;
     return { type: isUnsent ? 'refused' : 'unknown', error: formatError(error) };
@@ -294,10 +265,8 @@ async function toAdminOutcome(request: () => Promise<unknown>): Promise<AdminOut
   if ((type === 'refused' || type === 'unknown') && typeof error === 'string') {
     return { type, error };
   }
-  return {
-    type: 'unknown',
-    error: `the target's admin function returned ${firstLine(formatValue(returned))}`,
-  };
+  const text = firstLine(formatValue(returned));
+  return { type: 'unknown', error: `the target's admin function returned ${text}` };
 }
 
 /** Returns undefined for an invalid result. `outgoing` and `learners` are optional. */

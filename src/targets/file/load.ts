@@ -4,17 +4,17 @@ import type { Target } from '../../contracts/target.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { isModulePath } from '../../lib/module-path.ts';
 import { type LoadedModule, loadModule } from '../../lib/modules/load-module.ts';
-import { validateTargetDefinition, isRecord } from './definition.ts';
+import { isRecord } from '../responses.ts';
+import { validateTargetDefinition } from './definition.ts';
 import { formatError } from './error-text.ts';
 import { guardTarget } from './guarded-target.ts';
 import { UserCodeTimeoutError, UserCode } from './user-code.ts';
 
 const IMPORT_TIMEOUT_MS = 10_000;
-const TARGET_API_MODULE_URL = new URL('../kit.ts', import.meta.url).href;
 
 /** Resolves `gong/target` to this installation of Gong, wherever the target file is. */
 const MODULE_ALIASES: ReadonlyMap<string, string> = new Map([
-  ['gong/target', TARGET_API_MODULE_URL],
+  ['gong/target', new URL('../kit.ts', import.meta.url).href],
 ]);
 
 /** Returns whether a `--target` value is a file path instead of a built-in target's name. */
@@ -47,15 +47,17 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
   const code = new UserCode(specifier);
   let loaded: LoadedModule;
   try {
-    loaded = await code.within(IMPORT_TIMEOUT_MS, async () => loadModule(file, MODULE_ALIASES));
+    loaded = await code.runWithTimeout(IMPORT_TIMEOUT_MS, async () =>
+      loadModule(file, MODULE_ALIASES),
+    );
   } catch (error) {
     const why =
       error instanceof UserCodeTimeoutError
         ? `loading did not finish within ${IMPORT_TIMEOUT_MS / 1000} s; the module is waiting for something`
-        : formatWithLine(error, file);
+        : formatErrorWithLine(error, file);
     throw loadError(specifier, why, 'correct the file or its imports', error);
   }
-  code.throwUncaught();
+  code.rethrowUncaughtError();
   const exported = 'target' in loaded ? loaded['target'] : defaultExport(loaded);
   if (exported === undefined) throw noTargetError(specifier, Object.keys(loaded));
   const definition = validateTargetDefinition(specifier, exported);
@@ -64,18 +66,12 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
 }
 
 function loadError(specifier: string, why: string, fix: string, cause?: unknown): UserError {
-  return new UserError({
-    kind: 'usage',
-    code: 'GONG-E141',
-    what: `cannot load the target ${specifier}`,
-    why,
-    fix,
-    cause,
-  });
+  const what = `cannot load the target ${specifier}`;
+  return new UserError({ kind: 'usage', code: 'GONG-E141', what, why, fix, cause });
 }
 
 /** Formats an error with its line number in the file, if the stack trace has one. */
-function formatWithLine(error: unknown, file: string): string {
+function formatErrorWithLine(error: unknown, file: string): string {
   const text = formatError(error);
   const stack = error instanceof Error ? (error.stack ?? '') : '';
   const line = new RegExp(`${RegExp.escape(file)}:(\\d+)`).exec(stack)?.[1];

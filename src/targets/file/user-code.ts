@@ -15,25 +15,20 @@ const currentUserCode = new AsyncLocalStorage<UserCode>();
  * or exit the process, and none of this may look like a bug in Gong or in the store.
  */
 export class UserCode {
-  readonly #file: string;
+  /** The path as the user passed it. */
+  readonly file: string;
   /** The first uncaught error, which is rethrown by the next probe or operation. */
   #uncaughtError: UserError | undefined;
 
-  /** @param file - the path as the user passed it */
   constructor(file: string) {
-    this.#file = file;
-  }
-
-  get file(): string {
-    return this.#file;
+    this.file = file;
   }
 
   get uncaughtError(): UserError | undefined {
     return this.#uncaughtError;
   }
 
-  /** Throws the recorded uncaught error, if there is one. */
-  throwUncaught(): void {
+  rethrowUncaughtError(): void {
     if (this.#uncaughtError !== undefined) throw this.#uncaughtError;
   }
 
@@ -46,7 +41,7 @@ export class UserCode {
    *
    * @throws UserCodeTimeoutError after `limitMs`, or the error that `act` throws
    */
-  async within<T>(limitMs: number, act: () => T | Promise<T>): Promise<T> {
+  async runWithTimeout<T>(limitMs: number, act: () => T | Promise<T>): Promise<T> {
     const limit = Promise.withResolvers<never>();
     // The timer also keeps the process alive while `act` waits forever.
     const timer = setTimeout(() => {
@@ -60,12 +55,11 @@ export class UserCode {
     }
   }
 
-  /** Records an uncaught error. */
   recordUncaught(error: unknown): void {
     this.#uncaughtError ??= new UserError({
       kind: 'usage',
       code: 'GONG-E146',
-      what: `uncaught error in ${this.#file}: ${formatError(error)}`,
+      what: `uncaught error in ${this.file}: ${formatError(error)}`,
       why: "the file's code started an operation that failed, and did not await it or handle its errors",
       fix: "await every promise, and add .on('error', …) to every socket and emitter",
       cause: error,

@@ -1,17 +1,10 @@
-import { isDeepStrictEqual } from 'node:util';
-import type { Invocation } from '../../contracts/client.ts';
-
-type Json = Invocation['value'];
+import type { Json } from '../../../checker/index.ts';
 
 /** This exceeds the nesting depth of any workload value, and stops at cycles. */
 const JSON_NESTING_DEPTH_MAX = 100;
 
-/** Returns the value if it survives a JSON round trip unchanged, and otherwise undefined. */
-export function asJsonValue(value: unknown, depth = 0): Json | undefined {
-  return isJson(value, depth) ? value : undefined;
-}
-
-function isJson(value: unknown, depth: number): value is Json {
+/** Returns whether the value survives a JSON round trip unchanged. */
+export function isJson(value: unknown, depth: number = 0): value is Json {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return true;
   if (typeof value === 'number') return Number.isFinite(value);
   if (typeof value !== 'object' || depth >= JSON_NESTING_DEPTH_MAX) return false;
@@ -21,11 +14,7 @@ function isJson(value: unknown, depth: number): value is Json {
   return Object.values(value).every((one) => isJson(one, depth + 1));
 }
 
-export function sameJson(a: unknown, b: Json): boolean {
-  return isDeepStrictEqual(a, b);
-}
-
-type TypeName = 'number' | 'string' | 'boolean';
+type PrimitiveType = 'number' | 'string' | 'boolean';
 
 /**
  * Tracks which primitive types were written. A target that reads a number back as a string would
@@ -33,23 +22,23 @@ type TypeName = 'number' | 'string' | 'boolean';
  * single elements and read them as a list.
  */
 export class WrittenTypeTracker {
-  readonly #seen = new Set<TypeName>();
+  readonly #seen = new Set<PrimitiveType>();
 
   /** Records the type of an invoked value, or of its elements, such as the pair of a `cas`. */
-  record(value: Json): void {
-    if (Array.isArray(value)) for (const one of value) this.record(one);
+  recordWrittenValue(value: Json): void {
+    if (Array.isArray(value)) for (const one of value) this.recordWrittenValue(one);
     const type = primitiveTypeOf(value);
     if (type !== undefined) this.#seen.add(type);
   }
 
   /** Returns the value's type if values were written, but none of this type. */
-  findUnwrittenType(value: Json): TypeName | undefined {
+  findUnwrittenType(value: Json): PrimitiveType | undefined {
     const type = primitiveTypeOf(value);
     return this.#seen.size === 0 || type === undefined || this.#seen.has(type) ? undefined : type;
   }
 }
 
-function primitiveTypeOf(value: Json): TypeName | undefined {
+function primitiveTypeOf(value: Json): PrimitiveType | undefined {
   if (typeof value === 'string') return 'string';
   if (typeof value === 'number') return 'number';
   return typeof value === 'boolean' ? 'boolean' : undefined;

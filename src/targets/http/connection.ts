@@ -80,7 +80,7 @@ export class Connection implements AsyncDisposable {
     const { promise, resolve } = Promise.withResolvers<HttpExchangeResult>();
     let text: string;
     try {
-      text = this.#serialize(request);
+      text = this.#serializeRequest(request);
     } catch (error) {
       resolve({ type: 'never-sent', error: String(error) });
       return promise;
@@ -98,7 +98,7 @@ export class Connection implements AsyncDisposable {
       chunks: [],
     };
     if (this.#socket === undefined) this.#socket = this.#openSocket();
-    else this.#send(this.#socket);
+    else this.#writePendingRequest(this.#socket);
     return promise;
   }
 
@@ -110,7 +110,7 @@ export class Connection implements AsyncDisposable {
     await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
   }
 
-  #serialize({ method, path, headers, body }: HttpRequest): string {
+  #serializeRequest({ method, path, headers, body }: HttpRequest): string {
     if (!path.startsWith('/') || INVALID_PATH_CHARS.test(path)) {
       throw new TypeError(`${JSON.stringify(path)} is not a valid HTTP path`);
     }
@@ -130,11 +130,11 @@ export class Connection implements AsyncDisposable {
     const secureContext = this.#secureContext;
     const identity = secureContext === undefined ? {} : { secureContext };
     const socket = isSecure ? tls.connect({ ...at, ...name, ...identity }) : net.connect(at);
-    const parser = this.#parserFor(socket);
+    const parser = this.#createResponseParser(socket);
     this.#parser = parser;
     const isCurrent = (): boolean => this.#socket === socket;
     socket.once(isSecure ? 'secureConnect' : 'connect', () => {
-      if (isCurrent()) this.#send(socket);
+      if (isCurrent()) this.#writePendingRequest(socket);
     });
     socket.on('data', (chunk: Buffer) => {
       if (!isCurrent()) return;
@@ -159,7 +159,7 @@ export class Connection implements AsyncDisposable {
     return socket;
   }
 
-  #parserFor(socket: net.Socket): Parser {
+  #createResponseParser(socket: net.Socket): Parser {
     const parser = new HTTPParser(HTTPParser.RESPONSE);
     let keepsAlive = false;
     parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive }) => {
@@ -179,17 +179,14 @@ export class Connection implements AsyncDisposable {
       if (!keepsAlive) this.#closeSocket();
       const [only = Buffer.alloc(0)] = pending.chunks;
       const body = pending.chunks.length > 1 ? Buffer.concat(pending.chunks) : only;
-      this.#settlePendingRequest({
-        type: 'answer',
-        status: pending.status,
-        body: body.toString('utf8'),
-      });
+      const { status } = pending;
+      this.#settlePendingRequest({ type: 'answer', status, body: body.toString('utf8') });
     };
     return parser;
   }
 
   /** Writes the pending request, if there is one. */
-  #send(socket: net.Socket): void {
+  #writePendingRequest(socket: net.Socket): void {
     if (this.#pending === undefined) return;
     // Reset the parser, which may hold the start of a second response to the last request.
     this.#parser?.initialize(HTTPParser.RESPONSE);
@@ -244,10 +241,6 @@ function formatHeaders(headers: Readonly<Record<string, string>>): string {
 /** When all addresses of a host fail, Node emits an AggregateError with an empty message. */
 function describeSocketError(error: Error): string {
   const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [];
-  return (
-    [error, ...errors]
-      .map(errorMessage)
-      .filter((text) => text !== '')
-      .join(', ') || error.name
-  );
+  const messages = [error, ...errors].map(errorMessage).filter((text) => text !== '');
+  return messages.join(', ') || error.name;
 }

@@ -20,11 +20,8 @@ export async function buildProgramAtCommit(
   { signal, onProgress }: FetchOptions = {},
 ): Promise<string> {
   const { root, source, hash } = await locateInGitClone(entry, commit);
-  const built = path.join(
-    programsCacheDirectory(),
-    `commit-${hash}`,
-    `${source.replaceAll('/', '-')}.mjs`,
-  );
+  const fileName = `${source.replaceAll('/', '-')}.mjs`;
+  const built = path.join(programsCacheDirectory(), `commit-${hash}`, fileName);
   if (existsSync(built)) return built;
   onProgress?.(`building ${source} of commit ${commit}`);
   await mkdir(path.dirname(built), { recursive: true });

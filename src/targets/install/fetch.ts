@@ -92,10 +92,8 @@ async function downloadPackages(
     const options = `[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg${more}]`;
     await writeFile(list, `deb ${options} ${uri} ${program.suite} main\n`);
     await runCommand('apt-get', ['update', '--error-on=any', ...flags], signal);
-    const names = new Set([
-      ...program.packages,
-      ...(await dependencyNames(program, flags, signal)),
-    ]);
+    const dependencies = await listDependencies(program, flags, signal);
+    const names = new Set([...program.packages, ...dependencies]);
     // `apt-get download` writes to its working directory.
     const get = ['apt-get', 'download', ...flags, ...names];
     await runCommand('env', [`--chdir=${packages}`, ...get], signal);
@@ -113,7 +111,7 @@ async function downloadPackages(
 }
 
 /** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
-async function dependencyNames(
+async function listDependencies(
   { packages, dependencies }: Program,
   flags: readonly string[],
   signal: AbortSignal | undefined,
@@ -153,7 +151,17 @@ function fetchError({ target, packages, suite }: Program, cause: unknown): UserE
 export async function relocatePackages(root: string, file: string): Promise<void> {
   await makeLinksRelative(root);
   const [loader] = globSync('{usr/,}lib/*/ld-linux*.so.*', { cwd: root });
-  if (loader !== undefined) await writeLauncher({ root, file, loader });
+  if (loader === undefined) return;
+  // A C library works only with its own loader, so a script starts the program through it.
+  const libraries = listLibraryDirectories(root).map((dir) => `$root/${path.relative(root, dir)}`);
+  const lines = [
+    '#!/bin/sh',
+    'root=${0%/*}/..',
+    `exec "$root/${loader}" --library-path "${libraries.join(':')}" "$root/${file}" "$@"`,
+  ];
+  await mkdir(path.join(root, LAUNCHERS_DIRECTORY));
+  const launcher = path.join(root, LAUNCHERS_DIRECTORY, path.basename(file));
+  await writeFile(launcher, `${lines.join('\n')}\n`, { mode: 0o755 });
 }
 
 /** Packages assume that they are installed at `/`, so absolute links would point to host files. */
@@ -168,24 +176,4 @@ async function makeLinksRelative(root: string, folder: string = root): Promise<v
     await rm(link);
     await symlink(path.relative(entry.parentPath, path.join(root, target)), link);
   }
-}
-
-/** A C library works only with its own loader, so a script starts the program through it. */
-async function writeLauncher(options: {
-  readonly root: string;
-  readonly file: string;
-  readonly loader: string;
-}): Promise<void> {
-  const { root, file, loader } = options;
-  const libraries = listLibraryDirectories(root).map(
-    (folder) => `$root/${path.relative(root, folder)}`,
-  );
-  const lines = [
-    '#!/bin/sh',
-    'root=${0%/*}/..',
-    `exec "$root/${loader}" --library-path "${libraries.join(':')}" "$root/${file}" "$@"`,
-  ];
-  await mkdir(path.join(root, LAUNCHERS_DIRECTORY));
-  const launcher = path.join(root, LAUNCHERS_DIRECTORY, path.basename(file));
-  await writeFile(launcher, `${lines.join('\n')}\n`, { mode: 0o755 });
 }

@@ -33,13 +33,13 @@ export function unpackDirectory({ target, suite }: Program): string {
 
 /** Searches PATH and then the cache. Returns undefined if the program or its runtime is missing. */
 export function findProgram(program: Program): FoundProgram | undefined {
-  const found = findInstalled(program) ?? findCachedProgram(program);
+  const found = findProgramInPath(program) ?? findCachedProgram(program);
   if (found === undefined || program.runtime === undefined) return found;
   const runtime = findProgram(program.runtime);
   return runtime === undefined ? undefined : { ...found, runtime };
 }
 
-function findInstalled({ command, isOnlyFetched }: Program): FoundProgram | undefined {
+function findProgramInPath({ command, isOnlyFetched }: Program): FoundProgram | undefined {
   if (isOnlyFetched === true) return undefined;
   const folders = (process.env['PATH'] ?? '').split(path.delimiter).filter((one) => one !== '');
   const file = folders.map((folder) => path.join(folder, command)).find(isExecutable);

@@ -25,11 +25,8 @@ const GALERA_TIMEOUT_OPTIONS = [
 
 /** @param base - the `usr` directory of the unpacked packages */
 export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
-  const {
-    listens: { host, port },
-    others,
-    relay,
-  } = assignAddresses(request);
+  const { listens, others, relay } = assignAddresses(request);
+  const { host, port } = listens;
   const provider = [
     `gmcast.listen_addr=tcp://${host}:${port}`,
     `ist.recv_addr=${host}:${port - 1}`,

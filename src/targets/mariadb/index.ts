@@ -20,7 +20,7 @@ import {
 } from './session.ts';
 import { MYSQL_WIRE } from './wire.ts';
 
-/** See `SYNCED_BINLOG` in `launch.ts`. */
+/** See `SYNC_BINLOG_FLAGS` in `launch.ts`. */
 const UNSYNCED_COMMIT_WEAKNESS: Weakness = {
   // If the undone write overlapped the previous one, the history cannot show which read was wrong.
   allows: ['dirty-read', 'stale-or-lost'],

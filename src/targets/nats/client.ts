@@ -45,7 +45,7 @@ export function connectTo(url: string, { readMode, model }: ConnectOptions): Cli
 // A register is a key of the bucket. Its revision is the sequence number of its last message.
 
 async function readFromLeader(send: SendRequest, key: string): Promise<AttemptOutcome> {
-  return okResult(valueOf((await getLastMessage(send, key))?.text));
+  return okResult(decodeRegister((await getLastMessage(send, key))?.text));
 }
 
 /** Reads from any replica. The response does not identify the replica. */
@@ -54,7 +54,7 @@ async function readFromAnyReplica(send: SendRequest, key: string): Promise<Attem
   const response = await send({ subject, isChange: false });
   const { headers } = response;
   if (headers?.code === 404) return okResult(null);
-  if (headers?.has('Nats-Sequence') === true) return okResult(valueOf(response.string()));
+  if (headers?.has('Nats-Sequence') === true) return okResult(decodeRegister(response.string()));
   throw new StepError('fail', `direct get returned no message: ${headers?.status ?? 'no status'}`);
 }
 
@@ -86,7 +86,7 @@ async function compareAndSet(
   { from, to }: { readonly from: string | null; readonly to: string | null },
 ): Promise<AttemptOutcome> {
   const found = await getLastMessage(send, key);
-  const [value, revision] = [valueOf(found?.text), found?.sequence ?? 0];
+  const [value, revision] = [decodeRegister(found?.text), found?.sequence ?? 0];
   if (value === from) return write(send, key, to, revision);
   try {
     await write(send, key, value, revision);
@@ -104,7 +104,7 @@ function getLastMessage(send: SendRequest, key: string): Promise<StoredMessage |
 }
 
 /** A deletion marker has an empty body, whereas JSON values are never empty. */
-function valueOf(text: string = ''): string | null {
+function decodeRegister(text: string = ''): string | null {
   return text === '' ? null : text;
 }
 

@@ -37,7 +37,7 @@ export class Connection implements AsyncDisposable {
   }
 
   /** The server's INFO message, or undefined while no connection is open. */
-  get server(): ServerInfo | undefined {
+  get serverInfo(): ServerInfo | undefined {
     return this.#open?.info;
   }
 

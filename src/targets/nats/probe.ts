@@ -37,7 +37,7 @@ export class StreamProbe {
       }
       const reply = await requestApi(send, streamInfoRequest(this.watched));
       requireLeader(this.watched, reply);
-      const { server } = connection;
+      const server = connection.serverInfo;
       return server === undefined
         ? { failure: 'the connection was lost' }
         : this.#toNodeStatus(server, reply);
@@ -74,7 +74,7 @@ export class StreamProbe {
       return { failure: `the stream's leader ${leader} has lost contact with this replica` };
     }
     const role = leader === server ? 'leader' : 'follower';
-    return { id: server, role, leader, version, term: this.#terms.observe({ server, leader }) };
+    return { id: server, role, leader, version, term: this.#terms.inferTerm({ server, leader }) };
   }
 }
 
@@ -101,7 +101,7 @@ export class InferredRaftTerms {
    * Returns the term of the leader that a server reports. A deposed leader retains its term while
    * it is partitioned, and gets a new one when a server that knew a later leader reports it again.
    */
-  observe({ server, leader }: { readonly server: string; readonly leader: string }): number {
+  inferTerm({ server, leader }: { readonly server: string; readonly leader: string }): number {
     const known = this.#byLeader.get(leader);
     const isNew = known === undefined || known < (this.#byServer.get(server) ?? 0);
     const term = isNew ? ++this.#highest : known;

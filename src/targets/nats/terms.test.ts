@@ -5,7 +5,7 @@ import { InferredRaftTerms } from './probe.ts';
 function termsOf(...reports: readonly string[]): number[] {
   const terms = new InferredRaftTerms();
   return reports.map((report) =>
-    terms.observe({ server: report.charAt(0), leader: report.charAt(1) }),
+    terms.inferTerm({ server: report.charAt(0), leader: report.charAt(1) }),
   );
 }
 

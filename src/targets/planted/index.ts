@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import type { Target } from '../../contracts/target.ts';
-import { UserError } from '../../lib/user-error.ts';
+import { usageError } from '../../lib/failure-message.ts';
+import type { UserError } from '../../lib/user-error.ts';
 import { Connection } from '../http/connection.ts';
 import { connectTo } from '../raft/client.ts';
 import type { PlantedStore } from './stores.ts';
@@ -39,8 +40,7 @@ export function makePlantedTarget({ name, promises }: PlantedStore): Target {
 }
 
 export function plantedStoreConflictError(name: string, what: string): UserError {
-  return new UserError({
-    kind: 'usage',
+  return usageError({
     code: 'GONG-E504',
     what: `--defect ${name} cannot be combined with ${what}`,
     why: 'a store with a planted bug is a single in-memory process without settings',

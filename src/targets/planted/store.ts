@@ -96,23 +96,19 @@ export class TransactionalStore {
     const { revision } = versions;
     switch (replica) {
       case 'none':
-        return (key) => versions.at(key, this.#rules.reads === 'snapshot' ? revision : Infinity);
+        return (key) =>
+          versions.readAt(key, this.#rules.reads === 'snapshot' ? revision : Infinity);
       case 'lagging':
-        return (key) => versions.at(key, revision - REPLICA_LAG_REVISIONS);
+        return (key) => versions.readAt(key, revision - REPLICA_LAG_REVISIONS);
       case 'lagging-in-session':
         session.revision = Math.max(session.revision, revision - REPLICA_LAG_REVISIONS);
-        return (key) => versions.at(key, session.revision);
+        return (key) => versions.readAt(key, session.revision);
       case 'first-writes':
-        return (key) => this.#cache.at(key, revision);
+        return (key) => this.#cache.readAt(key, revision);
       case 'two-sites': {
         const site = this.#random.integer(0, 1);
-        return (key) =>
-          versions.at(
-            key,
-            key.charCodeAt(key.length - 1) % 2 === site
-              ? revision
-              : revision - REPLICA_LAG_REVISIONS,
-          );
+        const isLocal = (key: string): boolean => key.charCodeAt(key.length - 1) % 2 === site;
+        return (key) => versions.readAt(key, revision - (isLocal(key) ? 0 : REPLICA_LAG_REVISIONS));
       }
       default:
         return assertNever(replica);
@@ -136,7 +132,7 @@ export class TransactionalStore {
     if (this.#rules.repeatsAppends && this.#shouldTriggerBug()) applyOperation(register, operation);
     if (!attempt.written.has(key)) attempt.firstWritten.set(key, value);
     attempt.written.set(key, value);
-    if (this.#rules.writes === 'in-place') this.#versions.install([[key, value]]);
+    if (this.#rules.writes === 'in-place') this.#versions.writeRevision([[key, value]]);
   }
 
   #commit({ seen, written, firstWritten }: TxnState): boolean {
@@ -144,14 +140,14 @@ export class TransactionalStore {
     const overwritten = [...seen].filter(([key]) => written.has(key));
     if (aborts !== 'never' && this.#shouldTriggerBug()) {
       if (aborts === 'with-rollback') {
-        this.#versions.install(overwritten.map(([key, { value }]) => [key, value]));
+        this.#versions.writeRevision(overwritten.map(([key, { value }]) => [key, value]));
       }
       return false;
     }
     const validated = { used: [...seen], written: overwritten, none: [] }[validates];
-    if (validated.some(([key, version]) => this.#versions.at(key) !== version)) return false;
-    if (writes === 'at-commit') this.#versions.install(written);
-    if (this.#rules.replica === 'first-writes') this.#cache.install(firstWritten);
+    if (validated.some(([key, version]) => this.#versions.readAt(key) !== version)) return false;
+    if (writes === 'at-commit') this.#versions.writeRevision(written);
+    if (this.#rules.replica === 'first-writes') this.#cache.writeRevision(firstWritten);
     return true;
   }
 
@@ -171,18 +167,18 @@ const ABSENT_KEY_VERSION: VersionedValue = { value: null, revision: 0 };
 /** A multi-version store of every value that each key has had. */
 class VersionStore {
   readonly #byKey = new Map<string, VersionedValue[]>();
-  /** The newest revision, which each `install` increments. */
+  /** The newest revision, which each `writeRevision` increments. */
   revision = 0;
 
   /** Returns a key's version at a revision, by default the newest. */
-  at(key: string, revision: number = Infinity): VersionedValue {
+  readAt(key: string, revision: number = Infinity): VersionedValue {
     return (
       this.#byKey.get(key)?.findLast((item) => item.revision <= revision) ?? ABSENT_KEY_VERSION
     );
   }
 
   /** Makes these values visible atomically, as a new revision. */
-  install(values: Iterable<readonly [string, Value]>): void {
+  writeRevision(values: Iterable<readonly [string, Value]>): void {
     this.revision++;
     for (const [key, value] of values) {
       const versions = this.#byKey.get(key) ?? [];

@@ -69,12 +69,8 @@ export function localLaunchSpec(request: LaunchRequest, config: SqlSettings): La
 
 /** Returns the command of a node in the `postgres` image. */
 export function containerLaunchSpec(request: LaunchRequest, config: SqlSettings): LaunchSpec {
-  const programs = { folder: '', env: {} };
-  const launch: PostgresLaunch = {
-    ...buildNodeConfig(request, config),
-    programs,
-    user: 'postgres',
-  };
+  const node = buildNodeConfig(request, config);
+  const launch: PostgresLaunch = { ...node, programs: { folder: '', env: {} }, user: 'postgres' };
   return { command: 'node', args: ['/gong/postgres-keeper.mjs', JSON.stringify(launch)], env: {} };
 }
 

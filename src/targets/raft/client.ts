@@ -50,11 +50,8 @@ export function connectTo(url: string, { readMode, model, inSessions }: ConnectO
 function requireStoreCall(model: string, invocation: Invocation): Call {
   const call = toStoreCall(model, invocation);
   if (call !== undefined) return call;
-  throw unsupportedOperationError(invocation, model, {
-    target: 'raft',
-    code: 'GONG-E054',
-    models: SUPPORTED_MODELS,
-  });
+  const fields = { target: 'raft', code: 'GONG-E054', models: SUPPORTED_MODELS };
+  throw unsupportedOperationError(invocation, model, fields);
 }
 
 function toAttemptOutcome(call: Call, result: HttpExchangeResult): AttemptOutcome {
@@ -62,27 +59,25 @@ function toAttemptOutcome(call: Call, result: HttpExchangeResult): AttemptOutcom
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
   const response = parseJsonObject(result.body);
   if (response === undefined) {
-    return {
-      type: 'unknown',
-      error: `status ${result.status} with a body that is not a JSON object`,
-    };
+    const error = `status ${result.status} with a body that is not a JSON object`;
+    return { type: 'unknown', error };
   }
   if (result.status !== 200) {
     const error = `${result.status} ${JSON.stringify(response['error'] ?? null)}`;
     if (response['definite'] !== true) return { type: 'unknown', error };
-    const reason = REJECTION_REASONS.get(result.status);
+    const reason = REJECTION_BY_HTTP_STATUS.get(result.status);
     return { type: 'refused', error, ...(reason === undefined ? {} : { reason }) };
   }
-  return parseSuccess(call, response);
+  return parseOkResponse(call, response);
 }
 
 /** The HTTP statuses with which the state machine itself rejects a command. */
-const REJECTION_REASONS: ReadonlyMap<number, 'conflict' | 'session'> = new Map([
+const REJECTION_BY_HTTP_STATUS: ReadonlyMap<number, 'conflict' | 'session'> = new Map([
   [409, 'conflict'],
   [410, 'session'],
 ]);
 
-function parseSuccess(call: Call, response: Readonly<Record<string, unknown>>): AttemptOutcome {
+function parseOkResponse(call: Call, response: Readonly<Record<string, unknown>>): AttemptOutcome {
   const { applied, value } = response;
   if (call.type === 'command' && typeof applied !== 'boolean') {
     return { type: 'unknown', error: 'the response has no "applied" field' };

@@ -5,7 +5,7 @@ import { parseSnapshotName } from '../../raft/driver/snapshot-format.ts';
 import { batchAt, parseSegmentName } from '../../raft/driver/wal-segments.ts';
 
 /** This many bytes contain a segment's first two batches, unless they are very large. */
-const SEGMENT_PREFIX_BYTES = 64 * 1024;
+const SEGMENT_READ_BYTES_MAX = 64 * 1024;
 
 interface WalSegmentFile {
   readonly path: string;
@@ -26,14 +26,14 @@ export async function chooseFileCorruption(
   const all = await files.list();
   switch (kind) {
     case 'bit-flip':
-      return chooseBatchByte(listSegments(all), files);
+      return chooseWalByteToFlip(listSegments(all), files);
     case 'missing-file': {
       // Spare the newest segment, because a node without any log looks like a new node.
       const [, before] = listSegments(all);
       return before === undefined ? undefined : { path: before.path, isMissing: true };
     }
     case 'snapshot':
-      return chooseSnapshotByte(all);
+      return chooseSnapshotByteToFlip(all);
     default:
       return assertNever(kind);
   }
@@ -49,12 +49,12 @@ function listSegments(files: readonly DataFile[]): readonly WalSegmentFile[] {
     .toSorted((a, b) => b.first - a.first);
 }
 
-async function chooseBatchByte(
+async function chooseWalByteToFlip(
   segments: readonly WalSegmentFile[],
   files: StoredFiles,
 ): Promise<DataFileDamage | undefined> {
   for (const { path, first } of segments) {
-    const bytes = await files.read(path, 0, SEGMENT_PREFIX_BYTES);
+    const bytes = await files.read(path, 0, SEGMENT_READ_BYTES_MAX);
     const batch = batchAt(bytes, 0);
     const next = batch === undefined ? undefined : batchAt(bytes, batch.end);
     if (batch?.number === first && next?.number === first + 1) {
@@ -64,7 +64,7 @@ async function chooseBatchByte(
   return undefined;
 }
 
-function chooseSnapshotByte(files: readonly DataFile[]): DataFileDamage | undefined {
+function chooseSnapshotByteToFlip(files: readonly DataFile[]): DataFileDamage | undefined {
   const [newest] = files
     .flatMap(({ path, bytes }) => {
       const index = parseSnapshotName(path)?.index;

@@ -8,7 +8,6 @@ import type {
   NodeStatus,
   Role,
   Target,
-  TargetRequestBuilder,
   TargetVersions,
   HttpRequest,
   TargetAdmin,
@@ -26,7 +25,7 @@ import {
   SUPPORTED_MODELS,
 } from '../../raft/client/calls.ts';
 import { Connection, type HttpExchangeResult } from '../http/connection.ts';
-import { parseJsonObject, parseMembers } from '../responses.ts';
+import { type JsonObject, parseJsonObject, parseMembers } from '../responses.ts';
 import { connectTo } from './client.ts';
 import { chooseFileCorruption } from './damage.ts';
 import { readMetric } from '../http/metrics.ts';
@@ -35,7 +34,7 @@ import { toHttpRequest } from './requests.ts';
 const NODE_ENTRY_POINT_PATH = fileURLToPath(new URL('../../raft/node/main.ts', import.meta.url));
 
 /** The version name of this installation's node. Any other version name is a commit. */
-const CURRENT_VERSION = 'current';
+const CURRENT_VERSION_NAME = 'current';
 
 export interface RaftTarget extends Target {
   launch(request: LaunchRequest): LaunchSpec;
@@ -56,7 +55,7 @@ export function makeRaftTarget(
   const built = new Map<string | undefined, string>();
   const versions: TargetVersions = {
     async prepare(commit, options) {
-      if (commit === CURRENT_VERSION) return;
+      if (commit === CURRENT_VERSION_NAME) return;
       const { buildProgramAtCommit } = await import('../install/commit.ts');
       built.set(commit, await buildProgramAtCommit({ entry, commit }, options));
     },
@@ -88,15 +87,15 @@ export function makeRaftTarget(
     admin: raftAdmin,
     damage: chooseFileCorruption,
     connect: connectTo,
-    requests: { buildRequest },
+    requests: {
+      buildRequest(invocation, { readMode, model }) {
+        const call = toStoreCall(model, invocation);
+        return call && toHttpRequest(call, { readMode, stamp: undefined });
+      },
+    },
     logSyncs: (url, timeoutNs) => readMetric(url, 'gong_raft_fsync_seconds_count', timeoutNs),
   };
 }
-
-const buildRequest: TargetRequestBuilder['buildRequest'] = (invocation, { readMode, model }) => {
-  const call = toStoreCall(model, invocation);
-  return call === undefined ? undefined : toHttpRequest(call, { readMode, stamp: undefined });
-};
 
 /** The raft image contains Node and the bundled production node. */
 const CONTAINER_LAUNCH: ContainerLaunch = {
@@ -121,17 +120,15 @@ function buildArgs(request: LaunchRequest): readonly string[] {
     '--stop-with-stdin',
     ...request.peers.map(({ id, host, port }) => `--peer=${id}=${host}:${port}`),
     ...membershipFlags(request),
-    ...nodeSettings(request).map(([name, value]) => `--set=${name}=${value}`),
+    ...settingFlags(request),
   ];
 }
 
 /** An older node rejects unknown settings, so an explicit version gets only non-default ones. */
-function nodeSettings({
-  settings,
-  version,
-}: LaunchRequest): readonly (readonly [string, string])[] {
+function settingFlags({ settings, version }: LaunchRequest): readonly string[] {
   const defaults = version === undefined ? {} : resolveSettings({});
-  return Object.entries(settings).filter(([name, value]) => defaults[name] !== value);
+  const changed = Object.entries(settings).filter(([name, value]) => defaults[name] !== value);
+  return changed.map(([name, value]) => `--set=${name}=${value}`);
 }
 
 /** Returns the membership flags. Without them, all known peers are initial members. */
@@ -143,31 +140,27 @@ function membershipFlags({ node, peers, initial }: LaunchRequest): readonly stri
 function promisedConsistency(readMode: string): ConsistencyPromise {
   // Lease reads are linearizable too, as long as clock drift stays within raft.leaseDrift.
   if (readMode !== 'stale') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
-  return {
-    consistency: 'weaker',
-    models: SUPPORTED_MODELS,
-    allows: ['stale-read'],
-    note: 'a node serves reads from its local state, however stale',
-  };
+  const note = 'a node serves reads from its local state, however stale';
+  return { consistency: 'weaker', models: SUPPORTED_MODELS, allows: ['stale-read'], note };
 }
 
 const RAFT_ROLES: readonly Role[] = ['leader', 'follower', 'candidate', 'pre-candidate'];
 
-/** Returns the body of `GET /status`, or an empty object if the response is not a JSON object. */
-async function requestStatus(url: string, timeoutNs: number): Promise<Record<string, unknown>> {
-  const result = await sendOnce(url, { method: 'GET', path: '/status' }, timeoutNs);
+/** Returns the body of a response with status 200, or an empty object if there is none. */
+async function getJson(url: string, path: string, timeoutNs: number): Promise<JsonObject> {
+  const result = await sendOnNewConnection(url, { method: 'GET', path }, timeoutNs);
   if (result.type !== 'answer' || result.status !== 200) return {};
   return parseJsonObject(result.body) ?? {};
 }
 
 /** Kept out of the probe, where an upgrade must change the version: two commits may share one. */
 async function serverVersion(url: string, timeoutNs: number): Promise<string | undefined> {
-  const { version } = await requestStatus(url, timeoutNs);
+  const { version } = await getJson(url, '/status', timeoutNs);
   return typeof version === 'string' ? version : undefined;
 }
 
 async function probeNodeStatus(url: string, timeoutNs: number): Promise<NodeStatus | undefined> {
-  const status = await requestStatus(url, timeoutNs);
+  const status = await getJson(url, '/status', timeoutNs);
   const { id, leader, pid, term, commitIndex, lastApplied } = status;
   const role = RAFT_ROLES.find((known) => known === status['role']);
   if (role === undefined || typeof id !== 'string' || typeof term !== 'number') return undefined;
@@ -186,9 +179,7 @@ async function probeNodeStatus(url: string, timeoutNs: number): Promise<NodeStat
 /** Admin operations of the reference node, through `/cluster/members` and `/cluster/transfer`. */
 export const raftAdmin: Required<TargetAdmin> = {
   async members(url, timeoutNs) {
-    const result = await sendOnce(url, { method: 'GET', path: '/cluster/members' }, timeoutNs);
-    if (result.type !== 'answer' || result.status !== 200) return undefined;
-    const fields = parseJsonObject(result.body) ?? {};
+    const fields = await getJson(url, '/cluster/members', timeoutNs);
     const members = parseMembers(fields);
     return members && { ...members, isCommitted: fields['committed'] !== false };
   },
@@ -205,7 +196,7 @@ async function postAdminRequest(
   timeoutNs: number,
 ): Promise<AdminOutcome> {
   const request = { method: 'POST', path, body: JSON.stringify(body) } as const;
-  const result = await sendOnce(url, request, timeoutNs);
+  const result = await sendOnNewConnection(url, request, timeoutNs);
   if (result.type === 'never-sent') return { type: 'refused', error: result.error };
   if (result.type === 'maybe-sent') return { type: 'unknown', error: result.error };
   if (result.status === 200) return { type: 'done' };
@@ -214,7 +205,7 @@ async function postAdminRequest(
   return { type: response?.['definite'] === true ? 'refused' : 'unknown', error };
 }
 
-async function sendOnce(
+async function sendOnNewConnection(
   url: string,
   request: HttpRequest,
   timeoutNs: number,

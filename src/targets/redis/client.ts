@@ -3,13 +3,12 @@ import type { ConnectOptions } from '../../contracts/target.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { toStoreCall } from '../../raft/client/calls.ts';
 import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/session-client.ts';
-import type { RequestResult } from '../tcp/connection.ts';
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import { toRedisCommand, SUPPORTED_MODELS } from './commands.ts';
-import { Connection, startSharedTimeout } from './connection.ts';
-import { isErrorReply, type Reply } from './reply.ts';
+import { Connection, type RequestResult, startSharedTimeout } from './connection.ts';
+import { isErrorReply } from './reply.ts';
 
-const TARGET_ERROR_CONTEXT = { target: 'redis', code: 'GONG-E405', models: SUPPORTED_MODELS };
+const UNSUPPORTED_ERROR_FIELDS = { target: 'redis', code: 'GONG-E405', models: SUPPORTED_MODELS };
 
 /** Creates a client of one server. Each write waits for `wait` replicas to confirm it. */
 export function connectTo(
@@ -23,13 +22,11 @@ export function connectTo(
       const call = SUPPORTED_MODELS.includes(model) ? toStoreCall(model, invocation) : undefined;
       const command = call === undefined ? undefined : toRedisCommand(call, readMode);
       if (call === undefined || command === undefined)
-        throw unsupportedOperationError(invocation, model, TARGET_ERROR_CONTEXT);
+        throw unsupportedOperationError(invocation, model, UNSUPPORTED_ERROR_FIELDS);
       const isCompared = call.type === 'command' && call.command.type === 'cas';
       const leftNs = startSharedTimeout(deadlineNs);
-      const attempted = toAttemptOutcome(
-        await connection.exchange(command, deadlineNs),
-        isCompared,
-      );
+      const result = await connection.exchange(command, deadlineNs);
+      const attempted = toAttemptOutcome(result, isCompared);
       if (wait > 0 && call.type === 'command' && attempted.type === 'ok' && attempted.applied) {
         const error = await waitForReplicas(connection, wait, leftNs());
         // The primary has applied the write, but a failover may lose it.
@@ -58,7 +55,7 @@ async function waitForReplicas(
 }
 
 /** @param isCompared - whether the reply is the result of a compare-and-set */
-function toAttemptOutcome(exchange: RequestResult<Reply>, isCompared: boolean): AttemptOutcome {
+function toAttemptOutcome(exchange: RequestResult, isCompared: boolean): AttemptOutcome {
   if (exchange.type === 'never-sent') return { type: 'refused', error: exchange.error };
   if (exchange.type === 'maybe-sent') return { type: 'unknown', error: exchange.error };
   const { reply } = exchange;
@@ -77,13 +74,13 @@ function toAttemptOutcome(exchange: RequestResult<Reply>, isCompared: boolean): 
  * error, including unknown ones, it may have had one. Source: `processCommand` in `server.c` of
  * Redis 7.0, which checks all of these before it runs a command.
  */
-const DEFINITE_ERRORS: ReadonlyMap<string, string> = new Map([
-  ['READONLY', 'a replica rejects commands that might write'],
-  ['LOADING', 'a server that has just started loads its data first'],
-  ['MASTERDOWN', 'a replica that must not serve stale data has lost its primary'],
-  ['NOREPLICAS', 'the primary has fewer replicas than it requires'],
-  ['MISCONF', 'the server cannot persist data and rejects writes'],
-  ['NOAUTH', 'authentication is checked first'],
+const DEFINITE_ERRORS: ReadonlySet<string> = new Set([
+  'READONLY', // A replica rejects commands that might write.
+  'LOADING', // A server that has just started loads its data first.
+  'MASTERDOWN', // A replica that must not serve stale data has lost its primary.
+  'NOREPLICAS', // The primary has fewer replicas than it requires.
+  'MISCONF', // The server cannot persist data and rejects writes.
+  'NOAUTH', // Authentication is checked first.
 ]);
 
 /** Returns whether this error proves that the command had no effect. */

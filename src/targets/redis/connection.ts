@@ -1,22 +1,112 @@
+import { connect, type Socket } from 'node:net';
+import { assert } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
-import { type RequestResult, FramedConnection } from '../tcp/connection.ts';
+import type { TcpAddress } from '../relay/tcp.ts';
 import { encodeCommand, readReply, type Reply } from './reply.ts';
+
+const DEFAULT_PORT = 6379;
+
+/** The result of one request. */
+export type RequestResult =
+  | { readonly type: 'reply'; readonly reply: Reply }
+  /** No byte of the request was sent, and none will be. */
+  | { readonly type: 'never-sent'; readonly error: string }
+  /** The request was written to the socket, and its outcome is unknown. */
+  | { readonly type: 'maybe-sent'; readonly error: string };
+
+interface PendingRequest {
+  readonly request: string;
+  readonly resolve: (exchange: RequestResult) => void;
+  readonly timer: NodeJS.Timeout;
+  isSent: boolean;
+}
+
+/**
+ * A lazily opened socket to one server or Sentinel, discarded after anything but a complete
+ * response. It sends one request at a time and never retries, unlike npm clients.
+ */
+export class Connection implements AsyncDisposable {
+  readonly #address: TcpAddress;
+  #socket: Socket | undefined;
+  #received: Buffer = Buffer.alloc(0);
+  #pending: PendingRequest | undefined;
+
+  /** @param url - such as `redis://127.0.0.1:6379`; the scheme is ignored */
+  constructor(url: string) {
+    const { hostname, port } = new URL(url);
+    const host = hostname.replace(/^\[|\]$/g, '');
+    this.#address = { host, port: port === '' ? DEFAULT_PORT : Number(port) };
+  }
+
+  /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
+  exchange(args: readonly string[], deadlineNs: number): Promise<RequestResult> {
+    assert(this.#pending === undefined, 'a connection has one request at a time');
+    const { promise, resolve } = Promise.withResolvers<RequestResult>();
+    const onTimeout = (): void => this.#failPendingRequest('no answer in time');
+    const timer = setTimeout(onTimeout, deadlineNs / MILLISECOND);
+    this.#pending = { request: encodeCommand(args), resolve, timer, isSent: false };
+    if (this.#socket === undefined) this.#socket = this.#openSocket();
+    else this.#writePendingRequest();
+    return promise;
+  }
+
+  /** Closes the socket, which ends any pending request. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const socket = this.#socket;
+    this.#failPendingRequest('the client closed the connection');
+    if (socket === undefined || socket.closed) return;
+    await new Promise<void>((resolve) => void socket.once('close', () => resolve()));
+  }
+
+  #openSocket(): Socket {
+    const socket = connect({ ...this.#address, noDelay: true });
+    this.#received = Buffer.alloc(0);
+    // Ignore events from a socket that has been discarded.
+    const isCurrent = (): boolean => this.#socket === socket;
+    socket.once('connect', () => isCurrent() && this.#writePendingRequest());
+    socket.on('data', (chunk: Buffer) => isCurrent() && this.#receiveChunk(chunk));
+    const fail = (why: string) => isCurrent() && this.#failPendingRequest(why);
+    socket.on('error', (error) => fail(error.message || error.name));
+    socket.on('close', () => fail('the server closed the connection'));
+    return socket;
+  }
+
+  #writePendingRequest(): void {
+    if (this.#pending === undefined) return;
+    // From here on, any failure leaves the outcome unknown.
+    this.#pending.isSent = true;
+    this.#socket?.write(this.#pending.request);
+  }
+
+  #receiveChunk(chunk: Buffer): void {
+    if (this.#pending === undefined) return this.#failPendingRequest('unsolicited response');
+    this.#received = Buffer.concat([this.#received, chunk]);
+    const frame = readReply(this.#received);
+    if (frame === undefined) return;
+    if (frame === 'malformed') return this.#failPendingRequest('invalid Redis response');
+    const isAll = frame.bytes === this.#received.length;
+    this.#received = Buffer.alloc(0);
+    if (!isAll) return this.#failPendingRequest('second response to one request');
+    this.#settlePendingRequest({ type: 'reply', reply: frame.reply });
+  }
+
+  #failPendingRequest(error: string): void {
+    this.#socket?.destroy();
+    this.#socket = undefined;
+    if (this.#pending === undefined) return;
+    this.#settlePendingRequest({ type: this.#pending.isSent ? 'maybe-sent' : 'never-sent', error });
+  }
+
+  #settlePendingRequest(exchange: RequestResult): void {
+    const pending = this.#pending;
+    this.#pending = undefined;
+    clearTimeout(pending?.timer);
+    pending?.resolve(exchange);
+  }
+}
 
 /** Starts a timeout that several commands share. The result returns the remaining nanoseconds. */
 export function startSharedTimeout(limitNs: number): () => number {
   const startedMs = performance.now();
   return () => Math.max(0, limitNs - (performance.now() - startedMs) * MILLISECOND);
-}
-
-/** A connection to one Redis server or Sentinel. */
-export class Connection extends FramedConnection<Reply> {
-  /** @param url - such as `redis://127.0.0.1:6379`; the scheme is ignored */
-  constructor(url: string) {
-    super(url, { name: 'Redis', portDefault: 6379, read: readReply });
-  }
-
-  /** Sends one command without retrying. Never rejects. @param deadlineNs - relative to now */
-  exchange(args: readonly string[], deadlineNs: number): Promise<RequestResult<Reply>> {
-    return this.send(encodeCommand(args), deadlineNs);
-  }
 }

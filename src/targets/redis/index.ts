@@ -19,18 +19,19 @@ import { RedisStatusProber } from './probe.ts';
 import { promisedConsistency } from './promises.ts';
 import { electionTimeoutNsMax, nodeRolesFor } from './sentinel.ts';
 import { readServerSettings } from './server-settings.ts';
-import { redisSettings, type Settings } from './settings.ts';
+import { redisSettings } from './settings.ts';
+import type { RawSettings } from '../define-settings.ts';
 
 /** Creates the Redis or Valkey target: a primary, replicas, and optional Sentinels for failover. */
 export function makeRedisTarget(
   flavor: 'redis' | 'valkey' = 'redis',
-  runSettings: Settings = {},
+  runSettings: RawSettings = {},
 ): Target & LaunchableTarget {
   const config = redisSettings(flavor).parse(runSettings);
   const hasFailover = config.sentinels > 0;
   const prober = new RedisStatusProber();
   const launch = (request: LaunchRequest, setup: RedisNodeOptions): LaunchSpec => {
-    if (hasFailover) prober.add(request.node, announcedAddress(request, request.node));
+    if (hasFailover) prober.registerNode(request.node, announcedAddress(request, request.node));
     return redisLaunchSpec(request, setup, flavor);
   };
   return {

@@ -19,7 +19,7 @@ export class RedisStatusProber {
   readonly #epochs = new Map<string | undefined, number>();
 
   /** Registers a node of a cluster with Sentinels. */
-  add(node: string, announced: TcpAddress): void {
+  registerNode(node: string, announced: TcpAddress): void {
     this.#names.set(formatHostPort(announced), node);
   }
 

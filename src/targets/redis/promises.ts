@@ -19,9 +19,12 @@ export function promisedConsistency(
     'lost-write',
     modelHasReads(model) ? 'dirty-read' : 'duplicate',
   ];
-  const weaknesses = [
-    ...restartWeaknesses(flavor, context, loss, 'a primary that restarts may lose writes'),
-  ];
+  const weaknesses = restartWeaknesses(
+    flavor,
+    context,
+    loss,
+    'a primary that restarts may lose writes',
+  );
   if (sentinels > 0 || serverSettings?.[`${flavor}.hasSentinels`] === 'true') {
     const note =
       wait === 0
@@ -51,17 +54,13 @@ export function restartWeaknesses(
   { settings, serverSettings }: PromiseContext,
   allows: readonly AnomalyKind[],
   consequence: string,
-): readonly Weakness[] {
+): Weakness[] {
   if (serverSettings === undefined) {
     const isSynced = redisSettings(flavor).parse(settings).fsync === 'always';
     return isSynced ? [] : [{ allows, note: consequence, faults: RESTART_FAULT_KINDS }];
   }
   if (serverSettings[`${flavor}.fsync`] === 'always') return [];
   // External servers may also restart without an injected fault.
-  return [
-    {
-      allows,
-      note: `${consequence} unless all servers have appendonly yes and appendfsync always`,
-    },
-  ];
+  const note = `${consequence} unless all servers have appendonly yes and appendfsync always`;
+  return [{ allows, note }];
 }

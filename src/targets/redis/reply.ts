@@ -1,5 +1,3 @@
-import type { Frame } from '../tcp/connection.ts';
-
 /** A Redis reply (RESP 2). */
 export type Reply = string | number | null | ErrorReply | readonly Reply[];
 
@@ -12,10 +10,11 @@ export function isErrorReply(reply: Reply): reply is ErrorReply {
   return typeof reply === 'object' && reply !== null && 'refusal' in reply;
 }
 
-type ParsedReplyFrame = Frame<Reply> | 'malformed' | undefined;
+/** A reply with its encoded length. */
+type ParsedReply = { readonly reply: Reply; readonly bytes: number } | 'malformed' | undefined;
 
 /** Parses one reply from the start of the buffer. Returns undefined while it is incomplete. */
-export function readReply(from: Buffer): ParsedReplyFrame {
+export function readReply(from: Buffer): ParsedReply {
   const end = from.indexOf('\r\n');
   if (end < 0) return undefined;
   const line = from.toString('utf8', 1, end);
@@ -30,14 +29,14 @@ export function readReply(from: Buffer): ParsedReplyFrame {
     case '$':
       return readBulkString(from, line, bytes);
     case '*':
-      return parseArrayReply(from, line, bytes);
+      return readArrayReply(from, line, bytes);
     default:
       return 'malformed';
   }
 }
 
 /** Parses a bulk string. A length of -1 means null. */
-function readBulkString(from: Buffer, length: string, start: number): ParsedReplyFrame {
+function readBulkString(from: Buffer, length: string, start: number): ParsedReply {
   if (length === '-1') return { reply: null, bytes: start };
   if (!/^\d+$/.test(length)) return 'malformed';
   const end = start + Number(length);
@@ -46,7 +45,7 @@ function readBulkString(from: Buffer, length: string, start: number): ParsedRepl
 }
 
 /** Parses a flat array. No command used here returns nested arrays. */
-function parseArrayReply(from: Buffer, length: string, start: number): ParsedReplyFrame {
+function readArrayReply(from: Buffer, length: string, start: number): ParsedReply {
   if (!/^\d+$/.test(length)) return 'malformed';
   const reply: Reply[] = [];
   let bytes = start;

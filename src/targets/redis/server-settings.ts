@@ -2,7 +2,8 @@ import type { ServerSettingsRequest } from '../../contracts/target.ts';
 import { Connection, startSharedTimeout } from './connection.ts';
 import { parseFields } from './probe.ts';
 import type { Reply } from './reply.ts';
-import type { RedisVariant, RedisSettings, Settings } from './settings.ts';
+import type { RedisVariant, RedisSettings } from './settings.ts';
+import type { RawSettings } from '../define-settings.ts';
 
 type FsyncPolicy = RedisSettings['fsync'];
 
@@ -22,7 +23,7 @@ const SENTINEL_CHANNEL = '__sentinel__:hello';
 export async function readServerSettings(
   flavor: RedisVariant,
   { endpoints, explicitSettings, timeoutNs }: ServerSettingsRequest,
-): Promise<Settings> {
+): Promise<RawSettings> {
   const servers = await Promise.all(endpoints.map((url) => readServerConfig(url, timeoutNs)));
   const levels = servers.map(
     ({ fsync }) => fsync ?? explicitSettings[`${flavor}.fsync`] ?? 'never',

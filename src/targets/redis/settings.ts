@@ -1,9 +1,8 @@
 import { duration, integer, choiceParser } from '../../lib/setting-forms.ts';
-import { defineSettings, type RawSettings, type SettingsParser } from '../define-settings.ts';
+import { defineSettings, type SettingsParser } from '../define-settings.ts';
 
 /** The target's name, which is also the prefix of its settings. */
 export type RedisVariant = 'redis' | 'valkey' | 'redlock';
-export type Settings = RawSettings;
 
 export interface RedisSettings {
   /** When a write reaches the disk: before the response, within a second, or never. */

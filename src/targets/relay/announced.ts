@@ -37,12 +37,8 @@ export interface ClusterAddresses {
  *
  * @returns undefined if the cluster has no link proxies
  */
-export function planAddresses({
-  node,
-  common,
-  host,
-  peerPort,
-}: LaunchRequest): ClusterAddresses | undefined {
+export function planAddresses(request: LaunchRequest): ClusterAddresses | undefined {
+  const { node, common, host, peerPort } = request;
   if (common === undefined) return undefined;
   const names = Object.keys(common.hosts);
   const proxy = new URL(common.proxy);

@@ -27,21 +27,18 @@ export function connectTo(options: ClientOptions, model: string): Client {
   const isRolledBack: RollbackCheck = async (error, query) => (await check?.(error, query)) ?? true;
   return {
     async invoke(invocation, deadlineNs) {
-      const attempt = new OperationProgress(
-        options.wire,
-        toSqlOperation(model, invocation),
-        isRolledBack,
-      );
+      const operation = toSqlOperation(model, invocation);
+      const attempt = new OperationAttempt(options.wire, operation, isRolledBack);
       try {
-        return await connection.within(deadlineNs, (query) =>
+        return await connection.runInSession(deadlineNs, (query) =>
           invocation.f === 'txn'
-            ? attempt.asTransaction(query)
-            : attempt.asStatement(query, invocation.f !== 'read'),
+            ? attempt.runAsTransaction(query)
+            : attempt.runAsStatement(query, invocation.f !== 'read'),
         );
       } catch (error) {
         // SAFETY: in MySQL the next BEGIN would commit a transaction that is still open.
-        if (attempt.isOpen) connection.drop();
-        return attempt.completionAfter(error);
+        if (attempt.isOpen) connection.destroySocket();
+        return attempt.errorToCompletion(error);
       }
     },
     async [Symbol.asyncDispose]() {
@@ -51,7 +48,7 @@ export function connectTo(options: ClientOptions, model: string): Client {
 }
 
 /** Tracks the progress of one operation, to classify an error as `fail` or `info`. */
-class OperationProgress {
+class OperationAttempt {
   /** True while the server may still have the transaction open. */
   isOpen = false;
   /** True from the moment that the commit is sent until a rollback is proven. */
@@ -66,7 +63,7 @@ class OperationProgress {
     this.#isRolledBack = isRolledBack;
   }
 
-  async asStatement(query: Query, isMutation: boolean): Promise<Completion> {
+  async runAsStatement(query: Query, isMutation: boolean): Promise<Completion> {
     this.#mayHaveCommitted = isMutation;
     try {
       return await this.#operation(new Table(this.#wire, query));
@@ -76,7 +73,7 @@ class OperationProgress {
     }
   }
 
-  async asTransaction(query: Query): Promise<Completion> {
+  async runAsTransaction(query: Query): Promise<Completion> {
     this.isOpen = true;
     try {
       await query('BEGIN');
@@ -98,7 +95,7 @@ class OperationProgress {
   }
 
   /** Nothing can take effect before the commit is sent. After that, only a proven rollback is a failure. */
-  completionAfter(error: unknown): Completion {
+  errorToCompletion(error: unknown): Completion {
     const type = this.#mayHaveCommitted ? 'info' : 'fail';
     return { type, error: describeError(this.#wire, error) };
   }

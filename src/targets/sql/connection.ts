@@ -28,19 +28,19 @@ export class Connection implements Disposable {
    * Runs `work` in a session. On timeout or an unclassified error the socket is destroyed, so that
    * `work` can send nothing more and the server rolls back any open transaction.
    */
-  async within<T>(deadlineNs: number, work: (query: Query) => Promise<T>): Promise<T> {
+  async runInSession<T>(deadlineNs: number, work: (query: Query) => Promise<T>): Promise<T> {
     const logIn = await this.#options.wire.loadDriver();
     const late = Promise.withResolvers<never>();
     const timer = setTimeout(() => late.reject(new Error('timeout')), deadlineNs / MILLISECOND);
     try {
       if (this.#session === undefined || this.#socket?.writable !== true) {
-        this.drop();
+        this.destroySocket();
         this.#session = await Promise.race([this.#openSession(logIn), late.promise]);
       }
       return await Promise.race([work(this.#session.query), late.promise]);
     } catch (error) {
       const kind = this.#options.wire.classifyError(error)?.kind ?? 'other';
-      if (kind === 'other' || this.#session === undefined) this.drop();
+      if (kind === 'other' || this.#session === undefined) this.destroySocket();
       throw error;
     } finally {
       clearTimeout(timer);
@@ -48,7 +48,7 @@ export class Connection implements Disposable {
   }
 
   /** Closes the socket without logging out. */
-  drop(): void {
+  destroySocket(): void {
     this.#socket?.destroy();
     this.#socket = undefined;
     this.#session = undefined;
@@ -57,7 +57,7 @@ export class Connection implements Disposable {
   /** Logs out without waiting, so that the server does not log a lost connection. */
   [Symbol.dispose](): void {
     if (this.#socket?.writable === true) this.#session?.logOut();
-    this.drop();
+    this.destroySocket();
   }
 
   async #openSession(logIn: LoginFunction): Promise<Session> {

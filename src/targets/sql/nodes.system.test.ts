@@ -265,7 +265,7 @@ describe.runIf(await present('postgres'))('PostgreSQL with a standby', () => {
 
   test('pause and kill reach PostgreSQL backends, and no shared memory is leaked', async () => {
     using session = fixture.session(n2);
-    const { value } = await session.within(GENEROUS_TIMEOUT_NS, (query) =>
+    const { value } = await session.runInSession(GENEROUS_TIMEOUT_NS, (query) =>
       query('SELECT pg_backend_pid()::text'),
     );
     const backend = identifyProcess(Number(value));
@@ -321,7 +321,7 @@ describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => 
         const key = `lost-${keys++}`;
         expect(await fixture.invoke(n1, write(key, 10))).toMatchObject({ type: 'ok' });
         using session = fixture.session(n1);
-        const ended = session.within(GENEROUS_TIMEOUT_NS, async (query) => {
+        const ended = session.runInSession(GENEROUS_TIMEOUT_NS, async (query) => {
           const table = new Table(MYSQL_WIRE, query);
           await query(`SET innodb_snapshot_isolation = ${setting}`);
           await query('BEGIN');
@@ -346,7 +346,7 @@ describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => 
     using session = fixture.session(n1);
     const check = await vi.waitFor(
       () =>
-        session.within(GENEROUS_TIMEOUT_NS, async (query) => {
+        session.runInSession(GENEROUS_TIMEOUT_NS, async (query) => {
           const made = await prepareMariadbSession(query, config, {
             readMode: 'local',
             endpoints: 0,
@@ -357,7 +357,7 @@ describe.runIf(await present('mariadb'))('a Galera cluster of two nodes', () => 
       WAIT,
     );
     const isProven = () =>
-      session.within(GENEROUS_TIMEOUT_NS, async (query) => check?.(deadlock, query));
+      session.runInSession(GENEROUS_TIMEOUT_NS, async (query) => check?.(deadlock, query));
     {
       await using _cut = await fixture.cluster().links.cut([
         { from: n1, to: n2 },

@@ -27,17 +27,14 @@ export type SqlOperation = (table: Table) => Promise<Completion>;
 /** @throws UserError (`usage`, GONG-E465) for an operation that SQL targets do not support */
 export function toSqlOperation(model: string, invocation: Invocation): SqlOperation {
   const operation = REGISTER_MODELS.includes(model)
-    ? registerOperation(invocation)
-    : txnOperation(model, invocation);
+    ? toRegisterOperation(invocation)
+    : toTxnOperation(model, invocation);
   if (operation !== undefined) return operation;
-  throw unsupportedOperationError(invocation, model, {
-    target: 'SQL',
-    code: 'GONG-E465',
-    models: SUPPORTED_MODELS,
-  });
+  const fields = { target: 'SQL', code: 'GONG-E465', models: SUPPORTED_MODELS };
+  throw unsupportedOperationError(invocation, model, fields);
 }
 
-function registerOperation({ f, key = '', value }: Invocation): SqlOperation | undefined {
+function toRegisterOperation({ f, key = '', value }: Invocation): SqlOperation | undefined {
   if (f === 'read') return async (table) => ({ type: 'ok', value: await table.read(key) });
   if (f === 'write') {
     return async (table) => {
@@ -54,7 +51,7 @@ function registerOperation({ f, key = '', value }: Invocation): SqlOperation | u
 }
 
 /** Reads take no explicit locks, so that only the isolation level protects the transaction. */
-function txnOperation(
+function toTxnOperation(
   model: string,
   { f, key: group, value }: Invocation,
 ): SqlOperation | undefined {

@@ -19,7 +19,7 @@ export async function withServerSession<T>(
   const { url, wire, timeoutNs } = options;
   try {
     using connection = new Connection(options);
-    return await connection.within(timeoutNs, work);
+    return await connection.runInSession(timeoutNs, work);
   } catch (cause) {
     if (cause instanceof UserError) throw cause;
     const why = describeError(wire, cause);

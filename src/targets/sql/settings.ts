@@ -29,17 +29,11 @@ const IDENTIFIER_PARSER: Form<string> = {
   parse: (text) => (/^[^:\p{Cc}]+$/u.test(text) ? text : undefined),
 };
 
-export function sqlSettings({
-  name,
-  wire,
-  levels,
-  choices = {},
-}: SqlSettingsSpec): SettingsParser<SqlSettings> {
+export function sqlSettings(spec: SqlSettingsSpec): SettingsParser<SqlSettings> {
+  const { name, wire, levels, choices = {} } = spec;
   const extra = Object.entries(choices).map(([key, values]) => {
-    return [
-      key,
-      { type: choiceParser(values), default: values[0] ?? '', help: `an option of ${name}` },
-    ] as const;
+    const type = choiceParser(values);
+    return [key, { type, default: values[0] ?? '', help: `an option of ${name}` }] as const;
   });
   const definitions = {
     isolation: {

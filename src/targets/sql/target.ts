@@ -114,7 +114,8 @@ export function sqlTarget(
   endpoints?: readonly string[],
 ): Target {
   const { name, wire, portDefault, launch, launchInContainer } = system;
-  const config = sqlSettings(system).parse(settings);
+  const parser = sqlSettings(system);
+  const config = parser.parse(settings);
   const isLaunched = endpoints === undefined;
   for (const url of endpoints ?? []) requireAddressOnly(system, url);
   /** URLs of nodes that have accepted the login. */
@@ -124,8 +125,10 @@ export function sqlTarget(
     const password = isLaunched ? '' : (process.env[wire.passwordVariable] ?? '');
     return { url, portDefault, wire, login: { user, database, password, hasTls: tls === 'true' } };
   };
+  const withSession = <T>(url: string, timeoutNs: number, work: (query: Query) => Promise<T>) =>
+    withServerSession(name, { ...connectionOptions(url), timeoutNs }, work);
   const withParsedSettings = (how: LaunchSpecBuilder) => (request: LaunchRequest) => {
-    const launchConfig = sqlSettings(system).parse(request.settings);
+    const launchConfig = parser.parse(request.settings);
     requireDefaultLogin(name, launchConfig);
     return how(request, launchConfig);
   };
@@ -147,11 +150,13 @@ export function sqlTarget(
       container: { image: name, switchesUser: true, launch: withParsedSettings(launchInContainer) },
     }),
     configured: (...run) => sqlTarget(system, ...run),
-    resolveSettings: sqlSettings(system).resolve,
+    resolveSettings: parser.resolve,
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {
         using connection = new Connection(connectionOptions(url));
-        const status = await connection.within(timeoutNs, (query) => readStatus(system, query));
+        const status = await connection.runInSession(timeoutNs, (query) =>
+          readStatus(system, query),
+        );
         admitted.add(url);
         return status;
       } catch (error) {
@@ -163,18 +168,12 @@ export function sqlTarget(
       }
     },
     serverVersion: (url, timeoutNs) =>
-      withServerSession(name, { ...connectionOptions(url), timeoutNs }, (query) =>
-        system.readVersion(query),
-      ),
+      withSession(url, timeoutNs, (query) => system.readVersion(query)),
     ...(system.readSettings && {
       async readServerSettings({ endpoints: urls, explicitSettings, timeoutNs }) {
         const read = async (query: Query): Promise<ServerSettings> =>
           (await system.readSettings?.(query, config, stripPrefix(name, explicitSettings))) ?? {};
-        const servers = await Promise.all(
-          urls.map((url) =>
-            withServerSession(name, { ...connectionOptions(url), timeoutNs }, read),
-          ),
-        );
+        const servers = await Promise.all(urls.map((url) => withSession(url, timeoutNs, read)));
         return mergeServerSettings(name, servers, Object.keys(config));
       },
     }),
@@ -205,10 +204,8 @@ function promisedConsistency(system: SqlSystem, context: PromiseContext): Consis
   const weaknesses = [...(documented.weaknesses ?? [])];
   // This model is checked for linearizability, which does not classify isolation anomalies.
   if (model === 'txn-kv' && isolation !== 'serializable') {
-    weaknesses.push({
-      allows: ['other'],
-      note: `${isolation} allows results that match no serial order`,
-    });
+    const note = `${isolation} allows results that match no serial order`;
+    weaknesses.push({ allows: ['other'], note });
   }
   const common = {
     models: SUPPORTED_MODELS,

@@ -29,10 +29,8 @@ export async function startRawServer(handle: (socket: net.Socket) => void): Prom
     socket.on('data', (chunk: Buffer) => seen.push(chunk.toString()));
     handle(socket);
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  const port = typeof address === 'object' && address !== null ? address.port : 0;
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as net.AddressInfo;
   return {
     url: `http://127.0.0.1:${port}`,
     seen,

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
 
 /** The bugs to plant in a small store. By default there are none. */
 export interface PlantedFaults {
@@ -43,12 +44,11 @@ export async function startSmallStore(
   planted: PlantedFaults = {},
 ): Promise<SmallStore> {
   const store = new Store(planted);
-  const server = createServer((request, response) => store.handle(request, response));
+  const server = createServer((request, response) => store.serveRequest(request, response));
   server.keepAliveTimeout = 60_000;
-  server.listen(port, '127.0.0.1');
-  await once(server, 'listening');
+  await once(server.listen(port, '127.0.0.1'), 'listening');
   return {
-    url: `http://127.0.0.1:${portOf(server)}`,
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     counts: () => ({ ...store.counts }),
     async [Symbol.asyncDispose]() {
       const closed = once(server, 'close');
@@ -70,7 +70,7 @@ class Store {
     this.#planted = planted;
   }
 
-  handle(request: IncomingMessage, response: ServerResponse): void {
+  serveRequest(request: IncomingMessage, response: ServerResponse): void {
     const { hang = false, garbage, dieAfter = Infinity } = this.#planted;
     const chunks: Buffer[] = [];
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
@@ -82,7 +82,7 @@ class Store {
         return;
       }
       const act = (): void => {
-        const result = this.#handleRequest(request, Buffer.concat(chunks).toString('utf8'));
+        const result = this.#applyOperation(request, Buffer.concat(chunks).toString('utf8'));
         response.writeHead(result.status, { 'content-type': 'text/plain' });
         if (this.#operations >= dieAfter) {
           response.write('', () => process.exit(1));
@@ -94,7 +94,7 @@ class Store {
     });
   }
 
-  #handleRequest(request: IncomingMessage, body: string): { status: number; body?: string } {
+  #applyOperation(request: IncomingMessage, body: string): { status: number; body?: string } {
     const [, route, key = '', verb] = (request.url ?? '').split('/');
     if (route === 'health') return { status: 200, body: JSON.stringify(this.counts) };
     if (route !== 'kv' || key === '') return { status: 400 };
@@ -129,9 +129,4 @@ class Store {
     // The stall is at the end of each period, so that a run can start.
     return phaseMs < stall.everyMs - stall.forMs ? 0 : stall.everyMs - phaseMs;
   }
-}
-
-function portOf(server: Server): number {
-  const address = server.address();
-  return typeof address === 'object' && address !== null ? address.port : 0;
 }

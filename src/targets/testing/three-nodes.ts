@@ -53,12 +53,8 @@ export class ThreeNodeCluster implements AsyncDisposable {
       expect(all.map((one) => one.term)).toEqual(nodes.map(() => term));
       const followers = nodes.toSpliced(at, 1);
       const follower = defined(followers[0], 'a node is a follower');
-      return {
-        leader: defined(nodes[at], 'the leader is one of the nodes'),
-        follower,
-        followers,
-        term,
-      };
+      const leader = defined(nodes[at], 'the leader is one of the nodes');
+      return { leader, follower, followers, term };
     });
   }
 
@@ -91,11 +87,8 @@ export class ThreeNodeCluster implements AsyncDisposable {
       await this.waitForLeader();
       try {
         return await steps(async (f, value) => {
-          const completion = await operate(
-            defined(nodes[turn++ % 3], 'the cluster has three nodes'),
-            f,
-            value,
-          );
+          const node = defined(nodes[turn++ % 3], 'the cluster has three nodes');
+          const completion = await operate(node, f, value);
           ended.push(completion);
           expect(completion).toMatchObject({ type: 'ok' });
           return completion;

@@ -34,17 +34,13 @@ export const BARRIER_BY_READ_MODE: ReadonlyMap<string, ReadBarrier> = new Map([
 
 export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
   const session = new Session(url);
+  const barrier = BARRIER_BY_READ_MODE.get(readMode);
   return createMultiRequestClient({
     target: 'zookeeper',
     model,
     models: SUPPORTED_MODELS,
     connection: session,
-    perform: (call, endMs) =>
-      performOperation(
-        (request) => session.send(request, endMs),
-        call,
-        BARRIER_BY_READ_MODE.get(readMode),
-      ),
+    perform: (call, endMs) => performOperation((sent) => session.send(sent, endMs), call, barrier),
   });
 }
 
@@ -86,7 +82,7 @@ async function write(
   value: string | null,
   version: number = ANY_VERSION,
 ): Promise<AttemptOutcome> {
-  requireValue(await sendCreatingNode(send, path, setData(path, value ?? '', version)));
+  requireValue(await sendEnsuringZnode(send, path, setData(path, value ?? '', version)));
   return okResult();
 }
 
@@ -117,13 +113,8 @@ async function readVersioned(
 // A queue is a znode with a sequential child for each element.
 
 async function enqueue(send: SendRequest, path: string, element: string): Promise<AttemptOutcome> {
-  requireValue(
-    await sendCreatingNode(
-      send,
-      path,
-      createZnodeRequest(`${path}/element-`, element, 'sequential'),
-    ),
-  );
+  const create = createZnodeRequest(`${path}/element-`, element, 'sequential');
+  requireValue(await sendEnsuringZnode(send, path, create));
   return okResult();
 }
 
@@ -151,13 +142,13 @@ async function dequeue(send: SendRequest, path: string): Promise<AttemptOutcome>
 // workload a lock outlives the connection of the client that acquired it.
 
 const HOLDER_ZNODE_PREFIX = 'holder-';
-const SEQUENCE_DIGITS = 10;
+const ZNODE_SEQUENCE_DIGITS = 10;
 
 async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<AttemptOutcome> {
   requireValue(await send(NO_OP_WRITE_REQUEST));
   // Each grant increments the lock znode's version, so only one of two racing clients wins.
   const { content: holders, version } = requireValue(
-    await sendCreatingNode(send, path, getChildren(path)),
+    await sendEnsuringZnode(send, path, getChildren(path)),
   );
   const guards: Request<unknown>[] = [setData(path, '', version)];
   for (const name of holders) {
@@ -169,15 +160,12 @@ async function acquire(send: SendRequest, path: string, ttlMs: number): Promise<
     // A concurrent renewal changes this version, so the holder retains the lock.
     guards.push(deleteZnodeRequest(`${path}/${name}`, lease.version));
   }
-  const grant = createZnodeRequest(
-    `${path}/${HOLDER_ZNODE_PREFIX}`,
-    formatLeaseExpiry(ttlMs),
-    'sequential',
-  );
+  const prefix = `${path}/${HOLDER_ZNODE_PREFIX}`;
+  const grant = createZnodeRequest(prefix, formatLeaseExpiry(ttlMs), 'sequential');
   const granted = await send(multiRequest(guards, grant));
   // Another client acquired or renewed the lock meanwhile, so it was held during this operation.
   if (granted === 'BadVersion') return NOT_APPLIED_OUTCOME;
-  return okResult(Number(requireValue(granted).slice(-SEQUENCE_DIGITS)));
+  return okResult(Number(requireValue(granted).slice(-ZNODE_SEQUENCE_DIGITS)));
 }
 
 async function renew(
@@ -185,34 +173,33 @@ async function renew(
   path: string,
   { token, ttlMs }: { readonly token: number; readonly ttlMs: number },
 ): Promise<AttemptOutcome> {
-  return okIfLockHeld(
-    await send(setData(holderPath(path, token), formatLeaseExpiry(ttlMs), ANY_VERSION)),
-  );
+  const extend = setData(holderPath(path, token), formatLeaseExpiry(ttlMs), ANY_VERSION);
+  return appliedIfLockHeld(await send(extend));
 }
 
 async function release(send: SendRequest, path: string, token: number): Promise<AttemptOutcome> {
-  return okIfLockHeld(await send(deleteZnodeRequest(holderPath(path, token), ANY_VERSION)));
+  return appliedIfLockHeld(await send(deleteZnodeRequest(holderPath(path, token), ANY_VERSION)));
 }
 
-function okIfLockHeld(result: ValueOrConflict<unknown>): AttemptOutcome {
+function appliedIfLockHeld(result: ValueOrConflict<unknown>): AttemptOutcome {
   if (result === 'NoNode') return NOT_APPLIED_OUTCOME;
   requireValue(result);
   return okResult();
 }
 
 function holderPath(path: string, token: number): string {
-  return `${path}/${HOLDER_ZNODE_PREFIX}${String(token).padStart(SEQUENCE_DIGITS, '0')}`;
+  return `${path}/${HOLDER_ZNODE_PREFIX}${String(token).padStart(ZNODE_SEQUENCE_DIGITS, '0')}`;
 }
 
 function formatLeaseExpiry(ttlMs: number): string {
   return String(Date.now() + ttlMs);
 }
 
-const ROOT = '/gong';
+const ROOT_ZNODE_PATH = '/gong';
 
 /** Returns a key's znode path. The prefix keeps keys such as `..` from being read as paths. */
 function znodePathOf(key: string): string {
-  return `${ROOT}/key-${encodeURIComponent(key)}`;
+  return `${ROOT_ZNODE_PATH}/key-${encodeURIComponent(key)}`;
 }
 
 /**
@@ -222,7 +209,7 @@ function znodePathOf(key: string): string {
  * An empty znode means the same as no znode, so creating it is invisible in a history. It is never
  * deleted, because versions and sequence numbers would restart.
  */
-async function sendCreatingNode<T>(
+async function sendEnsuringZnode<T>(
   send: SendRequest,
   path: string,
   request: Request<T>,
@@ -232,7 +219,7 @@ async function sendCreatingNode<T>(
   const createEmpty = (at: string) =>
     send({ ...createZnodeRequest(at, '', 'persistent'), isChange: false });
   if ((await createEmpty(path)) === 'NoNode') {
-    await createEmpty(ROOT);
+    await createEmpty(ROOT_ZNODE_PATH);
     await createEmpty(path);
   }
   return send(request);

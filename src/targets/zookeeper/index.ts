@@ -52,21 +52,16 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
 
 /** Source: "Consistency Guarantees" in ZooKeeper Internals. */
 function promisedConsistency(readMode: string): ConsistencyPromise {
-  if (readMode === 'quorum') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
+  const models = SUPPORTED_MODELS;
+  if (readMode === 'quorum') return { consistency: 'linearizable', models };
   const needsOldLeader = readMode === 'sync';
   const note = needsOldLeader
     ? 'sync does not contact a quorum, so a deposed leader may return stale data'
     : 'a server serves reads from its own copy, which may be stale';
-  return {
-    consistency: 'weaker',
-    models: SUPPORTED_MODELS,
-    allows: ['stale-read'],
-    note,
-    needsOldLeader,
-  };
+  return { consistency: 'weaker', models, allows: ['stale-read'], note, needsOldLeader };
 }
 
-const ROLES: ReadonlyMap<string, Role> = new Map<string, Role>([
+const ROLE_BY_SERVER_MODE: ReadonlyMap<string, Role> = new Map<string, Role>([
   ['leader', 'leader'],
   ['standalone', 'leader'],
   ['follower', 'follower'],
@@ -81,8 +76,8 @@ async function probe(url: string, timeoutNs: number): Promise<NodeStatus | Probe
   const endMs = performance.now() + timeoutNs / MILLISECOND;
   using wire = new ServerSocket(url);
   wire.send('srvr');
-  const text = await wire.text(endMs).catch(messageOf);
-  const role = ROLES.get(/^Mode: (\S+)$/m.exec(text)?.[1] ?? '');
+  const text = await wire.readUntilClosed(endMs).catch(messageOf);
+  const role = ROLE_BY_SERVER_MODE.get(/^Mode: (\S+)$/m.exec(text)?.[1] ?? '');
   const hex = /^Zxid: (0x[0-9a-f]+)$/m.exec(text)?.[1];
   if (role === undefined || hex === undefined) {
     return { failure: text.trim().split('\n', 1)[0]?.slice(0, 200) || 'no response to srvr' };

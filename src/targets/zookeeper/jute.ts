@@ -29,25 +29,25 @@ export class PacketReader {
     this.#rest = packet;
   }
 
-  bytes(count: number): Buffer {
+  readBytes(count: number): Buffer {
     if (count > this.#rest.length) throw new RangeError('the response is truncated');
     const taken = this.#rest.subarray(0, count);
     this.#rest = this.#rest.subarray(count);
     return taken;
   }
 
-  int(): number {
-    return this.bytes(4).readInt32BE();
+  readInt(): number {
+    return this.readBytes(4).readInt32BE();
   }
 
   /** A null buffer has length -1 and is read as an empty string. */
-  text(): string {
-    return this.bytes(Math.max(0, this.int())).toString();
+  readString(): string {
+    return this.readBytes(Math.max(0, this.readInt())).toString();
   }
 
-  texts(): string[] {
+  readStringList(): string[] {
     const texts: string[] = [];
-    for (let left = this.int(); left > 0; left--) texts.push(this.text());
+    for (let left = this.readInt(); left > 0; left--) texts.push(this.readString());
     return texts;
   }
 }

@@ -30,27 +30,28 @@ const ELECTION_FIRST_BYTE = 0xff;
 /** The length of the protocol version and the caller's id. A follower's first packet is longer. */
 const ELECTION_HEADER_BYTES = 16;
 const LEADER_CONNECT_TRIES_MAX = 40;
-const LEADER_DIAL_PAUSE_MS = 50;
+const LEADER_CONNECT_RETRY_MS = 50;
 
 /** Rejects when a port is in use. */
 export function startRelay(plan: RelayConfig): Promise<Server[]> {
+  const { quorum, election } = plan.ports;
   const outgoing = plan.peers.flatMap(({ host, link }) =>
-    [plan.ports.quorum, plan.ports.election].map((port) =>
-      relay({ host, port }, (socket) => {
-        socket.setNoDelay();
-        return open(link);
-      }),
-    ),
+    [quorum, election].map((port) => relay({ host, port }, () => open(link))),
   );
-  const incoming = relay(plan.behindLinks, (socket) => dialServer(socket.setNoDelay(), plan));
+  const incoming = relay(plan.behindLinks, (socket) => connectToLocalServer(socket, plan));
   return Promise.all([...outgoing, incoming]);
 }
 
 /** Connects to the quorum or election port, depending on the connection's first bytes. */
-async function dialServer(socket: Socket, { server, ports, peers }: RelayConfig): Promise<Socket> {
+async function connectToLocalServer(
+  socket: Socket,
+  { server, ports, peers }: RelayConfig,
+): Promise<Socket> {
   const start = await readExactly(socket, ELECTION_HEADER_BYTES);
   if (start[0] !== ELECTION_FIRST_BYTE) {
-    return writeInitialBytes(await connectToLeader({ host: server, port: ports.quorum }), start);
+    const leader = await connectToLeader({ host: server, port: ports.quorum });
+    leader.write(start);
+    return leader;
   }
   // Rewrite the greeting's address: the server connects back to it, and must use the link.
   await readExactly(socket, (await readExactly(socket, 4)).readUInt32BE());
@@ -58,12 +59,8 @@ async function dialServer(socket: Socket, { server, ports, peers }: RelayConfig)
   if (caller === undefined) throw new Error('the caller is not a cluster member');
   const address = encodeField(`${caller.host}:${ports.election}`);
   const election = await open({ host: server, port: ports.election });
-  return writeInitialBytes(election, Buffer.concat([start, address]));
-}
-
-function writeInitialBytes(socket: Socket, bytes: Buffer): Socket {
-  socket.write(bytes);
-  return socket;
+  election.write(Buffer.concat([start, address]));
+  return election;
 }
 
 /** Reads exactly `count` bytes and leaves the socket paused. Rejects if it closes first. */
@@ -92,7 +89,7 @@ async function connectToLeader(address: TcpAddress): Promise<Socket> {
       return await open(address);
     } catch (error) {
       if (dials === LEADER_CONNECT_TRIES_MAX) throw error;
-      await sleep(LEADER_DIAL_PAUSE_MS);
+      await sleep(LEADER_CONNECT_RETRY_MS);
     }
   }
 }

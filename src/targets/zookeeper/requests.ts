@@ -22,7 +22,7 @@ export const ANY_VERSION = -1;
 /** An ACL with one entry, which grants all permissions to everyone. */
 const OPEN_ACL = [1, 31, 'world', 'anyone'];
 const CREATE_FLAGS = { persistent: 0, sequential: 2 };
-const NO_WATCH = false;
+const DO_NOT_WATCH = false;
 const EMPTY_RESPONSE = { value: null };
 
 /** The response is the path of the new znode. */
@@ -32,7 +32,7 @@ export function createZnodeRequest(
   mode: 'persistent' | 'sequential',
 ): Request<string> {
   const fields = [path, data, ...OPEN_ACL, CREATE_FLAGS[mode]];
-  return { opCode: 1, fields, isChange: true, read: (reader) => ({ value: reader.text() }) };
+  return { opCode: 1, fields, isChange: true, read: (reader) => ({ value: reader.readString() }) };
 }
 
 export function deleteZnodeRequest(path: string, version: number): Request<null> {
@@ -40,8 +40,8 @@ export function deleteZnodeRequest(path: string, version: number): Request<null>
 }
 
 export function getData(path: string): Request<VersionedContent<string>> {
-  const read = (reader: PacketReader) => attachStatVersion(reader.text(), reader);
-  return { opCode: 4, fields: [path, NO_WATCH], isChange: false, read };
+  const read = (reader: PacketReader) => withVersionFromStat(reader.readString(), reader);
+  return { opCode: 4, fields: [path, DO_NOT_WATCH], isChange: false, read };
 }
 
 export function setData(
@@ -49,14 +49,15 @@ export function setData(
   data: string,
   version: number,
 ): Request<VersionedContent<null>> {
-  const read = (reader: PacketReader) => attachStatVersion(null, reader);
+  const read = (reader: PacketReader) => withVersionFromStat(null, reader);
   return { opCode: 5, fields: [path, data, version], isChange: true, read };
 }
 
 /** The result is the sorted list of child names. */
 export function getChildren(path: string): Request<VersionedContent<readonly string[]>> {
-  const read = (reader: PacketReader) => attachStatVersion(reader.texts().toSorted(), reader);
-  return { opCode: 12, fields: [path, NO_WATCH], isChange: false, read };
+  const read = (reader: PacketReader) =>
+    withVersionFromStat(reader.readStringList().toSorted(), reader);
+  return { opCode: 12, fields: [path, DO_NOT_WATCH], isChange: false, read };
 }
 
 /** Runs requests atomically. The result is that of the last one, or the code of the failed one. */
@@ -77,16 +78,16 @@ export function multiRequest<T>(before: readonly Request<unknown>[], last: Reque
 }
 
 function readMultiResult<T>(request: Request<T>, reader: PacketReader): ParsedResponse<T> {
-  const opCode = reader.bytes(9).readInt32BE();
-  return opCode === request.opCode ? request.read(reader) : { code: reader.int() };
+  const opCode = reader.readBytes(9).readInt32BE();
+  return opCode === request.opCode ? request.read(reader) : { code: reader.readInt() };
 }
 
 /** A Stat record has 68 bytes. The version follows two transaction ids and two times. */
-function attachStatVersion<T>(
+function withVersionFromStat<T>(
   content: T,
   reader: PacketReader,
 ): ParsedResponse<VersionedContent<T>> {
-  return { value: { content, version: reader.bytes(68).readInt32BE(32) } };
+  return { value: { content, version: reader.readBytes(68).readInt32BE(32) } };
 }
 
 function requestWithoutResult(opCode: number, fields: readonly JuteField[]): Request<null> {

@@ -40,7 +40,7 @@ export class Session implements AsyncDisposable {
     if ('value' in response) return response;
     const conflict = CONFLICT_BY_ERROR_CODE.get(response.code);
     if (conflict !== undefined) return conflict;
-    if (isDefiniteFailure(response.code)) throw new StepError('fail', errorName(response.code));
+    if (DEFINITE_ERRORS.has(response.code)) throw new StepError('fail', errorName(response.code));
     wire[Symbol.dispose]();
     throw new StepError(unanswered, errorName(response.code));
   }
@@ -61,7 +61,7 @@ export class Session implements AsyncDisposable {
     this.#xid = 0;
     try {
       wire.send(NEW_SESSION_PACKET);
-      const grantedTimeoutMs = (await wire.packet(endMs)).readInt32BE(4);
+      const grantedTimeoutMs = (await wire.readPacket(endMs)).readInt32BE(4);
       if (grantedTimeoutMs <= 0) throw new Error('the server rejected the session');
       return wire;
     } catch (error) {
@@ -76,11 +76,11 @@ export class Session implements AsyncDisposable {
     endMs: number,
   ): Promise<ParsedResponse<T>> {
     this.#send(wire, request);
-    const reader = new PacketReader(await wire.packet(endMs));
-    if (reader.int() !== this.#xid) throw new Error('the response belongs to another request');
+    const reader = new PacketReader(await wire.readPacket(endMs));
+    if (reader.readInt() !== this.#xid) throw new Error('the response belongs to another request');
     // Skip the server's last transaction id.
-    reader.bytes(8);
-    const code = reader.int();
+    reader.readBytes(8);
+    const code = reader.readInt();
     return code === 0 ? request.read(reader) : { code };
   }
 
@@ -130,10 +130,6 @@ const INDEFINITE_ERRORS: ReadonlyMap<number, string> = new Map([
   [-112, 'SessionExpired'],
   [-118, 'SessionMoved'],
 ]);
-
-function isDefiniteFailure(code: number): boolean {
-  return DEFINITE_ERRORS.has(code);
-}
 
 function errorName(code: number): string {
   return DEFINITE_ERRORS.get(code) ?? INDEFINITE_ERRORS.get(code) ?? `error ${code}`;

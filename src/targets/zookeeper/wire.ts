@@ -1,6 +1,6 @@
 import { connect, type Socket } from 'node:net';
 
-const CLIENT_PORT = 2181;
+const DEFAULT_CLIENT_PORT = 2181;
 /** ZooKeeper's default limit is 1 MiB, so a far larger response is from another kind of server. */
 const RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -17,7 +17,7 @@ export class ServerSocket implements Disposable {
   constructor(url: string) {
     const { hostname, port } = new URL(url);
     const host = hostname.replace(/^\[|\]$/g, '');
-    this.#socket = connect({ host, port: Number(port || CLIENT_PORT), noDelay: true })
+    this.#socket = connect({ host, port: Number(port || DEFAULT_CLIENT_PORT), noDelay: true })
       .on('data', (chunk: Buffer) => {
         this.#received = Buffer.concat([this.#received, chunk]);
         if (this.#received.length > RESPONSE_BYTES_MAX) this.#close('the response is too long');
@@ -39,7 +39,7 @@ export class ServerSocket implements Disposable {
   }
 
   /** Returns the next packet without its length prefix. Rejects on timeout or disconnect. */
-  async packet(endMs: number): Promise<Buffer> {
+  async readPacket(endMs: number): Promise<Buffer> {
     await this.#waitUntil(() => this.#received.length >= 4, endMs);
     const end = 4 + this.#received.readUInt32BE();
     if (end > RESPONSE_BYTES_MAX) throw new Error('the response is not from ZooKeeper');
@@ -50,7 +50,7 @@ export class ServerSocket implements Disposable {
   }
 
   /** Returns everything that the server sends before it closes the connection. */
-  async text(endMs: number): Promise<string> {
+  async readUntilClosed(endMs: number): Promise<string> {
     await this.#waitUntil(() => this.#hasEnded, endMs);
     return this.#received.toString();
   }

@@ -1,7 +1,8 @@
 import type { Client, Completion, Invocation, Served } from '../../../contracts/client.ts';
 import { Connection } from '../../http/connection.ts';
+import type { JsonObject } from '../../responses.ts';
 import { type EtcdCredentials, authHeaders } from '../access.ts';
-import { type JsonFields, asFields, type Gateway, asNumber, asRecords } from '../gateway.ts';
+import { asFields, type Gateway, asNumber, asRecords } from '../gateway.ts';
 import { prefixRange } from '../requests.ts';
 import { streamWatch } from '../watch-stream.ts';
 import { toKubernetesRequest, type StoredObject, parseStoredObject } from './requests.ts';
@@ -15,7 +16,7 @@ export interface KubernetesClientOptions {
   /** The client takes ownership of the gateway and closes it. */
   readonly gateway: Gateway;
   readonly isSerializable: boolean;
-  readonly served: (response: JsonFields) => Served;
+  readonly served: (response: JsonObject) => Served;
 }
 
 /** Performs the operations of the `kubernetes` model on one etcd node. */
@@ -32,10 +33,8 @@ export class KubernetesClient implements Client {
     const { gateway, isSerializable, served } = this.#options;
     if (invocation.f === 'watch') {
       const { after, until } = asFields(invocation.value) ?? {};
-      return this.#informerOf(invocation.key ?? '', asNumber(after)).take(
-        asNumber(until),
-        deadlineNs,
-      );
+      const informer = this.#getOrOpenInformer(invocation.key ?? '', asNumber(after));
+      return informer.takeEventsUntil(asNumber(until), deadlineNs);
     }
     const { path, body, parseResponse } = toKubernetesRequest(invocation, isSerializable);
     const result = await gateway.send(path, body, deadlineNs);
@@ -51,9 +50,10 @@ export class KubernetesClient implements Client {
     await Promise.all(all.map((one) => one[Symbol.asyncDispose]()));
   }
 
-  #informerOf(namespace: string, after: number): Informer {
+  #getOrOpenInformer(namespace: string, after: number): Informer {
     const { url, access } = this.#options;
-    if (this.#informers.get(namespace)?.continues(after) === false) this.#closeInformer(namespace);
+    if (this.#informers.get(namespace)?.canResumeAfter(after) === false)
+      this.#closeInformer(namespace);
     const informer =
       this.#informers.get(namespace) ?? new Informer(url, access, { namespace, after });
     this.#informers.delete(namespace);
@@ -93,18 +93,18 @@ class Informer implements AsyncDisposable {
     streamWatch(this.#connection, {
       request: { ...prefixRange(namespace), start_revision: String(after + 1), prev_kv: true },
       headers: authHeaders(access, url),
-      onResult: (result) => this.#receive(result),
-      onEnd: (reason) => this.#end(reason),
+      onResult: (result) => this.#recordWatchMessage(result),
+      onEnd: (reason) => this.#endWatch(reason),
     });
   }
 
   /** Returns whether this watch can deliver the events after the given revision. */
-  continues(after: number): boolean {
+  canResumeAfter(after: number): boolean {
     return after === this.#position && (this.#ended === undefined || this.#events.length > 0);
   }
 
   /** Waits for an event at or after revision `until`, or a timeout. Returns the events so far. */
-  async take(until: number, deadlineNs: number): Promise<Completion> {
+  async takeEventsUntil(until: number, deadlineNs: number): Promise<Completion> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, deadlineNs / 1e6);
     this.#onChange = () => {
@@ -126,14 +126,14 @@ class Informer implements AsyncDisposable {
     await this.#connection[Symbol.asyncDispose]();
   }
 
-  #receive(result: JsonFields): void {
+  #recordWatchMessage(result: JsonObject): void {
     if (this.#ended !== undefined) return;
     const events = asRecords(result['events']);
     // etcd omits a previous version that was compacted. Otherwise only a creation lacks one.
-    const lacksPrevious = ({ kv, prev_kv }: JsonFields): boolean =>
+    const lacksPrevious = ({ kv, prev_kv }: JsonObject): boolean =>
       asFields(prev_kv) === undefined && asNumber(asFields(kv)?.['version']) !== 1;
     if (asNumber(result['compact_revision']) > 0 || events.some(lacksPrevious)) {
-      return this.#end(COMPACTED_ERROR_MESSAGE);
+      return this.#endWatch(COMPACTED_ERROR_MESSAGE);
     }
     for (const { type, kv, prev_kv } of events) {
       this.#events.push({
@@ -145,7 +145,7 @@ class Informer implements AsyncDisposable {
     this.#onChange?.();
   }
 
-  #end(reason: string): void {
+  #endWatch(reason: string): void {
     this.#ended ??= reason;
     void this[Symbol.asyncDispose]();
     this.#onChange?.();

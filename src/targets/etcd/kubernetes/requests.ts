@@ -1,25 +1,17 @@
+import type { Json } from '../../../../checker/index.ts';
 import type { Invocation } from '../../../contracts/client.ts';
-import { tryParseJson } from '../../responses.ts';
-import {
-  type JsonFields,
-  asFields,
-  fromBase64,
-  asNumber,
-  asRecords,
-  toBase64,
-} from '../gateway.ts';
+import { type JsonObject, tryParseJson } from '../../responses.ts';
+import { asFields, fromBase64, asNumber, asRecords, toBase64 } from '../gateway.ts';
 import { headerOf } from '../members.ts';
 import { prefixRange } from '../requests.ts';
-
-type Json = Invocation['value'];
 
 /** The TTL of a lease that must outlast the run: 30 days. */
 const LONG_LEASE_TTL_SECONDS = 30 * 24 * 3600;
 
-export interface Request {
+export interface KubernetesRequest {
   readonly path: string;
   readonly body: object;
-  readonly parseResponse: (response: JsonFields) => {
+  readonly parseResponse: (response: JsonObject) => {
     readonly value: Json;
     readonly applied?: boolean;
   };
@@ -36,7 +28,7 @@ export type StoredObject = {
 export function toKubernetesRequest(
   { f, key = '', value }: Invocation,
   serializable: boolean,
-): Request {
+): KubernetesRequest {
   switch (f) {
     case 'list':
       return {
@@ -67,8 +59,8 @@ export function toKubernetesRequest(
 function conditionalWriteRequest(
   f: string,
   namespace: string,
-  { name, mod, value, lease }: JsonFields,
-): Request {
+  { name, mod, value, lease }: JsonObject,
+): KubernetesRequest {
   const key = toBase64(`${namespace}/${String(name)}`);
   const change =
     f === 'delete'
@@ -84,35 +76,30 @@ function conditionalWriteRequest(
     parseResponse(response) {
       if (response['succeeded'] === true) return { value: revisionOf(response) };
       const range = asFields(asRecords(response['responses'])[0]?.['response_range']) ?? {};
-      return {
-        value: { ...revisionOf(response), objects: parseObjects(namespace, range) },
-        applied: false,
-      };
+      const objects = parseObjects(namespace, range);
+      return { value: { ...revisionOf(response), objects }, applied: false };
     },
   };
 }
 
-function revisionOf(response: JsonFields): { readonly revision: number } {
+function revisionOf(response: JsonObject): { readonly revision: number } {
   return { revision: asNumber(headerOf(response)['revision']) };
 }
 
-function parseObjects(namespace: string, range: JsonFields): readonly StoredObject[] {
+function parseObjects(namespace: string, range: JsonObject): readonly StoredObject[] {
   return asRecords(range['kvs']).map((pair) => parseStoredObject(namespace, pair));
 }
 
 export function parseStoredObject(
   namespace: string,
-  { key, value, mod_revision, lease }: JsonFields,
+  { key, value, mod_revision, lease }: JsonObject,
 ): StoredObject {
+  const text = fromBase64(value);
   return {
     name: fromBase64(key).slice(namespace.length + 1),
     mod: asNumber(mod_revision),
-    value: decodeValue(fromBase64(value)),
+    // A corrupt value stays a string, so that the checker reports it as never written.
+    value: (tryParseJson(text) as Json | undefined) ?? text,
     ...(typeof lease === 'string' && lease !== '0' ? { lease } : {}),
   };
-}
-
-/** Returns a corrupt value as a string, so that the checker reports it as never written. */
-function decodeValue(text: string): Json {
-  return (tryParseJson(text) as Json | undefined) ?? text;
 }

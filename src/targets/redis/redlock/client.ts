@@ -7,7 +7,7 @@ import { isErrorReply, type Reply } from '../reply.ts';
 /** Every Redlock lock expires, so 30 days, longer than any run, stands for "never". */
 const NON_EXPIRING_LOCK_TTL_MS = 30 * 24 * 3_600_000;
 /** The library waits for all servers, so each gets only this share of an operation's time. */
-const SERVER_TIMEOUT_SHARE = 1 / 5;
+const PER_SERVER_DEADLINE_SHARE = 1 / 5;
 
 /** The context of one lock operation. */
 interface LockOperation {
@@ -41,22 +41,22 @@ export class LockClient implements Client {
     const ping = await this.#own.exchange(['PING'], leftNs() / 2);
     // No lock request has been sent yet.
     if (ping.type !== 'reply') return { type: 'fail', error: ping.error };
-    const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * SERVER_TIMEOUT_SHARE);
+    const timeoutNs = (): number => Math.min(leftNs(), deadlineNs * PER_SERVER_DEADLINE_SHARE);
     const servers = this.#all.map((connection) => new RedlockClientAdapter(connection, timeoutNs));
     const attempt = { redlock: new Package(servers, { retryCount: 0 }), servers, key, value };
     if (f === 'acquire') return this.#acquire(attempt);
     const [token, leaseMs = null]: readonly Json[] = Array.isArray(value) ? value : [value];
-    const lock = this.#grants.take(key, Number(token));
+    const lock = this.#grants.removeLock(key, Number(token));
     // The library needs the grant's lock object, so nothing can be sent.
     if (lock === undefined)
       return { type: 'fail', error: 'the grant has ended or another operation is using it' };
     if (lock.expiration <= Date.now()) return { type: 'ok', value, applied: false };
     if (f === 'release') return release(attempt, lock);
     // A lock without expiry needs no extension.
-    if (leaseMs !== null && !(await tryExtend(attempt, lock, Number(leaseMs)))) {
+    if (leaseMs !== null && !(await tryExtendLock(attempt, lock, Number(leaseMs)))) {
       return { type: 'ok', value, applied: false };
     }
-    this.#grants.store(key, lock, Number(token));
+    this.#grants.addLock(key, lock, Number(token));
     return { type: 'ok', value };
   }
 
@@ -68,7 +68,7 @@ export class LockClient implements Client {
     const lock = await redlock
       .lock(key, Number(value ?? NON_EXPIRING_LOCK_TTL_MS))
       .catch(ignoreLockError);
-    if (lock !== undefined) return { type: 'ok', value: this.#grants.store(key, lock) };
+    if (lock !== undefined) return { type: 'ok', value: this.#grants.addLock(key, lock) };
     const responses = servers.filter(({ first }) => typeof first === 'number').length;
     if (responses > servers.length / 2 && this.#grants.isHeld(key)) {
       return { type: 'ok', value: null, applied: false };
@@ -90,7 +90,7 @@ async function release(
 }
 
 /** Returns false when the lock is lost: the library releases it after a failed extension. */
-async function tryExtend(
+async function tryExtendLock(
   { redlock }: LockOperation,
   lock: Redlock.Lock,
   leaseMs: number,
@@ -156,14 +156,14 @@ export class HeldLockRegistry {
   #last = 0;
 
   /** Stores a lock, by default under a new token, and returns the token. */
-  store(key: string, lock: Redlock.Lock, token: number = ++this.#last): number {
+  addLock(key: string, lock: Redlock.Lock, token: number = ++this.#last): number {
     const held = this.#byKey.get(key) ?? new Map<number, Redlock.Lock>();
     this.#byKey.set(key, held.set(token, lock));
     return token;
   }
 
   /** Removes and returns a lock, so that only one operation uses it at a time. */
-  take(key: string, token: number): Redlock.Lock | undefined {
+  removeLock(key: string, token: number): Redlock.Lock | undefined {
     const held = this.#byKey.get(key);
     const lock = held?.get(token);
     held?.delete(token);
