@@ -1,7 +1,7 @@
 import { plural } from '../lib/text.ts';
-import { describeEarlyEnd, describeViolationSite, keyName } from './text/run-details.ts';
+import { describeEarlyStop, describeViolationSite, keyName } from './text/run-details.ts';
 import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
-import { describeAppliedEntry } from './known-failures.ts';
+import { describeExpectationOutcome } from './known-failures.ts';
 import { truncate } from './markdown.ts';
 import type { RunFacts } from './record.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
@@ -28,7 +28,7 @@ export function githubAnnotations(facts: RunFacts): readonly string[] {
     const ofLevel = all.filter((annotation) => annotation.level === level);
     if (ofLevel.length <= ANNOTATIONS_PER_LEVEL_MAX) return ofLevel.map(formatWorkflowCommand);
     const shown = ofLevel.slice(0, ANNOTATIONS_PER_LEVEL_MAX - 1);
-    const message = `… and ${ofLevel.length - shown.length} more, in summary.md`;
+    const message = `… and ${ofLevel.length - shown.length} more annotations; see summary.md`;
     return [...shown, { level, title: 'Gong', message }].map(formatWorkflowCommand);
   });
 }
@@ -78,12 +78,12 @@ function runProblemAnnotations(facts: RunFacts): Annotation[] {
   }
   if (outcome?.interrupted === true) add('warning', 'Interrupted', 'the run did not finish');
   if (outcome?.endedEarly?.type === 'disk') {
-    add('warning', 'Ended early', describeEarlyEnd(outcome.endedEarly));
+    add('warning', 'Ended early', describeEarlyStop(outcome.endedEarly));
   }
   const { entries = [], file = '' } = outcome?.expectations ?? {};
   for (const entry of entries) {
     const isError = entry.outcome === 'expired';
-    add(isError ? 'error' : 'warning', 'Known failure', describeAppliedEntry(entry, file));
+    add(isError ? 'error' : 'warning', 'Known failure', describeExpectationOutcome(entry, file));
   }
   return annotations;
 }

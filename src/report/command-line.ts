@@ -26,7 +26,7 @@ export function withoutFaultFlags<T extends Pick<Manifest, 'argv'>>(run: T): T {
 }
 
 /** Returns the `--set` values of a command line as `NAME=VALUE`. The last value of a name wins. */
-export function parseSettings(argv: readonly string[]): readonly string[] {
+export function parseSetFlags(argv: readonly string[]): readonly string[] {
   const given = new Map<string, string>();
   for (const [i, word] of argv.entries()) {
     const pair = argv[i - 1] === '--set' ? word : /^--set=(.*)$/s.exec(word)?.[1];

@@ -1,7 +1,7 @@
 import type { Json } from '../../checker/index.ts';
 
 /** JSON needs no formula escaping: a string starts with a quote, and a number is harmless. */
-export function jsonCell(value: Json): string {
+export function jsonCsvCell(value: Json): string {
   return JSON.stringify(value);
 }
 

@@ -13,8 +13,15 @@ export type DocumentReadResult<T> =
   | { readonly document: T; readonly missing?: undefined }
   | { readonly document?: undefined; readonly missing: string };
 
-const VERDICT_FIELDS = ['valid', 'keys', 'failures', 'stale', 'unknown', 'completed'] as const;
-const STATISTICS_FIELDS = [
+const REQUIRED_VERDICT_FIELDS = [
+  'valid',
+  'keys',
+  'failures',
+  'stale',
+  'unknown',
+  'completed',
+] as const;
+const REQUIRED_STATISTICS_FIELDS = [
   'rows',
   'phases',
   'thresholds',
@@ -25,14 +32,18 @@ const STATISTICS_FIELDS = [
 ] as const;
 
 export function readVerdict({ verdict }: RunPaths): Promise<DocumentReadResult<JudgeVerdict>> {
-  return readDocument(verdict, VERDICT_FIELDS, 'the history was not checked');
+  return readDocument(verdict, REQUIRED_VERDICT_FIELDS, 'the history was not checked');
 }
 
 /** The contents of `stats.json`: the statistics and the load report. */
 export type StoredStatistics = RunStatisticsSnapshot & { readonly load?: LoadReport };
 
 export function readStatistics({ stats }: RunPaths): Promise<DocumentReadResult<StoredStatistics>> {
-  return readDocument(stats, STATISTICS_FIELDS, 'the clients never started, or the run was killed');
+  return readDocument(
+    stats,
+    REQUIRED_STATISTICS_FIELDS,
+    'the clients never started, or the run was killed',
+  );
 }
 
 async function readDocument<T>(

@@ -27,9 +27,9 @@ import { readHistoryForPage } from './html/history-pass.ts';
 import type { RunRecord } from './record.ts';
 import { summaryMarkdown } from './summary.ts';
 import {
-  randomRecording,
+  generateRecordedHistory,
   victimsOf,
-  type RecordedPair,
+  type RecordedEventPair,
   type RecordedHistory,
 } from './testing/random-recording.ts';
 import { RecordedFacts } from './testing/recorded-facts.ts';
@@ -44,26 +44,26 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 function checkOperation(reported: ReportedOperation, facts: RecordedFacts): void {
   if (reported.id < 0) return;
-  const recorded = facts.at(reported.line);
+  const recorded = facts.operationAtLine(reported.line);
   const { begin, end } = recorded;
-  const ok = facts.ok(recorded);
+  const ok = facts.okCompletionOf(recorded);
   expect(end?.type).not.toBe('fail');
-  facts.adoptSpelling(reported.input);
-  facts.adoptSpelling(reported.output);
+  facts.useKeyOrderOf(reported.input);
+  facts.useKeyOrderOf(reported.output);
   expect(reported).toMatchObject({
     f: begin.f,
     input: begin.value,
     output: ok?.value ?? null,
     outcome: ok === undefined ? 'info' : 'ok',
     applied: ok?.applied ?? true,
-    description: facts.description(recorded),
+    description: facts.describeOperation(recorded),
     invokeTime: facts.isTimed ? begin.time : null,
     returnTime: facts.isTimed ? (ok?.time ?? null) : null,
     node: begin.node,
     servedBy: ok?.servedBy ?? null,
   });
   expect(reported.key).toBe(begin.key ?? null);
-  expect(reported.processName ?? `process ${reported.process}`).toBe(facts.process(recorded));
+  expect(reported.processName ?? `process ${reported.process}`).toBe(facts.formatProcess(recorded));
   expect(reported.returnLine).toBe(facts.isTimed ? undefined : ok?.line);
 }
 
@@ -73,7 +73,7 @@ function checkFaults(
   facts: RecordedFacts,
 ): void {
   expect(reported).toMatchObject(
-    facts.faultsDuring(facts.at(line)).map(({ begin, end }) => ({
+    facts.faultsDuring(facts.operationAtLine(line)).map(({ begin, end }) => ({
       kind: begin.f,
       victims: victimsOf(begin),
       ...(facts.isTimed
@@ -83,7 +83,7 @@ function checkFaults(
   );
 }
 
-function precedes(a: RecordedPair, b: RecordedPair): boolean {
+function precedes(a: RecordedEventPair, b: RecordedEventPair): boolean {
   return a.end?.type === 'ok' && a.end.index < b.begin.index;
 }
 
@@ -93,7 +93,10 @@ function checkStaleRead(stale: ReportedStaleRead, facts: RecordedFacts): void {
   checkFaults(stale.duringFaults, stale.read, facts);
   facts.checkExplanation(stale.sentence, stale.read.key);
   if (stale.overwrittenBy.id < 0) return expect(stale.staleByNs).toBeNull();
-  const [write, read] = [facts.at(stale.overwrittenBy.line), facts.at(stale.read.line)];
+  const [write, read] = [
+    facts.operationAtLine(stale.overwrittenBy.line),
+    facts.operationAtLine(stale.read.line),
+  ];
   expect(precedes(write, read)).toBe(true);
   expect(stale.staleByNs).toBe(facts.isTimed ? read.begin.time - (write.end?.time ?? 0) : null);
 }
@@ -111,16 +114,18 @@ function checkFailure(failure: ReportedFailure, facts: RecordedFacts): void {
   if (facts.recording.model.name !== 'kubernetes') {
     facts.checkExplanation(failure.sentence, failure.key);
   }
-  const culprit = facts.at(couldNotPlace.line);
+  const culprit = facts.operationAtLine(couldNotPlace.line);
   for (const { operation, rejection } of stuck.concurrent) {
-    const other = facts.at(operation.line);
+    const other = facts.operationAtLine(operation.line);
     expect(precedes(other, culprit) || precedes(culprit, other)).toBe(false);
     if (operation.outcome === 'ok') expect(rejection ?? '').not.toContain('unknown');
-    const isPending = (facts.ok(other)?.index ?? Infinity) > (culprit.end?.index ?? 0);
+    const isPending = (facts.okCompletionOf(other)?.index ?? Infinity) > (culprit.end?.index ?? 0);
     if (isPending) expect(rejection ?? '').not.toContain('it returned');
     else expect(operation.isResultIgnored).toBeUndefined();
   }
-  const order = stuck.lastPlaced.filter(({ id }) => id >= 0).map(({ line }) => facts.at(line));
+  const order = stuck.lastPlaced
+    .filter(({ id }) => id >= 0)
+    .map(({ line }) => facts.operationAtLine(line));
   for (const [i, later] of order.entries()) {
     expect(order.slice(0, i).some((earlier) => precedes(later, earlier))).toBe(false);
   }
@@ -140,14 +145,15 @@ const STALE = /^(.+): overwritten by (.+?)(?:, ([\d.]+ m?s) late)?$/;
 
 /** Checks the lines that list an operation, and returns their number. */
 function checkListedOperations(lines: readonly string[], facts: RecordedFacts): number {
-  const recordedIn = (text: string): RecordedPair => facts.at(/, line (\d+)/.exec(text)?.[1]);
+  const recordedIn = (text: string): RecordedEventPair =>
+    facts.operationAtLine(/, line (\d+)/.exec(text)?.[1]);
   const listed = lines.flatMap((line) => LISTED.exec(line)?.[1] ?? []);
   for (const text of listed.filter((each) => /, line \d/.test(each))) {
     const [, read = text, write, late] = STALE.exec(text) ?? [];
     const recorded = recordedIn(read);
-    const summary = facts.summary(recorded);
+    const summary = facts.formatOperationLine(recorded);
     expect(read.slice(0, summary.length)).toBe(summary);
-    const wrongMark = facts.ok(recorded) ? 'or never' : 'result not needed';
+    const wrongMark = facts.okCompletionOf(recorded) ? 'or never' : 'result not needed';
     expect(read).not.toContain(wrongMark);
     if (write === undefined) continue;
     if (write.endsWith('before the history began')) {
@@ -155,19 +161,26 @@ function checkListedOperations(lines: readonly string[], facts: RecordedFacts): 
       continue;
     }
     const overwrite = recordedIn(write);
-    expect(write).toBe(facts.summary(overwrite));
+    expect(write).toBe(facts.formatOperationLine(overwrite));
     const lateNs = recorded.begin.time - (overwrite.end?.time ?? 0);
     expect(late).toBe(facts.isTimed ? formatDuration(lateNs) : undefined);
   }
   return listed.length;
 }
 
-function checkFaultLines(lines: readonly string[], of: RecordedPair[], facts: RecordedFacts): void {
+function checkFaultLines(
+  lines: readonly string[],
+  of: RecordedEventPair[],
+  facts: RecordedFacts,
+): void {
   const expected = of.flatMap((operation) => {
-    const servedBy = facts.ok(operation)?.servedBy;
+    const servedBy = facts.okCompletionOf(operation)?.servedBy;
     const server = servedBy ?? defined(operation.begin.node, 'a node');
-    const hit = servedBy === undefined ? `; it was sent to ${server}` : `; ${server} served it`;
-    return facts.faultTexts(operation).map((text) => text + (text.includes(server) ? hit : ''));
+    const hit =
+      servedBy === undefined ? `; the operation was sent to ${server}` : `; ${server} served it`;
+    return facts
+      .formatFaultsDuring(operation)
+      .map((text) => text + (text.includes(server) ? hit : ''));
   });
   const stated = lines.flatMap((line) => /^ {2}active fault: (.+)$/.exec(line)?.[1] ?? []);
   expect(stated).toEqual(expected);
@@ -177,14 +190,14 @@ function checkTerminal(verdict: JudgeVerdict, facts: RecordedFacts): void {
   for (const failure of verdict.failures) {
     const lines = explainFailure(failure);
     expect(checkListedOperations(lines, facts)).toBeGreaterThan(0);
-    checkFaultLines(lines, [facts.at(failure.couldNotPlace.line)], facts);
+    checkFaultLines(lines, [facts.operationAtLine(failure.couldNotPlace.line)], facts);
   }
   const { worst } = verdict.stale;
   const headline = explain(verdict)
     .split('\n\n')
     .find((paragraph) => /^(stalest|stale read)/.test(paragraph));
   if (worst === null || headline === undefined) return;
-  checkFaultLines(headline.split('\n'), [facts.at(worst.read.line)], facts);
+  checkFaultLines(headline.split('\n'), [facts.operationAtLine(worst.read.line)], facts);
 }
 
 /**
@@ -202,8 +215,8 @@ function checkTimeline(failure: ReportedFailure, facts: RecordedFacts): void {
   const events = bars.flatMap(({ 0: bar, 1: number, 2: last, index: column }) => {
     const { line, isOwn, isWeak } = defined(operations[Number(number) - 1], 'a bar');
     if (isOwn) return [];
-    const recorded = facts.at(line);
-    const ok = facts.ok(recorded);
+    const recorded = facts.operationAtLine(line);
+    const ok = facts.okCompletionOf(recorded);
     expect(last).toBe(ok === undefined ? '>' : isWeak ? ')' : '|');
     const end = ok === undefined ? [] : [{ index: ok.index, column: column + bar.length - 1 }];
     return [{ index: recorded.begin.index, column }, ...end];
@@ -222,14 +235,16 @@ function checkDocument(verdict: JudgeVerdict, facts: RecordedFacts): void {
     const lines = section.split('\n');
     expect(checkListedOperations(lines, facts)).toBeGreaterThan(0);
     const faults = lines.flatMap((line) => /^Active fault: (.+)\.$/.exec(line)?.[1] ?? []);
-    expect(faults).toEqual(facts.faultTexts(facts.at(couldNotPlace.line)));
+    expect(faults).toEqual(facts.formatFaultsDuring(facts.operationAtLine(couldNotPlace.line)));
     if (counterexample === null) continue;
     for (const row of lines.filter((line) => line.startsWith('| ')).slice(2)) checkRow(row, facts);
     const weak = counterexample.operations.filter(({ isWeak }) => isWeak);
-    const crashed = weak.filter(({ isOwn, line }) => !isOwn && !facts.ok(facts.at(line))).length;
+    const crashed = weak.filter(
+      ({ isOwn, line }) => !isOwn && !facts.okCompletionOf(facts.operationAtLine(line)),
+    ).length;
     const stated = (pattern: RegExp): number => Number(pattern.exec(section)?.[1] ?? 0);
-    expect(stated(/(\d+) more with unknown outcome/)).toBe(crashed);
-    expect(stated(/(\d+) more completed, but/)).toBe(weak.length - crashed);
+    expect(stated(/(\d+) more operations with unknown outcome/)).toBe(crashed);
+    expect(stated(/(\d+) more operations completed, but/)).toBe(weak.length - crashed);
   }
 }
 
@@ -257,25 +272,28 @@ function checkRow(row: string, facts: RecordedFacts): void {
     .split('|')
     .map((cell) => cell.trim());
   if (role === 'earlier history') return expect(row).not.toMatch(/unknown|line/);
-  const recorded = facts.at(line);
-  const ok = facts.ok(recorded);
-  expect(description).toBe(facts.description(recorded));
-  expect(process).toBe(facts.process(recorded).replace('process ', ''));
-  expect(facts.summary(recorded)).toContain(` on ${node}, `);
-  expect([from, to]).toEqual([facts.moment(recorded.begin), ok ? facts.moment(ok) : '…']);
-  expect(role?.startsWith('done')).toBe(ok !== undefined);
+  const recorded = facts.operationAtLine(line);
+  const ok = facts.okCompletionOf(recorded);
+  expect(description).toBe(facts.describeOperation(recorded));
+  expect(process).toBe(facts.formatProcess(recorded).replace('process ', ''));
+  expect(facts.formatOperationLine(recorded)).toContain(` on ${node}, `);
+  expect([from, to]).toEqual([
+    facts.formatEventTime(recorded.begin),
+    ok ? facts.formatEventTime(ok) : '…',
+  ]);
+  expect(role?.startsWith('completed')).toBe(ok !== undefined);
 }
 
 async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<void> {
   const { violations, fateOfMissedWrite } = await readHistoryForPage(paths.history, verdict);
   for (const violation of violations) {
     const lastShown = Math.max(...violation.operations.map(({ begin, end }) => end ?? begin));
-    for (const { operation, below } of layoutTimeline(violation, 1).bars) {
+    for (const { operation, caption } of layoutTimeline(violation, 1).bars) {
       if (operation.line < 0) continue;
-      const recorded = facts.at(operation.line);
+      const recorded = facts.operationAtLine(operation.line);
       const { begin, end } = recorded;
       expect(operation).toMatchObject({
-        client: facts.process(recorded),
+        client: facts.formatProcess(recorded),
         outcome: end?.type ?? 'info',
         begin: begin.index,
         end: end?.index ?? null,
@@ -288,14 +306,16 @@ async function checkPage(verdict: JudgeVerdict, facts: RecordedFacts): Promise<v
         const { fault } = value as { readonly fault?: number };
         return fault === undefined ? f : `fault ${fault + 1}`;
       });
-      expect(below.replaceAll(' (affected)', '').split(' · ').slice(1)).toEqual(faults.slice(0, 2));
+      expect(caption.replaceAll(' (affected)', '').split(' · ').slice(1)).toEqual(
+        faults.slice(0, 2),
+      );
     }
   }
   const { worst } = verdict.stale;
   if (worst === null || worst.overwrittenBy.id < 0) return;
-  const write = facts.at(worst.overwrittenBy.line);
+  const write = facts.operationAtLine(worst.overwrittenBy.line);
   const finder = facts.recording.operations.some((each) => {
-    const ok = facts.ok(each);
+    const ok = facts.okCompletionOf(each);
     if (ok === undefined || !precedes(write, each) || ok.key !== write.begin.key) return false;
     const [expected] = [each.begin.value].flat();
     if (ok.f === 'cas') return ok.applied !== false && expected === worst.newerValue;
@@ -332,21 +352,21 @@ function checkSummaries(verdict: JudgeVerdict, facts: RecordedFacts): void {
   ];
   expect(stated).toHaveLength(2 * verdict.failures.length);
   for (const { line, faults: statedFaults, ...claims } of stated) {
-    const recorded = facts.at(line);
-    const faults = facts.faultTexts(recorded);
+    const recorded = facts.operationAtLine(line);
+    const faults = facts.formatFaultsDuring(recorded);
     const during = faults.length === 0 ? 'no fault was active' : `during ${faults.join(' and ')}`;
     // The summary shortens a long list.
     expect([during, truncate(during)]).toContain(statedFaults);
     expect(claims).toEqual({
       node: recorded.end?.servedBy ?? recorded.begin.node,
-      description: facts.description(recorded),
+      description: facts.describeOperation(recorded),
     });
   }
 }
 
 /** @returns the checked failures; none if the history is linearizable or malformed */
 async function checkReports(name: string, seed: number): Promise<readonly ReportedFailure[]> {
-  const facts = new RecordedFacts(randomRecording(name, seed));
+  const facts = new RecordedFacts(generateRecordedHistory(name, seed));
   const { text, model, reading, style } = facts.recording;
   writeFileSync(paths.history, text);
   const judged = await judgeFile(paths.history, { model, reading, isHinting: false }).catch(

@@ -14,7 +14,7 @@ export interface ReportOptions {
 export interface ReportFormat {
   readonly name: string;
   /** Returns whether the file should be written. Without this method, it always is. */
-  isDue?(record: RunRecord, options: ReportOptions): boolean;
+  shouldWrite?(record: RunRecord, options: ReportOptions): boolean;
   /** Returns the reason if the file is incomplete. @throws UserError GONG-E041 */
   write(path: string, record: RunRecord, options: ReportOptions): Promise<string | void>;
 }

@@ -11,7 +11,8 @@ export async function* readHistoryChunks(
   for await (const chunk of createReadStream(history, { highWaterMark: READ_CHUNK_BYTES })) {
     const { events, error } = reader.push(chunk as Uint8Array);
     if (error !== undefined) {
-      return yield { events, problem: `history.jsonl, line ${error.line}: ${error.message}` };
+      yield { events, problem: `history.jsonl, line ${error.line}: ${error.message}` };
+      return;
     }
     yield { events };
   }

@@ -4,7 +4,7 @@ import { formatAnomalyCount, describeAnomaly } from './text/anomalies.ts';
 import { meaningOfExit } from './text/exit.ts';
 import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
 import {
-  describeAppliedEntry,
+  describeExpectationOutcome,
   describeExpectation,
   findMatchingExpectation,
 } from './known-failures.ts';
@@ -161,7 +161,7 @@ function knownFailureSuite({ outcome }: RunRecord): Suite {
   const cases = entries.map((entry) => {
     const name = describeExpectation(entry.expectation);
     if (entry.outcome === 'seen') return passedCase(name);
-    const message = describeAppliedEntry(entry, file);
+    const message = describeExpectationOutcome(entry, file);
     if (entry.outcome === 'expired') return failedCase(name, 'expired', message);
     return skippedCase(name, message);
   });

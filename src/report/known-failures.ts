@@ -57,14 +57,14 @@ export function describeExpectation({ check, target, workload, ...rest }: Expect
 /** Returns one line per applicable entry, in file order, and one line that counts the others. */
 export function describeExpectations(applied: AppliedExpectations): readonly string[] {
   const { entries, others, file } = applied;
-  const lines = entries.map((entry) => describeAppliedEntry(entry, file));
+  const lines = entries.map((entry) => describeExpectationOutcome(entry, file));
   if (others > 0) {
-    lines.push(`${others} more in ${file} apply to other targets or workloads`);
+    lines.push(`${others} more entries in ${file} apply to other targets or workloads`);
   }
   return lines;
 }
 
-export function describeAppliedEntry(entry: AppliedExpectation, file: string): string {
+export function describeExpectationOutcome(entry: AppliedExpectation, file: string): string {
   const { expectation, outcome, isExpired, keys } = entry;
   const what = describeExpectation(expectation);
   const { expires } = expectation;
@@ -80,7 +80,7 @@ export function describeAppliedEntry(entry: AppliedExpectation, file: string): s
         `remove it from ${file}`
       );
     case 'undecided':
-      return `not seen, but some keys are undecided: ${what}`;
+      return `expected violation was not seen, but some keys are undecided: ${what}`;
     default:
       return assertNever(outcome);
   }

@@ -8,7 +8,7 @@ import { SIM_SUITE_NAME } from '../results/run-dir.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
 import { meaningOfExit } from './text/exit.ts';
-import { parseSettings } from './command-line.ts';
+import { parseSetFlags } from './command-line.ts';
 import { readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
 
@@ -80,13 +80,13 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
     ...(verdict?.transactions && { isolation: verdict.transactions.isolation }),
     completed: verdict?.completed ?? null,
     exit: outcome?.exit ?? null,
-    meaning: describeRunOutcome(outcome),
+    meaning: formatExitMeaning(outcome),
     workload: manifest?.workload ?? null,
     target: manifest?.target ?? null,
     plantedBug: manifest?.plantedBug ?? null,
     nodes: manifest?.nodes ?? null,
     nemesis: typeof nemesis === 'string' ? nemesis : null,
-    set: parseSettings(manifest?.argv ?? []),
+    set: parseSetFlags(manifest?.argv ?? []),
     okPerSecond: statistics?.okPerSecond ?? null,
     p99Ns: statistics === undefined ? null : okLatencyP99Ns(statistics),
     durationNs: statistics === undefined ? null : statistics.endNs - statistics.startNs,
@@ -94,7 +94,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
   };
 }
 
-function describeRunOutcome(outcome: RunOutcome | undefined): string {
+function formatExitMeaning(outcome: RunOutcome | undefined): string {
   if (outcome === undefined) return 'no end';
   if (outcome.exit === 0 && outcome.expectations?.excuses === true) return 'known';
   return meaningOfExit(outcome.exit);

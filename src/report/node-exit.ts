@@ -2,7 +2,7 @@ import { formatTimestamp } from '../lib/duration.ts';
 import { NODE_CRASHED, type NodeExit } from '../results/cluster-log.ts';
 
 /** Only this many crashes show their log lines, because a crash loop would fill the screen. */
-const DETAILED_CRASHES_MAX = 5;
+const CRASHES_WITH_LOGS_MAX = 5;
 /** The maximum number of crashes that are listed at all. */
 const LISTED_CRASHES_MAX = 20;
 
@@ -39,7 +39,7 @@ export function summarizeCrashes(exits: readonly NodeExit[]): {
       exit.signal === 'SIGKILL' ? ' (not sent by Gong; the system may be out of memory)' : '';
     const { node, lastLines = [] } = exit;
     const description = `${describeExit(exit)}${hint}`;
-    const isDetailed = i < DETAILED_CRASHES_MAX && exit.isLoggedOnly !== true;
+    const isDetailed = i < CRASHES_WITH_LOGS_MAX && exit.isLoggedOnly !== true;
     return { node, description, lastLines: isDetailed ? lastLines : undefined };
   });
   return { listed, more: crashed.length - listed.length };

@@ -1,7 +1,7 @@
 import { stringify } from 'csv-stringify/sync';
 import type { HistoryEvent } from '../../checker/index.ts';
 import { streamAtomically } from '../results/atomic-file.ts';
-import { jsonCell, textCell } from './csv-cells.ts';
+import { jsonCsvCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
 import { readHistoryChunks } from './history-chunks.ts';
 
@@ -34,7 +34,7 @@ type CsvRow = readonly (string | number)[];
 
 export const opsCsv: ReportFormat = {
   name: 'ops.csv',
-  isDue: ({ historyBytes }, { opsCsvHistoryBytesMax }) =>
+  shouldWrite: ({ historyBytes }, { opsCsvHistoryBytesMax }) =>
     historyBytes !== undefined && historyBytes <= opsCsvHistoryBytesMax,
   write: (path, { paths, manifest }) => writeOpsCsv(paths.history, path, manifest?.plantedBug),
 };
@@ -97,8 +97,8 @@ function buildOperationRow(invoke: HistoryEvent, completion: HistoryEvent | unde
     invoke.process,
     textCell(invoke.f),
     textCell(invoke.key),
-    jsonCell(invoke.value),
-    isOk ? jsonCell(completion.value) : '',
+    jsonCsvCell(invoke.value),
+    isOk ? jsonCsvCell(completion.value) : '',
     completion?.type ?? '',
     completion?.applied === undefined ? '' : String(completion.applied),
     textCell(invoke.node),

@@ -24,7 +24,7 @@ import type { JudgeVerdict } from '../results/verdict.ts';
 import { formatDuration } from '../lib/duration.ts';
 
 /** A run that writes nothing for this long has died, or is in a long check. */
-const RUN_IDLE_MS_MAX = 60_000;
+const LIVE_RUN_IDLE_MS_MAX = 60_000;
 
 /** The results of a run, as known at its end or read back from its directory. */
 export interface RunFacts {
@@ -64,7 +64,7 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     throw usageError({
       code: 'GONG-E181',
       what: `${directory} is not a run directory`,
-      why: 'it contains none of manifest.json, history.jsonl and cluster.jsonl',
+      why: 'the directory contains none of manifest.json, history.jsonl and cluster.jsonl',
       fix: 'pass a directory written by gong run, such as results/latest; gong ls lists them',
     });
   }
@@ -77,7 +77,7 @@ export async function readRunRecord(directory: string): Promise<RunRecord> {
     throw usageError({
       code: 'GONG-E181',
       what: `${directory} contains a simulated run, which has no reports`,
-      why: `it contains ${SCHEDULE_FILE_NAME}, but neither manifest.json nor cluster.jsonl`,
+      why: `the directory contains ${SCHEDULE_FILE_NAME}, but neither manifest.json nor cluster.jsonl`,
       fix: `gong sim --schedule ${schedule} replays the run`,
     });
   }
@@ -159,5 +159,5 @@ export async function timeSinceLastWrite({
   const files = [paths.history, paths.cluster, paths.manifest];
   const stats = await Promise.all(files.map((file) => stat(file).catch(() => undefined)));
   const silentMs = Math.max(0, Date.now() - Math.max(...stats.map((each) => each?.mtimeMs ?? 0)));
-  return silentMs > RUN_IDLE_MS_MAX ? undefined : formatDuration(silentMs * 1e6);
+  return silentMs > LIVE_RUN_IDLE_MS_MAX ? undefined : formatDuration(silentMs * 1e6);
 }

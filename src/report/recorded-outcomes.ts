@@ -16,12 +16,12 @@ export async function restoreRecordedOutcomes(
   history: string,
 ): Promise<JudgeVerdict> {
   const parts = verdict.failures.flatMap(({ counterexample }) => counterexample?.operations ?? []);
-  const ids = new Set(parts.filter(lacksOutcome).map(({ id }) => id));
+  const ids = new Set(parts.filter(lacksRecordedOutcome).map(({ id }) => id));
   if (ids.size === 0) return verdict;
   const completions = await readCompletions(history, ids);
   const model = MODELS.get(verdict.model);
   const correct = (part: CounterexampleOperation): readonly CounterexampleOperation[] => {
-    if (!lacksOutcome(part)) return [part];
+    if (!lacksRecordedOutcome(part)) return [part];
     const completion = completions.get(part.id);
     if (completion === undefined || model === undefined) return [];
     return [
@@ -39,7 +39,11 @@ export async function restoreRecordedOutcomes(
   return { ...verdict, failures };
 }
 
-function lacksOutcome({ isWeak, isOwn, recordedReturnIndex }: CounterexampleOperation): boolean {
+function lacksRecordedOutcome({
+  isWeak,
+  isOwn,
+  recordedReturnIndex,
+}: CounterexampleOperation): boolean {
   return isWeak && !isOwn && recordedReturnIndex === undefined;
 }
 

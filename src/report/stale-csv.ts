@@ -5,7 +5,7 @@ import type {
   ReportedStaleRead,
   StalenessReport,
 } from '../analysis/staleness/report.ts';
-import { jsonCell, textCell } from './csv-cells.ts';
+import { jsonCsvCell, textCell } from './csv-cells.ts';
 import type { ReportFormat } from './format.ts';
 import { shouldMeasureStaleness, cachedRunStaleness } from './run-staleness.ts';
 
@@ -39,7 +39,7 @@ const ROWS_PER_CHUNK = 10_000;
 export const staleCsv: ReportFormat = {
   name: 'stale.csv',
   // With a disk limit, files that can be generated later are skipped.
-  isDue: (record, { opsCsvHistoryBytesMax }) =>
+  shouldWrite: (record, { opsCsvHistoryBytesMax }) =>
     opsCsvHistoryBytesMax > 0 && shouldMeasureStaleness(record),
   async write(path, record) {
     const { staleness, problem } = await cachedRunStaleness(record);
@@ -84,8 +84,8 @@ function buildReadRow(
     textCell(read.readMode),
     textCell(read.faults.join(' ')),
     textCell(read.key),
-    jsonCell(read.value),
-    stale === undefined ? null : jsonCell(stale.newerValue),
+    jsonCsvCell(read.value),
+    stale === undefined ? null : jsonCsvCell(stale.newerValue),
     stale?.newerLine ?? null,
     stale?.proofLine ?? null,
     stale?.broke.join(' ') ?? null,

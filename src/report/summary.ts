@@ -17,12 +17,12 @@ import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatProgram } from '../results/program.ts';
 import { verdictHeadline } from '../results/verdict-headline.ts';
 import { cachedRunStaleness } from './run-staleness.ts';
-import { describeStaleReads, hasAnomalies } from './text/stale-reads.ts';
-import { describeStaleness } from './text/staleness.ts';
+import { describeStaleReads, hasReadAnomalies } from './text/stale-reads.ts';
+import { describeWorkloadStaleness } from './text/staleness.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
 import { findCulprits } from '../results/verdict.ts';
 import { isolationText } from './isolation/text.ts';
-import { describeOutcome, keyName, listProblems } from './text/run-details.ts';
+import { describeRunExit, keyName, listProblems } from './text/run-details.ts';
 
 /** These limits keep the summary readable and far below GitHub's limit of 1 MiB per step. */
 const LISTED_FAILURES_MAX = 10;
@@ -64,7 +64,7 @@ function headlineSection(record: RunRecord): readonly string[] {
   const items = verdict === undefined ? 'NO VERDICT' : verdictHeadline(verdict);
   const known = outcome?.expectations?.excuses === true ? ', known failure' : '';
 
-  const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeOutcome(record)})`];
+  const lines = [`# Gong: ${escapeMarkdown(items)}${known} (${describeRunExit(record)})`];
   if (manifest?.plantedBug !== undefined) {
     lines.push('', `**${escapeMarkdown(describePlantedBug(manifest.plantedBug))}.**`);
   }
@@ -122,7 +122,7 @@ function crashesSection({ exits }: RunRecord): readonly string[] {
   for (const { node, description, lastLines } of listed) {
     lines.push('', `${escapeMarkdown(description)}.`);
     if (lastLines === undefined) continue;
-    if (lastLines.length === 0) lines.push('Its log is empty.');
+    if (lastLines.length === 0) lines.push('The log of the node is empty.');
     else lines.push(`Last lines of \`logs/${node}.log\`:`, '', ...codeBlock(lastLines));
   }
   if (more > 0) lines.push('', `… and ${more} more.`);
@@ -198,7 +198,7 @@ function formatLatencyRow({ f, outcome, perSecond, latency }: LatencyRow): reado
 function staleReadsSection(report: StalenessReport): readonly string[] {
   const { headline, header, rows, properties, worst } = describeStaleReads(report);
   const title = ['## Stale reads', '', `${escapeMarkdown(headline)}.`];
-  if (rows.length === 0 || !hasAnomalies(report)) return title;
+  if (rows.length === 0 || !hasReadAnomalies(report)) return title;
   const items = [...properties, ...worst].map((line) => `- ${escapeMarkdown(line)}`);
   const footer = 'All stale reads are listed in `stale.csv`.';
   return [...title, '', ...markdownTable(header, rows), '', ...items, '', footer];
@@ -206,7 +206,7 @@ function staleReadsSection(report: StalenessReport): readonly string[] {
 
 /** Formats the staleness that the workload itself recorded. */
 function workloadStalenessSection({ statistics }: RunRecord): readonly string[] {
-  const items = describeStaleness(statistics?.staleness ?? []).flatMap(
+  const items = describeWorkloadStaleness(statistics?.staleness ?? []).flatMap(
     ({ headline, header, rows }) => [
       '',
       `${escapeMarkdown(headline)}.`,
@@ -230,7 +230,7 @@ function reproduceSection({ manifest, verdict, historyBytes }: RunRecord): reado
     lines.push(
       '## Reproduce',
       '',
-      'This repeats the same fault plan and operations. Timing differs from run to run.',
+      'This command repeats the same fault plan and operations. Timing differs from run to run.',
       '',
       ...codeBlock(commands, 'sh'),
     );

@@ -14,7 +14,7 @@ import { writeSummaryCsv } from '../results/summary.ts';
 /** Regenerates `summary.csv`, for example for an interrupted or older run. */
 const summaryCsv: ReportFormat = {
   name: 'summary.csv',
-  isDue: ({ statistics }) => statistics !== undefined,
+  shouldWrite: ({ statistics }) => statistics !== undefined,
   async write(path, { statistics, manifest }) {
     const rows = [...(statistics?.rows ?? []), ...(statistics?.phases ?? [])];
     await writeSummaryCsv(path, rows, manifest?.plantedBug);
@@ -39,7 +39,7 @@ export async function writeReports(
   const files: string[] = [];
   const problems: string[] = [];
   for (const format of FORMATS) {
-    if (format.isDue?.(record, options) === false) continue;
+    if (format.shouldWrite?.(record, options) === false) continue;
     const { name } = format;
     const problem = await format.write(join(record.paths.root, name), record, options);
     files.push(name);

@@ -7,11 +7,11 @@ export interface XmlElement {
 
 /** Serializes a UTF-8 document, indented by two spaces. Whitespace in text is preserved. */
 export function writeXml(root: XmlElement): string {
-  return `<?xml version="1.0" encoding="UTF-8"?>\n${writeElement(root)}`;
+  return `<?xml version="1.0" encoding="UTF-8"?>\n${serializeElement(root)}`;
 }
 
 /** Serializes an element without the XML declaration, for embedding in another document. */
-export function writeElement(element: XmlElement, indent: string = ''): string {
+export function serializeElement(element: XmlElement, indent: string = ''): string {
   const { name, attributes = {}, text, children = [] } = element;
   const written = Object.entries(attributes)
     .filter(([, value]) => value !== undefined)
@@ -20,7 +20,7 @@ export function writeElement(element: XmlElement, indent: string = ''): string {
   const head = `${indent}<${name}${written}`;
   if (text !== undefined) return `${head}>${escapeText(text)}</${name}>\n`;
   if (children.length === 0) return `${head}/>\n`;
-  const inside = children.map((child) => writeElement(child, `${indent}  `)).join('');
+  const inside = children.map((child) => serializeElement(child, `${indent}  `)).join('');
   return `${head}>\n${inside}${indent}</${name}>\n`;
 }
 

@@ -24,7 +24,7 @@ class ClientBugState {
   readonly #values = new Map<string, OkCompletion[]>();
   readonly #counts = new Map<string, number>();
 
-  /** Returns true on every `FALSIFY_EVERY_NTH`th call for an operation type. */
+  /** Counts the calls for each operation type, and returns true for every nth. */
   shouldFalsify(f: string): boolean {
     const count = (this.#counts.get(f) ?? 0) + 1;
     this.#counts.set(f, count);
@@ -88,11 +88,9 @@ export const INVENTED_VALUES_BUG: ClientBug = {
     return microOps.map((microOp: Json): Json => {
       const isRead = Array.isArray(microOp) && (microOp[0] === 'r' || microOp[0] === 'read');
       if (!isRead || !state.shouldFalsify('read')) return microOp;
-      const [, , read] = microOp;
-      return microOp.with(
-        2,
-        Array.isArray(read) ? [...read, NEVER_WRITTEN_VALUE] : NEVER_WRITTEN_VALUE,
-      );
+      const read: Json | undefined = microOp[2];
+      const forged = Array.isArray(read) ? [...read, NEVER_WRITTEN_VALUE] : NEVER_WRITTEN_VALUE;
+      return microOp.with(2, forged);
     });
   },
 };

@@ -3,8 +3,8 @@ import { advertisedPeerHost, assignPorts, listConsecutivePorts } from '../cluste
 import { nodeId } from '../contracts/names.ts';
 import type { LaunchRequest } from '../contracts/target.ts';
 import { consulLaunchSpec, type ConsulLaunch } from './consul/launch.ts';
-import { galeraNode } from './mariadb/galera.ts';
-import { zooKeeperNode } from './zookeeper/launch.ts';
+import { galeraNodeConfig } from './mariadb/galera.ts';
+import { zooKeeperNodeLaunch } from './zookeeper/launch.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map(nodeId);
 const RANGE = listConsecutivePorts(20_000, NODES.length);
@@ -44,13 +44,13 @@ const LISTENERS: Readonly<Record<string, (request: LaunchRequest) => readonly st
     ];
   },
   zookeeper(request) {
-    const { files } = zooKeeperNode(request, PROGRAM);
+    const { files } = zooKeeperNodeLaunch(request, PROGRAM);
     const [host] = files['hosts']?.[0]?.split(' ') ?? [];
     const member = files['zoo.cfg']?.find((line) => line.includes(`=${request.node}:`));
     return (member?.split(':').slice(1) ?? []).map((port) => `${host}:${port}`);
   },
   galera(request) {
-    const args = galeraNode(request, '/usr').args.join(' ');
+    const args = galeraNodeConfig(request, '/usr').args.join(' ');
     const options = /(?:listen_addr=tcp:\/\/|recv_addr=|receive-address=)([\d.]+:\d+)/g;
     return [...args.matchAll(options)].map(([, address]) => address ?? '');
   },

@@ -5,7 +5,7 @@ import type { UserError } from '../lib/user-error.ts';
 import { workloads } from '../../workloads/index.ts';
 import { usageError } from '../lib/failure-message.ts';
 
-const WORKLOAD_DEFAULT = defined(workloads.get('register'), 'the default workload exists');
+const WORKLOAD_DEFAULT = defined(workloads.get('register'), 'the default workload is missing');
 
 export interface WorkloadChoice {
   readonly workload: Workload;

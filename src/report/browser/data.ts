@@ -19,8 +19,8 @@ export interface PageData {
   readonly violations: readonly Violation[];
   readonly violationsLeftOut: number;
   /** Sanity checks, thresholds, crashes and other results. */
-  readonly findings: readonly Finding[];
-  readonly charts: Charts | null;
+  readonly findings: readonly FindingBox[];
+  readonly charts: ChartData | null;
   /** Null if staleness was not measured. */
   readonly staleReads: StaleReads | null;
   readonly tables: readonly Table[];
@@ -29,7 +29,7 @@ export interface PageData {
   readonly files: readonly string[];
 }
 
-export interface SideBySide {
+export interface SideBySideData {
   readonly title: string;
   readonly runs: readonly SideBySideRun[];
   /** A table with one column per run. */
@@ -42,7 +42,7 @@ export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'fac
   readonly name: string;
   readonly href: string;
   /** Times count from the run's first operation. */
-  readonly charts: Charts | null;
+  readonly charts: ChartData | null;
 }
 
 export type VerdictSeverity = 'good' | 'bad' | 'doubt';
@@ -55,7 +55,7 @@ export interface QuestionAndAnswer {
   readonly command?: string;
 }
 
-export interface Finding {
+export interface FindingBox {
   readonly title: string;
   readonly tone: VerdictSeverity;
   readonly lines: readonly string[];
@@ -106,7 +106,7 @@ export interface PageFault {
 
 export const OUTCOMES = ['ok', 'fail', 'info'] as const;
 
-export interface Charts {
+export interface ChartData {
   readonly startNs: number;
   readonly endNs: number;
   readonly functions: readonly string[];

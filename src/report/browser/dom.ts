@@ -1,11 +1,11 @@
-export type Child = Node | string | undefined;
-type Attributes = Readonly<Record<string, string | number | undefined>>;
+export type DomChild = Node | string | undefined;
+type ElementAttributes = Readonly<Record<string, string | number | undefined>>;
 
 /** Creates an HTML element. Strings become text nodes, so history data can never become markup. */
 export function h<K extends keyof HTMLElementTagNameMap>(
   tag: K,
-  attributes: Attributes = {},
-  ...children: readonly Child[]
+  attributes: ElementAttributes = {},
+  ...children: readonly DomChild[]
 ): HTMLElementTagNameMap[K] {
   return populateElement(document.createElement(tag), attributes, children);
 }
@@ -13,8 +13,8 @@ export function h<K extends keyof HTMLElementTagNameMap>(
 /** Creates an SVG element. */
 export function s<K extends keyof SVGElementTagNameMap>(
   tag: K,
-  attributes: Attributes = {},
-  ...children: readonly Child[]
+  attributes: ElementAttributes = {},
+  ...children: readonly DomChild[]
 ): SVGElementTagNameMap[K] {
   const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
   return populateElement(element, attributes, children);
@@ -22,8 +22,8 @@ export function s<K extends keyof SVGElementTagNameMap>(
 
 function populateElement<E extends Element>(
   element: E,
-  attributes: Attributes,
-  children: readonly Child[],
+  attributes: ElementAttributes,
+  children: readonly DomChild[],
 ): E {
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== undefined) element.setAttribute(name, String(value));
@@ -38,7 +38,7 @@ export function createButton(text: string, label: string, onClick: () => void): 
   return element;
 }
 
-export function section(id: string, title: string, ...children: readonly Child[]): HTMLElement {
+export function section(id: string, title: string, ...children: readonly DomChild[]): HTMLElement {
   return h(
     'section',
     { id, 'aria-labelledby': `${id}-title` },
@@ -48,7 +48,7 @@ export function section(id: string, title: string, ...children: readonly Child[]
 }
 
 /** Renders a bulleted list; undefined if there are no lines. */
-export function renderList(lines: readonly string[], attributes?: Attributes): Child {
+export function renderList(lines: readonly string[], attributes?: ElementAttributes): DomChild {
   if (lines.length === 0) return undefined;
   return h('ul', attributes, ...lines.map((line) => h('li', {}, line)));
 }

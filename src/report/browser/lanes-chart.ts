@@ -2,7 +2,7 @@ import type uPlot from 'uplot';
 import { formatTimestamp } from '../../lib/duration.ts';
 import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
-import type { Charts, NodeRoleTimeline, RoleInterval } from './data.ts';
+import type { ChartData, NodeRoleTimeline, RoleInterval } from './data.ts';
 import { h } from './dom.ts';
 import { colour } from './theme.ts';
 import { drawClipped, visibleSpan } from './points.ts';
@@ -12,14 +12,14 @@ const AXIS_HEIGHT = 48;
 const FONT_SIZE_PX = 11;
 
 /** Draws one lane per node with its role, term and restarts over time. */
-export function createNodeRoleChart({ lanes, startNs, endNs }: Charts): TimeChart | undefined {
+export function createNodeRoleChart({ lanes, startNs, endNs }: ChartData): TimeChart | undefined {
   if (lanes.length === 0) return undefined;
   const centres = lanes.map((_, i) => lanes.length - i - 0.5);
   return {
     title: 'Nodes and elections',
     height: lanes.length * LANE_HEIGHT + AXIS_HEIGHT,
     legend: [
-      h('span', { class: 'key leader' }, 'leader, with its term'),
+      h('span', { class: 'key leader' }, 'leader (labelled with its term)'),
       h('span', { class: 'key follower' }, 'follower'),
       h('span', { class: 'key candidate' }, 'candidate'),
       h('span', {}, 'empty: no response'),
@@ -38,13 +38,13 @@ export function createNodeRoleChart({ lanes, startNs, endNs }: Charts): TimeChar
         ticks: { show: false },
       }),
       series: [{}, { points: { show: false } }],
-      hooks: { draw: [(plot) => drawClipped(plot, () => drawLanes(plot, lanes))] },
+      hooks: { draw: [(plot) => drawClipped(plot, () => drawNodeRoleLanes(plot, lanes))] },
     },
     onCursor: (plot) => describeRolesAtCursor(plot, lanes),
   };
 }
 
-function drawLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): void {
+function drawNodeRoleLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): void {
   const { ctx, bbox } = plot;
   ctx.font = `${FONT_SIZE_PX * devicePixelRatio}px system-ui, sans-serif`;
   ctx.textBaseline = 'middle';

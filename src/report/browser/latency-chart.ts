@@ -1,7 +1,7 @@
 import type uPlot from 'uplot';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
-import { type Charts, type LatencyDensityGrid, OUTCOMES, type LatencyPoints } from './data.ts';
+import { type ChartData, type LatencyDensityGrid, OUTCOMES, type LatencyPoints } from './data.ts';
 import { h } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
@@ -12,7 +12,7 @@ const CHART_HEIGHT_PX = 300;
 const OUTCOME_LABELS = { ok: 'ok', fail: 'failed', info: 'outcome unknown' } as const;
 
 /** Draws latency over time on a logarithmic axis, as points or a density, with quantiles. */
-export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart | undefined {
+export function latencyChart(charts: ChartData, all: readonly ChartData[]): TimeChart | undefined {
   const { functions, points, density, quantiles } = charts;
   if (functions.length === 0) return undefined;
   const shapes =
@@ -23,7 +23,7 @@ export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart 
     legend: [
       ...OUTCOMES.map((outcome) => h('span', { class: `key ${outcome}` }, OUTCOME_LABELS[outcome])),
       ...shapes,
-      ...(density === null ? [] : [h('span', {}, 'darker means more operations')]),
+      ...(density === null ? [] : [h('span', {}, 'darker cells contain more operations')]),
       ...(quantiles === null
         ? []
         : [h('span', { class: 'line' }, '— p50'), h('span', {}, '- - p99 of ok')]),
@@ -34,7 +34,7 @@ export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart 
       [...(quantiles?.p99Ns ?? [null, null])],
     ],
     options: {
-      scales: { y: { distr: 3, range: latencyRange(all) } },
+      scales: { y: { distr: 3, range: latencyAxisRange(all) } },
       axes: logarithmicAxes(),
       series: [
         {},
@@ -44,21 +44,21 @@ export function latencyChart(charts: Charts, all: readonly Charts[]): TimeChart 
       hooks: {
         drawAxes: [
           (plot) => {
-            if (points !== null) drawPoints(plot, points);
-            if (density !== null) drawDensity(plot, density);
+            if (points !== null) drawLatencyPoints(plot, points);
+            if (density !== null) drawLatencyHeatmap(plot, density);
           },
         ],
       },
     },
     onCursor: (plot) =>
       points === null
-        ? describeQuantiles(plot, quantiles)
+        ? describeCursorQuantiles(plot, quantiles)
         : describeNearestPoint(plot, points, functions),
   };
 }
 
 /** Returns a latency range that covers all runs, with a margin. */
-function latencyRange(all: readonly Charts[]): [number, number] {
+function latencyAxisRange(all: readonly ChartData[]): [number, number] {
   let low = Infinity;
   let high = 0;
   const take = (ns: number): void => {
@@ -73,7 +73,7 @@ function latencyRange(all: readonly Charts[]): [number, number] {
   return [low / 1.3, high * 1.5];
 }
 
-function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: LatencyPoints): void {
+function drawLatencyPoints(plot: uPlot, { timeUs, latencyUs, kind }: LatencyPoints): void {
   const r = (timeUs.length > 5_000 ? 1.6 : 2.4) * devicePixelRatio;
   const paths = new Map<number, Path2D>();
   for (const [i, us] of timeUs.entries()) {
@@ -96,7 +96,7 @@ function drawPoints(plot: uPlot, { timeUs, latencyUs, kind }: LatencyPoints): vo
   });
 }
 
-function drawDensity(plot: uPlot, density: LatencyDensityGrid): void {
+function drawLatencyHeatmap(plot: uPlot, density: LatencyDensityGrid): void {
   const { widthNs, rowsPerDecade, time, row, kind, count } = density;
   const most = Math.log1p(count.reduce((a, b) => Math.max(a, b), 1));
   const latencyNs = (of: number): number => 1e3 * 10 ** (of / rowsPerDecade);
@@ -119,7 +119,7 @@ function drawDensity(plot: uPlot, density: LatencyDensityGrid): void {
   });
 }
 
-function describeQuantiles(plot: uPlot, all: Charts['quantiles']): string {
+function describeCursorQuantiles(plot: uPlot, all: ChartData['quantiles']): string {
   const i = plot.cursor.idx ?? -1;
   const [p50, p99] = [all?.p50Ns[i], all?.p99Ns[i]];
   if (typeof p50 !== 'number' || typeof p99 !== 'number') return '';

@@ -1,29 +1,29 @@
-import type { Charts, PageData, SideBySide } from './data.ts';
+import type { ChartData, PageData, SideBySideData } from './data.ts';
 import { h, renderList, section } from './dom.ts';
 import {
-  renderQuestionsSection,
+  renderViolationFaq,
   renderFindingsSection,
   renderHeader,
   renderIsolationSection,
 } from './overview.ts';
-import { sideBySide } from './side-by-side.ts';
+import { renderSideBySide } from './side-by-side.ts';
 import { renderCommands, renderSettings, renderStaleReads, renderTables } from './tables.ts';
 import { renderViolations } from './violations.ts';
-import { TimeAxis } from './time-axis.ts';
+import { SyncedTimeCharts } from './time-axis.ts';
 
 const text = document.getElementById('data')?.textContent ?? '{}';
-const data = JSON.parse(text) as PageData | SideBySide;
+const data = JSON.parse(text) as PageData | SideBySideData;
 document.title = data.title;
-document.body.append(...('runs' in data ? sideBySide(data) : renderRun(data)));
+document.body.append(...('runs' in data ? renderSideBySide(data) : renderRunPage(data)));
 // The anchor did not exist yet when the browser tried to scroll to it.
 const { hash } = location;
 if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
   document.querySelector(hash)?.scrollIntoView();
 }
 
-function renderRun(run: PageData): readonly HTMLElement[] {
+function renderRunPage(run: PageData): readonly HTMLElement[] {
   const parts = [
-    renderQuestionsSection(run),
+    renderViolationFaq(run),
     renderIsolationSection(run),
     renderViolations(run),
     renderFindingsSection(run),
@@ -46,9 +46,9 @@ function renderRun(run: PageData): readonly HTMLElement[] {
 }
 
 /** Renders the charts of latency, throughput and node roles, and the list of faults. */
-function renderTimeCharts(charts: Charts | null): readonly HTMLElement[] {
+function renderTimeCharts(charts: ChartData | null): readonly HTMLElement[] {
   if (charts === null) return [];
-  const time = new TimeAxis([{ charts }]);
+  const time = new SyncedTimeCharts([{ charts }]);
   const outages = charts.unavailable.slice(0, 12).map(({ explanation }) => explanation);
   const outageList = renderList(outages, { class: 'unavailable' });
   const parts = [section('time', 'Over time', time.element, outageList)];

@@ -1,5 +1,5 @@
 import type { QuestionAndAnswer, PageData, VerdictSeverity } from './data.ts';
-import { type Child, h, renderList, section } from './dom.ts';
+import { type DomChild, h, renderList, section } from './dom.ts';
 import { renderCopyableCommand } from './command-line.ts';
 
 /** Each tone also has a symbol, for readers who cannot distinguish the colours. */
@@ -16,7 +16,7 @@ function renderSeveritySymbol(tone: VerdictSeverity): HTMLElement {
 /** Renders the verdict of a run, then `details`, then the facts about the run. */
 export function renderHeader(
   { headline, tone, facts }: Pick<PageData, 'headline' | 'tone' | 'facts'>,
-  ...details: readonly Child[]
+  ...details: readonly DomChild[]
 ): HTMLElement {
   const title = h('h1', {}, renderSeveritySymbol(tone), headline);
   const lines = facts.map((fact) => h('p', { class: 'fact' }, fact));
@@ -24,7 +24,7 @@ export function renderHeader(
 }
 
 /** Returns undefined if the run has no violation. */
-export function renderQuestionsSection({ answers: all }: PageData): HTMLElement | undefined {
+export function renderViolationFaq({ answers: all }: PageData): HTMLElement | undefined {
   if (all.length === 0) return undefined;
   const list = h('dl', { class: 'answers' }, ...all.flatMap(renderAnswerRow));
   return section('answers', 'What went wrong', list);

@@ -1,11 +1,15 @@
-import type { SideBySide } from './data.ts';
+import type { SideBySideData } from './data.ts';
 import { h, section } from './dom.ts';
 import { renderHeader } from './overview.ts';
 import { renderTable } from './tables.ts';
-import { type ChartedRun, TimeAxis } from './time-axis.ts';
+import { type ChartedRun, SyncedTimeCharts } from './time-axis.ts';
 
 /** Renders several runs on one time axis, with their statistics and differing settings. */
-export function sideBySide({ runs, figures, settings }: SideBySide): readonly HTMLElement[] {
+export function renderSideBySide({
+  runs,
+  figures,
+  settings,
+}: SideBySideData): readonly HTMLElement[] {
   const heads = runs.map((run) =>
     renderHeader(run, h('p', {}, h('a', { href: run.href }, run.name))),
   );
@@ -23,7 +27,7 @@ export function sideBySide({ runs, figures, settings }: SideBySide): readonly HT
       'time',
       'Over time',
       h('p', { class: 'fact' }, 'Time counts from the first operation of each run.'),
-      ...(charted.length === 0 ? [] : [new TimeAxis(charted).element]),
+      ...(charted.length === 0 ? [] : [new SyncedTimeCharts(charted).element]),
     ),
   ];
   return [h('div', { class: 'heads' }, ...heads), h('main', {}, ...parts)];

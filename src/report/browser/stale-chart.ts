@@ -1,7 +1,7 @@
 import type uPlot from 'uplot';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { TimeChart } from './time-axis.ts';
-import type { Charts, StaleReadPoints } from './data.ts';
+import type { ChartData, StaleReadPoints } from './data.ts';
 import { h } from './dom.ts';
 import { logarithmicAxes } from './axes.ts';
 import { addMarkerToPath, markerSymbol } from './marks.ts';
@@ -11,7 +11,7 @@ import { colour } from './theme.ts';
 const CHART_HEIGHT_PX = 160;
 
 /** Draws the staleness of each stale read over time, with one marker shape per node. */
-export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | undefined {
+export function staleChart({ staleReads, startNs, endNs }: ChartData): TimeChart | undefined {
   if (staleReads === null) return undefined;
   const { nodes, lateUs, leftOut } = staleReads;
   const [low, high] = lateUs.reduce(
@@ -23,7 +23,9 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
     height: CHART_HEIGHT_PX,
     legend: [
       ...nodes.map((node, i) => h('span', { class: 'stale' }, `${markerSymbol(i)} ${node}`)),
-      ...(leftOut === 0 ? [] : [h('span', {}, `${leftOut} less stale reads are not drawn`)]),
+      ...(leftOut === 0
+        ? []
+        : [h('span', {}, `${leftOut} reads with lower staleness are not drawn`)]),
     ],
     data: [
       [startNs / 1e9, endNs / 1e9],
@@ -33,7 +35,7 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
       scales: { y: { distr: 3, range: [(Math.max(1, low) * 1e3) / 1.5, high * 1.5e3] } },
       axes: logarithmicAxes(),
       series: [{}, { points: { show: false } }],
-      hooks: { drawAxes: [(plot) => drawReads(plot, staleReads)] },
+      hooks: { drawAxes: [(plot) => drawStaleReads(plot, staleReads)] },
     },
     onCursor: (plot) => {
       const found = nearestPoint(plot, staleReads.timeUs, lateUs);
@@ -42,18 +44,25 @@ export function staleChart({ staleReads, startNs, endNs }: Charts): TimeChart | 
   };
 }
 
-function drawReads(plot: uPlot, { timeUs, lateUs, node }: StaleReadPoints): void {
-  const markers = new Path2D();
+function drawStaleReads(plot: uPlot, reads: StaleReadPoints): void {
+  const marks = buildMarkers(plot, reads);
+  drawClipped(plot, () => {
+    const { ctx } = plot;
+    ctx.globalAlpha = 0.6;
+    ctx.fillStyle = colour('fail');
+    ctx.fill(marks);
+  });
+}
+
+function buildMarkers(plot: uPlot, { timeUs, lateUs, node }: StaleReadPoints): Path2D {
+  const path = new Path2D();
+  const r = 3 * devicePixelRatio;
   for (const [i, us] of timeUs.entries()) {
     const x = plot.valToPos(us / 1e6, 'x', true);
     const y = plot.valToPos(Math.max(1, lateUs[i] ?? 1) * 1e3, 'y', true);
-    addMarkerToPath(markers, node[i] ?? 0, [x, y, 3 * devicePixelRatio]);
+    addMarkerToPath(path, node[i] ?? 0, [x, y, r]);
   }
-  drawClipped(plot, () => {
-    plot.ctx.globalAlpha = 0.6;
-    plot.ctx.fillStyle = colour('fail');
-    plot.ctx.fill(markers);
-  });
+  return path;
 }
 
 function describeStalePoint(

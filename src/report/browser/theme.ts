@@ -5,7 +5,7 @@ export function colour(name: string): string {
 
 const DARK_MEDIA_QUERY = '(prefers-color-scheme: dark)';
 
-export function isDark(): boolean {
+export function isDarkTheme(): boolean {
   return (
     matchMedia(DARK_MEDIA_QUERY).matches && document.documentElement.dataset['theme'] !== 'light'
   );

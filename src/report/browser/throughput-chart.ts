@@ -1,7 +1,7 @@
 import type uPlot from 'uplot';
 import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
-import type { Charts } from './data.ts';
+import type { ChartData } from './data.ts';
 import { h } from './dom.ts';
 import { colour } from './theme.ts';
 import { visibleSpan } from './points.ts';
@@ -10,7 +10,10 @@ const CHART_HEIGHT_PX = 180;
 const OUTAGE_STRIP_HEIGHT_PX = 8;
 
 /** Draws operations per second by outcome, and marks the periods of unavailability. */
-export function throughputChart(charts: Charts, all: readonly Charts[]): TimeChart | undefined {
+export function throughputChart(
+  charts: ChartData,
+  all: readonly ChartData[],
+): TimeChart | undefined {
   const { throughput, unavailable } = charts;
   const { widthNs, first, counts } = throughput;
   if (counts.ok.length === 0) return undefined;
@@ -37,7 +40,7 @@ export function throughputChart(charts: Charts, all: readonly Charts[]): TimeCha
         { stroke: () => colour('fail'), width: 2, dash: [6, 4], points: { show: false } },
         { stroke: () => colour('info'), width: 2, dash: [2, 3], points: { show: false } },
       ],
-      hooks: { draw: [(plot) => drawUnavailable(plot, unavailable)] },
+      hooks: { draw: [(plot) => drawOutageStrips(plot, unavailable)] },
     },
     onCursor: (plot) => {
       const i = plot.cursor.idx ?? -1;
@@ -49,14 +52,14 @@ export function throughputChart(charts: Charts, all: readonly Charts[]): TimeCha
 }
 
 /** Returns the highest rate of any interval, in operations per second. */
-function peakThroughput({ throughput: { widthNs, counts } }: Charts): number {
+function peakThroughput({ throughput: { widthNs, counts } }: ChartData): number {
   const count = Object.values(counts)
     .flat()
     .reduce((a, b) => Math.max(a, b), 0);
   return count / (widthNs / 1e9);
 }
 
-function drawUnavailable(plot: uPlot, unavailable: Charts['unavailable']): void {
+function drawOutageStrips(plot: uPlot, unavailable: ChartData['unavailable']): void {
   const { ctx, bbox } = plot;
   const height = OUTAGE_STRIP_HEIGHT_PX * devicePixelRatio;
   ctx.save();

@@ -1,11 +1,11 @@
 import uPlot from 'uplot';
-import type { Charts, PageFault } from './data.ts';
+import type { ChartData, PageFault } from './data.ts';
 import { createButton, h } from './dom.ts';
 import { createNodeRoleChart } from './lanes-chart.ts';
 import { latencyChart } from './latency-chart.ts';
 import { visibleSpan } from './points.ts';
 import { staleChart } from './stale-chart.ts';
-import { isDark, onThemeChange } from './theme.ts';
+import { isDarkTheme, onThemeChange } from './theme.ts';
 import { throughputChart } from './throughput-chart.ts';
 
 const LABEL_ROW_HEIGHT_PX = 24;
@@ -25,13 +25,13 @@ export interface TimeChart {
 export interface ChartedRun {
   /** The label of the run's charts on a page with several runs. */
   readonly name?: string;
-  readonly charts: Charts;
+  readonly charts: ChartData;
 }
 
 /** Charts are grouped by kind rather than by run, so that runs are easy to compare. */
 const CHART_BUILDERS = [latencyChart, staleChart, throughputChart, createNodeRoleChart] as const;
 
-export class TimeAxis {
+export class SyncedTimeCharts {
   readonly element: HTMLElement;
   readonly #plots: uPlot[] = [];
   readonly #whole: readonly [number, number];
@@ -70,7 +70,7 @@ export class TimeAxis {
       createButton('−', 'Zoom out of the charts', () => this.#panAndZoom(-0.5, 2)),
       createButton('+', 'Zoom into the charts', () => this.#panAndZoom(0.25, 0.5)),
       createButton('whole run', 'Show the whole run', () => this.#setTimeRange(...this.#whole)),
-      h('span', { class: 'legend' }, 'or drag to select a time range; double-click to reset'),
+      h('span', { class: 'legend' }, 'Drag in a chart to zoom; double-click to reset'),
     );
   }
 
@@ -83,7 +83,7 @@ export class TimeAxis {
     if (name !== undefined && strip !== undefined) this.element.append(strip.element);
     this.element.append(slot.box, slot.reading);
     const drawBackground = (plot: uPlot): void => {
-      drawFaults(plot, charts.faults);
+      drawFaultBands(plot, charts.faults);
       strip?.positionLabels(plot);
     };
     // The width is known only after the element is attached to the page.
@@ -152,10 +152,10 @@ export class TimeAxis {
 }
 
 function faultColour({ light, dark }: PageFault): string {
-  return isDark() ? dark : light;
+  return isDarkTheme() ? dark : light;
 }
 
-function drawFaults(plot: uPlot, faults: readonly PageFault[]): void {
+function drawFaultBands(plot: uPlot, faults: readonly PageFault[]): void {
   const { ctx, bbox } = plot;
   ctx.save();
   for (const fault of faults) {

@@ -21,10 +21,10 @@ export interface TimelineBar {
   /** The position in the longest valid linearization, from 1. */
   readonly place: number | undefined;
   /** The caption with the node and the active faults. */
-  readonly below: string;
+  readonly caption: string;
   readonly isCulprit: boolean;
   /** True for the key operations of the violation, which are drawn larger. */
-  readonly isNamed: boolean;
+  readonly isKeyOperation: boolean;
 }
 
 export interface TimelineLayout {
@@ -82,7 +82,7 @@ export function fitEventSpacing(violation: Violation, width: number): number {
  */
 export function layoutTimeline(violation: Violation, step: number): TimelineLayout {
   const { operations, order, faults } = violation;
-  const closings = findBarEnds(operations);
+  const closings = findBarEndPositions(operations);
   const places = layoutEvents(violation, step, closings);
   const last = Math.max(LEFT_MARGIN_PX, ...places.values());
   const width = last + RIGHT_MARGIN_PX;
@@ -97,21 +97,21 @@ export function layoutTimeline(violation: Violation, step: number): TimelineLayo
     const closing = closings.get(operation);
     const end =
       closing === undefined ? width : xOf(closing) - (operation.outcome === 'info' ? 2 : 0);
-    const isNamed = isHighlighted(operation, violation);
+    const isKeyOperation = isHighlighted(operation, violation);
     const place = order.indexOf(operation.line);
     const label = formatBarLabel(operation, violation);
-    const hasSpace = isNamed || end - x > label.length * CHARACTER_WIDTH_PX + 24;
+    const hasSpace = isKeyOperation || end - x > label.length * CHARACTER_WIDTH_PX + 24;
     return {
       operation,
       x,
       width: Math.max(3, end - x),
-      y: (lane?.y ?? 0) + (isNamed ? 3 : lane?.height === TALL_LANE_HEIGHT_PX ? 6 : 2),
-      height: isNamed ? 22 : 15,
+      y: (lane?.y ?? 0) + (isKeyOperation ? 3 : lane?.height === TALL_LANE_HEIGHT_PX ? 6 : 2),
+      height: isKeyOperation ? 22 : 15,
       label: hasSpace ? label : '',
-      below: formatBarCaption(operation, violation),
+      caption: formatBarCaption(operation, violation),
       place: place < 0 ? undefined : place + 1,
       isCulprit: operation.line === violation.culprit,
-      isNamed,
+      isKeyOperation,
     };
   });
   return {
@@ -144,7 +144,9 @@ function layoutLanes(violation: Violation): ReadonlyMap<string, { y: number; hei
 }
 
 /** Returns where each bar ends. An unknown outcome lasts until the client's next invocation. */
-function findBarEnds(operations: readonly PageOperation[]): ReadonlyMap<PageOperation, number> {
+function findBarEndPositions(
+  operations: readonly PageOperation[],
+): ReadonlyMap<PageOperation, number> {
   const closings = new Map<PageOperation, number>();
   for (const own of Map.groupBy(operations, ({ client }) => client).values()) {
     for (const [i, operation] of own.entries()) {

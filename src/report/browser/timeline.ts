@@ -63,13 +63,13 @@ export function drawTimeline(parts: TimelineOptions): HTMLElement {
 }
 
 function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
-  const { operation, x, y, width, height, label, below, place, isCulprit, isNamed } = bar;
+  const { operation, x, y, width, height, label, caption, place, isCulprit, isKeyOperation } = bar;
   const { outcome, text, client, line, isWeak } = operation;
-  const kind = isCulprit ? 'culprit' : isWeak ? 'unneeded' : isNamed ? 'proof' : 'other';
+  const kind = isCulprit ? 'culprit' : isWeak ? 'unneeded' : isKeyOperation ? 'proof' : 'other';
   const others = `${place === undefined ? '' : ' placed'}${isChosen ? ' chosen' : ''}`;
-  const about = `${text}, ${client} on ${below}, ${isCulprit ? 'cannot be linearized' : outcome}`;
+  const about = `${text}, ${client} on ${caption}, ${isCulprit ? 'cannot be linearized' : outcome}`;
   const number = place === undefined ? undefined : s('tspan', { class: 'place' }, `${place} `);
-  const [left, bottom] = isNamed ? [6, 7] : [4, 4];
+  const [left, bottom] = isKeyOperation ? [6, 7] : [4, 4];
   return s(
     'g',
     {
@@ -82,7 +82,7 @@ function drawOperationBar(bar: TimelineBar, isChosen: boolean): SVGGElement {
     s('title', {}, about),
     s('rect', { x, y, width, height, rx: 3 }),
     s('text', { x: x + left, y: y + height - bottom }, number, label),
-    isNamed ? s('text', { x: x + 6, y: y + 35, class: 'below' }, below) : undefined,
+    isKeyOperation ? s('text', { x: x + 6, y: y + 35, class: 'below' }, caption) : undefined,
   );
 }
 

@@ -74,7 +74,7 @@ class ViolationView {
       'p',
       { class: 'legend' },
       h('span', { class: 'key culprit' }, '✕ cannot be linearized'),
-      h('span', { class: 'key proof' }, 'part of the proof'),
+      h('span', { class: 'key proof' }, 'part of the counterexample'),
       h('span', { class: 'key unneeded' }, 'result not needed for the proof'),
       h('span', { class: 'key placed' }, '1 2 3 longest valid linearization'),
       h('span', { class: 'key weak' }, 'outcome unknown'),
@@ -172,7 +172,7 @@ function renderDetails(operation: PageOperation): readonly Node[] {
   const to = endNs === null ? '' : ` to ${formatTimestamp(endNs)}`;
   const took = beginNs === null || endNs === null ? '' : ` (${formatDuration(endNs - beginNs)})`;
   const ended = { ok: '', fail: '; it failed', info: '; its outcome is unknown' }[outcome];
-  const unneeded = isWeak ? '; the proof does not need its result' : '';
+  const unneeded = isWeak ? '; the counterexample does not depend on its result' : '';
   const details = `${client} on ${node}${from}${to}${took}${ended}${unneeded}`;
   const where =
     line > 0

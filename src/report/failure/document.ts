@@ -129,7 +129,8 @@ function renderFailureSection(
   const commands = histories.map(
     ({ file, what }) => `gong check --model ${model} ${file}   # ${what}`,
   );
-  if (commands.length > 0) lines.push('', 'To check it again:', '', ...codeBlock(commands));
+  if (commands.length > 0)
+    lines.push('', 'To check these histories again:', '', ...codeBlock(commands));
   return lines;
 }
 
@@ -153,15 +154,15 @@ function describeCounterexample(
       'The counterexample is minimal: it becomes linearizable if the outcome of any one of them is unknown.',
     !isMinimal && 'The budget ran out before the counterexample was proven minimal.',
     weak > crashed &&
-      `${weak - crashed} more completed, but the proof does not need the result (white, or in parentheses).`,
+      `${weak - crashed} more operations completed, but the proof does not need their results (white, or in parentheses).`,
     crashed > 0 &&
-      `${crashed} more with unknown outcome (dashed) may take effect once at any time after ` +
+      `${crashed} more operations with unknown outcome (dashed) may take effect once at any time after ` +
         'the invocation, or never.',
     own && 'The grey operation is synthetic: it summarizes the earlier history.',
     drawn < operations.length &&
       (drawn === strong
         ? 'Only the operations that the proof needs are shown.'
-        : `The last ${drawn} are shown.`),
+        : `Only the last ${drawn} operations are shown.`),
   ];
   return statements.filter((statement) => statement !== false).join(' ');
 }
@@ -200,8 +201,8 @@ function describeRoleInProof(
   culprit: ReportedOperation,
 ): string {
   if (isOwn) return 'earlier history';
-  if (isWeak) return outcome === 'ok' ? 'done, result not needed' : 'outcome unknown';
-  return id === culprit.id ? 'done, cannot be linearized' : 'done';
+  if (isWeak) return outcome === 'ok' ? 'completed, result not needed' : 'outcome unknown';
+  return id === culprit.id ? 'completed, cannot be linearized' : 'completed';
 }
 
 function formatNodeCell({ node, servedBy }: ReportedOperation): string {

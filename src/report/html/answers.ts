@@ -32,8 +32,8 @@ export function buildViolationAnswers(
   const hadFaults = faults.some(({ outcome }) => outcome === 'injected');
   const stale = worstStaleRead(verdict, first.key);
   const answers: QuestionAndAnswer[] = [
-    describeViolation(first, stale, fateOfMissedWrite),
-    { question: 'Which node served it?', answer: describeServers(first, all) },
+    answerWhatWentWrong(first, stale, fateOfMissedWrite),
+    { question: 'Which node served the operation?', answer: describeServingNodes(first, all) },
     {
       question: 'Which faults were active?',
       answer: [describeActiveFaults(first)],
@@ -42,8 +42,8 @@ export function buildViolationAnswers(
         : { more: { text: 'observed effects of each fault', href: '#faults' } }),
     },
     {
-      question: 'Does it happen without the fault?',
-      answer: describeFaultDependence(all, verdict, hadFaults),
+      question: 'Does the violation occur without faults?',
+      answer: answerIfFaultsMatter(all, verdict, hadFaults),
       ...(manifest === undefined || !hadFaults
         ? undefined
         : { command: formatRunCommand(withoutFaultFlags(manifest)) }),
@@ -51,7 +51,7 @@ export function buildViolationAnswers(
   ];
   if (manifest !== undefined) {
     answers.push({
-      question: 'How do I reproduce it?',
+      question: 'How do I reproduce the violation?',
       answer: [
         'This command repeats the fault plan and the operations. Timing differs from run to run.',
       ],
@@ -65,7 +65,7 @@ export function buildViolationAnswers(
   }));
 }
 
-function describeViolation(
+function answerWhatWentWrong(
   { operation, sentence }: ViolatingOperation,
   stale: ReportedStaleRead | undefined,
   fate: string | undefined,
@@ -74,7 +74,7 @@ function describeViolation(
   if (stale === undefined) {
     return {
       question: 'Which operation cannot be linearized?',
-      answer: [sentence, `${describeWithLine(operation)}.`],
+      answer: [sentence, `${formatOperationWithLine(operation)}.`],
       more,
     };
   }
@@ -85,20 +85,20 @@ function describeViolation(
   return {
     question: 'Which write was lost?',
     answer: [
-      `${describeWithLine(write)}${acknowledged}.`,
-      `It was missing when ${formatProcess(read)} read${late}: ${read.description}, line ${read.line}.`,
+      `${formatOperationWithLine(write)}${acknowledged}.`,
+      `The write was missing when ${formatProcess(read)} read${late}: ${read.description}, line ${read.line}.`,
       ...(fate === undefined ? [] : [fate]),
     ],
     more,
   };
 }
 
-function describeWithLine(operation: ReportedOperation): string {
+function formatOperationWithLine(operation: ReportedOperation): string {
   const on = operation.node === null ? '' : ` on ${operation.node}`;
   return `${operation.description}, by ${formatProcess(operation)}${on}, line ${operation.line}`;
 }
 
-function describeServers(
+function describeServingNodes(
   first: ViolatingOperation,
   all: readonly ViolatingOperation[],
 ): readonly string[] {
@@ -125,7 +125,7 @@ function describeActiveFaults({ faults, node }: ViolatingOperation): string {
   return `${text}${isVictim ? `; ${node} was affected` : ''}.`;
 }
 
-function describeFaultDependence(
+function answerIfFaultsMatter(
   all: readonly ViolatingOperation[],
   { keys }: JudgeVerdict,
   hadFaults: boolean,

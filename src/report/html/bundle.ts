@@ -10,11 +10,11 @@ let made: Promise<PageBundle> | undefined;
 
 /** A clone builds the bundle on first use. The published package includes it (src/dev/build). */
 export async function pageBundle(): Promise<PageBundle> {
-  made ??= bundlePage();
+  made ??= buildPageBundle();
   return made;
 }
 
-async function bundlePage(): Promise<PageBundle> {
+async function buildPageBundle(): Promise<PageBundle> {
   const { build } = await import('esbuild');
   const entry = fileURLToPath(new URL('../browser/main.ts', import.meta.url));
   const style = fileURLToPath(new URL('../browser/style.css', import.meta.url));

@@ -1,6 +1,6 @@
 import { nemeses } from '../../../nemesis/index.ts';
 import type {
-  Charts,
+  ChartData,
   NodeRoleTimeline,
   PageFault,
   LatencyQuantileSeries,
@@ -32,7 +32,7 @@ export async function buildCharts(
   record: RunRecord,
   { cells, faults }: Pick<PageHistoryData, 'cells' | 'faults'>,
   staleness: StalenessReport | undefined,
-): Promise<Charts | null> {
+): Promise<ChartData | null> {
   const { statistics, paths } = record;
   const lanes = await readRoleTimelines(paths.cluster);
   if (cells.isEmpty && lanes.length === 0) return null;

@@ -1,5 +1,5 @@
 import { plural } from '../../lib/text.ts';
-import type { Finding } from '../browser/data.ts';
+import type { FindingBox } from '../browser/data.ts';
 import { summarizeCrashes } from '../node-exit.ts';
 import { listKnownFailures } from '../known-failures.ts';
 import type { RunRecord } from '../record.ts';
@@ -11,13 +11,13 @@ import { keyName, listProblems } from '../text/run-details.ts';
 const FINDING_LINES_MAX = 60;
 
 /** Lists the results of a run other than the verdict, with problems first. */
-export function buildFindings(record: RunRecord): readonly Finding[] {
+export function buildFindings(record: RunRecord): readonly FindingBox[] {
   const findings = [
-    buildAnomalyFinding(record),
-    buildCrashFinding(record),
-    buildSanityFinding(record),
-    buildThresholdFinding(record),
-    buildProblemFinding(record),
+    summarizeAnomalyKinds(record),
+    summarizeNodeCrashes(record),
+    summarizeSanityChecks(record),
+    summarizeThresholds(record),
+    summarizeOtherProblems(record),
     { title: 'Known failures', tone: 'doubt', lines: listKnownFailures(record) } as const,
     { title: 'Missing data', tone: 'doubt', lines: record.missing } as const,
   ];
@@ -27,13 +27,13 @@ export function buildFindings(record: RunRecord): readonly Finding[] {
     .toSorted((a, b) => Number(a.tone === 'good') - Number(b.tone === 'good'));
 }
 
-function buildAnomalyFinding({ outcome }: RunRecord): Finding {
+function summarizeAnomalyKinds({ outcome }: RunRecord): FindingBox {
   const found = outcome?.anomalies ?? [];
   const tone = found.every(({ excusedBy }) => excusedBy === 'expectation') ? 'doubt' : 'bad';
   return { title: 'Violations by kind', tone, lines: found.map(describeAnomaly) };
 }
 
-function buildCrashFinding({ exits }: RunRecord): Finding {
+function summarizeNodeCrashes({ exits }: RunRecord): FindingBox {
   const { listed: crashed, more } = summarizeCrashes(exits);
   const lines = crashed.flatMap(({ node, description, lastLines = [] }) => [
     `${description}${lastLines.length === 0 ? '' : `; last lines of logs/${node}.log:`}`,
@@ -43,7 +43,7 @@ function buildCrashFinding({ exits }: RunRecord): Finding {
   return { title: 'Node crashes', tone: 'bad', lines };
 }
 
-function buildSanityFinding({ gateFailures, outcome }: RunRecord): Finding {
+function summarizeSanityChecks({ gateFailures, outcome }: RunRecord): FindingBox {
   const kept = outcome?.gatesKept ?? [];
   if (gateFailures.length === 0) {
     const lines = kept.length === 0 ? [] : [`${kept.length} passed: ${kept.join(', ')}`];
@@ -54,13 +54,13 @@ function buildSanityFinding({ gateFailures, outcome }: RunRecord): Finding {
   return { title: 'Sanity checks failed: this run proved nothing', tone: 'bad', lines };
 }
 
-function buildThresholdFinding({ statistics }: RunRecord): Finding {
+function summarizeThresholds({ statistics }: RunRecord): FindingBox {
   const results = listThresholdResults(statistics);
   const tone = results.every(({ kept }) => kept) ? 'good' : 'bad';
   return { title: 'Thresholds', tone, lines: results.map(describeThreshold) };
 }
 
-function buildProblemFinding(record: RunRecord): Finding {
+function summarizeOtherProblems(record: RunRecord): FindingBox {
   const lines = listProblems(record);
   for (const { key, reason } of record.verdict?.unknown ?? []) {
     lines.push(`${keyName(key && displayText(key))} was not decided (${reason})`);

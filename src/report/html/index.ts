@@ -2,12 +2,12 @@ import type { PageData } from '../browser/data.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 import type { ReportFormat, ReportOptions } from '../format.ts';
 import type { RunRecord } from '../record.ts';
-import { pageDocument } from './shell.ts';
+import { renderScriptedPage } from './shell.ts';
 import { buildPageData } from './page-data.ts';
 
 export const reportPage: ReportFormat = {
   name: 'report.html',
-  isDue: (_, { html = true }) => html,
+  shouldWrite: (_, { html = true }) => html,
   async write(path, record, { defaultSettings }) {
     const { text, problem } = await renderReportPage(record, defaultSettings);
     await writeAtomically(path, text);
@@ -27,5 +27,5 @@ export async function renderReportPage(
     pageBundle(),
     buildPageData(record, defaultSettings),
   ]);
-  return { text: pageDocument({ ...data, ...changes }, bundle), problem };
+  return { text: renderScriptedPage({ ...data, ...changes }, bundle), problem };
 }

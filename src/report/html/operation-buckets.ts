@@ -1,5 +1,5 @@
 import {
-  type Charts,
+  type ChartData,
   type LatencyDensityGrid,
   OUTCOMES,
   type ThroughputSeries,
@@ -11,9 +11,9 @@ export const SCATTER_POINTS_MAX = 20_000;
 /** The maximum number of time intervals. Beyond it, adjacent intervals are merged. */
 const TIME_BUCKETS_MAX = 480;
 const INITIAL_BUCKET_WIDTH_NS = 1_000_000;
-const ROWS_PER_DECADE = 10;
+const LATENCY_ROWS_PER_DECADE = 10;
 /** The latency rows range from one microsecond to a thousand seconds. */
-const LATENCY_ROWS_MAX = 9 * ROWS_PER_DECADE;
+const LATENCY_ROWS_MAX = 9 * LATENCY_ROWS_PER_DECADE;
 /** The maximum number of distinct functions. Further functions are grouped together. */
 const CHARTED_FUNCTIONS_MAX = 12;
 const OTHER_FUNCTIONS_LABEL = '(others)';
@@ -51,7 +51,7 @@ export class OperationBuckets {
       this.#doubleBucketWidth();
       time = Math.floor(completion.time / this.#widthNs);
     }
-    const cell = packBucket(time, latencyRowOf(latencyNs), kind);
+    const cell = encodeBucketKey(time, latencyRowOf(latencyNs), kind);
     this.#cells.set(cell, (this.#cells.get(cell) ?? 0) + 1);
   }
 
@@ -59,7 +59,7 @@ export class OperationBuckets {
     return this.#total === 0;
   }
 
-  toChartData(): Pick<Charts, 'functions' | 'points' | 'density' | 'throughput'> {
+  toChartData(): Pick<ChartData, 'functions' | 'points' | 'density' | 'throughput'> {
     const hasPoints = this.#total <= SCATTER_POINTS_MAX;
     return {
       functions: this.#functions,
@@ -82,8 +82,8 @@ export class OperationBuckets {
     this.#widthNs *= 2;
     const cells = new Map<number, number>();
     for (const [cell, count] of this.#cells) {
-      const { time, row, kind } = unpackBucket(cell);
-      const wider = packBucket(Math.floor(time / 2), row, kind);
+      const { time, row, kind } = decodeBucketKey(cell);
+      const wider = encodeBucketKey(Math.floor(time / 2), row, kind);
       cells.set(wider, (cells.get(wider) ?? 0) + count);
     }
     this.#cells = cells;
@@ -92,10 +92,10 @@ export class OperationBuckets {
   }
 
   #buildDensityGrid(): LatencyDensityGrid {
-    const cells = Array.from(this.#cells, ([cell, count]) => ({ ...unpackBucket(cell), count }));
+    const cells = Array.from(this.#cells, ([cell, count]) => ({ ...decodeBucketKey(cell), count }));
     return {
       widthNs: this.#widthNs,
-      rowsPerDecade: ROWS_PER_DECADE,
+      rowsPerDecade: LATENCY_ROWS_PER_DECADE,
       time: cells.map(({ time }) => time),
       row: cells.map(({ row }) => row),
       kind: cells.map(({ kind }) => kind),
@@ -112,7 +112,7 @@ export class OperationBuckets {
     const empty = (): number[] => Array.from({ length }, () => 0);
     const counts = { ok: empty(), fail: empty(), info: empty() };
     for (const [cell, count] of this.#cells) {
-      const { time, kind } = unpackBucket(cell);
+      const { time, kind } = decodeBucketKey(cell);
       const of = counts[OUTCOMES[kind % OUTCOMES.length] ?? 'ok'];
       const at = Math.floor(time / step) - start;
       of[at] = (of[at] ?? 0) + count;
@@ -124,15 +124,15 @@ export class OperationBuckets {
 const OPERATION_KINDS_MAX = CHARTED_FUNCTIONS_MAX * OUTCOMES.length;
 
 function latencyRowOf(latencyNs: number): number {
-  const row = Math.floor(Math.log10(Math.max(1, latencyNs / 1e3)) * ROWS_PER_DECADE);
+  const row = Math.floor(Math.log10(Math.max(1, latencyNs / 1e3)) * LATENCY_ROWS_PER_DECADE);
   return Math.min(LATENCY_ROWS_MAX - 1, row);
 }
 
-function packBucket(time: number, row: number, kind: number): number {
+function encodeBucketKey(time: number, row: number, kind: number): number {
   return (time * LATENCY_ROWS_MAX + row) * OPERATION_KINDS_MAX + kind;
 }
 
-function unpackBucket(cell: number): Readonly<Record<'time' | 'row' | 'kind', number>> {
+function decodeBucketKey(cell: number): Readonly<Record<'time' | 'row' | 'kind', number>> {
   const position = Math.floor(cell / OPERATION_KINDS_MAX);
   return {
     time: Math.floor(position / LATENCY_ROWS_MAX),

@@ -18,7 +18,7 @@ import {
 } from '../command-line.ts';
 import type { RunRecord } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
-import { describeStaleness } from '../text/staleness.ts';
+import { describeWorkloadStaleness } from '../text/staleness.ts';
 import { buildViolationAnswers } from './answers.ts';
 import { buildCharts } from './charts.ts';
 import { buildFindings } from './findings.ts';
@@ -29,7 +29,7 @@ import { isolationHtml } from '../isolation/documents.ts';
 import { formatTransactionCounts } from '../isolation/wording.ts';
 import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
-import { describeOutcome } from '../text/run-details.ts';
+import { describeRunExit } from '../text/run-details.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 
 const TABLE_ROWS_MAX = 100;
@@ -74,7 +74,7 @@ function verdictSeverityOf({ verdict, outcome }: RunRecord): VerdictSeverity {
 
 function describeVerdict(record: RunRecord): string {
   const { verdict, outcome } = record;
-  const exit = describeOutcome(record);
+  const exit = describeRunExit(record);
   if (verdict === undefined) return `The history was not checked: ${exit}.`;
   if (verdict.transactions !== undefined)
     return `${formatTransactionCounts(verdict.transactions)} (${exit}).`;
@@ -141,12 +141,14 @@ function buildStatisticsTables({ statistics }: RunRecord, hasAges: boolean): rea
   const note =
     `Time per phase: ${formatDuration(steady)} steady, ${formatDuration(fault)} fault, ` +
     `${formatDuration(recovery)} recovery. Latency is measured from the scheduled start.`;
-  const stale = describeStaleness(hasAges ? (statistics.staleness ?? []) : []).map((table) => ({
-    title: 'Stale reads',
-    header: table.header,
-    rows: table.rows,
-    note: `${table.headline}.`,
-  }));
+  const stale = describeWorkloadStaleness(hasAges ? (statistics.staleness ?? []) : []).map(
+    (table) => ({
+      title: 'Stale reads',
+      header: table.header,
+      rows: table.rows,
+      note: `${table.headline}.`,
+    }),
+  );
   return [
     { title: 'Phases', header: [...header, ...phases], rows: rows.slice(0, TABLE_ROWS_MAX), note },
     ...stale,
@@ -162,15 +164,15 @@ function listReproduceCommands({
   const suggest = (about: string, run: Pick<Manifest, 'argv' | 'seed'>): void => {
     commands.push({ about, command: displayText(formatRunCommand(run), 4_000) });
   };
-  if (manifest !== undefined) suggest('with the same fault plan', manifest);
+  if (manifest !== undefined) suggest('repeat the run with the same fault plan', manifest);
   if (manifest !== undefined && faults.length > 0) {
     const { argv, seed } = withoutFaultFlags(manifest);
-    const about = 'with the same faults on the same nodes at the same times; DIR is this directory';
+    const about = 'repeat the run with the same faults, nodes and times; DIR is this directory';
     suggest(about, { argv: [...argv.slice(0, -2), '--schedule', 'DIR'], seed });
-    suggest('without faults', { argv, seed });
+    suggest('repeat the run without faults', { argv, seed });
   }
   if (manifest?.plantedBug !== undefined)
-    suggest('without the planted bug', withoutDefectFlag(manifest));
+    suggest('repeat the run without the planted bug', withoutDefectFlag(manifest));
   if (historyBytes === undefined) return commands;
   return [...commands, { about: 'check the history again', command: 'npx gong check DIR' }];
 }

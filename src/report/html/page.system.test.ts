@@ -176,7 +176,9 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     await using opened = await shown(run);
     const { page, problems } = opened;
     expect(await page.locator('header').innerText()).toContain('989690 ok');
-    expect(await page.locator('#time').innerText()).toContain('darker means more operations');
+    expect(await page.locator('#time').innerText()).toContain(
+      'darker cells contain more operations',
+    );
     expect(problems).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(10e6);
   });
@@ -219,7 +221,9 @@ describe.runIf(await present('chromium'))('report.html in a browser', () => {
     );
     expect(charts?.endNs).toBeGreaterThanOrEqual(12 * 3600e9);
     expect(charts?.quantiles?.timeNs.at(-1)).toBeGreaterThan(11.9 * 3600e9);
-    expect(await page.locator('#time').innerText()).toContain('darker means more operations');
+    expect(await page.locator('#time').innerText()).toContain(
+      'darker cells contain more operations',
+    );
     expect(problems).toEqual([]);
     expect(statSync(run.paths.report).size).toBeLessThan(2e6);
   });

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Html, html } from './html.ts';
-import type { PageData, SideBySide } from '../browser/data.ts';
+import type { PageData, SideBySideData } from '../browser/data.ts';
 import type { PageBundle } from './bundle.ts';
 
 export interface HtmlPage {
@@ -17,10 +17,10 @@ export interface HtmlPage {
  * content security policy allows only that style and the script, by their hashes.
  */
 export function renderHtmlPage({ title, style, script, body }: HtmlPage): string {
-  const code = script === undefined ? undefined : escapeRawText(script);
+  const code = script === undefined ? undefined : escapeScriptOrStyle(script);
   const styleTags =
     typeof style === 'string'
-      ? embedStyle(escapeRawText(style), code)
+      ? embedStyle(escapeScriptOrStyle(style), code)
       : html`<link rel="stylesheet" href="${style.href}" />`.text;
   return `<!doctype html>
 <html lang="en">
@@ -51,14 +51,14 @@ function embedStyle(css: string, code: string | undefined): string {
 }
 
 /** Escapes closing tags and comment openers, which would end a script or style element early. */
-function escapeRawText(text: string): string {
+function escapeScriptOrStyle(text: string): string {
   return text
     .replaceAll(/<\/(script|style)/gi, String.raw`<\/$1`)
     .replaceAll('<!--', String.raw`\x3c!--`);
 }
 
 /** Renders a self-contained page whose script draws the embedded data. */
-export function pageDocument(data: PageData | SideBySide, bundle: PageBundle): string {
+export function renderScriptedPage(data: PageData | SideBySideData, bundle: PageBundle): string {
   // SAFETY: history data is untrusted. Without a `<`, it cannot end the element or open a tag.
   const json = JSON.stringify(data).replaceAll('<', String.raw`\u003c`);
   const body = new Html(

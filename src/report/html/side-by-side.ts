@@ -1,8 +1,8 @@
 import {
-  type Charts,
+  type ChartData,
   OUTCOMES,
   type PageData,
-  type SideBySide,
+  type SideBySideData,
   type SideBySideRun,
   type Table,
 } from '../browser/data.ts';
@@ -12,7 +12,7 @@ import type { RunRecord } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
 import { formatStaleShare } from '../text/stale-reads.ts';
 import { pageBundle } from './bundle.ts';
-import { pageDocument } from './shell.ts';
+import { renderScriptedPage } from './shell.ts';
 import { buildPageData } from './page-data.ts';
 import { displayText } from './texts.ts';
 
@@ -29,18 +29,18 @@ export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string>
   const figures = await Promise.all(runs.map(({ record }) => collectStatistics(record)));
   const names = runs.map(({ name }) => displayText(name, 80));
   const functions = [...new Set(pages.flatMap(({ charts }) => charts?.functions ?? []))];
-  const data: SideBySide = {
+  const data: SideBySideData = {
     title: `${names.join(' and ')}: Gong`,
     runs: pages.map((page, i): SideBySideRun => {
       const { headline, tone, facts, charts } = page;
       const [name = '', href = ''] = [names[i], runs[i]?.href];
-      const drawn = charts && renumberFunctions(functions, shiftToFirstOperation(charts));
+      const drawn = charts && unifyFunctionIndexes(functions, shiftToFirstOperation(charts));
       return { name, href, headline, tone, facts, charts: drawn };
     }),
     figures: buildComparisonTable('Statistics', names, figures),
     settings: diffSettings(names, pages),
   };
-  return pageDocument(data, await pageBundle());
+  return renderScriptedPage(data, await pageBundle());
 }
 
 /** Builds a table with one row for each name that occurs in any column. */
@@ -90,7 +90,7 @@ async function collectStatistics(record: RunRecord): Promise<ReadonlyMap<string,
 }
 
 /** Shifts all times to start at the first operation, rounded to a throughput interval. */
-function shiftToFirstOperation(charts: Charts): Charts {
+function shiftToFirstOperation(charts: ChartData): ChartData {
   const { throughput, density, points, quantiles, staleReads } = charts;
   const byNs = throughput.first * throughput.widthNs;
   const earlier = <T extends { readonly startNs: number; readonly endNs: number }>(part: T): T => ({
@@ -127,7 +127,7 @@ function shiftToFirstOperation(charts: Charts): Charts {
 }
 
 /** Renumbers the functions, so that each function has the same marker in all runs. */
-function renumberFunctions(functions: readonly string[], charts: Charts): Charts {
+function unifyFunctionIndexes(functions: readonly string[], charts: ChartData): ChartData {
   const renumbered = (kinds: readonly number[]): readonly number[] =>
     kinds.map((kind) => {
       const outcome = kind % OUTCOMES.length;

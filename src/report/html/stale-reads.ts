@@ -1,6 +1,6 @@
 import type { StaleReadPoints, StaleReads } from '../browser/data.ts';
 import type { StalenessReport } from '../../analysis/staleness/report.ts';
-import { describeStaleReads, hasAnomalies } from '../text/stale-reads.ts';
+import { describeStaleReads, hasReadAnomalies } from '../text/stale-reads.ts';
 import { displayText } from './texts.ts';
 
 /** The maximum number of drawn points. More would only hide each other. */
@@ -8,7 +8,7 @@ const PLOTTED_READS_MAX = 5_000;
 
 export function buildStaleReads(report: StalenessReport): StaleReads {
   const { headline, header, rows, properties, worst } = describeStaleReads(report);
-  const isAny = hasAnomalies(report);
+  const isAny = hasReadAnomalies(report);
   const table = { title: 'Stale reads by node', header, rows };
   return {
     headline: displayText(headline, 1_000),

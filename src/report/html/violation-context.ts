@@ -14,7 +14,7 @@ import { formatBriefOperation, displayText } from './texts.ts';
 const TRAILING_OPERATIONS_MAX = 12;
 /** The maximum number of counterexample operations. A longer counterexample loses its start. */
 const COUNTEREXAMPLE_OPS_MAX = 200;
-const LINEARIZED_OPS_MAX = 20;
+const LAST_LINEARIZED_OPS_MAX = 20;
 
 /** The labels of the synthetic operation that summarizes the earlier history. */
 const SYNTHETIC_OP_LABELS = { client: 'before', node: 'synthetic' } as const;
@@ -42,7 +42,7 @@ export class ViolationContext {
     this.#failure = failure;
     this.#stale = stale;
     this.#othersMax = othersMax;
-    for (const { id } of listNamedOperations(failure, stale)) this.#named.set(id, undefined);
+    for (const { id } of listVerdictOperations(failure, stale)) this.#named.set(id, undefined);
     this.#lastNamed = Math.max(...this.#named.keys());
   }
 
@@ -53,7 +53,7 @@ export class ViolationContext {
       this.#pending.delete(process);
       if (events === undefined) return;
       events.completion = event;
-      if (type === 'ok') this.#recordWriteObserver(events.invoke, event);
+      if (type === 'ok') this.#checkIfMissedWriteSeen(events.invoke, event);
       return;
     }
     const events: OperationEvents = { invoke: event, completion: undefined };
@@ -75,13 +75,13 @@ export class ViolationContext {
     if (worst === undefined) return undefined;
     const value = displayText(JSON.stringify(worst.newerValue), 80);
     return this.#foundAgain === undefined
-      ? `No operation that started after its acknowledgement found ${value}.`
-      : 'The write was not lost for good: an operation that started after its acknowledgement ' +
+      ? `No operation that started after the write was acknowledged found ${value}.`
+      : 'The write was not lost permanently: an operation that started after its acknowledgement ' +
           `found ${value}, line ${this.#foundAgain}.`;
   }
 
   /** Records the first later read or successful compare-and-set that saw the missed write. */
-  #recordWriteObserver(invoke: HistoryEvent, { value, applied }: HistoryEvent): void {
+  #checkIfMissedWriteSeen(invoke: HistoryEvent, { value, applied }: HistoryEvent): void {
     const worst = this.#stale;
     if (worst === undefined || this.#foundAgain !== undefined) return;
     const isSwap = invoke.f === 'cas' && Array.isArray(invoke.value) && applied !== false;
@@ -103,7 +103,7 @@ export class ViolationContext {
     for (const events of this.#others.slice(-this.#othersMax - TRAILING_OPERATIONS_MAX)) {
       operations.set(events.invoke.index, operationFromHistory(events));
     }
-    for (const operation of listNamedOperations(failure, this.#stale)) {
+    for (const operation of listVerdictOperations(failure, this.#stale)) {
       const { id } = operation;
       const part = proof.get(id);
       const completion = this.#named.get(id)?.completion;
@@ -120,9 +120,9 @@ export class ViolationContext {
     return {
       key: key === null ? '(the object)' : displayText(key),
       explanation: displayText(failure.sentence, 1_000),
-      notes: buildNotes(failure),
+      notes: listViolationNotes(failure),
       operations: shown,
-      order: stuck.lastPlaced.slice(-LINEARIZED_OPS_MAX).map(historyLineOf),
+      order: stuck.lastPlaced.slice(-LAST_LINEARIZED_OPS_MAX).map(historyLineOf),
       culprit: historyLineOf(couldNotPlace),
       faults: faults.filter(({ begin, end }) => begin <= to && (end ?? Infinity) >= from),
     };
@@ -130,13 +130,13 @@ export class ViolationContext {
 }
 
 /** Lists the operations that the verdict names, which the page always shows. */
-function listNamedOperations(
+function listVerdictOperations(
   { counterexample, stuck, couldNotPlace }: ReportedFailure,
   worst: ReportedStaleRead | undefined,
 ): readonly ReportedOperation[] {
   return [
     ...(worst === undefined ? [] : [worst.overwrittenBy, worst.read]),
-    ...stuck.lastPlaced.slice(-LINEARIZED_OPS_MAX),
+    ...stuck.lastPlaced.slice(-LAST_LINEARIZED_OPS_MAX),
     couldNotPlace,
     ...(counterexample?.operations ?? []).slice(-COUNTEREXAMPLE_OPS_MAX),
   ];
@@ -184,7 +184,7 @@ function operationFromHistory({ invoke, completion }: OperationEvents): PageOper
   };
 }
 
-function buildNotes(failure: ReportedFailure): readonly string[] {
+function listViolationNotes(failure: ReportedFailure): readonly string[] {
   const { counterexample, stuck, couldNotPlace, staleReadsTotal, staleReads } = failure;
   const notes: string[] = [];
   const proof = (counterexample?.operations ?? []).filter(({ isWeak }) => !isWeak).length;

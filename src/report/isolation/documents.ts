@@ -1,6 +1,6 @@
 import type { IsolationResult, ReportedAnomaly } from '../../../checker/index.ts';
 import { codeBlock, escapeMarkdown, sanitizeLine, truncate } from '../markdown.ts';
-import { cycleSvg, cycleText } from './picture.ts';
+import { drawCycleAsSvg, drawCycleAsText } from './picture.ts';
 import {
   explainEdges,
   formatAnomalyTitle,
@@ -10,7 +10,7 @@ import {
   CYCLE_LEGEND_TEXT,
   summarizeIsolation,
 } from './wording.ts';
-import { writeElement, type XmlElement } from '../xml.ts';
+import { serializeElement, type XmlElement } from '../xml.ts';
 
 const DIAGRAM_WIDTH_COLUMNS = 100;
 
@@ -22,7 +22,9 @@ export function isolationMarkdown(result: IsolationResult): string {
     result.anomalies.some(({ edges }) => edges.length > 0) ? [CYCLE_LEGEND_TEXT] : [],
     ...result.anomalies.flatMap((anomaly) => [
       [`## ${formatAnomalyTitle(anomaly, result)}`],
-      anomaly.edges.length === 0 ? [] : codeBlock(cycleText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS)),
+      anomaly.edges.length === 0
+        ? []
+        : codeBlock(drawCycleAsText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS)),
       markdownList(explainEdges(anomaly)),
       ...anomaly.reasons.map((reason) => [escapeMarkdown(reason)]),
       codeBlock(formatTransactions(anomaly)),
@@ -46,14 +48,14 @@ export function isolationHtml(result: IsolationResult): string {
     ...(hasCycle ? [textElement('p', CYCLE_LEGEND_TEXT, 'legend')] : []),
     ...result.anomalies.map((anomaly) => renderAnomalyExample(anomaly, result)),
   ];
-  return writeElement({ name: 'div', attributes: { class: 'isolation' }, children });
+  return serializeElement({ name: 'div', attributes: { class: 'isolation' }, children });
 }
 
 function renderAnomalyExample(anomaly: ReportedAnomaly, result: IsolationResult): XmlElement {
   const { edges, isAllowed, reasons } = anomaly;
   const children = [
     textElement('h3', formatAnomalyTitle(anomaly, result)),
-    ...(edges.length === 0 ? [] : [cycleSvg(edges)]),
+    ...(edges.length === 0 ? [] : [drawCycleAsSvg(edges)]),
     htmlList(explainEdges(anomaly)),
     ...reasons.map((reason) => textElement('p', reason)),
     ...formatTransactions(anomaly).map((line) => textElement('p', line, 'transaction')),

@@ -1,7 +1,7 @@
 import type { ReportedEdge } from '../../../checker/index.ts';
 import { sanitizeLine } from '../markdown.ts';
 import type { XmlElement } from '../xml.ts';
-import { EDGE_NAMES } from './wording.ts';
+import { DEPENDENCY_EDGE_LABELS } from './wording.ts';
 
 const CYCLE_NODES_MAX = 6;
 const KEY_LENGTH_MAX = 12;
@@ -17,7 +17,10 @@ function toCycleNodes(edges: readonly ReportedEdge[]): readonly CycleNode[] {
   const stops = edges.map(({ from, type, key }) => {
     const whole = key ?? '';
     const short = whole.length > KEY_LENGTH_MAX ? `..${whole.slice(2 - KEY_LENGTH_MAX)}` : whole;
-    return { name: `T${from + 1}`, label: sanitizeLine(`${EDGE_NAMES[type]} ${short}`).trim() };
+    return {
+      name: `T${from + 1}`,
+      label: sanitizeLine(`${DEPENDENCY_EDGE_LABELS[type]} ${short}`).trim(),
+    };
   });
   if (stops.length <= CYCLE_NODES_MAX) return stops;
   const gap = { name: '...', label: stops.at(-3)?.label ?? '' };
@@ -25,7 +28,7 @@ function toCycleNodes(edges: readonly ReportedEdge[]): readonly CycleNode[] {
 }
 
 /** Draws a cycle in ASCII: horizontally if it fits `width`, otherwise vertically. */
-export function cycleText(edges: readonly ReportedEdge[], width: number): readonly string[] {
+export function drawCycleAsText(edges: readonly ReportedEdge[], width: number): readonly string[] {
   const stops = toCycleNodes(edges);
   const last = stops.at(-1);
   if (last === undefined) return [];
@@ -47,7 +50,7 @@ export function cycleText(edges: readonly ReportedEdge[], width: number): readon
 const [RADIUS, PITCH, TOP, BOTTOM] = [20, 180, 26, 84];
 
 /** Draws a cycle as SVG. It inherits the text colour and needs no style sheet. */
-export function cycleSvg(edges: readonly ReportedEdge[]): XmlElement {
+export function drawCycleAsSvg(edges: readonly ReportedEdge[]): XmlElement {
   const stops = toCycleNodes(edges);
   const width = 2 * TOP + (stops.length - 1) * PITCH;
   const children = stops.flatMap(({ name, label }, i) => {

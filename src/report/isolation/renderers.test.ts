@@ -10,7 +10,7 @@ import {
   parseTransactions,
 } from '../../../checker/transactions/testing/small-history.ts';
 import { isolationHtml, isolationMarkdown } from './documents.ts';
-import { cycleText } from './picture.ts';
+import { drawCycleAsText } from './picture.ts';
 import { isolationText } from './text.ts';
 
 function writeSkew(level: IsolationLevel, key: string = 'x'): IsolationResult {
@@ -69,8 +69,12 @@ test('a cycle is drawn from left to right, and downwards when it is too wide', (
     { from: 0, type: 'read-write', key: 'x' },
     { from: 1, type: 'write-read', key: 'y' },
   ] as const;
-  expect(cycleText(edges, 80)).toEqual(['T1 --rw x--> T2', '^            |', '+----wr y----+']);
-  expect(cycleText(edges, 10)).toEqual([
+  expect(drawCycleAsText(edges, 80)).toEqual([
+    'T1 --rw x--> T2',
+    '^            |',
+    '+----wr y----+',
+  ]);
+  expect(drawCycleAsText(edges, 10)).toEqual([
     '+-> T1',
     '|   | rw x',
     '|   v',

@@ -1,7 +1,7 @@
 import type { IsolationResult } from '../../../checker/index.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import { cycleText } from './picture.ts';
+import { drawCycleAsText } from './picture.ts';
 import {
   formatTransactionCounts,
   isolationHeadline,
@@ -31,7 +31,7 @@ export function isolationText(
   ];
   for (const anomaly of result.anomalies.slice(0, ANOMALY_EXAMPLES_MAX)) {
     const evidence = [
-      ...indent(cycleText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS)),
+      ...indent(drawCycleAsText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS)),
       ...explainEdges(anomaly),
       ...anomaly.reasons,
       ...formatTransactions(anomaly),

@@ -79,7 +79,7 @@ function elideMiddle(lines: readonly string[], omitted: number = 0): readonly st
   return [...lines.slice(0, half), left, ...lines.slice(-half)];
 }
 
-export const EDGE_NAMES: Readonly<Record<ReportedEdge['type'], string>> = {
+export const DEPENDENCY_EDGE_LABELS: Readonly<Record<ReportedEdge['type'], string>> = {
   'write-write': 'ww',
   'write-read': 'wr',
   'read-write': 'rw',

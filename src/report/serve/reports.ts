@@ -1,11 +1,11 @@
 import { renderReportPage } from '../html/index.ts';
 import { type NamedRun, sideBySidePage } from '../html/side-by-side.ts';
 import { readRunRecord, timeSinceLastWrite } from '../record.ts';
-import { findFile } from './run-files.ts';
+import { resolveServedFile } from './run-files.ts';
 
 /** A live page reloads at most this often, and rarely enough to use at most a fifth of one core. */
 const PAGE_REFRESH_S_MIN = 2;
-const REFRESH_TO_RENDER_RATIO = 5;
+const REFRESH_PER_RENDER_TIME = 5;
 
 export interface RenderedReport {
   readonly text: string;
@@ -20,7 +20,10 @@ export interface RenderedReport {
  * @param isFollowed - whether the page of a run in progress reloads automatically
  * @throws UserError (`usage`) if the directory contains no run
  */
-export async function makeReport(directory: string, isFollowed: boolean): Promise<RenderedReport> {
+export async function renderReportOnDemand(
+  directory: string,
+  isFollowed: boolean,
+): Promise<RenderedReport> {
   const beganMs = performance.now();
   const record = await readRunRecord(directory);
   const idleTime = await timeSinceLastWrite(record);
@@ -37,7 +40,7 @@ export async function makeReport(directory: string, isFollowed: boolean): Promis
   };
   const { text } = await renderReportPage(record, {}, inProgress);
   if (!isFollowed) return { text };
-  const seconds = Math.ceil((REFRESH_TO_RENDER_RATIO * (performance.now() - beganMs)) / 1000);
+  const seconds = Math.ceil((REFRESH_PER_RENDER_TIME * (performance.now() - beganMs)) / 1000);
   return { text, refreshS: Math.max(PAGE_REFRESH_S_MIN, seconds) };
 }
 
@@ -48,14 +51,14 @@ export async function makeReport(directory: string, isFollowed: boolean): Promis
  * @returns undefined if a directory does not exist
  * @throws UserError (`usage`) if a directory contains no run
  */
-export async function makeSideBySide(
+export async function renderRunComparison(
   resultsDir: string,
   names: readonly string[],
 ): Promise<string | undefined> {
   const runs: NamedRun[] = [];
   for (const name of names) {
     const requested = name.split('/').map(encodeURIComponent).join('/');
-    const found = await findFile(resultsDir, requested);
+    const found = await resolveServedFile(resultsDir, requested);
     if (found?.isDirectory !== true) return undefined;
     const href = `/runs/${requested}/report.html`;
     runs.push({ name, href, record: await readRunRecord(found.file) });

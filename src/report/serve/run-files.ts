@@ -1,7 +1,7 @@
 import { realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 
-export interface FoundFile {
+export interface ServedFile {
   readonly file: string;
   readonly isDirectory: boolean;
   readonly bytes: number;
@@ -16,7 +16,10 @@ export interface FoundFile {
  * @param requested - the URL-encoded path, without its leading slash
  * @returns undefined if the file does not exist or must not be served
  */
-export async function findFile(root: string, requested: string): Promise<FoundFile | undefined> {
+export async function resolveServedFile(
+  root: string,
+  requested: string,
+): Promise<ServedFile | undefined> {
   try {
     // Decoding throws for a malformed escape sequence.
     const names = requested.replace(/\/$/, '').split('/').map(decodeURIComponent);

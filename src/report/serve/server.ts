@@ -9,8 +9,8 @@ import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { renderFileListPage, renderRunListPage } from './pages.ts';
-import { makeReport, makeSideBySide } from './reports.ts';
-import { findFile, type FoundFile, contentType } from './run-files.ts';
+import { renderReportOnDemand, renderRunComparison } from './reports.ts';
+import { resolveServedFile, type ServedFile, contentType } from './run-files.ts';
 import { type RunFilter, RunIndex } from './run-index.ts';
 import { STYLE_SHEET } from '../html/style.ts';
 import { cspHashSource } from '../html/shell.ts';
@@ -104,11 +104,11 @@ async function handleRequest(
     return sendSideBySide(site, new URLSearchParams(query).getAll('run'), response);
   }
   const inRuns = /^\/runs\/(.+)$/.exec(target)?.[1];
-  const found = inRuns === undefined ? undefined : await findFile(site.resultsDir, inRuns);
+  const found = inRuns === undefined ? undefined : await resolveServedFile(site.resultsDir, inRuns);
   if (found === undefined && inRuns?.endsWith('/report.html') === true) {
-    const run = await findFile(site.resultsDir, inRuns.slice(0, -'/report.html'.length));
+    const run = await resolveServedFile(site.resultsDir, inRuns.slice(0, -'/report.html'.length));
     if (run?.isDirectory === true) {
-      const { text, refreshS } = await makeReport(run.file, query !== 'still');
+      const { text, refreshS } = await renderReportOnDemand(run.file, query !== 'still');
       if (refreshS !== undefined) response.setHeader('refresh', String(refreshS));
       return sendReport(text, response);
     }
@@ -155,20 +155,20 @@ async function sendSideBySide(
   if (names.length !== 2) {
     return sendError(response, 400, `select exactly two runs, not ${names.length}`);
   }
-  const text = await makeSideBySide(resultsDir, names);
+  const text = await renderRunComparison(resultsDir, names);
   if (text === undefined) sendError(response, 404, 'one of the selected runs does not exist');
   else sendReport(text, response);
 }
 
 async function sendDirectory(
-  { file }: FoundFile,
+  { file }: ServedFile,
   address: string,
   response: http.ServerResponse,
 ): Promise<void> {
   const names = (await readdir(file)).toSorted();
   const files: { readonly name: string; readonly bytes: number | undefined }[] = [];
   for (const name of names) {
-    const found = await findFile(file, encodeURIComponent(name));
+    const found = await resolveServedFile(file, encodeURIComponent(name));
     if (found === undefined) continue;
     files.push({ name, bytes: found.isDirectory ? undefined : found.bytes });
   }
@@ -176,7 +176,7 @@ async function sendDirectory(
 }
 
 async function sendFile(
-  { file, bytes }: FoundFile,
+  { file, bytes }: ServedFile,
   isDownload: boolean,
   { method }: http.IncomingMessage,
   response: http.ServerResponse,

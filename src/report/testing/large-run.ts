@@ -3,7 +3,7 @@ import { RunStatistics } from '../../analysis/statistics/run-statistics.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { type SampleRun, sampleRun } from './sample-run.ts';
 
-const LINES_AT_ONCE = 20_000;
+const LINES_PER_WRITE = 20_000;
 const CLIENT_COUNT = 50;
 
 /** Creates the sample run with a generated history of the given size, and matching statistics. */
@@ -27,7 +27,7 @@ export async function createLargeRun(operations: number, durationNs = 600e9): Pr
       `{"index":${2 * i + 1},"time":${completedNs},"type":"${outcome}",${client},"value":${i}}\n`,
     );
     statistics.record({ f, outcome, isMutation: f === 'write', intendedNs, completedNs });
-    if (lines.length < LINES_AT_ONCE && i < operations - 1) continue;
+    if (lines.length < LINES_PER_WRITE && i < operations - 1) continue;
     appendFileSync(run.paths.history, lines.join(''));
     lines = [];
   }

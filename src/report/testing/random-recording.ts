@@ -36,7 +36,7 @@ export interface RecordedEvent extends HistoryEvent {
 }
 
 /** An operation or a fault. */
-export interface RecordedPair {
+export interface RecordedEventPair {
   readonly begin: RecordedEvent;
   /** The `ok`, `fail` or `info` of an operation, or the heal of a fault. */
   readonly end: RecordedEvent | undefined;
@@ -49,19 +49,19 @@ export interface RecordedHistory {
   readonly text: string;
   readonly reading: HistoryReadSettings;
   readonly events: readonly RecordedEvent[];
-  readonly operations: readonly RecordedPair[];
-  readonly faults: readonly RecordedPair[];
+  readonly operations: readonly RecordedEventPair[];
+  readonly faults: readonly RecordedEventPair[];
 }
 
 type Random = () => number;
 
 function pickRandom<T>(random: Random, from: readonly T[]): T {
-  return defined(from[Math.floor(random() * from.length)], 'a non-empty list');
+  return defined(from[Math.floor(random() * from.length)], 'cannot pick from an empty list');
 }
 
 /** Generates a history with wrong results, unsuccessful operations and overlapping faults. */
-export function randomRecording(name: string, seed: number): RecordedHistory {
-  const model = defined(MODELS.get(name), 'a model');
+export function generateRecordedHistory(name: string, seed: number): RecordedHistory {
+  const model = defined(MODELS.get(name), `there is no model named ${name}`);
   const random = mulberry32(seed ^ 0x5eed);
   const style = pickRandom(random, HISTORY_FILE_STYLES);
   const served = assignNodes(generateCorruptedEvents(name, seed), random);
@@ -74,8 +74,8 @@ export function randomRecording(name: string, seed: number): RecordedHistory {
   );
   const { text, events } =
     style === 'intervals'
-      ? writeIntervals(timed, random)
-      : { text: timed.map((event) => writeEvent(event, style)).join(''), events: timed };
+      ? formatAsIntervalRows(timed, random)
+      : { text: timed.map((event) => formatEventLine(event, style)).join(''), events: timed };
   const state = random() < 0.25 ? INITIAL_STATES[name] : undefined;
   const reading: HistoryReadSettings = {
     ...(style === 'intervals' && { timeUnit: 'ms' }),
@@ -88,7 +88,10 @@ export function randomRecording(name: string, seed: number): RecordedHistory {
 
 function assignNodes(events: readonly HistoryEvent[], random: Random): readonly HistoryEvent[] {
   return events.map((event) => {
-    const node = defined(NODE_NAMES[Number(event.process) % NODE_NAMES.length], 'a node');
+    const node = defined(
+      NODE_NAMES[Number(event.process) % NODE_NAMES.length],
+      'the process has no node',
+    );
     const isServed = event.type === 'ok' && random() < 0.7;
     return { ...event, node, ...(isServed && { servedBy: pickRandom(random, NODE_NAMES) }) };
   });
@@ -112,7 +115,7 @@ function insertFaults(events: readonly HistoryEvent[], random: Random): readonly
   });
 }
 
-function writeEvent(recorded: RecordedEvent, style: RecordedHistory['style']): string {
+function formatEventLine(recorded: RecordedEvent, style: RecordedHistory['style']): string {
   const { line: _line, ...event } = recorded;
   if (style === 'run') return writeJsonlLine(event);
   const { index: _index, time, ...untimed } = event;
@@ -120,7 +123,7 @@ function writeEvent(recorded: RecordedEvent, style: RecordedHistory['style']): s
   return `${JSON.stringify(style === 'named' ? { ...untimed, time, process } : untimed)}\n`;
 }
 
-function writeIntervals(
+function formatAsIntervalRows(
   events: readonly RecordedEvent[],
   random: Random,
 ): Pick<RecordedHistory, 'text' | 'events'> {
@@ -148,7 +151,7 @@ function pairEvents(
   const pairs = (
     isBegin: (event: RecordedEvent) => boolean,
     isEnd: (event: RecordedEvent, begin: RecordedEvent) => boolean,
-  ): readonly RecordedPair[] =>
+  ): readonly RecordedEventPair[] =>
     events.filter(isBegin).map((begin) => ({
       begin,
       end: events.find((event) => event.index > begin.index && isEnd(event, begin)),

@@ -6,7 +6,7 @@ import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import {
   victimsOf,
   type RecordedEvent,
-  type RecordedPair,
+  type RecordedEventPair,
   type RecordedHistory,
 } from './random-recording.ts';
 
@@ -29,30 +29,30 @@ export class RecordedFacts {
   }
 
   /** Returns the operation that was invoked in a line. */
-  at(line: number | string | undefined): RecordedPair {
+  operationAtLine(line: number | string | undefined): RecordedEventPair {
     const found = this.recording.operations.find(({ begin }) => begin.line === Number(line));
-    return defined(found, `an operation is invoked in line ${line}`);
+    return defined(found, `no operation is invoked in line ${line}`);
   }
 
   /** Undefined unless the operation was acknowledged. */
-  ok({ end }: RecordedPair): RecordedEvent | undefined {
+  okCompletionOf({ end }: RecordedEventPair): RecordedEvent | undefined {
     return end?.type === 'ok' ? end : undefined;
   }
 
-  process({ begin }: RecordedPair): string {
+  formatProcess({ begin }: RecordedEventPair): string {
     return `${this.recording.style === 'named' ? 'client-' : 'process '}${begin.process}`;
   }
 
   /** The reader may reorder the members of an object. Descriptions then use the order of this value. */
-  adoptSpelling(value: Json): void {
+  useKeyOrderOf(value: Json): void {
     this.#spellings.set(canonicalJson(value), value);
   }
 
   /** The model's description of the recorded call and result. */
-  description(operation: RecordedPair): string {
+  describeOperation(operation: RecordedEventPair): string {
     const { f, key, value, process } = operation.begin;
     const spelled = (each: Json): Json => this.#spellings.get(canonicalJson(each)) ?? each;
-    const ok = this.ok(operation);
+    const ok = this.okCompletionOf(operation);
     return this.recording.model.describe({
       id: 0,
       invoke: 0,
@@ -72,24 +72,24 @@ export class RecordedFacts {
   }
 
   /** Returns the line with which the terminal and `explain.md` present an operation. */
-  summary(operation: RecordedPair): string {
+  formatOperationLine(operation: RecordedEventPair): string {
     const { begin } = operation;
-    const ok = this.ok(operation);
+    const ok = this.okCompletionOf(operation);
     const servedBy = ok?.servedBy ?? begin.node;
     const served = servedBy === begin.node ? '' : ` (served by ${servedBy})`;
-    const end = ok === undefined ? 'never completed' : `to ${this.moment(ok)}`;
+    const end = ok === undefined ? 'never completed' : `to ${this.formatEventTime(ok)}`;
     const when = this.isTimed
-      ? `${this.moment(begin)} ${end}, line ${begin.line}`
+      ? `${this.formatEventTime(begin)} ${end}, line ${begin.line}`
       : `line ${begin.line}${ok === undefined ? ',' : ''} ${end}`;
-    return `${this.description(operation)}, ${this.process(operation)} on ${begin.node}${served}, ${when}`;
+    return `${this.describeOperation(operation)}, ${this.formatProcess(operation)} on ${begin.node}${served}, ${when}`;
   }
 
-  moment({ time, line }: RecordedEvent): string {
+  formatEventTime({ time, line }: RecordedEvent): string {
     return this.isTimed ? formatSeconds(time) : `line ${line}`;
   }
 
   /** Returns the faults that were active between an operation's invocation and its response. */
-  faultsDuring({ begin, end }: RecordedPair): readonly RecordedPair[] {
+  faultsDuring({ begin, end }: RecordedEventPair): readonly RecordedEventPair[] {
     return this.recording.faults.filter(
       (fault) =>
         fault.begin.index < (end?.index ?? Infinity) &&
@@ -98,10 +98,10 @@ export class RecordedFacts {
   }
 
   /** Formats each fault during an operation as `kill of n1, 0.004 s to the end`. */
-  faultTexts(operation: RecordedPair): readonly string[] {
+  formatFaultsDuring(operation: RecordedEventPair): readonly string[] {
     return this.faultsDuring(operation).map(({ begin, end }) => {
-      const until = end === undefined ? 'the end' : this.moment(end);
-      return `${begin.f} of ${victimsOf(begin).join(', ')}, ${this.moment(begin)} to ${until}`;
+      const until = end === undefined ? 'the end' : this.formatEventTime(end);
+      return `${begin.f} of ${victimsOf(begin).join(', ')}, ${this.formatEventTime(begin)} to ${until}`;
     });
   }
 
@@ -115,7 +115,7 @@ export class RecordedFacts {
     const standard = explanation
       .replaceAll('client-', 'process ')
       .replaceAll(/\b(in )?line (\d+)/g, (_, at: string | undefined, line: string) => {
-        const { time } = defined(events[Number(line) - 1], `line ${line} exists`);
+        const { time } = defined(events[Number(line) - 1], `line ${line} does not exist`);
         return `${at === undefined ? '' : 'at '}${formatSeconds(time)}`;
       })
       // All events move by a second, so that the initial state has times before them.
@@ -141,7 +141,12 @@ export class RecordedFacts {
     if (initial?.type !== 'known') return [];
     const f = model.functions.find((each) => !['read', 'get'].includes(each));
     const [value = null]: readonly Json[] = f === 'acquire' ? [] : [initial.state].flat();
-    const event = { index: 0, process: INITIAL_STATE_PROCESS, f: defined(f, 'a mutation'), value };
+    const event = {
+      index: 0,
+      process: INITIAL_STATE_PROCESS,
+      f: defined(f, 'the model has no mutation'),
+      value,
+    };
     return [
       { ...event, type: 'invoke', time: 0 },
       { ...event, type: 'ok', time: MILLISECOND },

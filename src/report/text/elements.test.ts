@@ -30,6 +30,6 @@ test('the summary of a set shows how long elements were missing from reads', () 
   } as const;
   expect(explainElements(set)).toEqual([
     '  elements: 2 attempted, 2 acknowledged · 2 stable · 1 stale: 0 of k',
-    '  time until stable in all reads: median 0 ns, p99 5.00 ms, max 5.00 ms',
+    '  time until an element appeared in all reads: median 0 ns, p99 5.00 ms, max 5.00 ms',
   ]);
 });

@@ -15,7 +15,7 @@ export function describeFault(fault: FaultRecord): string {
   const { election, victimOperations } = fault;
   const { fail, info, delayed = 0 } = victimOperations;
   const seen = [
-    `${fail + info} of its operations did not succeed`,
+    `${fail + info} operations on the affected nodes did not succeed`,
     delayed > 0 ? `${delayed} were delayed` : undefined,
     ...fault.required.flatMap((name) => evidence.get(name)?.seen?.(fault) ?? []),
     election === null

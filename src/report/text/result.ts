@@ -2,7 +2,7 @@ import { formatPercent, plural } from '../../lib/text.ts';
 import { describeExpectations } from '../known-failures.ts';
 import { describeExit, hasCrashed, summarizeCrashes } from '../node-exit.ts';
 import type { RunFacts } from '../record.ts';
-import { describeEarlyEnd } from './run-details.ts';
+import { describeEarlyStop } from './run-details.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
 import { describeFault, formatVictims } from './faults.ts';
@@ -21,7 +21,7 @@ export function describeResult(facts: RunFacts): string {
   const { statistics, load, outcome } = facts;
   // The first crash comes before all figures, so that nobody has to scroll for it.
   const lines = facts.exits.filter(hasCrashed).slice(0, 1).map(describeExit);
-  if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
+  if (outcome?.endedEarly) lines.push(describeEarlyStop(outcome.endedEarly));
   if (statistics !== undefined) lines.push(...describeStatistics(statistics));
   if (load !== undefined) lines.push(...describeLoad(load));
   const others = facts.exits.filter((exit) => !hasCrashed(exit));
@@ -54,7 +54,7 @@ function describeCrashes(exits: RunFacts['exits']): string {
   for (const { node, description, lastLines } of listed) {
     lines.push(`NODE CRASHED  ${description}`);
     if (lastLines === undefined) continue;
-    if (lastLines.length === 0) lines.push('  its log is empty');
+    if (lastLines.length === 0) lines.push('  the log of the node is empty');
     else lines.push(`  last lines of logs/${node}.log:`, ...lastLines.map((line) => `    ${line}`));
   }
   if (more > 0) lines.push(`NODE CRASHED  ${more} more times`);

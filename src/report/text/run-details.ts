@@ -8,7 +8,7 @@ import { assertNever } from '../../lib/assert.ts';
 import { formatTimestamp } from '../../lib/duration.ts';
 
 /** Formats the exit code of a run, such as `exit 1, violation`. */
-export function describeOutcome({ outcome }: RunFacts): string {
+export function describeRunExit({ outcome }: RunFacts): string {
   if (outcome === undefined) return 'the run did not finish';
   return `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
 }
@@ -19,7 +19,7 @@ export function listProblems({ exits, outcome }: RunFacts): string[] {
   for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeExit(exit));
   const silent = outcome?.silentNodes ?? [];
   if (silent.length > 0) lines.push(`final reads got no response from ${silent.join(', ')}`);
-  if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
+  if (outcome?.endedEarly) lines.push(describeEarlyStop(outcome.endedEarly));
   if (outcome?.interrupted === true) lines.push('the run was interrupted');
   return lines;
 }
@@ -38,7 +38,7 @@ export function keyName(key: string | null): string {
   return key === null ? 'the object' : `key ${key}`;
 }
 
-export function describeEarlyEnd(end: EarlyEnd): string {
+export function describeEarlyStop(end: EarlyEnd): string {
   const at = formatTimestamp(end.atNs);
   switch (end.type) {
     case 'violation':

@@ -34,18 +34,18 @@ const GUARANTEE_NAMES: Readonly<Record<Guarantee, string>> = {
 };
 
 const UNMEASURED_REASON_TEXTS = {
-  repeated: 'their value was written more than once, so the write that they saw is ambiguous',
-  'unknown-beginning': 'their value may predate the history',
-  'depends-on-state': 'writes to their key depend on the previous value (append)',
+  repeated: 'the value read was written more than once, so its write is ambiguous',
+  'unknown-beginning': 'the value read may have been written before the history began',
+  'depends-on-state': 'writes to the key depend on the previous value (append)',
 } as const;
 
 const UNDECIDED_REASON_TEXTS: Readonly<Record<UndecidedGuaranteeReason, string>> = {
   'no-version-order': 'no write order explains the history',
-  'unknown-initial-value': 'it depends on the unknown initial value',
+  'unknown-initial-value': 'the result depends on the unknown initial value',
   'search-limit': 'the search for a write order reached its limit',
 };
 
-const CORRUPT_READ_TEXTS = {
+const CORRUPT_READ_REASONS = {
   'never-written': 'was never written',
   'written-later': 'was written only later',
   'write-failed': 'was written only by a failed operation',
@@ -68,13 +68,13 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
           ({ value, why, line }) =>
             `CORRUPT: ${plural(corrupt.length, 'read')} returned a value that was never ` +
             `stored, which is not staleness; the first returned ${formatValue(value)}, which ` +
-            `${CORRUPT_READ_TEXTS[why]} (line ${line})`,
+            `${CORRUPT_READ_REASONS[why]} (line ${line})`,
         ),
       ...unmeasured.map(
         ({ why, reads }) =>
           `${plural(reads, 'read')} not measured: ${UNMEASURED_REASON_TEXTS[why]}`,
       ),
-      ...(isMeasured || unmeasured.length > 0 || hasAnomalies(report)
+      ...(isMeasured || unmeasured.length > 0 || hasReadAnomalies(report)
         ? describeConsistency(report)
         : []),
     ],
@@ -83,7 +83,7 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
 }
 
 /** Returns true if the history deviates from single-copy behaviour in any way. */
-export function hasAnomalies({ k }: StalenessReport): boolean {
+export function hasReadAnomalies({ k }: StalenessReport): boolean {
   return k.value !== 1;
 }
 
@@ -92,7 +92,7 @@ function describeConsistency(report: StalenessReport): readonly string[] {
   return [
     describeDeltaAtomicity(report.delta),
     describeKAtomicity(report.k),
-    ...SESSION_GUARANTEES.map((each) => describeGuarantee(report, each)),
+    ...SESSION_GUARANTEES.map((each) => describeSessionGuarantee(report, each)),
     describeUnrefutedGuarantees(report),
   ];
 }
@@ -159,7 +159,7 @@ function describeKAtomicity({ value, isExact }: LowerBound): string {
     : `k-atomicity: k ≥ ${value} (lower bound)`;
 }
 
-function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
+function describeSessionGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
   const { tested, broken, undecided } = guarantees[name];
   const label = GUARANTEE_NAMES[name];
   if (undecided !== null)
@@ -176,7 +176,7 @@ function describeUnrefutedGuarantees(report: StalenessReport): string {
     return 'the history satisfies none of these guarantees: the store lost or invented values';
   const { guarantees } = possible;
   return guarantees.length === 0
-    ? 'the only guarantee left is that every value read had been written'
+    ? 'the history satisfies only the weakest guarantee: every value read had been written'
     : `the history is still consistent with ${guarantees.map((each) => GUARANTEE_NAMES[each]).join(', ')}`;
 }
 

@@ -11,7 +11,7 @@ export interface StalenessText {
 }
 
 /** Formats the staleness that the workload recorded, with one entry per read mode. */
-export function describeStaleness(rows: readonly StalenessRow[]): readonly StalenessText[] {
+export function describeWorkloadStaleness(rows: readonly StalenessRow[]): readonly StalenessText[] {
   return rows
     .filter(({ node }) => node === null)
     .map((all) => ({

@@ -1,6 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
-import { describeStaleness } from './staleness.ts';
+import { describeWorkloadStaleness } from './staleness.ts';
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
 import { RUN_PHASES } from '../../analysis/statistics/phase.ts';
 import type { RunStatisticsSnapshot } from '../../analysis/statistics/snapshot.ts';
@@ -30,7 +30,7 @@ export function describeStatistics(statistics: RunStatisticsSnapshot): string[] 
     mutations.longest.durationNs <= WRITE_OUTAGE_SHOWN_RATIO * all.longest.durationNs
       ? []
       : describeUnavailability('  mutations', mutations)),
-    ...describeStaleness(staleness).flatMap(({ headline, header, rows }) => [
+    ...describeWorkloadStaleness(staleness).flatMap(({ headline, header, rows }) => [
       `staleness  ${headline}`,
       ...formatIndentedTable(header, rows),
     ]),

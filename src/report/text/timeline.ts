@@ -22,18 +22,18 @@ export function timelineText(
   timeline: Timeline,
   widthMax: number = TIMELINE_COLUMNS_MAX,
 ): readonly string[] {
-  return drawWithLabels(timeline, widthMax) ?? drawWithNumbers(timeline);
+  return drawWithLabelledBars(timeline, widthMax) ?? drawWithNumberedBars(timeline);
 }
 
 /** @returns undefined if the labels make the timeline too wide */
-function drawWithLabels(timeline: Timeline, widthMax: number): readonly string[] | undefined {
+function drawWithLabelledBars(timeline: Timeline, widthMax: number): readonly string[] | undefined {
   const lines = drawLanes(timeline, (bar) =>
     truncate(sanitizeLine(formatBarLabel(bar)), LABEL_LENGTH_MAX),
   );
   return lines.some((line) => line.length > widthMax) ? undefined : lines;
 }
 
-function drawWithNumbers(timeline: Timeline): readonly string[] {
+function drawWithNumberedBars(timeline: Timeline): readonly string[] {
   return drawLanes(timeline, ({ number }) => `#${number}`);
 }
 
@@ -45,9 +45,9 @@ export function drawFailure(
   const operations = counterexample?.operations ?? [];
   if (operations.length < 2 || operations.length > DRAWN_OPERATIONS_MAX) return [];
   const timeline = buildTimeline(operations, couldNotPlace.id);
-  const labelled = drawWithLabels(timeline, widthMax);
+  const labelled = drawWithLabelledBars(timeline, widthMax);
   if (labelled !== undefined) return labelled;
-  const lines = drawWithNumbers(timeline);
+  const lines = drawWithNumberedBars(timeline);
   if (lines.some((line) => line.length > widthMax)) return [];
   const bars = timeline.lanes.flatMap((lane) => lane.bars);
   const names = bars

@@ -94,7 +94,7 @@ function formatCheckSummary(verdict: JudgeVerdict): string {
   }
   const unverified = keys.valid - verdict.witnessesVerified;
   if (unverified > 0) parts.push(`${plural(unverified, 'witness', 'witnesses')} not replayed`);
-  if (verdict.torn) parts.push('the last line was truncated');
+  if (verdict.torn) parts.push('the last line of the history was truncated');
   return `  ${parts.join(' · ')}`;
 }
 
@@ -195,7 +195,9 @@ function explainActiveFault(
   const text = `  active fault: ${describeActiveFault(fault, form)}`;
   const server = servedBy ?? node;
   if (server === null || !fault.victims.includes(server)) return text;
-  return servedBy === null ? `${text}; it was sent to ${server}` : `${text}; ${server} served it`;
+  return servedBy === null
+    ? `${text}; the operation was sent to ${server}`
+    : `${text}; ${server} served it`;
 }
 
 const UNDECIDED_REASONS: Readonly<Record<UndecidedReason, string>> = {
@@ -203,8 +205,9 @@ const UNDECIDED_REASONS: Readonly<Record<UndecidedReason, string>> = {
   memory: 'the memory budget ran out',
   interrupted: 'interrupted',
   engine: 'the selected engine does not support this history',
-  clocks: 'not linearizable with exact clocks, but within the clock error',
-  witness: 'the linearization failed its replay, which is a bug in Gong',
+  clocks: 'not linearizable if the clocks are exact, but clock error could explain the violation',
+  witness:
+    'the linearization that the engine found is invalid when replayed, which is a bug in Gong',
 };
 
 const UNDECIDED_KEYS_SHOWN_MAX = 5;
@@ -250,7 +253,9 @@ export function explainElements(elements: QueueElements | SetElements): readonly
   const groups = { lost, unexpected, stale, 'never read': neverRead };
   return [
     formatElementGroups(`${totals} · ${stable} stable`, groups),
-    ...(isLate ? [`  time until stable in all reads: ${formatLatencies(stableLatency)}`] : []),
+    ...(isLate
+      ? [`  time until an element appeared in all reads: ${formatLatencies(stableLatency)}`]
+      : []),
     ...(lostLatency === null ? [] : [`  time until lost: ${formatLatencies(lostLatency)}`]),
   ];
 }

@@ -19,7 +19,7 @@ const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
 /** Creates the target for Consul's key-value store, which uses the HTTP API. */
 export function makeConsulTarget(): Target & LaunchableTarget {
-  const prober = new Prober();
+  const prober = new ConsulStatusProber();
   let hasGrpcTls: boolean | undefined;
   let sessionSecondsMin: number = SESSION_TTL_SECONDS_MIN.default;
   return {
@@ -89,7 +89,7 @@ interface AgentSelfResponse {
  * block throughout a partition while the server still serves clients. `/v1/status/leader` does not
  * block; if only it responds, the term is the last one in which any server reported that leader.
  */
-export class Prober {
+export class ConsulStatusProber {
   /** Node names by URL and by advertised address. */
   readonly #names = new Map<string, string>();
   /** The last term in which each node was reported as the leader. */

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import type { FoundProgram } from '../install/find.ts';
-import { planAddresses, unproxiedPeerAddress, type RelayConfig } from '../relay/announced.ts';
+import { planRelayAddresses, unproxiedPeerAddress, type RelayConfig } from '../relay/announced.ts';
 import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
 import { SESSION_TTL_SECONDS_MIN } from './locks.ts';
@@ -35,7 +35,7 @@ export function consulLaunchSpec(
 ): LaunchSpec {
   const { peerPort, peers } = request;
   const { file: command, env } = program;
-  const addresses = planAddresses(request);
+  const addresses = planRelayAddresses(request);
   // Older versions reject the unknown key.
   const versionArgs = hasGrpcTls ? ['-hcl=ports { grpc_tls = -1 }'] : [];
   if (addresses === undefined) {
@@ -45,7 +45,7 @@ export function consulLaunchSpec(
     const args = buildArgs(request, { listens: own.host, announced: own, others });
     return { command, args: [...args, ...versionArgs], env };
   }
-  const { announcedAddress, sourceAddress, planFor } = addresses;
+  const { announcedAddress, sourceAddress, relayConfigFor } = addresses;
   const announced = announcedAddress(request.node);
   const listens = sourceAddress(request.node);
   const others = peers.map(({ id }) => gossipAddress(announcedAddress(id)));
@@ -53,7 +53,7 @@ export function consulLaunchSpec(
     command,
     args: [...buildArgs(request, { listens, announced, others }), ...versionArgs],
     env,
-    relay: planFor({ host: listens, port: announced.port }),
+    relay: relayConfigFor({ host: listens, port: announced.port }),
   };
   return { command: wrapper[0], args: [wrapper[1], JSON.stringify(launch)], env: {} };
 }

@@ -15,7 +15,7 @@ export const SESSION_TTL_SECONDS_MIN = { default: 10, launched: 1 } as const;
  * happens to an agent's node when the agent leaves or is reaped. No agent runs this node and it has no
  * `serfHealth` check, so Consul never deregisters it (`reconcileReaped` in `agent/consul/leader.go`).
  */
-const SESSION_OWNER_NODE = { Node: 'gong-sessions', Address: '127.0.0.1' };
+const SESSION_CATALOG_NODE = { Node: 'gong-sessions', Address: '127.0.0.1' };
 
 /**
  * Implements locks with one session per acquire. The fencing token is the key's `LockIndex`, which
@@ -38,7 +38,10 @@ export class ConsulLocks {
     const entry = await this.#api.readEntry(key, 'consistent', endMs);
     // Only a read was sent.
     if ('error' in entry)
-      return { type: 'refused', error: `could not check the token: ${entry.error}` };
+      return {
+        type: 'refused',
+        error: `could not read the lock to check the fencing token: ${entry.error}`,
+      };
     if (entry.holder?.lockIndex !== command.token) return okResult(false);
     const { session } = entry.holder;
     if (command.type === 'renew') return this.#renew(session, command.ttlMs, endMs);
@@ -55,10 +58,8 @@ export class ConsulLocks {
       return { type: 'refused', error: 'the response contains no session id' };
 
     // Unlike `?acquire`, a transaction returns the token in the same step.
-    const result = await this.#api.runTransaction(
-      [{ Verb: 'lock', Key: key, Session: session }],
-      endMs,
-    );
+    const lock = { Verb: 'lock', Key: key, Session: session };
+    const result = await this.#api.runTransaction([lock], endMs);
     if (result.type === 'committed') {
       const token = result.results[0]?.KV?.LockIndex;
       if (typeof token !== 'number') return unexpectedResponse(JSON.stringify(result.results));
@@ -71,12 +72,12 @@ export class ConsulLocks {
     return error.endsWith('lock is already held') ? okResult(false) : { type: 'refused', error };
   }
 
-  /** Creates a session, registering `SESSION_OWNER_NODE` in the catalog first if it is missing. */
+  /** Creates a session, registering `SESSION_CATALOG_NODE` in the catalog first if it is missing. */
   async #createSession(ttlMs: number, endMs: number): Promise<ApiResult> {
     const seconds = Math.max(this.#secondsMin, Math.ceil(ttlMs / 1000));
     const session = {
       Name: 'gong',
-      Node: SESSION_OWNER_NODE.Node,
+      Node: SESSION_CATALOG_NODE.Node,
       // The default check is `serfHealth`, which only an agent's node has.
       Checks: [],
       NodeChecks: [],
@@ -87,7 +88,7 @@ export class ConsulLocks {
     const created = await this.#sendPut('/v1/session/create', endMs, session);
     if (created.type === 'answer' || !/missing node registration/i.test(created.error))
       return created;
-    const registered = await this.#sendPut('/v1/catalog/register', endMs, SESSION_OWNER_NODE);
+    const registered = await this.#sendPut('/v1/catalog/register', endMs, SESSION_CATALOG_NODE);
     if (registered.type !== 'answer') return registered;
     return this.#sendPut('/v1/session/create', endMs, session);
   }
@@ -100,7 +101,10 @@ export class ConsulLocks {
     if (typeof ttl !== 'string') return unexpectedResponse(response.body);
     if ((ttl === '') === ttlMs >= TTL_MS_MAX) return okResult(true);
     // The lock is unchanged.
-    return { type: 'refused', error: 'a renewal cannot change whether a session expires' };
+    return {
+      type: 'refused',
+      error: 'a renewal cannot switch a session between expiring and non-expiring',
+    };
   }
 
   async #release(key: string, session: string, endMs: number): Promise<AttemptOutcome> {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { httpResponse, startRawServer } from '../testing/raw-server.ts';
-import { Prober } from './index.ts';
+import { ConsulStatusProber } from './index.ts';
 
 const PORT = '8300';
 
@@ -24,7 +24,7 @@ test('the probe falls back to /v1/status/leader when /v1/agent/self does not res
     );
   await using n1 = await start('n1');
   await using n2 = await start('n2');
-  const prober = new Prober();
+  const prober = new ConsulStatusProber();
   const probe = ({ url }: { readonly url: string }) => prober.probe(url, 60 * SECOND);
   await probe(n1);
   expect(await probe(n2)).toMatchObject({ role: 'follower', term: 2, leader: 'n1' });

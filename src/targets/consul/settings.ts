@@ -8,7 +8,7 @@ export const consulSettings: SettingsParser<{ readonly raftMultiplier: number }>
     raftMultiplier: {
       type: integer(1, 10),
       default: '1',
-      help: 'the Raft timeout factor',
+      help: 'the factor that scales all Raft timeouts',
       format: String,
     },
   },

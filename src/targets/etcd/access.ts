@@ -67,7 +67,11 @@ function loadTlsContext({ cert, key, cacert }: EtcdSettings): tls.SecureContext 
     'pass PEM files: --set etcd.cert=FILE --set etcd.key=FILE for the client, and --set ' +
     'etcd.cacert=FILE for the CA of the nodes';
   if ((cert === '') !== (key === '')) {
-    throw accessError('etcd.cert and etcd.key must be set together', 'one of them is missing', fix);
+    throw accessError(
+      'etcd.cert and etcd.key must be set together',
+      'only one of the two settings is set',
+      fix,
+    );
   }
   const own =
     cert === ''
@@ -136,6 +140,6 @@ const ACCESS_ERROR_PATTERNS = [
   {
     pattern: /certificate/,
     why: "the node's certificate is not trusted",
-    fix: 'pass its CA: --set etcd.cacert=FILE; the certificate must also match the host in the URL',
+    fix: 'pass the CA of the node: --set etcd.cacert=FILE; the certificate must also match the host in the URL',
   },
 ];

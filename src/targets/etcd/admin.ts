@@ -2,9 +2,9 @@ import type { AdminOutcome } from '../../contracts/cluster.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { TargetAdmin } from '../../contracts/target.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { Gateway, type GatewayResult, asRecords } from './gateway.ts';
+import { Gateway, type GatewayResult, asObjects } from './gateway.ts';
 import type { LaunchedNodes, MemberNames } from './members.ts';
-import { type JoinInvitation, JOIN_PATH } from './standby.ts';
+import { type JoinInvitation, JOIN_INVITATION_PATH } from './standby.ts';
 
 /** Implements membership changes and leadership transfers for etcd. */
 export function etcdAdmin(names: MemberNames, nodes: LaunchedNodes): Required<TargetAdmin> {
@@ -74,7 +74,7 @@ async function listMembers(
 ): Promise<readonly Member[] | undefined> {
   const result = await gateway.send('/v3/cluster/member/list', {}, timeoutNs);
   if (result.type !== 'answer') return undefined;
-  return asRecords(result.response['members']).map(({ ID, name, peerURLs }) => {
+  return asObjects(result.response['members']).map(({ ID, name, peerURLs }) => {
     const [peerUrl = '']: readonly unknown[] = Array.isArray(peerURLs) ? peerURLs : [];
     const hasStarted = typeof name === 'string' && name !== '';
     const [launched = ''] = nodes.peerUrls.entries().find(([, url]) => url === peerUrl) ?? [];
@@ -107,13 +107,13 @@ async function inviteStandbyNode(
 ): Promise<AdminOutcome> {
   const url = nodes.standbyUrls.get(name);
   if (url === undefined)
-    return { type: 'unknown', error: `${name} was added but is not in standby` };
+    return { type: 'unknown', error: `${name} was added as a member, but is not waiting to join` };
   const invitation: JoinInvitation = {
     id,
     members: members.map((member) => `${member.name}=${member.peerUrl}`).join(','),
   };
   await using gateway = new Gateway(url);
-  const result = await gateway.send(JOIN_PATH, invitation, timeoutNs);
+  const result = await gateway.send(JOIN_INVITATION_PATH, invitation, timeoutNs);
   const why = result.type === 'answer' ? '' : `: ${result.error}`;
   return { type: 'unknown', error: `${name} was added but has not started${why}` };
 }

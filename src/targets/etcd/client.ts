@@ -5,7 +5,7 @@ import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/sess
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 import type { JsonObject } from '../responses.ts';
 import type { EtcdCredentials } from './access.ts';
-import { Gateway, asNumber, asRecords } from './gateway.ts';
+import { Gateway, asNumber, asObjects } from './gateway.ts';
 import { KubernetesClient } from './kubernetes/client.ts';
 import { headerOf, type MemberNames } from './members.ts';
 import {
@@ -58,7 +58,7 @@ export function connectTo(
     const body = { ...prefixRange(key), ...newest, ...(isSerializable && { serializable: true }) };
     const found = await gateway.send('/v3/kv/range', body, deadlineNs);
     if (found.type !== 'answer') return { type: 'fail', error: found.error };
-    const revision = asNumber(asRecords(found.response['kvs'])[0]?.['mod_revision']);
+    const revision = asNumber(asObjects(found.response['kvs'])[0]?.['mod_revision']);
     const leftNs = Math.max(0, (endMs - performance.now()) * 1e6);
     const events = await getOrOpenWatcher(key).waitForRevision(revision, leftNs);
     if (typeof events === 'string') return { type: 'fail', error: events };

@@ -62,7 +62,7 @@ export class Gateway implements AsyncDisposable {
     if (result.type !== 'answer') {
       return { ...result, type: result.type === 'never-sent' ? 'refused' : 'unknown' };
     }
-    const response = asFields(tryParseJson(result.body));
+    const response = asObject(tryParseJson(result.body));
     if (response === undefined) {
       const problem = `status ${result.status} with a body that is not a JSON object`;
       return { type: 'unknown', error: `${problem}: ${result.body.slice(0, 200).trim()}` };
@@ -82,12 +82,12 @@ export class Gateway implements AsyncDisposable {
 }
 
 /** Returns the value if it is a JSON object, and otherwise undefined. */
-export function asFields(value: unknown): JsonObject | undefined {
+export function asObject(value: unknown): JsonObject | undefined {
   return isRecord(value) ? value : undefined;
 }
 
 /** Reads a list of objects. Protocol Buffers omit empty lists, so a missing list is empty. */
-export function asRecords(value: unknown): readonly JsonObject[] {
+export function asObjects(value: unknown): readonly JsonObject[] {
   return Array.isArray(value) ? value.filter(isRecord) : [];
 }
 

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../responses.ts';
-import { asFields, type Gateway, asRecords } from './gateway.ts';
+import { asObject, type Gateway, asObjects } from './gateway.ts';
 
 /** The URLs of launched nodes by name. etcd's member list omits non-members. */
 export class LaunchedNodes {
@@ -27,7 +27,7 @@ export class MemberNames {
   async loadMemberList(gateway: Gateway, timeoutNs: number): Promise<void> {
     const result = await gateway.send('/v3/cluster/member/list', {}, timeoutNs);
     if (result.type !== 'answer') return;
-    for (const { ID: id, name } of asRecords(result.response['members'])) {
+    for (const { ID: id, name } of asObjects(result.response['members'])) {
       // A member that has not started yet has no name.
       if (typeof id !== 'string' || typeof name !== 'string') continue;
       // Reinsert the entry, so that current members come last.
@@ -38,5 +38,5 @@ export class MemberNames {
 }
 
 export function headerOf(response: JsonObject): JsonObject {
-  return asFields(response['header']) ?? {};
+  return asObject(response['header']) ?? {};
 }

@@ -1,8 +1,8 @@
-import type { JsonObject } from '../responses.ts';
 import { expect, test } from 'vitest';
 import type { Json } from '../../../checker/index.ts';
 import { toStoreCall, responseToCompletion } from '../../raft/client/calls.ts';
 import { defined } from '../../lib/assert.ts';
+import type { JsonObject } from '../responses.ts';
 import {
   SUPPORTED_FUNCTIONS,
   type GatewayRequest,

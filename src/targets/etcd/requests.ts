@@ -2,7 +2,7 @@ import { assertNever } from '../../lib/assert.ts';
 import type { Call, CallResponse } from '../../raft/client/calls.ts';
 import { TTL_MS_MAX } from '../../raft/kv/limits.ts';
 import type { JsonObject } from '../responses.ts';
-import { asFields, fromBase64, asNumber, asRecords, toBase64 } from './gateway.ts';
+import { asObject, fromBase64, asNumber, asObjects, toBase64 } from './gateway.ts';
 import { headerOf } from './members.ts';
 
 type Command = Extract<Call, { type: 'command' }>['command'];
@@ -74,7 +74,7 @@ export function toGatewayRequest(
       path: '/v3/kv/range',
       body: () => ({ ...prefixRange(key), ...SORT_BY_CREATION, ...serializable }),
       parseResponse: ({ kvs }) => {
-        const elements = asRecords(kvs).map(({ value }) => fromBase64(value));
+        const elements = asObjects(kvs).map(({ value }) => fromBase64(value));
         const value = model === 'set' ? elements : elements.length === 0 ? null : elements.join('');
         return { value, applied: true };
       },
@@ -84,7 +84,7 @@ export function toGatewayRequest(
     path: '/v3/kv/range',
     body: () => ({ key: toBase64(key), ...serializable }),
     parseResponse: ({ kvs }) => {
-      const [found] = asRecords(kvs);
+      const [found] = asObjects(kvs);
       if (model === 'counter') return { value: String(decodeCounter(found)), applied: true };
       return { value: decodeStoredValue(found), applied: true };
     },
@@ -130,8 +130,8 @@ function commandRequest(
       return {
         ...conditionalTxnRequest(conditions, requests),
         parseResponse: ({ succeeded, responses }) => ({
-          value: asRecords(responses).map(({ response_range: range }) =>
-            decodeStoredValue(asRecords(asFields(range)?.['kvs'])[0]),
+          value: asObjects(responses).map(({ response_range: range }) =>
+            decodeStoredValue(asObjects(asObject(range)?.['kvs'])[0]),
           ),
           applied: succeeded === true,
         }),
@@ -256,10 +256,10 @@ function incrementRequest(key: string, by: number): GatewayRequest {
       failure: [{ request_txn: first }],
     }),
     parseResponse({ succeeded, responses }) {
-      const inner = asFields(asRecords(responses)[0]?.['response_txn']);
+      const inner = asObject(asObjects(responses)[0]?.['response_txn']);
       const done = succeeded === true ? responses : inner?.['responses'];
-      const range = asFields(asRecords(done)[1]?.['response_range']);
-      const [found] = asRecords(range?.['kvs']);
+      const range = asObject(asObjects(done)[1]?.['response_range']);
+      const [found] = asObjects(range?.['kvs']);
       return found === undefined ? undefined : { value: decodeCounter(found), applied: true };
     },
   };
@@ -300,7 +300,7 @@ function multiKeyTxnRequest(
     path: '/v3/kv/txn',
     body: () => ({ success }),
     parseResponse: ({ responses }) => ({
-      value: asRecords(responses).map((response) => {
+      value: asObjects(responses).map((response) => {
         const values = valuesInRevisionOrder(response);
         return model === 'list-append' ? values.join('') : (values.at(-1) ?? null);
       }),
@@ -311,7 +311,7 @@ function multiKeyTxnRequest(
 
 /** etcd returns keys sorted by name, and this stable sort keeps that order within a revision. */
 function valuesInRevisionOrder({ response_range: range }: JsonObject): readonly string[] {
-  return asRecords(asFields(range)?.['kvs'])
+  return asObjects(asObject(range)?.['kvs'])
     .toSorted((a, b) => asNumber(a['mod_revision']) - asNumber(b['mod_revision']))
     .map(({ value }) => fromBase64(value));
 }

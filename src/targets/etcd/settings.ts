@@ -34,7 +34,7 @@ const AUTH_SETTING_DEFINITIONS = {
   passwordFile: {
     type: STRING_PARSER,
     default: '',
-    help: 'a file that overrides ETCDCTL_PASSWORD',
+    help: 'a file with the password, which overrides ETCDCTL_PASSWORD',
   },
   cert: { type: STRING_PARSER, default: '', help: 'the client certificate file' },
   key: { type: STRING_PARSER, default: '', help: 'the private key file of the client certificate' },
@@ -78,7 +78,7 @@ const SETTING_DEFINITIONS = {
   containerVersion: {
     type: choiceParser(['3.4', '3.5']),
     default: '3.5',
-    help: 'the release for containers; local clusters use the installed release',
+    help: 'the etcd version in containers; local clusters use the installed version',
   },
   ...AUTH_SETTING_DEFINITIONS,
 };
@@ -96,7 +96,7 @@ export function parseSettings(settings: RawSettings): EtcdSettings {
   if ([heartbeatIntervalNs, electionTimeoutNs].some((ns) => ns % MILLISECOND !== 0)) {
     throw invalidSettingError(
       'etcd timeouts must be whole milliseconds',
-      'a fraction of a millisecond would be lost',
+      'the flags of etcd do not accept fractions of a millisecond',
       'for example --set etcd.heartbeatInterval=100ms',
     );
   }

@@ -26,11 +26,11 @@ export interface JoinInvitation {
 }
 
 /** The route on which a standby node receives its invitation. */
-export const JOIN_PATH = '/gong/join';
+export const JOIN_INVITATION_PATH = '/gong/join';
 /** The status field in which a standby node reports its name. */
 export const STANDBY_STATUS_FIELD = 'standsBy';
 /** A standby node's error for all other requests. */
-export const NOT_A_MEMBER_ERROR = 'gong: this node is no member';
+export const NOT_A_MEMBER_ERROR = 'gong: this node is not a cluster member';
 
 const REQUEST_TIMEOUT_MS = 2_000;
 
@@ -69,7 +69,7 @@ async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promis
   if (request.url === '/v3/maintenance/status') {
     return { status: 200, body: { header: {}, [STANDBY_STATUS_FIELD]: node.name } };
   }
-  if (request.url !== JOIN_PATH)
+  if (request.url !== JOIN_INVITATION_PATH)
     return { status: 503, body: { error: NOT_A_MEMBER_ERROR, message: NOT_A_MEMBER_ERROR } };
   const invitation = JSON.parse(message) as JoinInvitation;
   const unaware = await findLaggingMembers(node, invitation);

@@ -1,6 +1,6 @@
 import type { Connection } from '../http/connection.ts';
 import { type JsonObject, tryParseJson } from '../responses.ts';
-import { asFields } from './gateway.ts';
+import { asObject } from './gateway.ts';
 
 export interface WatchStreamOptions {
   /** etcd's `create_request`. */
@@ -24,7 +24,7 @@ export function streamWatch(
     const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines.filter((each) => each !== '')) {
-      const result = asFields(asFields(tryParseJson(line))?.['result']);
+      const result = asObject(asObject(tryParseJson(line))?.['result']);
       if (result === undefined) return onEnd(`the watch failed: ${line.slice(0, 200)}`);
       onResult(result);
       const { canceled, cancel_reason: reason } = result;

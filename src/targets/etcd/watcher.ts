@@ -1,7 +1,7 @@
 import { Connection } from '../http/connection.ts';
 import type { JsonObject } from '../responses.ts';
 import { type EtcdCredentials, authHeaders, anonymousCredentials } from './access.ts';
-import { asFields, fromBase64, Gateway, asNumber, asRecords } from './gateway.ts';
+import { asObject, fromBase64, Gateway, asNumber, asObjects } from './gateway.ts';
 import { streamWatch } from './watch-stream.ts';
 
 export interface PutEvent {
@@ -79,7 +79,7 @@ export class Watcher implements AsyncDisposable {
     if (found.type !== 'answer') {
       return `events before revision ${to + 1} were compacted, and reading their keys failed: ${found.error}`;
     }
-    for (const pair of asRecords(found.response['kvs'])) this.#recordPutEvent(pair);
+    for (const pair of asObjects(found.response['kvs'])) this.#recordPutEvent(pair);
     this.#lastRevision = to;
     return undefined;
   }
@@ -127,10 +127,10 @@ export class Watcher implements AsyncDisposable {
 
   #recordWatchMessage(result: JsonObject): void {
     if (result['canceled'] === true) this.#firstRevision = asNumber(result['compact_revision']);
-    for (const event of asRecords(result['events'])) {
+    for (const event of asObjects(result['events'])) {
       // Proto3 omits the type of a put event, because its value is 0.
       if (event['type'] !== undefined && event['type'] !== 'PUT') continue;
-      this.#recordPutEvent(asFields(event['kv']) ?? {});
+      this.#recordPutEvent(asObject(event['kv']) ?? {});
     }
     this.#listener?.();
   }

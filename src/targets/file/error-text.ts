@@ -36,14 +36,14 @@ export function formatValue(value: unknown): string {
 
 function formatNameAndMessage(error: Error): string {
   const { name } = error;
-  const message = messageOf(error);
+  const message = safeErrorMessage(error);
   // The completion type already shows that a request was never sent.
   const isPlain = name === 'Error' || name === 'NeverSentError';
   return isPlain || message === name ? message : `${name}: ${message}`;
 }
 
 /** User code may set an error's `message` to any value. */
-function messageOf(error: Error): string {
+function safeErrorMessage(error: Error): string {
   const { message }: { readonly message: unknown } = error;
   if (typeof message !== 'string') return formatValue(message);
   if (message !== '') return message;

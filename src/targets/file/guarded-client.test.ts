@@ -3,7 +3,7 @@ import type { Completion, Invocation } from '../../contracts/client.ts';
 import type { Answer, ClientDefinition, TargetDefinition } from '../../contracts/target.ts';
 import { NeverSentError } from '../http/http-client.ts';
 import { guardTarget } from './guarded-target.ts';
-import { UserCode } from './user-code.ts';
+import { UserCodeBoundary } from './user-code.ts';
 import { withKeyPrefix } from '../key-prefix.ts';
 
 const SECOND = 1_000_000_000;
@@ -12,7 +12,7 @@ const WRITE: Invocation = { f: 'write', key: 'k', value: 5 };
 const CAS: Invocation = { f: 'cas', key: 'k', value: [5, 6] };
 
 function targetWith(overrides: Partial<TargetDefinition>) {
-  const code = new UserCode('./my-target.ts');
+  const code = new UserCodeBoundary('./my-target.ts');
   const definition: TargetDefinition = {
     functions: ['read', 'write', 'cas'],
     promises: () => ({ consistency: 'linearizable' }),

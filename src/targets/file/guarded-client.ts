@@ -7,7 +7,7 @@ import { MILLISECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { isRecord, parseRespondingNode } from '../responses.ts';
 import { formatError, firstLine, formatValue } from './error-text.ts';
-import { UserCodeTimeoutError, type UserCode } from './user-code.ts';
+import { UserCodeTimeoutError, type UserCodeBoundary } from './user-code.ts';
 import { isJson, type WrittenTypeTracker } from './values.ts';
 import { isMultiKeyTransaction } from '../key-prefix.ts';
 
@@ -22,7 +22,7 @@ const LOCK_FUNCTIONS: readonly string[] = ['acquire', 'renew', 'release'];
 
 /** Wraps a target file's client and enforces the contract that the harness relies on. */
 export class GuardedClient implements Client {
-  readonly #code: UserCode;
+  readonly #code: UserCodeBoundary;
   readonly #connect: () => ClientDefinition | Promise<ClientDefinition>;
   readonly #written: WrittenTypeTracker;
   readonly #model: string;
@@ -30,7 +30,7 @@ export class GuardedClient implements Client {
 
   /** @param connect - called during the first operation, and counts towards its deadline */
   constructor(
-    code: UserCode,
+    code: UserCodeBoundary,
     connect: () => ClientDefinition | Promise<ClientDefinition>,
     written: WrittenTypeTracker,
     model: string,
@@ -209,7 +209,7 @@ async function closeClient(client: ClientDefinition): Promise<void> {
 }
 
 /** Closes a connection that is established after its timeout. */
-function closeLateConnection(code: UserCode, opening: unknown): void {
+function closeLateConnection(code: UserCodeBoundary, opening: unknown): void {
   void code
     .run(async () => {
       const client: unknown = await opening;

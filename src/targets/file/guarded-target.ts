@@ -21,7 +21,7 @@ import { asConsistencyPromise, findWeaknessProblem, isStringRecord } from './def
 import { formatError, firstLine, formatValue } from './error-text.ts';
 import { GuardedClient } from './guarded-client.ts';
 import { resolveLaunchPaths } from './launch-paths.ts';
-import { UserCodeTimeoutError, type UserCode } from './user-code.ts';
+import { UserCodeTimeoutError, type UserCodeBoundary } from './user-code.ts';
 import { WrittenTypeTracker } from './values.ts';
 
 /** How far a probe or admin request may overrun its timeout before it is abandoned. */
@@ -30,13 +30,13 @@ const TIMEOUT_GRACE_MS = 250;
 /** A target file's definition, and the error boundary in which its functions must run. */
 interface TargetFile {
   readonly definition: TargetDefinition;
-  readonly code: UserCode;
+  readonly code: UserCodeBoundary;
 }
 
 /** Wraps a target file's definition and enforces the contract that the harness relies on. */
 export function guardTarget(
   definition: TargetDefinition,
-  setup: { readonly code: UserCode; readonly name: string },
+  setup: { readonly code: UserCodeBoundary; readonly name: string },
 ): Target {
   const { code } = setup;
   const file = { definition, code };
@@ -84,7 +84,7 @@ export function guardTarget(
 }
 
 /** Calls a synchronous function of the target file. @throws UserError (`usage`, GONG-E144) */
-function callUserFunction<T>(code: UserCode, member: string, act: () => T): T {
+function callUserFunction<T>(code: UserCodeBoundary, member: string, act: () => T): T {
   try {
     return code.run(act);
   } catch (error) {
@@ -92,7 +92,7 @@ function callUserFunction<T>(code: UserCode, member: string, act: () => T): T {
   }
 }
 
-function targetFileError(code: UserCode, what: string, cause?: unknown): UserError {
+function targetFileError(code: UserCodeBoundary, what: string, cause?: unknown): UserError {
   return new UserError({
     kind: 'usage',
     code: 'GONG-E144',
@@ -234,7 +234,7 @@ function parseNodeStatus(status: Record<string, unknown>): NodeStatus {
 }
 
 /** Wraps a target file's admin operations, so that any misbehaviour becomes an unknown outcome. */
-export function guardAdmin(admin: TargetAdmin, code: UserCode): TargetAdmin {
+export function guardAdmin(admin: TargetAdmin, code: UserCodeBoundary): TargetAdmin {
   const within = <T>(timeoutNs: number, act: () => T | Promise<T>): Promise<T> =>
     code.runWithTimeout(timeoutNs / MILLISECOND + TIMEOUT_GRACE_MS, act);
   const guarded: Required<TargetAdmin> = {

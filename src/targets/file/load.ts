@@ -8,7 +8,7 @@ import { isRecord } from '../responses.ts';
 import { validateTargetDefinition } from './definition.ts';
 import { formatError } from './error-text.ts';
 import { guardTarget } from './guarded-target.ts';
-import { UserCodeTimeoutError, UserCode } from './user-code.ts';
+import { UserCodeTimeoutError, UserCodeBoundary } from './user-code.ts';
 
 const IMPORT_TIMEOUT_MS = 10_000;
 
@@ -25,7 +25,7 @@ export function isTargetFile(specifier: string): boolean {
 export interface LoadedTarget {
   readonly target: Target;
   /** The error boundary around the file's code. */
-  readonly code: UserCode;
+  readonly code: UserCodeBoundary;
 }
 
 /**
@@ -44,7 +44,7 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
         : 'the path is not a file';
     throw loadError(specifier, why, 'pass a file that exports a target');
   }
-  const code = new UserCode(specifier);
+  const code = new UserCodeBoundary(specifier);
   let loaded: LoadedModule;
   try {
     loaded = await code.runWithTimeout(IMPORT_TIMEOUT_MS, async () =>
@@ -53,7 +53,7 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
   } catch (error) {
     const why =
       error instanceof UserCodeTimeoutError
-        ? `loading did not finish within ${IMPORT_TIMEOUT_MS / 1000} s; the module is waiting for something`
+        ? `loading did not finish within ${IMPORT_TIMEOUT_MS / 1000} s; a top-level await in the module may be stuck`
         : formatErrorWithLine(error, file);
     throw loadError(specifier, why, 'correct the file or its imports', error);
   }

@@ -8,13 +8,13 @@ export class UserCodeTimeoutError extends Error {
 }
 
 /** Identifies the target file whose code is running, including its timers and callbacks. */
-const currentUserCode = new AsyncLocalStorage<UserCode>();
+const currentUserCode = new AsyncLocalStorage<UserCodeBoundary>();
 
 /**
  * An error boundary around a target file's code. That code may throw, hang, leave errors uncaught
  * or exit the process, and none of this may look like a bug in Gong or in the store.
  */
-export class UserCode {
+export class UserCodeBoundary {
   /** The path as the user passed it. */
   readonly file: string;
   /** The first uncaught error, which is rethrown by the next probe or operation. */

@@ -76,7 +76,7 @@ export class Connection implements AsyncDisposable {
     deadlineNs: number,
     onData?: ChunkHandler,
   ): Promise<HttpExchangeResult> {
-    assert(this.#pending === undefined, 'a connection has one request at a time');
+    assert(this.#pending === undefined, 'a request was sent while another was pending');
     const { promise, resolve } = Promise.withResolvers<HttpExchangeResult>();
     let text: string;
     try {
@@ -85,7 +85,7 @@ export class Connection implements AsyncDisposable {
       resolve({ type: 'never-sent', error: String(error) });
       return promise;
     }
-    const late = (): void => this.#failPendingRequest('no answer in time');
+    const late = (): void => this.#failPendingRequest('timed out waiting for a response');
     const timer = deadlineNs === Infinity ? undefined : setTimeout(late, deadlineNs / MILLISECOND);
     this.#pending = {
       text,
@@ -165,7 +165,7 @@ export class Connection implements AsyncDisposable {
     parser[HTTPParser.kOnHeadersComplete] = ({ statusCode, shouldKeepAlive }) => {
       if (this.#socket !== socket) return;
       if (this.#pending === undefined)
-        return this.#failPendingRequest('second response to one request');
+        return this.#failPendingRequest('the server sent a second response to one request');
       this.#pending.status = statusCode;
       keepsAlive = shouldKeepAlive;
     };

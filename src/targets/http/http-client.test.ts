@@ -51,7 +51,7 @@ test('a lost connection or timeout is not a NeverSentError, and the next request
   await expect(lost).rejects.toThrow(Error);
   await expect(lost).rejects.not.toBeInstanceOf(NeverSentError);
   const late = client.request(GET, SECOND);
-  await expect(late).rejects.toThrow('no answer in time');
+  await expect(late).rejects.toThrow('timed out waiting for a response');
   await expect(late).rejects.not.toBeInstanceOf(NeverSentError);
   expect(await client.request(GET, GENEROUS_TIMEOUT_NS)).toEqual({ status: 200, body: '3' });
 });

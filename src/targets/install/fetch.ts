@@ -60,7 +60,7 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
       await rm(to, { recursive: true, force: true });
       await rename(root, to);
     }
-    return defined(findProgram(program), 'the unpacked program can be found').file;
+    return defined(findProgram(program), 'the program is missing after it was unpacked').file;
   } catch (cause) {
     options.signal?.throwIfAborted();
     throw fetchError(program, cause);

@@ -8,7 +8,10 @@ export function debianVersions(target: string): TargetVersions {
     known: listVersions(target),
     async prepare(version, options) {
       const { fetchProgram } = await import('./fetch.ts');
-      await fetchProgram(defined(findInCatalog(target, version), 'the version is known'), options);
+      await fetchProgram(
+        defined(findInCatalog(target, version), 'the version is not in the catalog'),
+        options,
+      );
     },
   };
 }

@@ -1,5 +1,5 @@
 import type { LaunchRequest } from '../../contracts/target.ts';
-import { planAddresses, unproxiedPeerAddress } from '../relay/announced.ts';
+import { planRelayAddresses, unproxiedPeerAddress } from '../relay/announced.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
 import type { GaleraMember, RelayConfig } from './relay.ts';
 
@@ -24,7 +24,7 @@ const GALERA_TIMEOUT_OPTIONS = [
 ];
 
 /** @param base - the `usr` directory of the unpacked packages */
-export function galeraNode(request: LaunchRequest, base: string): GaleraNode {
+export function galeraNodeConfig(request: LaunchRequest, base: string): GaleraNode {
   const { listens, others, relay } = assignAddresses(request);
   const { host, port } = listens;
   const provider = [
@@ -60,12 +60,12 @@ interface GaleraAddresses {
 /** Gives each node its own loopback addresses, so that it can use three of the cluster's ports. */
 function assignAddresses(request: LaunchRequest): GaleraAddresses {
   const { node, common, peerPort, peers } = request;
-  const addresses = planAddresses(request);
+  const addresses = planRelayAddresses(request);
   if (addresses === undefined) {
     const others = peers.map(({ port }) => unproxiedPeerAddress(port));
     return { listens: unproxiedPeerAddress(peerPort), others, relay: undefined };
   }
-  const { announcedAddress, sourceAddress, planFor } = addresses;
+  const { announcedAddress, sourceAddress, relayConfigFor } = addresses;
   const memberOf = (name: string): GaleraMember => ({
     name,
     announced: announcedAddress(name).host,
@@ -74,7 +74,7 @@ function assignAddresses(request: LaunchRequest): GaleraAddresses {
   });
   const { port } = announcedAddress(node);
   const listens = { host: sourceAddress(node), port };
-  const { proxy, behindLinks } = planFor(listens);
+  const { proxy, behindLinks } = relayConfigFor(listens);
   const names = peers.map(({ id }) => id);
   return {
     listens,

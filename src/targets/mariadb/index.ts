@@ -1,10 +1,10 @@
 import type { Weakness } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
+import { anyServerHasSetting, type ServerSettings } from '../sql/server-settings.ts';
 import type { SqlSettings } from '../sql/settings.ts';
 import {
-  AFTER_LOST_COMMITS,
+  LOST_COMMIT_ANOMALIES,
   CRASH_FAULT_KINDS,
   type Deployment,
   type DocumentedGuarantee,
@@ -15,8 +15,8 @@ import { mariadbLaunchSpec } from './launch.ts';
 import {
   isVariableEnabled,
   prepareMariadbSession,
-  prepareSession,
-  queryIfKnown,
+  setSessionDefaults,
+  queryIfVariableExists,
 } from './session.ts';
 import { MYSQL_WIRE } from './wire.ts';
 
@@ -37,13 +37,13 @@ export function makeMariadbTarget(): Target {
     levels: ['read-uncommitted', 'read-committed', 'repeatable-read', 'serializable'],
     choices: { snapshotIsolation: ['false', 'true'] },
     readModes: ['sync-wait', 'local'],
-    documented: documentedGuarantee,
-    prepare: prepareMariadbSession,
+    documentedGuarantee,
+    prepareSession: prepareMariadbSession,
     // The packager's name follows the version: `10.11.18-MariaDB-0+deb12u1`.
     readVersion: async (query) => (await readVersion(query))?.replace(/-MariaDB.*/, ''),
     readSettings,
     launch: mariadbLaunchSpec,
-    remarks: (config, { nodes, isLaunched }) =>
+    settingWarnings: (config, { nodes, isLaunched }) =>
       nodes === 1 ? [] : galeraWarnings(config, isLaunched),
     fatalPatterns: [
       /InnoDB: Assertion failure/,
@@ -62,14 +62,14 @@ export function makeTidbTarget(): Target {
     levels: ['read-committed', 'repeatable-read'],
     choices: { txnMode: ['optimistic', 'pessimistic'] },
     // In a pessimistic transaction a write sees the latest row and not the snapshot, as in InnoDB.
-    documented: ({ isolation, txnMode }) => ({
+    documentedGuarantee: ({ isolation, txnMode }) => ({
       isolation:
         isolation === 'repeatable-read' && txnMode === 'optimistic'
           ? 'snapshot-isolation'
           : 'read-committed',
     }),
-    async prepare(query, config) {
-      await prepareSession(query, config);
+    async prepareSession(query, config) {
+      await setSessionDefaults(query, config);
       // Read committed takes effect only in pessimistic transactions.
       const mode = config.isolation === 'read-committed' ? 'pessimistic' : config['txnMode'];
       await query(`SET SESSION tidb_txn_mode = '${mode}', tidb_retry_limit = 0`);
@@ -100,7 +100,7 @@ async function readSettings(
     });
   }
   const read = async (name: string): Promise<string> =>
-    (await queryIfKnown(query, `SELECT @@${name}`)) ?? '';
+    (await queryIfVariableExists(query, `SELECT @@${name}`)) ?? '';
   const hasBinlog = (await isVariableEnabled(query, 'log_bin')) === true;
   return {
     snapshotIsolation: requested ?? String(hasSnapshotIsolation === true),
@@ -118,14 +118,14 @@ function documentedGuarantee(
   // Galera nodes that Gong starts have no binary log. A commit survives as long as one node does.
   const weaknesses = isOwnCluster
     ? [{ ...UNSYNCED_COMMIT_WEAKNESS, faults: ['kill:all'] }]
-    : crashWeaknesses(servers);
+    : durabilityWeaknesses(servers);
   const single = { ...singleServerGuarantee(config), weaknesses };
   // A single endpoint may be one node of a cluster, or a load balancer.
-  if (nodes === 1 && !isOnAnyServer(servers, 'galera', 'true')) return single;
+  if (nodes === 1 && !anyServerHasSetting(servers, 'galera', 'true')) return single;
   // Galera's manual, "Isolation Levels": no weaker than on one server, but serializable holds only within a node.
   const isolation = single.isolation === 'serializable' ? 'read-committed' : single.isolation;
   // wsrep_sync_wait has no effect on a replica that is not a Galera node.
-  const mayLag = readMode === 'local' || isOnAnyServer(servers, 'galera', 'false');
+  const mayLag = readMode === 'local' || anyServerHasSetting(servers, 'galera', 'false');
   if (!mayLag) return { ...single, isolation };
   const { allows = [], note } = single.weaker ?? {};
   const notes = ['a node serves reads from its local state', ...(note === undefined ? [] : [note])];
@@ -144,15 +144,15 @@ function singleServerGuarantee({ isolation, snapshotIsolation }: SqlSettings): D
 }
 
 /** Returns the weaknesses of external servers that are less durable than launched ones. */
-function crashWeaknesses(servers: ServerSettings): readonly Weakness[] {
+function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
   const unsynced = ['0', '2'].find((value) =>
-    isOnAnyServer(servers, 'innodb_flush_log_at_trx_commit', value),
+    anyServerHasSetting(servers, 'innodb_flush_log_at_trx_commit', value),
   );
   if (unsynced !== undefined) {
     const note = `with innodb_flush_log_at_trx_commit=${unsynced} a crash may lose the latest commits`;
-    return [{ allows: AFTER_LOST_COMMITS, note, faults: CRASH_FAULT_KINDS }];
+    return [{ allows: LOST_COMMIT_ANOMALIES, note, faults: CRASH_FAULT_KINDS }];
   }
-  return isOnAnyServer(servers, 'syncedBinlog', 'false') ? [UNSYNCED_COMMIT_WEAKNESS] : [];
+  return anyServerHasSetting(servers, 'syncedBinlog', 'false') ? [UNSYNCED_COMMIT_WEAKNESS] : [];
 }
 
 function galeraWarnings({ isolation }: SqlSettings, isLaunched: boolean): readonly string[] {

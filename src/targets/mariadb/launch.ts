@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { requireServerProgram } from '../sql/program.ts';
-import { galeraNode, type GaleraNode } from './galera.ts';
+import { galeraNodeConfig, type GaleraNode } from './galera.ts';
 
 const WRAPPER_PATH = fileURLToPath(new URL('./wrapper.ts', import.meta.url));
 
@@ -38,7 +38,7 @@ export interface MariadbLaunch {
 /** Returns a node's command. Two or more nodes form a Galera cluster. */
 export function mariadbLaunchSpec(request: LaunchRequest): LaunchSpec {
   const { file: command, env, root } = requireServerProgram('mariadb', request.version);
-  const base = path.join(defined(root, 'MariaDB is always fetched'), 'usr');
+  const base = path.join(defined(root, 'MariaDB has no directory of unpacked packages'), 'usr');
   const home = path.resolve(request.dataDir);
   const args = [
     '--no-defaults',
@@ -61,7 +61,7 @@ export function mariadbLaunchSpec(request: LaunchRequest): LaunchSpec {
     '--innodb-log-file-size=16M',
     ...(request.peers.length === 0 ? SYNC_BINLOG_FLAGS : []),
   ];
-  const galera = request.peers.length === 0 ? undefined : galeraNode(request, base);
+  const galera = request.peers.length === 0 ? undefined : galeraNodeConfig(request, base);
   const launch: MariadbLaunch = { command, env, base, home, args, galera };
   // Galera's state transfer scripts create their own process groups.
   return {

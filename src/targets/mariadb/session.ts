@@ -11,31 +11,33 @@ const SYNC_WAIT_ALL = 7;
 /** Reads do not wait. Writes do, or a compare-and-set would compare with a stale value. */
 const SYNC_WAIT_WRITES = 6;
 
-const PRIMARY_VIEW_ID = `
+const PRIMARY_VIEW_ID_SQL = `
 SELECT id.VARIABLE_VALUE FROM information_schema.GLOBAL_STATUS id, information_schema.GLOBAL_STATUS state
 WHERE id.VARIABLE_NAME = 'wsrep_cluster_conf_id'
 AND state.VARIABLE_NAME = 'wsrep_cluster_status' AND state.VARIABLE_VALUE = 'Primary'`;
 
 /** Sets autocommit and the isolation level, in MariaDB and in TiDB. */
-export async function prepareSession(query: Query, { isolation }: SqlSettings): Promise<void> {
+export async function setSessionDefaults(query: Query, { isolation }: SqlSettings): Promise<void> {
   await query('SET SESSION autocommit = 1');
   await query(`SET SESSION TRANSACTION ISOLATION LEVEL ${levelToSql(isolation)}`);
 }
 
-/** Sets up a client's session in MariaDB. See `SqlSystem.prepare`. */
+/** Sets up a client's session in MariaDB. See `SqlSystem.prepareSession`. */
 export async function prepareMariadbSession(
   query: Query,
   config: SqlSettings,
   { readMode, endpoints }: { readonly readMode: string; readonly endpoints: number },
 ): Promise<RollbackCheck | undefined> {
-  await prepareSession(query, config);
+  await setSessionDefaults(query, config);
   if (config['snapshotIsolation'] === 'true')
     await query('SET SESSION innodb_snapshot_isolation = ON');
-  else await queryIfKnown(query, 'SET SESSION innodb_snapshot_isolation = OFF');
-  await queryIfKnown(query, 'SET SESSION wsrep_sync_wait = 0, wsrep_retry_autocommit = 0');
+  else await queryIfVariableExists(query, 'SET SESSION innodb_snapshot_isolation = OFF');
+  await queryIfVariableExists(query, 'SET SESSION wsrep_sync_wait = 0, wsrep_retry_autocommit = 0');
   const mayBeGalera = endpoints > 1 || (await isVariableEnabled(query, 'wsrep_on')) === true;
   const syncWait = readMode === 'local' ? SYNC_WAIT_WRITES : SYNC_WAIT_ALL;
-  const check = mayBeGalera ? checkGaleraRollback(await readViewId(query), syncWait) : undefined;
+  const check = mayBeGalera
+    ? createGaleraRollbackCheck(await readGaleraViewId(query), syncWait)
+    : undefined;
   await setSyncWait(query, syncWait);
   return check;
 }
@@ -48,22 +50,22 @@ export async function prepareMariadbSession(
  * SAFETY: a read with `wsrep_sync_wait` runs after every view change that the node has seen. If that read still
  * finds the primary view in which the session began, the node has not lost its group in between.
  */
-function checkGaleraRollback(viewId: string | undefined, syncWait: number): RollbackCheck {
+function createGaleraRollbackCheck(viewId: string | undefined, syncWait: number): RollbackCheck {
   return async (error, query) => {
     if (MYSQL_WIRE.classifyError(error)?.code !== DEADLOCK_ERRNO) return true;
     if (viewId === undefined) return false;
-    if (syncWait === SYNC_WAIT_ALL) return (await readViewId(query)) === viewId;
+    if (syncWait === SYNC_WAIT_ALL) return (await readGaleraViewId(query)) === viewId;
     await setSyncWait(query, SYNC_WAIT_ALL);
-    const currentId = await readViewId(query);
+    const currentId = await readGaleraViewId(query);
     await setSyncWait(query, syncWait);
     return currentId === viewId;
   };
 }
 
 /** Returns the number of Galera's current view; undefined outside a primary component. */
-async function readViewId(query: Query): Promise<string | undefined> {
+async function readGaleraViewId(query: Query): Promise<string | undefined> {
   try {
-    return (await query(PRIMARY_VIEW_ID)).value;
+    return (await query(PRIMARY_VIEW_ID_SQL)).value;
   } catch (error) {
     if (MYSQL_WIRE.classifyError(error) === undefined) throw error;
     return undefined;
@@ -71,7 +73,7 @@ async function readViewId(query: Query): Promise<string | undefined> {
 }
 
 async function setSyncWait(query: Query, syncWait: number): Promise<void> {
-  await queryIfKnown(query, `SET SESSION wsrep_sync_wait = ${syncWait}`);
+  await queryIfVariableExists(query, `SET SESSION wsrep_sync_wait = ${syncWait}`);
 }
 
 /** Reads a boolean variable; undefined when the server does not have it. */
@@ -79,12 +81,15 @@ export async function isVariableEnabled(
   query: Query,
   variable: string,
 ): Promise<boolean | undefined> {
-  const value = await queryIfKnown(query, `SELECT @@${variable}`);
+  const value = await queryIfVariableExists(query, `SELECT @@${variable}`);
   return value === undefined ? undefined : value === '1' || value === 'ON';
 }
 
 /** Returns undefined for a variable that an older server or a build without Galera lacks. */
-export async function queryIfKnown(query: Query, sql: string): Promise<string | undefined> {
+export async function queryIfVariableExists(
+  query: Query,
+  sql: string,
+): Promise<string | undefined> {
   try {
     return (await query(sql)).value;
   } catch (error) {

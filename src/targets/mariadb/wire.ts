@@ -1,5 +1,10 @@
 import type { createConnection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import { type ErrorKind, type LoginFunction, KV_TABLE_NAME, type Wire } from '../sql/wire.ts';
+import {
+  type ErrorKind,
+  type LoginFunction,
+  KV_TABLE_NAME,
+  type SqlProtocol,
+} from '../sql/wire.ts';
 
 /**
  * Error numbers that prove that a statement had no effect (MariaDB and TiDB error references).
@@ -30,14 +35,16 @@ const UPSERT_SQL_PREFIX = `INSERT INTO ${KV_TABLE_NAME} (k, v) VALUES (?, ?) ON 
 let driver: Promise<LoginFunction> | undefined;
 
 /** The MySQL wire protocol, which MariaDB and TiDB use. */
-export const MYSQL_WIRE: Wire = {
+export const MYSQL_WIRE: SqlProtocol = {
   passwordVariable: 'MYSQL_PWD',
   // The columns are binary, because text comparisons would ignore case.
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k VARBINARY(255) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE=InnoDB`,
   upsert: `${UPSERT_SQL_PREFIX} VALUES(v)`,
   append: `${UPSERT_SQL_PREFIX} CONCAT(v, VALUES(v))`,
   loadDriver: () =>
-    (driver ??= import('mysql2/promise').then((mysql) => createLogIn(mysql.createConnection))),
+    (driver ??= import('mysql2/promise').then((mysql) =>
+      createLoginFunction(mysql.createConnection),
+    )),
   classifyError(error) {
     const number = error instanceof Error && 'errno' in error ? Number(error.errno) : 0;
     // Socket errors have negative numbers.
@@ -47,7 +54,7 @@ export const MYSQL_WIRE: Wire = {
   },
 };
 
-function createLogIn(connect: typeof createConnection): LoginFunction {
+function createLoginFunction(connect: typeof createConnection): LoginFunction {
   return async (socket, { hasTls, ...to }) => {
     socket.connect(to.port, to.host);
     // SAFETY: for an IP address mysql2 gives Node no name to verify. Node then takes the socket's `_host`, which it

@@ -1,6 +1,6 @@
 /** JetStream's JSON API. Sources: `jetstream_api.go` and `errors.json` of nats-server 2.9. */
 import { tryParseJson } from '../responses.ts';
-import { StepError } from '../stepwise/client.ts';
+import { OperationError } from '../stepwise/client.ts';
 import type { SendRequest, Request } from './connection.ts';
 
 /** The response fields that Gong reads. */
@@ -22,7 +22,7 @@ export interface StoredMessage {
   readonly text: string;
 }
 
-const NO_MESSAGE_FOUND = 10_037;
+const NO_MESSAGE_FOUND_CODE = 10_037;
 
 /**
  * Errors that prove that a change did not happen. After any other error, it may have.
@@ -39,7 +39,7 @@ const DEFINITE_ERRORS: ReadonlySet<number | undefined> = new Set([
   10_054,
 ]);
 
-/** @throws StepError when there is no response, or it is not a JSON object */
+/** @throws OperationError when there is no response, or it is not a JSON object */
 export async function requestApi(send: SendRequest, request: Request): Promise<JetStreamReply> {
   const text = (await send(request)).string();
   const reply = tryParseJson(text);
@@ -50,12 +50,12 @@ export async function requestApi(send: SendRequest, request: Request): Promise<J
 }
 
 /** Classifies a response that lacks the expected result as `fail` or `info`. */
-export function toStepError({ isChange }: Request, { error }: JetStreamReply): StepError {
+export function toStepError({ isChange }: Request, { error }: JetStreamReply): OperationError {
   const outcome = isChange && !DEFINITE_ERRORS.has(error?.err_code) ? 'info' : 'fail';
   const text =
     typeof error?.description === 'string' ? error.description : 'the response contains no result';
   // Strip the sequence number, so that reports can group equal errors.
-  return new StepError(outcome, text.replace(/: \d+$/, ''));
+  return new OperationError(outcome, text.replace(/: \d+$/, ''));
 }
 
 /** Appends a message to the stream of its subject, and waits for the acknowledgement. */
@@ -78,7 +78,7 @@ export async function getFromLeader(
   const subject = `$JS.API.STREAM.MSG.GET.${stream}`;
   const request = { subject, body: JSON.stringify(query), isChange: false };
   const reply = await requestApi(send, request);
-  if (reply.error?.err_code === NO_MESSAGE_FOUND) return undefined;
+  if (reply.error?.err_code === NO_MESSAGE_FOUND_CODE) return undefined;
   const { seq, data = '' } = reply.message ?? {};
   if (typeof seq !== 'number' || typeof data !== 'string') throw toStepError(request, reply);
   return { sequence: seq, text: Buffer.from(data, 'base64').toString() };

@@ -4,7 +4,7 @@ import type { AttemptOutcome } from '../../raft/client/session-client.ts';
 import {
   okResult,
   NOT_APPLIED_OUTCOME,
-  StepError,
+  OperationError,
   createMultiRequestClient,
 } from '../stepwise/client.ts';
 import {
@@ -18,7 +18,7 @@ import {
 import { type SendRequest, Connection } from './connection.ts';
 import { KV_BUCKET_STREAM, subjectOf, QUEUE_STREAM } from './streams.ts';
 
-export const MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
+export const SUPPORTED_MODELS: readonly string[] = ['register', 'cas-register', 'queue'];
 
 /** Creates a client of one server, which routes requests to the stream. */
 export function connectTo(url: string, { readMode, model }: ConnectOptions): Client {
@@ -27,7 +27,7 @@ export function connectTo(url: string, { readMode, model }: ConnectOptions): Cli
   return createMultiRequestClient({
     target: 'nats',
     model,
-    models: MODELS,
+    models: SUPPORTED_MODELS,
     connection,
     perform(call, endMs) {
       const send: SendRequest = (request) => connection.send(request, endMs);
@@ -55,7 +55,10 @@ async function readFromAnyReplica(send: SendRequest, key: string): Promise<Attem
   const { headers } = response;
   if (headers?.code === 404) return okResult(null);
   if (headers?.has('Nats-Sequence') === true) return okResult(decodeRegister(response.string()));
-  throw new StepError('fail', `direct get returned no message: ${headers?.status ?? 'no status'}`);
+  throw new OperationError(
+    'fail',
+    `direct get returned no message: ${headers?.status ?? 'no status'}`,
+  );
 }
 
 /** @param revision - the expected revision, or 0 for a key that was never written */
@@ -93,7 +96,7 @@ async function compareAndSet(
     return NOT_APPLIED_OUTCOME;
   } catch (error) {
     // The value stays the same whether or not this update is applied.
-    throw error instanceof StepError ? new StepError('fail', error.message) : error;
+    throw error instanceof OperationError ? new OperationError('fail', error.message) : error;
   }
 }
 
@@ -111,7 +114,7 @@ function decodeRegister(text: string = ''): string | null {
 // A queue is a subject of a stream, and the client that deletes a message has dequeued it.
 // Consumers are unsuitable: they deliver at least once, and the queue model forbids duplicates.
 
-const SEQUENCE_NOT_FOUND = 10_043;
+const SEQUENCE_NOT_FOUND_CODE = 10_043;
 const DELETE_FAILED_ERROR_CODE = 10_057;
 
 async function enqueue(send: SendRequest, key: string, element: string): Promise<AttemptOutcome> {
@@ -139,6 +142,6 @@ async function dequeue(send: SendRequest, key: string): Promise<AttemptOutcome> 
 
 /** Either error means that the leader found no message, so this request deleted nothing. */
 function wasAlreadyDeleted({ error }: JetStreamReply): boolean {
-  if (error?.err_code === SEQUENCE_NOT_FOUND) return true;
+  if (error?.err_code === SEQUENCE_NOT_FOUND_CODE) return true;
   return error?.err_code === DELETE_FAILED_ERROR_CODE && error.description === 'no message found';
 }

@@ -1,5 +1,5 @@
 import type { Msg, NatsConnection, ServerInfo } from '@nats-io/transport-node';
-import { messageOf, StepError } from '../stepwise/client.ts';
+import { errorMessageOrName, OperationError } from '../stepwise/client.ts';
 
 export interface Request {
   readonly subject: string;
@@ -41,12 +41,12 @@ export class Connection implements AsyncDisposable {
     return this.#open?.info;
   }
 
-  /** @throws StepError when there is no response */
+  /** @throws OperationError when there is no response */
   async send({ subject, body, headers = {}, isChange }: Request, endMs: number): Promise<Msg> {
     const nats = await driver();
     const open = this.#open?.isClosed() === false ? this.#open : await this.#connect(endMs);
     const timeout = Math.ceil(endMs - performance.now());
-    if (timeout <= 0) throw new StepError('fail', 'timed out before sending');
+    if (timeout <= 0) throw new OperationError('fail', 'timed out before sending');
     const sent = nats.headers();
     for (const [name, value] of Object.entries(headers)) sent.set(name, value);
     try {
@@ -55,10 +55,10 @@ export class Connection implements AsyncDisposable {
     } catch (error) {
       // "No responders" means that the server delivered the message nowhere and kept no copy.
       if (error instanceof nats.RequestError && error.isNoResponders()) {
-        throw new StepError('fail', 'no responders');
+        throw new OperationError('fail', 'no responders');
       }
       // After a timeout or a lost connection, the message may still be delivered.
-      throw new StepError(isChange ? 'info' : 'fail', messageOf(error));
+      throw new OperationError(isChange ? 'info' : 'fail', errorMessageOrName(error));
     }
   }
 
@@ -69,15 +69,18 @@ export class Connection implements AsyncDisposable {
 
   /** No request is sent before the handshake completes, so every failure here is definite. */
   async #connect(endMs: number): Promise<NatsConnection> {
-    if (this.#isDisposed) throw new StepError('fail', 'the client is closed');
+    if (this.#isDisposed) throw new OperationError('fail', 'the client is closed');
     this.#dialling ??= this.#dial().finally(() => (this.#dialling = undefined));
     const late = Promise.withResolvers<never>();
     const leftMs = Math.max(0, endMs - performance.now());
-    using _timer = setTimeout(() => late.reject(new Error('no answer in time')), leftMs);
+    using _timer = setTimeout(
+      () => late.reject(new Error('timed out waiting for a response')),
+      leftMs,
+    );
     try {
       return await Promise.race([this.#dialling, late.promise]);
     } catch (error) {
-      throw new StepError('fail', `connection failed: ${messageOf(error)}`);
+      throw new OperationError('fail', `connection failed: ${errorMessageOrName(error)}`);
     }
   }
 

@@ -10,7 +10,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { defineSettings } from '../define-settings.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
-import { connectTo, MODELS } from './client.ts';
+import { connectTo, SUPPORTED_MODELS } from './client.ts';
 import { StreamProbe } from './probe.ts';
 import { KV_BUCKET_STREAM, QUEUE_STREAM } from './streams.ts';
 
@@ -49,17 +49,17 @@ function promisedConsistency({ readMode, model }: PromiseContext): ConsistencyPr
   if (model === 'queue') {
     const note = 'the leader reports an empty queue without contacting a quorum';
     const weaknesses = [{ allows: ['stale-read'], note }] as const;
-    return { consistency: 'linearizable', models: MODELS, weaknesses };
+    return { consistency: 'linearizable', models: SUPPORTED_MODELS, weaknesses };
   }
   const note =
     readMode === 'direct'
       ? 'any replica serves reads from its own copy, which may be stale'
       : 'the leader serves reads without contacting a quorum, so they may be stale during a leader change';
-  return { consistency: 'weaker', models: MODELS, allows: ['stale-read'], note };
+  return { consistency: 'weaker', models: SUPPORTED_MODELS, allows: ['stale-read'], note };
 }
 
 /** A loopback address on which no node listens. */
-const UNUSED_ADDRESS = '127.0.0.2';
+const UNREACHABLE_ADVERTISE_HOST = '127.0.0.2';
 
 /** Returns the command of one server with JetStream enabled. */
 function natsLaunchSpec(request: LaunchRequest, { file, env }: FoundProgram): LaunchSpec {
@@ -81,6 +81,6 @@ function clusterFlags({ host, peerPort, peers }: LaunchRequest): readonly string
     `--cluster=nats://${host}:${peerPort}`,
     `--routes=${peers.map((peer) => `nats://${peer.host}:${peer.port}`).join(',')}`,
     // Servers gossip and dial advertised addresses, and a real one would bypass the links.
-    `--cluster_advertise=${UNUSED_ADDRESS}:${peerPort}`,
+    `--cluster_advertise=${UNREACHABLE_ADVERTISE_HOST}:${peerPort}`,
   ];
 }

@@ -1,6 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { present } from '../../dev/testing/present.ts';
-import { checkQueue, checkRegister, eventually, ThreeNodeCluster } from '../testing/three-nodes.ts';
+import {
+  expectQueueSemantics,
+  expectRegisterSemantics,
+  eventually,
+  ThreeNodeCluster,
+} from '../testing/three-nodes.ts';
 import { makeNatsTarget } from './index.ts';
 
 describe.runIf(await present('nats'))('a NATS cluster of three servers', () => {
@@ -9,16 +14,16 @@ describe.runIf(await present('nats'))('a NATS cluster of three servers', () => {
   afterAll(() => servers[Symbol.asyncDispose]());
 
   test('a stream delivers each queue element once, oldest first', async () => {
-    await expect(checkQueue(servers, 'leader')).resolves.toBeUndefined();
+    await expect(expectQueueSemantics(servers, 'leader')).resolves.toBeUndefined();
   });
 
   test('a bucket key can be written, compared and deleted through any server', async () => {
-    await expect(checkRegister(servers, 'leader')).resolves.toBeUndefined();
+    await expect(expectRegisterSemantics(servers, 'leader')).resolves.toBeUndefined();
   });
 
   test('direct get reads a key as absent, and later reads its written value', async () => {
     const { leader, follower } = await servers.waitForLeader();
-    const operate = servers.on(servers.newKey(), 'register', 'direct');
+    const operate = servers.operationRunner(servers.newKey(), 'register', 'direct');
     const read = () => operate(follower, 'read');
     await eventually(async () => expect(await read()).toEqual({ type: 'ok', value: null }));
     await eventually(async () => expect((await operate(leader, 'write', 1)).type).toBe('ok'));

@@ -1,12 +1,12 @@
 import type { ServerInfo } from '@nats-io/transport-node';
 import type { NodeStatus, ProbeFailure } from '../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { StepError } from '../stepwise/client.ts';
+import { OperationError } from '../stepwise/client.ts';
 import { requestApi, toStepError, type JetStreamReply } from './api.ts';
 import { type SendRequest, Connection, type Request } from './connection.ts';
 import { KV_BUCKET_STREAM, streamConfigJson, QUEUE_STREAM, type Stream } from './streams.ts';
 
-const STREAM_NOT_FOUND = 10_059;
+const STREAM_NOT_FOUND_CODE = 10_059;
 /** The maximum number of replicas that NATS allows. */
 const REPLICAS_MAX = 5;
 /** A replica counts as disconnected after three missed heartbeats. */
@@ -42,7 +42,7 @@ export class StreamProbe {
         ? { failure: 'the connection was lost' }
         : this.#toNodeStatus(server, reply);
     } catch (error) {
-      if (error instanceof StepError) return { failure: `JetStream: ${error.message}` };
+      if (error instanceof OperationError) return { failure: `JetStream: ${error.message}` };
       throw error;
     }
   }
@@ -50,13 +50,13 @@ export class StreamProbe {
   async #ensureStreamExists(send: SendRequest, stream: Stream): Promise<void> {
     let reply = await requestApi(send, streamInfoRequest(stream));
     const waitedMs = performance.now() - (this.#createdAtMs.get(stream) ?? -Infinity);
-    if (reply.error?.err_code === STREAM_NOT_FOUND && waitedMs > STREAM_CREATE_RETRY_MS) {
+    if (reply.error?.err_code === STREAM_NOT_FOUND_CODE && waitedMs > STREAM_CREATE_RETRY_MS) {
       this.#createdAtMs.set(stream, performance.now());
       const body = streamConfigJson(stream, Math.min(this.#urls.size, REPLICAS_MAX));
       const subject = `$JS.API.STREAM.CREATE.${stream.name}`;
       reply = await requestApi(send, { subject, body, isChange: false });
       this.#creationError = reply.error;
-    } else if (reply.error?.err_code === STREAM_NOT_FOUND) {
+    } else if (reply.error?.err_code === STREAM_NOT_FOUND_CODE) {
       // The last creation error explains why the stream is missing.
       reply = { error: this.#creationError ?? reply.error };
     }
@@ -87,7 +87,7 @@ function requireLeader(stream: Stream, reply: JetStreamReply): void {
     throw toStepError(streamInfoRequest(stream), reply);
   // A standalone server reports no leader.
   if (reply.cluster !== undefined && reply.cluster.leader === undefined) {
-    throw new StepError('fail', `the stream ${stream.name} has no leader`);
+    throw new OperationError('fail', `the stream ${stream.name} has no leader`);
   }
 }
 

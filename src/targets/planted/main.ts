@@ -9,7 +9,7 @@ import { type Session, TransactionalStore } from './store.ts';
 import { PLANTED_STORES } from './stores.ts';
 
 const [name = '', port] = process.argv.slice(2);
-const { rules, source } = defined(PLANTED_STORES.get(name), `${name} is a known planted store`);
+const { rules, source } = defined(PLANTED_STORES.get(name), `${name} is not a known planted store`);
 const random = makeRandom(name);
 const store = new TransactionalStore(rules, random, () => setTimeout(random.integer(1, 3)));
 const sessions = new WeakMap<object, Session>();

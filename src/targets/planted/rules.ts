@@ -26,7 +26,7 @@ export interface ConcurrencyRules {
 }
 
 /** Optimistic concurrency control over snapshots, which is strictly serializable (Kung and Robinson 1981). */
-export const CORRECT_RULES: ConcurrencyRules = {
+export const STRICT_SERIALIZABLE_RULES: ConcurrencyRules = {
   reads: 'snapshot',
   writes: 'at-commit',
   locks: 'none',

@@ -1,10 +1,10 @@
 import type { IsolationLevel } from '../../../checker/index.ts';
 import type { Weakness } from '../../contracts/anomaly.ts';
 import type { Target } from '../../contracts/target.ts';
-import { isOnAnyServer, type ServerSettings } from '../sql/server-settings.ts';
+import { anyServerHasSetting, type ServerSettings } from '../sql/server-settings.ts';
 import type { SqlSettings } from '../sql/settings.ts';
 import {
-  AFTER_LOST_COMMITS,
+  LOST_COMMIT_ANOMALIES,
   CRASH_FAULT_KINDS,
   type DocumentedGuarantee,
   type SqlSystem,
@@ -13,8 +13,8 @@ import {
 import { type Query, type SqlIsolationLevel } from '../sql/wire.ts';
 import {
   COCKROACH_LEVEL_LOOKUP,
-  requireLevel,
-  setLevel,
+  requireIsolationLevel,
+  setIsolationLevel,
   YUGABYTE_LEVEL_LOOKUP,
 } from './isolation.ts';
 import { containerLaunchSpec, localLaunchSpec } from './launch.ts';
@@ -23,12 +23,12 @@ import { isYugabyteOutcomeUnknown, POSTGRES_WIRE } from './wire.ts';
 /** The defaults shared by all systems that use PostgreSQL's protocol. */
 export const POSTGRES_DEFAULTS: Pick<
   SqlSystem,
-  'wire' | 'levels' | 'documented' | 'prepare' | 'readVersion'
+  'wire' | 'levels' | 'documentedGuarantee' | 'prepareSession' | 'readVersion'
 > = {
   wire: POSTGRES_WIRE,
   levels: ['read-committed', 'repeatable-read', 'serializable'],
-  documented: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
-  prepare: (query, { isolation }) => setLevel(query, isolation),
+  documentedGuarantee: ({ isolation }) => ({ isolation: toIsolationLevel(isolation) }),
+  prepareSession: (query, { isolation }) => setIsolationLevel(query, isolation),
   // The packager's name follows the version: `15.18 (Debian 15.18-0+deb12u1)`.
   readVersion: async (query) => (await query('SHOW server_version')).value?.split(' ')[0],
 };
@@ -48,14 +48,17 @@ export function makePostgresTarget(): Target {
     name: 'postgres',
     portDefault: 5432,
     choices: { replication: ['async', 'sync', 'apply'] },
-    documented(config, deployment) {
+    documentedGuarantee(config, deployment) {
       const weaknesses = durabilityWeaknesses(deployment.servers);
       return deployment.nodes === 1
-        ? { ...POSTGRES_DEFAULTS.documented(config, deployment), weaknesses }
+        ? { ...POSTGRES_DEFAULTS.documentedGuarantee(config, deployment), weaknesses }
         : { ...guaranteeWithStandbys(config), weaknesses: [STANDBY_ORDER_WEAKNESS, ...weaknesses] };
     },
-    prepare: async (query, { isolation }) =>
-      setLevel(query, (await isStandby(query)) ? levelOnStandby(isolation) : isolation),
+    prepareSession: async (query, { isolation }) =>
+      setIsolationLevel(
+        query,
+        (await isStandby(query)) ? isolationOnStandby(isolation) : isolation,
+      ),
     readSettings: readDurabilitySettings,
     answersAlone: ({ replication }) => replication === 'async',
     isStandby,
@@ -77,7 +80,7 @@ export function makeCockroachTarget(): Target {
       return /^CockroachDB \S+ v(\S+)/.exec(value ?? '')?.[1] ?? value;
     },
     async readSettings(query, { isolation }) {
-      await requireLevel(query, isolation, COCKROACH_LEVEL_LOOKUP);
+      await requireIsolationLevel(query, isolation, COCKROACH_LEVEL_LOOKUP);
       return {};
     },
   });
@@ -89,12 +92,12 @@ export function makeYugabyteTarget(): Target {
     ...POSTGRES_DEFAULTS,
     name: 'yugabytedb',
     portDefault: 5433,
-    async prepare(query, { isolation }) {
-      await setLevel(query, isolation);
+    async prepareSession(query, { isolation }) {
+      await setIsolationLevel(query, isolation);
       return async (error) => !isYugabyteOutcomeUnknown(error);
     },
     async readSettings(query, { isolation }) {
-      await requireLevel(query, isolation, YUGABYTE_LEVEL_LOOKUP);
+      await requireIsolationLevel(query, isolation, YUGABYTE_LEVEL_LOOKUP);
       return {};
     },
   });
@@ -106,13 +109,13 @@ function toIsolationLevel(level: SqlIsolationLevel): IsolationLevel {
 }
 
 /** A hot standby refuses serializable transactions (PostgreSQL's manual, "Hot Standby", "Caveats"). */
-function levelOnStandby(level: SqlIsolationLevel): SqlIsolationLevel {
+function isolationOnStandby(level: SqlIsolationLevel): SqlIsolationLevel {
   return level === 'serializable' ? 'repeatable-read' : level;
 }
 
 function guaranteeWithStandbys(config: SqlSettings): DocumentedGuarantee {
   return {
-    isolation: toIsolationLevel(levelOnStandby(config.isolation)),
+    isolation: toIsolationLevel(isolationOnStandby(config.isolation)),
     weaker: {
       allows: ['stale-read'],
       note:
@@ -135,11 +138,13 @@ export async function readDurabilitySettings(query: Query): Promise<ServerSettin
 
 /** Returns the weaknesses listed in PostgreSQL's manual under "Non-Durable Settings". */
 export function durabilityWeaknesses(servers: ServerSettings): readonly Weakness[] {
-  return DURABILITY_SETTINGS.filter((name) => isOnAnyServer(servers, name, 'off')).map((name) => ({
-    allows: AFTER_LOST_COMMITS,
-    note: `with ${name}=off a crash loses the latest commits`,
-    faults: CRASH_FAULT_KINDS,
-  }));
+  return DURABILITY_SETTINGS.filter((name) => anyServerHasSetting(servers, name, 'off')).map(
+    (name) => ({
+      allows: LOST_COMMIT_ANOMALIES,
+      note: `with ${name}=off a crash loses the latest commits`,
+      faults: CRASH_FAULT_KINDS,
+    }),
+  );
 }
 
 export async function isStandby(query: Query): Promise<boolean> {

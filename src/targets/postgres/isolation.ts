@@ -37,18 +37,21 @@ export const YUGABYTE_LEVEL_LOOKUP: IsolationLevelLookup = {
 /** SQLSTATEs for an unknown function and an unknown setting. */
 const UNDEFINED_NAME_SQLSTATES: ReadonlySet<string> = new Set(['42883', '42704']);
 
-export async function setLevel(query: Query, level: SqlIsolationLevel): Promise<undefined> {
+export async function setIsolationLevel(
+  query: Query,
+  level: SqlIsolationLevel,
+): Promise<undefined> {
   await query(`SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ${levelToSql(level)}`);
 }
 
 /** @throws UserError (`usage`, GONG-E570) when the server would run transactions at another level */
-export async function requireLevel(
+export async function requireIsolationLevel(
   query: Query,
   requested: SqlIsolationLevel,
   { queries, remedies }: IsolationLevelLookup,
 ): Promise<void> {
-  await setLevel(query, requested);
-  const effective = await readLevel(query, queries);
+  await setIsolationLevel(query, requested);
+  const effective = await readEffectiveIsolation(query, queries);
   if (effective === undefined || effective === requested) return;
   const remedy = remedies[requested];
   throw usageError({
@@ -60,7 +63,10 @@ export async function requireLevel(
 }
 
 /** Returns the level of a new transaction, from the first query that the server knows. */
-async function readLevel(query: Query, queries: readonly string[]): Promise<string | undefined> {
+async function readEffectiveIsolation(
+  query: Query,
+  queries: readonly string[],
+): Promise<string | undefined> {
   for (const sql of queries) {
     await query('BEGIN');
     try {

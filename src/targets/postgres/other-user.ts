@@ -17,7 +17,7 @@ import type { PostgresPrograms } from './launch.ts';
 const NOBODY_USER_ID = 65_534;
 
 /** The process options for PostgreSQL's programs, and the paths that their user can access. */
-export interface UserAccess {
+export interface NonRootUserSetup {
   readonly programs: PostgresPrograms;
   readonly home: string;
   readonly options: Pick<ProgramRunnerOptions, 'uid' | 'gid' | 'descriptors'>;
@@ -28,11 +28,11 @@ export interface UserAccess {
  * cannot enter root's directories, whose permissions must not change. So it gets `home` as an open
  * descriptor, and a copy of any fetched programs.
  */
-export async function prepareUserAccess(
+export async function prepareNonRootUser(
   user: string,
   programs: PostgresPrograms,
   home: string,
-): Promise<UserAccess> {
+): Promise<NonRootUserSetup> {
   if (process.getuid?.() !== 0) return { programs, home, options: {} };
   const accounts = readFileSync('/etc/passwd', 'utf8').split('\n');
   const fields = accounts.find((line) => line.startsWith(`${user}:`))?.split(':');

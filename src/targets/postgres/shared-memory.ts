@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { UserAccess } from './other-user.ts';
+import type { NonRootUserSetup } from './other-user.ts';
 
 /**
  * Marks the server's System V segment as removed, so that the kernel frees it with the last
@@ -11,7 +11,7 @@ import type { UserAccess } from './other-user.ts';
  */
 export async function releaseSharedMemory(
   lockFile: string,
-  access: UserAccess,
+  access: NonRootUserSetup,
   released?: string,
 ): Promise<string> {
   let id: string | undefined;

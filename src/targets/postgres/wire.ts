@@ -1,5 +1,10 @@
 import type { Client } from 'pg';
-import { type ErrorKind, type LoginFunction, KV_TABLE_NAME, type Wire } from '../sql/wire.ts';
+import {
+  type ErrorKind,
+  type LoginFunction,
+  KV_TABLE_NAME,
+  type SqlProtocol,
+} from '../sql/wire.ts';
 
 /**
  * SQLSTATEs that prove that a statement had no effect (PostgreSQL's manual, appendix A).
@@ -31,12 +36,12 @@ const MISSING_PASSWORD_ERROR = new Error(
 let driver: Promise<LoginFunction> | undefined;
 
 /** The PostgreSQL wire protocol, which CockroachDB and YugabyteDB also use. */
-export const POSTGRES_WIRE: Wire = {
+export const POSTGRES_WIRE: SqlProtocol = {
   passwordVariable: 'PGPASSWORD',
   createTable: `CREATE TABLE IF NOT EXISTS ${KV_TABLE_NAME} (k TEXT PRIMARY KEY, v TEXT NOT NULL)`,
   upsert: `${UPSERT_SQL_PREFIX} excluded.v`,
   append: `${UPSERT_SQL_PREFIX} ${KV_TABLE_NAME}.v || excluded.v`,
-  loadDriver: () => (driver ??= import('pg').then((pg) => createLogIn(pg.Client))),
+  loadDriver: () => (driver ??= import('pg').then((pg) => createLoginFunction(pg.Client))),
   classifyError(error) {
     if (error === MISSING_PASSWORD_ERROR) return { code: '28P01', kind: 'denied' };
     // Socket errors also have a code, but no severity.
@@ -59,7 +64,7 @@ export function isYugabyteOutcomeUnknown(error: unknown): boolean {
   return /expired|unknown transaction/i.test(`${error.message} ${detail}`);
 }
 
-function createLogIn(Driver: typeof Client): LoginFunction {
+function createLoginFunction(Driver: typeof Client): LoginFunction {
   return async (socket, { hasTls, password, ...to }) => {
     const client = new Driver({
       ...to,

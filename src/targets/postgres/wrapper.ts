@@ -6,14 +6,14 @@ import { open, relay } from '../relay/tcp.ts';
 import { DEFAULT_LOGIN_NAME } from '../sql/settings.ts';
 import { ProgramRunner } from '../sql/steps.ts';
 import type { PostgresLaunch } from './launch.ts';
-import { prepareUserAccess } from './other-user.ts';
+import { prepareNonRootUser } from './other-user.ts';
 import { releaseSharedMemory } from './shared-memory.ts';
 
 // Gong generated this argument, so it needs no validation.
 const launch = JSON.parse(process.argv[2] ?? '') as PostgresLaunch;
 const home = path.join(launch.dataDir, 'postgres');
 mkdirSync(home, { recursive: true });
-const access = await prepareUserAccess(launch.user, launch.programs, home);
+const access = await prepareNonRootUser(launch.user, launch.programs, home);
 // PGPORT, PGSSLMODE and the like are meant for the user's own servers.
 const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('PG'));
 const steps = new ProgramRunner({

@@ -78,7 +78,7 @@ test('a write that times out completes as info and is not retried', async () => 
   const { url, seen } = await serve(() => {});
   expect(await invoke(url, WRITE, SECOND)).toMatchObject({
     type: 'info',
-    error: 'no answer in time',
+    error: 'timed out waiting for a response',
   });
   expect(seen).toHaveLength(1);
 });

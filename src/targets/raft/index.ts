@@ -140,7 +140,7 @@ function membershipFlags({ node, peers, initial }: LaunchRequest): readonly stri
 function promisedConsistency(readMode: string): ConsistencyPromise {
   // Lease reads are linearizable too, as long as clock drift stays within raft.leaseDrift.
   if (readMode !== 'stale') return { consistency: 'linearizable', models: SUPPORTED_MODELS };
-  const note = 'a node serves reads from its local state, however stale';
+  const note = 'a node serves reads from its local state, which may be arbitrarily stale';
   return { consistency: 'weaker', models: SUPPORTED_MODELS, allows: ['stale-read'], note };
 }
 

@@ -25,7 +25,7 @@ export const SUPPORTED_FUNCTIONS: readonly string[] = [
  * An atomic compare-and-set by value. An empty string means an absent key, as no value is empty.
  * The initial no-op write makes a replica reject the script before it compares stale data.
  */
-const COMPARE_AND_SET_SCRIPT = `redis.call('PERSIST', KEYS[1])
+const CAS_LUA_SCRIPT = `redis.call('PERSIST', KEYS[1])
 local found = redis.call('GET', KEYS[1]) or ''
 if found ~= ARGV[1] then return 0 end
 if ARGV[2] == '' then redis.call('DEL', KEYS[1]) else redis.call('SET', KEYS[1], ARGV[2]) end
@@ -49,14 +49,7 @@ export function toRedisCommand(call: Call, readMode: string): readonly string[] 
     case 'delete':
       return ['DEL', command.key];
     case 'cas':
-      return [
-        'EVAL',
-        COMPARE_AND_SET_SCRIPT,
-        '1',
-        command.key,
-        command.from ?? '',
-        command.to ?? '',
-      ];
+      return ['EVAL', CAS_LUA_SCRIPT, '1', command.key, command.from ?? '', command.to ?? ''];
     case 'incr':
       return ['INCRBY', command.key, String(command.by)];
     case 'append':

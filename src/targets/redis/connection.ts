@@ -40,9 +40,9 @@ export class Connection implements AsyncDisposable {
 
   /** Never rejects. @param deadlineNs - the timeout from now, including the time to connect */
   exchange(args: readonly string[], deadlineNs: number): Promise<RequestResult> {
-    assert(this.#pending === undefined, 'a connection has one request at a time');
+    assert(this.#pending === undefined, 'a request was sent while another was pending');
     const { promise, resolve } = Promise.withResolvers<RequestResult>();
-    const onTimeout = (): void => this.#failPendingRequest('no answer in time');
+    const onTimeout = (): void => this.#failPendingRequest('timed out waiting for a response');
     const timer = setTimeout(onTimeout, deadlineNs / MILLISECOND);
     this.#pending = { request: encodeCommand(args), resolve, timer, isSent: false };
     if (this.#socket === undefined) this.#socket = this.#openSocket();
@@ -86,7 +86,7 @@ export class Connection implements AsyncDisposable {
     if (frame === 'malformed') return this.#failPendingRequest('invalid Redis response');
     const isAll = frame.bytes === this.#received.length;
     this.#received = Buffer.alloc(0);
-    if (!isAll) return this.#failPendingRequest('second response to one request');
+    if (!isAll) return this.#failPendingRequest('the server sent a second response to one request');
     this.#settlePendingRequest({ type: 'reply', reply: frame.reply });
   }
 

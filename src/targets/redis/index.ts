@@ -11,7 +11,7 @@ import {
   announcedAddress,
   FATAL_LOG_PATTERNS,
   CONTAINER_OPTIONS,
-  localOptions,
+  localNodeOptions,
   redisLaunchSpec,
   type RedisNodeOptions,
 } from './launch.ts';
@@ -51,7 +51,7 @@ export function makeRedisTarget(
     },
     promises: (context) => promisedConsistency(flavor, context),
     readServerSettings: (request) => readServerSettings(flavor, request),
-    launch: (request) => launch(request, localOptions(flavor, request)),
+    launch: (request) => launch(request, localNodeOptions(flavor, request)),
     ...(flavor === 'redis' && {
       versions: {
         ...debianVersions('redis'),

@@ -4,14 +4,14 @@ import type { LaunchRequest, LaunchSpec } from '../../contracts/target.ts';
 import { defined } from '../../lib/assert.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { type FoundProgram, requireProgram } from '../install/find.ts';
-import { planAddresses, type RelayConfig } from '../relay/announced.ts';
+import { planRelayAddresses, type RelayConfig } from '../relay/announced.ts';
 import type { WrappedProgram } from '../relay/run-and-exit.ts';
 import type { TcpAddress } from '../relay/tcp.ts';
 import { roleNames } from '../roles.ts';
 import {
   nodeRolesFor,
   sentinelConfig,
-  SHORTEN_TIMERS_COMMAND,
+  SHORTEN_SENTINEL_TIMERS,
   formatHostPort,
 } from './sentinel.ts';
 import { type RedisVariant, redisSettings, type RedisSettings } from './settings.ts';
@@ -51,7 +51,7 @@ export const CONTAINER_OPTIONS: RedisNodeOptions = {
 };
 
 /** @throws UserError when the program is not installed */
-export function localOptions(program: string, { version }: LaunchRequest): RedisNodeOptions {
+export function localNodeOptions(program: string, { version }: LaunchRequest): RedisNodeOptions {
   return { program: requireProgram(program, version), wrapper: [process.execPath, WRAPPER_PATH] };
 }
 
@@ -67,7 +67,7 @@ export function redisLaunchSpec(
 ): LaunchSpec {
   const { dataDir, host, clientPort, peerPort, initial, settings } = request;
   const parsed = redisSettings(flavor).parse(settings);
-  requireReplicas(flavor, parsed, initial.length);
+  requireEnoughNodes(flavor, parsed, initial.length);
   const own =
     parsed.sentinels > 0
       ? sentinelLaunchOptions(request, parsed)
@@ -91,7 +91,7 @@ export function redisLaunchSpec(
 export function announcedAddress(request: LaunchRequest, node: string): TcpAddress {
   const { peers, host, peerPort: port } = request;
   return (
-    planAddresses(request)?.announcedAddress(node) ??
+    planRelayAddresses(request)?.announcedAddress(node) ??
     peers.find(({ id }) => id === node) ?? { host, port }
   );
 }
@@ -102,13 +102,13 @@ function sentinelLaunchOptions(
 ): Pick<RedisLaunch, 'args' | 'relay' | 'config' | 'setup'> {
   const { node, initial, dataDir, host, clientPort } = request;
   const roles = roleNames(nodeRolesFor(parsed), request);
-  const addresses = planAddresses(request);
-  const relay = addresses?.planFor({ host, port: clientPort });
+  const addresses = planRelayAddresses(request);
+  const relay = addresses?.relayConfigFor({ host, port: clientPort });
   const source =
     addresses === undefined ? [] : ['--bind-source-addr', addresses.sourceAddress(node)];
   const file = path.resolve(dataDir, 'node.conf');
   const own = announcedAddress(request, node);
-  const primary = announcedAddress(request, defined(initial[0], 'a cluster has at least one node'));
+  const primary = announcedAddress(request, defined(initial[0], 'the cluster has no nodes'));
   if (roles[node] === 'server') {
     const lines = node === initial[0] ? [] : [`replicaof ${formatHostPort(primary)}`];
     const announce = toCommandLineFlags({
@@ -125,7 +125,7 @@ function sentinelLaunchOptions(
       .map((one) => announcedAddress(request, one));
   const watched = { own, primary, replicas: others('server'), otherSentinels: others('sentinel') };
   const config = { file, lines: sentinelConfig(watched, parsed) };
-  return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_TIMERS_COMMAND };
+  return { args: [file, '--sentinel', ...source], relay, config, setup: SHORTEN_SENTINEL_TIMERS };
 }
 
 function replicaArgs({ peers, initial }: LaunchRequest): readonly string[] {
@@ -148,7 +148,7 @@ function toCommandLineFlags(values: Readonly<Record<string, string | number>>): 
   return Object.entries(values).flatMap(([name, value]) => [`--${name}`, String(value)]);
 }
 
-function requireReplicas(
+function requireEnoughNodes(
   flavor: RedisVariant,
   { sentinels, wait, minReplicas }: RedisSettings,
   nodes: number,

@@ -19,12 +19,8 @@ export function promisedConsistency(
     'lost-write',
     modelHasReads(model) ? 'dirty-read' : 'duplicate',
   ];
-  const weaknesses = restartWeaknesses(
-    flavor,
-    context,
-    loss,
-    'a primary that restarts may lose writes',
-  );
+  const afterRestart = 'a primary that restarts may lose writes';
+  const weaknesses = restartWeaknesses(flavor, context, loss, afterRestart);
   if (sentinels > 0 || serverSettings?.[`${flavor}.hasSentinels`] === 'true') {
     const note =
       wait === 0

@@ -12,7 +12,7 @@ export const SENTINEL_MASTER_NAME = 'gong';
  * after a pause, and an old primary keeps its role for up to 20 s: longer than the time between
  * faults. Pings must come well within `downAfter`, or a new primary would count as down.
  */
-export const SHORTEN_TIMERS_COMMAND: readonly string[] =
+export const SHORTEN_SENTINEL_TIMERS: readonly string[] =
   'SENTINEL DEBUG tilt-period 1000 info-period 1000 publish-period 500 ping-period 500'.split(' ');
 
 /** A failed failover, for example after a split vote, is retried after twice this time. */

@@ -23,8 +23,16 @@ const FSYNC_SETTING = {
 const SETTING_DEFINITIONS = {
   fsync: FSYNC_SETTING,
   sentinels: { type: integer(0, 7), default: '0', help: 'the number of Sentinel nodes' },
-  wait: { type: integer(0, 14), default: '0', help: 'the replicas that must confirm a write' },
-  minReplicas: { type: integer(0, 14), default: '0', help: 'the replicas that a primary requires' },
+  wait: {
+    type: integer(0, 14),
+    default: '0',
+    help: 'the number of replicas that must confirm a write',
+  },
+  minReplicas: {
+    type: integer(0, 14),
+    default: '0',
+    help: 'the number of replicas that a primary requires to accept writes',
+  },
   downAfterNs: {
     name: 'downAfter',
     type: duration('1s', '60s'),

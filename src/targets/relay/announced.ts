@@ -27,7 +27,7 @@ export interface ClusterAddresses {
   /** Returns the source address that a node must use. */
   readonly sourceAddress: (node: string) => string;
   /** Returns the relay configuration of the launched node, given its server's address. */
-  readonly planFor: (server: TcpAddress) => RelayConfig;
+  readonly relayConfigFor: (server: TcpAddress) => RelayConfig;
 }
 
 /**
@@ -37,7 +37,7 @@ export interface ClusterAddresses {
  *
  * @returns undefined if the cluster has no link proxies
  */
-export function planAddresses(request: LaunchRequest): ClusterAddresses | undefined {
+export function planRelayAddresses(request: LaunchRequest): ClusterAddresses | undefined {
   const { node, common, host, peerPort } = request;
   if (common === undefined) return undefined;
   const names = Object.keys(common.hosts);
@@ -48,7 +48,7 @@ export function planAddresses(request: LaunchRequest): ClusterAddresses | undefi
     port,
   });
   const sourceAddress = (name: string) => loopbackHostForPort(port, 128 + names.indexOf(name));
-  const planFor = (server: TcpAddress): RelayConfig => ({
+  const relayConfigFor = (server: TcpAddress): RelayConfig => ({
     node,
     server,
     announced: announcedAddress(node),
@@ -57,7 +57,7 @@ export function planAddresses(request: LaunchRequest): ClusterAddresses | undefi
     proxyHost: common.hosts[node] ?? '',
     callers: Object.fromEntries(names.map((name) => [sourceAddress(name), name])),
   });
-  return { announcedAddress, sourceAddress, planFor };
+  return { announcedAddress, sourceAddress, relayConfigFor };
 }
 
 /** Derives a loopback address from a port that the cluster owns. Linux routes all of 127/8. */

@@ -5,14 +5,14 @@ import { MYSQL_WIRE } from '../mariadb/wire.ts';
 import { POSTGRES_WIRE } from '../postgres/wire.ts';
 import { startRawServer } from '../testing/raw-server.ts';
 import { connectTo } from './client.ts';
-import type { Query, Wire } from './wire.ts';
+import type { Query, SqlProtocol } from './wire.ts';
 
 const APPEND: Invocation = { f: 'txn', value: [['append', 1, 1]] };
 const LOGIN = { user: 'gong', database: 'gong', password: '', hasTls: false };
 const WIRES = { postgres: POSTGRES_WIRE, mysql: MYSQL_WIRE };
 
 /** Runs a transaction on a fake driver that fails the given statements. */
-async function failingAt(statements: readonly string[], real: Wire, code: string | number) {
+async function failingAt(statements: readonly string[], real: SqlProtocol, code: string | number) {
   const sent: string[] = [];
   const fields = typeof code === 'string' ? { code, severity: 'ERROR' } : { errno: code };
   const query: Query = async (sql) => {
@@ -22,7 +22,7 @@ async function failingAt(statements: readonly string[], real: Wire, code: string
     return { value: undefined, matched: 1 };
   };
   let isClosed = (): boolean => false;
-  const wire: Wire = {
+  const wire: SqlProtocol = {
     ...real,
     loadDriver: async () => async (socket) => {
       isClosed = () => socket.destroyed;

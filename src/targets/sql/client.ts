@@ -2,7 +2,7 @@ import type { Client, Completion } from '../../contracts/client.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
 import { type SqlOperation, toSqlOperation } from './operations.ts';
 import { Table } from './table.ts';
-import type { Query, Wire } from './wire.ts';
+import type { Query, SqlProtocol } from './wire.ts';
 
 /**
  * Decides whether an abort error at commit really proves a rollback. It is called only for errors
@@ -53,11 +53,11 @@ class OperationAttempt {
   isOpen = false;
   /** True from the moment that the commit is sent until a rollback is proven. */
   #mayHaveCommitted = false;
-  readonly #wire: Wire;
+  readonly #wire: SqlProtocol;
   readonly #operation: SqlOperation;
   readonly #isRolledBack: RollbackCheck;
 
-  constructor(wire: Wire, operation: SqlOperation, isRolledBack: RollbackCheck) {
+  constructor(wire: SqlProtocol, operation: SqlOperation, isRolledBack: RollbackCheck) {
     this.#wire = wire;
     this.#operation = operation;
     this.#isRolledBack = isRolledBack;

@@ -20,7 +20,7 @@ import { POSTGRES_WIRE } from '../postgres/wire.ts';
 import { startRawServer } from '../testing/raw-server.ts';
 import { Connection } from './connection.ts';
 import { Table } from './table.ts';
-import type { Wire } from './wire.ts';
+import type { SqlProtocol } from './wire.ts';
 
 // The timeouts allow for a busy machine.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -29,7 +29,7 @@ const GENEROUS_TIMEOUT_NS = 60 * SECOND;
 const [n1, n2] = ['n1', 'n2'].map(nodeId) as [NodeId, NodeId];
 
 /** Sets up a cluster that the tests of one `describe` block share. */
-function useCluster(target: Target, wire: Wire, nodes: number) {
+function useCluster(target: Target, wire: SqlProtocol, nodes: number) {
   let directory = '';
   let cluster: LocalCluster;
   const untilServing = (node: NodeId) =>

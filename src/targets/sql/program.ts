@@ -16,7 +16,7 @@ export function requireServerProgram(target: string, version: string | undefined
     kind: 'infrastructure',
     code: 'GONG-E468',
     what: `the fetched ${target} cannot run on this machine`,
-    why: 'its tools require a newer C library than this machine has',
+    why: "the server's tools require a newer C library than this machine has",
     fix: 'start a server yourself and pass --endpoints URL, or run Gong on Debian 12 or newer',
   });
 }

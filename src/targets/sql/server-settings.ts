@@ -1,7 +1,7 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { Connection, type ConnectionOptions, describeError } from './connection.ts';
-import type { Query, Wire } from './wire.ts';
+import type { Query, SqlProtocol } from './wire.ts';
 
 /** The configuration of running servers, by names without the target's prefix. */
 export type ServerSettings = Readonly<Record<string, string>>;
@@ -57,7 +57,7 @@ export function mergeServerSettings(
 }
 
 /** Removes the target's prefix from the names of settings. */
-export function stripPrefix(
+export function stripTargetPrefix(
   target: string,
   settings: Readonly<Record<string, string>>,
 ): ServerSettings {
@@ -67,12 +67,12 @@ export function stripPrefix(
 }
 
 /** True when the setting has this value on at least one server. */
-export function isOnAnyServer(servers: ServerSettings, name: string, value: string): boolean {
+export function anyServerHasSetting(servers: ServerSettings, name: string, value: string): boolean {
   return servers[name]?.split(',').includes(value) === true;
 }
 
 export function loginDeniedError(
-  { name, wire }: { readonly name: string; readonly wire: Wire },
+  { name, wire }: { readonly name: string; readonly wire: SqlProtocol },
   url: string,
   why: string,
 ): UserError {

@@ -19,7 +19,7 @@ import {
   loginDeniedError,
   mergeServerSettings,
   type ServerSettings,
-  stripPrefix,
+  stripTargetPrefix,
 } from './server-settings.ts';
 import {
   requireDefaultLogin,
@@ -52,7 +52,7 @@ export interface Deployment {
 }
 
 /** The anomalies that clients can see when a server forgets commits and continues from the older state. */
-export const AFTER_LOST_COMMITS: readonly AnomalyKind[] = [
+export const LOST_COMMIT_ANOMALIES: readonly AnomalyKind[] = [
   'lost-write',
   'lost-update',
   'dirty-read',
@@ -65,13 +65,13 @@ export const CRASH_FAULT_KINDS: readonly string[] = ['kill', 'power', 'memory', 
 export interface SqlSystem extends SqlSettingsSpec {
   readonly portDefault: number;
   readonly readModes?: readonly string[];
-  documented(config: SqlSettings, deployment: Deployment): DocumentedGuarantee;
+  documentedGuarantee(config: SqlSettings, deployment: Deployment): DocumentedGuarantee;
   /**
    * Sets up a client's session: its isolation level, at least.
    *
    * @param client - `endpoints` is the number of `--endpoints`, and 0 for servers that Gong starts
    */
-  prepare(
+  prepareSession(
     query: Query,
     config: SqlSettings,
     client: { readonly readMode: string; readonly endpoints: number },
@@ -93,15 +93,15 @@ export interface SqlSystem extends SqlSettingsSpec {
   readonly isStandby?: (query: Query) => Promise<boolean>;
   /** Defined for a system with failover, where only the primary serves clients. */
   readonly failover?: {
-    status(query: Query): Promise<NodeStatus>;
-    timeoutNs(config: SqlSettings): number;
+    readNodeStatus(query: Query): Promise<NodeStatus>;
+    electionTimeoutNs(config: SqlSettings): number;
   };
   /** Undefined for a system that can be tested only through `--endpoints`. */
   readonly launch?: LaunchSpecBuilder;
   readonly launchInContainer?: LaunchSpecBuilder;
   readonly fatalPatterns?: readonly RegExp[];
-  /** See `Target.remarks`. */
-  remarks?(
+  /** See `Target.settingWarnings`. */
+  settingWarnings?(
     config: SqlSettings,
     run: { readonly nodes: number; readonly isLaunched: boolean },
   ): readonly string[];
@@ -117,7 +117,7 @@ export function sqlTarget(
   const parser = sqlSettings(system);
   const config = parser.parse(settings);
   const isLaunched = endpoints === undefined;
-  for (const url of endpoints ?? []) requireAddressOnly(system, url);
+  for (const url of endpoints ?? []) rejectUrlPathOrQuery(system, url);
   /** URLs of nodes that have accepted the login. */
   const admitted = new Set<string>();
   const connectionOptions = (url: string): ConnectionOptions => {
@@ -143,7 +143,8 @@ export function sqlTarget(
     answersAlone: system.answersAlone?.(config) ?? false,
     onlyFollowersDial: system.isStandby !== undefined,
     fatalPatterns: system.fatalPatterns ?? [],
-    settingWarnings: (_, nodes = 1) => system.remarks?.(config, { nodes, isLaunched }) ?? [],
+    settingWarnings: (_, nodes = 1) =>
+      system.settingWarnings?.(config, { nodes, isLaunched }) ?? [],
     promises: (context) => promisedConsistency(system, context),
     ...(launch && { launch: withParsedSettings(launch) }),
     ...(launchInContainer && {
@@ -172,14 +173,15 @@ export function sqlTarget(
     ...(system.readSettings && {
       async readServerSettings({ endpoints: urls, explicitSettings, timeoutNs }) {
         const read = async (query: Query): Promise<ServerSettings> =>
-          (await system.readSettings?.(query, config, stripPrefix(name, explicitSettings))) ?? {};
+          (await system.readSettings?.(query, config, stripTargetPrefix(name, explicitSettings))) ??
+          {};
         const servers = await Promise.all(urls.map((url) => withSession(url, timeoutNs, read)));
         return mergeServerSettings(name, servers, Object.keys(config));
       },
     }),
     connect(url, { readMode, model }) {
       const client = { readMode, endpoints: endpoints?.length ?? 0 };
-      const prepare = (query: Query) => system.prepare(query, config, client);
+      const prepare = (query: Query) => system.prepareSession(query, config, client);
       return connectTo({ ...connectionOptions(url), prepare }, model);
     },
   };
@@ -192,14 +194,20 @@ function leadershipOptions(system: SqlSystem): Partial<Target> {
     nodesDefault: () => 3,
     hasLeader: true,
     needsLeader: () => true,
-    electionTimeoutNsMax: (settings) => failover.timeoutNs(sqlSettings(system).parse(settings)),
+    electionTimeoutNsMax: (settings) =>
+      failover.electionTimeoutNs(sqlSettings(system).parse(settings)),
   };
 }
 
 function promisedConsistency(system: SqlSystem, context: PromiseContext): ConsistencyPromise {
   const { settings, readMode, model, nodes = 1, serverSettings = {} } = context;
-  const deployment = { nodes, readMode, model, servers: stripPrefix(system.name, serverSettings) };
-  const documented = system.documented(sqlSettings(system).parse(settings), deployment);
+  const deployment = {
+    nodes,
+    readMode,
+    model,
+    servers: stripTargetPrefix(system.name, serverSettings),
+  };
+  const documented = system.documentedGuarantee(sqlSettings(system).parse(settings), deployment);
   const { isolation, weaker } = documented;
   const weaknesses = [...(documented.weaknesses ?? [])];
   // This model is checked for linearizability, which does not classify isolation anomalies.
@@ -228,13 +236,13 @@ async function readStatus(
     if (wire.classifyError(error)?.kind !== 'no-table') throw error;
     await query(wire.createTable);
   }
-  if (failover !== undefined) return failover.status(query);
+  if (failover !== undefined) return failover.readNodeStatus(query);
   if (isStandby === undefined) return {};
   return { role: (await isStandby(query)) ? 'follower' : 'leader', term: 0 };
 }
 
 /** Rejects a path or query: a password would be saved with the run, and `sslmode` ignored. */
-function requireAddressOnly({ name, wire }: SqlSystem, url: string): void {
+function rejectUrlPathOrQuery({ name, wire }: SqlSystem, url: string): void {
   const { host, pathname, search } = new URL(url);
   if (pathname.length <= 1 && search === '') return;
   throw usageError({

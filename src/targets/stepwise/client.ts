@@ -5,7 +5,7 @@ import { type AttemptOutcome, outcomeToCompletion } from '../../raft/client/sess
 import { unsupportedOperationError } from '../unsupported-operation.ts';
 
 /** A step throws this to end its operation without a result. */
-export class StepError extends Error {
+export class OperationError extends Error {
   /** `fail` if the operation certainly had no effect, `info` if it may have had one. */
   readonly outcome: 'fail' | 'info';
 
@@ -56,7 +56,7 @@ export function createMultiRequestClient(options: MultiRequestClientOptions): Cl
       try {
         return outcomeToCompletion(model, invocation, await performed);
       } catch (error) {
-        if (error instanceof StepError) return { type: error.outcome, error: error.message };
+        if (error instanceof OperationError) return { type: error.outcome, error: error.message };
         throw error;
       }
     },
@@ -65,6 +65,6 @@ export function createMultiRequestClient(options: MultiRequestClientOptions): Cl
 }
 
 /** Returns an error's message, or its name if the message is empty. */
-export function messageOf(error: unknown): string {
+export function errorMessageOrName(error: unknown): string {
   return error instanceof Error ? error.message || error.name : String(error);
 }

@@ -31,7 +31,7 @@ export class ThreeNodeCluster implements AsyncDisposable {
   }
 
   get #cluster(): Cluster {
-    return defined(this.#started, 'the nodes were started');
+    return defined(this.#started, 'the nodes were not started');
   }
 
   async start(): Promise<void> {
@@ -49,11 +49,11 @@ export class ThreeNodeCluster implements AsyncDisposable {
       const probes = nodes.map((node) => this.#target.probe(this.#cluster.url(node), 2 * SECOND));
       const all = (await Promise.all(probes)).map((one) => (one && 'role' in one ? one : {}));
       const at = all.findIndex(({ role }) => role === 'leader');
-      const term = defined(all[at]?.term, 'a node is the leader');
+      const term = defined(all[at]?.term, 'no node is the leader');
       expect(all.map((one) => one.term)).toEqual(nodes.map(() => term));
       const followers = nodes.toSpliced(at, 1);
-      const follower = defined(followers[0], 'a node is a follower');
-      const leader = defined(nodes[at], 'the leader is one of the nodes');
+      const follower = defined(followers[0], 'no node is a follower');
+      const leader = defined(nodes[at], 'the leader is not one of the nodes');
       return { leader, follower, followers, term };
     });
   }
@@ -63,7 +63,7 @@ export class ThreeNodeCluster implements AsyncDisposable {
     return `../a b.*>ä${this.#keys++}`;
   }
 
-  on(key: string, model: string, readMode: string): OperationRunner {
+  operationRunner(key: string, model: string, readMode: string): OperationRunner {
     return async (node, f, value = null) => {
       const options = { readMode, model, inSessions: false };
       await using client = this.#target.connect(this.#cluster.url(node), options);
@@ -75,19 +75,19 @@ export class ThreeNodeCluster implements AsyncDisposable {
    * Runs steps on a new key. A busy machine can lose its leader at any time, so the steps restart
    * if an operation is not ok. A wrong result fails the test immediately.
    */
-  async onNewKey(
+  async runOnNewKey(
     { model, readMode }: { readonly model: string; readonly readMode: string },
     steps: (operate: (f: string, value?: Json) => Promise<Completion>) => Promise<void>,
   ): Promise<void> {
     const { nodes } = this.#cluster;
     for (let attempt = 1; ; attempt++) {
-      const operate = this.on(this.newKey(), model, readMode);
+      const operate = this.operationRunner(this.newKey(), model, readMode);
       const ended: Completion[] = [];
       let turn = 0;
       await this.waitForLeader();
       try {
         return await steps(async (f, value) => {
-          const node = defined(nodes[turn++ % 3], 'the cluster has three nodes');
+          const node = defined(nodes[turn++ % 3], 'the cluster has fewer than three nodes');
           const completion = await operate(node, f, value);
           ended.push(completion);
           expect(completion).toMatchObject({ type: 'ok' });
@@ -103,7 +103,7 @@ export class ThreeNodeCluster implements AsyncDisposable {
     const { nodes, links } = this.#cluster;
     const all = nodes.flatMap((from) => nodes.map((to) => ({ from, to })));
     const item = all.filter(({ from, to }) => (from === node) !== (to === node));
-    return defined(links, 'the cluster has link proxies').cut(item);
+    return defined(links, 'the cluster has no link proxies').cut(item);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -111,8 +111,8 @@ export class ThreeNodeCluster implements AsyncDisposable {
   }
 }
 
-export function checkRegister(nodes: ThreeNodeCluster, readMode: string): Promise<void> {
-  return nodes.onNewKey({ model: 'cas-register', readMode }, async (operate) => {
+export function expectRegisterSemantics(nodes: ThreeNodeCluster, readMode: string): Promise<void> {
+  return nodes.runOnNewKey({ model: 'cas-register', readMode }, async (operate) => {
     expect(await operate('read')).toEqual({ type: 'ok', value: null });
     expect(await operate('cas', [null, 1])).toEqual({ type: 'ok', value: [null, 1] });
     expect(await operate('cas', [null, 2])).toMatchObject({ applied: false });
@@ -124,8 +124,8 @@ export function checkRegister(nodes: ThreeNodeCluster, readMode: string): Promis
   });
 }
 
-export function checkQueue(nodes: ThreeNodeCluster, readMode: string): Promise<void> {
-  return nodes.onNewKey({ model: 'queue', readMode }, async (operate) => {
+export function expectQueueSemantics(nodes: ThreeNodeCluster, readMode: string): Promise<void> {
+  return nodes.runOnNewKey({ model: 'queue', readMode }, async (operate) => {
     expect(await operate('dequeue')).toEqual({ type: 'ok', value: null });
     for (const element of [0, 1, 2]) await operate('enqueue', element);
     expect(await operate('dequeue')).toEqual({ type: 'ok', value: 0 });

@@ -10,9 +10,9 @@ import type {
 import { MILLISECOND } from '../../lib/duration.ts';
 import { requireProgram } from '../install/find.ts';
 import { debianVersions } from '../install/versions.ts';
-import { messageOf } from '../stepwise/client.ts';
+import { errorMessageOrName } from '../stepwise/client.ts';
 import { BARRIER_BY_READ_MODE, connectTo, SUPPORTED_MODELS } from './client.ts';
-import { zooKeeperNode } from './launch.ts';
+import { zooKeeperNodeLaunch } from './launch.ts';
 import { NO_OP_WRITE_REQUEST } from './requests.ts';
 import { Session } from './session.ts';
 import { INIT_LIMIT_TICKS, resolveSettings, SYNC_LIMIT_TICKS, tickTimeMs } from './settings.ts';
@@ -38,7 +38,7 @@ export function makeZooKeeperTarget(): Target & LaunchableTarget {
     promises: ({ readMode, model = 'register' }) =>
       promisedConsistency(model.endsWith('register') ? readMode : 'quorum'),
     launch(request) {
-      const launch = zooKeeperNode(request, requireProgram('zookeeper', request.version));
+      const launch = zooKeeperNodeLaunch(request, requireProgram('zookeeper', request.version));
       return { command: process.execPath, args: [WRAPPER_PATH, JSON.stringify(launch)], env: {} };
     },
     resolveSettings,
@@ -76,11 +76,15 @@ async function probe(url: string, timeoutNs: number): Promise<NodeStatus | Probe
   const endMs = performance.now() + timeoutNs / MILLISECOND;
   using wire = new ServerSocket(url);
   wire.send('srvr');
-  const text = await wire.readUntilClosed(endMs).catch(messageOf);
+  const text = await wire.readUntilClosed(endMs).catch(errorMessageOrName);
   const role = ROLE_BY_SERVER_MODE.get(/^Mode: (\S+)$/m.exec(text)?.[1] ?? '');
   const hex = /^Zxid: (0x[0-9a-f]+)$/m.exec(text)?.[1];
   if (role === undefined || hex === undefined) {
-    return { failure: text.trim().split('\n', 1)[0]?.slice(0, 200) || 'no response to srvr' };
+    return {
+      failure:
+        text.trim().split('\n', 1)[0]?.slice(0, 200) ||
+        'the server did not respond to the srvr command',
+    };
   }
   const zxid = BigInt(hex);
   if (role === 'leader' && BigInt.asUintN(32, zxid) === 0n) await commitFirstTxnOfEpoch(url, endMs);

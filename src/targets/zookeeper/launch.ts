@@ -57,10 +57,13 @@ const JVM_FLAGS = [
  *
  * @throws UserError for invalid settings
  */
-export function zooKeeperNode(request: LaunchRequest, program: FoundProgram): ZooKeeperLaunch {
+export function zooKeeperNodeLaunch(
+  request: LaunchRequest,
+  program: FoundProgram,
+): ZooKeeperLaunch {
   const { node, dataDir, host, peerPort, initial, common } = request;
-  const root = defined(program.root, 'ZooKeeper is always fetched');
-  const java = defined(program.runtime, 'ZooKeeper comes with Java');
+  const root = defined(program.root, 'ZooKeeper has no directory of unpacked packages');
+  const java = defined(program.runtime, 'ZooKeeper has no Java runtime');
   const idOf = (name: NodeId): number => initial.indexOf(name) + 1;
   const isDirect = common === undefined;
   const server = loopbackHostForPort(peerPort, idOf(node));

@@ -1,7 +1,12 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Completion } from '../../contracts/client.ts';
 import { present } from '../../dev/testing/present.ts';
-import { checkQueue, checkRegister, eventually, ThreeNodeCluster } from '../testing/three-nodes.ts';
+import {
+  expectQueueSemantics,
+  expectRegisterSemantics,
+  eventually,
+  ThreeNodeCluster,
+} from '../testing/three-nodes.ts';
 import { makeZooKeeperTarget } from './index.ts';
 
 const LOCK = { model: 'lease-lock', readMode: 'sync' };
@@ -14,15 +19,15 @@ describe.runIf(await present('zookeeper'))('a ZooKeeper cluster of three servers
   afterAll(() => nodes[Symbol.asyncDispose]());
 
   test('a key can be written, compared and deleted through any server', async () => {
-    await expect(checkRegister(nodes, 'quorum')).resolves.toBeUndefined();
+    await expect(expectRegisterSemantics(nodes, 'quorum')).resolves.toBeUndefined();
   });
 
   test('a queue delivers each element once, oldest first', async () => {
-    await expect(checkQueue(nodes, 'sync')).resolves.toBeUndefined();
+    await expect(expectQueueSemantics(nodes, 'sync')).resolves.toBeUndefined();
   });
 
   test('exactly one of several clients acquires a lock, and its token is invalid after the release', () =>
-    nodes.onNewKey(LOCK, async (operate) => {
+    nodes.runOnNewKey(LOCK, async (operate) => {
       const tries = await Promise.all([1, 2, 3].map(() => operate('acquire')));
       expect(tries.filter(isGranted)).toHaveLength(1);
       const token = tokenOf(tries.find(isGranted));
@@ -33,7 +38,7 @@ describe.runIf(await present('zookeeper'))('a ZooKeeper cluster of three servers
     }));
 
   test('an expired lock goes to the next client with a greater token', () =>
-    nodes.onNewKey(LOCK, async (operate) => {
+    nodes.runOnNewKey(LOCK, async (operate) => {
       const token = tokenOf(await operate('acquire', 0));
       expect(tokenOf(await operate('acquire'))).toBeGreaterThan(token);
       expect(isGranted(await operate('renew', [token, null]))).toBe(false);
@@ -41,7 +46,7 @@ describe.runIf(await present('zookeeper'))('a ZooKeeper cluster of three servers
 
   test('a partitioned leader is replaced in a higher epoch and catches up after the heal', async () => {
     const { leader, follower, followers, term } = await nodes.waitForLeader();
-    const operate = nodes.on(nodes.newKey(), 'register', 'sync');
+    const operate = nodes.operationRunner(nodes.newKey(), 'register', 'sync');
     {
       await using _cut = await nodes.isolate(leader);
       expect((await nodes.waitForLeader(followers)).term).toBeGreaterThan(term);

@@ -56,7 +56,7 @@ async function connectToLocalServer(
   // Rewrite the greeting's address: the server connects back to it, and must use the link.
   await readExactly(socket, (await readExactly(socket, 4)).readUInt32BE());
   const caller = peers.find(({ id }) => id === Number(start.readBigInt64BE(8)));
-  if (caller === undefined) throw new Error('the caller is not a cluster member');
+  if (caller === undefined) throw new Error('the connecting peer is not a cluster member');
   const address = encodeField(`${caller.host}:${ports.election}`);
   const election = await open({ host: server, port: ports.election });
   election.write(Buffer.concat([start, address]));
@@ -67,7 +67,8 @@ async function connectToLocalServer(
 function readExactly(socket: Socket, count: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     let received = Buffer.alloc(0);
-    const onEnd = (): void => reject(new Error('the caller disconnected'));
+    const onEnd = (): void =>
+      reject(new Error('the peer disconnected before sending its greeting'));
     const onData = (chunk: Buffer): void => {
       received = Buffer.concat([received, chunk]);
       if (received.length < count) return;

@@ -70,14 +70,14 @@ export function multiRequest<T>(before: readonly Request<unknown>[], last: Reque
     isChange: requests.some(({ isChange }) => isChange),
     read(reader) {
       // Requests before the failed one have the code 0.
-      const responses = before.map((request) => readMultiResult(request, reader));
+      const responses = before.map((request) => readMultiOpResult(request, reader));
       const failed = responses.filter((one) => 'code' in one).find(({ code }) => code !== 0);
-      return failed ?? readMultiResult(last, reader);
+      return failed ?? readMultiOpResult(last, reader);
     },
   };
 }
 
-function readMultiResult<T>(request: Request<T>, reader: PacketReader): ParsedResponse<T> {
+function readMultiOpResult<T>(request: Request<T>, reader: PacketReader): ParsedResponse<T> {
   const opCode = reader.readBytes(9).readInt32BE();
   return opCode === request.opCode ? request.read(reader) : { code: reader.readInt() };
 }

@@ -1,4 +1,4 @@
-import { messageOf, StepError } from '../stepwise/client.ts';
+import { errorMessageOrName, OperationError } from '../stepwise/client.ts';
 import { encodePacket, PacketReader } from './jute.ts';
 import { type ParsedResponse, CLOSE_SESSION_REQUEST, type Request } from './requests.ts';
 import { ServerSocket } from './wire.ts';
@@ -26,23 +26,24 @@ export class Session implements AsyncDisposable {
     this.#url = url;
   }
 
-  /** @throws StepError for anything but a result or a conflict */
+  /** @throws OperationError for anything but a result or a conflict */
   async send<T>(request: Request<T>, endMs: number): Promise<ValueOrConflict<T>> {
     this.#isIdle = false;
     const wire = this.#wire?.isOpen === true ? this.#wire : await this.#openSession(endMs);
-    if (performance.now() >= endMs) throw new StepError('fail', 'timed out before sending');
+    if (performance.now() >= endMs) throw new OperationError('fail', 'timed out before sending');
     const unanswered = request.isChange ? 'info' : 'fail';
     const response = await this.#sendAndReceive(wire, request, endMs).catch((error: unknown) => {
       wire[Symbol.dispose]();
-      throw new StepError(unanswered, messageOf(error));
+      throw new OperationError(unanswered, errorMessageOrName(error));
     });
     this.#isIdle = true;
     if ('value' in response) return response;
     const conflict = CONFLICT_BY_ERROR_CODE.get(response.code);
     if (conflict !== undefined) return conflict;
-    if (DEFINITE_ERRORS.has(response.code)) throw new StepError('fail', errorName(response.code));
+    if (DEFINITE_ERRORS.has(response.code))
+      throw new OperationError('fail', errorName(response.code));
     wire[Symbol.dispose]();
-    throw new StepError(unanswered, errorName(response.code));
+    throw new OperationError(unanswered, errorName(response.code));
   }
 
   /** Does not wait for the server, because an unclosed session expires anyway. */
@@ -55,7 +56,7 @@ export class Session implements AsyncDisposable {
 
   /** No request is sent before the session is granted, so every failure here is definite. */
   async #openSession(endMs: number): Promise<ServerSocket> {
-    if (this.#isDisposed) throw new StepError('fail', 'the client is closed');
+    if (this.#isDisposed) throw new OperationError('fail', 'the client is closed');
     const wire = new ServerSocket(this.#url);
     this.#wire = wire;
     this.#xid = 0;
@@ -66,7 +67,7 @@ export class Session implements AsyncDisposable {
       return wire;
     } catch (error) {
       wire[Symbol.dispose]();
-      throw new StepError('fail', `could not open a session: ${messageOf(error)}`);
+      throw new OperationError('fail', `could not open a session: ${errorMessageOrName(error)}`);
     }
   }
 
@@ -89,10 +90,10 @@ export class Session implements AsyncDisposable {
   }
 }
 
-/** @throws StepError (`fail`) for a conflict, because the request changed nothing */
+/** @throws OperationError (`fail`) for a conflict, because the request changed nothing */
 export function requireValue<T>(result: ValueOrConflict<T>): T {
   if (typeof result !== 'string') return result.value;
-  throw new StepError('fail', `another client changed the znode first: ${result}`);
+  throw new OperationError('fail', `another client changed the znode first: ${result}`);
 }
 
 /** ZooKeeper's error codes. Source: `KeeperException.Code` of ZooKeeper 3.8. */

@@ -8,7 +8,11 @@ export const SYNC_LIMIT_TICKS = 5;
 export const INIT_LIMIT_TICKS = 10;
 
 const { parse } = defineSettings('zookeeper', 'GONG-E431', {
-  tickTime: { type: duration('50ms', '10s'), default: '400ms', help: 'the unit of all timeouts' },
+  tickTime: {
+    type: duration('50ms', '10s'),
+    default: '400ms',
+    help: 'the length of a tick, in which ZooKeeper measures its timeouts',
+  },
 });
 
 export function tickTimeMs(settings: RawSettings): number {

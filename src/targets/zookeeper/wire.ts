@@ -61,7 +61,7 @@ export class ServerSocket implements Disposable {
 
   async #waitUntil(holds: () => boolean, endMs: number): Promise<void> {
     const leftMs = Math.max(0, endMs - performance.now());
-    using _timer = setTimeout(() => this.#close('no answer in time'), leftMs);
+    using _timer = setTimeout(() => this.#close('timed out waiting for a response'), leftMs);
     while (!holds()) {
       if (this.#closeReason !== undefined) throw new Error(this.#closeReason);
       await new Promise<void>((resolve) => (this.#wake = resolve));

@@ -72,6 +72,6 @@ test.each([
   ['a previous version', { events: [{ kv: { ...kv, version: '2', mod_revision: '5' } }] }],
 ])('a watch fails when %s was compacted', async (_, result) => {
   const { invoke } = await setUpClient((socket) => socket.write(STREAM + chunk(result)));
-  const error = 'the revisions of the watch were compacted';
+  const error = 'the revisions that the watch needs were compacted';
   expect(await invoke('watch', { after: 4, until: 5 })).toEqual({ type: 'fail', error });
 });

@@ -2,7 +2,7 @@ import type { Client, Completion, Invocation, Served } from '../../../contracts/
 import { Connection } from '../../http/connection.ts';
 import type { JsonObject } from '../../responses.ts';
 import { type EtcdCredentials, authHeaders } from '../access.ts';
-import { asFields, type Gateway, asNumber, asRecords } from '../gateway.ts';
+import { asObject, type Gateway, asNumber, asObjects } from '../gateway.ts';
 import { prefixRange } from '../requests.ts';
 import { streamWatch } from '../watch-stream.ts';
 import { toKubernetesRequest, type StoredObject, parseStoredObject } from './requests.ts';
@@ -32,7 +32,7 @@ export class KubernetesClient implements Client {
   async invoke(invocation: Invocation, deadlineNs: number): Promise<Completion> {
     const { gateway, isSerializable, served } = this.#options;
     if (invocation.f === 'watch') {
-      const { after, until } = asFields(invocation.value) ?? {};
+      const { after, until } = asObject(invocation.value) ?? {};
       const informer = this.#getOrOpenInformer(invocation.key ?? '', asNumber(after));
       return informer.takeEventsUntil(asNumber(until), deadlineNs);
     }
@@ -70,7 +70,7 @@ export class KubernetesClient implements Client {
 }
 
 /** This must contain "compacted", like etcd's own error, to make the workload list again. */
-const COMPACTED_ERROR_MESSAGE = 'the revisions of the watch were compacted';
+const COMPACTED_ERROR_MESSAGE = 'the revisions that the watch needs were compacted';
 
 /** A namespace watch that stays open between operations. Events are passed on unvalidated. */
 class Informer implements AsyncDisposable {
@@ -128,18 +128,18 @@ class Informer implements AsyncDisposable {
 
   #recordWatchMessage(result: JsonObject): void {
     if (this.#ended !== undefined) return;
-    const events = asRecords(result['events']);
+    const events = asObjects(result['events']);
     // etcd omits a previous version that was compacted. Otherwise only a creation lacks one.
     const lacksPrevious = ({ kv, prev_kv }: JsonObject): boolean =>
-      asFields(prev_kv) === undefined && asNumber(asFields(kv)?.['version']) !== 1;
+      asObject(prev_kv) === undefined && asNumber(asObject(kv)?.['version']) !== 1;
     if (asNumber(result['compact_revision']) > 0 || events.some(lacksPrevious)) {
       return this.#endWatch(COMPACTED_ERROR_MESSAGE);
     }
     for (const { type, kv, prev_kv } of events) {
       this.#events.push({
-        ...parseStoredObject(this.#namespace, asFields(kv) ?? {}),
+        ...parseStoredObject(this.#namespace, asObject(kv) ?? {}),
         ...(type === 'DELETE' ? { value: null } : {}),
-        previous: asNumber(asFields(prev_kv)?.['mod_revision']),
+        previous: asNumber(asObject(prev_kv)?.['mod_revision']),
       });
     }
     this.#onChange?.();

@@ -1,7 +1,7 @@
 import type { Json } from '../../../../checker/index.ts';
 import type { Invocation } from '../../../contracts/client.ts';
 import { type JsonObject, tryParseJson } from '../../responses.ts';
-import { asFields, fromBase64, asNumber, asRecords, toBase64 } from '../gateway.ts';
+import { asObject, fromBase64, asNumber, asObjects, toBase64 } from '../gateway.ts';
 import { headerOf } from '../members.ts';
 import { prefixRange } from '../requests.ts';
 
@@ -51,7 +51,7 @@ export function toKubernetesRequest(
         parseResponse: (response) => ({ value: revisionOf(response) }),
       };
     default:
-      return conditionalWriteRequest(f, key, asFields(value) ?? {});
+      return conditionalWriteRequest(f, key, asObject(value) ?? {});
   }
 }
 
@@ -75,7 +75,7 @@ function conditionalWriteRequest(
     },
     parseResponse(response) {
       if (response['succeeded'] === true) return { value: revisionOf(response) };
-      const range = asFields(asRecords(response['responses'])[0]?.['response_range']) ?? {};
+      const range = asObject(asObjects(response['responses'])[0]?.['response_range']) ?? {};
       const objects = parseObjects(namespace, range);
       return { value: { ...revisionOf(response), objects }, applied: false };
     },
@@ -87,7 +87,7 @@ function revisionOf(response: JsonObject): { readonly revision: number } {
 }
 
 function parseObjects(namespace: string, range: JsonObject): readonly StoredObject[] {
-  return asRecords(range['kvs']).map((pair) => parseStoredObject(namespace, pair));
+  return asObjects(range['kvs']).map((pair) => parseStoredObject(namespace, pair));
 }
 
 export function parseStoredObject(

@@ -2,7 +2,7 @@ import type { Weakness } from '../../../contracts/anomaly.ts';
 import type { NodeStatus, Target } from '../../../contracts/target.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import type { SqlSettings } from '../../sql/settings.ts';
-import { AFTER_LOST_COMMITS, type Deployment, sqlTarget } from '../../sql/target.ts';
+import { LOST_COMMIT_ANOMALIES, type Deployment, sqlTarget } from '../../sql/target.ts';
 import type { Query } from '../../sql/wire.ts';
 import {
   POSTGRES_DEFAULTS,
@@ -11,10 +11,10 @@ import {
   isStandby,
   readDurabilitySettings,
 } from '../index.ts';
-import { setLevel } from '../isolation.ts';
+import { setIsolationLevel } from '../isolation.ts';
 import { leaderLeaseSeconds } from './config.ts';
 import { patroniLaunchSpec } from './launch.ts';
-import { VERSION_SETTING } from './starter.ts';
+import { PATRONI_VERSION_SETTING } from './starter.ts';
 
 /**
  * Patroni needs a few seconds to record a new standby as synchronous, and cannot promote it before. So a standby
@@ -26,7 +26,7 @@ WHERE status IS NULL OR (status = 'streaming' AND backend_start < now() - interv
 
 /** Both failover weaknesses are from Patroni's manual, "Replication modes". */
 const ASYNC_FAILOVER_WEAKNESS: Weakness = {
-  allows: AFTER_LOST_COMMITS,
+  allows: LOST_COMMIT_ANOMALIES,
   note: 'a failover loses the writes that the new primary has not received',
 };
 const SYNC_FAILOVER_WEAKNESS: Weakness = {
@@ -59,8 +59,8 @@ export function makePatroniTarget(): Target {
     portDefault: 5432,
     readModes: ['primary'],
     choices: { replication: ['async', 'sync'], ttl: ['10s', '20s', '30s'] },
-    documented: (config, deployment) => ({
-      ...POSTGRES_DEFAULTS.documented(config, deployment),
+    documentedGuarantee: (config, deployment) => ({
+      ...POSTGRES_DEFAULTS.documentedGuarantee(config, deployment),
       weaker: {
         allows: ['stale-read'],
         note: 'a deposed primary serves reads until Patroni stops it',
@@ -70,13 +70,13 @@ export function makePatroniTarget(): Target {
         ...durabilityWeaknesses(deployment.servers),
       ],
     }),
-    async prepare(query, { isolation }) {
+    async prepareSession(query, { isolation }) {
       // One check is enough for a session: a primary must restart to become a standby.
       if (await isStandby(query)) throw new Error('not the primary');
-      return setLevel(query, isolation);
+      return setIsolationLevel(query, isolation);
     },
     async readVersion(query) {
-      const { value } = await query(`SELECT current_setting('${VERSION_SETTING}', true)`);
+      const { value } = await query(`SELECT current_setting('${PATRONI_VERSION_SETTING}', true)`);
       return `${value ?? 'of unknown version'} with PostgreSQL ${await POSTGRES_DEFAULTS.readVersion(query)}`;
     },
     readSettings: readDurabilitySettings,
@@ -84,10 +84,10 @@ export function makePatroniTarget(): Target {
     answersAlone: () => true,
     // A new etcd leader renews all leases, so the primary's lease may last twice its TTL.
     failover: {
-      status: readPatroniStatus,
-      timeoutNs: (config) => 2 * leaderLeaseSeconds(config) * SECOND,
+      readNodeStatus: readPatroniStatus,
+      electionTimeoutNs: (config) => 2 * leaderLeaseSeconds(config) * SECOND,
     },
-    remarks: (config) => [
+    settingWarnings: (config) => [
       'failover and recovery are slow: for faults that target the leader, pass ' +
         `--nemesis-interval ${3 * leaderLeaseSeconds(config)}s`,
     ],

@@ -44,7 +44,7 @@ export function patroniLaunchSpec(request: LaunchRequest, config: SqlSettings): 
     command: process.execPath,
     args: [WRAPPER_PATH, JSON.stringify(launch)],
     // Other users can read a process's arguments, but not its environment.
-    env: { GONG_PATRONI_KEY: defined(identities.get(cluster), 'the cluster has a certificate') },
+    env: { GONG_PATRONI_KEY: defined(identities.get(cluster), 'the cluster has no certificate') },
     hasDetachedChildren: true,
   };
 }

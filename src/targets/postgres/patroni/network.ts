@@ -60,13 +60,14 @@ export function planNetwork(request: LaunchRequest): PatroniNetwork {
 }
 
 /** Routes a link's connections by their first byte: TLS to etcd, 0 to PostgreSQL, else to REST. */
-export function demultiplexLink(
+export function routeLinkByProtocol(
   to: Pick<PatroniNetwork, 'behindLinks' | 'postgres' | 'restApi' | 'etcdPeers'>,
 ): Promise<Server> {
   return relay(to.behindLinks, async (socket) => {
     await once(socket, 'readable');
     const first: unknown = socket.read();
-    if (!Buffer.isBuffer(first)) throw new Error('the caller sent nothing');
+    if (!Buffer.isBuffer(first))
+      throw new Error('the peer closed the connection without sending data');
     socket.unshift(first);
     if (first[0] === 0x16) return open(to.etcdPeers);
     return open(first[0] === 0 ? to.postgres : to.restApi);

@@ -7,7 +7,7 @@ import type { LaunchRequest } from '../../../contracts/target.ts';
 import { open, type TcpAddress } from '../../relay/tcp.ts';
 import { etcdEnvironment, patroniConfig } from './config.ts';
 import { makePatroniTarget, readPatroniStatus } from './index.ts';
-import { planNetwork, demultiplexLink } from './network.ts';
+import { planNetwork, routeLinkByProtocol } from './network.ts';
 
 const host = '127.0.0.1';
 const NODES = ['n1', 'n2', 'n3'].map((name) => nodeId(name));
@@ -57,7 +57,7 @@ test.each([
   ['postgres', '\0\0\0\x08'],
   ['rest', 'GET /patroni'],
 ])('a connection for %s is routed to that server with all of its bytes', async (name, bytes) => {
-  await using server = await demultiplexLink({
+  await using server = await routeLinkByProtocol({
     behindLinks: { host, port: 0 },
     etcdPeers: await echo('etcd'),
     postgres: await echo('postgres'),

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { present } from '../../../dev/testing/present.ts';
-import { START_SCRIPT, VERSION_SETTING } from './starter.ts';
+import { START_SCRIPT, PATRONI_VERSION_SETTING } from './starter.ts';
 
 const readPem = (name: string): string =>
   readFileSync(new URL(`../../../raft/node/testdata/tls/${name}`, import.meta.url), 'utf8');
@@ -47,7 +47,7 @@ test.runIf(await present('python'))(
     );
     expect(versions).toEqual([]);
     expect(JSON.parse(stdout)).toMatchObject({
-      postgresql: { parameters: { [VERSION_SETTING]: '3.0.2' } },
+      postgresql: { parameters: { [PATRONI_VERSION_SETTING]: '3.0.2' } },
     });
   },
 );

@@ -1,5 +1,5 @@
 /** The custom PostgreSQL setting in which the start script publishes Patroni's version. */
-export const VERSION_SETTING = 'gong.patroni_version';
+export const PATRONI_VERSION_SETTING = 'gong.patroni_version';
 
 /**
  * The script that runs etcd and Patroni: `python3 start.py HOME ANNOUNCED_HOST`. It is Python
@@ -33,7 +33,7 @@ def run_patroni(announced):
     while not is_etcd_ready(config['etcd3']['hosts'][0]):
         time.sleep(0.1)
     from patroni.version import __version__
-    config['postgresql']['parameters']['${VERSION_SETTING}'] = __version__
+    config['postgresql']['parameters']['${PATRONI_VERSION_SETTING}'] = __version__
     with open('patroni.json', 'w') as file:
         json.dump(config, file)
     # Requests to other nodes take the gateway, as PGHOSTADDR makes PostgreSQL's do.

@@ -3,11 +3,11 @@ import { chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } 
 import path from 'node:path';
 import { open, relay } from '../../relay/tcp.ts';
 import { ProgramRunner } from '../../sql/steps.ts';
-import { prepareUserAccess, removeOnExit } from '../other-user.ts';
+import { prepareNonRootUser, removeOnExit } from '../other-user.ts';
 import { releaseSharedMemory } from '../shared-memory.ts';
 import { etcdEnvironment, patroniConfig, SETUP_SQL } from './config.ts';
 import type { PatroniLaunch } from './launch.ts';
-import { demultiplexLink } from './network.ts';
+import { routeLinkByProtocol } from './network.ts';
 import { START_SCRIPT } from './starter.ts';
 
 // Gong generated this argument, so it needs no validation.
@@ -15,7 +15,7 @@ const launch = JSON.parse(process.argv[2] ?? '') as PatroniLaunch;
 const { network } = launch;
 const home = path.join(launch.dataDir, 'patroni');
 mkdirSync(home, { recursive: true });
-const access = await prepareUserAccess('nobody', launch.programs, home);
+const access = await prepareNonRootUser('nobody', launch.programs, home);
 const folder = await createPrivateDirectory();
 const usr = path.dirname(access.programs.folder);
 const steps = new ProgramRunner({
@@ -41,7 +41,7 @@ const steps = new ProgramRunner({
 // Kill the whole group, because `ProgramRunner` kills only its child and the servers are grandchildren.
 process.stdin.on('close', () => process.kill(-process.pid, 'SIGKILL'));
 
-await demultiplexLink(network);
+await routeLinkByProtocol(network);
 for (const { port, to } of network.routes) {
   await relay({ host: network.gateway, port }, () => open(to));
 }
@@ -50,7 +50,7 @@ const lockFile = path.join(home, 'data/postmaster.pid');
 const lastOptions = path.join(home, 'data/postmaster.opts');
 rmSync(lockFile, { force: true });
 if (existsSync(lastOptions)) writeFileSync(lastOptions, '');
-void releaseForEachServer();
+void releaseSharedMemoryForever();
 process.exit(
   await steps.run(`${usr}/bin/python3`, ['start.py', access.home, network.announced.host]),
 );
@@ -77,7 +77,7 @@ async function createPrivateDirectory(): Promise<string> {
   return made;
 }
 
-async function releaseForEachServer(): Promise<never> {
+async function releaseSharedMemoryForever(): Promise<never> {
   let id: string | undefined;
   for (;;) id = await releaseSharedMemory(lockFile, access, id);
 }

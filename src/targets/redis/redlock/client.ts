@@ -49,7 +49,10 @@ export class LockClient implements Client {
     const lock = this.#grants.removeLock(key, Number(token));
     // The library needs the grant's lock object, so nothing can be sent.
     if (lock === undefined)
-      return { type: 'fail', error: 'the grant has ended or another operation is using it' };
+      return {
+        type: 'fail',
+        error: 'the lock for this token is no longer held, or another operation is using it',
+      };
     if (lock.expiration <= Date.now()) return { type: 'ok', value, applied: false };
     if (f === 'release') return release(attempt, lock);
     // A lock without expiry needs no extension.

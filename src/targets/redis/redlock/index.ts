@@ -6,7 +6,7 @@ import type {
   Target,
 } from '../../../contracts/target.ts';
 import { defined } from '../../../lib/assert.ts';
-import { FATAL_LOG_PATTERNS, localOptions, redisLaunchSpec } from '../launch.ts';
+import { FATAL_LOG_PATTERNS, localNodeOptions, redisLaunchSpec } from '../launch.ts';
 import { RedisStatusProber } from '../probe.ts';
 import { restartWeaknesses } from '../promises.ts';
 import { readServerSettings } from '../server-settings.ts';
@@ -33,7 +33,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
     launch(request) {
       const links = request.peers.map(({ host, port }) => `redis://${host}:${port}`);
       others.set(`http://${request.host}:${request.clientPort}`, links);
-      return redisLaunchSpec(request, localOptions('redis', request), 'redlock');
+      return redisLaunchSpec(request, localNodeOptions('redis', request), 'redlock');
     },
     resolveSettings: redisSettings('redlock').resolve,
     async probe(url, timeoutNs) {
@@ -52,7 +52,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
     connect: (url) =>
       new LockClient(
         url,
-        defined(others.get(url), 'the URL belongs to a launched node or an endpoint'),
+        defined(others.get(url), 'the URL is neither a launched node nor an endpoint'),
         grants,
       ),
   };
