@@ -19,8 +19,8 @@ export interface PageData {
   readonly violations: readonly Violation[];
   readonly violationsLeftOut: number;
   /** Sanity checks, thresholds, crashes and other results. */
-  readonly findings: readonly Finding[];
-  readonly charts: Charts | null;
+  readonly findings: readonly FindingBox[];
+  readonly charts: ChartData | null;
   /** Null if staleness was not measured. */
   readonly staleReads: StaleReads | null;
   readonly tables: readonly Table[];
@@ -29,7 +29,7 @@ export interface PageData {
   readonly files: readonly string[];
 }
 
-export interface SideBySide {
+export interface SideBySideData {
   readonly title: string;
   readonly runs: readonly SideBySideRun[];
   /** A table with one column per run. */
@@ -38,14 +38,11 @@ export interface SideBySide {
   readonly settings: Table;
 }
 
-export interface SideBySideRun {
+export interface SideBySideRun extends Pick<PageData, 'headline' | 'tone' | 'facts'> {
   readonly name: string;
   readonly href: string;
-  readonly headline: string;
-  readonly tone: VerdictSeverity;
-  readonly facts: readonly string[];
   /** Times count from the run's first operation. */
-  readonly charts: Charts | null;
+  readonly charts: ChartData | null;
 }
 
 export type VerdictSeverity = 'good' | 'bad' | 'doubt';
@@ -58,7 +55,7 @@ export interface QuestionAndAnswer {
   readonly command?: string;
 }
 
-export interface Finding {
+export interface FindingBox {
   readonly title: string;
   readonly tone: VerdictSeverity;
   readonly lines: readonly string[];
@@ -109,11 +106,10 @@ export interface PageFault {
 
 export const OUTCOMES = ['ok', 'fail', 'info'] as const;
 
-export interface Charts {
+export interface ChartData {
   readonly startNs: number;
   readonly endNs: number;
   readonly functions: readonly string[];
-  readonly nodes: readonly string[];
   readonly faults: readonly PageFault[];
   /** The individual operations; null if there are too many. */
   readonly points: LatencyPoints | null;

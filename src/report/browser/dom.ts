@@ -1,31 +1,29 @@
-export type Child = Node | string | undefined;
-type Attributes = Readonly<Record<string, string | number | undefined>>;
+export type DomChild = Node | string | undefined;
+type ElementAttributes = Readonly<Record<string, string | number | undefined>>;
 
 /** Creates an HTML element. Strings become text nodes, so history data can never become markup. */
 export function h<K extends keyof HTMLElementTagNameMap>(
   tag: K,
-  attributes: Attributes = {},
-  ...children: readonly Child[]
+  attributes: ElementAttributes = {},
+  ...children: readonly DomChild[]
 ): HTMLElementTagNameMap[K] {
   return populateElement(document.createElement(tag), attributes, children);
 }
 
+/** Creates an SVG element. */
 export function s<K extends keyof SVGElementTagNameMap>(
   tag: K,
-  attributes: Attributes = {},
-  ...children: readonly Child[]
+  attributes: ElementAttributes = {},
+  ...children: readonly DomChild[]
 ): SVGElementTagNameMap[K] {
-  return populateElement(
-    document.createElementNS('http://www.w3.org/2000/svg', tag),
-    attributes,
-    children,
-  );
+  const element = document.createElementNS('http://www.w3.org/2000/svg', tag);
+  return populateElement(element, attributes, children);
 }
 
 function populateElement<E extends Element>(
   element: E,
-  attributes: Attributes,
-  children: readonly Child[],
+  attributes: ElementAttributes,
+  children: readonly DomChild[],
 ): E {
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== undefined) element.setAttribute(name, String(value));
@@ -40,11 +38,17 @@ export function createButton(text: string, label: string, onClick: () => void): 
   return element;
 }
 
-export function section(id: string, title: string, ...children: readonly Child[]): HTMLElement {
+export function section(id: string, title: string, ...children: readonly DomChild[]): HTMLElement {
   return h(
     'section',
     { id, 'aria-labelledby': `${id}-title` },
     h('h2', { id: `${id}-title` }, title),
     ...children,
   );
+}
+
+/** Renders a bulleted list; undefined if there are no lines. */
+export function renderList(lines: readonly string[], attributes?: ElementAttributes): DomChild {
+  if (lines.length === 0) return undefined;
+  return h('ul', attributes, ...lines.map((line) => h('li', {}, line)));
 }

@@ -2,24 +2,24 @@ import type uPlot from 'uplot';
 import { formatTimestamp } from '../../lib/duration.ts';
 import { createChartAxes } from './axes.ts';
 import type { TimeChart } from './time-axis.ts';
-import type { Charts, NodeRoleTimeline, RoleInterval } from './data.ts';
+import type { ChartData, NodeRoleTimeline, RoleInterval } from './data.ts';
 import { h } from './dom.ts';
 import { colour } from './theme.ts';
-import { drawClipped } from './points.ts';
+import { drawClipped, visibleSpan } from './points.ts';
 
 const LANE_HEIGHT = 26;
 const AXIS_HEIGHT = 48;
 const FONT_SIZE_PX = 11;
 
 /** Draws one lane per node with its role, term and restarts over time. */
-export function createNodeRoleChart({ lanes, startNs, endNs }: Charts): TimeChart | undefined {
+export function createNodeRoleChart({ lanes, startNs, endNs }: ChartData): TimeChart | undefined {
   if (lanes.length === 0) return undefined;
   const centres = lanes.map((_, i) => lanes.length - i - 0.5);
   return {
     title: 'Nodes and elections',
     height: lanes.length * LANE_HEIGHT + AXIS_HEIGHT,
     legend: [
-      h('span', { class: 'key leader' }, 'leader, with its term'),
+      h('span', { class: 'key leader' }, 'leader (labelled with its term)'),
       h('span', { class: 'key follower' }, 'follower'),
       h('span', { class: 'key candidate' }, 'candidate'),
       h('span', {}, 'empty: no response'),
@@ -38,17 +38,15 @@ export function createNodeRoleChart({ lanes, startNs, endNs }: Charts): TimeChar
         ticks: { show: false },
       }),
       series: [{}, { points: { show: false } }],
-      hooks: { draw: [(plot) => drawClipped(plot, () => drawLanes(plot, lanes))] },
+      hooks: { draw: [(plot) => drawClipped(plot, () => drawNodeRoleLanes(plot, lanes))] },
     },
     onCursor: (plot) => describeRolesAtCursor(plot, lanes),
   };
 }
 
-function drawLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): void {
+function drawNodeRoleLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): void {
   const { ctx, bbox } = plot;
-  const ratio = devicePixelRatio;
-
-  ctx.font = `${FONT_SIZE_PX * ratio}px system-ui, sans-serif`;
+  ctx.font = `${FONT_SIZE_PX * devicePixelRatio}px system-ui, sans-serif`;
   ctx.textBaseline = 'middle';
   ctx.textAlign = 'left';
   const height = bbox.height / lanes.length;
@@ -61,10 +59,9 @@ function drawLanes(plot: uPlot, lanes: readonly NodeRoleTimeline[]): void {
 }
 
 function drawRoleInterval(plot: uPlot, interval: RoleInterval, middle: number, lane: number): void {
-  const { ctx, bbox } = plot;
+  const { ctx } = plot;
   const { role, term, startNs, endNs } = interval;
-  const from = Math.max(bbox.left, plot.valToPos(startNs / 1e9, 'x', true));
-  const to = Math.min(bbox.left + bbox.width, plot.valToPos(endNs / 1e9, 'x', true));
+  const [from, to] = visibleSpan(plot, startNs, endNs);
   if (role === 'silent' || to < from) return;
   const width = Math.max(devicePixelRatio, to - from);
   const isLeader = role === 'leader';

@@ -1,29 +1,29 @@
-import type { Charts, PageData, SideBySide } from './data.ts';
-import { h, section } from './dom.ts';
+import type { ChartData, PageData, SideBySideData } from './data.ts';
+import { h, renderList, section } from './dom.ts';
 import {
-  renderQuestionsSection,
+  renderViolationFaq,
   renderFindingsSection,
   renderHeader,
   renderIsolationSection,
 } from './overview.ts';
-import { sideBySide } from './side-by-side.ts';
+import { renderSideBySide } from './side-by-side.ts';
 import { renderCommands, renderSettings, renderStaleReads, renderTables } from './tables.ts';
 import { renderViolations } from './violations.ts';
-import { TimeAxis } from './time-axis.ts';
+import { SyncedTimeCharts } from './time-axis.ts';
 
 const text = document.getElementById('data')?.textContent ?? '{}';
-const data = JSON.parse(text) as PageData | SideBySide;
+const data = JSON.parse(text) as PageData | SideBySideData;
 document.title = data.title;
-document.body.append(...('runs' in data ? sideBySide(data) : renderRun(data)));
+document.body.append(...('runs' in data ? renderSideBySide(data) : renderRunPage(data)));
 // The anchor did not exist yet when the browser tried to scroll to it.
 const { hash } = location;
 if (/^#[a-z]+(-\d+)?$/.test(hash) && !hash.startsWith('#line-')) {
   document.querySelector(hash)?.scrollIntoView();
 }
 
-function renderRun(run: PageData): readonly HTMLElement[] {
+function renderRunPage(run: PageData): readonly HTMLElement[] {
   const parts = [
-    renderQuestionsSection(run),
+    renderViolationFaq(run),
     renderIsolationSection(run),
     renderViolations(run),
     renderFindingsSection(run),
@@ -36,26 +36,22 @@ function renderRun(run: PageData): readonly HTMLElement[] {
   const links = parts.map((part) =>
     h('a', { href: `#${part.id}` }, part.querySelector('h2')?.textContent ?? ''),
   );
+  const { explanation, following } = run;
+  const reloadLink = following && h('p', {}, h('a', { href: following.href }, following.text));
   return [
-    renderHeader(run),
+    renderHeader(run, h('p', { class: 'verdict' }, explanation), reloadLink),
     h('nav', { 'aria-label': 'Sections of this page' }, ...links),
     h('main', {}, ...parts),
   ];
 }
 
 /** Renders the charts of latency, throughput and node roles, and the list of faults. */
-function renderTimeCharts(charts: Charts | null): readonly HTMLElement[] {
+function renderTimeCharts(charts: ChartData | null): readonly HTMLElement[] {
   if (charts === null) return [];
-  const time = new TimeAxis([{ charts }]);
-  const missing = charts.unavailable.map(({ explanation }) => h('li', {}, explanation));
-  const parts = [
-    section(
-      'time',
-      'Over time',
-      time.element,
-      missing.length === 0 ? undefined : h('ul', { class: 'unavailable' }, ...missing.slice(0, 12)),
-    ),
-  ];
+  const time = new SyncedTimeCharts([{ charts }]);
+  const outages = charts.unavailable.slice(0, 12).map(({ explanation }) => explanation);
+  const outageList = renderList(outages, { class: 'unavailable' });
+  const parts = [section('time', 'Over time', time.element, outageList)];
   if (charts.faults.length > 0) {
     const list = charts.faults.map(({ number, evidence }) =>
       h('li', { id: `fault-${number}`, tabindex: -1 }, evidence),

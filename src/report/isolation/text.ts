@@ -1,7 +1,7 @@
 import type { IsolationResult } from '../../../checker/index.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import { cycleText } from './picture.ts';
+import { drawCycleAsText } from './picture.ts';
 import {
   formatTransactionCounts,
   isolationHeadline,
@@ -17,23 +17,21 @@ const DIAGRAM_WIDTH_COLUMNS = 76;
 
 export function isolationText(
   result: IsolationResult,
-  {
-    elapsedNs,
-    notes = [],
-  }: { readonly elapsedNs?: number; readonly notes?: readonly string[] } = {},
+  options: { readonly elapsedNs?: number; readonly notes?: readonly string[] } = {},
 ): string {
+  const { elapsedNs, notes = [] } = options;
   const time = elapsedNs === undefined ? '' : ` · decided in ${formatDuration(elapsedNs)}`;
   const lines = [
     `${isolationHeadline(result)}  ${result.isolation}`,
     ...indent([
       formatTransactionCounts(result) + time,
       ...summarizeIsolation(result),
-      ...notes.map((its) => `note: ${its}`),
+      ...notes.map((note) => `note: ${note}`),
     ]),
   ];
   for (const anomaly of result.anomalies.slice(0, ANOMALY_EXAMPLES_MAX)) {
     const evidence = [
-      ...indent(cycleText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS)),
+      ...indent(drawCycleAsText(anomaly.edges, DIAGRAM_WIDTH_COLUMNS)),
       ...explainEdges(anomaly),
       ...anomaly.reasons,
       ...formatTransactions(anomaly),

@@ -8,7 +8,7 @@ import { assertNever } from '../../lib/assert.ts';
 import { formatTimestamp } from '../../lib/duration.ts';
 
 /** Formats the exit code of a run, such as `exit 1, violation`. */
-export function describeOutcome({ outcome }: RunFacts): string {
+export function describeRunExit({ outcome }: RunFacts): string {
   if (outcome === undefined) return 'the run did not finish';
   return `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
 }
@@ -19,17 +19,13 @@ export function listProblems({ exits, outcome }: RunFacts): string[] {
   for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeExit(exit));
   const silent = outcome?.silentNodes ?? [];
   if (silent.length > 0) lines.push(`final reads got no response from ${silent.join(', ')}`);
-  if (outcome?.endedEarly) lines.push(describeEarlyEnd(outcome.endedEarly));
+  if (outcome?.endedEarly) lines.push(describeEarlyStop(outcome.endedEarly));
   if (outcome?.interrupted === true) lines.push('the run was interrupted');
   return lines;
 }
 
 /** Lists the operation, the node and the active faults of a violation. */
-export function describeViolationSite({
-  operation,
-  node,
-  faults,
-}: ViolatingOperation): readonly string[] {
+export function describeViolationSite({ operation, node, faults }: ViolatingOperation): string[] {
   return [
     `operation: ${operation.description}, line ${operation.line} of history.jsonl`,
     `node: ${node ?? 'unknown'}`,
@@ -42,14 +38,14 @@ export function keyName(key: string | null): string {
   return key === null ? 'the object' : `key ${key}`;
 }
 
-export function describeEarlyEnd(end: EarlyEnd): string {
+export function describeEarlyStop(end: EarlyEnd): string {
   const at = formatTimestamp(end.atNs);
   switch (end.type) {
     case 'violation':
       return `stopped at ${at}, at the first violation (--stop-on-violation)`;
     case 'disk':
       return (
-        `stopped at ${at}: ${formatSize(end.usedBytes)} of ${formatSize(end.maxBytes)} ` +
+        `stopped at ${at}: ${formatMebibytes(end.usedBytes)} of ${formatMebibytes(end.maxBytes)} ` +
         'written, and the rest is reserved for the results (--max-disk)'
       );
     default:
@@ -57,6 +53,6 @@ export function describeEarlyEnd(end: EarlyEnd): string {
   }
 }
 
-function formatSize(bytes: number): string {
+function formatMebibytes(bytes: number): string {
   return `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
 }

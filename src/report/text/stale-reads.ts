@@ -24,7 +24,7 @@ export interface StaleReadsText {
 }
 
 const WORST_READS_SHOWN_MAX = 5;
-const DAY = 86_400 * SECOND;
+const DAY_NS = 86_400 * SECOND;
 
 const GUARANTEE_NAMES: Readonly<Record<Guarantee, string>> = {
   readYourWrites: 'read your writes',
@@ -34,18 +34,18 @@ const GUARANTEE_NAMES: Readonly<Record<Guarantee, string>> = {
 };
 
 const UNMEASURED_REASON_TEXTS = {
-  repeated: 'their value was written more than once, so the write that they saw is ambiguous',
-  'unknown-beginning': 'their value may predate the history',
-  'depends-on-state': 'writes to their key depend on the previous value (append)',
+  repeated: 'the value read was written more than once, so its write is ambiguous',
+  'unknown-beginning': 'the value read may have been written before the history began',
+  'depends-on-state': 'writes to the key depend on the previous value (append)',
 } as const;
 
 const UNDECIDED_REASON_TEXTS: Readonly<Record<UndecidedGuaranteeReason, string>> = {
   'no-version-order': 'no write order explains the history',
-  'unknown-initial-value': 'it depends on the unknown initial value',
+  'unknown-initial-value': 'the result depends on the unknown initial value',
   'search-limit': 'the search for a write order reached its limit',
 };
 
-const CORRUPT_READ_TEXTS = {
+const CORRUPT_READ_REASONS = {
   'never-written': 'was never written',
   'written-later': 'was written only later',
   'write-failed': 'was written only by a failed operation',
@@ -57,33 +57,33 @@ export function describeStaleReads(report: StalenessReport): StaleReadsText {
   const worst = stale.toSorted(
     (a, b) => (b.lateNs ?? b.versionsBehind) - (a.lateNs ?? a.versionsBehind),
   );
-  const [first] = corrupt;
   return {
     headline: formatHeadline(report),
     header: ['node', 'reads', 'stale', 'late p50', 'p99', 'max', 'versions', 'worst at'],
-    rows: isMeasured ? rows.map(formatRow) : [],
+    rows: isMeasured ? rows.map(formatNodeRow) : [],
     properties: [
-      ...(first === undefined
-        ? []
-        : [
+      ...corrupt
+        .slice(0, 1)
+        .map(
+          ({ value, why, line }) =>
             `CORRUPT: ${plural(corrupt.length, 'read')} returned a value that was never ` +
-              `stored, which is not staleness; the first returned ${formatValue(first.value)}, which ` +
-              `${CORRUPT_READ_TEXTS[first.why]} (line ${first.line})`,
-          ]),
+            `stored, which is not staleness; the first returned ${formatValue(value)}, which ` +
+            `${CORRUPT_READ_REASONS[why]} (line ${line})`,
+        ),
       ...unmeasured.map(
         ({ why, reads }) =>
           `${plural(reads, 'read')} not measured: ${UNMEASURED_REASON_TEXTS[why]}`,
       ),
-      ...(isMeasured || unmeasured.length > 0 || hasAnomalies(report)
+      ...(isMeasured || unmeasured.length > 0 || hasReadAnomalies(report)
         ? describeConsistency(report)
         : []),
     ],
-    worst: worst.slice(0, WORST_READS_SHOWN_MAX).map(describeRead),
+    worst: worst.slice(0, WORST_READS_SHOWN_MAX).map(describeStaleRead),
   };
 }
 
 /** Returns true if the history deviates from single-copy behaviour in any way. */
-export function hasAnomalies({ k }: StalenessReport): boolean {
+export function hasReadAnomalies({ k }: StalenessReport): boolean {
   return k.value !== 1;
 }
 
@@ -92,8 +92,8 @@ function describeConsistency(report: StalenessReport): readonly string[] {
   return [
     describeDeltaAtomicity(report.delta),
     describeKAtomicity(report.k),
-    ...SESSION_GUARANTEES.map((each) => describeGuarantee(report, each)),
-    describePossibleModels(report),
+    ...SESSION_GUARANTEES.map((each) => describeSessionGuarantee(report, each)),
+    describeUnrefutedGuarantees(report),
   ];
 }
 
@@ -110,7 +110,7 @@ function formatHeadline({ rows, readMode }: StalenessReport): string {
   );
 }
 
-function formatRow(row: NodeStalenessRow): readonly string[] {
+function formatNodeRow(row: NodeStalenessRow): readonly string[] {
   const { node, reads, stale, p50Ns, p99Ns, maxNs, versionsMax, worstAtNs } = row;
   return [
     node ?? 'all',
@@ -124,15 +124,12 @@ function formatRow(row: NodeStalenessRow): readonly string[] {
 
 /** Formats a staleness: `0` without a unit, and long durations in days. */
 export function formatStaleness(ns: number): string {
-  if (ns >= 2 * DAY) return `${(ns / DAY).toFixed(ns < 100 * DAY ? 1 : 0)} days`;
+  if (ns >= 2 * DAY_NS) return `${(ns / DAY_NS).toFixed(ns < 100 * DAY_NS ? 1 : 0)} days`;
   return ns === 0 ? '0' : formatDuration(ns);
 }
 
 /** Formats the share of stale reads. A nonzero share is never rounded to 0.0 %. */
-export function formatStaleShare({
-  stale,
-  reads,
-}: Pick<NodeStalenessRow, 'stale' | 'reads'>): string {
+export function formatStaleShare({ stale, reads }: { stale: number; reads: number }): string {
   if (stale === 0) return '0 %';
   const percent = (100 * stale) / reads;
   return `${percent < 0.1 ? '<0.1' : percent.toFixed(1)} %`;
@@ -162,29 +159,28 @@ function describeKAtomicity({ value, isExact }: LowerBound): string {
     : `k-atomicity: k ≥ ${value} (lower bound)`;
 }
 
-function describeGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
+function describeSessionGuarantee({ guarantees }: StalenessReport, name: Guarantee): string {
   const { tested, broken, undecided } = guarantees[name];
+  const label = GUARANTEE_NAMES[name];
   if (undecided !== null)
-    return `${GUARANTEE_NAMES[name]}: undecided, because ${UNDECIDED_REASON_TEXTS[undecided]}`;
-  if (broken > 0)
-    return `${GUARANTEE_NAMES[name]}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
-  return tested === 0
-    ? `${GUARANTEE_NAMES[name]}: not tested by any operation`
-    : `${GUARANTEE_NAMES[name]}: satisfied by ${plural(tested, 'operation')}`;
+    return `${label}: undecided, because ${UNDECIDED_REASON_TEXTS[undecided]}`;
+  if (broken > 0) return `${label}: VIOLATED by ${broken} of ${plural(tested, 'operation')}`;
+  if (tested === 0) return `${label}: not tested by any operation`;
+  return `${label}: satisfied by ${plural(tested, 'operation')}`;
 }
 
-function describePossibleModels(report: StalenessReport): string {
+function describeUnrefutedGuarantees(report: StalenessReport): string {
   const possible = findUnrefutedConsistency(report);
   if (possible.type === 'linearizable') return 'the history is consistent with linearizability';
   if (possible.type === 'nothing')
     return 'the history satisfies none of these guarantees: the store lost or invented values';
   const { guarantees } = possible;
   return guarantees.length === 0
-    ? 'the only guarantee left is that every value read had been written'
+    ? 'the history satisfies only the weakest guarantee: every value read had been written'
     : `the history is still consistent with ${guarantees.map((each) => GUARANTEE_NAMES[each]).join(', ')}`;
 }
 
-function describeRead(read: ReportedStaleRead): string {
+function describeStaleRead(read: ReportedStaleRead): string {
   const { line, key, process, atNs, node, role, term, faults, value, newerValue } = read;
   const state = [role, term === null ? null : `term ${term}`].filter((word) => word !== null);
   const where =
@@ -198,8 +194,6 @@ function describeRead(read: ReportedStaleRead): string {
   );
 }
 
-function formatValue(value: StalenessReport['stale'][number]['value']): string {
-  if (value === null) return 'null (absent)';
-  const text = JSON.stringify(value);
-  return truncate(text, 40);
+function formatValue(value: ReportedStaleRead['value']): string {
+  return value === null ? 'null (absent)' : truncate(JSON.stringify(value), 40);
 }

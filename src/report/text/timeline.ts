@@ -2,6 +2,7 @@ import { sanitizeLine, truncate } from '../markdown.ts';
 import {
   formatBarLabel,
   buildTimeline,
+  layoutEvents,
   type OperationBar,
   type Timeline,
 } from '../failure/timeline.ts';
@@ -21,18 +22,18 @@ export function timelineText(
   timeline: Timeline,
   widthMax: number = TIMELINE_COLUMNS_MAX,
 ): readonly string[] {
-  return drawWithLabels(timeline, widthMax) ?? drawWithNumbers(timeline);
+  return drawWithLabelledBars(timeline, widthMax) ?? drawWithNumberedBars(timeline);
 }
 
 /** @returns undefined if the labels make the timeline too wide */
-function drawWithLabels(timeline: Timeline, widthMax: number): readonly string[] | undefined {
+function drawWithLabelledBars(timeline: Timeline, widthMax: number): readonly string[] | undefined {
   const lines = drawLanes(timeline, (bar) =>
     truncate(sanitizeLine(formatBarLabel(bar)), LABEL_LENGTH_MAX),
   );
   return lines.some((line) => line.length > widthMax) ? undefined : lines;
 }
 
-function drawWithNumbers(timeline: Timeline): readonly string[] {
+function drawWithNumberedBars(timeline: Timeline): readonly string[] {
   return drawLanes(timeline, ({ number }) => `#${number}`);
 }
 
@@ -44,9 +45,9 @@ export function drawFailure(
   const operations = counterexample?.operations ?? [];
   if (operations.length < 2 || operations.length > DRAWN_OPERATIONS_MAX) return [];
   const timeline = buildTimeline(operations, couldNotPlace.id);
-  const labelled = drawWithLabels(timeline, widthMax);
+  const labelled = drawWithLabelledBars(timeline, widthMax);
   if (labelled !== undefined) return labelled;
-  const lines = drawWithNumbers(timeline);
+  const lines = drawWithNumberedBars(timeline);
   if (lines.some((line) => line.length > widthMax)) return [];
   const bars = timeline.lanes.flatMap((lane) => lane.bars);
   const names = bars
@@ -55,17 +56,14 @@ export function drawFailure(
   return [...lines, names.join(', ')];
 }
 
-function drawLanes(
-  { lanes, timestamps }: Timeline,
-  label: (bar: OperationBar) => string,
-): readonly string[] {
-  const columns = layoutColumns({ lanes, timestamps }, label);
+function drawLanes(timeline: Timeline, label: (bar: OperationBar) => string): readonly string[] {
+  const { lanes } = timeline;
+  const spacing = { left: 0, gap: EVENT_GAP_COLUMNS };
+  const columns = layoutEvents(timeline, spacing, (bar) => label(bar).length + 1);
   const width = (columns.at(-1) ?? 0) + 1;
   const bars = lanes.flatMap((lane) => lane.bars);
-  const until = Math.max(
-    width,
-    ...bars.map((bar) => (columns[bar.begin] ?? 0) + label(bar).length + 5),
-  );
+  const labelEnds = bars.map((bar) => (columns[bar.begin] ?? 0) + label(bar).length + 5);
+  const until = Math.max(width, ...labelEnds);
   const margin = Math.max(...lanes.map(({ title }) => title.length));
   return lanes.map(({ title, bars: its }) => {
     let line = '';
@@ -82,20 +80,4 @@ function drawLanes(
     }
     return `${title.padEnd(margin)}  ${line}`.trimEnd();
   });
-}
-
-/** Returns the column of each event, so that every bar fits its label. */
-function layoutColumns(
-  { lanes, timestamps }: Timeline,
-  label: (bar: OperationBar) => string,
-): readonly number[] {
-  const endingAt = new Map(lanes.flatMap(({ bars }) => bars).map((bar) => [bar.end, bar]));
-  const columns: number[] = [];
-  for (let position = 0; position < timestamps.length; position++) {
-    const before = position === 0 ? 0 : (columns[position - 1] ?? 0) + EVENT_GAP_COLUMNS;
-    const bar = endingAt.get(position);
-    const space = bar === undefined ? 0 : (columns[bar.begin] ?? 0) + label(bar).length + 1;
-    columns.push(Math.max(before, space));
-  }
-  return columns;
 }

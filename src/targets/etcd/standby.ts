@@ -26,11 +26,11 @@ export interface JoinInvitation {
 }
 
 /** The route on which a standby node receives its invitation. */
-export const JOIN_PATH = '/gong/join';
+export const JOIN_INVITATION_PATH = '/gong/join';
 /** The status field in which a standby node reports its name. */
 export const STANDBY_STATUS_FIELD = 'standsBy';
 /** A standby node's error for all other requests. */
-export const NOT_A_MEMBER_ERROR = 'gong: this node is no member';
+export const NOT_A_MEMBER_ERROR = 'gong: this node is not a cluster member';
 
 const REQUEST_TIMEOUT_MS = 2_000;
 
@@ -69,10 +69,10 @@ async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promis
   if (request.url === '/v3/maintenance/status') {
     return { status: 200, body: { header: {}, [STANDBY_STATUS_FIELD]: node.name } };
   }
-  if (request.url !== JOIN_PATH)
+  if (request.url !== JOIN_INVITATION_PATH)
     return { status: 503, body: { error: NOT_A_MEMBER_ERROR, message: NOT_A_MEMBER_ERROR } };
   const invitation = JSON.parse(message) as JoinInvitation;
-  const unaware = await findUnawareMembers(node, invitation);
+  const unaware = await findLaggingMembers(node, invitation);
   if (unaware.length === 0) return { status: 200, body: {}, invitation };
   const error = `these members do not know the new member yet: ${unaware.join(', ')}`;
   return { status: 503, body: { error, message: error } };
@@ -83,7 +83,7 @@ async function handleRequest(node: EtcdLaunch, request: IncomingMessage): Promis
  * one of them. SAFETY: a lagging member could return this node's id from before its removal. With
  * that id and no data, the node could vote twice in one term.
  */
-async function findUnawareMembers(
+async function findLaggingMembers(
   { name, peers }: EtcdLaunch,
   { id, members }: JoinInvitation,
 ): Promise<readonly string[]> {

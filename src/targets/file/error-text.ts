@@ -4,7 +4,7 @@ const ERROR_LENGTH_MAX = 300;
 /** Formats any thrown value as one line of bounded length. Never throws. */
 export function formatError(error: unknown): string {
   try {
-    return firstLine(error instanceof Error ? formatWithName(error) : formatValue(error));
+    return firstLine(error instanceof Error ? formatNameAndMessage(error) : formatValue(error));
   } catch {
     // A getter of the error threw.
     return '(unprintable error)';
@@ -34,16 +34,16 @@ export function formatValue(value: unknown): string {
   }
 }
 
-function formatWithName(error: Error): string {
+function formatNameAndMessage(error: Error): string {
   const { name } = error;
-  const message = messageOf(error);
+  const message = safeErrorMessage(error);
   // The completion type already shows that a request was never sent.
   const isPlain = name === 'Error' || name === 'NeverSentError';
   return isPlain || message === name ? message : `${name}: ${message}`;
 }
 
 /** User code may set an error's `message` to any value. */
-function messageOf(error: Error): string {
+function safeErrorMessage(error: Error): string {
   const { message }: { readonly message: unknown } = error;
   if (typeof message !== 'string') return formatValue(message);
   if (message !== '') return message;

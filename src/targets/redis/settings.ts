@@ -1,9 +1,8 @@
 import { duration, integer, choiceParser } from '../../lib/setting-forms.ts';
-import { defineSettings, type RawSettings, type SettingsParser } from '../define-settings.ts';
+import { defineSettings, type SettingsParser } from '../define-settings.ts';
 
 /** The target's name, which is also the prefix of its settings. */
 export type RedisVariant = 'redis' | 'valkey' | 'redlock';
-export type Settings = RawSettings;
 
 export interface RedisSettings {
   /** When a write reaches the disk: before the response, within a second, or never. */
@@ -24,8 +23,16 @@ const FSYNC_SETTING = {
 const SETTING_DEFINITIONS = {
   fsync: FSYNC_SETTING,
   sentinels: { type: integer(0, 7), default: '0', help: 'the number of Sentinel nodes' },
-  wait: { type: integer(0, 14), default: '0', help: 'the replicas that must confirm a write' },
-  minReplicas: { type: integer(0, 14), default: '0', help: 'the replicas that a primary requires' },
+  wait: {
+    type: integer(0, 14),
+    default: '0',
+    help: 'the number of replicas that must confirm a write',
+  },
+  minReplicas: {
+    type: integer(0, 14),
+    default: '0',
+    help: 'the number of replicas that a primary requires to accept writes',
+  },
   downAfterNs: {
     name: 'downAfter',
     type: duration('1s', '60s'),

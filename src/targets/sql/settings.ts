@@ -1,7 +1,7 @@
 import { usageError } from '../../lib/failure-message.ts';
 import { type Form, choiceParser } from '../../lib/setting-forms.ts';
 import { defineSettings, type SettingsParser } from '../define-settings.ts';
-import type { SqlIsolationLevel, Wire } from './wire.ts';
+import type { SqlIsolationLevel, SqlProtocol } from './wire.ts';
 
 /** The user and database name on servers that Gong starts, and the default for other servers. */
 export const DEFAULT_LOGIN_NAME = 'gong';
@@ -9,7 +9,7 @@ export const DEFAULT_LOGIN_NAME = 'gong';
 /** The properties of a SQL system that determine its settings. */
 export interface SqlSettingsSpec {
   readonly name: string;
-  readonly wire: Wire;
+  readonly wire: SqlProtocol;
   /** The supported isolation levels, from the weakest to the strongest, which is the default. */
   readonly levels: readonly SqlIsolationLevel[];
   /** Additional settings and their allowed values, with the default first. */
@@ -29,17 +29,11 @@ const IDENTIFIER_PARSER: Form<string> = {
   parse: (text) => (/^[^:\p{Cc}]+$/u.test(text) ? text : undefined),
 };
 
-export function sqlSettings({
-  name,
-  wire,
-  levels,
-  choices = {},
-}: SqlSettingsSpec): SettingsParser<SqlSettings> {
+export function sqlSettings(spec: SqlSettingsSpec): SettingsParser<SqlSettings> {
+  const { name, wire, levels, choices = {} } = spec;
   const extra = Object.entries(choices).map(([key, values]) => {
-    return [
-      key,
-      { type: choiceParser(values), default: values[0] ?? '', help: `an option of ${name}` },
-    ] as const;
+    const type = choiceParser(values);
+    return [key, { type, default: values[0] ?? '', help: `an option of ${name}` }] as const;
   });
   const definitions = {
     isolation: {
