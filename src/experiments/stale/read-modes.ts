@@ -139,11 +139,11 @@ function buildRunFlags(
 
 /** Returns the equivalent `gong run` command line, which the run's reports show. */
 function buildRunArgv(argv: readonly string[], readMode: string, seed: string): readonly string[] {
-  const args = argv.filter(
+  const options = argv.slice(argv.indexOf('stale') + 1);
+  const args = options.filter(
     (arg, i) =>
-      !/^--(?:read-modes|seed)(?:=|$)/.test(arg) &&
-      !/^--(?:read-modes|seed)$/.test(argv[i - 1] ?? '') &&
-      !['stale', '--json'].includes(arg),
+      !/^--(?:read-modes|seed|json)(?:=|$)/.test(arg) &&
+      !/^--(?:read-modes|seed)$/.test(options[i - 1] ?? ''),
   );
   return ['run', ...args, '--read-mode', readMode, '--seed', seed];
 }
