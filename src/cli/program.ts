@@ -206,7 +206,7 @@ function addRunCommand(program: Command): Command {
     )
     .option(
       '--isolation <level>',
-      'transaction isolation level: one that the target offers, or a weaker level than it promises',
+      'transaction isolation level: one that the target offers, or one below its guaranteed level',
     )
     .option(
       '--read-from <whom>',

@@ -39,7 +39,7 @@ async function bench(planted: PlantedFaults, ...flags: readonly string[]) {
 test('gong bench measures a custom target, and ls, report and check accept its results', async () => {
   const { exit, stdout, results } = await bench({}, '--operations', 'write,cas');
   expect(stdout).toMatch(/^operation .*\nwrite +2 .*\ncas +2 /);
-  expect(stdout).toContain('answers  linearizable');
+  expect(stdout).toContain('verdict  linearizable');
   expect(exit).toBe(0);
   const latest = path.join(results, 'latest');
   const written = (name: string): string => readFileSync(path.join(latest, name), 'utf8');

@@ -41,7 +41,7 @@ test('the bench summary shows the share of the baseline and names the bottleneck
       makeMeasurement({ operation: 'read', othersCores: 1.2 }),
     ],
   });
-  expect(text).toMatch(/^operation .* of it .*\nwrite +16 +1000 +2000 +50 %/);
+  expect(text).toMatch(/^operation .* % of ceiling .*\nwrite +16 +1000 +2000 +50 %/);
   expect(text).toContain('limit    write: the server is saturated: a thread of n2');
   expect(text).toContain('limit    read: no process is saturated');
   expect(text).toContain('3 operations failed');

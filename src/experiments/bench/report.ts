@@ -111,11 +111,11 @@ const VIOLATION_HEADLINE =
 
 /** Formats a valid verdict as one line, and any other with its full explanation. */
 function describeVerdict(verdict: JudgeVerdict | undefined): string {
-  if (verdict === undefined) return 'answers  not checked\n';
+  if (verdict === undefined) return 'verdict  not checked\n';
   if (verdict.valid !== true || verdict.completed === 0) return explain(verdict);
   const { completed, keys } = verdict;
   return (
-    `answers  linearizable: ${completed} operations on ${keys.total} separate keys, checked ` +
+    `verdict  linearizable: ${completed} operations on ${keys.total} separate keys, checked ` +
     'alongside the load\n'
   );
 }

@@ -84,13 +84,13 @@ function performanceRow(figures: Measurement): TableRow {
   return {
     operation: figures.operation,
     connections: String(figures.connections),
-    ...(askedPerSecond === null ? {} : { 'asked/s': String(askedPerSecond) }),
+    ...(askedPerSecond === null ? {} : { 'requested/s': String(askedPerSecond) }),
     'done/s': formatInteger(perSecond),
     ...(ceilingPerSecond === null
       ? {}
       : {
           'ceiling/s': formatInteger(ceilingPerSecond),
-          'of it': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
+          '% of ceiling': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
         }),
     ...Object.fromEntries(
       LATENCY_COLUMNS.map((name) => [

@@ -53,7 +53,7 @@ export function findDisqualification(
   rivals: readonly (readonly MeasuredRun[])[],
 ): string | undefined {
   if (runs.some(({ kept }) => kept === false))
-    return 'it violated the consistency that the store promises';
+    return 'a run violated the consistency guarantee of the store';
   const rival = rivals.find((others) => failsMoreOften(runs, others));
   if (rival !== undefined) return `its operations ${describeHigherErrorRate(runs, rival)}`;
   return [...DISQUALIFYING_EXITS].find(([code]) => runs.some(({ exit }) => exit === code))?.[1];

@@ -27,7 +27,7 @@ test('a faster variant with violations is disqualified, and its violations are c
   const { headline, correctness } = describeResult(
     sampleComparison({ times: 0.8, pairs: 20, kept: false }),
   );
-  expect(headline).toMatch(/new leads in median latency, but is disqualified: it violated/);
+  expect(headline).toMatch(/new leads in median latency, but is disqualified: a run violated/);
   expect(correctness).toEqual([
     'old: 0 of 20 runs violated (at most 14 %, with 95 % confidence)',
     'new: 20 of 20 runs violated',

@@ -40,7 +40,7 @@ test("--isolation changes the target's setting, and the run is checked at the le
   expect(settings).toEqual({ 'db.isolation': 'repeatable-read' });
   expect(() => applyIsolationFlag(WITH_LEVELS, settings, 'read-committed')).toThrow('conflicts');
   expect(() => applyIsolationFlag(WITH_LEVELS, {}, 'serializable')).toThrow(
-    'not a level that raft offers',
+    'raft does not offer --isolation serializable',
   );
   const promise = { consistency: 'linearizable', isolation: 'snapshot-isolation' } as const;
   const run = { target: WITH_LEVELS, promise, workload: listAppend };
@@ -59,5 +59,13 @@ test('the txn workload notes when the target promises less than strict serializa
 test('list-append is rejected for a target that supports txn but does not declare the list model', () => {
   expect(findWorkloadMismatch(WITH_LEVELS, { consistency: 'linearizable' }, listAppend)?.code).toBe(
     'GONG-E147',
+  );
+});
+
+test('--isolation above the guarantee of the target is rejected with the levels that it guarantees', () => {
+  const promise = { consistency: 'linearizable', isolation: 'snapshot-isolation' } as const;
+  const run = { target: makeRaftTarget(), promise, workload: listAppend };
+  expect(() => selectIsolationLevel(run, 'serializable')).toThrow(
+    'raft does not guarantee --isolation serializable',
   );
 });

@@ -30,7 +30,7 @@ export function applyIsolationFlag(
   const requested =
     levels.find((candidate) => candidate === spelled) ??
     levels.find((candidate) => canonicalLevelName(candidate) === canonicalLevelName(spelled));
-  if (requested === undefined) throw unsupportedLevelError(spelled, `${name} offers`, levels);
+  if (requested === undefined) throw unsupportedLevelError(name, 'offer', spelled, levels);
   if ((settings[setting] ?? requested) === requested) return { ...settings, [setting]: requested };
   throw usageError({
     code: 'GONG-E501',
@@ -60,7 +60,7 @@ export function selectIsolationLevel(
   if (!ISOLATION_LEVELS.includes(promised)) {
     throw usageError({
       code: 'GONG-E507',
-      what: `${target.name} promises the unknown isolation level ${JSON.stringify(promised)}`,
+      what: `${target.name} declares the unknown isolation level ${JSON.stringify(promised)}`,
       why: `known levels: ${ISOLATION_LEVELS.join(', ')}`,
       fix: 'return one of these levels from promises() in the target file',
     });
@@ -73,7 +73,7 @@ export function selectIsolationLevel(
   const levels = ISOLATION_LEVELS.filter((candidate) => includesIsolation(promised, candidate));
   const level = levels.find((candidate) => candidate === canonicalLevelName(lowered ?? promised));
   if (level === undefined)
-    throw unsupportedLevelError(requested ?? '', `${target.name} promises`, levels);
+    throw unsupportedLevelError(target.name, 'guarantee', requested ?? '', levels);
   const { type } = chooseRunInterpretation({
     model: workload.model,
     isolation: level,
@@ -111,11 +111,16 @@ function notTransactionalError(workload: string): Error {
   });
 }
 
-function unsupportedLevelError(requested: string, who: string, levels: readonly string[]): Error {
+function unsupportedLevelError(
+  target: string,
+  verb: 'offer' | 'guarantee',
+  requested: string,
+  levels: readonly string[],
+): Error {
   return usageError({
     code: 'GONG-E500',
-    what: `--isolation ${requested} is not a level that ${who}`,
-    why: `${who} ${levels.join(', ')}`,
+    what: `${target} does not ${verb} --isolation ${requested}`,
+    why: `${target} ${verb}s ${levels.join(', ')}`,
     fix: 'pass one of these levels; gong check DIR --isolation LEVEL checks a finished run at any level',
   });
 }

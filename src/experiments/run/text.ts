@@ -29,7 +29,7 @@ export function describePlan(config: RunConfig): string {
     `  workload  ${config.workload.name}, ${pace}, ${describeReadMode(config)}, ${formatDuration(config.durationNs)}`,
     ...(config.isolation === undefined ? [] : [`  isolation checked at ${config.isolation}`]),
     ...listRunWarnings(config).map((warning) => `  note      ${warning}`),
-    ...(promise === undefined ? [] : [`  promise   ${promise}`]),
+    ...(promise === undefined ? [] : [`  guarantee ${promise}`]),
     ...describeFaults(plan),
     ...thresholds.map(({ text }) => `  threshold ${text}`),
     '',
