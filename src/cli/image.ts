@@ -10,6 +10,7 @@ import { type ImageName, RECIPES } from '../clusters/docker/images/recipes.ts';
 import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { onSignals } from '../lib/processes/signals.ts';
+import type { JsonFlag } from './run-args.ts';
 
 export interface ImageBuildFlags {
   readonly from?: ImageSource;
@@ -60,7 +61,7 @@ export async function imageBuildVerb(
 }
 
 /** `gong image ls`: lists Gong's images and whether each is built. */
-export async function imageListVerb(flags: { readonly json?: boolean }): Promise<ExitCode> {
+export async function imageListVerb(flags: JsonFlag): Promise<ExitCode> {
   const engine = await connectEngine();
   const found = await Promise.all(listImageNames().map((name) => findImage(engine, name)));
   const images = found.filter((image) => image !== undefined);

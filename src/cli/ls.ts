@@ -48,11 +48,11 @@ const RUN_LIST_COLUMNS: readonly RunListColumn[] = [
   { title: 'exit', cell: exitText, dropPriority: 1 },
   { title: 'workload', cell: ({ workload }) => workload ?? '?', dropPriority: 3 },
   { title: 'target', cell: ({ target }) => target ?? '?', dropPriority: 7 },
-  { title: 'nodes', cell: ({ nodes }) => formatNumber(nodes), isNumber: true, dropPriority: 8 },
+  { title: 'nodes', cell: ({ nodes }) => String(nodes ?? '?'), isNumber: true, dropPriority: 8 },
   { title: 'nemesis', cell: ({ nemesis }) => nemesis ?? '?', dropPriority: 2 },
   {
     title: 'ok/s',
-    cell: ({ okPerSecond }) => formatNumber(okPerSecond === null ? null : Math.round(okPerSecond)),
+    cell: ({ okPerSecond }) => (okPerSecond === null ? '?' : String(Math.round(okPerSecond))),
     isNumber: true,
     dropPriority: 5,
   },
@@ -80,16 +80,6 @@ const SETTINGS_COLUMN: RunListColumn = {
   dropPriority: 0,
 };
 
-function directoryColumn(isTerminal: boolean, resultsDir: string): RunListColumn {
-  return isTerminal
-    ? {
-        title: `in ${resultsDir}`,
-        cell: ({ directory }) => path.relative(resultsDir, directory),
-        dropPriority: 0,
-      }
-    : { title: 'directory', cell: ({ directory }) => directory, dropPriority: 0 };
-}
-
 /**
  * Formats runs as a table. To fit a terminal, it drops optional columns, truncates long lines and
  * shows paths relative to the results directory. Other streams get the complete table.
@@ -101,19 +91,22 @@ export function formatRunTable(
 ): string {
   if (runs.length === 0) return '';
   const isTerminal = stream.isTTY === true;
+  const directoryColumn: RunListColumn = {
+    title: isTerminal ? `in ${resultsDir}` : 'directory',
+    cell: ({ directory }) => (isTerminal ? path.relative(resultsDir, directory) : directory),
+    dropPriority: 0,
+  };
   const columns = [
     ...(runs.some(({ plantedBug }) => plantedBug !== null) ? [PLANTED_BUG_COLUMN] : []),
     ...RUN_LIST_COLUMNS,
     ...(!isTerminal && runs.some(({ set }) => set.length > 0) ? [SETTINGS_COLUMN] : []),
-    directoryColumn(isTerminal, resultsDir),
+    directoryColumn,
   ];
   const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;
   const [head = '', ...rows] = fitTable(runs, columns, columnsMax);
   const body = runs.flatMap((run, i) => [
     colourByOutcome(rows[i] ?? '', run, stream),
-    ...(isTerminal
-      ? settingLines(run, stream).map((text) => truncateMiddle(text, columnsMax))
-      : []),
+    ...settingLines(run, stream).map((text) => truncateMiddle(text, columnsMax)),
   ]);
   return `${[styleText('dim', head, { stream }), ...body].join('\n')}\n`;
 }
@@ -135,7 +128,7 @@ function fitTable(
 }
 
 function settingLines({ set }: ListedRun, stream: OutputStream): readonly string[] {
-  return set.length === 0
+  return set.length === 0 || stream.isTTY !== true
     ? []
     : formatForTerminal(`  set ${sanitizeCell(set.join(' '))}`, stream).split('\n');
 }
@@ -168,10 +161,6 @@ function exitText({ exit, meaning }: ListedRun): string {
 
 function startedText(startedAt: string | null): string {
   return startedAt === null ? '?' : startedAt.slice(0, 19).replace('T', ' ');
-}
-
-function formatNumber(value: number | null): string {
-  return value === null ? '?' : String(value);
 }
 
 function formatDurationCell(ns: number | null): string {

@@ -5,10 +5,7 @@ import { formatTable } from '../report/text/table.ts';
 import { CLUSTER_KINDS, type ClusterKind } from '../experiments/run/clusters.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { requireOneOf } from '../experiments/run/flag-values.ts';
-
-export interface NemesesFlags {
-  readonly json?: boolean;
-}
+import type { JsonFlag } from './run-args.ts';
 
 /**
  * `gong nemeses`: lists the fault kinds and the clusters that support them, or the shapes and
@@ -16,7 +13,7 @@ export interface NemesesFlags {
  *
  * @throws UserError (`usage`, GONG-E063) for an unknown kind
  */
-export function runNemesesCommand(kind: string | undefined, flags: NemesesFlags): ExitCode {
+export function runNemesesCommand(kind: string | undefined, flags: JsonFlag): ExitCode {
   if (kind !== undefined) requireOneOf('gong nemeses', kind, nemeses.keys());
   const all = [...nemeses.values()].filter((one) => kind === undefined || one.kind === kind);
   const describe = kind === undefined ? describeNemeses : describeShapes;

@@ -14,7 +14,6 @@ import type { ListFlags } from './ls.ts';
 import { addNightlyCommand } from './nightly/commands.ts';
 import { printFailure } from '../report/text/print-failure.ts';
 import type { ReportFlags } from './report.ts';
-import type { NemesesFlags } from './nemeses.ts';
 import type { PerformRun, RunHooks } from '../experiments/run/run.ts';
 import { DEFAULT_RUN_FLAGS } from '../experiments/run/defaults.ts';
 import type { RunFlags } from '../experiments/run/options.ts';
@@ -22,8 +21,13 @@ import type { ServeFlags } from './serve.ts';
 import type { SimFlags } from './sim/flags.ts';
 import { addStaleCommand } from './stale/commands.ts';
 import { addSweepCommand } from './sweep/commands.ts';
-import type { WorkloadsFlags } from './workloads.ts';
-import { JSON_HELP, repeatableOption, VERBOSE_HELP } from './run-args.ts';
+import {
+  type CommandContext,
+  JSON_HELP,
+  type JsonFlag,
+  repeatableOption,
+  VERBOSE_HELP,
+} from './run-args.ts';
 
 /**
  * Runs one command line and returns its exit code. Commands are loaded on demand, so `gong --help`
@@ -40,7 +44,7 @@ export async function runProgram(
   const names = await loadHelpChoiceLists(argv);
   try {
     const args = await addDefectArgs(argv);
-    const program = makeProgram({ argv: args, hooks, names, setExit: (exit) => (code = exit) });
+    const program = makeProgram(args, hooks, names, (exit) => (code = exit));
     await program.parseAsync([...args], { from: 'user' });
     return code;
   } catch (error) {
@@ -56,11 +60,10 @@ function onParserExit(error: CommanderError): ExitCode {
   if (error.exitCode === 0) return EXIT.pass;
   // Without a command, commander prints the help and reports an error.
   if (error.code === 'commander.help') return EXIT.usage;
-  const message = error.message.replace(/^error: /, '');
   printFailure(
     usageError({
       code: 'GONG-E061',
-      what: message,
+      what: error.message.replace(/^error: /, ''),
       why: 'the command line has an unknown command or option, or a missing or invalid argument',
       fix: "run gong --help to list the commands, or gong COMMAND --help to list a command's options",
     }),
@@ -73,16 +76,12 @@ interface ProgramHooks extends RunHooks {
   readonly perform?: PerformRun;
 }
 
-type ExitCodeSetter = (code: ExitCode) => void;
-
-interface ProgramOptions {
-  readonly argv: readonly string[];
-  readonly hooks: ProgramHooks;
-  readonly names: HelpChoiceLists | undefined;
-  readonly setExit: ExitCodeSetter;
-}
-
-function makeProgram({ argv, hooks, names, setExit }: ProgramOptions): Command {
+function makeProgram(
+  argv: readonly string[],
+  hooks: ProgramHooks,
+  names: HelpChoiceLists | undefined,
+  setExit: CommandContext['setExit'],
+): Command {
   const program = new Command('gong')
     .description(
       'Tests the consistency of replicated data stores under faults, and measures their performance.',
@@ -97,19 +96,22 @@ function makeProgram({ argv, hooks, names, setExit }: ProgramOptions): Command {
     setExit((await performRun({ flags, argv, hooks })).exit);
   });
   const context = { program, run, argv, perform: hooks.perform, setExit };
-  addNightlyCommand(program, setExit);
-  addSimCommand(program, setExit);
+  addNightlyCommand(context);
+  addSimCommand(context);
   program.commandsGroup('Check recorded histories:');
-  addHistoryCommands(program, names, setExit);
+  addHistoryCommands(context, names);
   addStaleCommand(context, names);
   program.commandsGroup('Measure performance:');
-  addBenchCommand(program, argv, setExit);
+  addBenchCommand(context);
   addCompareCommand(context);
   addSweepCommand(context);
-  addResultCommands(program.commandsGroup('View results:'), setExit);
-  addCatalogCommands(program.commandsGroup('List faults, workloads and targets:'), setExit);
-  addInitCommand(program.commandsGroup('Set up:'), setExit);
-  addSetupCommands(program, setExit);
+  program.commandsGroup('View results:');
+  addResultCommands(context);
+  program.commandsGroup('List faults, workloads and targets:');
+  addCatalogCommands(context);
+  program.commandsGroup('Set up:');
+  addInitCommand(context);
+  addSetupCommands(context);
   program.helpCommand('help [command]', 'show the help of a command');
   return program;
 }
@@ -242,7 +244,7 @@ function addRunCommand(program: Command): Command {
     .option('--verbose', VERBOSE_HELP);
 }
 
-function addSimCommand(program: Command, setExit: ExitCodeSetter): void {
+function addSimCommand({ program, setExit }: CommandContext): void {
   program
     .command('sim')
     .description('search for bugs in the reference Raft node by deterministic simulation')
@@ -273,12 +275,12 @@ function addSimCommand(program: Command, setExit: ExitCodeSetter): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: SimFlags) => {
-      const { runSimCommand: simVerb } = await import('./sim/sim.ts');
-      setExit(await simVerb(flags));
+      const { runSimCommand } = await import('./sim/sim.ts');
+      setExit(await runSimCommand(flags));
     });
 }
 
-function addResultCommands(program: Command, setExit: ExitCodeSetter): void {
+function addResultCommands({ program, setExit }: CommandContext): void {
   program
     .command('ls')
     .description('list stored runs, newest first')
@@ -287,8 +289,8 @@ function addResultCommands(program: Command, setExit: ExitCodeSetter): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ListFlags) => {
-      const { runListCommand: listVerb } = await import('./ls.ts');
-      setExit(await listVerb(flags));
+      const { runListCommand } = await import('./ls.ts');
+      setExit(await runListCommand(flags));
     });
   program
     .command('report')
@@ -298,8 +300,8 @@ function addResultCommands(program: Command, setExit: ExitCodeSetter): void {
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .action(async (directory: string, flags: ReportFlags) => {
-      const { runReportCommand: reportVerb } = await import('./report.ts');
-      setExit(await reportVerb(directory, flags));
+      const { runReportCommand } = await import('./report.ts');
+      setExit(await runReportCommand(directory, flags));
     });
   program
     .command('serve')
@@ -308,29 +310,29 @@ function addResultCommands(program: Command, setExit: ExitCodeSetter): void {
     .option('--port <n>', 'port to listen on at 127.0.0.1; 0 selects a free port', '4664')
     .option('--verbose', VERBOSE_HELP)
     .action(async (flags: ServeFlags) => {
-      const { runServeCommand: serveVerb } = await import('./serve.ts');
-      setExit(await serveVerb(flags));
+      const { runServeCommand } = await import('./serve.ts');
+      setExit(await runServeCommand(flags));
     });
 }
 
-function addCatalogCommands(program: Command, setExit: ExitCodeSetter): void {
+function addCatalogCommands({ program, setExit }: CommandContext): void {
   program
     .command('nemeses')
     .description('list the fault kinds, or show the shapes and required evidence of one kind')
     .argument('[kind]', 'fault kind to describe, such as partition')
     .option('--json', JSON_HELP)
-    .action(async (kind: string | undefined, flags: NemesesFlags) => {
-      const { runNemesesCommand: nemesesVerb } = await import('./nemeses.ts');
-      setExit(nemesesVerb(kind, flags));
+    .action(async (kind: string | undefined, flags: JsonFlag) => {
+      const { runNemesesCommand } = await import('./nemeses.ts');
+      setExit(runNemesesCommand(kind, flags));
     });
   program
     .command('workloads')
     .description('list the workloads, or show the purpose and settings of one workload')
     .argument('[name]', 'workload to describe, such as queue')
     .option('--json', JSON_HELP)
-    .action(async (name: string | undefined, flags: WorkloadsFlags) => {
-      const { runWorkloadsCommand: workloadsVerb } = await import('./workloads.ts');
-      setExit(workloadsVerb(name, flags));
+    .action(async (name: string | undefined, flags: JsonFlag) => {
+      const { runWorkloadsCommand } = await import('./workloads.ts');
+      setExit(runWorkloadsCommand(name, flags));
     });
   const target = program
     .command('target')
@@ -339,7 +341,7 @@ function addCatalogCommands(program: Command, setExit: ExitCodeSetter): void {
     .command('ls', { isDefault: true })
     .description('list the built-in targets and the paths of their programs')
     .option('--json', JSON_HELP)
-    .action(async (flags: { readonly json?: boolean }) => {
+    .action(async (flags: JsonFlag) => {
       const { targetListVerb } = await import('./target.ts');
       setExit(targetListVerb(flags));
     });
@@ -357,15 +359,15 @@ function addCatalogCommands(program: Command, setExit: ExitCodeSetter): void {
     });
 }
 
-function addSetupCommands(program: Command, setExit: ExitCodeSetter): void {
+function addSetupCommands({ program, setExit }: CommandContext): void {
   program
     .command('doctor')
     .description('check this machine for missing tools')
     .option('--results-dir <dir>', 'results directory to check', 'results')
     .option('--json', 'print the findings as JSON on standard output')
     .action(async (flags: DoctorFlags) => {
-      const { runDoctorCommand: doctorVerb } = await import('./doctor/doctor.ts');
-      setExit(await doctorVerb(flags));
+      const { runDoctorCommand } = await import('./doctor/doctor.ts');
+      setExit(await runDoctorCommand(flags));
     });
   const image = program
     .command('image')
@@ -396,7 +398,7 @@ function addSetupCommands(program: Command, setExit: ExitCodeSetter): void {
     .command('ls')
     .description('list the images and whether the Docker engine has them')
     .option('--json', JSON_HELP)
-    .action(async (flags: { readonly json?: boolean }) => {
+    .action(async (flags: JsonFlag) => {
       const { imageListVerb } = await import('./image.ts');
       setExit(await imageListVerb(flags));
     });
@@ -405,8 +407,8 @@ function addSetupCommands(program: Command, setExit: ExitCodeSetter): void {
     .description('print a shell completion script; its header explains how to install it')
     .addArgument(new Argument('<shell>', 'shell to print the script for').choices(SHELLS))
     .action(async (shell: Shell) => {
-      const { runCompletionCommand: completionVerb } = await import('./completion/completion.ts');
-      setExit(completionVerb(shell, program));
+      const { runCompletionCommand } = await import('./completion/completion.ts');
+      setExit(runCompletionCommand(shell, program));
     });
 }
 

@@ -9,6 +9,11 @@ export const VERBOSE_HELP = 'print stack traces of errors on standard error';
 /** A comparison or sweep applies these options itself instead of passing them on to its runs. */
 const SERIES_LEVEL_FLAGS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);
 
+/** The options of a command that has only `--json`. */
+export interface JsonFlag {
+  readonly json?: boolean;
+}
+
 export interface CommandContext extends Pick<SeriesRequest, 'argv' | 'perform'> {
   readonly program: Command;
   readonly run: Command;

@@ -11,6 +11,7 @@ import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { usageError } from '../lib/failure-message.ts';
 import { onSignals } from '../lib/processes/signals.ts';
 import { TARGETS } from '../targets/index.ts';
+import type { JsonFlag } from './run-args.ts';
 
 export interface TargetsJson {
   readonly schema: 1;
@@ -25,7 +26,7 @@ export interface TargetsJson {
   }[];
 }
 
-export function targetListVerb(flags: { readonly json?: boolean }): ExitCode {
+export function targetListVerb(flags: JsonFlag): ExitCode {
   const json = targetsAsJson();
   process.stdout.write(flags.json === true ? `${JSON.stringify(json)}\n` : formatTargets(json));
   return EXIT.pass;
@@ -93,9 +94,9 @@ function targetsAsJson(): TargetsJson {
   return { schema: 1, targets };
 }
 
-function describeMissingProgram(name: string): string {
-  const isStarted = TARGETS.get(name)?.().launch !== undefined;
-  return isStarted ? 'built in' : 'external: --endpoints URL,…';
+function describeMissingProgram(name: string, canBeFetched: boolean): string {
+  if (canBeFetched) return `not installed: npx gong target fetch ${name}`;
+  return TARGETS.get(name)?.().launch === undefined ? 'external: --endpoints URL,…' : 'built in';
 }
 
 function formatTargets({ targets }: TargetsJson): string {
@@ -103,10 +104,7 @@ function formatTargets({ targets }: TargetsJson): string {
     name,
     readModes.join(', '),
     [versions].flat().join(', '),
-    program ??
-      (canBeFetched
-        ? `not installed: npx gong target fetch ${name}`
-        : describeMissingProgram(name)),
+    program ?? describeMissingProgram(name, canBeFetched),
   ]);
   return `${formatTable([['TARGET', 'READ MODES', 'UPGRADES', 'PROGRAM'], ...rows]).join('\n')}\n`;
 }

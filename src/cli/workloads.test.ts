@@ -41,10 +41,15 @@ test('gong workloads lists each workload with its targets and description', () =
 test('gong workloads NAME shows what the workload detects, its functions and the bounds of its settings', () => {
   const { status, stdout } = gong('workloads', 'sessions');
   expect(status).toBe(0);
-  expect(stdout).toBe(describeWorkloadDetails(all.filter(({ name }) => name === 'sessions')));
+  expect(stdout).toBe(
+    all
+      .filter(({ name }) => name === 'sessions')
+      .map(describeWorkloadDetails)
+      .join(''),
+  );
   for (const workload of all) {
     const { finds, functions, settings = [] } = workload;
-    const text = describeWorkloadDetails([workload]);
+    const text = describeWorkloadDetails(workload);
     expect(text).toContain(finds);
     expect(text).toContain(functions.join(', '));
     const rows = text.split('\n').map((line) => line.split(/ {2,}/));

@@ -4,10 +4,7 @@ import { formatTable } from '../report/text/table.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { requireOneOf } from '../experiments/run/flag-values.ts';
 import { targetsForWorkload } from '../targets/index.ts';
-
-export interface WorkloadsFlags {
-  readonly json?: boolean;
-}
+import type { JsonFlag } from './run-args.ts';
 
 /**
  * `gong workloads`: lists the workloads and their targets, or the details and settings of one
@@ -15,12 +12,12 @@ export interface WorkloadsFlags {
  *
  * @throws UserError (`usage`, GONG-E063) for an unknown workload
  */
-export function runWorkloadsCommand(name: string | undefined, flags: WorkloadsFlags): ExitCode {
+export function runWorkloadsCommand(name: string | undefined, flags: JsonFlag): ExitCode {
   if (name !== undefined) requireOneOf('gong workloads', name, workloads.keys());
   const all = [...workloads.values()].filter((one) => name === undefined || one.name === name);
-  const describe = name === undefined ? describeWorkloads : describeWorkloadDetails;
-  const text = flags.json === true ? `${JSON.stringify(workloadsAsJson(all))}\n` : describe(all);
-  process.stdout.write(text);
+  const text =
+    name === undefined ? describeWorkloads(all) : all.map(describeWorkloadDetails).join('');
+  process.stdout.write(flags.json === true ? `${JSON.stringify(workloadsAsJson(all))}\n` : text);
   return EXIT.pass;
 }
 
@@ -69,36 +66,25 @@ export function describeWorkloads(all: readonly Workload[]): string {
   ].join('\n');
 }
 
-export function describeWorkloadDetails(some: readonly Workload[]): string {
-  return some
-    .flatMap((workload) => {
-      const { name, about, finds, model, functions, inSessions, settings = [] } = workload;
-      const [setting] = settings;
-      return [
-        `${name}: ${about}`,
-        `  detects    ${finds}`,
-        `  targets    ${targetsForWorkload(workload).join(', ')}, or a custom target that implements ` +
-          'these functions:',
-        `  functions  ${functions.join(', ')}${inSessions === true ? ', in sessions' : ''}`,
-        `  model      ${model} (gong check ${workload.isolationBy === 'dependencies' ? '--isolation' : '--model'})`,
-        '',
-        ...(setting === undefined
-          ? [`gong run --workload ${name}`]
-          : [
-              ...formatTable([
-                ['SETTING', 'DEFAULT', 'BOUNDS', 'DESCRIPTION'],
-                ...settings.map((one) => [
-                  `workload.${one.name}`,
-                  String(one.fallback),
-                  `${one.min}..${one.max}`,
-                  one.what,
-                ]),
-              ]),
-              '',
-              `gong run --workload ${name} --set workload.${setting.name}=${setting.fallback}`,
-            ]),
-        '',
-      ];
-    })
-    .join('\n');
+export function describeWorkloadDetails(workload: Workload): string {
+  const { name, about, finds, model, functions, inSessions, settings = [] } = workload;
+  const rows = settings.map((one) => [
+    `workload.${one.name}`,
+    String(one.fallback),
+    `${one.min}..${one.max}`,
+    one.what,
+  ]);
+  const table = formatTable([['SETTING', 'DEFAULT', 'BOUNDS', 'DESCRIPTION'], ...rows]);
+  const [first] = settings;
+  return [
+    `${name}: ${about}`,
+    `  detects    ${finds}`,
+    `  targets    ${targetsForWorkload(workload).join(', ')}, or a custom target that implements these functions:`,
+    `  functions  ${functions.join(', ')}${inSessions === true ? ', in sessions' : ''}`,
+    `  model      ${model} (gong check ${workload.isolationBy === 'dependencies' ? '--isolation' : '--model'})`,
+    '',
+    ...(first === undefined ? [] : [...table, '']),
+    `gong run --workload ${name}${first === undefined ? '' : ` --set workload.${first.name}=${first.fallback}`}`,
+    '',
+  ].join('\n');
 }

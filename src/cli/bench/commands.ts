@@ -1,12 +1,7 @@
-import { type Command, Option } from 'commander';
-import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { BenchFlags } from '../../experiments/bench/config.ts';
+import { type CommandContext, JSON_HELP, repeatableOption } from '../run-args.ts';
 
-export function addBenchCommand(
-  program: Command,
-  argv: readonly string[],
-  setExit: (code: ExitCode) => void,
-): void {
+export function addBenchCommand({ program, argv, setExit }: CommandContext): void {
   program
     .command('bench')
     .description('measure throughput and latency without faults, while checking linearizability')
@@ -18,11 +13,7 @@ export function addBenchCommand(
     .option('--defect <name>', 'enable a planted bug in every node')
     .option('--endpoints <urls>', 'comma-separated URLs of a cluster that is already running')
     .option('--nodes <n>', 'number of nodes (default: 3)')
-    .addOption(
-      new Option('--set <name=value>', 'set a target setting; repeatable')
-        .argParser((text, before: readonly string[]) => [...before, text])
-        .default([], 'none'),
-    )
+    .addOption(repeatableOption('--set <name=value>', 'change a target setting; repeatable'))
     .option(
       '--operations <list>',
       'write, read, read:MODE, reads (in every mode), mixed:90/10 (reads/writes), cas, txn',
@@ -54,7 +45,7 @@ export function addBenchCommand(
     .option('--seed <seed>', 'random seed, to repeat the same operations')
     .option('--dry-run', 'print the plan without starting anything')
     .option('--results-dir <dir>', 'parent directory of the run directories', 'results')
-    .option('--json', 'print the result as JSON on standard output')
+    .option('--json', JSON_HELP)
     .option('--verbose', 'print more details on standard error')
     .action(async (flags: BenchFlags) => {
       const { runBench } = await import('../../experiments/bench/bench.ts');

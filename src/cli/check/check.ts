@@ -13,7 +13,6 @@ import { exitCodeOf, failureMessage, formatStack, usageError } from '../../lib/f
 import { parseBudgetFlag, parseDurationFlag } from '../../experiments/run/flag-values.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { locateHistory } from './locate.ts';
-import { expectWithoutRunError, totalWithIsolationError } from './notes.ts';
 import { printAnalysis, type PrintFlags } from './print.ts';
 import { CheckProgress } from './progress.ts';
 import { type HistoryReadFlags, parseReadFlags } from './read-flags.ts';
@@ -32,8 +31,6 @@ export interface CheckFlags extends HistoryReadFlags, PrintFlags {
   readonly isolation?: string;
 }
 
-type CommonAnalysisOptions = Omit<AnalysisRequest, 'name' | 'paths'>;
-
 /** Checks every file, even after an error, and returns the most severe exit code. */
 export async function runCheckCommand(
   files: readonly string[],
@@ -41,7 +38,14 @@ export async function runCheckCommand(
 ): Promise<ExitCode> {
   const budget = parseBudgetFlag('--budget', flags.budget);
   const { model, isolation, clockError } = flags;
-  if (isolation !== undefined && flags.total !== undefined) throw totalWithIsolationError();
+  if (isolation !== undefined && flags.total !== undefined) {
+    throw usageError({
+      code: 'GONG-E392',
+      what: '--total does not apply to --isolation',
+      why: 'the total is the initial state of the bank model, which is checked for linearizability',
+      fix: 'omit --total',
+    });
+  }
   const options = {
     model,
     isolation,
@@ -78,7 +82,7 @@ async function checkOneHistory(
   logs: readonly string[],
   flags: CheckFlags,
   context: {
-    readonly common: CommonAnalysisOptions;
+    readonly common: Omit<AnalysisRequest, 'name' | 'paths'>;
     readonly expected: ExpectationFile | undefined;
     /** The file name prefix of the explanation. */
     readonly stem: string;
@@ -92,7 +96,14 @@ async function checkOneHistory(
     if (manifest?.plantedBug !== undefined) {
       process.stderr.write(`${file}: ${describePlantedBug(manifest.plantedBug)}\n`);
     }
-    if (expected !== undefined && manifest === undefined) throw expectWithoutRunError(file);
+    if (expected !== undefined && manifest === undefined) {
+      throw usageError({
+        code: 'GONG-E184',
+        what: `--expect cannot be used with ${file}`,
+        why: 'known failures apply to a target and a workload, and only a run directory records those',
+        fix: 'pass the run directory, or omit --expect',
+      });
+    }
     const found = logs.length === 1 ? [{ path }] : await Promise.all(logs.map(findHistory));
     using progress = new CheckProgress(file, flags);
     const analysis = await analyzeHistory({
@@ -104,7 +115,7 @@ async function checkOneHistory(
       onProgress: (decided) => progress.decided(decided),
     });
     progress[Symbol.dispose]();
-    const subject = { file, path, manifest, expected, stem, signal: common.signal, limits: common };
+    const subject = { file, path, manifest, expected, stem, limits: common };
     return await printAnalysis(analysis, flags, subject);
   } catch (error) {
     process.stderr.write(failureMessage(error));

@@ -1,8 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { CheckFlags } from './check.ts';
 import type { ConvertFlags } from '../convert/convert.ts';
-import type { ExitCode } from '../../lib/exit-codes.ts';
-import type { ExplainFormatFlags } from './explain-format.ts';
+import type { CommandContext, JsonFlag } from '../run-args.ts';
 
 /** The lists of valid names that the help of the history commands shows. */
 export interface HelpChoiceLists {
@@ -30,29 +29,22 @@ export async function loadHelpChoiceLists(
   };
 }
 
-export function addHistoryCommands(
-  program: Command,
-  names: HelpChoiceLists | undefined,
-  setExit: (code: ExitCode) => void,
-): void {
-  addCheckCommand(program, names, setExit);
-  addConvertCommand(program, names, setExit);
+export function addHistoryCommands(context: CommandContext, names?: HelpChoiceLists): void {
+  const { program, setExit } = context;
+  addCheckCommand(context, names);
+  addConvertCommand(context, names);
   program
     .command('explain-format')
     .description('describe the supported history formats and the operations of each model')
     .argument('[model]', 'show only this model, such as queue')
     .option('--json', 'print the result as JSON')
-    .action(async (model: string | undefined, flags: ExplainFormatFlags) => {
+    .action(async (model: string | undefined, flags: JsonFlag) => {
       const { explainFormatVerb } = await import('./explain-format.ts');
       setExit(explainFormatVerb(model, flags));
     });
 }
 
-function addCheckCommand(
-  program: Command,
-  names: HelpChoiceLists | undefined,
-  setExit: (code: ExitCode) => void,
-): void {
+function addCheckCommand({ program, setExit }: CommandContext, names?: HelpChoiceLists): void {
   const check = program
     .command('check')
     .description('check recorded histories or run directories for consistency violations')
@@ -109,16 +101,12 @@ function addCheckCommand(
     .option('--json', 'print one line of JSON per file')
     .option('--verbose', 'print details to standard error')
     .action(async (files: string[], flags: CheckFlags) => {
-      const { runCheckCommand: checkVerb } = await import('./check.ts');
-      setExit(await checkVerb(files, flags));
+      const { runCheckCommand } = await import('./check.ts');
+      setExit(await runCheckCommand(files, flags));
     });
 }
 
-function addConvertCommand(
-  program: Command,
-  names: HelpChoiceLists | undefined,
-  setExit: (code: ExitCode) => void,
-): void {
+function addConvertCommand({ program, setExit }: CommandContext, names?: HelpChoiceLists): void {
   const convert = program
     .command('convert')
     .description('convert histories to another format')

@@ -9,10 +9,7 @@ import {
 import { formatTable } from '../../report/text/table.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { requireOneOf } from '../../experiments/run/flag-values.ts';
-
-export interface ExplainFormatFlags {
-  readonly json?: boolean;
-}
+import type { JsonFlag } from '../run-args.ts';
 
 /** One example per kind of source: an input entry and the mapping that reads it. */
 export const EXAMPLE_MAPPINGS: readonly {
@@ -60,7 +57,7 @@ export const EXAMPLE_MAPPINGS: readonly {
 ];
 
 /** `gong explain-format`. @throws UserError (`usage`, GONG-E063) for an unknown model */
-export function explainFormatVerb(model: string | undefined, flags: ExplainFormatFlags): ExitCode {
+export function explainFormatVerb(model: string | undefined, flags: JsonFlag): ExitCode {
   if (model !== undefined) requireOneOf('gong explain-format', model, MODELS.keys());
   const models = [...MODELS.values()].filter(({ name }) => model === undefined || name === model);
   if (flags.json === true) {

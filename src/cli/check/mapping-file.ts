@@ -2,8 +2,10 @@ import type { MemberNode, ValueNode } from '@humanwhocodes/momoa';
 import { TIME_UNITS, type Mapping } from '../../../checker/index.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { DocumentError, parseDocument } from '../../results/json-document.ts';
+import { readTextFile } from '../../results/text-file.ts';
+import { errorMessage } from '../../lib/text.ts';
 
-const MAPPING_SECTION_NAMES = ['fields', 'types', 'functions'] as const;
+const MAPPING_SECTION_NAMES = ['fields', 'types', 'functions'];
 /** The history fields that a mapping can rename. */
 const MAPPABLE_FIELD_NAMES = [
   'process',
@@ -24,8 +26,19 @@ const MAPPABLE_FIELD_NAMES = [
 const EXAMPLE_MAPPING_JSON =
   '{"fields": {"process": "client", "f": "op"}, "functions": {"SET": "put"}}';
 
-/** Parses a `--mapping` file. @throws UserError (`usage`, GONG-E264) with line and column */
-export function parseMapping(file: string, text: string): Mapping {
+/** @throws UserError (`usage`) GONG-E263 if the file is unreadable, GONG-E264 if it is invalid */
+export function readMapping(file: string): Mapping {
+  let text: string;
+  try {
+    text = readTextFile(file);
+  } catch (cause) {
+    throw usageError({
+      code: 'GONG-E263',
+      what: `cannot read the mapping file ${file}`,
+      why: errorMessage(cause),
+      fix: 'pass the path of a mapping file; gong explain-format shows examples',
+    });
+  }
   try {
     const { body } = parseDocument(text, 'jsonc');
     const mapping: Record<string, string | Record<string, string>> = {};
@@ -33,8 +46,7 @@ export function parseMapping(file: string, text: string): Mapping {
       const name = jsonMemberName(member);
       const { value } = member;
       if (name === 'timeUnit') mapping[name] = parseTimeUnit(value);
-      else if (MAPPING_SECTION_NAMES.some((table) => table === name))
-        mapping[name] = parseNameTable(name, value);
+      else if (MAPPING_SECTION_NAMES.includes(name)) mapping[name] = parseNameTable(name, value);
       else {
         const known = [...MAPPING_SECTION_NAMES, 'timeUnit'].join(', ');
         throw new DocumentError(

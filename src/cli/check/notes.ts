@@ -1,5 +1,4 @@
 import type { StopReason } from '../../analysis/judge/analysis-budget.ts';
-import { usageError } from '../../lib/failure-message.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 const STOP_REASONS: Readonly<Record<StopReason, readonly [why: string, fix: string]>> = {
@@ -29,28 +28,10 @@ export function formatEmptyHistory(
   );
 }
 
-export function totalWithIsolationError(): Error {
-  return usageError({
-    code: 'GONG-E392',
-    what: '--total does not apply to --isolation',
-    why: 'the total is the initial state of the bank model, which is checked for linearizability',
-    fix: 'omit --total',
-  });
-}
-
 export function formatNilWarning(file: string): string {
   return (
     `GONG-E414  ${file} violates strict serializability only through reads of nil\n  why   ` +
     'Gong follows Elle, where nil means that the key was absent; in Knossos it means an ' +
     'unknown result\n  fix   if the history was recorded for Knossos, pass --nil unknown\n'
   );
-}
-
-export function expectWithoutRunError(file: string): Error {
-  return usageError({
-    code: 'GONG-E184',
-    what: `--expect cannot be used with ${file}`,
-    why: 'known failures apply to a target and a workload, and only a run directory records those',
-    fix: 'pass the run directory, or omit --expect',
-  });
 }

@@ -11,8 +11,8 @@ import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { ExpectationFile } from '../../experiments/run/expectations.ts';
 import { exitCodeOf, failureMessage, formatStack } from '../../lib/failure-message.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
-import type * as Explain from './explain.ts';
 import { formatNilWarning, formatEmptyHistory, formatPartialRead } from './notes.ts';
+import type { IsolationResult } from '../../../checker/index.ts';
 
 export interface PrintFlags {
   readonly json?: boolean;
@@ -29,11 +29,10 @@ interface CheckedFile {
   readonly path: string;
   readonly manifest: Manifest | undefined;
   readonly expected: ExpectationFile | undefined;
-  /** The limits for classifying violations, which `--expect` requires. */
+  /** The limits for classifying violations (`--expect`), and the signal of an interruption. */
   readonly limits: AnalysisLimits;
   /** The file name prefix of the explanation. */
   readonly stem: string;
-  readonly signal: AbortSignal | undefined;
 }
 
 /** Prints a verdict, writes its explanation if requested, and returns the exit code. */
@@ -58,8 +57,8 @@ async function printVerdict(
   flags: PrintFlags,
   subject: CheckedFile,
 ): Promise<ExitCode> {
-  const { verdict, interpretation, remarks, elements, reading } = analysis;
-  const { file, path, stem, signal } = subject;
+  const { verdict, interpretation, remarks, elements } = analysis;
+  const { file } = subject;
   const assessment = await assessAgainstExpectation(verdict, subject);
   const code = exitCodeOfVerdict(verdict, assessment?.expectations);
   if (isVacuouslyValid(verdict)) process.stderr.write(formatEmptyHistory(file, verdict));
@@ -76,20 +75,15 @@ async function printVerdict(
     process.stdout.write(`${JSON.stringify(line)}\n`);
   } else process.stdout.write(await formatVerdict(file, analysis, assessment));
   if (verdict.valid !== false && !verdict.transactions?.anomalies.length) return code;
-  const options = { directory: flags.explainDir, history: path, stem, reading };
-  return worstExit([
-    code,
-    await writeExplanation(flags, signal, (its, limit) =>
-      its.writeCheckExplanation(file, verdict, { ...options, signal: limit }),
-    ),
-  ]);
+  return worstExit([code, await writeExplanation(flags, subject, analysis)]);
 }
 
 async function printIsolation(
   analysis: IsolationAnalysis,
   flags: PrintFlags,
-  { file, path, stem, signal }: CheckedFile,
+  subject: CheckedFile,
 ): Promise<ExitCode> {
+  const { file } = subject;
   const { result, remarks, byModel, elapsedNs } = analysis;
   const { isolationJson } = await import('./isolation-json.ts');
   const line = isolationJson(file, analysis, remarks);
@@ -103,40 +97,24 @@ async function printIsolation(
     process.stdout.write(`${JSON.stringify(both)}\n`);
   } else {
     const { isolationText } = await import('../../report/isolation/text.ts');
-    const notes = [
-      ...remarks,
-      ...(analysis.torn ? ['the last event is truncated and was ignored'] : []),
-    ];
+    const notes = analysis.torn
+      ? [...remarks, 'the last event is truncated and was ignored']
+      : remarks;
     process.stdout.write(
       formatForTerminal(`${file}\n${isolationText(result, { elapsedNs, notes })}`, process.stdout),
     );
   }
   const code = exitCodeOfVerdict(line);
   if (result.anomalies.length === 0) return code;
-  const options = { directory: flags.explainDir, stem };
-  const write = async (
-    explain: typeof Explain,
-    limit: AbortSignal | undefined,
-  ): Promise<string> => {
-    // The model check writes the minimal history and timeline; only its Markdown is replaced.
-    if (byModel !== undefined) {
-      await explain.writeCheckExplanation(file, byModel.verdict, {
-        ...options,
-        history: path,
-        reading: byModel.reading,
-        signal: limit,
-      });
-    }
-    return explain.explainIsolation(result, options);
-  };
-  return worstExit([code, await writeExplanation(flags, signal, write)]);
+  return worstExit([code, await writeExplanation(flags, subject, byModel, result)]);
 }
 
 /** Writes the explanation if requested. An error here cannot affect the printed verdict. */
 async function writeExplanation(
   flags: PrintFlags,
-  signal: AbortSignal | undefined,
-  write: (explain: typeof Explain, signal: AbortSignal | undefined) => Promise<string>,
+  { file, path, stem, limits: { signal } }: CheckedFile,
+  byModel: Pick<ModelAnalysis, 'verdict' | 'reading'> | undefined,
+  isolation?: IsolationResult,
 ): Promise<ExitCode> {
   if (flags.explain !== true && flags.explainDir === undefined) return EXIT.pass;
   try {
@@ -144,7 +122,15 @@ async function writeExplanation(
     const explain = await import('./explain.ts');
     // After a signal, the explanation of a violation that was already found gets one more second.
     const limit = signal?.aborted === true ? AbortSignal.timeout(1000) : signal;
-    const written = await unlessAborted(write(explain, limit), limit);
+    const options = { directory: flags.explainDir, stem };
+    const ofModel = { ...options, history: path, reading: byModel?.reading, signal: limit };
+    const write = async (): Promise<string | undefined> => {
+      const markdown =
+        byModel && (await explain.writeCheckExplanation(file, byModel.verdict, ofModel));
+      // The model check writes the minimal history and timeline; only its Markdown is replaced.
+      return isolation === undefined ? markdown : explain.explainIsolation(isolation, options);
+    };
+    const written = await unlessAborted(write(), limit);
     if (written !== undefined) process.stderr.write(`explanation written to ${written}\n`);
     return EXIT.pass;
   } catch (error) {
@@ -156,9 +142,8 @@ async function writeExplanation(
 
 async function assessAgainstExpectation(
   verdict: JudgeVerdict,
-  subject: CheckedFile,
+  { expected, manifest, path, limits }: CheckedFile,
 ): Promise<ViolationAssessment | undefined> {
-  const { expected, manifest, path, limits } = subject;
   if (expected === undefined || manifest === undefined) return undefined;
   const { assessViolations } = await import('../../experiments/run/assess-violations.ts');
   const { formatUtcDate } = await import('../../experiments/run/expectations.ts');

@@ -64,21 +64,16 @@ export class CheckProgress implements Disposable {
     this.#block?.erase();
   }
 
-  /** Extrapolates the remaining time of the current phase, in nanoseconds. */
-  #remainingNs(share: number): number | undefined {
-    return share > 0 ? (1 / share - 1) * (this.#now() - this.#phaseStart) : undefined;
-  }
-
   /** @param share - the completed fraction of the current phase, if known */
   #printProgress(what: string, share: number | undefined): void {
     const now = this.#now();
     const every = this.#block === undefined ? REPORT_INTERVAL_NS.log : REPORT_INTERVAL_NS.terminal;
     if (now - this.#begin < FIRST_REPORT_DELAY_NS || now - this.#reportedAt < every) return;
     this.#reportedAt = now;
-    const leftNs = share === undefined ? undefined : this.#remainingNs(share);
+    const leftNs =
+      share === undefined || share <= 0 ? 0 : (1 / share - 1) * (now - this.#phaseStart);
     // An estimate under one second would be outdated before anyone reads it.
-    const isSoon = leftNs === undefined || leftNs < SECOND;
-    const line = `${what}${isSoon ? '' : `, about ${formatDuration(leftNs)} left`}`;
+    const line = leftNs >= SECOND ? `${what}, about ${formatDuration(leftNs)} left` : what;
     if (this.#block === undefined) this.#stream.write(`${this.#file}: ${line}\n`);
     else {
       const drawn = share === undefined ? '' : `${progressBar(share, BAR_COLUMNS)}  `;

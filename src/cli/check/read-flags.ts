@@ -1,4 +1,3 @@
-import { errorMessage } from '../../lib/text.ts';
 import type { DateOrder, EventOrder, FormatName, Json, TimeUnit } from '../../../checker/index.ts';
 import type {
   InitialState,
@@ -33,25 +32,18 @@ export async function parseReadFlags(flags: HistoryReadFlags): Promise<HistoryRe
   const normalize =
     values === 'text' ? (await import('../../../checker/index.ts')).plainTexts : undefined;
   return {
-    ...(format === undefined ? {} : { format: await parseFormatFlag(format) }),
-    ...(nil === undefined ? {} : { nil, isMissingValueNil: nil === 'absent' }),
-    ...(initialStates.length === 0
-      ? {}
-      : { firstStates: parseInitialFlags(initialStates, normalize) }),
-    ...(values === undefined ? {} : { values }),
-    ...(independent === undefined ? {} : { isIndependent: independent }),
-    ...(timeUnit === undefined ? {} : { timeUnit }),
-    ...(dates === undefined ? {} : { dates }),
-    ...(decimal === undefined ? {} : { decimal: decimal === 'comma' ? ',' : '.' }),
-    ...(order === undefined ? {} : { order }),
-    ...(mapping === undefined
-      ? {}
-      : {
-          mapping: (await import('./mapping-file.ts')).parseMapping(
-            mapping,
-            await readMappingFile(mapping),
-          ),
-        }),
+    ...(format !== undefined && { format: await parseFormatFlag(format) }),
+    ...(nil && { nil, isMissingValueNil: nil === 'absent' }),
+    ...(initialStates.length > 0 && { firstStates: parseInitialFlags(initialStates, normalize) }),
+    ...(values && { values }),
+    ...(independent !== undefined && { isIndependent: independent }),
+    ...(timeUnit && { timeUnit }),
+    ...(dates && { dates }),
+    ...(decimal && { decimal: decimal === 'comma' ? ',' : '.' }),
+    ...(order && { order }),
+    ...(mapping !== undefined && {
+      mapping: (await import('./mapping-file.ts')).readMapping(mapping),
+    }),
   };
 }
 
@@ -111,18 +103,4 @@ function parseKeyAndState(text: string): readonly [string, InitialState] {
     why: 'the value is not valid JSON',
     fix: 'write a number as 0, a string as \'"a"\', and the value of one key as x=0',
   });
-}
-
-async function readMappingFile(file: string): Promise<string> {
-  const { readTextFile } = await import('../../results/text-file.ts');
-  try {
-    return readTextFile(file);
-  } catch (cause) {
-    throw usageError({
-      code: 'GONG-E263',
-      what: `cannot read the mapping file ${file}`,
-      why: errorMessage(cause),
-      fix: 'pass the path of a mapping file; gong explain-format shows examples',
-    });
-  }
 }

@@ -8,8 +8,7 @@ import {
   VERBOSE_HELP,
 } from '../run-args.ts';
 
-export function addCompareCommand(context: CommandContext): void {
-  const { program, run, argv, perform, setExit } = context;
+export function addCompareCommand({ program, run, argv, perform, setExit }: CommandContext): void {
   const compare = program
     .command('compare')
     .description('compare the performance of two configurations with paired runs')

@@ -15,7 +15,7 @@ export interface CompletionOption {
 }
 
 export interface CompletionCommand {
-  /** The subcommand path, such as `image build`; empty for gong itself. */
+  /** The subcommands, each after a space: ` image build`. Empty for gong itself. */
   readonly commandPath: string;
   readonly verbs: ReadonlyMap<string, string>;
   readonly options: readonly CompletionOption[];
@@ -28,18 +28,11 @@ const NAME_OR_FILE = /^(?:.* --target|check --model)$/;
 
 type CompletionsByPath = ReadonlyMap<string, readonly string[]>;
 
-/** Lists every command of the parser with the completions of its options and arguments. */
+/** Lists a command and its subcommands with the completions of their options and arguments. */
 export function listCommands(
-  program: Command,
-  words: CompletionsByPath,
-): readonly CompletionCommand[] {
-  return describeCommand(program, '', words);
-}
-
-function describeCommand(
   command: Command,
-  commandPath: string,
   words: CompletionsByPath,
+  commandPath = '',
 ): readonly CompletionCommand[] {
   const help = command.createHelp();
   const verbs = help.visibleCommands(command);
@@ -59,7 +52,9 @@ function describeCommand(
           ? undefined
           : acceptedValues(`<${argument.name()}>`, argument, words.get(at(argument.name()))),
     },
-    ...command.commands.flatMap((verb) => describeCommand(verb, at(verb.name()), words)),
+    ...command.commands.flatMap((verb) =>
+      listCommands(verb, words, `${commandPath} ${verb.name()}`),
+    ),
   ];
 }
 
@@ -91,4 +86,9 @@ function acceptedValues(
 /** Shortens a description to its first clause, so that it fits in a completion menu. */
 function firstClause(text: string): string {
   return text.split(/[:;(]|, /)[0]?.trim() ?? '';
+}
+
+/** Returns the quoted path of every subcommand, for the shell code that finds the current one. */
+export function quoteCommandPaths(commands: readonly CompletionCommand[]): readonly string[] {
+  return commands.flatMap(({ commandPath }) => (commandPath === '' ? [] : `'${commandPath}'`));
 }

@@ -1,9 +1,11 @@
-import type { CompletionCommand, CompletionOption, AcceptedValues } from './commands.ts';
+import {
+  type CompletionCommand,
+  type CompletionOption,
+  type AcceptedValues,
+  quoteCommandPaths,
+} from './commands.ts';
 
 export function fishScript(commands: readonly CompletionCommand[]): string {
-  const commandPaths = commands
-    .filter(({ commandPath }) => commandPath !== '')
-    .map(({ commandPath }) => `' ${commandPath}'`);
   return `# Fish completion for gong. To install it:
 #   npx gong completion fish > ~/.config/fish/completions/gong.fish
 # If you run gong with npx: alias --save gong 'npx gong'
@@ -12,7 +14,7 @@ export function fishScript(commands: readonly CompletionCommand[]): string {
 function __gong_at
     set -l at ''
     for word in (commandline -opc)[2..-1]
-        if contains -- "$at $word" ${commandPaths.join(' ')}
+        if contains -- "$at $word" ${quoteCommandPaths(commands).join(' ')}
             set at "$at $word"
         end
     end
@@ -24,13 +26,8 @@ ${commands.flatMap(formatCommand).join('\n')}
 `;
 }
 
-function formatCommand({
-  commandPath,
-  verbs,
-  options,
-  takes,
-}: CompletionCommand): readonly string[] {
-  const begin = `complete -c gong -n ${quoteForFish(`__gong_at '${commandPath === '' ? '' : ` ${commandPath}`}'`)}`;
+function formatCommand({ commandPath, verbs, options, takes }: CompletionCommand): string[] {
+  const begin = `complete -c gong -n ${quoteForFish(`__gong_at '${commandPath}'`)}`;
   return [
     ...[...verbs].map(([verb, about]) => `${begin} -a ${verb} -d ${quoteForFish(about)}`),
     ...(takes === undefined ? [] : [`${begin}${formatValues(takes)}`]),

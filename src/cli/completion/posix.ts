@@ -1,20 +1,17 @@
-import type { AcceptedValues, CompletionCommand } from './commands.ts';
+import { type AcceptedValues, type CompletionCommand, quoteCommandPaths } from './commands.ts';
 
 /**
  * Generates the functions that bash and zsh share. `_gong_place` stores the current subcommand in
  * `at`. `_gong_known` sets the completions: `given` holds values, `flags` options, `paths` is
  * `files` or `directories`, and `list` is set for comma-separated values.
  */
-export function generateShellFunctions(commands: readonly CompletionCommand[]): string {
-  const commandPaths = commands
-    .filter(({ commandPath }) => commandPath !== '')
-    .map(({ commandPath }) => `' ${commandPath}'`);
+function generateShellFunctions(commands: readonly CompletionCommand[]): string {
   return `_gong_place() {
   at=''
   local word
   for word in "$@"; do
     case "$at $word" in
-      ${commandPaths.join('|')}) at="$at $word" ;;
+      ${quoteCommandPaths(commands).join('|')}) at="$at $word" ;;
     esac
   done
 }
@@ -36,9 +33,7 @@ ${commands.map(formatCommandCase).join('\n')}
 function formatOptionCases({ commandPath, options }: CompletionCommand): readonly string[] {
   return options.flatMap(({ names, takes }) => {
     if (takes === undefined) return [];
-    const words = names
-      .map((name) => `'${commandPath === '' ? '' : ` ${commandPath}`} ${name}'`)
-      .join('|');
+    const words = names.map((name) => `'${commandPath} ${name}'`).join('|');
     return [`    ${words}) ${[...shellAssignments(takes), 'return'].join('; ')} ;;`];
   });
 }
@@ -47,7 +42,7 @@ function formatCommandCase({ commandPath, verbs, options, takes }: CompletionCom
   const words = [...verbs.keys(), ...(takes?.words ?? [])];
   const flags = options.flatMap(({ names }) => names).join(' ');
   const what = shellAssignments({ words, paths: takes?.paths, isList: false });
-  return `    '${commandPath === '' ? '' : ` ${commandPath}`}') ${[...what, `flags='${flags}'`].join('; ')} ;;`;
+  return `    '${commandPath}') ${[...what, `flags='${flags}'`].join('; ')} ;;`;
 }
 
 function shellAssignments({ words, paths, isList }: AcceptedValues): readonly string[] {

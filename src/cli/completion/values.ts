@@ -31,26 +31,25 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     ),
   ];
   const readModes = targets.flatMap((target) => target.readModes);
-  const ofRuns: Readonly<Record<string, Iterable<string>>> = {
+  const ofRuns: Readonly<Record<string, readonly string[]>> = {
     '--target': [...TARGETS.keys()],
     '--cluster': [...STARTABLE_CLUSTERS.keys()],
     '--workload': [...workloads.keys()],
     '--nemesis': ['none', ...nemesisWords],
-    '--read-mode': readModes,
     '--read-from': READ_ROUTING_MODES,
     '--set': settings.map((name) => `${name}=`),
   };
   const completions: Readonly<Record<string, Iterable<string>>> = {
-    ...Object.fromEntries(
-      ['run', 'compare', 'sweep'].flatMap((verb) =>
+    ...Object.fromEntries([
+      ...['run', 'compare', 'sweep', 'stale'].flatMap((verb) =>
         Object.entries(ofRuns).map(([option, words]) => [`${verb} ${option}`, words]),
       ),
-    ),
+      ...['run', 'compare', 'sweep', 'bench'].map((verb) => [`${verb} --read-mode`, readModes]),
+    ]),
     'run --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys(), ...PLANTED_STORES.keys()],
     'run --isolation': ISOLATION_LEVELS,
     'compare --metric': ['p50', 'p99', 'cpu', 'rate', 'unavailable', 'leaderless', 'elections'],
     'bench --target': TARGETS.keys(),
-    'bench --read-mode': readModes,
     'bench --defect': [...DEFECTS.keys(), ...CLIENT_BUGS.keys()],
     'bench --operations': [
       'write',
@@ -74,12 +73,6 @@ export function listCompletions(): ReadonlyMap<string, readonly string[]> {
     'stale --model': MODELS.keys(),
     'stale --format': FORMATS.keys(),
     'stale --read-modes': ['all', ...readModes],
-    'stale --target': TARGETS.keys(),
-    'stale --cluster': STARTABLE_CLUSTERS.keys(),
-    'stale --workload': workloads.keys(),
-    'stale --nemesis': ['none', ...nemesisWords],
-    'stale --read-from': READ_ROUTING_MODES,
-    'stale --set': settings.map((name) => `${name}=`),
     'convert --format': FORMATS.keys(),
     'convert --to': WRITERS.keys(),
     'explain-format model': MODELS.keys(),

@@ -17,8 +17,6 @@ export interface ConvertFlags extends HistoryReadFlags {
   readonly verbose?: boolean;
 }
 
-export const OUTPUT_FORMAT_NAMES: readonly string[] = [...WRITERS.keys()];
-
 /**
  * `gong convert`: converts histories, and warns about data that the output format cannot represent.
  *
@@ -35,7 +33,14 @@ export async function convertVerb(
   const format = chooseOutputFormat(flags, directory !== undefined);
   const makeWriter = defined(WRITERS.get(format), 'a writable format');
   const reading = await parseReadFlags(flags);
-  if (directory === undefined && files.length > 1) throw multipleInputsError(files.length, output);
+  if (directory === undefined && files.length > 1) {
+    throw usageError({
+      code: 'GONG-E267',
+      what: `${files.length} histories cannot be written to ${output ?? 'standard output'}`,
+      why: 'concatenated histories are not a valid history, so each needs a separate file',
+      fix: 'pass a directory with --output: an existing one, or a new name ending in /',
+    });
+  }
   const histories = await Promise.all(files.map(resolveHistoryPath));
   const [history = STANDARD_INPUT] = histories;
   const names = directory === undefined ? [] : computeOutputPaths(histories, directory, format);
@@ -43,12 +48,7 @@ export async function convertVerb(
   using signals = output === undefined ? undefined : onSignals('no more files will be written');
   const conversion = { reading, makeWriter, signal: signals?.signal };
   try {
-    if (directory !== undefined) {
-      return await convertAllFiles(histories, names, {
-        ...conversion,
-        isVerbose: flags.verbose === true,
-      });
-    }
+    if (directory !== undefined) return await convertAllFiles(histories, names, conversion, flags);
     const { notes, losses } = await convertFile(history, output, conversion);
     for (const note of [...notes, ...losses]) process.stderr.write(`${note}\n`);
     return EXIT.pass;
@@ -70,7 +70,8 @@ function resolveHistoryPath(file: string): Promise<string> {
 async function convertAllFiles(
   files: readonly string[],
   names: readonly string[],
-  { isVerbose, ...conversion }: ConversionOptions & { readonly isVerbose: boolean },
+  conversion: ConversionOptions,
+  { verbose }: ConvertFlags,
 ): Promise<ExitCode> {
   const codes: ExitCode[] = [];
   for (const [i, name] of names.entries()) {
@@ -85,7 +86,7 @@ async function convertAllFiles(
       conversion.signal?.throwIfAborted();
       codes.push(exitCodeOf(error));
       process.stderr.write(failureMessage(error));
-      if (isVerbose) process.stderr.write(formatStack(error));
+      if (verbose === true) process.stderr.write(formatStack(error));
     }
   }
   return worstExit(codes);
@@ -112,17 +113,8 @@ function chooseOutputFormat(
   throw usageError({
     code: 'GONG-E260',
     what: `unknown output format "${to}"`,
-    why: `output formats: ${OUTPUT_FORMAT_NAMES.join(', ')}`,
+    why: `output formats: ${[...WRITERS.keys()].join(', ')}`,
     fix: 'pass one of them with --to',
-  });
-}
-
-function multipleInputsError(count: number, output: string | undefined): Error {
-  return usageError({
-    code: 'GONG-E267',
-    what: `${count} histories cannot be written to ${output ?? 'standard output'}`,
-    why: 'concatenated histories are not a valid history, so each needs a separate file',
-    fix: 'pass a directory with --output: an existing one, or a new name ending in /',
   });
 }
 
@@ -138,7 +130,14 @@ function computeOutputPaths(
   directory: string,
   format: WritableFormat,
 ): readonly string[] {
-  if (files.includes(STANDARD_INPUT)) throw stdinIntoDirectoryError(directory);
+  if (files.includes(STANDARD_INPUT)) {
+    throw usageError({
+      code: 'GONG-E267',
+      what: `cannot convert standard input into the directory ${directory}`,
+      why: 'output files are named after their input files',
+      fix: 'convert standard input separately, and pass a file name with --output',
+    });
+  }
   const inputs = files.map((file) => path.resolve(file));
   const shared = commonAncestor(inputs);
   const names = inputs.map((input) => {
@@ -149,8 +148,22 @@ function computeOutputPaths(
   for (const [i, name] of names.entries()) {
     const file = files[i] ?? '';
     const other = readFrom.get(name);
-    if (other !== undefined) throw outputCollisionError(name, [other, file]);
-    if (inputs.includes(path.resolve(name))) throw overwritesInputError(name, file);
+    if (other !== undefined) {
+      throw usageError({
+        code: 'GONG-E268',
+        what: `${other} and ${file} would both be written to ${name}`,
+        why: 'they differ only in their extensions, or are the same file',
+        fix: 'convert one of them separately, and pass another file name with --output',
+      });
+    }
+    if (inputs.includes(path.resolve(name))) {
+      throw usageError({
+        code: 'GONG-E269',
+        what: `converting ${file} would overwrite the input file ${name}`,
+        why: 'a conversion can lose data',
+        fix: 'pass another directory with --output',
+      });
+    }
     readFrom.set(name, file);
   }
   return names;
@@ -160,31 +173,4 @@ function commonAncestor(inputs: readonly string[]): string {
   const [first = [], ...others] = inputs.map((input) => path.dirname(input).split(path.sep));
   const length = first.findIndex((name, i) => others.some((its) => its[i] !== name));
   return path.join(path.sep, ...(length === -1 ? first : first.slice(0, length)));
-}
-
-function stdinIntoDirectoryError(directory: string): Error {
-  return usageError({
-    code: 'GONG-E267',
-    what: `cannot convert standard input into the directory ${directory}`,
-    why: 'output files are named after their input files',
-    fix: 'convert standard input separately, and pass a file name with --output',
-  });
-}
-
-function outputCollisionError(name: string, files: readonly string[]): Error {
-  return usageError({
-    code: 'GONG-E268',
-    what: `${files.join(' and ')} would both be written to ${name}`,
-    why: 'they differ only in their extensions, or are the same file',
-    fix: 'convert one of them separately, and pass another file name with --output',
-  });
-}
-
-function overwritesInputError(name: string, file: string): Error {
-  return usageError({
-    code: 'GONG-E269',
-    what: `converting ${file} would overwrite the input file ${name}`,
-    why: 'a conversion can lose data',
-    fix: 'pass another directory with --output',
-  });
 }

@@ -1,8 +1,7 @@
-import type { Command } from 'commander';
-import type { ExitCode } from '../../lib/exit-codes.ts';
+import type { CommandContext } from '../run-args.ts';
 import type { InitFlags } from './init.ts';
 
-export function addInitCommand(program: Command, setExit: (code: ExitCode) => void): void {
+export function addInitCommand({ program, setExit }: CommandContext): void {
   program
     .command('init')
     .description('set up nightly tests of an HTTP store in your repository')
@@ -17,7 +16,7 @@ export function addInitCommand(program: Command, setExit: (code: ExitCode) => vo
     .option('--yes', 'accept the defaults without prompting')
     .option('--no-check', 'skip the first test run')
     .action(async (flags: InitFlags) => {
-      const { runInitCommand: initVerb } = await import('./init.ts');
-      setExit(await initVerb(flags));
+      const { runInitCommand } = await import('./init.ts');
+      setExit(await runInitCommand(flags));
     });
 }

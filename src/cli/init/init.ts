@@ -4,8 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { findConfigs } from '../../experiments/nightly/config/read.ts';
-import { UserError } from '../../lib/user-error.ts';
-import { optionsToArgs } from '../../experiments/nightly/combinations.ts';
+import { optionsToArgs, stringifyOptions } from '../../experiments/nightly/combinations.ts';
 import { writeError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -59,7 +58,8 @@ const SETUP_PROMPTS = {
 
 /** `gong init`: writes the files for nightly tests and returns the exit code of a first run. */
 export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
-  if (flags.ci !== 'none') requireOneOf('--ci', flags.ci, Object.keys(CI_WORKFLOW_TEMPLATES));
+  const services = Object.keys(CI_WORKFLOW_TEMPLATES) as CiService[];
+  const ci = flags.ci === 'none' ? undefined : requireOneOf('--ci', flags.ci, services);
   const answered = await collectAnswers(flags).catch((error: unknown) => {
     // The user pressed Ctrl-C, or the input ended.
     if (error instanceof Error && error.name === 'AbortError') return undefined;
@@ -71,11 +71,8 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   }
   const { address, read, write, isEtcdStore } = answered;
   const options = buildRunOptions(address, flags.start);
-  const suite: InitialSuite = isEtcdStore
-    ? { ...ETCD_SUITE_PRESET, options }
-    : { ...CUSTOM_STORE_PRESET, options };
-  const workflow = CI_WORKFLOW_TEMPLATES[flags.ci as CiService] as
-    (typeof CI_WORKFLOW_TEMPLATES)[CiService] | undefined;
+  const suite = { ...(isEtcdStore ? ETCD_SUITE_PRESET : CUSTOM_STORE_PRESET), options };
+  const workflow = ci && CI_WORKFLOW_TEMPLATES[ci];
   const store = {
     read: parseRequestTemplate('--read', read),
     write: parseRequestTemplate('--write', write),
@@ -97,10 +94,8 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   return runFirstTest(suite);
 }
 
-function formatKeptConfig(
-  file: string,
-  { target, name, options, workloads }: InitialSuite,
-): string {
+function formatKeptConfig(file: string, initial: InitialSuite): string {
+  const { target, name, options, workloads } = initial;
   const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
   return (
     `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` +
@@ -176,13 +171,12 @@ function writeIfAbsent(file: string, text: string): string {
   } catch (cause) {
     const isThere = cause instanceof Error && 'code' in cause && cause.code === 'EEXIST';
     if (isThere) return `kept ${file} (already exists)`;
-    throw cause instanceof UserError ? cause : writeError(file, cause);
+    throw writeError(file, cause);
   }
 }
 
 async function runFirstTest({ target, workloads, options }: InitialSuite): Promise<ExitCode> {
-  const texts = Object.entries(options).map(([name, value]) => [name, String(value)] as const);
-  const args = optionsToArgs(Object.fromEntries(texts));
+  const args = optionsToArgs(stringifyOptions(options));
   const [, entryPoint = ''] = process.argv;
   const run = ['run', '--target', target, '--workload', workloads[0], ...args, '--duration', '10s'];
   const child = spawn(process.execPath, [entryPoint, ...run], {

@@ -1,8 +1,7 @@
-import type { Command } from 'commander';
-import type { ExitCode } from '../../lib/exit-codes.ts';
+import type { CommandContext } from '../run-args.ts';
 import type { NightlyFlags } from './nightly.ts';
 
-export function addNightlyCommand(program: Command, setExit: (code: ExitCode) => void): void {
+export function addNightlyCommand({ program, setExit }: CommandContext): void {
   program
     .command('nightly')
     .description('run a test suite within a time budget')
@@ -18,7 +17,7 @@ export function addNightlyCommand(program: Command, setExit: (code: ExitCode) =>
     .option('--json', 'print the result as JSON')
     .option('--verbose', 'print details to standard error')
     .action(async (suite: string | undefined, flags: NightlyFlags) => {
-      const { runNightlyCommand: nightlyVerb } = await import('./nightly.ts');
-      setExit(await nightlyVerb(suite, flags));
+      const { runNightlyCommand } = await import('./nightly.ts');
+      setExit(await runNightlyCommand(suite, flags));
     });
 }

@@ -27,9 +27,7 @@ export interface SimFlags {
   readonly threads?: string;
   readonly trace?: string;
   readonly traceLevel: string;
-  /** `--no-shrink` sets it to false. */
   readonly shrink: boolean;
-  /** `--no-corpus` sets it to false. */
   readonly corpus?: boolean;
   readonly resultsDir: string;
   readonly json?: boolean;
@@ -50,7 +48,7 @@ const THREAD_COUNT_RANGE = { min: 1, max: 256 };
  * @throws UserError (`usage`)
  */
 export function readSimFlags(flags: SimFlags): SimPlan {
-  const { defect, workload } = flags;
+  const { defect, workload, simTime, nodes, duration, threads } = flags;
   if (workloads.get(workload ?? '')?.isolationBy === 'dependencies') {
     throw usageError({
       code: 'GONG-E506',
@@ -61,7 +59,7 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   }
   if (workload !== undefined) requireOneOf('--workload', workload, SIMULATED_WORKLOADS.keys());
   if (defect !== undefined) requireOneOf('--defect', defect, DEFECTS.keys());
-  requireOneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
+  const level = requireOneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
   const task = parseSimTask(flags);
   if (flags.trace !== undefined && task.type !== 'one') {
     throw usageError({
@@ -74,26 +72,18 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   return {
     task,
     constraints: constrainForDefect(defect, {
-      simTimeNs:
-        flags.simTime === undefined ? undefined : parseDurationFlag('--sim-time', flags.simTime),
-      nodes:
-        flags.nodes === undefined
-          ? undefined
-          : parseIntegerFlag('--nodes', flags.nodes, NODE_COUNT_RANGE),
+      simTimeNs: simTime === undefined ? undefined : parseDurationFlag('--sim-time', simTime),
+      nodes: nodes === undefined ? undefined : parseIntegerFlag('--nodes', nodes, NODE_COUNT_RANGE),
       workload,
       driftsBeyondBound: flags.driftBeyondBound === true ? true : undefined,
     }),
     defect,
-    durationNs:
-      flags.duration === undefined ? undefined : parseDurationFlag('--duration', flags.duration),
+    durationNs: duration === undefined ? undefined : parseDurationFlag('--duration', duration),
     threads:
-      flags.threads === undefined
+      threads === undefined
         ? availableParallelism()
-        : parseIntegerFlag('--threads', flags.threads, THREAD_COUNT_RANGE),
-    trace:
-      flags.trace === undefined
-        ? undefined
-        : { file: flags.trace, level: flags.traceLevel === 'full' ? 'full' : 'story' },
+        : parseIntegerFlag('--threads', threads, THREAD_COUNT_RANGE),
+    trace: flags.trace === undefined ? undefined : { file: flags.trace, level },
     isShrunk: flags.shrink,
     runsCorpus: flags.corpus !== false,
     resultsDir: flags.resultsDir,
@@ -151,12 +141,11 @@ function parseSimTask(flags: SimFlags): SimTask {
   }
   if (seed !== undefined) return { type: 'one', source: { type: 'seed', seed } };
   const fallback = flags.duration === undefined ? DEFAULT_SEED_RANGE : TIMED_SEARCH_SEED_RANGE;
-  return { type: 'many', seeds: parseSeedRange(seeds) ?? fallback };
+  return { type: 'many', seeds: seeds === undefined ? fallback : parseSeedRange(seeds) };
 }
 
 /** Parses a range such as `1..500`. @throws UserError (`usage`, GONG-E191) */
-function parseSeedRange(text: string | undefined): SeedRange | undefined {
-  if (text === undefined) return undefined;
+function parseSeedRange(text: string): SeedRange {
   const match = /^(\d{1,15})\.\.(\d{1,15})$/.exec(text);
   const [from, to] = [Number(match?.[1]), Number(match?.[2])];
   if (match !== null && from <= to) return { from, to };

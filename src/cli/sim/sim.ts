@@ -16,9 +16,7 @@ import {
 } from '../../report/text/live-block.ts';
 
 const BAR_COLUMNS = 24;
-/** The interval between progress updates on a terminal (`REDRAW_INTERVAL_NS`) and elsewhere (`LOG_LINE_INTERVAL_NS`). */
-const REDRAW_INTERVAL_NS = 200 * MILLISECOND;
-const LOG_LINE_INTERVAL_NS = 10 * SECOND;
+const REPORT_INTERVAL_NS = { terminal: 200 * MILLISECOND, log: 10 * SECOND };
 
 /** Runs `gong sim`. See `simulate` for the exit codes. @throws UserError (`usage`) */
 export async function runSimCommand(flags: SimFlags): Promise<ExitCode> {
@@ -44,7 +42,7 @@ export function makeSimView(
   let shownNs = -Infinity;
   const isDue = (): boolean => {
     const nowNs = performance.now() * MILLISECOND;
-    if (nowNs - shownNs < (block === undefined ? LOG_LINE_INTERVAL_NS : REDRAW_INTERVAL_NS))
+    if (nowNs - shownNs < REPORT_INTERVAL_NS[block === undefined ? 'log' : 'terminal'])
       return false;
     const isFirst = shownNs === -Infinity;
     shownNs = nowNs;

@@ -16,7 +16,6 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../../experiments/run/options.ts';
 import type { PerformRun } from '../../experiments/run/run.ts';
-import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { loadOperations } from '../../analysis/judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -61,31 +60,25 @@ export async function runStaleCommand(
   perform?: PerformRun,
 ): Promise<ExitCode> {
   const { readModes } = flags;
-  if ((file === undefined) === (readModes === undefined)) {
-    throw usageError({
-      code: 'GONG-E291',
-      what:
-        file === undefined
-          ? 'gong stale needs a history file or --read-modes'
-          : `--read-modes cannot be used with the history ${file}`,
-      why: 'gong stale either measures a recorded history or runs a store in several read modes',
-      fix: 'for example gong stale results/latest, or gong stale --read-modes all',
-    });
-  }
-  if (readModes !== undefined) {
+  if (file !== undefined && readModes === undefined) return measureFileStaleness(file, flags);
+  if (file === undefined && readModes !== undefined) {
     const { compareReadModes } = await import('../../experiments/stale/read-modes.ts');
     return compareReadModes({ ...flags, readModes }, argv, perform);
   }
-  return file === undefined ? EXIT.usage : measureFileStaleness(file, flags);
+  throw usageError({
+    code: 'GONG-E291',
+    what:
+      file === undefined
+        ? 'gong stale needs a history file or --read-modes'
+        : `--read-modes cannot be used with the history ${file}`,
+    why: 'gong stale either measures a recorded history or runs a store in several read modes',
+    fix: 'for example gong stale results/latest, or gong stale --read-modes all',
+  });
 }
 
 async function measureFileStaleness(file: string, flags: StaleFlags): Promise<ExitCode> {
   const judge = parseStalenessThresholds(flags.threshold);
-  const reading = await parseReadFlags(flags);
-  const { staleness, manifest, directory, notes } = await measureHistoryFile(file, {
-    model: flags.model,
-    reading,
-  });
+  const { staleness, manifest, directory, notes } = await measureHistoryFile(file, flags);
   const thresholds = judge(staleness);
   const plantedBug = manifest?.plantedBug;
   if (plantedBug !== undefined)
@@ -177,10 +170,8 @@ function formatNothingMeasured(file: string): string {
  *
  * @throws UserError (`usage`) as `gong check` does; GONG-E290 if the model is not a register
  */
-async function measureHistoryFile(
-  file: string,
-  options: { readonly model: string | undefined; readonly reading: HistoryReadSettings },
-): Promise<MeasuredHistory> {
+async function measureHistoryFile(file: string, flags: StaleFlags): Promise<MeasuredHistory> {
+  const options = { model: flags.model, reading: await parseReadFlags(flags) };
   const { path, manifestPath, manifest, run } = await locateHistory(file, options);
   const directory =
     manifestPath !== undefined && existsSync(manifestPath) ? dirname(manifestPath) : undefined;

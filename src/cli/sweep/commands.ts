@@ -10,8 +10,7 @@ import {
   VERBOSE_HELP,
 } from '../run-args.ts';
 
-export function addSweepCommand(context: CommandContext): void {
-  const { program, run, argv, perform, setExit } = context;
+export function addSweepCommand({ program, run, argv, perform, setExit }: CommandContext): void {
   const sweep = program
     .command('sweep')
     .description('run every combination of several settings and find the Pareto-optimal ones')

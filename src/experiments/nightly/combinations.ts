@@ -1,5 +1,6 @@
 import type { RunOptions, SuiteConfig, SuiteTarget } from './config/config.ts';
 import type { SimulationQuota } from './simulated.ts';
+import { flagOfOption } from '../run/flag-values.ts';
 
 /** One combination of target, workload, faults and settings in a suite. */
 export interface Combination {
@@ -28,8 +29,7 @@ export async function expandSuite(
   defaultsOf: (options: CombinationOptions) => Promise<TargetDefaults>,
 ): Promise<readonly Combination[]> {
   const combinations: Combination[] = [];
-  for (const entry of suite.targets ?? ['raft']) {
-    const own: SuiteTarget = typeof entry === 'string' ? { target: entry } : entry;
+  for (const own of listSuiteTargets(suite)) {
     const base = {
       ...stringifyOptions(suite.options),
       ...stringifyOptions(own.options),
@@ -56,7 +56,11 @@ export async function expandSuite(
   return combinations;
 }
 
-function stringifyOptions(options: RunOptions = {}): CombinationOptions {
+export function listSuiteTargets({ targets = ['raft'] }: SuiteConfig): readonly SuiteTarget[] {
+  return targets.map((entry) => (typeof entry === 'string' ? { target: entry } : entry));
+}
+
+export function stringifyOptions(options: RunOptions = {}): CombinationOptions {
   return Object.fromEntries(
     Object.entries(options)
       .filter(([, value]) => value !== undefined)
@@ -69,10 +73,9 @@ function stringifyOptions(options: RunOptions = {}): CombinationOptions {
 
 /** Converts options to command-line arguments: `readMode` becomes `--read-mode`. */
 export function optionsToArgs(options: CombinationOptions): readonly string[] {
-  return Object.entries(options).flatMap(([name, value]) => {
-    const flag = `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
-    return typeof value === 'string' ? [flag, value] : value.flatMap((one) => [flag, one]);
-  });
+  return Object.entries(options).flatMap(([name, value]) =>
+    [value].flat().flatMap((one) => [flagOfOption(name), one]),
+  );
 }
 
 /**

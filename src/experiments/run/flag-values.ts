@@ -13,10 +13,8 @@ function invalidValueError(flag: string, text: string, form: string, example: st
 /** Parses a positive duration into nanoseconds. Like all parsers here, it throws a usage error. */
 export function parseDurationFlag(flag: string, text: string): number {
   const ns = parseDuration(text);
-  if (ns === undefined || ns <= 0) {
-    throw invalidValueError(flag, text, 'a positive duration with a unit', '30s');
-  }
-  return ns;
+  if (ns !== undefined && ns > 0) return ns;
+  throw invalidValueError(flag, text, 'a positive duration with a unit', '30s');
 }
 
 export function parseIntegerFlag(
@@ -32,11 +30,14 @@ export function parseIntegerFlag(
 
 /** Parses a rate such as `500/s` into operations per second. */
 export function parseRateFlag(flag: string, text: string): number {
-  const match = /^(\d+(?:\.\d+)?)\/s$/.exec(text);
-  const rate = Number(match?.[1]);
-  if (match === null || !(rate > 0))
-    throw invalidValueError(flag, text, 'a rate per second', '500/s');
-  return rate;
+  const rate = Number(/^(\d+(?:\.\d+)?)\/s$/.exec(text)?.[1]);
+  if (rate > 0) return rate;
+  throw invalidValueError(flag, text, 'a rate per second', '500/s');
+}
+
+/** Parses a percentage such as `5%` into a share such as 0.05; NaN if the text is invalid. */
+export function parsePercentage(text: string): number {
+  return Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(text)?.[1]) / 100;
 }
 
 export interface Budget {
@@ -73,10 +74,11 @@ export function parseBudgetFlag(flag: string, text: string): Budget {
   return { timeNs, memoryBytes };
 }
 
-/** Throws a usage error that lists the valid values, unless `value` is one of them. */
-export function requireOneOf(flag: string, value: string, known: Iterable<string>): void {
+/** Returns `value` if it is known, and otherwise throws a usage error that lists the valid values. */
+export function requireOneOf<T extends string>(flag: string, value: string, known: Iterable<T>): T {
   const values = [...known];
-  if (values.includes(value)) return;
+  const found = values.find((each) => each === value);
+  if (found !== undefined) return found;
   throw usageError({
     code: 'GONG-E063',
     what: `unknown value: ${flag} ${value}`,
@@ -95,4 +97,9 @@ export function splitSetting(pair: string): [name: string, value: string] {
 export function splitArgs(text: string): readonly string[] {
   const args = text.match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? [];
   return args.map((arg) => arg.replaceAll(/"([^"]*)"|'([^']*)'/g, '$1$2'));
+}
+
+/** Converts an option name to its flag: `readMode` becomes `--read-mode`. */
+export function flagOfOption(name: string): string {
+  return `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 }
