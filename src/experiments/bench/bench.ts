@@ -1,6 +1,4 @@
 import { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
-import type { Measurement } from './load/measurement.ts';
-import type { ThroughputKnee } from './load/knee.ts';
 import { TIMEOUT_NS } from './load/ledger.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -13,9 +11,8 @@ import { onSignals } from '../../lib/processes/signals.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
 import { runAllMeasurements } from './measure-all.ts';
 import { reportBench } from './report.ts';
-import { describeBenchPlan, formatProgressLine } from './text.ts';
-
-const BENCH_SUITE_NAME = 'bench';
+import { describeBenchPlan } from './text.ts';
+import type { MeasuredLoad } from './load/matrix.ts';
 
 const log = (text: string): void => void process.stderr.write(text);
 
@@ -48,25 +45,17 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     flags: runFlags,
     argv,
     startedAt: new Date(),
-    suite: BENCH_SUITE_NAME,
+    suite: 'bench',
     settings: manifestSettings(config),
   });
   log(plan);
   const clock = systemClock();
-  const figures: Measurement[] = [];
-  const knees: ThroughputKnee[] = [];
-  const load = {
-    config,
-    paths,
-    clock,
-    log,
+  const measured: MeasuredLoad = {
+    figures: [],
+    knees: [],
     unmeasured: new OperationCounter(TIMEOUT_NS),
-    onFigures(one: Measurement) {
-      figures.push(one);
-      log(formatProgressLine(one));
-    },
-    onKnee: (knee: ThroughputKnee) => void knees.push(knee),
   };
+  const load = { config, paths, clock, log, ...measured };
   const runOptions: RunContext = {
     config: run,
     paths,
@@ -79,13 +68,14 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     },
   };
   const outcome = await runAndJudge(runOptions);
-  const measured = {
-    figures,
-    knees,
-    unmeasured: load.unmeasured.counts(),
-    canaries: config.canaryCounts(),
-  };
-  return await reportBench({ ...runOptions, flags, bench: config, outcome, measured });
+  const counts = { unmeasured: measured.unmeasured.counts(), canaries: config.canaryCounts() };
+  return await reportBench({
+    ...runOptions,
+    flags,
+    bench: config,
+    outcome,
+    measured: { ...measured, ...counts },
+  });
 }
 
 /** Returns the benchmark settings that the manifest records in addition to the run flags. */

@@ -2,7 +2,7 @@ import {
   type OperationCounts,
   OperationCounter,
 } from '../../analysis/statistics/operation-counts.ts';
-import { type KeyDistribution, KEY_DISTRIBUTIONS } from './load/keys.ts';
+import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { type LatencyBound, LATENCY_QUANTILES } from './load/knee.ts';
 import type { Dataset, BenchOperation } from './load/operations.ts';
 import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
@@ -23,10 +23,10 @@ import { CANARY_CLIENTS, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { parseOperations } from './operations-flag.ts';
 
-type ClusterFlag = 'target' | 'defect' | 'endpoints' | 'nodes' | 'set' | 'readMode' | 'basePort';
-type CommandFlag = 'seed' | 'dryRun' | 'resultsDir' | 'json' | 'verbose';
+type ClusterFlagName = 'target' | 'defect' | 'endpoints' | 'nodes' | 'set' | 'basePort';
+type OtherRunFlagName = 'readMode' | 'seed' | 'dryRun' | 'resultsDir' | 'json' | 'verbose';
 
-export interface BenchFlags extends Pick<RunFlags, ClusterFlag | CommandFlag> {
+export interface BenchFlags extends Pick<RunFlags, ClusterFlagName | OtherRunFlagName> {
   readonly operations: string;
   readonly keys: string;
   readonly distribution: string;
@@ -112,7 +112,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     connections: [...new Set(connections)],
     data: {
       keys: parseIntegerFlag('--keys', flags.keys, { min: 1, max: KEY_COUNT_MAX }),
-      distribution: parseDistribution(flags.distribution),
+      distribution: requireOneOf('--distribution', flags.distribution, KEY_DISTRIBUTIONS),
       valueBytes,
     },
     measuredMs: parseDurationFlag('--duration', flags.duration) / 1e6,
@@ -124,27 +124,18 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 function toRunFlags(flags: BenchFlags): RunFlags {
-  const { target, endpoints, nodes, defect, readMode, basePort, seed, set, resultsDir } = flags;
+  const { target, endpoints, defect, readMode, basePort, seed, set, resultsDir } = flags;
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const isAlone = TARGETS.get(target)?.().nodesDefault?.({}) === 1;
-  const isCounted =
-    nodes !== undefined || endpoints !== undefined || !TARGETS.has(target) || isAlone;
-  const given = { defect, endpoints, readMode, basePort, seed };
+  const needsDefault = endpoints === undefined && TARGETS.has(target) && !isAlone;
+  const nodes = flags.nodes ?? (needsDefault ? DEFAULT_NODE_COUNT : undefined);
+  const given = { target, set, resultsDir, defect, endpoints, nodes, readMode, basePort, seed };
   const present = Object.entries(given).filter(([, value]) => value !== undefined);
   return {
     ...DEFAULT_RUN_FLAGS,
     ...Object.fromEntries(present),
-    ...(isCounted ? (nodes === undefined ? {} : { nodes }) : { nodes: DEFAULT_NODE_COUNT }),
-    target,
-    set,
-    resultsDir,
     concurrency: String(CANARY_CLIENTS),
   };
-}
-
-function parseDistribution(text: string): KeyDistribution {
-  requireOneOf('--distribution', text, KEY_DISTRIBUTIONS);
-  return KEY_DISTRIBUTIONS.find((one) => one === text) ?? 'uniform';
 }
 
 function parseValueSize(text: string): number {

@@ -11,8 +11,9 @@ import type { JudgeVerdict } from '../../results/verdict.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import type { BenchConfig } from './config.ts';
+import { OPERATION_COUNT_COLUMNS } from '../compare/runs-csv.ts';
 
-export const BENCH_SCHEMA_VERSION = 1;
+const BENCH_SCHEMA_VERSION = 1;
 
 export interface BenchResults {
   readonly figures: readonly Measurement[];
@@ -77,15 +78,10 @@ export function benchJson(
 const LATENCY_COLUMNS = ['mean', 'p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 
 /** Writes `bench.json` and `bench.csv`. @throws UserError (`infrastructure`, GONG-E041) */
-export async function saveBenchResults(
-  { benchJson, benchCsv }: RunPaths,
-  json: BenchJson,
-): Promise<void> {
-  await writeJson(benchJson, json);
-  await writeAtomically(benchCsv, formatBenchCsv(json));
+export async function saveBenchResults(paths: RunPaths, json: BenchJson): Promise<void> {
+  await writeJson(paths.benchJson, json);
+  await writeAtomically(paths.benchCsv, formatBenchCsv(json));
 }
-
-const OPERATION_COUNT_COLUMNS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
 
 /**
  * One row for each measurement; latencies in milliseconds, memory in bytes. New columns go last, because

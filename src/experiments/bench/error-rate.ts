@@ -5,10 +5,11 @@ import { formatPercent } from '../../lib/text.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { BenchResults } from './document.ts';
 import { describeMeasurement } from './text.ts';
+import { parsePercentage } from '../run/flag-values.ts';
 
 /** Parses a percentage such as `5%` into a fraction. @throws UserError (`usage`, GONG-E540) */
 export function parseMaxErrorRate(text: string): number {
-  const share = Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(text)?.[1]) / 100;
+  const share = parsePercentage(text);
   if (share <= 1) return share;
   throw usageError({
     code: 'GONG-E540',

@@ -1,8 +1,5 @@
-import { type CeilingServer, startCeiling } from './load/ceiling.ts';
-import type { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
-import type { Measurement } from './load/measurement.ts';
-import type { ThroughputKnee } from './load/knee.ts';
-import { measureMatrix } from './load/matrix.ts';
+import { startCeiling } from './load/ceiling.ts';
+import { type MeasuredLoad, measureMatrix } from './load/matrix.ts';
 import { LoadProcess } from './load/load-process.ts';
 import { sampleResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
 import { BenchCluster } from './load/store.ts';
@@ -15,6 +12,7 @@ import type { BenchConfig } from './config.ts';
 import { describePortOwner } from '../../clusters/local/port-owner.ts';
 import { bindError, type ClaimedPorts, claimPorts, portCount } from '../../clusters/local/ports.ts';
 import { UserError } from '../../lib/user-error.ts';
+import { formatProgressLine } from './text.ts';
 
 /** The time to open connections and fill buffers before each measurement. */
 export const MEASUREMENT_LEAD_IN_MS = 300;
@@ -22,20 +20,16 @@ export const MEASUREMENT_LEAD_IN_MS = 300;
 /** The minimum run time of the canary clients, so that their verdict is meaningful. */
 const CANARY_DURATION_NS_MIN = 6 * SECOND;
 
-export interface BenchLoadOptions {
+export interface BenchLoadOptions extends MeasuredLoad {
   readonly config: BenchConfig;
   readonly paths: RunPaths;
   readonly clock: Clock;
   readonly log: (text: string) => void;
-  /** Counts the operations that belong to no measurement. */
-  readonly unmeasured: OperationCounter;
-  readonly onFigures: (figures: Measurement) => void;
-  readonly onKnee: (knee: ThroughputKnee) => void;
 }
 
 /** Runs all measurements on a running cluster. It ends early if the signal aborts. */
 export async function runAllMeasurements(
-  { config, paths, clock, log, unmeasured, onFigures, onKnee }: BenchLoadOptions,
+  { config, paths, clock, log, figures, knees, unmeasured }: BenchLoadOptions,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -47,9 +41,13 @@ export async function runAllMeasurements(
   await populateKeys(prepared);
   if (signal.aborted) return;
   await using owned = new AsyncDisposableStack();
-  const ceiling = config.hasCeiling
-    ? await startCeilingServer(prepared, { config, paths }, owned)
-    : undefined;
+  const answers = config.hasCeiling ? await sampleResponses(prepared) : undefined;
+  let ceilingUrl: string | undefined;
+  if (answers !== undefined) {
+    const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
+    const port = defined(ports[0], 'no port was claimed for the bare server');
+    ceilingUrl = owned.use(await startCeiling({ directory: paths.logsDir, port, answers })).url;
+  }
   const sender = owned.use(new LoadProcess());
   await sender.ready;
   log('warming up\n');
@@ -58,24 +56,15 @@ export async function runAllMeasurements(
     ...prepared,
     sender,
     seed: run.seed,
-    ceilingUrl: ceiling?.url,
+    ceilingUrl,
     leadInMs: MEASUREMENT_LEAD_IN_MS,
-    onFigures,
-    onKnee,
+    knees,
+    onFigures(one) {
+      figures.push(one);
+      log(formatProgressLine(one));
+    },
   });
   await clock.sleep(Math.max(0, beganNs + CANARY_DURATION_NS_MIN - clock.now()), signal);
-}
-
-async function startCeilingServer(
-  prepared: PrepareOptions,
-  { config: { run }, paths: { logsDir } }: Pick<BenchLoadOptions, 'config' | 'paths'>,
-  owned: AsyncDisposableStack,
-): Promise<CeilingServer | undefined> {
-  const answers = await sampleResponses(prepared);
-  if (answers === undefined) return undefined;
-  const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
-  const port = defined(ports[0], 'the claimed port');
-  return owned.use(await startCeiling({ directory: logsDir, port, answers }));
 }
 
 /**

@@ -29,7 +29,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
   const { verdict, program, errors } = outcome;
   const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
   const known = worstExit([
-    decideRunExit(outcome, { signals }),
+    decideRunExit(outcome, signals),
     isEmpty ? EXIT.provedNothing : EXIT.pass,
   ]);
   const interrupted = signals.exit !== undefined;
@@ -53,18 +53,15 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     ].join('');
     process.stdout.write(formatForTerminal(text, process.stdout));
   }
-  const late = [
-    ...(await saveReports({
-      paths,
-      facts,
-      verdict,
-      time: clock.now(),
-      isJson,
-      isDiskBounded: false,
-      // The HTML report on the canary clients is only worth its cost if they found a violation.
-      html: verdict?.valid === false,
-    })),
-  ];
+  const late = await saveReports({
+    paths,
+    facts,
+    time: clock.now(),
+    isJson,
+    isDiskBounded: false,
+    // The HTML report on the canary clients is only worth its cost if they found a violation.
+    html: verdict?.valid === false,
+  });
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
   const json = benchJson(bench, measured, {
     exit,
@@ -74,11 +71,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     program,
     gateFailures: facts.gateFailures,
   });
-  try {
-    await saveBenchResults(paths, json);
-  } catch (error) {
-    late.push(error);
-  }
+  await saveBenchResults(paths, json).catch((error: unknown) => late.push(error));
   printErrors(late, parts);
   if (isJson) process.stdout.write(`${JSON.stringify(json)}\n`);
   const last = worstExit([exit, ...late.map(exitCodeOf)]);

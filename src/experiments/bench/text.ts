@@ -46,12 +46,8 @@ export function formatProgressLine({ operation, connections, ...figures }: Measu
 }
 
 /** Formats the performance table, the resource table and the notes below them. */
-export function describeBenchResults({
-  figures,
-  knees,
-  unmeasured,
-  canaries,
-}: BenchResults): string {
+export function describeBenchResults(results: BenchResults): string {
+  const { figures, knees, unmeasured, canaries } = results;
   if (figures.length === 0) return 'nothing was measured\n';
   const lines = [
     ...formatResultTable(figures.map(performanceRow)),
@@ -86,12 +82,10 @@ function performanceRow(figures: Measurement): TableRow {
     connections: String(figures.connections),
     ...(askedPerSecond === null ? {} : { 'requested/s': String(askedPerSecond) }),
     'done/s': formatInteger(perSecond),
-    ...(ceilingPerSecond === null
-      ? {}
-      : {
-          'ceiling/s': formatInteger(ceilingPerSecond),
-          '% of ceiling': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
-        }),
+    ...(ceilingPerSecond !== null && {
+      'ceiling/s': formatInteger(ceilingPerSecond),
+      '% of ceiling': `${Math.round((100 * perSecond) / ceilingPerSecond)} %`,
+    }),
     ...Object.fromEntries(
       LATENCY_COLUMNS.map((name) => [
         `${name} ms`,
@@ -148,15 +142,14 @@ function describeKnee(knee: ThroughputKnee, figures: readonly Measurement[]): st
 
 function describeCaveats(figures: readonly Measurement[]): readonly string[] {
   const errors = figures.reduce((sum, one) => sum + one.errors, 0);
+  const othersCores = Math.max(0, ...figures.map((one) => one.othersCores ?? 0));
   return [
-    ...(errors > 0
-      ? [`note     ${errors} operations failed or timed out and are excluded from the percentiles`]
-      : []),
-    ...(figures.some(({ leaderChanged }) => leaderChanged)
-      ? ['note     the leader changed during a measurement, so the store was briefly unavailable']
-      : []),
-    ...describeOtherLoad(figures),
-  ];
+    errors > 0 && `${errors} operations failed or timed out and are excluded from the percentiles`,
+    figures.some(({ leaderChanged }) => leaderChanged) &&
+      'the leader changed during a measurement, so the store was briefly unavailable',
+    othersCores > OTHERS_CORES_MAX &&
+      `other programs used up to ${othersCores.toFixed(1)} cores: the store is faster on an idle machine`,
+  ].flatMap((note) => (note === false ? [] : `note     ${note}`));
 }
 
 function formatInteger(value: number): string {
@@ -164,11 +157,8 @@ function formatInteger(value: number): string {
 }
 
 /** Formats a measurement's label, as in `write, connections 64, 200/s`. */
-export function describeMeasurement({
-  operation,
-  connections,
-  askedPerSecond,
-}: Measurement): string {
+export function describeMeasurement(figures: Measurement): string {
+  const { operation, connections, askedPerSecond } = figures;
   const rate = askedPerSecond === null ? '' : `, ${askedPerSecond}/s`;
   return `${operation}, connections ${connections}${rate}`;
 }
@@ -228,13 +218,4 @@ function explainBottleneck(figures: Measurement): string {
     default:
       return assertNever(limit);
   }
-}
-
-/** Returns a warning if other programs used a significant share of the CPU. */
-function describeOtherLoad(figures: readonly Measurement[]): readonly string[] {
-  const most = Math.max(0, ...figures.map(({ othersCores }) => othersCores ?? 0));
-  if (most <= OTHERS_CORES_MAX) return [];
-  return [
-    `note     other programs used up to ${most.toFixed(1)} cores: the store is faster on an idle machine`,
-  ];
 }

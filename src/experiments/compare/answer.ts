@@ -56,7 +56,7 @@ function differenceBoundPercent({ low, high }: MetricComparison['comparison']): 
 }
 
 /** Returns `28 % lower (21 to 35 %)`, or `-` if the ratio is unknown. */
-export function describeRatio({ ratio, low, high }: MetricComparison['comparison']): string {
+function describeRatio({ ratio, low, high }: MetricComparison['comparison']): string {
   if (ratio === null || low === null || high === null) return '-';
   const percents = [low, high].map((one) => 100 * (one - 1));
   const isOneSided = low >= 1 || high <= 1;

@@ -1,7 +1,6 @@
-import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { hasMetricValues, type MeasuredRun } from './comparison-report.ts';
-import { type ComparedMetric, defaultMetrics } from './metrics.ts';
+import type { ComparedMetric } from './metrics.ts';
 import {
   buildSharedArgs,
   createRunTemplate,
@@ -17,7 +16,12 @@ import { writeJson } from '../../results/atomic-file.ts';
 import { SAMPLE_PAIRS_MIN } from '../../analysis/statistics/sequential-testing.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { decideOutcome, interruptionReasons, type FailureReason } from '../outcome/outcome.ts';
+import {
+  decideOutcome,
+  interruptionReasons,
+  provedNothingReason,
+  type FailureReason,
+} from '../outcome/outcome.ts';
 import { publishReports } from '../outcome/publish.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { buildManifest } from '../run/manifest.ts';
@@ -29,11 +33,10 @@ import type { ComparisonOptions } from './pairs.ts';
 import { type ComparisonPlan, selectMetrics } from './plan.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { plural } from '../../lib/text.ts';
+import { randomSeed } from '../run/options.ts';
 
 /** The number of runs in a baseline. This many pairs usually resolve a small difference. */
 const BASELINE_RUN_COUNT = 50;
-
-const UPDATE_BASELINE_FLAG = '--update-baseline';
 
 export interface BaselinePlan {
   readonly plan: ComparisonPlan;
@@ -63,8 +66,7 @@ export async function planWithBaseline(
   }
   const template = await createRunTemplate(request, buildSharedArgs(request, flags.set));
   const { config } = template;
-  const defaults = defaultMetrics(config.plan.length > 0);
-  const metrics = selectMetrics(flags.metric, defaults, config.workload.functions);
+  const metrics = selectMetrics(flags.metric, config.plan.length > 0, config.workload.functions);
   const now = { ...template, name: 'now' };
   const planFor = (name: string): ComparisonPlan => ({
     variants: [{ ...now, name }, now],
@@ -76,26 +78,21 @@ export async function planWithBaseline(
   }
   const manifest = await buildBaselineManifest(template, new Date());
   const stored = baseline.machines[describeHardware()];
-  const problem = (text: string): FailureReason => ({
-    exit: EXIT.provedNothing,
-    subject: null,
-    text,
-  });
   if (stored === undefined) {
     const others = Object.keys(baseline.machines).join('; ') || 'none';
-    const text = `${file} has no runs for this machine type; ${UPDATE_BASELINE_FLAG} adds them. This machine: ${describeHardware()}. In the file: ${others}`;
+    const text = `${file} has no runs for this machine type; --update-baseline adds them. This machine: ${describeHardware()}. In the file: ${others}`;
     const baselineRuns = { manifest, seed: '0', runs: [] };
-    return { plan: planFor('the baseline'), baselineRuns, problems: [problem(text)] };
+    return { plan: planFor('the baseline'), baselineRuns, problems: [provedNothingReason(text)] };
   }
   rejectIncomparableRuns([stored.manifest, manifest], flags.force === true);
   const [{ name, title }] = metrics;
   const runs = await addMissingValues(stored.runs, metrics);
   const usable = runs.filter(({ values }) => typeof values[name] === 'number');
-  const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${SAMPLE_PAIRS_MIN}; ${UPDATE_BASELINE_FLAG} records new ones`;
+  const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${SAMPLE_PAIRS_MIN}; --update-baseline records new ones`;
   return {
     plan: planFor(`the baseline of ${stored.manifest.startedAt.slice(0, 10)}`),
     baselineRuns: { ...stored, runs: usable },
-    problems: usable.length < SAMPLE_PAIRS_MIN ? [problem(text)] : [],
+    problems: usable.length < SAMPLE_PAIRS_MIN ? [provedNothingReason(text)] : [],
   };
 }
 
@@ -125,7 +122,7 @@ export async function recordBaseline(
   { file, flags }: { readonly file: string; readonly flags: CompareFlags },
 ): Promise<ExitCode> {
   const { signals } = series;
-  const seed = flags.seed ?? String(randomInt(1_000_000_000));
+  const seed = flags.seed ?? randomSeed();
   const startedAt = new Date();
   const [template] = plan.variants;
   const manifest = await buildBaselineManifest(template, startedAt);
@@ -171,7 +168,7 @@ function buildBaselineManifest(template: RunTemplate, startedAt: Date): Promise<
 function describeSavedBaseline(file: string, count: number): string {
   const next =
     count < SAMPLE_PAIRS_MIN
-      ? `warning: a comparison needs ${SAMPLE_PAIRS_MIN} runs and would end with exit code 5; repeat with ${UPDATE_BASELINE_FLAG} and a longer --max-time`
+      ? `warning: a comparison needs ${SAMPLE_PAIRS_MIN} runs and would end with exit code 5; repeat with --update-baseline and a longer --max-time`
       : 'run the same command again to compare with this baseline';
   return `recorded ${plural(count, 'run')} as the baseline for this machine type: ${file}\n${next}\n`;
 }

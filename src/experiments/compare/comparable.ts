@@ -2,6 +2,7 @@ import type { Json } from '../../../checker/index.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { usageError } from '../../lib/failure-message.ts';
+import { flagOfOption } from '../run/flag-values.ts';
 
 /** A property that must be equal in all compared runs but is not. */
 export interface RunMismatch {
@@ -33,13 +34,9 @@ const MUST_MATCH_PROPERTIES: readonly (readonly [string, (run: Manifest) => Json
   ['cluster', ({ cluster }) => cluster],
   ['workload', ({ workload }) => workload],
   ...LOAD_SETTING_KEYS.map(
-    (name) => [`--${toKebabCase(name)}`, (run: Manifest) => run.config[name]] as const,
+    (name) => [flagOfOption(name), (run: Manifest) => run.config[name]] as const,
   ),
 ];
-
-function toKebabCase(name: string): string {
-  return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-}
 
 export function findMismatches(runs: readonly Manifest[]): readonly RunMismatch[] {
   return MUST_MATCH_PROPERTIES.flatMap(([name, of]) => {

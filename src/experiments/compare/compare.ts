@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import { access, constants, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import {
@@ -13,7 +12,7 @@ import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { parseDurationFlag } from '../run/flag-values.ts';
+import { parseDurationFlag, parsePercentage } from '../run/flag-values.ts';
 import {
   decideOutcome,
   type FailureReason,
@@ -21,7 +20,7 @@ import {
   type SetOutcome,
 } from '../outcome/outcome.ts';
 import { publishReports, outcomeJunit } from '../outcome/publish.ts';
-import type { RunFlags } from '../run/options.ts';
+import { randomSeed, type RunFlags } from '../run/options.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { locateProgram } from '../run/tested-program.ts';
 import { buildComparisonDocument } from './document.ts';
@@ -43,8 +42,6 @@ export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
   readonly metric?: string;
   readonly precision: string;
   readonly maxTime: string;
-  readonly duration?: string;
-  readonly rate?: string;
   readonly markdown?: string;
   readonly force?: boolean;
   readonly baseline?: string;
@@ -75,14 +72,12 @@ export async function runCompareCommand(
   if (markdown !== undefined && flags.dryRun !== true)
     await createOutputDirectory('--markdown', markdown);
   if (directories.length > 0) {
-    const result = await compareDirectories({ directories, flags, precision });
+    const result = await compareDirectories(directories, flags, precision);
     const outcome = decideComparison(result, []);
-    return publishReports(outcome, [
-      () => printComparison(result, { flags, directory: null, outcome }),
-    ]);
+    return publishReports(outcome, [() => printComparison(result, outcome, flags, null)]);
   }
   const maxTime = { text: flags.maxTime, ns: parseDurationFlag('--max-time', flags.maxTime) };
-  const view = new SeriesProgressView(process.stderr, flags);
+  const view = new SeriesProgressView(flags);
   const { plan, baselineRuns, problems } =
     baseline === undefined
       ? { plan: await planComparison(request), baselineRuns: undefined, problems: [] }
@@ -108,7 +103,7 @@ async function runComparison(
   { flags, argv }: SeriesRequest<CompareFlags>,
 ): Promise<ExitCode> {
   const { plan, baseline, problems } = options;
-  const seed = baseline?.seed ?? flags.seed ?? String(randomInt(1_000_000_000));
+  const seed = baseline?.seed ?? flags.seed ?? randomSeed();
   const location = { resultsDir: flags.resultsDir, seed, startedAt: new Date() };
   const [base, other] = plan.variants;
   const { root, folders } = await createComparisonDir(location, [base.name, other.name]);
@@ -131,7 +126,7 @@ async function runComparison(
       await save('junit.xml', outcomeJunit(outcome, { command: 'compare', startedAt }));
       await save('runs.csv', runsCsv(result.names, plan.metrics, result.runs));
     },
-    () => printComparison(result, { flags, directory: root, outcome }),
+    () => printComparison(result, outcome, flags, root),
     () => appendToJobSummary(join(root, 'comparison.md')),
     () => series.view.print(`runs and reports (${files}): ${root}\n`),
   ]);
@@ -139,16 +134,13 @@ async function runComparison(
 
 async function printComparison(
   result: ComparisonResult,
-  options: {
-    readonly flags: CompareFlags;
-    readonly directory: string | null;
-    readonly outcome: SetOutcome;
-  },
+  outcome: SetOutcome,
+  flags: CompareFlags,
+  directory: string | null,
 ): Promise<void> {
-  const { flags, outcome } = options;
   process.stdout.write(
     flags.json === true
-      ? `${JSON.stringify(buildComparisonDocument(result, options))}\n`
+      ? `${JSON.stringify(buildComparisonDocument(result, { directory, outcome }))}\n`
       : formatForTerminal(formatComparisonText(result, outcome), process.stdout),
   );
   if (flags.markdown !== undefined) {
@@ -173,9 +165,8 @@ async function createOutputDirectory(flag: string, file: string): Promise<void> 
   }
 }
 
-/** Parses a percentage such as `5%` into a share such as 0.05. */
 function parsePrecision(text: string): number {
-  const share = Number(/^(\d+(?:\.\d+)?)\s*%$/.exec(text)?.[1]) / 100;
+  const share = parsePercentage(text);
   if (share >= 0.005 && share <= 0.5) return share;
   throw usageError({
     code: 'GONG-E345',
@@ -206,11 +197,7 @@ function answerFailureReasons(result: ComparisonResult): readonly FailureReason[
   const { report, names } = result;
   const answer = decideAnswer(report.primary);
   const text = describeAnswer(report.primary);
-  const regression = (why: string): FailureReason => ({
-    exit: EXIT.regression,
-    subject: names[1],
-    text: why,
-  });
+  const regression = (why: string) => ({ exit: EXIT.regression, subject: names[1], text: why });
   const errors = describeErrorRegression(result);
   // A higher error rate decides the comparison, whatever the metric shows.
   if (errors !== undefined) return [errors, ...(answer === 'worse' ? [text] : [])].map(regression);

@@ -32,10 +32,7 @@ export interface MeasuredRun {
   readonly program?: string | null;
 }
 
-export function runsOfVariant(
-  runs: readonly MeasuredRun[],
-  variant: number,
-): readonly MeasuredRun[] {
+export function runsOfVariant(runs: readonly MeasuredRun[], variant: number): MeasuredRun[] {
   return runs.filter((run) => run.variant === variant);
 }
 

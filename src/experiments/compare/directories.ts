@@ -1,9 +1,7 @@
-import { basename, resolve } from 'node:path';
 import { readdir, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { nameGroupsBySettings, rejectIncomparableRuns } from './comparable.ts';
 import { compareRuns, type MeasuredRun } from './comparison-report.ts';
-import { defaultMetrics } from './metrics.ts';
 import type { ComparisonResult } from './result.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { listRunDirectories } from '../../report/index.ts';
@@ -25,12 +23,11 @@ interface RunGroup {
  *
  * @throws UserError (`usage`) for directories without runs, and for runs that are not comparable
  */
-export async function compareDirectories(options: {
-  readonly directories: readonly string[];
-  readonly flags: CompareFlags;
-  readonly precision: number;
-}): Promise<ComparisonResult> {
-  const { directories, flags, precision } = options;
+export async function compareDirectories(
+  directories: readonly string[],
+  flags: CompareFlags,
+  precision: number,
+): Promise<ComparisonResult> {
   const [first, second] = directories;
   if (first === undefined || second === undefined || directories.length > 2) {
     throw usageError({
@@ -53,7 +50,7 @@ export async function compareDirectories(options: {
   rejectIncomparableRuns(manifests, flags.force === true);
   const hasFaults = manifests.some(({ plan }) => plan.length > 0);
   const functions = workloads.get(manifests[0]?.workload ?? '')?.functions ?? [];
-  const metrics = selectMetrics(flags.metric, defaultMetrics(hasFaults), functions);
+  const metrics = selectMetrics(flags.metric, hasFaults, functions);
   const runs: MeasuredRun[] = [];
   for (const [variant, group] of groups.entries()) {
     for (const [i, { directory }] of group.runs.entries()) {
@@ -99,11 +96,11 @@ async function readRunGroup(directory: string): Promise<RunGroup> {
 export async function findRunDirectories(directory: string): Promise<readonly string[]> {
   if (await isRunDirectory(directory)) return [directory];
   const entries = await readdir(directory, { withFileTypes: true }).catch(() => []);
-  const inside = entries
-    .filter((one) => one.isDirectory())
-    .map(({ name }) => join(directory, name));
   const runs: string[] = [];
-  for (const one of inside) if (await isRunDirectory(one)) runs.push(one);
+  for (const entry of entries) {
+    const inside = join(directory, entry.name);
+    if (entry.isDirectory() && (await isRunDirectory(inside))) runs.push(inside);
+  }
   return runs.length > 0 ? runs : listRunDirectories(directory);
 }
 

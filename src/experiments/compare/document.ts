@@ -1,10 +1,11 @@
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import type { ComparisonAnswer } from './answer.ts';
+import { type ComparisonAnswer, decideAnswer } from './answer.ts';
 import {
   type MeasuredRun,
   type MetricComparison,
   listTestedPrograms,
   runsOfVariant,
+  type SecondaryComparison,
 } from './comparison-report.ts';
 import { type ViolationCounts, countViolations } from './correctness.ts';
 import { sumOperations } from './error-rate.ts';
@@ -12,7 +13,7 @@ import {
   type ComparisonResult,
   describeResult,
   type StopReason,
-  finalMetricAnswer,
+  findDisqualifiedLeader,
 } from './result.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 
@@ -47,10 +48,7 @@ export interface ComparisonDocument extends SetOutcome {
   readonly variants: readonly VariantDocument[];
   readonly primary: MetricDocument;
   /** The secondary metrics. Their significance is corrected for multiple comparisons. */
-  readonly others: readonly (MetricDocument & {
-    readonly isSignificant: boolean;
-    readonly hasEnoughPairs: boolean;
-  })[];
+  readonly others: readonly (MetricDocument & Omit<SecondaryComparison, keyof MetricComparison>)[];
   readonly runs: readonly (Omit<MeasuredRun, 'variant'> & { readonly variant: string })[];
 }
 
@@ -85,6 +83,6 @@ export function buildComparisonDocument(
 function buildMetricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
   const { name: metric, title, unit } = one.metric;
   const { pairs, ratio, low, high } = one.comparison;
-  const answer = finalMetricAnswer(result, one);
+  const answer = findDisqualifiedLeader(result, one) ? 'cannot tell' : decideAnswer(one);
   return { metric, title, unit, answer, medians: one.medians, pairs, ratio, low, high };
 }

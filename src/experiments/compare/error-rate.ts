@@ -29,10 +29,7 @@ export function failsMoreOften(
   runs: readonly MeasuredRun[],
   others: readonly MeasuredRun[],
 ): boolean {
-  const [own, other] = [
-    estimateErrorRate(collectOperationCounts(runs)),
-    estimateErrorRate(collectOperationCounts(others)),
-  ];
+  const [own, other] = [runs, others].map(estimateErrorRate);
   if (own === undefined || other === undefined) return false;
   const difference = own.mean - other.mean;
   const exceeds = (variance: number): boolean =>
@@ -66,7 +63,8 @@ interface ErrorRateEstimate {
   readonly runVariance: number;
 }
 
-function estimateErrorRate(counts: readonly OperationCounts[]): ErrorRateEstimate | undefined {
+function estimateErrorRate(runs: readonly MeasuredRun[]): ErrorRateEstimate | undefined {
+  const counts = collectOperationCounts(runs);
   if (counts.length === 0) return undefined;
   const shares = counts.map(errorRateOf);
   const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;

@@ -1,12 +1,6 @@
-import type { WriteStream } from 'node:tty';
 import type { RunProgress } from '../../harness/progress.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import {
-  progressBar,
-  canRedrawInPlace,
-  LiveBlock,
-  type TerminalOutput,
-} from '../../report/text/live-block.ts';
+import { progressBar, canRedrawInPlace, LiveBlock } from '../../report/text/live-block.ts';
 import type { RunView } from '../run/view.ts';
 
 /** The message printed when a signal interrupts a series of runs. */
@@ -19,19 +13,16 @@ const TABLE_LINES_MAX = 16;
 
 /** Shows the progress of a series of runs. On a terminal, the progress line is redrawn in place. */
 export class SeriesProgressView {
-  readonly #screen: TerminalOutput;
   readonly #block: LiveBlock | undefined;
 
-  constructor(
-    stream: TerminalOutput & Pick<WriteStream, 'isTTY'>,
-    flags: { readonly json?: boolean | undefined } = {},
-  ) {
-    this.#screen = stream;
-    this.#block = canRedrawInPlace(stream, flags) ? new LiveBlock(stream) : undefined;
+  constructor(flags: { readonly json?: boolean | undefined }) {
+    this.#block = canRedrawInPlace(process.stderr, flags)
+      ? new LiveBlock(process.stderr)
+      : undefined;
   }
 
   print(text: string): void {
-    if (this.#block === undefined) this.#screen.write(text);
+    if (this.#block === undefined) process.stderr.write(text);
     else this.#block.print(text);
   }
 

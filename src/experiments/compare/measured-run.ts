@@ -31,12 +31,8 @@ export async function readMeasuredRun(
 ): Promise<MeasuredRun> {
   const record = await readRunRecord(directory);
   const { manifest, outcome, verdict } = record;
-  const {
-    exit,
-    why = null,
-    excused = [],
-    anomalies,
-  } = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
+  const summary = await summarizeRun(record, { honorsPromise: true, exit: exitOfRun });
+  const { exit, why = null, excused = [], anomalies } = summary;
   const isComplete = MEASURABLE_EXIT_CODES.has(exit) && outcome?.interrupted === false;
   const isPromised =
     anomalies.length > 0 && anomalies.every(({ excusedBy }) => excusedBy === 'promise');

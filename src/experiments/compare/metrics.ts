@@ -25,22 +25,21 @@ export interface ComparedMetric {
   readonly of: (run: RunMeasurements) => number | null;
 }
 
-const LEADERSHIP_METRICS: readonly ComparedMetric[] = [
-  {
-    name: 'leaderless',
-    title: 'time without a leader',
-    unit: 'ns',
-    isLowerBetter: true,
-    of: ({ leadership }) => leadership.leaderlessNs,
-  },
-  {
-    name: 'elections',
-    title: 'unnecessary elections',
-    unit: 'count',
-    isLowerBetter: true,
-    of: ({ leadership }) => leadership.needlessElections,
-  },
-];
+const LEADERLESS_METRIC: ComparedMetric = {
+  name: 'leaderless',
+  title: 'time without a leader',
+  unit: 'ns',
+  isLowerBetter: true,
+  of: ({ leadership }) => leadership.leaderlessNs,
+};
+
+const ELECTIONS_METRIC: ComparedMetric = {
+  name: 'elections',
+  title: 'unnecessary elections',
+  unit: 'count',
+  isLowerBetter: true,
+  of: ({ leadership }) => leadership.needlessElections,
+};
 
 const CPU_METRIC: ComparedMetric = {
   name: 'cpu',
@@ -68,7 +67,8 @@ const METRIC_TITLES: Readonly<Record<string, string>> = {
  * @param functions - the operation names of the workload
  */
 export function findMetric(text: string, functions: readonly string[]): ComparedMetric | undefined {
-  const nodeMetric = [CPU_METRIC, ...LEADERSHIP_METRICS].find(({ name }) => name === text.trim());
+  const nodeMetrics = [CPU_METRIC, LEADERLESS_METRIC, ELECTIONS_METRIC];
+  const nodeMetric = nodeMetrics.find(({ name }) => name === text.trim());
   if (nodeMetric !== undefined) return nodeMetric;
   const metric = parseMetric(text, functions);
   return metric === undefined || metric.type === 'staleness' ? undefined : toComparedMetric(metric);
@@ -88,8 +88,6 @@ function toComparedMetric(metric: ClientMetric): ComparedMetric {
   };
 }
 
-const LATENCY_METRIC_BASE = { type: 'latency', f: ANY_OPERATION_WILDCARD } as const;
-
 /** Smaller values are raised to this floor, so that a ratio with 0 is defined. */
 export function metricFloor({ unit }: ComparedMetric): number {
   return { ns: 1000, ratio: 0.001, perSecond: 0.1, count: 0.5 }[unit];
@@ -97,17 +95,12 @@ export function metricFloor({ unit }: ComparedMetric): number {
 
 /** Returns the default metrics. The first one is the primary metric. */
 export function defaultMetrics(hasFaults: boolean): readonly [ComparedMetric, ...ComparedMetric[]] {
-  const p50 = toComparedMetric({ ...LATENCY_METRIC_BASE, statistic: 'p50' });
-  const p99 = toComparedMetric({ ...LATENCY_METRIC_BASE, statistic: 'p99' });
-  const rate = toComparedMetric({ type: 'rate', f: ANY_OPERATION_WILDCARD });
-  const unavailable = toComparedMetric({ type: 'unavailable', f: ANY_OPERATION_WILDCARD });
+  const f = ANY_OPERATION_WILDCARD;
+  const p50 = toComparedMetric({ type: 'latency', f, statistic: 'p50' });
+  const p99 = toComparedMetric({ type: 'latency', f, statistic: 'p99' });
+  const rate = toComparedMetric({ type: 'rate', f });
+  const unavailable = toComparedMetric({ type: 'unavailable', f });
   return hasFaults
-    ? [unavailable, ...LEADERSHIP_METRICS, p50, p99, rate]
-    : [
-        p50,
-        p99,
-        CPU_METRIC,
-        rate,
-        ...LEADERSHIP_METRICS.filter(({ name }) => name === 'elections'),
-      ];
+    ? [unavailable, LEADERLESS_METRIC, ELECTIONS_METRIC, p50, p99, rate]
+    : [p50, p99, CPU_METRIC, rate, ELECTIONS_METRIC];
 }

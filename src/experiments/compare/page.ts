@@ -1,11 +1,10 @@
 import { describeDifference } from './answer.ts';
-import type { MetricComparison } from './comparison-report.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import type { SetOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
-import { type DotPlotRow, renderDotPlot, renderConfidenceInterval } from './dots.ts';
+import { renderDotPlot, renderConfidenceInterval } from './dots.ts';
 import { describeDetails } from './text.ts';
 
 const PAGE_CSS = `
@@ -48,20 +47,7 @@ export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): s
       <td>${renderConfidenceInterval(one.comparison)}</td>
       <td>${describeDifference(one)}</td>
     </tr>`;
-    return renderDotPlot(one.metric, toDotRows(result, one), difference);
+    return renderDotPlot(one.metric, result, 'pair', difference);
   });
   return renderPlotPage(describeResult(result).headline, outcome, describeDetails(result), parts);
-}
-
-function toDotRows(
-  { names, runs }: ComparisonResult,
-  { metric }: MetricComparison,
-): readonly DotPlotRow[] {
-  return names.map((name, variant) => ({
-    name,
-    runs: runs.flatMap((run) => {
-      const value = run.variant === variant ? run.values[metric.name] : null;
-      return value === null || value === undefined ? [] : [{ about: `pair ${run.pair}`, value }];
-    }),
-  }));
 }

@@ -1,5 +1,4 @@
-import type { ComparedMetric } from './metrics.ts';
-import { findMetric, defaultMetrics } from './metrics.ts';
+import { type ComparedMetric, findMetric, defaultMetrics } from './metrics.ts';
 import { parseVariant, groupSettings, type Variant, variantOfSetting } from './variants.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { CompareFlags } from './compare.ts';
@@ -32,8 +31,7 @@ export async function planComparison(
   const planned = [await plan(variants[0]), await plan(variants[1])] as const;
   const hasFaults = planned.some(({ config }) => config.plan.length > 0);
   const { functions } = planned[0].config.workload;
-  const metrics = selectMetrics(flags.metric, defaultMetrics(hasFaults), functions);
-  return { variants: planned, metrics };
+  return { variants: planned, metrics: selectMetrics(flags.metric, hasFaults, functions) };
 }
 
 export function readVariant(text: string): Variant {
@@ -91,9 +89,10 @@ function readVariants({ set, variant: texts }: CompareFlags): {
 /** Returns the `--metric` metric followed by the defaults. Throws GONG-E344 if it is unknown. */
 export function selectMetrics(
   named: string | undefined,
-  defaults: readonly [ComparedMetric, ...ComparedMetric[]],
+  hasFaults: boolean,
   functions: readonly string[],
 ): ComparisonPlan['metrics'] {
+  const defaults = defaultMetrics(hasFaults);
   if (named === undefined) return defaults;
   const primary = findMetric(named, functions);
   if (primary !== undefined) {

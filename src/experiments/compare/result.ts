@@ -1,6 +1,6 @@
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { type ComparisonAnswer, decideAnswer, describeAnswer } from './answer.ts';
+import { decideAnswer, describeAnswer } from './answer.ts';
 import {
   type ComparisonReport,
   type MeasuredRun,
@@ -101,14 +101,6 @@ export function findDisqualifiedLeader(
     runsOfVariant(runs, 1 - variant),
   ]);
   return why === undefined ? undefined : { variant, why };
-}
-
-/** Returns the answer for one metric. It is inconclusive if the leading variant is disqualified. */
-export function finalMetricAnswer(
-  result: ComparisonResult,
-  one: MetricComparison,
-): ComparisonAnswer {
-  return findDisqualifiedLeader(result, one) === undefined ? decideAnswer(one) : 'cannot tell';
 }
 
 function describeStopReason({ ending, report, precision, names }: ComparisonResult): string {

@@ -17,7 +17,7 @@ export function runsCsv(
   return stringify([['variant', 'pair', ...runColumns(metrics)], ...rows]);
 }
 
-const OPERATION_COUNT_COLUMNS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
+export const OPERATION_COUNT_COLUMNS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
 
 /** Returns the columns that the `runs.csv` of a comparison and of a sweep have in common. */
 export function runColumns(metrics: readonly ComparedMetric[]): readonly string[] {

@@ -28,9 +28,7 @@ export function describeComparisonPlan(
 export function formatComparisonText(result: ComparisonResult, outcome: SetOutcome): string {
   const lines = [
     describeResult(result).headline,
-    ...formatTable([buildTableHeader(result), ...buildMetricRows(result)]).map(
-      (line) => `  ${line}`,
-    ),
+    ...formatTable(buildMetricTable(result)).map((line) => `  ${line}`),
     ...describeDetails(result),
   ];
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;
@@ -42,11 +40,12 @@ export function formatComparisonMarkdown(
   outcome: SetOutcome,
   command: string | undefined,
 ): string {
+  const [header = [], ...rows] = buildMetricTable(result);
   return [
     `**${escapeMarkdown(describeResult(result).headline)}**`,
     '',
     ...outcomeMarkdown(outcome),
-    ...markdownTable(buildTableHeader(result), buildMetricRows(result)),
+    ...markdownTable(header, rows),
     '',
     ...describeDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
     ...(command === undefined ? [] : ['', ...codeBlock([command], 'sh')]),
@@ -60,14 +59,12 @@ export function describeDetails(result: ComparisonResult): readonly string[] {
   return [...errors, ...correctness, ...programs, ending];
 }
 
-function buildTableHeader({ names }: ComparisonResult): readonly string[] {
-  return ['median of runs', ...names, 'difference'];
-}
-
-function buildMetricRows({ report, runs }: ComparisonResult): readonly (readonly string[])[] {
+/** Returns the header and one row per metric. */
+function buildMetricTable({ names, report, runs }: ComparisonResult): string[][] {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
   const lower = failsMoreOften(base, other) ? 'clearly lower' : '';
   return [
+    ['median of runs', ...names, 'difference'],
     ...[report.primary, ...report.others].map((one) => [
       one.metric.title,
       ...one.medians.map((median) => formatMetricValue(one.metric, median)),

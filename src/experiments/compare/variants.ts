@@ -14,17 +14,14 @@ export interface GroupedSettings {
 
 /** Separates `name=value` settings that have one value from those that have several. */
 export function groupSettings(pairs: readonly string[]): GroupedSettings {
-  const values = new Map<string, string[]>();
-  for (const [name, value] of pairs.map(splitSetting)) {
-    values.set(name, [...(values.get(name) ?? []), value]);
+  const common: string[] = [];
+  const varied = new Map<string, readonly string[]>();
+  for (const [name, own] of Map.groupBy(pairs.map(splitSetting), ([name]) => name)) {
+    const values = own.map(([, value]) => value);
+    if (values.length > 1) varied.set(name, values);
+    else common.push(`${name}=${values[0] ?? ''}`);
   }
-  const all = [...values];
-  return {
-    common: all.flatMap(([name, settingValues]) =>
-      settingValues.length === 1 ? [`${name}=${settingValues[0] ?? ''}`] : [],
-    ),
-    varied: new Map(all.filter(([, settingValues]) => settingValues.length > 1)),
-  };
+  return { common, varied };
 }
 
 export function variantOfSetting(name: string, value: string): Variant {

@@ -49,16 +49,11 @@ const CLOCK_RESOLUTION_NS_MAX = 10_000;
 /** Reading one of these clock sources takes as long as several requests. */
 const SLOW_CLOCK_SOURCES = ['hpet', 'acpi_pm', 'jiffies', 'refined-jiffies'];
 
-/** Evaluates the collected facts. This function performs no I/O. */
+/** Evaluates the collected facts without any I/O. */
 export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis {
-  const { platform } = machine;
-  const own = [
-    {
-      name: 'node',
-      status: 'ok',
-      found: machine.nodeVersion,
-      why: 'runs Gong and its nodes',
-    } as const,
+  const { platform, nodeVersion } = machine;
+  const own: readonly Check[] = [
+    { name: 'node', status: 'ok', found: nodeVersion, why: 'runs Gong and its nodes' },
     checkCores(machine),
     checkMemory(machine),
     ...machine.disks.map(checkDisk),
@@ -97,11 +92,8 @@ function checkMemory({ memoryBytes }: MachineFacts): Check {
   const found = `${formatSize(memoryBytes)} free`;
   const facts = { name: 'memory', found, why: 'checker uses up to 2 GiB' };
   if (memoryBytes >= RECOMMENDED_MEMORY_BYTES) return { ...facts, status: 'ok' };
-  return {
-    ...facts,
-    status: memoryBytes < MEMORY_BYTES_MIN ? 'cannot' : 'warning',
-    fix: 'npx gong run --nodes 3 --budget 60s,512MiB',
-  };
+  const status = memoryBytes < MEMORY_BYTES_MIN ? 'cannot' : 'warning';
+  return { ...facts, status, fix: 'npx gong run --nodes 3 --budget 60s,512MiB' };
 }
 
 function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): Check {
@@ -112,20 +104,12 @@ function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): Check 
     why: isResults ? 'histories, logs, reports' : 'node data directories',
   };
   if (isWritable && freeBytes >= RECOMMENDED_DISK_BYTES) return { ...facts, status: 'ok' };
+  const problem = { ...facts, detail: directory };
   if (isWritable && freeBytes >= FREE_DISK_BYTES_MIN) {
-    return {
-      ...facts,
-      status: 'warning',
-      detail: directory,
-      fix: 'npx gong run --max-disk 500MiB',
-    };
+    return { ...problem, status: 'warning', fix: 'npx gong run --max-disk 500MiB' };
   }
-  return {
-    ...facts,
-    status: 'cannot',
-    detail: directory,
-    fix: isResults ? 'npx gong run --results-dir "$HOME/gong"' : 'TMPDIR="$HOME" npx gong run',
-  };
+  const fix = isResults ? 'npx gong run --results-dir "$HOME/gong"' : 'TMPDIR="$HOME" npx gong run';
+  return { ...problem, status: 'cannot', fix };
 }
 
 function checkOpenFiles({ filesMax }: MachineFacts): Check {
@@ -142,13 +126,8 @@ function checkPorts({ ports, platform }: MachineFacts): Check {
   if (ports.failure === undefined) {
     return { ...facts, status: 'ok', found: `${ports.needed} of ${ports.needed} free` };
   }
-  return {
-    ...facts,
-    status: 'cannot',
-    found: 'too few free',
-    detail: ports.failure,
-    fix: platform === 'linux' ? 'ss -ltnp' : 'lsof -nP -iTCP -sTCP:LISTEN',
-  };
+  const fix = platform === 'linux' ? 'ss -ltnp' : 'lsof -nP -iTCP -sTCP:LISTEN';
+  return { ...facts, status: 'cannot', found: 'too few free', detail: ports.failure, fix };
 }
 
 function checkClock({ clock: { source, stepNs } }: MachineFacts): Check {
@@ -186,11 +165,7 @@ const DOCKER_FAILURE_HINTS: Readonly<
     linux: 'sudo usermod -aG docker "$USER" && newgrp docker',
     other: 'open -a Docker',
   },
-  'GONG-E209': {
-    found: 'client library missing',
-    linux: 'npm ci',
-    other: 'npm ci',
-  },
+  'GONG-E209': { found: 'client library missing', linux: 'npm ci', other: 'npm ci' },
   'GONG-E270': {
     found: 'Docker too old',
     linux: 'sudo apt-get update && sudo apt-get install -y docker.io',
@@ -253,12 +228,8 @@ function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): Check {
   };
 }
 
-function checkCapabilities({
-  iptables,
-  queues,
-  hasFreezer,
-  hasLoopDevices,
-}: ContainerCapabilities): readonly Check[] {
+function checkCapabilities(capabilities: ContainerCapabilities): readonly Check[] {
+  const { iptables, queues, hasFreezer, hasLoopDevices } = capabilities;
   const rules = { name: 'cuts', why: 'partition, slow, loss' };
   const pauses = { name: 'pauses', why: 'pause' };
   const rates = { name: 'rates', why: 'bandwidth' };
@@ -294,11 +265,9 @@ function checkEtcd({ version }: EtcdFacts, platform: string): Check {
   };
 }
 
-function listRunModes(has: {
-  readonly isFit: boolean;
-  readonly hasContainers: boolean;
-  readonly hasEtcd: boolean;
-}): readonly RunModeSupport[] {
+function listRunModes(
+  has: Record<'isFit' | 'hasContainers' | 'hasEtcd', boolean>,
+): RunModeSupport[] {
   const { isFit, hasContainers, hasEtcd } = has;
   const inContainers = isFit && hasContainers;
   const command = 'npx gong run --target etcd';
@@ -311,7 +280,6 @@ function listRunModes(has: {
   ];
 }
 
-/** Formats a size such as `18.8 GiB`. */
 function formatSize(bytes: number): string {
   return bytes >= GIB ? `${(bytes / GIB).toFixed(1)} GiB` : `${Math.floor(bytes / MIB)} MiB`;
 }

@@ -19,10 +19,9 @@ export function describeDiagnosis(diagnosis: Diagnosis, stream: OutputStream): s
   const rows = formatTable(
     all.map(({ status, name, found, why }) => [status.padEnd(7), name, found, why]),
   );
-  const rowOf = new Map(all.map((check, i) => [check, rows[i] ?? '']));
   const sections = groups.map(([title, checks]) => [
     styleText('bold', title, { stream }),
-    ...checks.flatMap((check) => formatCheck(check, rowOf.get(check) ?? '', stream)),
+    ...checks.flatMap((check) => formatCheck(check, rows[all.indexOf(check)] ?? '', stream)),
     '',
   ]);
   return [

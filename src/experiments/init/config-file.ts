@@ -8,25 +8,17 @@ export interface InitialSuite {
   readonly hint: string;
 }
 
-export function generateConfigFile({
-  target,
-  name,
-  workloads,
-  options,
-  hint,
-}: InitialSuite): string {
-  const written = Object.entries(options)
-    .map(
-      ([option, value]) =>
-        `${option}: ${typeof value === 'number' ? value : toStringLiteral(value)}`,
-    )
-    .join(', ');
+export function generateConfigFile(suite: InitialSuite): string {
+  const { target, name, workloads, options, hint } = suite;
+  const literal = (value: string | number) =>
+    typeof value === 'number' ? value : toStringLiteral(value);
+  const written = Object.entries(options).map(([option, value]) => `${option}: ${literal(value)}`);
   return `import { defineConfig } from 'gong/config';
 
 export const config = defineConfig({
   suites: {
     nightly: {
-      targets: [{ target: ${toStringLiteral(target)}, name: ${toStringLiteral(name)}, options: { ${written} } }],
+      targets: [{ target: ${toStringLiteral(target)}, name: ${toStringLiteral(name)}, options: { ${written.join(', ')} } }],
       workloads: [${workloads.map(toStringLiteral).join(', ')}],
       // ${hint}
       nemeses: [${'nodes' in options ? "'none', 'pause'" : "'none'"}],

@@ -13,17 +13,7 @@ export function parseRequestTemplate(flag: '--read' | '--write', text: string): 
   const [, method = '', path = '', rest] =
     /^([A-Z]+)\s+(\/\S*)(?:\s+(.+))?$/s.exec(text.trim()) ?? [];
   const isRead = flag === '--read';
-  const where = isRead ? path : `${path} ${rest ?? '{value}'}`;
-  const problem =
-    method === ''
-      ? 'it must start with a method and a path'
-      : !`${path} ${isRead ? '' : (rest ?? '')}`.includes('{key}')
-        ? 'it has no {key} placeholder'
-        : !isRead && !where.includes('{value}')
-          ? 'it has no {value} placeholder'
-          : isRead && rest !== undefined && !/^(\.[\w$]+)+$/.test(rest)
-            ? 'the text after the path must select a field of the JSON response, such as .value'
-            : undefined;
+  const problem = findTemplateProblem({ method, path, rest }, isRead);
   if (problem === undefined) return { method, path, rest };
   throw usageError({
     code: 'GONG-E386',
@@ -33,6 +23,17 @@ export function parseRequestTemplate(flag: '--read' | '--write', text: string): 
       ? "for example --read 'GET /kv/{key}'"
       : "for example --write 'PUT /kv/{key} {value}'",
   });
+}
+
+function findTemplateProblem(template: RequestTemplate, isRead: boolean): string | undefined {
+  const { method, path, rest } = template;
+  if (method === '') return 'the template must start with a method and a path';
+  const request = isRead ? path : `${path} ${rest ?? '{value}'}`;
+  if (!request.includes('{key}')) return 'the template has no {key} placeholder';
+  if (!isRead)
+    return request.includes('{value}') ? undefined : 'the template has no {value} placeholder';
+  if (rest === undefined || /^(\.[\w$]+)+$/.test(rest)) return undefined;
+  return 'the text after the path must select a field of the JSON response, such as .value';
 }
 
 /** Generates a template literal that fills in key and value, each wrapped by `encode`. */

@@ -1,14 +1,11 @@
 import type { Combination } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
+import { isFindingExit, type LoggedRun } from './log.ts';
 
 export interface RunChoice {
   readonly cell: Combination;
   readonly seed: string;
   readonly why: string;
 }
-
-/** The exit codes that indicate a bug in the store: a violation or a node crash. */
-const FINDING_EXIT_CODES: ReadonlySet<number | null> = new Set([1, 6]);
 
 /**
  * Chooses the next run. Seeds that failed last time come first, then new or changed targets, then
@@ -40,15 +37,16 @@ export function chooseNextRun(
     return { cell, seed: run.seed, why: 'failed before' };
   }
   const last = new Map(searches.map((run) => [run.cell, run]));
+  // The sort is stable, so the suite's order decides among equals.
   const [next] = cells
-    .map((cell, position) => {
+    .map((cell) => {
       const run = last.get(cell.id);
       const isNew = run === undefined;
       const isChanged = !isNew && run.version !== now.versionOf(cell);
       const why = isNew ? 'never run' : isChanged ? 'target changed' : 'least recently run';
-      return { cell, why, place: position, rank: isNew || isChanged ? 0 : 1, at: run?.at ?? '' };
+      return { cell, why, rank: isNew || isChanged ? 0 : 1, at: run?.at ?? '' };
     })
-    .toSorted((a, b) => a.rank - b.rank || compareStrings(a.at, b.at) || a.place - b.place);
+    .toSorted((a, b) => a.rank - b.rank || Number(a.at > b.at) - Number(a.at < b.at));
   return next && { cell: next.cell, seed: now.fresh, why: next.why };
 }
 
@@ -56,12 +54,6 @@ export function chooseNextRun(
 function listFailingRuns(searches: readonly LoggedRun[]): readonly LoggedRun[] {
   const last = new Map(searches.map((run) => [`${run.cell} ${run.seed}`, run]));
   return [...last.values()]
-    .filter(
-      ({ exit, finding }) => FINDING_EXIT_CODES.has(exit) || (exit !== 0 && finding !== undefined),
-    )
+    .filter(({ exit, finding }) => isFindingExit(exit) || (exit !== 0 && finding !== undefined))
     .toReversed();
-}
-
-function compareStrings(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { type Combination, optionsToArgs } from './combinations.ts';
-import type { LoggedRun } from './log.ts';
+import { isFindingExit, type LoggedRun } from './log.ts';
 import {
   type ReproductionAttempt,
   chooseBestReproduction,
@@ -12,10 +11,9 @@ import {
   type AttemptCounts,
 } from './repeats.ts';
 import { buildReportJson } from '../../report/index.ts';
-import { writeError } from '../../results/write-error.ts';
 import { findCulprits } from '../../results/verdict.ts';
-import { EXIT } from '../../lib/exit-codes.ts';
 import { readOptionalRunRecord } from './run-facts.ts';
+import { writeJson } from '../../results/atomic-file.ts';
 
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
@@ -35,22 +33,21 @@ export interface ReproductionCommand {
   readonly args: readonly string[];
 }
 
+interface ReproducerOptions {
+  readonly combinations: readonly Combination[];
+  /** Receives the schedule files. */
+  readonly folder: string;
+  /** Returns the runs so far. */
+  readonly runs: () => readonly LoggedRun[];
+}
+
 /** Tracks the attempts to reproduce each finding, and chooses the next and the best attempt. */
 export class FindingReproducer {
-  readonly #cells: readonly Combination[];
-  readonly #folder: string;
-  readonly #runs: () => readonly LoggedRun[];
+  readonly #options: ReproducerOptions;
   readonly #failed = new Map<string, FailedRun>();
 
-  /** `folder` receives the schedule files, and `runs` returns the runs so far. */
-  constructor(options: {
-    readonly combinations: readonly Combination[];
-    readonly folder: string;
-    readonly runs: () => readonly LoggedRun[];
-  }) {
-    this.#cells = options.combinations;
-    this.#folder = options.folder;
-    this.#runs = options.runs;
+  constructor(options: ReproducerOptions) {
+    this.#options = options;
   }
 
   /**
@@ -78,20 +75,19 @@ export class FindingReproducer {
   ): Promise<(ReproductionCommand & { readonly tried: AttemptCounts }) | undefined> {
     const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
-    const { attempt, tried } = chooseBestReproduction(
-      failed.known,
-      this.#attemptCountsFor(finding),
-    );
+    const counts = this.#attemptCountsFor(finding);
+    const { attempt, tried } = chooseBestReproduction(failed.known, counts);
     return { ...(await writeReproduction(failed, attempt)), tried };
   }
 
   #attemptCountsFor(finding: string): ReadonlyMap<string, AttemptCounts> {
-    const runs = this.#runs().filter((run) => run.purpose === 'repeat' && run.finding === finding);
+    const runs = this.#options
+      .runs()
+      .filter((run) => run.purpose === 'repeat' && run.finding === finding);
     const tried = new Map<string, AttemptCounts>();
     for (const { attempt = '', exit } of runs) {
       const { runs: count, failed } = tried.get(attempt) ?? { runs: 0, failed: 0 };
-      const hasFailed = exit === EXIT.violation || exit === EXIT.nodeCrashed;
-      tried.set(attempt, { runs: count + 1, failed: failed + (hasFailed ? 1 : 0) });
+      tried.set(attempt, { runs: count + 1, failed: failed + (isFindingExit(exit) ? 1 : 0) });
     }
     return tried;
   }
@@ -99,11 +95,11 @@ export class FindingReproducer {
   async #loadFailedRun(finding: string): Promise<FailedRun | undefined> {
     const known = this.#failed.get(finding);
     if (known !== undefined) return known;
-    const searches = this.#runs().filter(({ purpose }) => purpose === 'search');
+    const searches = this.#options.runs().filter(({ purpose }) => purpose === 'search');
     const findings = new Set(searches.flatMap((run) => run.finding ?? []));
     // A CI cache may have restored the log without the run directories.
     const run = searches.find((one) => one.finding === finding && existsSync(one.directory ?? ''));
-    const cell = this.#cells.find(({ id }) => id === run?.cell);
+    const cell = this.#options.combinations.find(({ id }) => id === run?.cell);
     const record = await readOptionalRunRecord(run?.directory);
     if (run === undefined || cell === undefined || record === undefined) return undefined;
     const { faults, verdict } = buildReportJson(record, []);
@@ -122,7 +118,7 @@ export class FindingReproducer {
         active: injected.flatMap((fault, i) => (isInForce(fault) ? [i + 1] : [])),
       },
       args: [...optionsToArgs(rest), '--seed', run.seed],
-      prefix: path.join(this.#folder, `finding-${[...findings].indexOf(finding) + 1}`),
+      prefix: path.join(this.#options.folder, `finding-${[...findings].indexOf(finding) + 1}`),
     };
     this.#failed.set(finding, failed);
     return failed;
@@ -136,11 +132,7 @@ async function writeReproduction(
   if (some.length === 0) return { name, args: [...args, '--nemesis', 'none'] };
   const file = `${prefix}-${some.length}-of-${faults.length}-faults.json`;
   const written = faults.filter((_, i) => some.includes(i + 1)).map(toScheduleEntry);
-  try {
-    await writeFile(file, `${JSON.stringify({ schema: 1, faults: written }, null, 2)}\n`);
-  } catch (cause) {
-    throw writeError(file, cause);
-  }
+  await writeJson(file, { schema: 1, faults: written });
   return { name, args: [...args, '--schedule', file] };
 }
 

@@ -1,7 +1,8 @@
 import type { DetectionCounts } from './detection-rate.ts';
-import { decideOutcome, type FailureReason } from '../outcome/outcome.ts';
-import { infrastructureReason } from './outcome.ts';
-import { distinctPrograms, type NightlyFinding, type Shard, type ShardResult } from './result.ts';
+import { decideOutcome, type FailureReason, infrastructureReason } from '../outcome/outcome.ts';
+import { distinctPrograms, type NightlyFinding, type ShardResult } from './result.ts';
+import { defined } from '../../lib/assert.ts';
+import type { Shard } from '../sweep/matrix.ts';
 
 /**
  * Combines shards into the result that a single machine would have reported.
@@ -10,9 +11,7 @@ import { distinctPrograms, type NightlyFinding, type Shard, type ShardResult } f
  * @param night - the name of the merged nightly run
  */
 export function joinShards(shards: readonly ShardResult[], night: string): ShardResult {
-  const [first] = shards;
-  if (first === undefined) throw new Error('expected at least one shard');
-  const { suite, shard } = first;
+  const { suite, shard } = defined(shards[0], 'there is no shard to join');
   const combinations = shards.find((each) => each.combinations.length > 0)?.combinations ?? [];
   const missing = missingShards(shards, shard).map(
     (each) => `shard ${formatShard(each)} is missing, so its combinations have no results`,

@@ -92,7 +92,7 @@ export type NightlyLogLine = LoggedRun | NightlyBoundaryEntry | ShardMergeEntry;
 export class NightlyLog {
   readonly #path: string;
   #lines: NightlyLogLine[];
-  #isTorn = false;
+  #isTorn: boolean;
 
   constructor(path: string) {
     this.#path = path;
@@ -169,4 +169,9 @@ function parseLogLine(line: string): readonly NightlyLogLine[] {
 /** Returns true if a run got far enough to test the store. `exit` is null if the run was killed. */
 export function didRunTestStore(exit: number | null): boolean {
   return !UNTESTED_EXIT_CODES.has(exit);
+}
+
+/** Returns true for the exit codes that indicate a bug in the store: a violation or a node crash. */
+export function isFindingExit(exit: number | null): boolean {
+  return exit === EXIT.violation || exit === EXIT.nodeCrashed;
 }

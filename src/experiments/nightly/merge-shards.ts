@@ -17,7 +17,8 @@ import {
   parseSuiteName,
 } from './find-nightly-runs.ts';
 import { joinShards, formatShard } from './join-shards.ts';
-import { infrastructureReason, addFailureReasons } from './outcome.ts';
+import { infrastructureReason } from '../outcome/outcome.ts';
+import { addFailureReasons } from './outcome.ts';
 import type { NightlyFinding, ShardResult } from './result.ts';
 import { noNightlyRunError, readShard, type ShardRun } from './read-shard.ts';
 import { type SavedNightlyRun, saveNightlyReports, printNightlyResult } from './save.ts';
@@ -62,8 +63,12 @@ export async function mergeShards(
 ): Promise<SavedNightlyRun> {
   const nights = path.join(resultsDir, NIGHTLY_DIRECTORY);
   const sources = findShardLocations(directories);
-  const merges = readMergeEntries([nights, ...sources.map((source) => source.nights)]);
-  const shards = readShards(directories, sources, suite).toSorted(byShardIndex);
+  const merges = [nights, ...sources.map((source) => source.nights)]
+    .flatMap((each) => readLogLines(path.join(each, LOG_FILE)))
+    .filter((line) => line.type === 'merged');
+  const shards = readShards(directories, sources, suite).toSorted(
+    (a, b) => a.result.shard.index - b.result.shard.index,
+  );
   assertCompatibleShards(shards);
   if (suite === undefined) refuseFailedSuites(sources, merges);
   const outdated = new Map(
@@ -112,12 +117,6 @@ function findShardLocations(directories: readonly string[]): readonly NightlyRun
   return sources;
 }
 
-function readMergeEntries(folders: readonly string[]): readonly ShardMergeEntry[] {
-  return folders
-    .flatMap((nights) => readLogLines(path.join(nights, LOG_FILE)))
-    .filter((line) => line.type === 'merged');
-}
-
 /** A machine that started no nightly run yields no shard, which then counts as missing. */
 function readShards(
   directories: readonly string[],
@@ -154,13 +153,9 @@ function markShardOutdated(result: ShardResult, why: string): ShardResult {
   };
 }
 
-function byShardIndex(a: ShardRun, b: ShardRun): number {
-  return a.result.shard.index - b.result.shard.index;
-}
-
 function assertCompatibleShards(shards: readonly ShardRun[]): void {
   const first = shards.find(({ result }) => result.combinations.length > 0) ?? shards[0];
-  if (first === undefined) throw new Error('expected at least one shard');
+  if (first === undefined) throw new Error('there is no shard to merge');
   const { suite, shard: part, combinations } = first.result;
   const other = shards.find(
     ({ result }) =>
@@ -189,10 +184,8 @@ function assertCompatibleShards(shards: readonly ShardRun[]): void {
 }
 
 /** Rewrites a shard's paths, which refer to another machine, and copies its schedule files. */
-async function relocateShardPaths(
-  folder: string,
-  { folder: from, result }: ShardRun,
-): Promise<ShardResult> {
+async function relocateShardPaths(folder: string, shard: ShardRun): Promise<ShardResult> {
+  const { folder: from, result } = shard;
   const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
     const { directory = '', ...rest } = located;
     const localPath = path.join(from, '../..', ...directory.split(/[/\\]/).slice(-2));
@@ -202,16 +195,11 @@ async function relocateShardPaths(
   };
   const findings: NightlyFinding[] = [];
   for (const finding of result.findings) {
-    const runs = finding.runs.map(relocate);
     const again = finding.again && {
       ...finding.again,
-      command: await relocateSchedule(finding.again.command, async (name) => {
-        const file = path.join(folder, `shard-${result.shard.index}-${name}`);
-        await copyIfPresent(path.join(from, name), file);
-        return file;
-      }),
+      command: await relocateSchedule(finding.again.command, shard, folder),
     };
-    findings.push({ ...finding, runs, again });
+    findings.push({ ...finding, runs: finding.runs.map(relocate), again });
   }
   const { reasons, excused, controlCrashes = [] } = result;
   return {
@@ -225,23 +213,19 @@ async function relocateShardPaths(
 
 const SCHEDULE_PATH_PATTERN = /(?<=--schedule )(?:'[^']*'|\S+)/;
 
-async function relocateSchedule(
-  command: string,
-  move: (name: string) => Promise<string>,
-): Promise<string> {
+/** Copies the schedule file that a command names into `folder`, and returns the new command. */
+async function relocateSchedule(command: string, shard: ShardRun, folder: string): Promise<string> {
   const [written] = SCHEDULE_PATH_PATTERN.exec(command) ?? [];
   if (written === undefined) return command;
-  const file = await move(path.basename(written.replaceAll("'", '')));
-  return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(file));
-}
-
-async function copyIfPresent(from: string, to: string): Promise<void> {
-  if (!existsSync(from)) return;
+  const name = path.basename(written.replaceAll("'", ''));
+  const from = path.join(shard.folder, name);
+  const to = path.join(folder, `shard-${shard.result.shard.index}-${name}`);
   try {
-    await copyFile(from, to);
+    if (existsSync(from)) await copyFile(from, to);
   } catch (cause) {
     throw writeError(to, cause);
   }
+  return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(to));
 }
 
 /** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */

@@ -10,7 +10,7 @@ import { outcomeLines } from '../outcome/render.ts';
 import { ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
-import type { Shard } from './result.ts';
+import type { Shard } from '../sweep/matrix.ts';
 import type { Job, JobRunner } from './run-job.ts';
 import { type SavedNightlyRun, printNightlyResult } from './save.ts';
 

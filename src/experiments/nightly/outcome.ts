@@ -1,5 +1,5 @@
 import type { LoggedRun } from './log.ts';
-import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
+import { exitOfProcess } from '../../lib/exit-codes.ts';
 import {
   type CountedRun,
   decideOutcome,
@@ -26,11 +26,6 @@ export function addFailureReasons<Outcome extends SetOutcome>(
 ): Outcome {
   const { exit, reasons } = decideOutcome([], [...outcome.reasons, ...more]);
   return { ...outcome, exit, reasons };
-}
-
-/** Creates a reason for an infrastructure problem that concerns the whole nightly run. */
-export function infrastructureReason(text: string): FailureReason {
-  return { exit: EXIT.infrastructure, subject: null, text };
 }
 
 export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly FailureReason[] {

@@ -3,18 +3,28 @@ import path from 'node:path';
 import { z } from 'zod';
 import { errorMessage } from '../../lib/text.ts';
 import type { UserError } from '../../lib/user-error.ts';
-import { didRunTestStore, type LoggedRun, type NightlyBoundaryEntry, readLogLines } from './log.ts';
+import {
+  didRunTestStore,
+  isFindingExit,
+  type LoggedRun,
+  type NightlyBoundaryEntry,
+  readLogLines,
+} from './log.ts';
 import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import type { FailureReason } from '../outcome/outcome.ts';
-import { LOG_FILE, type NightlyRunLocation, RESULT_FILE } from './find-nightly-runs.ts';
 import {
-  decideNightlyOutcome,
+  type FailureReason,
   infrastructureReason,
-  abandonedTargetReasons,
-  addFailureReasons,
-} from './outcome.ts';
-import { type ShardResult, summarizeNightlyRun, applyWorstRun } from './result.ts';
+  provedNothingReason,
+} from '../outcome/outcome.ts';
+import { LOG_FILE, type NightlyRunLocation, RESULT_FILE } from './find-nightly-runs.ts';
+import { decideNightlyOutcome, abandonedTargetReasons, addFailureReasons } from './outcome.ts';
+import {
+  type CombinationResult,
+  type ShardResult,
+  summarizeNightlyRun,
+  applyWorstRun,
+} from './result.ts';
 
 export interface ShardRun {
   readonly folder: string;
@@ -88,14 +98,8 @@ export function readShard(source: NightlyRunLocation & { readonly night: string 
   const builds = new Map(
     runs.flatMap(({ build }) => (build ? [[build.target, build.digest] as const] : [])),
   );
-  return {
-    folder,
-    result,
-    endedAt: times.at(-1) ?? '',
-    earlierStarts,
-    builds,
-    isNamed: source.isNamed,
-  };
+  const endedAt = times.at(-1) ?? '';
+  return { folder, result, endedAt, earlierStarts, builds, isNamed: source.isNamed };
 }
 
 export function noNightlyRunError(directory: string, why: string): UserError {
@@ -164,7 +168,7 @@ function restoreOutcome(stored: StoredResult, runs: readonly LoggedRun[]): Shard
             : stored.findings.flatMap((each) => each.runs),
           [
             ...(runs.length > 0 ? [] : cells.flatMap(combinationFailureReasons)),
-            ...(blind === null ? [] : [{ exit: EXIT.provedNothing, subject: null, text: blind }]),
+            ...(blind === null ? [] : [provedNothingReason(blind)]),
           ],
         )
       : { exit: stored.exit, reasons, excused };
@@ -176,13 +180,8 @@ function restoreOutcome(stored: StoredResult, runs: readonly LoggedRun[]): Shard
 }
 
 /** Findings are skipped here, because their own runs provide the reasons. */
-function combinationFailureReasons({
-  cell,
-  runs,
-  exit,
-  why,
-}: ShardResult['cells'][number]): readonly FailureReason[] {
-  if (runs === 0 || exit === EXIT.violation || exit === EXIT.nodeCrashed) return [];
+function combinationFailureReasons({ cell, runs, exit, why }: CombinationResult): FailureReason[] {
+  if (runs === 0 || isFindingExit(exit)) return [];
   return [{ exit: exitOfProcess(exit), subject: cell, text: why ?? '' }];
 }
 

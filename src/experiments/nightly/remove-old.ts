@@ -33,14 +33,12 @@ export async function removeOldResults(
   const nights = marks.filter((mark) => mark.suite === suite && isOld(mark));
   const names = new Set(nights.map(({ night }) => night));
   const old = runs.filter((run) => names.has(run.night) && isOld(run));
-  const simulated = old.filter(({ seeds }) => seeds !== undefined);
+  const basenames = (some: typeof runs) =>
+    some.map(({ directory = '' }) => path.basename(directory));
   const locations = [
-    { folder: suite, found: old.map(({ directory = '' }) => path.basename(directory)) },
+    { folder: suite, found: basenames(old) },
     // The simulator stores its failures in a separate directory.
-    {
-      folder: SIM_SUITE_NAME,
-      found: simulated.map(({ directory = '' }) => path.basename(directory)),
-    },
+    { folder: SIM_SUITE_NAME, found: basenames(old.filter(({ seeds }) => seeds !== undefined)) },
     { folder: 'nights', found: [...names, ...nights.flatMap((mark) => mark.shardNight ?? [])] },
   ];
   for (const { folder, found } of locations) {

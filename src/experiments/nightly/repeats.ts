@@ -53,10 +53,8 @@ export function chooseNextReproduction(
   }
   if (known === undefined) return { type: 'unknown' };
   for (const fault of known.faults) {
-    const fewer = createAttempt(
-      known.faults.filter((other) => other !== fault),
-      faults,
-    );
+    const rest: readonly number[] = known.faults.filter((other) => other !== fault);
+    const fewer = createAttempt(rest, faults);
     const state = classifyAttempt(fewer, tried);
     if (state === 'open') return { type: 'try', attempt: fewer, known };
     if (state === 'works') known = fewer;

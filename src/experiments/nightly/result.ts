@@ -1,8 +1,14 @@
 import type { Shard } from '../sweep/matrix.ts';
 import { groupFindings } from './findings.ts';
-import type { NightlyLog, NightlyBoundaryEntry, LoggedRun, TargetProgram } from './log.ts';
+import {
+  isFindingExit,
+  type NightlyLog,
+  type NightlyBoundaryEntry,
+  type LoggedRun,
+  type TargetProgram,
+} from './log.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import type { FailureReason, SetOutcome } from '../outcome/outcome.ts';
+import { type FailureReason, provedNothingReason, type SetOutcome } from '../outcome/outcome.ts';
 import { decideNightlyOutcome, abandonedTargetReasons } from './outcome.ts';
 import { evaluateSelfTests, type SelfTestResults } from './self-test-results.ts';
 
@@ -26,8 +32,6 @@ export interface NightlyResult extends SetOutcome, SelfTestResults {
   readonly supersededRuns?: number;
   readonly programs?: readonly TargetProgram[];
 }
-
-export type { Shard };
 
 /** The result of a simulated run, which is identical on every machine for the same seeds. */
 export interface SimulatedRun {
@@ -107,7 +111,7 @@ export function summarizeNightlyRun(
   const unproved = isIdle ? 'no run was completed' : power.blind;
   const outcome = decideNightlyOutcome(runs, [
     ...problems,
-    ...(unproved === null ? [] : [{ exit: EXIT.provedNothing, subject: null, text: unproved }]),
+    ...(unproved === null ? [] : [provedNothingReason(unproved)]),
   ]);
   const lastRuns = new Map(all.map((run) => [run.cell, run]));
   return {
@@ -153,8 +157,7 @@ export function applyWorstRun(cell: CombinationResult, { reasons }: SetOutcome):
   const worst = reasons.find(({ subject }) => subject === cell.cell);
   if (worst === undefined) return { ...cell, exit: cell.runs === 0 ? null : EXIT.pass, why: null };
   const { exit, text } = worst;
-  const isFinding = exit === EXIT.violation || exit === EXIT.nodeCrashed;
-  return { ...cell, exit, why: isFinding || text === '' ? null : text };
+  return { ...cell, exit, why: isFindingExit(exit) || text === '' ? null : text };
 }
 
 /** Lists the simulated runs in suite order, independent of the execution order. */

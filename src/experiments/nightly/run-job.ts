@@ -95,9 +95,6 @@ function runFactsFromExit(run: ChildRunResult<unknown>): RunFacts {
 }
 
 function toJobResult({ seconds, errors }: ChildRunResult<unknown>, facts: RunFacts): JobResult {
-  return {
-    facts,
-    seconds,
-    writeError: errors.find(({ code }) => code === WRITE_FAILED_ERROR_CODE)?.what,
-  };
+  const failedWrite = errors.find(({ code }) => code === WRITE_FAILED_ERROR_CODE);
+  return { facts, seconds, writeError: failedWrite?.what };
 }

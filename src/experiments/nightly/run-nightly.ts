@@ -5,12 +5,12 @@ import { type Combination, optionsToArgs, selectShard } from './combinations.ts'
 import { NightlyLog, type NightlyBoundaryEntry } from './log.ts';
 import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
-import { interruptionReasons, type FailureReason } from '../outcome/outcome.ts';
+import { infrastructureReason, interruptionReasons } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import { onSignals, type Signals } from '../../lib/processes/signals.ts';
 import { NightlyScheduler, type SchedulerOptions } from './scheduler.ts';
-import { infrastructureReason, addFailureReasons } from './outcome.ts';
-import { type NightlyResult, type Shard, summarizeNightlyRun } from './result.ts';
+import { addFailureReasons } from './outcome.ts';
+import { type NightlyResult, summarizeNightlyRun } from './result.ts';
 import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
 import { printProgress, type SavedNightlyRun, saveNightlyReports } from './save.ts';
@@ -22,6 +22,7 @@ import { makeDirectory } from '../../report/failure/files.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { readRunConfig } from '../run/options.ts';
 import { digestInputs } from '../sweep/inputs.ts';
+import type { Shard } from '../sweep/matrix.ts';
 
 /** The same command resumes an unfinished nightly run within this time. */
 const RESUME_WINDOW_MS = 24 * 3600 * 1000;
@@ -53,13 +54,8 @@ export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNi
   using signals = onSignals('healing faults and saving the current run, then stopping the suite');
   const sendDigest = takeWebhookFromEnv(printProgress);
   const runJob = createChildJobRunner({ resultsDir, suite: suite.name });
-  const saved = await startOrResumeNightly({
-    ...options,
-    ...versions,
-    runJob,
-    signals,
-    report: printProgress,
-  });
+  const nightly = { ...options, ...versions, runJob, signals, report: printProgress };
+  const saved = await startOrResumeNightly(nightly);
   if (signals.exit === undefined) await sendDigest(saved.result);
   return saved;
 }
@@ -105,7 +101,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   await night.run();
   const repeats = await night.listRepeats();
   const { ended } = night;
-  const { exit: signalExit } = signals;
+  const signalExit = signals.exit;
   const result = summarizeNightlyRun(log, {
     mark,
     shard,
@@ -139,11 +135,8 @@ async function pruneAndSaveReports(
   const { suite, exit } = result;
   try {
     if (retentionMs < Infinity) {
-      await removeOldResults(log, {
-        resultsDir,
-        suite,
-        before: new Date(Date.now() - retentionMs),
-      });
+      const before = new Date(Date.now() - retentionMs);
+      await removeOldResults(log, { resultsDir, suite, before });
     }
     await saveNightlyReports(folder, result, log);
     await appendToJobSummary(path.join(folder, 'summary.md'));
@@ -151,10 +144,8 @@ async function pruneAndSaveReports(
     return result;
   } catch (error) {
     report(failureMessage(error));
-    const cause = errorMessage(error);
-    const text = `the results could not be saved: ${cause}`;
-    const reason: FailureReason = { exit: exitCodeOf(error), subject: null, text };
-    const failed = addFailureReasons(result, [reason]);
+    const text = `the results could not be saved: ${errorMessage(error)}`;
+    const failed = addFailureReasons(result, [{ exit: exitCodeOf(error), subject: null, text }]);
     // Files that were already written must not report a pass. On a full disk, the output is all that remains.
     await saveNightlyReports(folder, failed, log).catch(() => undefined);
     return failed;
@@ -172,13 +163,7 @@ function addBeginMark(log: NightlyLog, { suite, shard }: NightlyKey): NightlyBou
   // Two nightly runs that start within one second must not share a directory.
   let ms = now.getTime();
   while (taken.has(nameAt(ms))) ms += 1000;
-  const mark: NightlyBoundaryEntry = {
-    type: 'begin',
-    night: nameAt(ms),
-    suite,
-    shard,
-    at: now.toISOString(),
-  };
+  const mark = { type: 'begin', night: nameAt(ms), suite, shard, at: now.toISOString() } as const;
   log.add(mark);
   return mark;
 }

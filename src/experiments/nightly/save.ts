@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { NightlyLog } from './log.ts';
-import { writeAtomically } from '../../results/atomic-file.ts';
+import { writeAtomically, writeJson } from '../../results/atomic-file.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { nightlyJunit } from './junit.ts';
@@ -19,20 +19,13 @@ export async function saveNightlyReports(
   result: NightlyResult,
   log: NightlyLog,
 ): Promise<void> {
-  const files = {
-    'night.json': jsonText(result),
-    // The simulated runs get a separate file, so that they can be compared byte for byte.
-    'simulated.json': jsonText(result.simulated ?? []),
-    'summary.md': nightlyMarkdown(result),
-    'junit.xml': nightlyJunit(result),
-    'index.html': nightlyPage(result, log, folder),
-  };
-  for (const [name, text] of Object.entries(files))
-    await writeAtomically(path.join(folder, name), text);
-}
-
-function jsonText(value: unknown): string {
-  return `${JSON.stringify(value, null, 2)}\n`;
+  const at = (name: string): string => path.join(folder, name);
+  await writeJson(at('night.json'), result);
+  // The simulated runs get a separate file, so that they can be compared byte for byte.
+  await writeJson(at('simulated.json'), result.simulated ?? []);
+  await writeAtomically(at('summary.md'), nightlyMarkdown(result));
+  await writeAtomically(at('junit.xml'), nightlyJunit(result));
+  await writeAtomically(at('index.html'), nightlyPage(result, log, folder));
 }
 
 /** Writes to stderr, and defuses `##[command]`, which GitHub's runner obeys anywhere. */

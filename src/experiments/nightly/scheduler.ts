@@ -89,11 +89,8 @@ export class NightlyScheduler {
         const confirmation = this.#crashConfirmationJob() ?? this.#missedBugFollowUpJob();
         const job = confirmation ?? (await this.#chooseNextJob());
         if (job === undefined) return;
-        if (
-          job !== confirmation &&
-          this.#spentBudgetSeconds() + this.#estimateJobSeconds(job) > budgetS
-        )
-          return;
+        const endS = this.#spentBudgetSeconds() + this.#estimateJobSeconds(job);
+        if (job !== confirmation && endS > budgetS) return;
         await this.#runWithRetry(job);
       }
     } catch (error) {
@@ -170,10 +167,8 @@ export class NightlyScheduler {
     const last = this.runs.at(-1);
     if (last === undefined || !isStoreCrash(last)) return undefined;
     const cell = this.#activeCombinations().find(({ id }) => id === last.cell);
-    return (
-      cell &&
-      createBugSearchJob(cell, last.seed, 'the store crashed in a self-test run with this seed')
-    );
+    const why = 'the store crashed in a self-test run with this seed';
+    return cell && createBugSearchJob(cell, last.seed, why);
   }
 
   /** A suite can miss one planted bug by chance, so more are tried before it fails. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { SuiteConfig } from './config/config.ts';
-import type { Combination } from './combinations.ts';
+import { type Combination, listSuiteTargets } from './combinations.ts';
 
 /** The simulated seconds per seed. A small budget lowers them, down to the minimum. */
 const SECONDS_PER_SEED = 60;
@@ -51,13 +51,6 @@ export function simulatedCombinations(
 export function lacksSimulatedTarget(suite: SuiteConfig): boolean {
   const isRequested = typeof suite.simulated === 'string';
   return isRequested && !listSuiteTargets(suite).some(({ target }) => target === 'raft');
-}
-
-function listSuiteTargets({ targets = ['raft'] }: SuiteConfig): readonly {
-  readonly target: string;
-  readonly name?: string | undefined;
-}[] {
-  return targets.map((entry) => (typeof entry === 'string' ? { target: entry } : entry));
 }
 
 export function defaultSimulatedS(budgetS: number): number {

@@ -30,11 +30,7 @@ const DEFAULT_CONFIG: GongConfig = { suites: { nightly: {} } };
 const DEFAULT_NEMESES = ['none', 'partition', 'kill', 'pause', 'partition,kill,pause'] as const;
 
 /** The error codes for an unsupported workload (GONG-E147) or fault (GONG-E024, GONG-E154). */
-const UNSUPPORTED_ERROR_CODES: ReadonlySet<string> = new Set([
-  'GONG-E147',
-  'GONG-E024',
-  'GONG-E154',
-]);
+const UNSUPPORTED_ERROR_CODES = new Set(['GONG-E147', 'GONG-E024', 'GONG-E154']);
 
 /** The bounds of the default run duration, which is chosen so that several runs fit the budget. */
 const RUN_DURATION_BOUNDS_NS = { least: 10 * SECOND, most: 30 * SECOND };
@@ -96,38 +92,32 @@ export async function readSuite(
     else
       combinations.push({ ...combination, plantedBugs: listPlantedBugs(combination.options, run) });
   }
+  if (combinations.length === 0) {
+    throw usageError({
+      code: 'GONG-E383',
+      what: `no combination of the suite ${name} can run`,
+      why: skipped[0] ?? 'the suite has no combinations',
+      fix: 'choose workloads and faults that its targets support; see gong workloads and gong nemeses',
+    });
+  }
   const least = Math.min(...combinations.map(estimateRunS));
-  if (combinations.length > 0 && least * SECOND > budgetNs) {
+  if (least * SECOND > budgetNs) {
     throw usageError({
       code: 'GONG-E385',
       what: `a budget of ${formatDuration(budgetNs)} is too short for the suite ${name}`,
       why: `its shortest run takes ${least} s, including startup and checking`,
-      fix:
-        `pass --budget ${Math.ceil((least * RUNS_AT_LEAST) / 60)}m to fit several runs, or set ` +
-        'a shorter duration',
+      fix: `pass --budget ${Math.ceil((least * RUNS_AT_LEAST) / 60)}m to fit several runs, or set a shorter duration`,
     });
   }
-  if (combinations.length > 0) {
-    if (lacksSimulatedTarget(suite))
-      skipped.push('simulated runs: only the target raft can be simulated');
-    const amountS = simulationSeconds(suite, budgetNs);
-    const simulations = simulatedCombinations(suite, amountS, [...SIMULATED_WORKLOADS.keys()]).map(
-      (combination) => ({
-        ...combination,
-        plantedBugs: listSimulatedBugs(
-          SIMULATED_WORKLOADS.get(String(combination.options['workload'])),
-        ),
-      }),
-    );
-    const whole = [...combinations, ...simulations];
-    return { name, file, budgetNs, combinations: filterByName(whole, only), skipped };
+  if (lacksSimulatedTarget(suite))
+    skipped.push('simulated runs: only the target raft can be simulated');
+  const amountS = simulationSeconds(suite, budgetNs);
+  const simulatable = [...SIMULATED_WORKLOADS.keys()];
+  for (const combination of simulatedCombinations(suite, amountS, simulatable)) {
+    const workload = SIMULATED_WORKLOADS.get(String(combination.options['workload']));
+    combinations.push({ ...combination, plantedBugs: listSimulatedBugs(workload) });
   }
-  throw usageError({
-    code: 'GONG-E383',
-    what: `no combination of the suite ${name} can run`,
-    why: skipped[0] ?? 'the suite has no combinations',
-    fix: 'choose workloads and faults that its targets support; see gong workloads and gong nemeses',
-  });
+  return { name, file, budgetNs, combinations: filterByName(combinations, only), skipped };
 }
 
 /**
@@ -209,13 +199,9 @@ async function findTargetDefaults(options: CombinationOptions): Promise<TargetDe
   const { workload } = await readRunConfig(toRunFlags(options));
   const nemeses: string[] = [];
   for (const nemesis of DEFAULT_NEMESES) {
-    const isPossible = await readRunConfig(
-      toRunFlags({ ...options, workload: workload.name, nemesis }),
-    ).then(
-      () => true,
-      () => false,
-    );
-    if (isPossible) nemeses.push(nemesis);
+    const flags = toRunFlags({ ...options, workload: workload.name, nemesis });
+    const config = await readRunConfig(flags).catch(() => undefined);
+    if (config !== undefined) nemeses.push(nemesis);
   }
   return { workloads: [workload.name], nemeses };
 }

@@ -83,13 +83,8 @@ export function describeSelfTests(result: NightlyResult): string {
 }
 
 function describeCoverageLimits(result: NightlyResult): readonly string[] {
-  const {
-    controls,
-    clientControls,
-    maskedControls = 0,
-    simulated = [],
-    controlCrashes = [],
-  } = result;
+  const { controls, clientControls, maskedControls = 0 } = result;
+  const { simulated = [], controlCrashes = [] } = result;
   const crashed = `The store crashed in ${plural(controlCrashes.length, 'self-test run')}, which a bug in the client cannot explain. Such a run counts as neither detected nor missed.`;
   const inClient = clientControls?.planted ?? 0;
   const which =

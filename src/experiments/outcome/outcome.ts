@@ -88,6 +88,14 @@ export function decideOutcome(
   };
 }
 
+export function infrastructureReason(text: string): FailureReason {
+  return { exit: EXIT.infrastructure, subject: null, text };
+}
+
+export function provedNothingReason(text: string): FailureReason {
+  return { exit: EXIT.provedNothing, subject: null, text };
+}
+
 /** Returns the failure reason for an interrupted set of runs, or nothing if no signal arrived. */
 export function interruptionReasons(exit: ExitCode | undefined): readonly FailureReason[] {
   return exit === undefined

@@ -15,14 +15,14 @@ const STORE_FAILURE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
 ]);
 
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
-export function describeFailureReason(reason: FailureReason): string {
+function describeFailureReason(reason: FailureReason): string {
   const { exit, text } = reason;
   const parts = [`exit ${exit} (${meaningOfExit(exit)})`, describeAffectedRuns(reason), text];
   return truncateToOneLine(parts.filter((part) => part !== '').join(': '));
 }
 
 /** Returns `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
-export function describeExcusedViolations(excused: ExcusedViolations): string {
+function describeExcusedViolations(excused: ExcusedViolations): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
   const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
   const why = excuses.length === 0 ? '' : ` (${excuses.join('; ')})`;
@@ -63,15 +63,9 @@ export function outcomeJunitSuite({ reasons, excused }: SetOutcome): Suite {
     const message = describeFailureReason(reason);
     const details = [message, ...(directory === undefined ? [] : [directory])];
     const kind = meaningOfExit(exit);
-    return {
-      name: subject === null ? kind : `${subject}: ${kind}`,
-      result: {
-        type: STORE_FAILURE_EXIT_CODES.has(exit) ? 'failure' : 'error',
-        kind,
-        message,
-        details,
-      },
-    };
+    const name = subject === null ? kind : `${subject}: ${kind}`;
+    const type = STORE_FAILURE_EXIT_CODES.has(exit) ? 'failure' : 'error';
+    return { name, result: { type, kind, message, details } };
   });
   const skipped = excused.map((each): TestCase => ({
     name: `${each.subject}: excused violations`,

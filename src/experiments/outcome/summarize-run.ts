@@ -63,43 +63,29 @@ function explainUnusedEntries({ outcome, manifest }: RunRecord): string {
 }
 
 /** Lists every failure of a run other than a violation, with the exit code that it causes. */
-function listFailures(
-  record: RunRecord,
-): readonly { readonly exit: ExitCode; readonly why: string }[] {
+function listFailures(record: RunRecord): readonly { exit: ExitCode; why: string }[] {
   const { exits, gateFailures, statistics, verdict, outcome } = record;
-  const undecided = verdict?.keys.unknown ?? 0;
-  return [
-    ...exits
-      .filter((exit) => hasCrashed(exit) || exit.explainedBy === undefined)
-      .map((exit) => ({
-        exit: hasCrashed(exit) ? EXIT.nodeCrashed : EXIT.infrastructure,
-        why: describeExit(exit),
-      })),
-    ...(outcome === undefined
-      ? [{ exit: EXIT.infrastructure, why: 'the run ended before it recorded its outcome' }]
-      : []),
-    ...(outcome?.interrupted === true
-      ? [{ exit: EXIT.interrupted, why: 'the run was interrupted' }]
-      : []),
-    ...(outcome?.errors ?? []).map(({ code, what }) => ({
-      exit: code === 'GONG-E070' ? EXIT.bug : EXIT.infrastructure,
-      why: `${code} ${what}`,
-    })),
-    ...gateFailures.map(({ gate, sentence }) => ({
-      exit: EXIT.provedNothing,
-      why: `sanity check ${gate} failed: ${sentence}`,
-    })),
-    ...(verdict?.completed === 0
-      ? [{ exit: EXIT.provedNothing, why: 'no operation completed' }]
-      : []),
-    ...(undecided > 0 || verdict?.valid === 'unknown'
-      ? [{ exit: EXIT.unknown, why: 'the checker reached no verdict within its budget' }]
-      : []),
-    ...listThresholdResults(statistics)
-      .filter(({ kept }) => !kept)
-      .map(({ text, shown }) => ({
-        exit: EXIT.thresholdBroken,
-        why: `threshold ${text} failed: ${shown}`,
-      })),
-  ];
+  const failures: { exit: ExitCode; why: string }[] = [];
+  const add = (exit: ExitCode, why: string): void => void failures.push({ exit, why });
+  for (const exit of exits) {
+    if (hasCrashed(exit)) add(EXIT.nodeCrashed, describeExit(exit));
+    else if (exit.explainedBy === undefined) add(EXIT.infrastructure, describeExit(exit));
+  }
+  if (outcome === undefined)
+    add(EXIT.infrastructure, 'the run ended before it recorded its outcome');
+  if (outcome?.interrupted === true) add(EXIT.interrupted, 'the run was interrupted');
+  for (const { code, what } of outcome?.errors ?? []) {
+    add(code === 'GONG-E070' ? EXIT.bug : EXIT.infrastructure, `${code} ${what}`);
+  }
+  for (const { gate, sentence } of gateFailures) {
+    add(EXIT.provedNothing, `sanity check ${gate} failed: ${sentence}`);
+  }
+  if (verdict?.completed === 0) add(EXIT.provedNothing, 'no operation completed');
+  if ((verdict?.keys.unknown ?? 0) > 0 || verdict?.valid === 'unknown') {
+    add(EXIT.unknown, 'the checker reached no verdict within its budget');
+  }
+  for (const { kept, text, shown } of listThresholdResults(statistics)) {
+    if (!kept) add(EXIT.thresholdBroken, `threshold ${text} failed: ${shown}`);
+  }
+  return failures;
 }

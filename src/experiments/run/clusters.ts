@@ -15,7 +15,7 @@ export const LOCAL_CLUSTER_KIND: ClusterKind = {
   capabilities: new Set<Capability>([...NODE_CAPABILITIES, 'damage', 'bandwidth', 'restarts']),
 };
 
-export const DOCKER_CLUSTER_KIND: ClusterKind = {
+const DOCKER_CLUSTER_KIND: ClusterKind = {
   about:
     'Docker containers (--cluster docker); membership, leadership and damage faults need ' +
     'support from the target; clock faults need nodes that read the time through libc',
@@ -50,15 +50,14 @@ export const SIMULATED_CLUSTER_KIND: ClusterKind = {
   capabilities: new Set<Capability>(['processes', 'links', 'membership', 'leadership']),
 };
 
-export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKind> = new Map([
-  ['local', LOCAL_CLUSTER_KIND],
-  ['docker', DOCKER_CLUSTER_KIND],
-  ['endpoints', EXTERNAL_CLUSTER_KIND],
-  ['sim', SIMULATED_CLUSTER_KIND],
-]);
-
 /** The cluster kinds that Gong can start, by their `--cluster` value. */
 export const STARTABLE_CLUSTERS: ReadonlyMap<string, ClusterKind> = new Map([
   ['local', LOCAL_CLUSTER_KIND],
   ['docker', DOCKER_CLUSTER_KIND],
+]);
+
+export const CLUSTER_KINDS: ReadonlyMap<string, ClusterKind> = new Map([
+  ...STARTABLE_CLUSTERS,
+  ['endpoints', EXTERNAL_CLUSTER_KIND],
+  ['sim', SIMULATED_CLUSTER_KIND],
 ]);

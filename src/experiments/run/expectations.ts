@@ -122,10 +122,8 @@ function readEntry(entry: ValueNode, location: string): Expectation {
     }
     if (fields.has(field)) throw new DocumentError(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
-      fields.set(
-        field,
-        readValidatedNames(value, at, field === 'kinds' ? findKindProblem : findFaultProblem),
-      );
+      const findProblem = field === 'kinds' ? findKindProblem : findFaultProblem;
+      fields.set(field, readValidatedNames(value, at, findProblem));
       continue;
     }
     const wrong = findValueProblem(field, value);

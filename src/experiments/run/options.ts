@@ -122,7 +122,7 @@ export async function readRunConfig(
   const { workload } = system;
   const load = parseLoadFlags(flags, workload);
   const durationNs = parseDurationFlag('--duration', flags.duration);
-  const seed = flags.seed ?? String(randomInt(1_000_000_000));
+  const seed = flags.seed ?? randomSeed();
   const spares = countSpareNodes(flags, system);
   const plan = buildFaultPlan(flags, { ...system, spares, seed, durationNs });
   requireCompatibleDefect(system, plan.length > 0);
@@ -165,6 +165,10 @@ export async function readRunConfig(
   };
 }
 
+export function randomSeed(): string {
+  return String(randomInt(1_000_000_000));
+}
+
 /** These names in a results directory are reserved for other purposes. */
 const RESERVED_SUITE_NAMES: ReadonlySet<string> = new Set([
   'latest',
@@ -195,24 +199,15 @@ function whyNotMeasured(model: string, values: string | undefined): string | und
 }
 
 /** Returns the startup timeouts. Nodes start slowly on a busy host, and more so in Docker. */
-function startupTimeouts({
-  isInContainers,
-  endpoints,
-  target,
-}: SystemUnderTest): Partial<RunTimeouts> {
-  const ownNs = endpoints === undefined ? target.startNsMax : undefined;
-  if (ownNs !== undefined) return { settleNs: ownNs, settleAgainNs: ownNs };
-  if (isInContainers) return { settleNs: 60 * SECOND, settleAgainNs: 60 * SECOND };
-  return endpoints === undefined ? { settleNs: 30 * SECOND } : {};
+function startupTimeouts(system: SystemUnderTest): Partial<RunTimeouts> {
+  if (system.endpoints !== undefined) return {};
+  const ns = system.target.startNsMax ?? (system.isInContainers ? 60 * SECOND : undefined);
+  return ns === undefined ? { settleNs: 30 * SECOND } : { settleNs: ns, settleAgainNs: ns };
 }
 
 function buildFaultPlan(
   flags: RunFlags,
-  run: SystemUnderTest & {
-    readonly spares: number;
-    readonly seed: string;
-    readonly durationNs: number;
-  },
+  run: SystemUnderTest & Pick<RunConfig, 'spares' | 'seed' | 'durationNs'>,
 ): readonly PlannedFault[] {
   const { nemesis, nemesisInterval, schedule } = flags;
   const { capabilities, spares, seed, durationNs, target } = run;
@@ -270,8 +265,7 @@ function readScheduledKinds(schedule: string): readonly string[] {
 }
 
 function parseReadFrom(text: string, { hasLeader, name }: Target): ReadRoutingMode {
-  requireOneOf('--read-from', text, READ_ROUTING_MODES);
-  const readFrom = READ_ROUTING_MODES.find((one) => one === text) ?? 'any';
+  const readFrom = requireOneOf('--read-from', text, READ_ROUTING_MODES);
   if (readFrom === 'any' || hasLeader === true) return readFrom;
   throw usageError({
     code: 'GONG-E166',

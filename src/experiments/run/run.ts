@@ -26,7 +26,6 @@ import { measureDiskUsage } from '../../results/disk-use.ts';
 import { createDiscardableRunDir, type DiscardableRunDir } from '../../results/run-dir.ts';
 import { readManifest, writeManifest } from '../../results/manifest.ts';
 import type { RunPaths } from '../../results/paths.ts';
-
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram, type TestedProgram } from '../../results/program.ts';
 import { RunLog } from '../../results/run-log.ts';
@@ -57,6 +56,9 @@ import { errorMessage } from '../../lib/text.ts';
 
 /** The checker's time budget after an interruption, when the user wants a quick exit. */
 const INTERRUPTED_CHECK_BUDGET_NS = 5_000_000_000;
+
+const INTERRUPT_MESSAGE =
+  'healing faults, stopping and saving results (interrupt again to exit immediately)';
 
 export type RunStage = HarnessStage | 'judge' | 'report';
 
@@ -114,13 +116,9 @@ export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promi
     return { exit: EXIT.pass };
   }
   if (config.isInContainers) await requireEngine();
-  using signals =
-    hooks.signals === undefined
-      ? onSignals(
-          'healing faults, stopping and saving results (interrupt again to exit immediately)',
-          print,
-        )
-      : nonDisposingSignals(hooks.signals);
+  using signals = hooks.signals
+    ? nonDisposingSignals(hooks.signals)
+    : onSignals(INTERRUPT_MESSAGE, print);
   const startedAt = new Date();
   const paths = await openRunDir(config, { flags, argv, startedAt, suite: flags.suite });
   if (hooks.view === undefined) print(plan);
@@ -167,26 +165,17 @@ export async function openRunDir(
   const manifest = await buildManifest(config, run);
   const paths = await createDiscardableRunDir(location);
   await writeManifest(paths.manifest, manifest);
-  if (config.defect !== undefined) notePlantedBugInLogs(paths, config.defect.name, config.scripts);
-  return paths;
-}
-
-/** Notes the planted bug in the logs of the supervisor and the fault scripts. */
-function notePlantedBugInLogs(
-  paths: RunPaths,
-  plantedBug: string,
-  scripts: readonly string[],
-): void {
-  const names = ['supervisor.log', ...(scripts.length === 0 ? [] : ['hooks.log'])];
-  for (const name of names) {
+  if (config.defect === undefined) return paths;
+  for (const name of ['supervisor.log', ...(config.scripts.length === 0 ? [] : ['hooks.log'])]) {
     using log = new RunLog(path.join(paths.logsDir, name));
-    log.line(describePlantedBug(plantedBug));
+    log.line(describePlantedBug(config.defect.name));
   }
+  return paths;
 }
 
 export interface RunExecution {
   readonly result: RunResult | undefined;
-  readonly verdict: (JudgeVerdict & Pick<JudgeVerdict, 'nodeCrashes'>) | undefined;
+  readonly verdict: JudgeVerdict | undefined;
   /** Null if the manifest cannot be read. */
   readonly program: TestedProgram | null;
   /** The nodes that exited unexpectedly. They are recorded even if the run has no result. */
@@ -213,6 +202,7 @@ export interface RunContext {
  *   removed
  */
 export async function runAndJudge(context: RunContext): Promise<RunExecution> {
+  const { config, paths, view, hooks, signals } = context;
   const errors: unknown[] = [];
   const notes: string[] = [];
   const exits: NodeExit[] = [];
@@ -221,52 +211,46 @@ export async function runAndJudge(context: RunContext): Promise<RunExecution> {
   await using background = startBackgroundChecker(context, (text) => {
     notes.push(text);
     // Without the background checker, --stop-on-violation has no effect, so warn the user.
-    if (context.config.stopOnViolation) context.view.print(`${text}\n`);
+    if (config.stopOnViolation) view.print(`${text}\n`);
   });
   try {
     result = await runOnce(context, background, (exit) => {
       exits.push(exit);
-      context.view.print(`${describeExit(exit)}\n`);
+      view.print(`${describeExit(exit)}\n`);
     });
-    const { endpoints } = context.config;
     // A run that stops at a violation does not wait for the cluster to recover.
     const awaitedRecovery = !result.interrupted && result.endedEarly?.type !== 'violation';
     const hasRecovered = result.settledAgain || !awaitedRecovery;
-    if (endpoints !== undefined && !hasRecovered)
+    if (config.endpoints !== undefined && !hasRecovered)
       errors.push(nodesUnreachableError(result.silentNodes));
   } catch (error) {
     if (isMissingProgram(error)) {
-      await context.paths.discard();
+      await paths.discard();
       throw error;
     }
     errors.push(error);
   }
-  const escaped = context.config.uncaughtError();
+  const escaped = config.uncaughtError();
   if (escaped !== undefined && !errors.includes(escaped)) errors.push(escaped);
   // If there is no history, an error was already recorded above.
-  if (existsSync(context.paths.history)) {
+  if (existsSync(paths.history)) {
     try {
-      context.view.stage('judge');
-      context.hooks.onStage?.('judge');
-      const judged = await background.verdict(checkerBudget(context.config, context.signals));
+      view.stage('judge');
+      hooks.onStage?.('judge');
+      const judged = await background.verdict(checkerBudget(config, signals));
       verdict = { ...judged, nodeCrashes: exits.filter(hasCrashed) };
-      const first = context.config.versions?.first;
+      const first = config.versions?.first;
       if (first !== undefined && result !== undefined) {
-        verdict = await annotateVersions(
-          verdict,
-          { first, faults: result.faults },
-          context.paths.history,
-        );
+        verdict = await annotateVersions(verdict, { first, faults: result.faults }, paths.history);
       }
-      context.hooks.onStage?.('report');
+      hooks.onStage?.('report');
       // `verdict` is already set, so a full disk cannot lose it.
-      const plantedBug = context.config.defect?.name;
-      await writeJson(context.paths.verdict, { ...verdict, plantedBug });
+      await writeJson(paths.verdict, { ...verdict, plantedBug: config.defect?.name });
     } catch (error) {
       errors.push(error);
     }
   }
-  const manifest = await readManifest(context.paths.manifest).catch(() => undefined);
+  const manifest = await readManifest(paths.manifest).catch(() => undefined);
   return { result, verdict, program: manifest?.program ?? null, exits, errors, notes };
 }
 
@@ -308,9 +292,9 @@ async function runOnce(
       clock,
       signal: signals.signal,
       judge,
-      ...(maxDiskBytes === undefined
-        ? undefined
-        : { disk: { maxBytes: maxDiskBytes, usedBytes: () => measureDiskUsage(directories) } }),
+      ...(maxDiskBytes !== undefined && {
+        disk: { maxBytes: maxDiskBytes, usedBytes: () => measureDiskUsage(directories) },
+      }),
       onNodeExit,
       onProgress: (progress) => view.progress(progress),
       progressIntervalNs: view.progressIntervalNs,
@@ -328,15 +312,13 @@ async function runOnce(
       },
     });
   } finally {
-    // A failed removal must not lose the result. The exit handler tries again.
-    const isRemoved =
-      dataDir === undefined ||
-      (await rm(dataDir, { recursive: true, force: true }).then(
-        () => true,
-        () => false,
-      ));
-    // Exit handlers would otherwise accumulate over a series of runs.
-    if (isRemoved) process.off('exit', remove);
+    try {
+      if (dataDir !== undefined) await rm(dataDir, { recursive: true, force: true });
+      // Exit handlers would otherwise accumulate over a series of runs.
+      process.off('exit', remove);
+    } catch {
+      // A failed removal must not lose the result. The exit handler tries again.
+    }
   }
 }
 
@@ -373,7 +355,7 @@ async function reportRun(
   const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = context;
   const { result, verdict, program, errors, notes } = outcome;
   const promise = describePromise(config);
-  const known = decideRunExit(outcome, { signals, expectations });
+  const known = decideRunExit(outcome, signals, expectations);
   const isInterrupted = signals.exit !== undefined;
   const facts = collectRunFacts({
     ...outcome,
@@ -397,19 +379,17 @@ async function reportRun(
   const isJson = flags.json === true;
   if (!isJson && hooks.isQuiet !== true)
     process.stdout.write(formatForTerminal(text, process.stdout));
-  const time = clock.now();
   const late = await saveReports({
     paths,
     facts,
-    verdict,
-    time,
+    time: clock.now(),
     isJson,
     isDiskBounded: config.maxDiskBytes !== undefined,
     html: flags.html !== false,
     isOneOfSeveral: hooks.view !== undefined,
   });
   printErrors(late, context);
-  const exit = worstExit([known, ...late.map((error) => exitCodeOf(error))]);
+  const exit = worstExit([known, ...late.map(exitCodeOf)]);
   if (EXITS_WITHOUT_NODE_DATA.has(exit))
     await rm(paths.archiveDir, { recursive: true, force: true });
   if (isJson) {
@@ -424,28 +404,19 @@ async function reportRun(
   if (hooks.view === undefined) {
     process.stderr.write(`\nexit ${exit} (${meaning})   seed ${config.seed}   ${paths.root}\n`);
   }
-  appendSummaryToLog(paths, [
-    ...notes,
-    text,
-    ...[...errors, ...late].map(formatStack),
-    `exit ${exit}`,
-  ]);
+  const stacks = [...errors, ...late].map(formatStack);
+  appendSummaryToLog(paths, [...notes, text, ...stacks, `exit ${exit}`]);
   return exit;
 }
 
 /** Returns the exit code of a run, not counting errors in writing its reports. */
 export function decideRunExit(
   { result, verdict, exits, errors }: RunExecution,
-  {
-    signals,
-    expectations,
-  }: {
-    readonly signals: Signals;
-    readonly expectations?: AppliedExpectations | undefined;
-  },
+  signals: Signals,
+  expectations?: AppliedExpectations,
 ): ExitCode {
   return worstExit([
-    ...errors.map((error) => exitCodeOf(error)),
+    ...errors.map(exitCodeOf),
     ...(verdict === undefined ? [] : [exitCodeOfVerdict(verdict, expectations)]),
     ...(signals.exit === undefined ? [] : [signals.exit]),
     ...exits.flatMap(exitCodesForNodeExit),

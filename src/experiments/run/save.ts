@@ -1,6 +1,5 @@
 import { appendFile, readFile } from 'node:fs/promises';
 import type { RunResult } from '../../harness/run-options.ts';
-
 import { UserError } from '../../lib/user-error.ts';
 import {
   githubAnnotations,
@@ -66,7 +65,6 @@ export function collectRunFacts(ended: {
 export async function saveReports(options: {
   readonly paths: RunPaths;
   readonly facts: RunFacts;
-  readonly verdict: JudgeVerdict | undefined;
   readonly time: number;
   readonly isJson: boolean;
   /** True with `--max-disk`. Large reports are then skipped, so that the limit holds. */
@@ -74,8 +72,9 @@ export async function saveReports(options: {
   readonly html: boolean;
   /** True if the run is part of a series, whose command reports to GitHub Actions itself. */
   readonly isOneOfSeveral?: boolean;
-}): Promise<readonly unknown[]> {
-  const { paths, facts, verdict, time, isJson, isDiskBounded, html, isOneOfSeveral } = options;
+}): Promise<unknown[]> {
+  const { paths, facts, time, isJson, isDiskBounded, html, isOneOfSeveral } = options;
+  const { verdict } = facts;
   const errors: unknown[] = [];
   const attempt = async (step: () => void | Promise<void>): Promise<void> => {
     try {

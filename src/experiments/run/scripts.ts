@@ -1,12 +1,4 @@
-import {
-  accessSync,
-  closeSync,
-  constants,
-  existsSync,
-  openSync,
-  readSync,
-  statSync,
-} from 'node:fs';
+import fs from 'node:fs';
 import type { Nemesis, PlannedFault } from '../../contracts/nemesis.ts';
 import { usageError } from '../../lib/failure-message.ts';
 
@@ -36,8 +28,8 @@ export function listFaultScripts(
 
 function findScriptProblem(script: string): string | undefined {
   try {
-    if (!statSync(script).isFile()) return 'the path is not a regular file';
-    accessSync(script, constants.X_OK);
+    if (!fs.statSync(script).isFile()) return 'the path is not a regular file';
+    fs.accessSync(script, fs.constants.X_OK);
     return findInterpreterProblem(script);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
@@ -53,7 +45,7 @@ const SHEBANG_READ_BYTES = 256;
 /** Detects a missing interpreter, which the OS would misreport as a missing script. */
 function findInterpreterProblem(script: string): string | undefined {
   const interpreter = /^#![ \t]*([^ \t\n\0]+)/.exec(readFileHead(script))?.[1];
-  if (interpreter === undefined || existsSync(interpreter)) return undefined;
+  if (interpreter === undefined || fs.existsSync(interpreter)) return undefined;
   return interpreter.endsWith('\r')
     ? 'the script has Windows line endings (CR LF), so its #! line names no valid interpreter'
     : `the interpreter ${interpreter} in the script's #! line does not exist`;
@@ -62,15 +54,15 @@ function findInterpreterProblem(script: string): string | undefined {
 function readFileHead(script: string): string {
   let file: number;
   try {
-    file = openSync(script, 'r');
+    file = fs.openSync(script, 'r');
   } catch {
     // A file can be executable without being readable.
     return '';
   }
   try {
     const head = Buffer.alloc(SHEBANG_READ_BYTES);
-    return head.toString('latin1', 0, readSync(file, head, 0, SHEBANG_READ_BYTES, 0));
+    return head.toString('latin1', 0, fs.readSync(file, head, 0, SHEBANG_READ_BYTES, 0));
   } finally {
-    closeSync(file);
+    fs.closeSync(file);
   }
 }

@@ -8,7 +8,7 @@ import { launchLocalCluster } from '../../clusters/local/launch.ts';
 import { withRestarts } from '../../clusters/restarts.ts';
 import { withAdminOperations } from '../../clusters/admin-operations.ts';
 import type { Clock } from '../../contracts/clock.ts';
-import type { Capability, Cluster } from '../../contracts/cluster.ts';
+import type { Cluster } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
@@ -74,21 +74,21 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
     // The Docker client is slow to load, and most runs do not need it.
     const { launchDockerCluster } = await import('../../clusters/docker/launch.ts');
     return launchDockerCluster({
-      container: defined(target.container, 'the container spec that loadSystemUnderTest required'),
+      container: defined(target.container, 'the target does not define a container'),
       nodes,
       spares,
       logDir: paths.logsDir,
       archiveDir: shouldArchiveData(config) ? paths.archiveDir : undefined,
       settings,
       clusterId: createRunId(seed),
-      uses: requiredCapabilities(config),
+      uses: new Set(config.plan.flatMap(({ kind }) => nemeses.get(kind)?.requires ?? [])),
       basePort,
       signal,
       onImages: (images) => recordContainerImages(paths.manifest, images),
       reportProgress: (line) => print(`image ${line}\n`),
     });
   }
-  const directory = defined(dataDir, 'the data directory of a local cluster');
+  const directory = defined(dataDir, 'a local cluster has no data directory');
   const { versions } = config;
   for (const version of versions === undefined ? [] : [versions.older, versions.newer]) {
     await target.versions?.prepare?.(version, { signal, onProgress: (line) => print(`${line}\n`) });
@@ -98,10 +98,7 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
   const cluster = await launchLocalCluster({
     target: {
       launch(request) {
-        const spec = defined(
-          target.launch?.(request),
-          'the launch function that loadSystemUnderTest required',
-        );
+        const spec = defined(target.launch?.(request), 'the target has no launch function');
         executables.add(resolveExecutablePath(spec));
         return spec;
       },
@@ -124,11 +121,6 @@ async function launchCluster(parts: StartClusterOptions): Promise<Cluster> {
   if (executable !== undefined) await recordProgramPath(paths.manifest, executable);
   started.move();
   return cluster;
-}
-
-/** Returns the cluster capabilities that the planned faults require. */
-function requiredCapabilities({ plan }: RunConfig): ReadonlySet<Capability> {
-  return new Set(plan.flatMap(({ kind }) => nemeses.get(kind)?.requires ?? []));
 }
 
 /** Returns the error for `--endpoints` nodes that stopped responding and did not recover. */

@@ -76,6 +76,7 @@ export interface SystemUnderTest extends WorkloadChoice {
 }
 
 const DEFAULT_NODE_COUNT = 5;
+const NODE_COUNT_BOUNDS = { min: 1, max: NODE_COUNT_MAX };
 
 /**
  * Loads the target and checks that target, cluster and workload are compatible.
@@ -90,6 +91,7 @@ export async function loadSystemUnderTest(
   fromServers: Readonly<Record<string, string>> = {},
 ): Promise<SystemUnderTest> {
   requireOneOf('--cluster', flags.cluster, STARTABLE_CLUSTERS.keys());
+  const cluster = STARTABLE_CLUSTERS.get(flags.cluster) ?? LOCAL_CLUSTER_KIND;
   const endpoints = readEndpoints(flags);
   const hookTimeoutNs = parseDurationFlag('--hook-timeout', flags.hookTimeout);
   const defect = parseDefectFlag(flags);
@@ -117,23 +119,16 @@ export async function loadSystemUnderTest(
   const keyPrefix =
     isFile || endpoints !== undefined ? `gong-${Date.now().toString(36)}-` : undefined;
   const ready = configureTarget(target, { settings, endpoints, nodes });
+  const prefixed = keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix);
   return {
     ...compatible,
-    target: applyClientBug(
-      keyPrefix === undefined ? ready : withKeyPrefix(ready, keyPrefix),
-      defect,
-    ),
+    target: defect && 'fakeCompletion' in defect ? withClientBug(prefixed, defect) : prefixed,
     isTargetFile: isFile,
     defect,
     nodes,
     endpoints,
     isInContainers: endpoints === undefined && flags.cluster === 'docker',
-    capabilities: supportedCapabilities(
-      endpoints === undefined
-        ? (STARTABLE_CLUSTERS.get(flags.cluster) ?? LOCAL_CLUSTER_KIND)
-        : EXTERNAL_CLUSTER_KIND,
-      target,
-    ),
+    capabilities: supportedCapabilities(endpoints ? EXTERNAL_CLUSTER_KIND : cluster, target),
     readMode,
     settings,
     explicitSettings,
@@ -173,8 +168,6 @@ function supportedCapabilities(
     [...capabilities].filter((one) => !TARGET_DEPENDENT_CAPABILITIES.has(one) || known.has(one)),
   );
 }
-
-const NODE_COUNT_BOUNDS = { min: 1, max: NODE_COUNT_MAX };
 
 interface FoundTarget {
   readonly target: Target;
@@ -220,12 +213,6 @@ function parseDefectFlag(flags: SystemFlags): PlantedBug | undefined {
     why: 'server bugs can be planted only in the reference Raft node on a local cluster',
     fix: `remove ${conflict}, or plant a client bug: --defect ${[...CLIENT_BUGS.keys()].join(', or ')}`,
   });
-}
-
-function applyClientBug(target: Target, defect: PlantedBug | undefined): Target {
-  return defect !== undefined && 'fakeCompletion' in defect
-    ? withClientBug(target, defect)
-    : target;
 }
 
 const BUGGY_NODE_ENTRY_PATH = fileURLToPath(

@@ -102,7 +102,7 @@ export function describeCheckerLag({ elapsedNs, judgedNs = elapsedNs }: RunProgr
     : '';
 }
 
-function formatSeconds(ns: number): string {
+export function formatSeconds(ns: number): string {
   return `${Math.round(ns / 1e9)} s`;
 }
 

@@ -1,29 +1,23 @@
 import { formatMeasuredValue } from '../../harness/threshold-result.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../../analysis/statistics/snapshot.ts';
 
+interface EndedRun {
+  readonly statistics: RunStatisticsSnapshot | undefined;
+  readonly interrupted: boolean;
+  readonly endedEarly?: unknown;
+}
+
 /** Formats each threshold with its measured value, or the reason why none was evaluated. */
 export function describeThresholds(
   thresholds: readonly unknown[],
-  result:
-    | {
-        readonly statistics: RunStatisticsSnapshot | undefined;
-        readonly interrupted: boolean;
-        readonly endedEarly?: unknown;
-      }
-    | undefined,
+  run: EndedRun | undefined,
 ): string {
   if (thresholds.length === 0) return '';
-  const results = result?.statistics?.thresholds ?? [];
-  if (results.length === 0) {
-    const isEarly = result?.endedEarly !== undefined && result.endedEarly !== null;
-    const why = result?.interrupted
-      ? 'the run was interrupted'
-      : isEarly
-        ? 'the run was stopped'
-        : 'the run failed';
-    return `thresholds  not evaluated: ${why}\n`;
-  }
-  return results.map(describeThreshold).join('');
+  const { statistics, interrupted = false, endedEarly = null } = run ?? {};
+  const results = statistics?.thresholds ?? [];
+  if (results.length > 0) return results.map(describeThreshold).join('');
+  const ending = interrupted ? 'was interrupted' : endedEarly === null ? 'failed' : 'was stopped';
+  return `thresholds  not evaluated: the run ${ending}\n`;
 }
 
 function describeThreshold(result: ThresholdResult): string {

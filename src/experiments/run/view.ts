@@ -9,7 +9,7 @@ import {
   type TerminalOutput,
 } from '../../report/text/live-block.ts';
 import type { RunStage } from './run.ts';
-import { describeCheckerLag, describeProgress } from './text.ts';
+import { describeCheckerLag, describeProgress, formatSeconds } from './text.ts';
 
 const PROGRESS_BAR_COLUMNS = 24;
 
@@ -96,13 +96,9 @@ export function progressLines(progress: RunProgress): readonly string[] {
       ? `p50 ${formatDuration(p50Ns)}   p99 ${formatDuration(p99Ns)}`
       : 'no successful operations';
   return [
-    `  ${progressBar(share, PROGRESS_BAR_COLUMNS)}  ${formatWholeSeconds(elapsedNs)} of ${formatWholeSeconds(totalNs)} s${describeCheckerLag(progress)}`,
+    `  ${progressBar(share, PROGRESS_BAR_COLUMNS)}  ${Math.round(elapsedNs / 1e9)} of ${formatSeconds(totalNs)}${describeCheckerLag(progress)}`,
     `  ${Math.round(okPerSecond)} ok/s   ${latency}`,
     `  ok ${counts.ok}   fail ${counts.fail}   info ${counts.info}`,
     `  ${leadership}${faultText}`,
   ];
-}
-
-function formatWholeSeconds(ns: number): string {
-  return String(Math.round(ns / 1e9));
 }

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nodeId } from '../../raft/core/types.ts';
@@ -125,12 +126,8 @@ export async function runScenarioWithTrace(
           sim.fail(error instanceof Error ? error : new Error(String(error)));
         }
       };
-      trace = new Trace({
-        nodes: nodesOf(scenario).map(nodeId),
-        level,
-        now: () => sim.now(),
-        sink,
-      });
+      const nodes = nodesOf(scenario).map(nodeId);
+      trace = new Trace({ nodes, level, now: () => sim.now(), sink });
       return [trace];
     },
   });
@@ -144,7 +141,7 @@ export async function runScenarioWithTrace(
  */
 export function makeEventLoopYield(signal?: AbortSignal): () => Promise<void> {
   return async () => {
-    await new Promise((resolve) => setImmediate(resolve));
+    await setImmediate();
     signal?.throwIfAborted();
   };
 }

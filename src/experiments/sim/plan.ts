@@ -88,11 +88,7 @@ export function reproduceCommand(
 }
 
 function formatExactDuration(ns: number): string {
-  for (const [unit, size] of [
-    ['s', 1e9],
-    ['ms', 1e6],
-    ['us', 1e3],
-  ] as const) {
+  for (const [unit, size] of Object.entries({ s: 1e9, ms: 1e6, us: 1e3 })) {
     if (ns % size === 0) return `${ns / size}${unit}`;
   }
   return `${ns}ns`;

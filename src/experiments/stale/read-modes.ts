@@ -1,10 +1,8 @@
-import { randomInt } from 'node:crypto';
 import { meaningOfExit, readRunRecord, type RunRecord } from '../../report/index.ts';
 import { cachedRunStaleness } from '../../report/run-staleness.ts';
 import { formatStaleness, formatStaleShare } from '../../report/text/stale-reads.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatProgram } from '../../results/program.ts';
-import type { StalenessReport } from '../../analysis/staleness/report.ts';
 import { isStalenessMeasurable } from '../../analysis/staleness/files/run-staleness.ts';
 import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
@@ -17,7 +15,7 @@ import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type CountedRun, decideOutcome, interruptionReasons } from '../outcome/outcome.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { printFailure, toRunError } from '../../report/text/print-failure.ts';
-import { readRunConfig, type RunFlags } from '../run/options.ts';
+import { randomSeed, readRunConfig, type RunFlags } from '../run/options.ts';
 import { type PerformRun, performRun } from '../run/run.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { formatPercent } from '../../lib/text.ts';
@@ -57,7 +55,7 @@ export async function compareReadModes(
   argv: readonly string[],
   perform: PerformRun = performRun,
 ): Promise<ExitCode> {
-  const seed = flags.seed ?? String(randomInt(1_000_000_000));
+  const seed = flags.seed ?? randomSeed();
   const modes = await selectReadModes(flags);
   const results: ReadModeResult[] = [];
   const runs: CountedRun[] = [];
@@ -81,8 +79,7 @@ export async function compareReadModes(
     });
     if (flags.dryRun === true) continue;
     const record = directory === undefined ? undefined : await readRunRecord(directory);
-    const staleness = record && (await cachedRunStaleness(record)).staleness;
-    results.push(summarizeReadMode({ readMode, exit, record, staleness }));
+    results.push(await summarizeReadMode(readMode, exit, record));
     const summary = record && (await summarizeRun(record, { honorsPromise: true, exit }));
     runs.push({ subject, directory, exit, why, ...summary });
     if (record?.manifest !== undefined) programs.add(formatProgram(record.manifest));
@@ -148,22 +145,21 @@ function buildRunArgv(argv: readonly string[], readMode: string, seed: string): 
   return ['run', ...args, '--read-mode', readMode, '--seed', seed];
 }
 
-function summarizeReadMode(run: {
-  readonly readMode: string;
-  readonly exit: ExitCode;
-  readonly record: RunRecord | undefined;
-  readonly staleness: StalenessReport | undefined;
-}): ReadModeResult {
-  const { readMode, exit, record, staleness } = run;
+async function summarizeReadMode(
+  readMode: string,
+  exit: ExitCode,
+  record: RunRecord | undefined,
+): Promise<ReadModeResult> {
+  const staleness = record && (await cachedRunStaleness(record)).staleness;
   const { statistics } = record ?? {};
   const [all] = staleness?.rows ?? [];
   const rows = (statistics?.rows ?? []).filter(({ f }) => f === 'read' || f === 'get');
   const latency = new LatencyHistogram();
   let [ok, attempted] = [0, 0];
-  for (const { outcome, histogram, latency: overrides } of rows) {
-    attempted += overrides.count;
+  for (const { outcome, histogram, latency: summary } of rows) {
+    attempted += summary.count;
     if (outcome !== 'ok') continue;
-    ok += overrides.count;
+    ok += summary.count;
     latency.merge(LatencyHistogram.decode(histogram));
   }
   const { p50Ns, p99Ns } = latency.summary();

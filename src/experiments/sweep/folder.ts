@@ -41,20 +41,12 @@ export interface SweepDefinition {
 }
 
 export function defineSweep(plan: SweepPlan): SweepDefinition {
-  const { sharedArgs, dimensions, repeat, seed, shard, metrics, inputs } = plan;
+  const { sharedArgs, dimensions, repeat, seed, shard = null, metrics, inputs } = plan;
   const identity = { words: sharedArgs, dimensions, repeat, seed };
   const id = createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 10);
   const hasFaults = metrics.some(({ name }) => name === 'leaderless');
   const machine = describeHardware();
-  return {
-    schema: SWEEP_SCHEMA_VERSION,
-    id,
-    ...identity,
-    hasFaults,
-    shard: shard ?? null,
-    machine,
-    inputs,
-  };
+  return { schema: SWEEP_SCHEMA_VERSION, id, ...identity, hasFaults, shard, machine, inputs };
 }
 
 /** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */
@@ -90,10 +82,8 @@ export class SweepStore {
   async setAside(): Promise<string> {
     // A sibling would match `results/sweep/*`, and be merged by mistake.
     const parent = join(dirname(this.root), '..', 'sweep-earlier');
-    const aside = join(
-      parent,
-      `${basename(this.root)}-${new Date().toISOString().replaceAll(/[-:.]/g, '')}`,
-    );
+    const timestamp = new Date().toISOString().replaceAll(/[-:.]/g, '');
+    const aside = join(parent, `${basename(this.root)}-${timestamp}`);
     await makeDirectories(parent);
     await rename(this.root, aside).catch((cause: unknown) => {
       throw writeError(aside, cause);
@@ -113,10 +103,10 @@ export class SweepStore {
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
     const cells = new Map<number, MeasuredRun>();
     for (const number of numbers.toSorted((a, b) => a - b)) {
-      const run = parseStoredRun(
-        await readFile(this.#runResultPath(number), 'utf8').catch(() => ''),
-      );
-      if (run === undefined) continue;
+      const run = await readFile(this.#runResultPath(number), 'utf8')
+        .then((text) => JSON.parse(text) as MeasuredRun)
+        .catch(() => undefined);
+      if (run === undefined || !STORED_RUN_SCHEMA.safeParse(run).success) continue;
       const directory = run.directory === null ? null : join(this.root, run.directory);
       cells.set(number, { ...run, directory });
     }
@@ -125,15 +115,6 @@ export class SweepStore {
 
   #runResultPath(number: number): string {
     return join(this.root, 'cells', `${number}.json`);
-  }
-}
-
-function parseStoredRun(text: string): MeasuredRun | undefined {
-  try {
-    const run: unknown = JSON.parse(text);
-    return STORED_RUN_SCHEMA.safeParse(run).success ? (run as MeasuredRun) : undefined;
-  } catch {
-    return undefined;
   }
 }
 

@@ -119,16 +119,10 @@ function findNamedFiles({ config, args: words }: PlannedRun): {
 function sampleLaunchCommand({ target, settings }: RunConfig): LaunchSpec | undefined {
   const dataDir = mkdtempSync(path.join(tmpdir(), 'gong-'));
   const node = nodeId('n1');
-  const address = { host: '127.0.0.1', clientPort: 1, peerPort: 2, peers: [] };
+  const address = { host: '127.0.0.1', clientPort: 1, peerPort: 2 };
+  const cluster = { clusterId: 'gong', peers: [], initial: [node] };
   try {
-    return target.launch?.({
-      node,
-      clusterId: 'gong',
-      dataDir,
-      ...address,
-      initial: [node],
-      settings,
-    });
+    return target.launch?.({ node, dataDir, settings, ...address, ...cluster });
   } catch {
     return undefined;
   } finally {

@@ -2,13 +2,14 @@ import { existsSync, globSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { countSweepRuns } from './matrix.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import { type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { isRetryableExit, type FailureReason } from '../outcome/outcome.ts';
+import { infrastructureReason, isRetryableExit } from '../outcome/outcome.ts';
 import { readSweepDefinition, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
 import { changedInputs } from './inputs.ts';
 import { publishSweep } from './results.ts';
 import { readResults } from './resume.ts';
+import { defined } from '../../lib/assert.ts';
 
 type RunsByNumber = Map<number, MeasuredRun>;
 type StoredShard = { readonly root: string; readonly definition: SweepDefinition };
@@ -34,8 +35,7 @@ export async function runMergeCommand(
   const shards = [];
   for (const root of directories.flatMap(findSweeps))
     shards.push({ root, definition: await readSweepDefinition(root) });
-  const [first] = shards;
-  if (first === undefined) throw new Error('the parser requires at least one directory');
+  const first = defined(shards[0], 'gong merge was called without a directory');
   const definitions = shards.map(({ definition }) => definition);
   requireSameSweep(first, shards);
   requireComparableShards(definitions, flags.force === true);
@@ -52,13 +52,14 @@ export async function runMergeCommand(
   await folder.initialize(definition);
   for (const [number, run] of done) await folder.save(number, run);
   const cells = countSweepRuns(definition);
+  const missing = `${cells - done.size} of ${cells} runs are missing: a shard was not given, or did not finish`;
   return publishSweep(root, definition, {
     done,
     reused: [...done.values()],
     cells,
     argv,
     isJson: flags.json === true,
-    problems: done.size < cells ? [missingRunsReason(cells - done.size, cells)] : [],
+    problems: done.size < cells ? [infrastructureReason(missing)] : [],
   });
 }
 
@@ -108,11 +109,6 @@ async function handleEarlierResults(
   }
 }
 
-function missingRunsReason(missing: number, cells: number): FailureReason {
-  const text = `${missing} of ${cells} runs are missing: a shard was not given, or did not finish`;
-  return { exit: EXIT.infrastructure, subject: null, text };
-}
-
 function requireSameSweep(first: StoredShard, shards: readonly StoredShard[]): void {
   const other = shards.find(({ definition }) => definition.id !== first.definition.id);
   if (other === undefined) return;
@@ -129,9 +125,7 @@ function findShardMismatch(definitions: readonly SweepDefinition[]): string | un
   const machines = [...new Set(definitions.map(({ machine }) => machine))];
   if (machines.length > 1)
     return `the shards ran on different machine types: ${machines.join(' / ')}`;
-  const [first = {}, ...others] = definitions
-    .map(({ inputs }) => inputs)
-    .filter((inputs) => inputs !== undefined);
+  const [first = {}, ...others] = definitions.flatMap(({ inputs }) => (inputs ? [inputs] : []));
   const [changed] = others.flatMap((inputs) => changedInputs(first, inputs));
   return changed === undefined
     ? undefined

@@ -39,14 +39,8 @@ export function summarizeSweep(
   );
   const planned = listCombinations(dimensions).map(describeCombination);
   const combinations = reportSweep(planned, runs, metrics);
-  return {
-    metrics,
-    combinations,
-    cells,
-    done: done.size,
-    repeat,
-    programs: listTestedPrograms(runs),
-  };
+  const programs = listTestedPrograms(runs);
+  return { metrics, combinations, cells, done: done.size, repeat, programs };
 }
 
 /**
@@ -69,10 +63,8 @@ export async function publishSweep(
     readonly problems: readonly FailureReason[];
   },
 ): Promise<ExitCode> {
-  const { cells, argv, isJson, problems } = options;
-  const notes = [describeReusedRunAge(options.reused), options.warning].flatMap(
-    (note) => note ?? [],
-  );
+  const { reused, warning, cells, argv, isJson, problems } = options;
+  const notes = [describeReusedRunAge(reused), warning].filter((note) => note !== undefined);
   const done = new Map([...options.done].toSorted(([a], [b]) => a - b));
   const result = { ...summarizeSweep(definition, done, cells), notes };
   const { metrics, combinations, programs } = result;
@@ -99,10 +91,7 @@ export async function publishSweep(
     runs,
   };
   const command = ['npx', 'gong', ...argv].map(shellQuote).join(' ');
-  const junit = outcomeJunit(outcome, {
-    command: 'sweep',
-    startedAt: runs[0]?.startedAt ?? undefined,
-  });
+  const startedAt = runs[0]?.startedAt ?? undefined;
   const text = isJson
     ? `${JSON.stringify(document)}\n`
     : formatForTerminal(formatSweepText(result, outcome), process.stdout);
@@ -113,7 +102,7 @@ export async function publishSweep(
       await save('runs.csv', formatSweepCsv(definition.dimensions, metrics, done));
       await save('sweep.md', formatSweepMarkdown(result, outcome, command));
       await save('sweep.html', sweepPage(result, outcome, [...done.values()]));
-      await save('junit.xml', junit);
+      await save('junit.xml', outcomeJunit(outcome, { command: 'sweep', startedAt }));
       await appendToJobSummary(join(root, 'sweep.md'));
     },
     () => {
@@ -168,17 +157,8 @@ function formatSweepCsv(
 /** Renders `sweep.html`: a dot plot of all runs with one row per combination. */
 function sweepPage(result: SweepResult, outcome: SetOutcome, runs: readonly MeasuredRun[]): string {
   const { metrics, combinations } = result;
-  const parts = metrics.map((metric) => {
-    const rows = combinations.map(({ name, isBest }, variant) => ({
-      name: isBest ? `* ${name}` : name,
-      runs: runs.flatMap((run) => {
-        const value = run.variant === variant ? run.values[metric.name] : null;
-        const about = `repetition ${run.pair}`;
-        return value === null || value === undefined ? [] : [{ about, value }];
-      }),
-    }));
-    return renderDotPlot(metric, rows);
-  });
+  const names = combinations.map(({ name, isBest }) => (isBest ? `* ${name}` : name));
+  const parts = metrics.map((metric) => renderDotPlot(metric, { names, runs }, 'repetition'));
   const title = `${combinations.length} combinations of settings`;
   return renderPlotPage(title, outcome, describeSweepDetails(result), parts);
 }

@@ -33,10 +33,8 @@ export async function findResumableRuns(
   if (changed !== undefined && changed.length > 0) {
     const more =
       changed.length > LISTED_NAMES_MAX ? ` and ${changed.length - LISTED_NAMES_MAX} more` : '';
-    return {
-      ...none,
-      outdated: `changed: ${changed.slice(0, LISTED_NAMES_MAX).join(', ')}${more}`,
-    };
+    const listed = changed.slice(0, LISTED_NAMES_MAX).join(', ');
+    return { ...none, outdated: `changed: ${listed}${more}` };
   }
   if (before !== undefined && before.machine !== definition.machine) {
     return { ...none, outdated: `they ran on a different machine type: ${before.machine}` };

@@ -128,11 +128,11 @@ export function findParetoFront<T>(
   getCosts: (item: T) => readonly (number | null)[],
 ): readonly T[] {
   const known = items.flatMap((item) => {
-    const costs = getCosts(item).filter((figure) => figure !== null);
-    return costs.length === getCosts(item).length ? [{ item, figures: costs }] : [];
+    const costs = getCosts(item);
+    return costs.every((cost) => cost !== null) ? [{ item, costs }] : [];
   });
   return known
-    .filter(({ figures: costs }) => !known.some((other) => paretoDominates(other.figures, costs)))
+    .filter(({ costs }) => !known.some((other) => paretoDominates(other.costs, costs)))
     .map(({ item }) => item);
 }
 

@@ -38,7 +38,7 @@ export async function runSweepCommand(request: SeriesRequest<SweepFlags>): Promi
   const folder = new SweepStore(root);
   const resumption = await findResumableRuns(folder, { plan, definition }, flags.fresh === true);
   const { done, outdated, warning } = resumption;
-  const view = new SeriesProgressView(process.stderr, flags);
+  const view = new SeriesProgressView(flags);
   const { runs, runNs } = plan;
   const missing = runs.length - done.size;
   const left = missing === 0 ? 'nothing left to run' : `about ${formatDuration(missing * runNs)}`;

@@ -25,7 +25,7 @@ export function formatSweepText(result: SweepResult, outcome: SetOutcome): strin
 }
 
 export function formatSweepTable(result: SweepResult): readonly string[] {
-  return formatTable([buildTableHeader(result), ...buildTableRows(result)]);
+  return formatTable(buildTable(result));
 }
 
 export function formatSweepMarkdown(
@@ -33,9 +33,10 @@ export function formatSweepMarkdown(
   outcome: SetOutcome,
   command: string,
 ): string {
+  const [header = [], ...rows] = buildTable(result);
   return [
     ...outcomeMarkdown(outcome),
-    ...markdownTable(buildTableHeader(result), buildTableRows(result)),
+    ...markdownTable(header, rows),
     '',
     ...describeSweepDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
     '',
@@ -44,12 +45,9 @@ export function formatSweepMarkdown(
   ].join('\n');
 }
 
-function buildTableHeader({ metrics }: SweepResult): readonly string[] {
-  return ['', 'runs', 'errors', ...metrics.map(({ title }) => title)];
-}
-
-function buildTableRows({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
-  return combinations.map(({ name, correctness, failed, spreads, operations, isBest }) => {
+/** Returns the header and one row per combination. */
+function buildTable({ metrics, combinations }: SweepResult): readonly (readonly string[])[] {
+  const rows = combinations.map(({ name, correctness, failed, spreads, operations, isBest }) => {
     const { runs, violated } = correctness;
     const marks = [
       ...(violated === 0 ? [] : [`${violated} VIOLATED`]),
@@ -63,6 +61,7 @@ function buildTableRows({ metrics, combinations }: SweepResult): readonly (reado
       ...cells,
     ];
   });
+  return [['', 'runs', 'errors', ...metrics.map(({ title }) => title)], ...rows];
 }
 
 /** Returns `1.42 s (1.10 s to 1.90 s)`. */

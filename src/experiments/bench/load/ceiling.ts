@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { get } from 'node:http';
 import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { startProcess } from './server-process.ts';
 
@@ -55,6 +56,6 @@ async function waitUntilResponding(url: string): Promise<void> {
       if (performance.now() > deadline)
         throw new Error('the bare server does not respond', { cause });
     }
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
   }
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Client, Completion, Invocation } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import { nodeId } from '../../../contracts/names.ts';
-import type { Generator, OperationSource } from '../../../contracts/workload.ts';
+import type { OperationSource } from '../../../contracts/workload.ts';
 import { interpret } from '../../../harness/interpreter/interpreter.ts';
 import { closedLoop, openLoop, type Pace } from '../../../harness/interpreter/pace.ts';
 import type { OperationRecorder, StartedOperation } from '../../../harness/interpreter/ports.ts';
@@ -34,10 +34,9 @@ export interface ClientLoadOptions extends ClientPool, LoadTiming {
  * still sent for one timeout period, and operations in flight are awaited.
  */
 export async function loadByClients(options: ClientLoadOptions): Promise<LoadResult> {
-  const { clock, draw, ratePerSecond, connections, timeoutNs = TIMEOUT_NS } = options;
+  const { clock, draw, ratePerSecond, timeoutNs = TIMEOUT_NS } = options;
   const ledger = new OperationLedger(timeoutNs);
-  const schedule =
-    ratePerSecond === undefined ? undefined : new Schedule({ clock, ratePerSecond, connections });
+  const schedule = ratePerSecond === undefined ? undefined : new Schedule(options, ratePerSecond);
   const stop = new AbortController();
   const clients = runClientPool(options, {
     source: { next: () => ({ type: 'invoke', invocation: draw() }) },
@@ -54,10 +53,9 @@ export async function loadByClients(options: ClientLoadOptions): Promise<LoadRes
   // A client exception ends the load immediately and is rethrown below.
   const failed = new AbortController();
   clients.catch(() => failed.abort());
-  const signal = AbortSignal.any([
-    failed.signal,
-    ...(options.signal === undefined ? [] : [options.signal]),
-  ]);
+  const signal = AbortSignal.any(
+    [failed.signal, options.signal].filter((one) => one !== undefined),
+  );
   const interval = {
     beginInterval: () => ledger.beginInterval(),
     endInterval() {
@@ -77,7 +75,7 @@ export async function loadByClients(options: ClientLoadOptions): Promise<LoadRes
   }
   const stoppedNs = clock.now();
   await clients;
-  const backlog = schedule?.backlog(ledger.sent);
+  const backlog = schedule?.backlog(ledger.sentCount);
   if (backlog !== undefined) ledger.recordUnsent(backlog.count, stoppedNs - backlog.firstDueNs);
   return ledger.close(seconds);
 }
@@ -119,11 +117,7 @@ async function runClientPool(
     readonly onCompleted: (operation: StartedOperation, completion: Completion) => void;
   },
 ): Promise<void> {
-  const generator: Generator = {
-    ...what.source,
-    finalReads: () => [],
-    takeFinishedKeys: () => [],
-  };
+  const generator = { ...what.source, finalReads: () => [], takeFinishedKeys: () => [] };
   // These operations are only measured, so no history is recorded.
   const recorder: OperationRecorder = {
     invoke(operation) {
@@ -158,12 +152,7 @@ class Schedule {
   readonly #drained = new AbortController();
   #endNs = Infinity;
 
-  constructor(options: {
-    readonly clock: Clock;
-    readonly ratePerSecond: number;
-    readonly connections: number;
-  }) {
-    const { clock, ratePerSecond, connections } = options;
+  constructor({ clock, connections }: ClientPool, ratePerSecond: number) {
     this.#clock = clock;
     this.#ratePerSecond = ratePerSecond;
     this.#beganNs = clock.now();

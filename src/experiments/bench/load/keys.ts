@@ -1,4 +1,3 @@
-import { assertNever } from '../../../lib/assert.ts';
 import type { Random } from '../../../lib/prng.ts';
 
 export const KEY_DISTRIBUTIONS = ['uniform', 'zipfian'] as const;
@@ -12,14 +11,8 @@ export function createKeySampler(
   keys: number,
   distribution: KeyDistribution,
 ): (random: Random) => number {
-  switch (distribution) {
-    case 'uniform':
-      return (random) => random.integer(0, keys - 1);
-    case 'zipfian':
-      return createZipfianSampler(keys);
-    default:
-      return assertNever(distribution);
-  }
+  if (distribution === 'zipfian') return createZipfianSampler(keys);
+  return (random) => random.integer(0, keys - 1);
 }
 
 function createZipfianSampler(keys: number): (random: Random) => number {

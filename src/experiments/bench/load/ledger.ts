@@ -48,7 +48,7 @@ export class OperationLedger {
   }
 
   /** How many operations were sent, including those of the lead-in. */
-  get sent(): number {
+  get sentCount(): number {
     return this.#sent;
   }
 
@@ -101,7 +101,7 @@ export class OperationLedger {
 
   /** @throws InvariantError if an operation has no outcome */
   close(seconds: number): LoadResult {
-    assert(this.#inFlight === 0, 'every operation that was sent has exactly one outcome');
+    assert(this.#inFlight === 0, 'an operation that was sent has no outcome, or has several');
     return {
       seconds,
       completed: this.#completed,

@@ -1,3 +1,5 @@
+import { setTimeout } from 'node:timers/promises';
+
 /** The timing of a load: a lead-in for connections and JIT, then the measured interval. */
 export interface LoadTiming {
   /** The duration of the unmeasured lead-in. */
@@ -28,15 +30,7 @@ export async function runMeasuredInterval(
   return seconds;
 }
 
-function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal?.aborted === true) return resolve();
-    const done = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', done);
-      resolve();
-    };
-    const timer = setTimeout(done, ms);
-    signal?.addEventListener('abort', done, { once: true });
-  });
+async function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  // An abort is the only cause of a rejection.
+  await setTimeout(ms, undefined, { signal }).catch(() => {});
 }

@@ -4,23 +4,29 @@ import { type LatencyBound, type ThroughputKnee, KneeSearch } from './knee.ts';
 import { type BenchCombination, measureCombination, type MeasureOptions } from './measure.ts';
 import type { BenchOperation } from './operations.ts';
 
-export interface MatrixOptions extends MeasureOptions {
+/** Collects the results while the load runs, so that they survive an error. */
+export interface MeasuredLoad {
+  readonly figures: Measurement[];
+  readonly knees: ThroughputKnee[];
+  /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
+  readonly unmeasured: OperationCounter;
+}
+
+export interface MatrixOptions extends MeasureOptions, Omit<MeasuredLoad, 'figures'> {
   readonly operations: readonly BenchOperation[];
   readonly connections: readonly number[];
   readonly ratePerSecond: number | undefined;
   /** If set, searches for the highest rate that meets this bound. */
   readonly knee: LatencyBound | undefined;
   readonly signal: AbortSignal;
-  /** Counts the operations that belong to no reported measurement, such as those of the warm-up. */
-  readonly unmeasured: OperationCounter;
   readonly onFigures: (figures: Measurement) => void;
-  readonly onKnee: (knee: ThroughputKnee) => void;
 }
 
 const KNEE_FIRST_RATE = 100;
 /** An interrupted measurement is reported only if it ran at least this long. */
 const PARTIAL_MEASUREMENT_S_MIN = 1;
-const WARM_UP_OPTIONS = { connections: 64, leadInMs: 0, measuredMs: 1500 };
+const WARM_UP_CONNECTIONS = 64;
+const WARM_UP_MS = 1500;
 
 /** Measures every operation with every number of connections, until `signal` aborts. */
 export async function measureMatrix(options: MatrixOptions): Promise<void> {
@@ -44,7 +50,7 @@ async function findThroughputKnee(
   bound: LatencyBound,
   options: MatrixOptions,
 ): Promise<void> {
-  const { signal, onFigures, onKnee } = options;
+  const { signal, onFigures, knees } = options;
   const search = new KneeSearch(bound, combination.ratePerSecond ?? KNEE_FIRST_RATE);
   for (let rate = search.next; rate !== undefined; rate = search.next) {
     const figures = await measureCombination({ ...combination, ratePerSecond: rate }, options);
@@ -52,24 +58,18 @@ async function findThroughputKnee(
     onFigures(figures);
     search.take(figures);
   }
-  onKnee({
-    operation: combination.operation.name,
-    connections: combination.connections,
-    ...search.found,
-  });
+  const { operation, connections } = combination;
+  knees.push({ operation: operation.name, connections, ...search.found });
 }
 
 /** Runs each operation unmeasured, so that JIT compilation is done before the measurements. */
 async function warmUp(options: MatrixOptions): Promise<void> {
   const { operations, ratePerSecond, signal } = options;
+  const uncounted = { ...options, leadInMs: 0, measuredMs: WARM_UP_MS, onCounting: () => {} };
   for (const operation of operations) {
     if (signal.aborted) return;
-    const { connections, ...time } = WARM_UP_OPTIONS;
-    const uncounted = { ...options, ...time, onCounting: () => {} };
-    discardMeasurement(
-      await measureCombination({ operation, connections, ratePerSecond }, uncounted),
-      options,
-    );
+    const combination = { operation, connections: WARM_UP_CONNECTIONS, ratePerSecond };
+    discardMeasurement(await measureCombination(combination, uncounted), options);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../contracts/clock.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
-import { makeRandom } from '../../../lib/prng.ts';
+import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { loadByClients } from './client-load.ts';
 import type { LoadTiming } from './load-timing.ts';
 import { errorRateOf } from '../../../analysis/statistics/operation-counts.ts';
@@ -142,7 +142,7 @@ function prepareRequests(
     PREPARED_BYTES_MAX / (data.valueBytes + REQUEST_OVERHEAD_BYTES),
   );
   const each = Math.ceil(count / connections);
-  const request = (random: ReturnType<typeof makeRandom>): HttpRequest | undefined =>
+  const request = (random: Random): HttpRequest | undefined =>
     requests.buildRequest(draw(random), operation);
   if (request(makeRandom(seed)) === undefined) return undefined;
   return (connection) => {

@@ -71,12 +71,8 @@ export function hasTooManyErrors(figures: Measurement, maxErrorRate: number): bo
 const COMPLETED_RATE_SHARE_MIN = 0.95;
 
 /** Whether an open loop completed operations more slowly than they were due. Failures count as completed. */
-export function fellBehindTargetRate({
-  askedPerSecond,
-  perSecond,
-  started,
-  failed,
-}: Measurement): boolean {
+export function fellBehindTargetRate(figures: Measurement): boolean {
+  const { askedPerSecond, perSecond, started, failed } = figures;
   const failedShare = started === 0 ? 0 : failed / started;
   return perSecond < COMPLETED_RATE_SHARE_MIN * (askedPerSecond ?? 0) * (1 - failedShare);
 }

@@ -43,14 +43,9 @@ export async function populateKeys(prepared: PrepareOptions): Promise<void> {
   const { model, readMode } = writer;
   const connect = () => store.target.connect(url, { model, readMode, inSessions: false });
   const writes = initialKeyWrites(data);
-  const clients = {
-    clock,
-    connect,
-    connections: Math.min(SETUP_CONNECTION_COUNT, writes.length),
-    signal,
-  };
+  const connections = Math.min(SETUP_CONNECTION_COUNT, writes.length);
   const tally = new OperationCounter(TIMEOUT_NS);
-  await performInvocations({ ...clients, tally }, writes);
+  await performInvocations({ clock, connect, connections, signal, tally }, writes);
   const counts = tally.counts();
   unmeasured.add(counts);
   if (counts.succeeded > 0 || signal.aborted) return;

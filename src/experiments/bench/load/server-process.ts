@@ -15,8 +15,6 @@ const SIGTERM_GRACE_MS = 3000;
 export interface ServerProcess extends AsyncDisposable {
   readonly pid: number;
   writeStdin(text: string): void;
-  /** Sends SIGKILL and waits for the exit. */
-  kill(): Promise<void>;
 }
 
 /** Starts a command and appends its output to `logFile`. Throws if it cannot be started. */
@@ -26,7 +24,7 @@ export async function startProcess(
   logFile: string,
 ): Promise<ServerProcess> {
   const log = openSync(logFile, 'a');
-  // Standard input stays open until this process exits, which makes the nodes exit too.
+  // Standard input stays open until this process exits, which makes the child exit too.
   const child = spawn(command, args, { stdio: ['pipe', log, log] });
   closeSync(log);
   running.add(child);
@@ -34,10 +32,6 @@ export async function startProcess(
   // A failure to start is reported by the wait for `spawn` below.
   ended.catch(() => {});
   await once(child, 'spawn');
-  const kill = async (): Promise<void> => {
-    child.kill('SIGKILL');
-    await ended;
-  };
   if (child.pid === undefined) throw new Error(`${command} has no process id`);
   const stop = async (): Promise<void> => {
     const giveUp = setTimeout(() => child.kill('SIGKILL'), SIGTERM_GRACE_MS);
@@ -46,5 +40,5 @@ export async function startProcess(
     clearTimeout(giveUp);
   };
   const writeStdin = (text: string): void => void child.stdin?.write(text);
-  return { pid: child.pid, writeStdin, kill, [Symbol.asyncDispose]: stop };
+  return { pid: child.pid, writeStdin, [Symbol.asyncDispose]: stop };
 }

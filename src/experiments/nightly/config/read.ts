@@ -5,6 +5,7 @@ import { UserError } from '../../../lib/user-error.ts';
 import { readAsUtf8 } from '../../../results/text-file.ts';
 import { loadModule } from '../../../lib/modules/load-module.ts';
 import type { GongConfig } from './config.ts';
+import { usageError } from '../../../lib/failure-message.ts';
 
 const nonEmptyString = z.string().min(1);
 const number = z.union([nonEmptyString, z.number()]);
@@ -67,10 +68,7 @@ const PROPERTY_NAMES: readonly string[] = [
   ...Object.keys(target.shape),
   ...Object.keys(options.shape),
 ];
-const CONFIG_API_MODULE_URL = new URL('./kit.ts', import.meta.url).href;
-const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([
-  ['gong/config', CONFIG_API_MODULE_URL],
-]);
+const PROVIDED_MODULES = new Map([['gong/config', new URL('./kit.ts', import.meta.url).href]]);
 
 /** The configuration file names, in order of precedence. */
 const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map(
@@ -100,10 +98,8 @@ export async function readConfig(named?: string): Promise<LoadedConfig | undefin
   const { exported, text } = await loadConfigFile(file);
   const { success, data, error } = CONFIG_SCHEMA.safeParse(exported);
   if (success) return { file, config: data };
-  const [issue] = error.issues;
-  const { location, why } = describeSchemaIssue(issue, text);
-  throw new UserError({
-    kind: 'usage',
+  const { location, why } = describeSchemaIssue(error.issues[0], text);
+  throw usageError({
     code: 'GONG-E381',
     what: `invalid configuration in ${file}${location}`,
     why,
