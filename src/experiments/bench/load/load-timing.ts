@@ -1,5 +1,3 @@
-import { setTimeout } from 'node:timers/promises';
-
 /** The timing of a load: a lead-in for connections and JIT, then the measured interval. */
 export interface LoadTiming {
   /** The duration of the unmeasured lead-in. */
@@ -8,7 +6,7 @@ export interface LoadTiming {
   /** Called just before and after the measured interval, to read clocks and counters. */
   readonly begin?: () => void | Promise<void>;
   readonly end?: () => void | Promise<void>;
-  /** How long one operation may take. The default is `TIMEOUT_NS`. */
+  /** How long one operation may take. The default is `OPERATION_TIMEOUT_NS`. */
   readonly timeoutNs?: number;
   /** Ends the load early. The results so far remain valid. */
   readonly signal?: AbortSignal | undefined;
@@ -30,7 +28,15 @@ export async function runMeasuredInterval(
   return seconds;
 }
 
-async function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  // An abort is the only cause of a rejection.
-  await setTimeout(ms, undefined, { signal }).catch(() => {});
+function sleepUnlessAborted(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal?.aborted === true) return resolve();
+    const done = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', done);
+      resolve();
+    };
+    const timer = setTimeout(done, ms);
+    signal?.addEventListener('abort', done, { once: true });
+  });
 }
