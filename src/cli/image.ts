@@ -33,7 +33,7 @@ export interface ImagesJson {
 }
 
 /** `gong image build`: builds the named images, or all images. @throws UserError */
-export async function imageBuildVerb(
+export async function runImageBuildCommand(
   names: readonly string[],
   flags: ImageBuildFlags,
 ): Promise<ExitCode> {
@@ -60,8 +60,7 @@ export async function imageBuildVerb(
   return signals.exit ?? EXIT.pass;
 }
 
-/** `gong image ls`: lists Gong's images and whether each is built. */
-export async function imageListVerb(flags: JsonFlag): Promise<ExitCode> {
+export async function runImageListCommand(flags: JsonFlag): Promise<ExitCode> {
   const engine = await connectEngine();
   const found = await Promise.all(listImageNames().map((name) => findImage(engine, name)));
   const images = found.filter((image) => image !== undefined);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { judgeFile, type JudgeOptions } from '../analysis/judge/index.ts';
 import { judgeWithCustomModel } from '../analysis/judge/custom-model-judge.ts';
-import { convertVerb } from './convert/convert.ts';
+import { runConvertCommand } from './convert/convert.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-jepsen-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -66,7 +66,7 @@ test.each<[string, string, boolean, JudgeOptions]>([
     for (const to of ['jsonl', 'edn', 'csv']) {
       const output = join(directory, `${name}-converted.${to}`);
       const nil = options.reading?.nil;
-      await convertVerb([file], { output, ...(nil === undefined ? {} : { nil }) });
+      await runConvertCommand([file], { output, ...(nil === undefined ? {} : { nil }) });
       const { model } = options;
       expect((await judgeFile(output, { model })).verdict.valid, to).toBe(valid);
     }

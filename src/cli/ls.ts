@@ -15,7 +15,6 @@ export interface ListFlags {
   readonly verbose?: boolean;
 }
 
-/** `gong ls`: lists the runs in a results directory, newest first. */
 export async function runListCommand(flags: ListFlags): Promise<ExitCode> {
   const limit = parseIntegerFlag('--limit', flags.limit, { min: 1, max: 1_000_000 });
   const list = await listRuns(flags.resultsDir, limit);
@@ -43,9 +42,9 @@ interface RunListColumn {
 }
 
 const RUN_LIST_COLUMNS: readonly RunListColumn[] = [
-  { title: 'started (UTC)', cell: ({ startedAt }) => startedText(startedAt), dropPriority: 4 },
-  { title: 'verdict', cell: verdictText, dropPriority: 0 },
-  { title: 'exit', cell: exitText, dropPriority: 1 },
+  { title: 'started (UTC)', cell: formatStartTime, dropPriority: 4 },
+  { title: 'verdict', cell: formatVerdictCell, dropPriority: 0 },
+  { title: 'exit', cell: formatExitCell, dropPriority: 1 },
   { title: 'workload', cell: ({ workload }) => workload ?? '?', dropPriority: 3 },
   { title: 'target', cell: ({ target }) => target ?? '?', dropPriority: 7 },
   { title: 'nodes', cell: ({ nodes }) => String(nodes ?? '?'), isNumber: true, dropPriority: 8 },
@@ -103,15 +102,15 @@ export function formatRunTable(
     directoryColumn,
   ];
   const columnsMax = isTerminal ? (stream.columns ?? 80) : Infinity;
-  const [head = '', ...rows] = fitTable(runs, columns, columnsMax);
+  const [head = '', ...rows] = fitTableToWidth(runs, columns, columnsMax);
   const body = runs.flatMap((run, i) => [
     colourByOutcome(rows[i] ?? '', run, stream),
-    ...settingLines(run, stream).map((text) => truncateMiddle(text, columnsMax)),
+    ...formatSettingLines(run, stream).map((text) => truncateMiddle(text, columnsMax)),
   ]);
   return `${[styleText('dim', head, { stream }), ...body].join('\n')}\n`;
 }
 
-function fitTable(
+function fitTableToWidth(
   runs: readonly ListedRun[],
   columns: readonly RunListColumn[],
   width: number,
@@ -123,11 +122,11 @@ function fitTable(
   const rest = columns.filter(({ dropPriority }) => dropPriority !== drop);
   const isTooWide = lines.some((line) => line.length > width);
   return isTooWide && drop > 0
-    ? fitTable(runs, rest, width)
+    ? fitTableToWidth(runs, rest, width)
     : lines.map((l) => truncateMiddle(l, width));
 }
 
-function settingLines({ set }: ListedRun, stream: OutputStream): readonly string[] {
+function formatSettingLines({ set }: ListedRun, stream: OutputStream): readonly string[] {
   return set.length === 0 || stream.isTTY !== true
     ? []
     : formatForTerminal(`  set ${sanitizeCell(set.join(' '))}`, stream).split('\n');
@@ -147,7 +146,7 @@ function truncateMiddle(line: string, width: number): string {
 }
 
 /** An empty history is linearizable but proves nothing, so it is not shown as valid. */
-function verdictText({ valid, completed, isolation }: ListedRun): string {
+function formatVerdictCell({ valid, completed, isolation }: ListedRun): string {
   if (valid === true && completed === 0) return 'nothing';
   if (valid === null) return 'none';
   if (valid === 'unknown') return 'unknown';
@@ -155,11 +154,11 @@ function verdictText({ valid, completed, isolation }: ListedRun): string {
   return valid ? 'valid' : 'INVALID';
 }
 
-function exitText({ exit, meaning }: ListedRun): string {
+function formatExitCell({ exit, meaning }: ListedRun): string {
   return exit === null ? meaning : `${exit} ${meaning}`;
 }
 
-function startedText(startedAt: string | null): string {
+function formatStartTime({ startedAt }: ListedRun): string {
   return startedAt === null ? '?' : startedAt.slice(0, 19).replace('T', ' ');
 }
 

@@ -7,7 +7,7 @@ import { addDefectArgs } from '../experiments/run/defect-args.ts';
 import type { DoctorFlags } from './doctor/doctor.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { exitCodeOf, formatStack, usageError } from '../lib/failure-message.ts';
-import { addHistoryCommands, type HelpChoiceLists, loadHelpChoiceLists } from './check/commands.ts';
+import { addHistoryCommands, type HelpValueLists, loadHelpValueLists } from './check/commands.ts';
 import type { ImageBuildFlags } from './image.ts';
 import { addInitCommand } from './init/commands.ts';
 import type { ListFlags } from './ls.ts';
@@ -41,14 +41,14 @@ export async function runProgram(
   hooks: ProgramHooks = {},
 ): Promise<ExitCode> {
   let code: ExitCode = EXIT.pass;
-  const names = await loadHelpChoiceLists(argv);
+  const names = await loadHelpValueLists(argv);
   try {
     const args = await addDefectArgs(argv);
     const program = makeProgram(args, hooks, names, (exit) => (code = exit));
     await program.parseAsync([...args], { from: 'user' });
     return code;
   } catch (error) {
-    if (error instanceof CommanderError) return onParserExit(error);
+    if (error instanceof CommanderError) return reportParserExit(error);
     printFailure(error);
     if (argv.includes('--verbose')) process.stderr.write(formatStack(error));
     return exitCodeOf(error);
@@ -56,7 +56,7 @@ export async function runProgram(
 }
 
 /** `--help` and `--version` exit with 0. Every other parser error is a usage error. */
-function onParserExit(error: CommanderError): ExitCode {
+function reportParserExit(error: CommanderError): ExitCode {
   if (error.exitCode === 0) return EXIT.pass;
   // Without a command, commander prints the help and reports an error.
   if (error.code === 'commander.help') return EXIT.usage;
@@ -79,7 +79,7 @@ interface ProgramHooks extends RunHooks {
 function makeProgram(
   argv: readonly string[],
   hooks: ProgramHooks,
-  names: HelpChoiceLists | undefined,
+  names: HelpValueLists | undefined,
   setExit: CommandContext['setExit'],
 ): Command {
   const program = new Command('gong')
@@ -108,7 +108,7 @@ function makeProgram(
   program.commandsGroup('View results:');
   addResultCommands(context);
   program.commandsGroup('List faults, workloads and targets:');
-  addCatalogCommands(context);
+  addListingCommands(context);
   program.commandsGroup('Set up:');
   addInitCommand(context);
   addSetupCommands(context);
@@ -219,7 +219,7 @@ function addRunCommand(program: Command): Command {
       repeatableOption(
         '--set <name=value>',
         'change a target setting, or a workload setting as workload.NAME=VALUE; repeatable',
-      ).argParser(collectSetting),
+      ).argParser(appendSetOption),
     )
     .option('--base-port <port>', 'assign node ports from this one up, instead of free ports')
     .option('--seed <seed>', 'seed for the fault plan and the generated operations')
@@ -264,7 +264,11 @@ function addSimCommand({ program, setExit }: CommandContext): void {
     .option('--duration <time>', 'start no new seed after this much real time')
     .option('--threads <n>', 'number of worker threads (default: one per core)')
     .option('--trace <file>', 'write a trace of a single run to this file, with one lane per node')
-    .option('--trace-level <level>', 'trace the main events (story) or every step (full)', 'story')
+    .option(
+      '--trace-level <level>',
+      'detail of the trace: story (main events only) or full (every step)',
+      'story',
+    )
     .option('--shrink', 'shrink a failing schedule to a minimal one with the same failure', true)
     .option('--no-shrink', 'do not shrink a failing schedule')
     .option(
@@ -315,7 +319,7 @@ function addResultCommands({ program, setExit }: CommandContext): void {
     });
 }
 
-function addCatalogCommands({ program, setExit }: CommandContext): void {
+function addListingCommands({ program, setExit }: CommandContext): void {
   program
     .command('nemeses')
     .description('list the fault kinds, or show the shapes and required evidence of one kind')
@@ -342,8 +346,8 @@ function addCatalogCommands({ program, setExit }: CommandContext): void {
     .description('list the built-in targets and the paths of their programs')
     .option('--json', JSON_HELP)
     .action(async (flags: JsonFlag) => {
-      const { targetListVerb } = await import('./target.ts');
-      setExit(targetListVerb(flags));
+      const { runTargetListCommand } = await import('./target.ts');
+      setExit(runTargetListCommand(flags));
     });
   target
     .command('fetch')
@@ -354,8 +358,8 @@ function addCatalogCommands({ program, setExit }: CommandContext): void {
     .argument('<names...>', 'targets to fetch, such as consul, or etcd@3.4 for a specific version')
     .option('--dry-run', 'print what would be downloaded and exit')
     .action(async (names: string[], flags: { readonly dryRun?: boolean }) => {
-      const { targetFetchVerb } = await import('./target.ts');
-      setExit(await targetFetchVerb(names, flags));
+      const { runTargetFetchCommand } = await import('./target.ts');
+      setExit(await runTargetFetchCommand(names, flags));
     });
 }
 
@@ -383,24 +387,24 @@ function addSetupCommands({ program, setExit }: CommandContext): void {
         'reaper (default: all)',
     )
     .addOption(
-      new Option('--from <source>', 'rebuild the images from this source only').choices([
-        'official',
-        'packages',
-      ]),
+      new Option(
+        '--from <source>',
+        'rebuild the images only from official images, or only from local packages',
+      ).choices(['official', 'packages']),
     )
     .option('--fresh', 'rebuild the images from the latest published versions')
     .option('--json', 'print the images as JSON on standard output')
     .action(async (names: string[], flags: ImageBuildFlags) => {
-      const { imageBuildVerb } = await import('./image.ts');
-      setExit(await imageBuildVerb(names, flags));
+      const { runImageBuildCommand } = await import('./image.ts');
+      setExit(await runImageBuildCommand(names, flags));
     });
   image
     .command('ls')
     .description('list the images and whether the Docker engine has them')
     .option('--json', JSON_HELP)
     .action(async (flags: JsonFlag) => {
-      const { imageListVerb } = await import('./image.ts');
-      setExit(await imageListVerb(flags));
+      const { runImageListCommand } = await import('./image.ts');
+      setExit(await runImageListCommand(flags));
     });
   program
     .command('completion')
@@ -412,7 +416,7 @@ function addSetupCommands({ program, setExit }: CommandContext): void {
     });
 }
 
-function collectSetting(value: string, before: readonly string[]): readonly string[] {
+function appendSetOption(value: string, before: readonly string[]): readonly string[] {
   if (!/^[^=]+=/.test(value)) throw new InvalidArgumentError('expected NAME=VALUE.');
   return [...before, value];
 }

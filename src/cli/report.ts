@@ -55,7 +55,9 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
     outcome === undefined
       ? 'the run did not finish'
       : `the run exited with ${outcome.exit} (${meaningOfExit(outcome.exit)})`;
-  const saved = keepsReports ? 'the reports are unchanged' : `wrote ${files.join(', ')}`;
+  const saved = keepsReports
+    ? 'the existing reports were left unchanged'
+    : `wrote ${files.join(', ')}`;
   process.stderr.write(`\n${exit}; ${saved} in ${directory}\n`);
   return EXIT.pass;
 }

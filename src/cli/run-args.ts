@@ -7,7 +7,7 @@ export const JSON_HELP = 'print the result as JSON on standard output';
 export const VERBOSE_HELP = 'print stack traces of errors on standard error';
 
 /** A comparison or sweep applies these options itself instead of passing them on to its runs. */
-const SERIES_LEVEL_FLAGS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);
+const UNFORWARDED_FLAGS = new Set(['--set', '--seed', '--results-dir', '--dry-run', '--json']);
 
 /** The options of a command that has only `--json`. */
 export interface JsonFlag {
@@ -36,23 +36,24 @@ export function inheritRunOptions(
   for (const option of run.options) if (!skipped.has(option.long)) command.addOption(option);
 }
 
-/** Returns the arguments that `command` passes on to its runs, and the parser of `gong run`. */
-export function readRunArgs(
+/** Returns the request of `gong compare` or `gong sweep`, with the arguments to pass on to its runs. */
+export function buildSeriesRequest<Flags extends SeriesRequest['flags']>(
+  { run, argv, perform }: CommandContext,
   command: Command,
-  run: Command,
-): Pick<SeriesRequest, 'runArgs' | 'parseRunArgs'> {
+  flags: Flags,
+): SeriesRequest<Flags> {
   const names = new Set(run.options.map(({ long }) => long));
   const runArgs = command.options.flatMap((option) => {
     const { long } = option;
     const name = option.attributeName();
-    if (typeof long !== 'string' || !names.has(long) || SERIES_LEVEL_FLAGS.has(long)) return [];
+    if (typeof long !== 'string' || !names.has(long) || UNFORWARDED_FLAGS.has(long)) return [];
     if (command.getOptionValueSource(name) !== 'cli') return [];
     const value: unknown = command.getOptionValue(name);
     // A flag and its --no- form share one value.
     if (typeof value === 'boolean') return value === option.negate ? [] : [long];
     return [value].flat().flatMap((each) => [long, String(each)]);
   });
-  return { runArgs, parseRunArgs: (args) => parseRunArgs(run, args) };
+  return { flags, argv, perform, runArgs, parseRunArgs: (args) => parseRunArgs(run, args) };
 }
 
 /** Parses arguments as `gong run` does, but also accepts `a=1` as a setting without `--set`. */

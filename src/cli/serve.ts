@@ -12,7 +12,6 @@ export interface ServeFlags {
   readonly verbose?: boolean;
 }
 
-/** `gong serve`: serves the runs of a results directory over HTTP until a signal arrives. */
 export async function runServeCommand({ resultsDir, port }: ServeFlags): Promise<ExitCode> {
   const actualPort = parseIntegerFlag('--port', port, { min: 0, max: 65_535 });
   if (!existsSync(resultsDir)) {

@@ -26,7 +26,7 @@ export interface TargetsJson {
   }[];
 }
 
-export function targetListVerb(flags: JsonFlag): ExitCode {
+export function runTargetListCommand(flags: JsonFlag): ExitCode {
   const json = targetsAsJson();
   process.stdout.write(flags.json === true ? `${JSON.stringify(json)}\n` : formatTargets(json));
   return EXIT.pass;
@@ -37,7 +37,7 @@ export function targetListVerb(flags: JsonFlag): ExitCode {
  *
  * @throws UserError GONG-E400 if a download fails, GONG-E401 if no package is known for a name
  */
-export async function targetFetchVerb(
+export async function runTargetFetchCommand(
   names: readonly string[],
   flags: { readonly dryRun?: boolean } = {},
 ): Promise<ExitCode> {

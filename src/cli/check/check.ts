@@ -27,7 +27,6 @@ export interface CheckFlags extends HistoryReadFlags, PrintFlags {
   /** Treats all files as logs of one history. */
   readonly merge?: boolean;
   readonly clockError?: string;
-  /** The isolation level that transactions must satisfy. */
   readonly isolation?: string;
 }
 
@@ -111,8 +110,8 @@ async function checkOneHistory(
       name: path,
       paths: found.map((its) => its.path),
       run,
-      onRead: (read) => progress.read(read),
-      onProgress: (decided) => progress.decided(decided),
+      onRead: ({ position, size }) => progress.reportBytesRead(position, size),
+      onProgress: (decided) => progress.reportKeysDecided(decided),
     });
     progress[Symbol.dispose]();
     const subject = { file, path, manifest, expected, stem, limits: common };
@@ -138,6 +137,6 @@ async function parseEngineFlag(name: string): Promise<EngineName | undefined> {
     code: 'GONG-E116',
     what: `unknown engine "${name}"`,
     why: `known engines: ${['auto', ...ENGINES.keys()].join(', ')}`,
-    fix: 'pass one of them with --engine, or omit the flag to choose automatically',
+    fix: 'pass one of these engines with --engine, or omit the flag to choose automatically',
   });
 }

@@ -4,7 +4,7 @@ import type { ConvertFlags } from '../convert/convert.ts';
 import type { CommandContext, JsonFlag } from '../run-args.ts';
 
 /** The lists of valid names that the help of the history commands shows. */
-export interface HelpChoiceLists {
+export interface HelpValueLists {
   readonly models: string;
   readonly engines: string;
   readonly formats: string;
@@ -14,9 +14,9 @@ export interface HelpChoiceLists {
 const HISTORY_COMMAND_NAMES = ['check', 'convert', 'stale'];
 
 /** Loads the names from the checker, but only if a history command's help is requested. */
-export async function loadHelpChoiceLists(
+export async function loadHelpValueLists(
   argv: readonly string[],
-): Promise<HelpChoiceLists | undefined> {
+): Promise<HelpValueLists | undefined> {
   if (!HISTORY_COMMAND_NAMES.some((verb) => argv.includes(verb))) return undefined;
   if (!argv.some((word) => /^(?:-h|--help$|help$)/.test(word))) return undefined;
   const { ENGINES, FORMATS, MODELS, WRITERS } = await import('../../../checker/index.ts');
@@ -29,7 +29,7 @@ export async function loadHelpChoiceLists(
   };
 }
 
-export function addHistoryCommands(context: CommandContext, names?: HelpChoiceLists): void {
+export function addHistoryCommands(context: CommandContext, names?: HelpValueLists): void {
   const { program, setExit } = context;
   addCheckCommand(context, names);
   addConvertCommand(context, names);
@@ -39,12 +39,12 @@ export function addHistoryCommands(context: CommandContext, names?: HelpChoiceLi
     .argument('[model]', 'show only this model, such as queue')
     .option('--json', 'print the result as JSON')
     .action(async (model: string | undefined, flags: JsonFlag) => {
-      const { explainFormatVerb } = await import('./explain-format.ts');
-      setExit(explainFormatVerb(model, flags));
+      const { runExplainFormatCommand } = await import('./explain-format.ts');
+      setExit(runExplainFormatCommand(model, flags));
     });
 }
 
-function addCheckCommand({ program, setExit }: CommandContext, names?: HelpChoiceLists): void {
+function addCheckCommand({ program, setExit }: CommandContext, names?: HelpValueLists): void {
   const check = program
     .command('check')
     .description('check recorded histories or run directories for consistency violations')
@@ -77,7 +77,7 @@ function addCheckCommand({ program, setExit }: CommandContext, names?: HelpChoic
       'replay the linearization of each valid key to verify it (the default)',
       true,
     )
-    .option('--no-verify', 'do not replay linearizations')
+    .option('--no-verify', 'skip the verification of the linearizations that the checker finds')
     .option(
       '--isolation <level>',
       'isolation level that list or register transactions must satisfy, such as ' +
@@ -93,7 +93,7 @@ function addCheckCommand({ program, setExit }: CommandContext, names?: HelpChoic
       'write explain.md with timelines of the violations, or with the transaction anomalies',
     )
     .option('--explain-dir <dir>', 'like --explain, but write into this directory');
-  addReadFlags(check, names)
+  addInputOptions(check, names)
     .option(
       '--total <sum>',
       'total balance of all bank accounts (default: the sum in the first read)',
@@ -106,7 +106,7 @@ function addCheckCommand({ program, setExit }: CommandContext, names?: HelpChoic
     });
 }
 
-function addConvertCommand({ program, setExit }: CommandContext, names?: HelpChoiceLists): void {
+function addConvertCommand({ program, setExit }: CommandContext, names?: HelpValueLists): void {
   const convert = program
     .command('convert')
     .description('convert histories to another format')
@@ -123,15 +123,15 @@ function addConvertCommand({ program, setExit }: CommandContext, names?: HelpCho
       '--to <format>',
       `output format: ${names?.writable ?? ''} (default: the extension of --output, or jsonl)`,
     );
-  addReadFlags(convert, names)
+  addInputOptions(convert, names)
     .option('--verbose', 'print details to standard error')
     .action(async (files: string[], flags: ConvertFlags) => {
-      const { convertVerb } = await import('../convert/convert.ts');
-      setExit(await convertVerb(files, flags));
+      const { runConvertCommand } = await import('../convert/convert.ts');
+      setExit(await runConvertCommand(files, flags));
     });
 }
 
-export function addReadFlags(command: Command, names: HelpChoiceLists | undefined): Command {
+export function addInputOptions(command: Command, names: HelpValueLists | undefined): Command {
   return command
     .option(
       '--format <name>',
@@ -154,7 +154,7 @@ export function addReadFlags(command: Command, names: HelpChoiceLists | undefine
     .addOption(
       new Option(
         '--values <kind>',
-        'text: treat 7 and "7" as equal, for stores that return strings',
+        'with --values text, treat 7 and "7" as equal, for stores that return strings',
       ).choices(['text']),
     )
     .option(
@@ -162,7 +162,10 @@ export function addReadFlags(command: Command, names: HelpChoiceLists | undefine
       'values are [key value] pairs, as in jepsen.independent (default: true if reads are ' +
         'invoked with [key nil])',
     )
-    .option('--no-independent', 'treat pairs as values of a single object')
+    .option(
+      '--no-independent',
+      'do not split [key value] pairs by key; treat each pair as one value',
+    )
     .option(
       '--mapping <file>',
       "JSON file that maps the input's field and function names to Gong's",

@@ -57,7 +57,7 @@ export const EXAMPLE_MAPPINGS: readonly {
 ];
 
 /** `gong explain-format`. @throws UserError (`usage`, GONG-E063) for an unknown model */
-export function explainFormatVerb(model: string | undefined, flags: JsonFlag): ExitCode {
+export function runExplainFormatCommand(model: string | undefined, flags: JsonFlag): ExitCode {
   if (model !== undefined) requireOneOf('gong explain-format', model, MODELS.keys());
   const models = [...MODELS.values()].filter(({ name }) => model === undefined || name === model);
   if (flags.json === true) {

@@ -39,8 +39,7 @@ export async function writeCheckExplanation(
   return explainHistoryFile(source, verdict, { ...options, directory: directory ?? '.' });
 }
 
-/** Writes the explanation of the anomalies in a transaction history and returns its path. */
-export async function explainIsolation(
+export async function writeIsolationExplanation(
   result: IsolationResult,
   { directory = '.', stem }: { readonly directory: string | undefined; readonly stem: string },
 ): Promise<string> {

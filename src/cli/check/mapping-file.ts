@@ -6,7 +6,6 @@ import { readTextFile } from '../../results/text-file.ts';
 import { errorMessage } from '../../lib/text.ts';
 
 const MAPPING_SECTION_NAMES = ['fields', 'types', 'functions'];
-/** The history fields that a mapping can rename. */
 const MAPPABLE_FIELD_NAMES = [
   'process',
   'type',
@@ -46,7 +45,8 @@ export function readMapping(file: string): Mapping {
       const name = jsonMemberName(member);
       const { value } = member;
       if (name === 'timeUnit') mapping[name] = parseTimeUnit(value);
-      else if (MAPPING_SECTION_NAMES.includes(name)) mapping[name] = parseNameTable(name, value);
+      else if (MAPPING_SECTION_NAMES.includes(name))
+        mapping[name] = parseMappingSection(name, value);
       else {
         const known = [...MAPPING_SECTION_NAMES, 'timeUnit'].join(', ');
         throw new DocumentError(
@@ -68,7 +68,7 @@ export function readMapping(file: string): Mapping {
   }
 }
 
-function parseNameTable(table: string, value: ValueNode): Record<string, string> {
+function parseMappingSection(table: string, value: ValueNode): Record<string, string> {
   const names: Record<string, string> = {};
   for (const member of requireObjectMembers(value, `"${table}"`)) {
     const name = jsonMemberName(member);

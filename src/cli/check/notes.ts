@@ -1,8 +1,8 @@
 import type { StopReason } from '../../analysis/judge/analysis-budget.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const STOP_REASONS: Readonly<Record<StopReason, readonly [why: string, fix: string]>> = {
-  interrupted: ['the check was interrupted', 'let the check run longer'],
+const STOP_REASON_MESSAGES: Readonly<Record<StopReason, readonly [why: string, fix: string]>> = {
+  interrupted: ['the check was interrupted', 'repeat the check without interrupting it'],
   time: [
     'the time limit of --budget was reached',
     'raise the time limit, for example --budget 10m,2GiB',
@@ -13,12 +13,12 @@ const STOP_REASONS: Readonly<Record<StopReason, readonly [why: string, fix: stri
   ],
 };
 
-export function formatPartialRead(file: string, reason: StopReason): string {
-  const [why, fix] = STOP_REASONS[reason];
+export function formatPartialReadError(file: string, reason: StopReason): string {
+  const [why, fix] = STOP_REASON_MESSAGES[reason];
   return `GONG-E111  ${file} was not read completely\n  why   ${why}\n  fix   ${fix}\n`;
 }
 
-export function formatEmptyHistory(
+export function formatEmptyHistoryError(
   file: string,
   { operations, failed }: Pick<JudgeVerdict, 'operations' | 'failed'>,
 ): string {
@@ -28,7 +28,7 @@ export function formatEmptyHistory(
   );
 }
 
-export function formatNilWarning(file: string): string {
+export function formatNilReadWarning(file: string): string {
   return (
     `GONG-E414  ${file} violates strict serializability only through reads of nil\n  why   ` +
     'Gong follows Elle, where nil means that the key was absent; in Knossos it means an ' +

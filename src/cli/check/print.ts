@@ -11,7 +11,7 @@ import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { ExpectationFile } from '../../experiments/run/expectations.ts';
 import { exitCodeOf, failureMessage, formatStack } from '../../lib/failure-message.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
-import { formatNilWarning, formatEmptyHistory, formatPartialRead } from './notes.ts';
+import { formatNilReadWarning, formatEmptyHistoryError, formatPartialReadError } from './notes.ts';
 import type { IsolationResult } from '../../../checker/index.ts';
 
 export interface PrintFlags {
@@ -43,13 +43,13 @@ export function printAnalysis(
 ): Promise<ExitCode> {
   const { file, path, manifest } = subject;
   if (analysis.stopped !== undefined)
-    process.stderr.write(formatPartialRead(file, analysis.stopped));
+    process.stderr.write(formatPartialReadError(file, analysis.stopped));
   // A user who named a directory or an archive sees which file was checked.
   const isFound = path !== file && manifest === undefined;
   const remarks = [...(isFound ? [`history file: ${path}`] : []), ...analysis.remarks];
   return analysis.type === 'model'
     ? printVerdict({ ...analysis, remarks }, flags, subject)
-    : printIsolation({ ...analysis, remarks }, flags, subject);
+    : printIsolationVerdict({ ...analysis, remarks }, flags, subject);
 }
 
 async function printVerdict(
@@ -59,9 +59,9 @@ async function printVerdict(
 ): Promise<ExitCode> {
   const { verdict, interpretation, remarks, elements } = analysis;
   const { file } = subject;
-  const assessment = await assessAgainstExpectation(verdict, subject);
+  const assessment = await applyKnownFailures(verdict, subject);
   const code = exitCodeOfVerdict(verdict, assessment?.expectations);
-  if (isVacuouslyValid(verdict)) process.stderr.write(formatEmptyHistory(file, verdict));
+  if (isVacuouslyValid(verdict)) process.stderr.write(formatEmptyHistoryError(file, verdict));
   if (flags.json === true) {
     const line: CheckJson = {
       file,
@@ -78,7 +78,7 @@ async function printVerdict(
   return worstExit([code, await writeExplanation(flags, subject, analysis)]);
 }
 
-async function printIsolation(
+async function printIsolationVerdict(
   analysis: IsolationAnalysis,
   flags: PrintFlags,
   subject: CheckedFile,
@@ -87,8 +87,8 @@ async function printIsolation(
   const { result, remarks, byModel, elapsedNs } = analysis;
   const { isolationJson } = await import('./isolation-json.ts');
   const line = isolationJson(file, analysis, remarks);
-  if (analysis.isBrokenByNil === true) process.stderr.write(formatNilWarning(file));
-  if (isVacuouslyValid(line)) process.stderr.write(formatEmptyHistory(file, line));
+  if (analysis.isBrokenByNil === true) process.stderr.write(formatNilReadWarning(file));
+  if (isVacuouslyValid(line)) process.stderr.write(formatEmptyHistoryError(file, line));
   if (flags.json === true) {
     const both = {
       ...toPublishedVerdict(line),
@@ -128,7 +128,9 @@ async function writeExplanation(
       const markdown =
         byModel && (await explain.writeCheckExplanation(file, byModel.verdict, ofModel));
       // The model check writes the minimal history and timeline; only its Markdown is replaced.
-      return isolation === undefined ? markdown : explain.explainIsolation(isolation, options);
+      return isolation === undefined
+        ? markdown
+        : explain.writeIsolationExplanation(isolation, options);
     };
     const written = await unlessAborted(write(), limit);
     if (written !== undefined) process.stderr.write(`explanation written to ${written}\n`);
@@ -140,7 +142,7 @@ async function writeExplanation(
   }
 }
 
-async function assessAgainstExpectation(
+async function applyKnownFailures(
   verdict: JudgeVerdict,
   { expected, manifest, path, limits }: CheckedFile,
 ): Promise<ViolationAssessment | undefined> {

@@ -11,15 +11,15 @@ test('a long check reports the bytes read, the keys decided and the remaining ti
   stream.write = (text) => output.push(String(text)) > 0;
   using progress = new CheckProgress('history.jsonl', { stream, now: () => now });
   const mebibytes = (count: number): number => count * 1024 * 1024;
-  progress.read({ position: mebibytes(1), size: mebibytes(100) });
+  progress.reportBytesRead(mebibytes(1), mebibytes(100));
   now = 12 * SECOND;
-  progress.read({ position: mebibytes(25), size: mebibytes(100) });
+  progress.reportBytesRead(mebibytes(25), mebibytes(100));
   now = 13 * SECOND;
-  progress.read({ position: mebibytes(50), size: mebibytes(100) });
+  progress.reportBytesRead(mebibytes(50), mebibytes(100));
   now = 30 * SECOND;
-  progress.decided({ keysDecided: 1, keysTotal: 4, keysInvalid: 0 });
+  progress.reportKeysDecided({ keysDecided: 1, keysTotal: 4, keysInvalid: 0 });
   now = 50 * SECOND;
-  progress.decided({ keysDecided: 2, keysTotal: 4, keysInvalid: 1 });
+  progress.reportKeysDecided({ keysDecided: 2, keysTotal: 4, keysInvalid: 1 });
   expect(output).toEqual([
     'history.jsonl: 25 MiB of 100 MiB read, about 36.0 s left\n',
     'history.jsonl: 1 of 4 keys decided\n',
@@ -35,10 +35,10 @@ test('a short check prints no progress, and the progress line is erased at the e
   {
     using progress = new CheckProgress('-', { stream, now: () => now });
     now = SECOND;
-    progress.read({ position: 5, size: undefined });
+    progress.reportBytesRead(5, undefined);
     expect(output).toEqual([]);
     now = 3 * SECOND;
-    progress.read({ position: 5, size: undefined });
+    progress.reportBytesRead(5, undefined);
     expect(output).toEqual(['-\n  5 B read\n']);
   }
   expect(output.at(-1)).toContain('\u001B[J');
@@ -51,11 +51,11 @@ test('on a terminal, a progress bar shows the bytes read and then the keys decid
   stream.write = (text) => terminal.write(String(text));
   using progress = new CheckProgress('big.jsonl', { stream, now: () => now });
   now = 10 * SECOND;
-  progress.read({ position: 512, size: 1024 });
+  progress.reportBytesRead(512, 1024);
   expect(terminal.screen).toBe(
     `big.jsonl\n  ${progressBar(0.5, 24)}  512 B of 1 KiB read, about 10.0 s left`,
   );
   now = 20 * SECOND;
-  progress.decided({ keysDecided: 3, keysTotal: 4, keysInvalid: 0 });
+  progress.reportKeysDecided({ keysDecided: 3, keysTotal: 4, keysInvalid: 0 });
   expect(terminal.screen).toBe(`big.jsonl\n  ${progressBar(0.75, 24)}  3 of 4 keys decided`);
 });

@@ -4,10 +4,10 @@ import { formatSize } from '../../lib/size.ts';
 import type { OutputStream } from '../../report/text/terminal.ts';
 import { progressBar, canRedrawInPlace, LiveBlock } from '../../report/text/live-block.ts';
 
-const BAR_COLUMNS = 24;
+const PROGRESS_BAR_COLUMNS = 24;
 /** A check that finishes within this time prints no progress. */
-const FIRST_REPORT_DELAY_NS = 2 * SECOND;
-const REPORT_INTERVAL_NS = { terminal: SECOND / 2, log: 10 * SECOND };
+const FIRST_PROGRESS_DELAY_NS = 2 * SECOND;
+const PROGRESS_INTERVAL_NS = { terminal: SECOND / 2, log: 10 * SECOND };
 
 /** Reports a check's progress on stderr, as a live line on a terminal or as log lines. */
 export class CheckProgress implements Disposable {
@@ -43,8 +43,8 @@ export class CheckProgress implements Disposable {
     this.#reportedAt = this.#begin;
   }
 
-  /** Reports the number of bytes read. `size` is undefined if the input size is unknown. */
-  read({ position, size }: { readonly position: number; readonly size: number | undefined }): void {
+  /** @param size - undefined if the size of the input is unknown */
+  reportBytesRead(position: number, size: number | undefined): void {
     const of = size === undefined ? '' : ` of ${formatSize(size)}`;
     this.#printProgress(
       `${formatSize(position)}${of} read`,
@@ -52,7 +52,7 @@ export class CheckProgress implements Disposable {
     );
   }
 
-  decided({ keysDecided, keysTotal, keysInvalid }: JudgeProgress): void {
+  reportKeysDecided({ keysDecided, keysTotal, keysInvalid }: JudgeProgress): void {
     if (this.#isReading) this.#phaseStart = this.#now();
     this.#isReading = false;
     const failed = keysInvalid === 0 ? '' : `, ${keysInvalid} not linearizable`;
@@ -67,8 +67,9 @@ export class CheckProgress implements Disposable {
   /** @param share - the completed fraction of the current phase, if known */
   #printProgress(what: string, share: number | undefined): void {
     const now = this.#now();
-    const every = this.#block === undefined ? REPORT_INTERVAL_NS.log : REPORT_INTERVAL_NS.terminal;
-    if (now - this.#begin < FIRST_REPORT_DELAY_NS || now - this.#reportedAt < every) return;
+    const every =
+      this.#block === undefined ? PROGRESS_INTERVAL_NS.log : PROGRESS_INTERVAL_NS.terminal;
+    if (now - this.#begin < FIRST_PROGRESS_DELAY_NS || now - this.#reportedAt < every) return;
     this.#reportedAt = now;
     const leftNs =
       share === undefined || share <= 0 ? 0 : (1 / share - 1) * (now - this.#phaseStart);
@@ -76,7 +77,7 @@ export class CheckProgress implements Disposable {
     const line = leftNs >= SECOND ? `${what}, about ${formatDuration(leftNs)} left` : what;
     if (this.#block === undefined) this.#stream.write(`${this.#file}: ${line}\n`);
     else {
-      const drawn = share === undefined ? '' : `${progressBar(share, BAR_COLUMNS)}  `;
+      const drawn = share === undefined ? '' : `${progressBar(share, PROGRESS_BAR_COLUMNS)}  `;
       this.#block.draw([this.#file, `  ${drawn}${line}`]);
     }
   }

@@ -54,7 +54,7 @@ async function parseFormatFlag(name: string): Promise<FormatName> {
     code: 'GONG-E262',
     what: `unknown format "${name}"`,
     why: `known formats: ${[...FORMATS.keys()].join(', ')}`,
-    fix: 'pass one of them with --format, or omit the flag to detect the format',
+    fix: 'pass one of these formats with --format, or omit the flag to detect the format',
   });
 }
 

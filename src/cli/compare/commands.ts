@@ -3,12 +3,13 @@ import {
   type CommandContext,
   inheritRunOptions,
   JSON_HELP,
-  readRunArgs,
+  buildSeriesRequest,
   repeatableOption,
   VERBOSE_HELP,
 } from '../run-args.ts';
 
-export function addCompareCommand({ program, run, argv, perform, setExit }: CommandContext): void {
+export function addCompareCommand(context: CommandContext): void {
+  const { program, run, setExit } = context;
   const compare = program
     .command('compare')
     .description('compare the performance of two configurations with paired runs')
@@ -53,8 +54,6 @@ export function addCompareCommand({ program, run, argv, perform, setExit }: Comm
   inheritRunOptions(compare, run);
   compare.action(async (directories: readonly string[], flags: CompareFlags) => {
     const { runCompareCommand } = await import('../../experiments/compare/compare.ts');
-    setExit(
-      await runCompareCommand(directories, { flags, argv, perform, ...readRunArgs(compare, run) }),
-    );
+    setExit(await runCompareCommand(directories, buildSeriesRequest(context, compare, flags)));
   });
 }

@@ -24,14 +24,14 @@ export interface CompletionCommand {
 }
 
 /** Options that take a built-in name or the path of a module. */
-const NAME_OR_FILE = /^(?:.* --target|check --model)$/;
+const FILE_OPTION_PATTERN = /^(?:.* --target|check --model)$/;
 
-type CompletionsByPath = ReadonlyMap<string, readonly string[]>;
+type CompletionsByOption = ReadonlyMap<string, readonly string[]>;
 
 /** Lists a command and its subcommands with the completions of their options and arguments. */
 export function listCommands(
   command: Command,
-  words: CompletionsByPath,
+  words: CompletionsByOption,
   commandPath = '',
 ): readonly CompletionCommand[] {
   const help = command.createHelp();
@@ -41,16 +41,16 @@ export function listCommands(
   return [
     {
       commandPath,
-      verbs: new Map(verbs.map((verb) => [verb.name(), firstClause(verb.description())])),
+      verbs: new Map(verbs.map((verb) => [verb.name(), shortenToFirstClause(verb.description())])),
       options: help.visibleOptions(command).map((option) => ({
         names: [option.long, option.short].filter((name) => name !== undefined),
-        about: firstClause(option.description),
-        takes: optionValues(option, at(option.long ?? ''), words),
+        about: shortenToFirstClause(option.description),
+        takes: describeOptionValues(option, at(option.long ?? ''), words),
       })),
       takes:
         argument === undefined
           ? undefined
-          : acceptedValues(`<${argument.name()}>`, argument, words.get(at(argument.name()))),
+          : listValidValues(`<${argument.name()}>`, argument, words.get(at(argument.name()))),
     },
     ...command.commands.flatMap((verb) =>
       listCommands(verb, words, `${commandPath} ${verb.name()}`),
@@ -59,18 +59,20 @@ export function listCommands(
 }
 
 /** @param commandPath - the command and the option, such as `run --target` */
-function optionValues(
+function describeOptionValues(
   option: Option,
   commandPath: string,
-  words: CompletionsByPath,
+  words: CompletionsByOption,
 ): AcceptedValues | undefined {
   if (!option.required && !option.optional) return undefined;
-  const form = NAME_OR_FILE.test(commandPath) ? '<file>' : (/<.*/.exec(option.flags)?.[0] ?? '');
-  return acceptedValues(form, option, words.get(commandPath));
+  const form = FILE_OPTION_PATTERN.test(commandPath)
+    ? '<file>'
+    : (/<.*/.exec(option.flags)?.[0] ?? '');
+  return listValidValues(form, option, words.get(commandPath));
 }
 
 /** @param form - the placeholder in the help; `<file>`, `<path>` and `<dir>` complete paths */
-function acceptedValues(
+function listValidValues(
   form: string,
   { argChoices }: Pick<Option | Argument, 'argChoices'>,
   words: readonly string[] = argChoices ?? [],
@@ -84,7 +86,7 @@ function acceptedValues(
 }
 
 /** Shortens a description to its first clause, so that it fits in a completion menu. */
-function firstClause(text: string): string {
+function shortenToFirstClause(text: string): string {
   return text.split(/[:;(]|, /)[0]?.trim() ?? '';
 }
 

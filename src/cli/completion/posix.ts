@@ -34,18 +34,18 @@ function formatOptionCases({ commandPath, options }: CompletionCommand): readonl
   return options.flatMap(({ names, takes }) => {
     if (takes === undefined) return [];
     const words = names.map((name) => `'${commandPath} ${name}'`).join('|');
-    return [`    ${words}) ${[...shellAssignments(takes), 'return'].join('; ')} ;;`];
+    return [`    ${words}) ${[...formatCompletionVariables(takes), 'return'].join('; ')} ;;`];
   });
 }
 
 function formatCommandCase({ commandPath, verbs, options, takes }: CompletionCommand): string {
   const words = [...verbs.keys(), ...(takes?.words ?? [])];
   const flags = options.flatMap(({ names }) => names).join(' ');
-  const what = shellAssignments({ words, paths: takes?.paths, isList: false });
+  const what = formatCompletionVariables({ words, paths: takes?.paths, isList: false });
   return `    '${commandPath}') ${[...what, `flags='${flags}'`].join('; ')} ;;`;
 }
 
-function shellAssignments({ words, paths, isList }: AcceptedValues): readonly string[] {
+function formatCompletionVariables({ words, paths, isList }: AcceptedValues): readonly string[] {
   return [
     ...(words.length === 0 ? [] : [`given='${words.join(' ')}'`]),
     ...(paths === undefined ? [] : [`paths=${paths}`]),

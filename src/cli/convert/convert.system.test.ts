@@ -15,7 +15,7 @@ import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { judgeFile } from '../../analysis/judge/index.ts';
-import { convertVerb } from './convert.ts';
+import { runConvertCommand } from './convert.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'gong-convert-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -36,28 +36,28 @@ const STALE = `[{:process 0 :type :invoke :f :write :value 1}
 
 test('a converted history can be checked', async () => {
   const file = writeInput('stale.edn', STALE);
-  expect(await convertVerb([file], { output, nil: 'unknown', initial: '0' })).toBe(0);
+  expect(await runConvertCommand([file], { output, nil: 'unknown', initial: '0' })).toBe(0);
   expect((await judgeFile(output)).verdict).toMatchObject({ valid: false, completed: 3 });
   // A chunk boundary may fall inside a multi-byte character.
   const large = `["é${'ü'.repeat(100_000)}"]`;
   const long = writeInput('long.edn', `{:process 0 :type :invoke :f :write :value ${large}}`);
-  expect(await convertVerb([long], { output, nil: 'unknown' })).toBe(0);
+  expect(await runConvertCommand([long], { output, nil: 'unknown' })).toBe(0);
   expect(JSON.parse(readFileSync(output, 'utf8'))).toMatchObject({ value: JSON.parse(large) });
 });
 
 test('a round trip through CSV, EDN and compression preserves the history', async () => {
   const own = join(directory, 'own.jsonl');
-  await convertVerb([writeInput('stale.edn', STALE)], { output: own, nil: 'absent' });
+  await runConvertCommand([writeInput('stale.edn', STALE)], { output: own, nil: 'absent' });
   const first = readFileSync(own, 'utf8');
   let from = own;
   for (const name of ['a.csv', 'b.edn', 'c.jsonl']) {
     const to = join(directory, name);
-    expect(await convertVerb([from], { output: to })).toBe(0);
+    expect(await runConvertCommand([from], { output: to })).toBe(0);
     const packed = name === 'a.csv' ? gzipSync : zstdCompressSync;
     from = writeInput(`${name}.packed`, packed(readFileSync(to)));
   }
   expect(readFileSync(join(directory, 'c.jsonl'), 'utf8')).toBe(first);
-  const unknown = convertVerb([own], { to: 'xml' });
+  const unknown = runConvertCommand([own], { to: 'xml' });
   await expect(unknown).rejects.toMatchObject({ code: 'GONG-E260' });
 });
 
@@ -72,17 +72,17 @@ test.each([
   async (name, text, code, what) => {
     writeFileSync(output, 'as it was');
     const file = writeInput(name, text);
-    const refused = expect(convertVerb([file], { output, nil: 'unknown' })).rejects;
+    const refused = expect(runConvertCommand([file], { output, nil: 'unknown' })).rejects;
     await refused.toMatchObject({ code, message: expect.stringMatching(what) });
     expect(readFileSync(output, 'utf8')).toBe('as it was');
   },
 );
 
 test('convert rejects a missing file and an invalid --initial value', async () => {
-  const gone = convertVerb([join(directory, 'gone')], { output, nil: 'unknown' });
+  const gone = runConvertCommand([join(directory, 'gone')], { output, nil: 'unknown' });
   await expect(gone).rejects.toMatchObject({ code: 'GONG-E101' });
   const file = writeInput('stale.edn', STALE);
-  const wrong = convertVerb([file], { output, nil: 'unknown', initial: 'zero' });
+  const wrong = runConvertCommand([file], { output, nil: 'unknown', initial: 'zero' });
   await expect(wrong).rejects.toMatchObject({ code: 'GONG-E261' });
 });
 
@@ -92,7 +92,7 @@ test.each([
   ['a name that is too long', 'a'.repeat(300)],
 ])('an output path with %s gives an error that points to --output', async (_, name) => {
   const file = writeInput('stale.edn', STALE);
-  const refused = convertVerb([file], { output: join(directory, name), nil: 'unknown' });
+  const refused = runConvertCommand([file], { output: join(directory, name), nil: 'unknown' });
   const fix = expect.stringContaining('--output');
   await expect(refused).rejects.toMatchObject({ code: 'GONG-E041', fix });
 });
@@ -140,7 +140,7 @@ test('a single file can be converted into an existing directory', async () => {
   const into = join(directory, 'there');
   mkdirSync(into);
   const file = writeInput('one/stale.edn', STALE);
-  expect(await convertVerb([file], { output: into, nil: 'unknown' })).toBe(0);
+  expect(await runConvertCommand([file], { output: into, nil: 'unknown' })).toBe(0);
   expect(readdirSync(into)).toEqual(['stale.jsonl']);
 });
 
@@ -155,7 +155,7 @@ test.each([
   const folder = join(directory, 'refused');
   const files = names.map((name) => (name === '-' ? name : `${folder}/${name}`));
   const into = to === undefined ? {} : { output: `${folder}/${to}` };
-  await expect(convertVerb(files, into)).rejects.toMatchObject({ code });
+  await expect(runConvertCommand(files, into)).rejects.toMatchObject({ code });
   expect(existsSync(folder)).toBe(false);
 });
 
@@ -180,9 +180,10 @@ test('an interrupted conversion leaves no partial file', async () => {
 test('extensions of inputs and outputs may be in any letter case', async () => {
   const packed = writeInput('case/RUN.EDN.GZ', gzipSync(STALE));
   const [upper, lower] = [join(directory, 'case/upper.CSV'), join(directory, 'case/lower.csv')];
-  for (const file of [upper, lower]) await convertVerb([packed], { output: file, nil: 'absent' });
+  for (const file of [upper, lower])
+    await runConvertCommand([packed], { output: file, nil: 'absent' });
   expect(readFileSync(upper, 'utf8')).toBe(readFileSync(lower, 'utf8'));
-  await convertVerb([packed], { output: `${directory}/case/out/`, nil: 'absent' });
+  await runConvertCommand([packed], { output: `${directory}/case/out/`, nil: 'absent' });
   expect(readdirSync(join(directory, 'case/out'))).toEqual(['RUN.jsonl']);
 });
 
@@ -204,7 +205,7 @@ test('conversion preserves the meaning of a nil read in a transaction', async ()
   const ofElle = serial('[[:w :k 1]]', '[[:r :k nil]]');
   expect(convertStdin(ofElle).stdout).toContain('["r","k",null]');
   const ofKnossos = writeInput('twice.edn', serial('[[:w :k 1]]', '[[:w :k 1]]', '[[:r :k nil]]'));
-  expect(await convertVerb([ofKnossos], { output })).toBe(0);
+  expect(await runConvertCommand([ofKnossos], { output })).toBe(0);
   expect((await judgeFile(output)).verdict.valid).toBe(true);
 });
 

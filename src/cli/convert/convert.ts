@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { type WritableFormat, WRITERS } from '../../../checker/index.ts';
 import { findHistory, STANDARD_INPUT } from '../../analysis/histories/find-history.ts';
 import { defined } from '../../lib/assert.ts';
-import { type ConversionOptions, convertFile, OUTPUT_PATH_FIX } from './file.ts';
+import { type ConversionOptions, convertFile, UNWRITABLE_OUTPUT_HINT } from './file.ts';
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf, failureMessage, formatStack, usageError } from '../../lib/failure-message.ts';
 import { type HistoryReadFlags, parseReadFlags } from '../check/read-flags.ts';
@@ -24,14 +24,14 @@ export interface ConvertFlags extends HistoryReadFlags {
  * @throws UserError GONG-E260, GONG-E267, the errors of `parseReadFlags` and `computeOutputPaths`, and
  *   for a single file those of `convertFile`
  */
-export async function convertVerb(
+export async function runConvertCommand(
   files: readonly string[],
   flags: ConvertFlags,
 ): Promise<ExitCode> {
   const { output } = flags;
   const directory = output !== undefined && isDirectory(output) ? output : undefined;
   const format = chooseOutputFormat(flags, directory !== undefined);
-  const makeWriter = defined(WRITERS.get(format), 'a writable format');
+  const makeWriter = defined(WRITERS.get(format), 'the output format has no writer');
   const reading = await parseReadFlags(flags);
   if (directory === undefined && files.length > 1) {
     throw usageError({
@@ -77,7 +77,7 @@ async function convertAllFiles(
   for (const [i, name] of names.entries()) {
     const file = files[i] ?? '';
     try {
-      await makeDirectory(path.dirname(name), OUTPUT_PATH_FIX);
+      await makeDirectory(path.dirname(name), UNWRITABLE_OUTPUT_HINT);
       const { notes, losses } = await convertFile(file, name, conversion);
       for (const note of notes) process.stderr.write(`${file}: ${note}\n`);
       for (const loss of losses) process.stderr.write(`${name}: ${loss}\n`);
@@ -114,7 +114,7 @@ function chooseOutputFormat(
     code: 'GONG-E260',
     what: `unknown output format "${to}"`,
     why: `output formats: ${[...WRITERS.keys()].join(', ')}`,
-    fix: 'pass one of them with --to',
+    fix: 'pass one of these formats with --to',
   });
 }
 
@@ -139,7 +139,7 @@ function computeOutputPaths(
     });
   }
   const inputs = files.map((file) => path.resolve(file));
-  const shared = commonAncestor(inputs);
+  const shared = findCommonDirectory(inputs);
   const names = inputs.map((input) => {
     const { dir, name } = path.parse(path.relative(shared, input).replace(/\.(?:gz|zst)$/i, ''));
     return path.join(directory, dir, `${name}.${format}`);
@@ -152,7 +152,7 @@ function computeOutputPaths(
       throw usageError({
         code: 'GONG-E268',
         what: `${other} and ${file} would both be written to ${name}`,
-        why: 'they differ only in their extensions, or are the same file',
+        why: 'the input paths differ only in their extensions, or name the same file',
         fix: 'convert one of them separately, and pass another file name with --output',
       });
     }
@@ -160,7 +160,7 @@ function computeOutputPaths(
       throw usageError({
         code: 'GONG-E269',
         what: `converting ${file} would overwrite the input file ${name}`,
-        why: 'a conversion can lose data',
+        why: 'a conversion can lose data, so the original file must be kept',
         fix: 'pass another directory with --output',
       });
     }
@@ -169,7 +169,7 @@ function computeOutputPaths(
   return names;
 }
 
-function commonAncestor(inputs: readonly string[]): string {
+function findCommonDirectory(inputs: readonly string[]): string {
   const [first = [], ...others] = inputs.map((input) => path.dirname(input).split(path.sep));
   const length = first.findIndex((name, i) => others.some((its) => its[i] !== name));
   return path.join(path.sep, ...(length === -1 ? first : first.slice(0, length)));

@@ -15,7 +15,6 @@ export interface ConversionOptions {
 }
 
 export interface ConversionWarnings {
-  /** Notes on how the input was parsed. */
   readonly notes: readonly string[];
   /** Descriptions of the data that the output format cannot represent. */
   readonly losses: readonly string[];
@@ -46,19 +45,19 @@ export async function convertFile(
   };
   try {
     if (output === undefined) await writeChunksToStdout(lines());
-    else await streamAtomically(output, lines(), OUTPUT_PATH_FIX);
+    else await streamAtomically(output, lines(), UNWRITABLE_OUTPUT_HINT);
   } catch (error) {
     throw failure ?? error;
   }
   return { notes, losses: writer.losses };
 }
 
-export const OUTPUT_PATH_FIX =
+export const UNWRITABLE_OUTPUT_HINT =
   'pass a writable path with --output, in an existing directory with free space';
 
 const MERGED_LOGS_NOTE =
   'the file consists of several logs, which were merged by timestamp; --order lines keeps the line order';
-const DECREASING_TIME_NOTE =
+const UNORDERED_TIMESTAMPS_NOTE =
   'timestamps decrease, but piped input is converted in line order; for concatenated logs, pass --order time';
 
 async function* convertChunks(
@@ -84,7 +83,7 @@ async function* convertChunks(
     // The same signal may have closed the input pipe, in which case the history is incomplete.
     signal?.throwIfAborted();
     if (step.done === true) {
-      notes.push(...step.value.remarks, ...(runsBack && isOpen ? [DECREASING_TIME_NOTE] : []));
+      notes.push(...step.value.remarks, ...(runsBack && isOpen ? [UNORDERED_TIMESTAMPS_NOTE] : []));
       break;
     }
     if (step.value.length === 0) continue;
@@ -100,7 +99,7 @@ async function* convertChunks(
   throw usageError({
     code: 'GONG-E107',
     what: `${file} proves nothing`,
-    why: 'it contains no operations',
+    why: 'the file contains no operations',
     fix: 'pass a history file, and use --format if the format is not detected',
   });
 }

@@ -13,7 +13,6 @@ export interface DoctorJson extends Diagnosis {
   readonly schema: 1;
 }
 
-/** `gong doctor`: checks this machine for missing tools and resources, and suggests fixes. */
 export async function runDoctorCommand({ resultsDir, json }: DoctorFlags): Promise<ExitCode> {
   const [machine, engine] = await Promise.all([probeMachine(resultsDir), probeDockerEngine()]);
   const diagnosis = diagnose({ machine, engine, etcd: probeEtcd() });

@@ -24,7 +24,6 @@ export interface InitFlags {
   readonly check: boolean;
 }
 
-/** The range of `--base-port`. */
 const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
 
 const TARGET_FILE = 'gong-target.ts';
@@ -60,7 +59,7 @@ const SETUP_PROMPTS = {
 export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   const services = Object.keys(CI_WORKFLOW_TEMPLATES) as CiService[];
   const ci = flags.ci === 'none' ? undefined : requireOneOf('--ci', flags.ci, services);
-  const answered = await collectAnswers(flags).catch((error: unknown) => {
+  const answered = await collectSetupAnswers(flags).catch((error: unknown) => {
     // The user pressed Ctrl-C, or the input ended.
     if (error instanceof Error && error.name === 'AbortError') return undefined;
     throw error;
@@ -87,14 +86,14 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   ];
   if (isEtcdStore) process.stdout.write(`found etcd at ${address}\n`);
   for (const file of files) process.stdout.write(`${writeIfAbsent(file.path, file.text)}\n`);
-  if (existing !== undefined) process.stdout.write(formatKeptConfig(existing, suite));
+  if (existing !== undefined) process.stdout.write(formatExistingConfigWarning(existing, suite));
   if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
   if (!flags.check) return EXIT.pass;
   process.stdout.write('\nstarting a first run of 10 s:\n');
   return runFirstTest(suite);
 }
 
-function formatKeptConfig(file: string, initial: InitialSuite): string {
+function formatExistingConfigWarning(file: string, initial: InitialSuite): string {
   const { target, name, options, workloads } = initial;
   const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
   return (
@@ -108,7 +107,7 @@ interface SetupAnswers extends Record<keyof typeof DEFAULT_PROMPT_ANSWERS, strin
 }
 
 /** Takes each setting from its flag, otherwise from a prompt, otherwise from the default. */
-async function collectAnswers(flags: InitFlags): Promise<SetupAnswers> {
+async function collectSetupAnswers(flags: InitFlags): Promise<SetupAnswers> {
   const isInteractive = flags.yes !== true && process.stdin.isTTY;
   using terminal = isInteractive
     ? createInterface({ input: process.stdin, output: process.stderr })

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../lib/user-error.ts';
-import { reproduceCommand, iterateSeeds } from '../../experiments/sim/plan.ts';
+import { formatReproduceCommand, iterateSeeds } from '../../experiments/sim/plan.ts';
 import { readSimFlags, simTimeWarning, type SimFlags } from './flags.ts';
 
 const FLAGS: SimFlags = { traceLevel: 'story', shrink: true, resultsDir: 'results' };
@@ -75,15 +75,15 @@ test('the reproduce command includes every flag that affects the run', () => {
     workload: 'queue',
     defect: 'vote-twice',
   });
-  expect(reproduceCommand({ seed: '4' }, plan)).toBe(
+  expect(formatReproduceCommand({ seed: '4' }, plan)).toBe(
     'npx gong sim --seed 4 --sim-time 1500ms --nodes 3 --workload queue --defect vote-twice',
   );
   const bare = readSimFlags({ ...FLAGS, seed: '4' });
-  expect(reproduceCommand({ seed: '4' }, bare)).toBe('npx gong sim --seed 4');
-  expect(reproduceCommand({ schedule: 'results/sim/x/shrunk.json' }, bare)).toBe(
+  expect(formatReproduceCommand({ seed: '4' }, bare)).toBe('npx gong sim --seed 4');
+  expect(formatReproduceCommand({ schedule: 'results/sim/x/shrunk.json' }, bare)).toBe(
     'npx gong sim --schedule results/sim/x/shrunk.json',
   );
-  expect(reproduceCommand({ seed: "a b'c" }, bare)).toBe(
+  expect(formatReproduceCommand({ seed: "a b'c" }, bare)).toBe(
     String.raw`npx gong sim --seed 'a b'\''c'`,
   );
 });

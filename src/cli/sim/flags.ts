@@ -35,11 +35,10 @@ export interface SimFlags {
 }
 
 const DEFAULT_SEED_RANGE: SeedRange = { from: 1, to: 100 };
-/** The range used with `--duration`, where the time limit ends the search. */
-const TIMED_SEARCH_SEED_RANGE: SeedRange = { from: 1, to: 1_000_000 };
+const SEED_RANGE_WITH_TIME_LIMIT: SeedRange = { from: 1, to: 1_000_000 };
 const NODE_COUNT_RANGE = { min: 1, max: 7 };
 /** A run keeps its history in memory, about 1 GiB per simulated hour. */
-const SIM_TIME_NS_LONG = 3600 * SECOND;
+const SIM_TIME_WARNING_THRESHOLD_NS = 3600 * SECOND;
 const THREAD_COUNT_RANGE = { min: 1, max: 256 };
 
 /**
@@ -93,7 +92,7 @@ export function readSimFlags(flags: SimFlags): SimPlan {
 /** Returns a warning if `--sim-time` is valid but unusually long. */
 export function simTimeWarning({ constraints }: Pick<SimPlan, 'constraints'>): string | undefined {
   const { simTimeNs = 0 } = constraints;
-  return simTimeNs <= SIM_TIME_NS_LONG
+  return simTimeNs <= SIM_TIME_WARNING_THRESHOLD_NS
     ? undefined
     : 'each run keeps its history in memory, about 1 GiB per hour; more --seeds find more bugs ' +
         'than a longer --sim-time';
@@ -112,7 +111,7 @@ function parseSimTask(flags: SimFlags): SimTask {
       code: 'GONG-E192',
       what: `${names} cannot be used together`,
       why: 'each of these flags selects what to run',
-      fix: 'pass only one of them',
+      fix: 'pass only one of these flags',
     });
   }
   if (defects === true) {
@@ -140,7 +139,7 @@ function parseSimTask(flags: SimFlags): SimTask {
     return { type: 'one', source: { type: 'schedule', file: schedule, scenario } };
   }
   if (seed !== undefined) return { type: 'one', source: { type: 'seed', seed } };
-  const fallback = flags.duration === undefined ? DEFAULT_SEED_RANGE : TIMED_SEARCH_SEED_RANGE;
+  const fallback = flags.duration === undefined ? DEFAULT_SEED_RANGE : SEED_RANGE_WITH_TIME_LIMIT;
   return { type: 'many', seeds: seeds === undefined ? fallback : parseSeedRange(seeds) };
 }
 

@@ -5,7 +5,7 @@ import { onSignals } from '../../lib/processes/signals.ts';
 import { readSimFlags, type SimFlags, simTimeWarning } from './flags.ts';
 import type { SearchProgress } from '../../sim/search/index.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
-import type { SeedSearchExtent, SimOutput } from '../../experiments/sim/plan.ts';
+import type { SearchCompletion, SimOutput } from '../../experiments/sim/plan.ts';
 import { failureMessage } from '../../lib/failure-message.ts';
 import { sendErrorToParent } from '../../report/text/print-failure.ts';
 import {
@@ -15,14 +15,17 @@ import {
   type TerminalOutput,
 } from '../../report/text/live-block.ts';
 
-const BAR_COLUMNS = 24;
-const REPORT_INTERVAL_NS = { terminal: 200 * MILLISECOND, log: 10 * SECOND };
+const PROGRESS_BAR_COLUMNS = 24;
+const PROGRESS_INTERVAL_NS = { terminal: 200 * MILLISECOND, log: 10 * SECOND };
 
 /** Runs `gong sim`. See `simulate` for the exit codes. @throws UserError (`usage`) */
 export async function runSimCommand(flags: SimFlags): Promise<ExitCode> {
   const plan = readSimFlags(flags);
   const output = makeSimView(process.stderr, flags);
-  using signals = onSignals('reporting the runs that have finished', output.printNotice);
+  using signals = onSignals(
+    'stopping the search and reporting the finished runs',
+    output.printNotice,
+  );
   const warning = simTimeWarning(plan);
   if (warning !== undefined) output.printNotice(`note  ${warning}\n`);
   try {
@@ -42,7 +45,7 @@ export function makeSimView(
   let shownNs = -Infinity;
   const isDue = (): boolean => {
     const nowNs = performance.now() * MILLISECOND;
-    if (nowNs - shownNs < REPORT_INTERVAL_NS[block === undefined ? 'log' : 'terminal'])
+    if (nowNs - shownNs < PROGRESS_INTERVAL_NS[block === undefined ? 'log' : 'terminal'])
       return false;
     const isFirst = shownNs === -Infinity;
     shownNs = nowNs;
@@ -51,9 +54,9 @@ export function makeSimView(
   };
   const show = (line: string, share?: number): void => {
     if (!isDue()) return;
+    const bar = share === undefined ? '' : `${progressBar(share, PROGRESS_BAR_COLUMNS)}  `;
     if (block === undefined) stream.write(`  ${line}\n`);
-    else
-      block.draw([`  ${share === undefined ? '' : `${progressBar(share, BAR_COLUMNS)}  `}${line}`]);
+    else block.draw([`  ${bar}${line}`]);
   };
   const printNotice = (text: string): void =>
     block === undefined ? void stream.write(text) : block.print(text);
@@ -70,15 +73,15 @@ export function makeSimView(
       printNotice(failureMessage(error));
       sendErrorToParent(error);
     },
-    showProgress: (progress, extent) => show(progressLine(progress, extent), extent.share),
+    showProgress: (progress, extent) => show(formatSearchProgress(progress, extent), extent.share),
     showStatus: show,
     close: () => block?.erase(),
   };
 }
 
-function progressLine(
+function formatSearchProgress(
   { done, simulatedNs, wallNs }: SearchProgress,
-  { seeds: all, defect }: SeedSearchExtent,
+  { seeds: all, defect }: SearchCompletion,
 ): string {
   const seeds = all === undefined ? `${done} seeds` : `${done} of ${all} seeds`;
   const simulated = `${Math.round(simulatedNs / SECOND)} s simulated`;

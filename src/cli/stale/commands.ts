@@ -1,4 +1,4 @@
-import { addReadFlags, type HelpChoiceLists } from '../check/commands.ts';
+import { addInputOptions, type HelpValueLists } from '../check/commands.ts';
 import type { StaleFlags } from './stale.ts';
 import {
   type CommandContext,
@@ -18,7 +18,7 @@ const OMITTED_RUN_OPTIONS = [
   '--no-stop-on-violation',
 ];
 
-export function addStaleCommand(context: CommandContext, names: HelpChoiceLists | undefined): void {
+export function addStaleCommand(context: CommandContext, names: HelpValueLists | undefined): void {
   const { program, run, argv, perform, setExit } = context;
   const stale = program
     .command('stale')
@@ -36,7 +36,7 @@ export function addStaleCommand(context: CommandContext, names: HelpChoiceLists 
       '--csv <path>',
       'write every stale read to this CSV file (default for a run directory: its stale.csv)',
     );
-  addReadFlags(stale, names)
+  addInputOptions(stale, names)
     .option('--json', JSON_HELP)
     .option('--verbose', VERBOSE_HELP)
     .option(

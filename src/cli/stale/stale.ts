@@ -60,7 +60,7 @@ export async function runStaleCommand(
   perform?: PerformRun,
 ): Promise<ExitCode> {
   const { readModes } = flags;
-  if (file !== undefined && readModes === undefined) return measureFileStaleness(file, flags);
+  if (file !== undefined && readModes === undefined) return reportFileStaleness(file, flags);
   if (file === undefined && readModes !== undefined) {
     const { compareReadModes } = await import('../../experiments/stale/read-modes.ts');
     return compareReadModes({ ...flags, readModes }, argv, perform);
@@ -76,7 +76,7 @@ export async function runStaleCommand(
   });
 }
 
-async function measureFileStaleness(file: string, flags: StaleFlags): Promise<ExitCode> {
+async function reportFileStaleness(file: string, flags: StaleFlags): Promise<ExitCode> {
   const judge = parseStalenessThresholds(flags.threshold);
   const { staleness, manifest, directory, notes } = await measureHistoryFile(file, flags);
   const thresholds = judge(staleness);
@@ -102,7 +102,7 @@ async function measureFileStaleness(file: string, flags: StaleFlags): Promise<Ex
     process.stderr.write(`all stale reads: ${csv}\n`);
   }
   if ((staleness.rows[0]?.reads ?? 0) === 0 && staleness.corrupt.length === 0) {
-    process.stderr.write(formatNothingMeasured(file));
+    process.stderr.write(formatNoMeasuredReadsError(file));
     return EXIT.provedNothing;
   }
   return thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
@@ -157,7 +157,7 @@ function buildStalenessJson(report: StalenessReport) {
   };
 }
 
-function formatNothingMeasured(file: string): string {
+function formatNoMeasuredReadsError(file: string): string {
   return (
     `GONG-E292  no read in ${file} could be measured\n  why   no read succeeded, or every ` +
     'value was written more than once\n  fix   measure a history in which every write has a ' +

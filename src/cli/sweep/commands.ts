@@ -5,12 +5,13 @@ import {
   type CommandContext,
   inheritRunOptions,
   JSON_HELP,
-  readRunArgs,
+  buildSeriesRequest,
   repeatableOption,
   VERBOSE_HELP,
 } from '../run-args.ts';
 
-export function addSweepCommand({ program, run, argv, perform, setExit }: CommandContext): void {
+export function addSweepCommand(context: CommandContext): void {
+  const { program, run, argv, setExit } = context;
   const sweep = program
     .command('sweep')
     .description('run every combination of several settings and find the Pareto-optimal ones')
@@ -40,7 +41,7 @@ export function addSweepCommand({ program, run, argv, perform, setExit }: Comman
   inheritRunOptions(sweep, run);
   sweep.action(async (flags: SweepFlags) => {
     const { runSweepCommand } = await import('../../experiments/sweep/sweep.ts');
-    setExit(await runSweepCommand({ flags, argv, perform, ...readRunArgs(sweep, run) }));
+    setExit(await runSweepCommand(buildSeriesRequest(context, sweep, flags)));
   });
   program
     .command('merge')

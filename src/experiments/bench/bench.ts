@@ -1,10 +1,10 @@
 import { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
-import { TIMEOUT_NS } from './load/ledger.ts';
+import { OPERATION_TIMEOUT_NS } from './load/ledger.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { openRunDir, type RunContext, runAndJudge } from '../run/run.ts';
+import { openRunDir, type RunContext, executeAndCheckRun } from '../run/run.ts';
 import { describeDefect } from '../run/text.ts';
 import type { RunView } from '../run/view.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
@@ -26,7 +26,6 @@ const BENCH_RUN_VIEW: RunView = {
   close: () => {},
 };
 
-/** Runs `gong bench`: measures throughput and latency, and checks linearizability. */
 export async function runBench(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
   const config = await readBenchConfig(flags);
   const { run, runFlags } = config;
@@ -34,7 +33,8 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     describeDefect(run, argv) + formatForTerminal(describeBenchPlan(config), process.stderr);
   if (flags.dryRun === true) {
     log(plan);
-    if (flags.json === true) process.stdout.write(`${JSON.stringify(manifestSettings(config))}\n`);
+    if (flags.json === true)
+      process.stdout.write(`${JSON.stringify(benchSettingsForManifest(config))}\n`);
     return EXIT.pass;
   }
   using signals = onSignals(
@@ -46,14 +46,14 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     argv,
     startedAt: new Date(),
     suite: 'bench',
-    settings: manifestSettings(config),
+    settings: benchSettingsForManifest(config),
   });
   log(plan);
   const clock = systemClock();
   const measured: MeasuredLoad = {
     figures: [],
     knees: [],
-    unmeasured: new OperationCounter(TIMEOUT_NS),
+    unmeasured: new OperationCounter(OPERATION_TIMEOUT_NS),
   };
   const load = { config, paths, clock, log, ...measured };
   const runOptions: RunContext = {
@@ -67,7 +67,7 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
       beside: (cluster, signal) => runAllMeasurements(load, cluster, signal),
     },
   };
-  const outcome = await runAndJudge(runOptions);
+  const outcome = await executeAndCheckRun(runOptions);
   const counts = { unmeasured: measured.unmeasured.counts(), canaries: config.canaryCounts() };
   return await reportBench({
     ...runOptions,
@@ -79,7 +79,7 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
 }
 
 /** Returns the benchmark settings that the manifest records in addition to the run flags. */
-function manifestSettings(config: BenchConfig): Manifest['config'] {
+function benchSettingsForManifest(config: BenchConfig): Manifest['config'] {
   const { operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   return {
     duration: `${measuredMs}ms`,

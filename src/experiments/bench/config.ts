@@ -19,7 +19,7 @@ import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts'
 import { applyServerSettings } from '../run/server-settings.ts';
 import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { TARGETS } from '../../targets/index.ts';
-import { CANARY_CLIENTS, createCanaryWorkload } from './canaries.ts';
+import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { parseOperations } from './operations-flag.ts';
 
@@ -64,9 +64,9 @@ const LOG_FLUSH_DELAY_MS = 5000;
 const DEFAULT_CONNECTIONS = '1,16,64';
 /** An open loop varies the rate, so it needs only one sufficiently large connection count. */
 const OPEN_LOOP_CONNECTIONS = '64';
-const MAX_ERROR_RATE = '5%';
+const DEFAULT_MAX_ERROR_RATE = '5%';
 /** The knee is the highest rate that the store serves without errors. */
-const KNEE_MAX_ERROR_RATE = '0%';
+const KNEE_SEARCH_MAX_ERROR_RATE = '0%';
 const KEY_COUNT_MAX = 50_000;
 const CONNECTIONS_MAX = 2000;
 const VALUE_BYTES_MAX = 2 ** 20;
@@ -90,7 +90,8 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     );
   const valueBytes = parseValueSize(flags.valueSize);
   const maxErrorRate = parseMaxErrorRate(
-    flags.maxErrorRate ?? (flags.knee === undefined ? MAX_ERROR_RATE : KNEE_MAX_ERROR_RATE),
+    flags.maxErrorRate ??
+      (flags.knee === undefined ? DEFAULT_MAX_ERROR_RATE : KNEE_SEARCH_MAX_ERROR_RATE),
   );
   const canaries = new OperationCounter(
     config.limits.operationNs ?? DEFAULT_RUN_TIMEOUTS.operationNs,
@@ -134,7 +135,7 @@ function toRunFlags(flags: BenchFlags): RunFlags {
   return {
     ...DEFAULT_RUN_FLAGS,
     ...Object.fromEntries(present),
-    concurrency: String(CANARY_CLIENTS),
+    concurrency: String(CANARY_CLIENT_COUNT),
   };
 }
 

@@ -44,7 +44,7 @@ export async function runAllMeasurements(
   const answers = config.hasCeiling ? await sampleResponses(prepared) : undefined;
   let ceilingUrl: string | undefined;
   if (answers !== undefined) {
-    const { ports } = owned.use(await claimCeilingPort(run.basePort, run.nodes));
+    const { ports } = owned.use(await claimBareServerPort(run.basePort, run.nodes));
     const port = defined(ports[0], 'no port was claimed for the bare server');
     ceilingUrl = owned.use(await startCeiling({ directory: paths.logsDir, port, answers })).url;
   }
@@ -72,17 +72,17 @@ export async function runAllMeasurements(
  * directly, so the first port for link proxies is free. A single node has no such port, and the bare
  * server takes the port after those of the cluster.
  */
-export function ceilingServerPort(basePort: number, nodes: number): number {
+export function bareServerPort(basePort: number, nodes: number): number {
   return basePort + 1 + (nodes === 1 ? portCount(nodes) : 2 * nodes);
 }
 
 /** @throws UserError (`infrastructure`, GONG-E541) if the port that `--base-port` implies is in use */
-export async function claimCeilingPort(
+export async function claimBareServerPort(
   basePort: number | undefined,
   nodes: number,
 ): Promise<ClaimedPorts> {
   if (basePort === undefined) return claimPorts(1);
-  const port = ceilingServerPort(basePort, nodes);
+  const port = bareServerPort(basePort, nodes);
   const cause = await bindError(port);
   if (cause === undefined) return { ports: [port], [Symbol.asyncDispose]: async () => {} };
   const owner = await describePortOwner(port);

@@ -39,8 +39,18 @@ export function parseOperations(
     const { kind, mode = readMode } = parseOperationName(name, target);
     const model = kind.models.find((one) => promise.models?.includes(one) ?? true);
     const missing = kind.functions.filter((f) => !target.functions.includes(f));
-    if (model === undefined || missing.length > 0) throw unsupportedError(name, target, missing);
-    return { name, type: kind.type, readShare: kind.readShare, model, readMode: mode };
+    if (model !== undefined && missing.length === 0) {
+      return { name, type: kind.type, readShare: kind.readShare, model, readMode: mode };
+    }
+    throw usageError({
+      code: 'GONG-E311',
+      what: `${target.name} does not support ${name} in --operations`,
+      why:
+        missing.length > 0
+          ? `its clients support ${target.functions.join(', ')}, but not ${missing.join(', ')}`
+          : "the target's consistency guarantee does not cover the data model of this operation",
+      fix: 'choose other operations, for example --operations write,read',
+    });
   });
 }
 
@@ -70,17 +80,5 @@ function parseOperationName(
       `the operations are write, read, ${modes}, reads (all read modes), mixed:90/10 ` +
       '(reads/writes, adding up to 100), cas and txn',
     fix: 'for example --operations write,read,mixed:90/10',
-  });
-}
-
-function unsupportedError(name: string, target: Target, missing: readonly string[]): Error {
-  return usageError({
-    code: 'GONG-E311',
-    what: `${target.name} does not support ${name} in --operations`,
-    why:
-      missing.length > 0
-        ? `its clients support ${target.functions.join(', ')}, but not ${missing.join(', ')}`
-        : 'its consistency guarantee applies to a different model',
-    fix: 'choose other operations, for example --operations write,read',
   });
 }

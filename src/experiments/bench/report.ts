@@ -9,7 +9,7 @@ import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { collectRunFacts, saveReports } from '../run/save.ts';
 import { decideRunExit, type RunExecution, type RunContext, printErrors } from '../run/run.ts';
-import { describePromise } from '../run/system.ts';
+import { describeDocumentedAnomalies } from '../run/system.ts';
 import type { BenchConfig, BenchFlags } from './config.ts';
 import { benchJson, type BenchResults, saveBenchResults } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
@@ -25,7 +25,7 @@ export interface BenchReportOptions extends RunContext {
 /** Prints and saves the results, even if they are incomplete. */
 export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
   const { flags, bench, measured, paths, signals, clock } = end;
-  const outcome = applyErrorGate(end);
+  const outcome = recordErrorRateFailure(end);
   const { verdict, program, errors } = outcome;
   const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
   const known = worstExit([
@@ -41,7 +41,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     process.stderr.write(formatForTerminal(describeCaveats(facts), process.stderr));
   } else {
     const { defect } = bench.run;
-    const promise = describePromise(bench.run);
+    const promise = describeDocumentedAnomalies(bench.run);
     const text = [
       defect === undefined ? '' : `${describePlantedBug(defect.name)}\n`,
       verdict?.valid === false ? VIOLATION_HEADLINE : '',
@@ -82,7 +82,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
 }
 
 /** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
-function applyErrorGate(options: BenchReportOptions): RunExecution {
+function recordErrorRateFailure(options: BenchReportOptions): RunExecution {
   const { bench, outcome, measured, paths, clock } = options;
   const { result, errors } = outcome;
   const { maxErrorRate, knee } = bench;

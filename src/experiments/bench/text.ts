@@ -15,7 +15,7 @@ import { SLOW_ERROR_THRESHOLD_NS } from './load/ledger.ts';
 import { assertNever } from '../../lib/assert.ts';
 
 /** Above this CPU use by other programs, the results get a warning. */
-const OTHERS_CORES_MAX = 0.35;
+const BACKGROUND_LOAD_WARNING_CORES = 0.35;
 const LATENCY_COLUMNS = ['p50', 'p90', 'p99', 'p999', 'max'] as const;
 
 export function describeBenchPlan(config: BenchConfig): string {
@@ -54,7 +54,7 @@ export function describeBenchResults(results: BenchResults): string {
     '',
     ...formatResultTable(figures.map(resourceRow)),
     '',
-    ...describeLimits(figures),
+    ...describeBottlenecks(figures),
     ...knees.map((knee) => describeKnee(knee, figures)),
     ...figures.flatMap((one) => [
       ...describeErrors(describeMeasurement(one), one),
@@ -76,7 +76,7 @@ type TableRow = Readonly<Record<string, string>>;
 
 function performanceRow(figures: Measurement): TableRow {
   const { perSecond, askedPerSecond, ceilingPerSecond, latency, errors, writesPerSync } = figures;
-  const stallNs = findHiddenStallNs(figures);
+  const stallNs = findStallHiddenByErrorsNs(figures);
   return {
     operation: figures.operation,
     connections: String(figures.connections),
@@ -147,7 +147,7 @@ function describeCaveats(figures: readonly Measurement[]): readonly string[] {
     errors > 0 && `${errors} operations failed or timed out and are excluded from the percentiles`,
     figures.some(({ leaderChanged }) => leaderChanged) &&
       'the leader changed during a measurement, so the store was briefly unavailable',
-    othersCores > OTHERS_CORES_MAX &&
+    othersCores > BACKGROUND_LOAD_WARNING_CORES &&
       `other programs used up to ${othersCores.toFixed(1)} cores: the store is faster on an idle machine`,
   ].flatMap((note) => (note === false ? [] : `note     ${note}`));
 }
@@ -176,13 +176,13 @@ function describeErrors(subject: string, counts: OperationCounts): readonly stri
 }
 
 /** The longest wait for an error, if it shows a stall that no successful operation shows. */
-function findHiddenStallNs({ errorKinds, latency }: Measurement): number | undefined {
+function findStallHiddenByErrorsNs({ errorKinds, latency }: Measurement): number | undefined {
   const longestNs = Math.max(0, ...errorKinds.map(({ maxNs }) => maxNs));
   return longestNs >= SLOW_ERROR_THRESHOLD_NS && longestNs > latency.maxNs ? longestNs : undefined;
 }
 
 /** Names the bottleneck of each operation's fastest measurement, grouping equal ones in a line. */
-function describeLimits(figures: readonly Measurement[]): readonly string[] {
+function describeBottlenecks(figures: readonly Measurement[]): readonly string[] {
   const fastest = new Map<string, Measurement>();
   for (const one of figures) {
     const known = fastest.get(one.operation);

@@ -4,12 +4,12 @@ import type { MetricComparison, SecondaryComparison } from './comparison-report.
 import { formatPercent, plural } from '../../lib/text.ts';
 
 /** Longer estimates of the remaining time are not shown. */
-const ESTIMATE_MINUTES_MAX = 120;
+const SHOWN_TIME_ESTIMATE_MINUTES_MAX = 120;
 
 /** How the second variant compares with the first. These strings appear in the JSON output. */
 export type ComparisonAnswer = 'better' | 'worse' | 'no difference' | 'cannot tell';
 
-export function decideAnswer({ metric, comparison }: MetricComparison): ComparisonAnswer {
+export function classifyComparison({ metric, comparison }: MetricComparison): ComparisonAnswer {
   const { answer } = comparison;
   if (answer === 'same') return 'no difference';
   if (answer === 'unknown') return 'cannot tell';
@@ -21,12 +21,12 @@ export function decideAnswer({ metric, comparison }: MetricComparison): Comparis
  *
  * @param pairNs - the duration of one pair of runs; undefined if no more pairs will run
  */
-export function describeAnswer(one: MetricComparison, pairNs?: number): string {
+export function describeMetricComparison(one: MetricComparison, pairNs?: number): string {
   const { metric, comparison } = one;
-  const answer = decideAnswer(one);
+  const answer = classifyComparison(one);
   const { title } = metric;
   if (answer === 'no difference')
-    return `no difference above ${differenceBoundPercent(comparison)} % in ${title}`;
+    return `no difference above ${largestPlausibleDifferencePercent(comparison)} % in ${title}`;
   if (answer !== 'cannot tell') return `${answer}: ${title} ${describeRatio(comparison)}`;
   const { pairsLeft } = comparison;
   if (comparison.ratio === null) {
@@ -34,7 +34,8 @@ export function describeAnswer(one: MetricComparison, pairNs?: number): string {
   }
   if (pairNs === undefined || pairsLeft === null) return `cannot tell from ${title}`;
   const minutes = Math.ceil((pairsLeft * pairNs) / 60e9);
-  if (minutes > ESTIMATE_MINUTES_MAX) return `cannot tell from ${title}: the runs vary too much`;
+  if (minutes > SHOWN_TIME_ESTIMATE_MINUTES_MAX)
+    return `cannot tell from ${title}: the runs vary too much`;
   return `cannot tell yet from ${title}: about ${plural(minutes, 'more minute')} needed`;
 }
 
@@ -50,7 +51,7 @@ export function describeDifference(one: MetricComparison | SecondaryComparison):
 }
 
 /** Returns the largest distance of the confidence interval from 1, in whole percent. */
-function differenceBoundPercent({ low, high }: MetricComparison['comparison']): number {
+function largestPlausibleDifferencePercent({ low, high }: MetricComparison['comparison']): number {
   const share = Math.max(1 - (low ?? 1), (high ?? 1) - 1);
   return Math.max(1, Math.ceil(100 * share - 1e-9));
 }

@@ -86,7 +86,7 @@ export async function planWithBaseline(
   }
   rejectIncomparableRuns([stored.manifest, manifest], flags.force === true);
   const [{ name, title }] = metrics;
-  const runs = await addMissingValues(stored.runs, metrics);
+  const runs = await backfillMetricValues(stored.runs, metrics);
   const usable = runs.filter(({ values }) => typeof values[name] === 'number');
   const text = `${file} has ${usable.length} runs with ${title}, and a comparison needs ${SAMPLE_PAIRS_MIN}; --update-baseline records new ones`;
   return {
@@ -97,7 +97,7 @@ export async function planWithBaseline(
 }
 
 /** Reads metrics that the baseline lacks from its run directories, if they still exist. */
-async function addMissingValues(
+async function backfillMetricValues(
   runs: readonly MeasuredRun[],
   metrics: readonly ComparedMetric[],
 ): Promise<readonly MeasuredRun[]> {
@@ -132,14 +132,14 @@ export async function recordBaseline(
   const endMs = performance.now() + maxTime.ns / 1e6;
   while (runs.length < BASELINE_RUN_COUNT && (runs.length === 0 || performance.now() < endMs)) {
     const pair = runs.length + 1;
-    const run = await series.measure(template, {
+    const run = await series.measureRun(template, {
       variant: 0,
       pair,
       seed: planRunPair(seed, pair)[0]?.seed ?? seed,
       resultsDir: folders[0],
       title: `run ${pair} of ${BASELINE_RUN_COUNT}`,
     });
-    if (series.counts(run)) runs.push(run);
+    if (series.shouldKeepRun(run)) runs.push(run);
     if (signals.exit !== undefined || !hasMetricValues(run)) break;
   }
   const outcome = decideOutcome(

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import {
   type ComparisonResult,
   describeErrorRegression,
-  findDisqualifiedLeader,
+  findDisqualifiedWinner,
 } from './result.ts';
 import { shellQuote } from '../../report/index.ts';
 import { makeDirectories } from '../../results/make-directories.ts';
@@ -17,7 +17,7 @@ import {
   decideOutcome,
   type FailureReason,
   interruptionReasons,
-  type SetOutcome,
+  type OverallOutcome,
 } from '../outcome/outcome.ts';
 import { publishReports, outcomeJunit } from '../outcome/publish.ts';
 import { randomSeed, type RunFlags } from '../run/options.ts';
@@ -34,7 +34,7 @@ import { runsCsv } from './runs-csv.ts';
 import { planWithBaseline, recordBaseline } from './baseline.ts';
 import { compareDirectories } from './directories.ts';
 import { errorMessage } from '../../lib/text.ts';
-import { decideAnswer, describeAnswer } from './answer.ts';
+import { classifyComparison, describeMetricComparison } from './answer.ts';
 
 /** The parsed options of `gong compare`, including those inherited from `gong run`. */
 export interface CompareFlags extends Omit<RunFlags, 'duration' | 'rate'> {
@@ -73,7 +73,7 @@ export async function runCompareCommand(
     await createOutputDirectory('--markdown', markdown);
   if (directories.length > 0) {
     const result = await compareDirectories(directories, flags, precision);
-    const outcome = decideComparison(result, []);
+    const outcome = decideComparisonOutcome(result, []);
     return publishReports(outcome, [() => printComparison(result, outcome, flags, null)]);
   }
   const maxTime = { text: flags.maxTime, ns: parseDurationFlag('--max-time', flags.maxTime) };
@@ -108,7 +108,7 @@ async function runComparison(
   const [base, other] = plan.variants;
   const { root, folders } = await createComparisonDir(location, [base.name, other.name]);
   const result = await comparePairsOfRuns(series, options, { seed, folders });
-  const outcome = decideComparison(result, [
+  const outcome = decideComparisonOutcome(result, [
     ...problems,
     ...interruptionReasons(series.signals.exit),
   ]);
@@ -134,7 +134,7 @@ async function runComparison(
 
 async function printComparison(
   result: ComparisonResult,
-  outcome: SetOutcome,
+  outcome: OverallOutcome,
   flags: CompareFlags,
   directory: string | null,
 ): Promise<void> {
@@ -182,30 +182,30 @@ function parsePrecision(text: string): number {
  *
  * @param problems - additional reasons to fail, such as an interruption
  */
-export function decideComparison(
+export function decideComparisonOutcome(
   result: ComparisonResult,
   problems: readonly FailureReason[],
-): SetOutcome {
+): OverallOutcome {
   const { runs, names } = result;
   return decideOutcome(
     runs.map((run) => ({ ...run, subject: names[run.variant] ?? '' })),
-    [...problems, ...answerFailureReasons(result)],
+    [...problems, ...comparisonFailureReasons(result)],
   );
 }
 
-function answerFailureReasons(result: ComparisonResult): readonly FailureReason[] {
+function comparisonFailureReasons(result: ComparisonResult): readonly FailureReason[] {
   const { report, names } = result;
-  const answer = decideAnswer(report.primary);
-  const text = describeAnswer(report.primary);
+  const answer = classifyComparison(report.primary);
+  const text = describeMetricComparison(report.primary);
   const regression = (why: string) => ({ exit: EXIT.regression, subject: names[1], text: why });
   const errors = describeErrorRegression(result);
   // A higher error rate decides the comparison, whatever the metric shows.
   if (errors !== undefined) return [errors, ...(answer === 'worse' ? [text] : [])].map(regression);
   if (answer === 'cannot tell') return [{ exit: EXIT.unknown, subject: null, text }];
   if (answer !== 'worse') return [];
-  const veto = findDisqualifiedLeader(result, report.primary);
+  const veto = findDisqualifiedWinner(result, report.primary);
   if (veto === undefined) return [regression(text)];
   // The first variant may be faster only because of the defect that disqualifies it.
-  const doubt = `its ${report.primary.metric.title} is not a fair reference: ${veto.why}`;
+  const doubt = `the ${report.primary.metric.title} of this variant is not a valid reference: ${veto.why}`;
   return [{ exit: EXIT.unknown, subject: names[0], text: doubt }];
 }

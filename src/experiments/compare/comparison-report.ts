@@ -108,7 +108,6 @@ function compareMetric(
   };
 }
 
-/** Returns the pairs in which both runs have a value for the metric. */
 function collectMetricPairs(
   runs: readonly MeasuredRun[],
   { name }: ComparedMetric,

@@ -3,7 +3,6 @@ import { type MeasuredRun, runsOfVariant } from './comparison-report.ts';
 import { plural } from '../../lib/text.ts';
 import { sumOperations, failsMoreOften, formatErrorRate } from './error-rate.ts';
 
-/** The exit codes that disqualify a variant, each with its explanation. */
 const DISQUALIFYING_EXITS: ReadonlyMap<number, string> = new Map([
   [6, 'a node crashed'],
   [5, 'a run was inconclusive'],
@@ -31,7 +30,7 @@ export function countViolations(runs: readonly MeasuredRun[], variant: number): 
 }
 
 /** Returns `0 of 20 runs violated (at most 14 %, with 95 % confidence)`. */
-export function describeCorrectness(correctness: ViolationCounts): string {
+export function describeViolationCounts(correctness: ViolationCounts): string {
   const { runs, judged, violated, violation } = correctness;
   if (judged === 0) return 'no run has a verdict';
   const counted = `${violated} of ${plural(judged, 'run')} violated`;

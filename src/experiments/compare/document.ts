@@ -1,5 +1,5 @@
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import { type ComparisonAnswer, decideAnswer } from './answer.ts';
+import { type ComparisonAnswer, classifyComparison } from './answer.ts';
 import {
   type MeasuredRun,
   type MetricComparison,
@@ -13,9 +13,9 @@ import {
   type ComparisonResult,
   describeResult,
   type StopReason,
-  findDisqualifiedLeader,
+  findDisqualifiedWinner,
 } from './result.ts';
-import type { SetOutcome } from '../outcome/outcome.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
 
 const COMPARISON_SCHEMA_VERSION = 1;
 
@@ -39,7 +39,7 @@ interface VariantDocument extends ViolationCounts {
 }
 
 /** The format of `--json` and `comparison.json`. Times are in nanoseconds, shares from 0 to 1. */
-export interface ComparisonDocument extends SetOutcome {
+export interface ComparisonDocument extends OverallOutcome {
   readonly schema: typeof COMPARISON_SCHEMA_VERSION;
   readonly directory: string | null;
   readonly sentence: string;
@@ -54,7 +54,7 @@ export interface ComparisonDocument extends SetOutcome {
 
 export function buildComparisonDocument(
   result: ComparisonResult,
-  options: { readonly directory: string | null; readonly outcome: SetOutcome },
+  options: { readonly directory: string | null; readonly outcome: OverallOutcome },
 ): ComparisonDocument {
   const { names, runs, report, precision, ending } = result;
   return {
@@ -83,6 +83,6 @@ export function buildComparisonDocument(
 function buildMetricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
   const { name: metric, title, unit } = one.metric;
   const { pairs, ratio, low, high } = one.comparison;
-  const answer = findDisqualifiedLeader(result, one) ? 'cannot tell' : decideAnswer(one);
+  const answer = findDisqualifiedWinner(result, one) ? 'cannot tell' : classifyComparison(one);
   return { metric, title, unit, answer, medians: one.medians, pairs, ratio, low, high };
 }

@@ -13,7 +13,7 @@ export interface LeadershipMetrics {
  * A leader survives these faults if the election timeout is long enough. An election during one of
  * them is therefore blamed on the timeout, not on the fault.
  */
-const LEADER_PRESERVING_FAULTS: ReadonlySet<string> = new Set(['slow', 'bandwidth', 'loss']);
+const MILD_NETWORK_FAULTS: ReadonlySet<string> = new Set(['slow', 'bandwidth', 'loss']);
 
 /** @param events - the events of `cluster.jsonl`, in order */
 export function measureLeadership(events: readonly ClusterEvent[]): LeadershipMetrics {
@@ -46,7 +46,7 @@ function countNeedlessElections(
 
 /** Recovery counts as part of a fault, because a rejoining node may start an election. */
 function faultExplainsElection(fault: FaultRecord, time: number): boolean {
-  if (fault.outcome !== 'injected' || LEADER_PRESERVING_FAULTS.has(fault.kind)) return false;
+  if (fault.outcome !== 'injected' || MILD_NETWORK_FAULTS.has(fault.kind)) return false;
   const beganNs = fault.startedNs - (fault.injectionNs ?? 0);
   return time >= beganNs && time <= fault.healedNs + RECOVERY_PHASE_NS;
 }

@@ -6,14 +6,13 @@ import {
 import { formatPercent } from '../../lib/text.ts';
 import type { MeasuredRun } from './comparison-report.ts';
 
-/** Two error rates must differ by more than this to count as different. */
-const ERROR_RATE_GAP_MIN = 0.001;
+const ERROR_RATE_DIFFERENCE_MIN = 0.001;
 const ERROR_RATE_RATIO_MIN = 1.1;
 /** A difference must exceed this many standard errors. */
 const SIGNIFICANT_Z_SCORE = 3;
 /** If the ratio and the difference exceed these limits, the variance between runs is ignored. */
 const LARGE_ERROR_RATE_RATIO = 2;
-const LARGE_ERROR_RATE_GAP = 0.05;
+const LARGE_ERROR_RATE_DIFFERENCE = 0.05;
 
 /** Sums the operation counts of several runs. Returns null if no run recorded any. */
 export function sumOperations(runs: readonly MeasuredRun[]): OperationCounts | null {
@@ -34,12 +33,12 @@ export function failsMoreOften(
   const difference = own.mean - other.mean;
   const exceeds = (variance: number): boolean =>
     difference > SIGNIFICANT_Z_SCORE * Math.sqrt(variance);
-  if (difference <= ERROR_RATE_GAP_MIN || own.mean <= ERROR_RATE_RATIO_MIN * other.mean)
+  if (difference <= ERROR_RATE_DIFFERENCE_MIN || own.mean <= ERROR_RATE_RATIO_MIN * other.mean)
     return false;
   if (!exceeds(own.binomialVariance + other.binomialVariance)) return false;
   const isLarge =
     own.mean > LARGE_ERROR_RATE_RATIO * other.mean &&
-    (difference > LARGE_ERROR_RATE_GAP || own.min > other.max);
+    (difference > LARGE_ERROR_RATE_DIFFERENCE || own.min > other.max);
   return isLarge || exceeds(own.runVariance + other.runVariance);
 }
 

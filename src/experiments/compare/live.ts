@@ -3,7 +3,6 @@ import { formatDuration } from '../../lib/duration.ts';
 import { progressBar, canRedrawInPlace, LiveBlock } from '../../report/text/live-block.ts';
 import type { RunView } from '../run/view.ts';
 
-/** The message printed when a signal interrupts a series of runs. */
 export const INTERRUPT_MESSAGE =
   'healing faults, stopping and reporting partial results (interrupt again to exit immediately)';
 

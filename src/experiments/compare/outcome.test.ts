@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import type { MeasuredRun } from './comparison-report.ts';
 import { sampleComparison, withFailedOperations } from './testing/sample-comparison.ts';
 import { buildComparisonDocument } from './document.ts';
-import { decideComparison } from './compare.ts';
+import { decideComparisonOutcome } from './compare.ts';
 import { formatComparisonText } from './text.ts';
 
 /** Compares 20 pairs in which the second variant has `times` the latency of the first. */
 function decide(times: number, change: (run: MeasuredRun) => Partial<MeasuredRun> = () => ({})) {
   const result = sampleComparison({ times, pairs: 20, change });
-  const outcome = decideComparison(result, []);
+  const outcome = decideComparisonOutcome(result, []);
   const { answer } = buildComparisonDocument(result, { directory: null, outcome }).primary;
   return { exit: outcome.exit, answer, text: formatComparisonText(result, outcome) };
 }
@@ -62,7 +62,7 @@ test('a sevenfold p99 latency is reported as "too few pairs" at 8 pairs and as s
         return { values: { ...values, p99: 70e6 * times ** variant * noise } };
       },
     });
-    const text = formatComparisonText(result, decideComparison(result, []));
+    const text = formatComparisonText(result, decideComparisonOutcome(result, []));
     return text.split('\n').find((line) => line.includes('p99 latency'));
   };
   expect(rowAt(8, 7)).toMatch(/too few pairs$/);
@@ -76,7 +76,7 @@ test('a higher error rate decides a comparison that has too few pairs for its me
     pairs: 4,
     change: ({ variant }) => withFailedOperations(300 * variant),
   });
-  const outcome = decideComparison(result, []);
+  const outcome = decideComparisonOutcome(result, []);
   expect(outcome.exit).toBe(4);
   expect(formatComparisonText(result, outcome)).toMatch(
     /^new against old: worse: operations fail more often/,

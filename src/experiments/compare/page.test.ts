@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { sampleComparison } from './testing/sample-comparison.ts';
 import { HOSTILE_TEXT } from '../../report/testing/sample-run.ts';
-import { decideComparison } from './compare.ts';
+import { decideComparisonOutcome } from './compare.ts';
 import { comparisonPage } from './page.ts';
 import { runsCsv } from './runs-csv.ts';
 
 const result = sampleComparison({ times: 0.8, pairs: 20, names: ['old', HOSTILE_TEXT] });
 
 test('the comparison page shows every run as a dot and escapes variant names', () => {
-  const page = comparisonPage(result, decideComparison(result, []));
+  const page = comparisonPage(result, decideComparisonOutcome(result, []));
   // There are 20 runs of each variant and one dot for the difference.
   expect(page.match(/<circle/g)).toHaveLength(41);
   expect(page).toContain('pair 20: ');

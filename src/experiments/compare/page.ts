@@ -2,10 +2,10 @@ import { describeDifference } from './answer.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
-import type { SetOutcome } from '../outcome/outcome.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
 import { renderDotPlot, renderConfidenceInterval } from './dots.ts';
-import { describeDetails } from './text.ts';
+import { listDetailLines } from './text.ts';
 
 const PAGE_CSS = `
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
@@ -25,7 +25,7 @@ circle { fill: #2563eb; fill-opacity: 0.45; }
 /** Renders a page of dot plots, with the outcome and the details above them. */
 export function renderPlotPage(
   title: string,
-  outcome: SetOutcome,
+  outcome: OverallOutcome,
   details: readonly string[],
   plots: readonly Html[],
 ): string {
@@ -39,7 +39,7 @@ export function renderPlotPage(
 }
 
 /** Renders `comparison.html`: all runs as dots, and the interval of each difference. */
-export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): string {
+export function comparisonPage(result: ComparisonResult, outcome: OverallOutcome): string {
   const { primary, others } = result.report;
   const parts = [primary, ...others].map((one) => {
     const difference = html`<tr>
@@ -49,5 +49,5 @@ export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): s
     </tr>`;
     return renderDotPlot(one.metric, result, 'pair', difference);
   });
-  return renderPlotPage(describeResult(result).headline, outcome, describeDetails(result), parts);
+  return renderPlotPage(describeResult(result).headline, outcome, listDetailLines(result), parts);
 }

@@ -51,8 +51,8 @@ export async function comparePairsOfRuns(
       const template = plan.variants[variant];
       const title = `pair ${pair}  ${template.name}`;
       const resultsDir = folders[variant];
-      const run = await series.measure(template, { ...planned, pair, resultsDir, title });
-      if (series.counts(run)) runs.push(run);
+      const run = await series.measureRun(template, { ...planned, pair, resultsDir, title });
+      if (series.shouldKeepRun(run)) runs.push(run);
       if (signals.exit !== undefined) return ended({ type: 'interrupted' });
       if (variantKeepsFailing(runs, variant)) return ended({ type: 'failed', variant });
     }

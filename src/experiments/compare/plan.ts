@@ -79,7 +79,7 @@ function readVariants({ set, variant: texts }: CompareFlags): {
     throw usageError({
       code: 'GONG-E343',
       what: `both variants are named ${base.name}`,
-      why: 'reports could not distinguish their runs',
+      why: 'reports identify the runs of a variant by its name',
       fix: 'give the variants different names, or pass two different values to --set',
     });
   }

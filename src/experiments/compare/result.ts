@@ -1,6 +1,6 @@
 import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
 import { assertNever } from '../../lib/assert.ts';
-import { decideAnswer, describeAnswer } from './answer.ts';
+import { classifyComparison, describeMetricComparison } from './answer.ts';
 import {
   type ComparisonReport,
   type MeasuredRun,
@@ -10,7 +10,7 @@ import {
 } from './comparison-report.ts';
 import {
   countViolations,
-  describeCorrectness,
+  describeViolationCounts,
   describeHigherErrorRate,
   findDisqualification,
 } from './correctness.ts';
@@ -57,7 +57,7 @@ export function describeResult(result: ComparisonResult): {
   return {
     headline: `${other} against ${base}: ${describeVerdict(result)}`,
     ending: describeStopReason(result),
-    correctness: perVariant((variant) => describeCorrectness(countViolations(runs, variant))),
+    correctness: perVariant((variant) => describeViolationCounts(countViolations(runs, variant))),
     errors: perVariant((variant) => summarizeErrors(sumOperations(runsOfVariant(runs, variant)))),
     programs: (programs.length > 1
       ? perVariant((variant) => listTestedPrograms(runsOfVariant(runs, variant)).join('; '))
@@ -70,31 +70,31 @@ export function describeResult(result: ComparisonResult): {
 export function describeVerdict(result: ComparisonResult): string {
   const { names, report, pairNs } = result;
   const { primary } = report;
-  const veto = findDisqualifiedLeader(result, primary);
+  const veto = findDisqualifiedWinner(result, primary);
   if (veto !== undefined) {
     return `${names[veto.variant]} leads in ${primary.metric.title}, but is disqualified: ${veto.why}`;
   }
-  const errors = decideAnswer(primary) === 'worse' ? undefined : describeErrorRegression(result);
-  return errors === undefined ? describeAnswer(primary, pairNs) : `worse: ${errors}`;
+  const errors =
+    classifyComparison(primary) === 'worse' ? undefined : describeErrorRegression(result);
+  return errors === undefined ? describeMetricComparison(primary, pairNs) : `worse: ${errors}`;
 }
 
 /** The variance of an error rate cannot be estimated from fewer runs. */
-const ERROR_RATE_RUNS_MIN = 3;
+const RUNS_TO_COMPARE_ERRORS_MIN = 3;
 
 /** Returns `operations fail more often (60 % against 0 %)` if the second variant's do. */
 export function describeErrorRegression({ runs }: ComparisonResult): string | undefined {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
-  if (Math.min(base.length, other.length) < ERROR_RATE_RUNS_MIN || !failsMoreOften(other, base))
-    return undefined;
+  const hasEnoughRuns = Math.min(base.length, other.length) >= RUNS_TO_COMPARE_ERRORS_MIN;
+  if (!hasEnoughRuns || !failsMoreOften(other, base)) return undefined;
   return `operations ${describeHigherErrorRate(other, base)}`;
 }
 
-/** Returns the variant that leads in this metric but is disqualified, if any. */
-export function findDisqualifiedLeader(
+export function findDisqualifiedWinner(
   { runs }: ComparisonResult,
   one: MetricComparison,
 ): { readonly variant: 0 | 1; readonly why: string } | undefined {
-  const answer = decideAnswer(one);
+  const answer = classifyComparison(one);
   if (answer !== 'better' && answer !== 'worse') return undefined;
   const variant = answer === 'better' ? 1 : 0;
   const why = findDisqualification(runsOfVariant(runs, variant), [

@@ -14,13 +14,13 @@ export function runsCsv(
     run.pair,
     ...runCsvFields(run, metrics),
   ]);
-  return stringify([['variant', 'pair', ...runColumns(metrics)], ...rows]);
+  return stringify([['variant', 'pair', ...runCsvHeader(metrics)], ...rows]);
 }
 
 export const OPERATION_COUNT_COLUMNS = ['started', 'succeeded', 'failed', 'unanswered'] as const;
 
 /** Returns the columns that the `runs.csv` of a comparison and of a sweep have in common. */
-export function runColumns(metrics: readonly ComparedMetric[]): readonly string[] {
+export function runCsvHeader(metrics: readonly ComparedMetric[]): readonly string[] {
   const titles = metrics.map(({ name, unit }) => textCell(`${name}${unit === 'ns' ? '_ns' : ''}`));
   return [
     'seed',

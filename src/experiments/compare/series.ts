@@ -10,7 +10,7 @@ import { readMeasuredRun } from './measured-run.ts';
 import type { ComparedMetric } from './metrics.ts';
 import { makeRandom } from '../../lib/prng.ts';
 
-interface PlannedRun {
+interface PlannedPairRun {
   /** 0 is the reference variant and 1 the candidate. */
   readonly variant: 0 | 1;
   /** Both runs of a pair use the same seed, so they get the same operations and faults. */
@@ -85,7 +85,7 @@ export class RunSeries implements Disposable {
   }
 
   /** Performs one run on a fresh cluster. If it throws, the error is printed and has no metrics. */
-  async measure({ args, flags }: RunTemplate, run: SeriesRun): Promise<MeasuredRun> {
+  async measureRun({ args, flags }: RunTemplate, run: SeriesRun): Promise<MeasuredRun> {
     const { variant, pair, seed, resultsDir } = run;
     const view = this.view.createRunView(run.title, run.table);
     const unmeasured = (exit: ExitCode, why: string | null): MeasuredRun => {
@@ -108,7 +108,7 @@ export class RunSeries implements Disposable {
   }
 
   /** Returns whether a run counts. After a signal, only a violation or a crash still does. */
-  counts({ exit }: MeasuredRun): boolean {
+  shouldKeepRun({ exit }: MeasuredRun): boolean {
     return this.signals.exit === undefined || exit === EXIT.violation || exit === EXIT.nodeCrashed;
   }
 
@@ -121,7 +121,7 @@ export class RunSeries implements Disposable {
  * Returns the two runs of a pair in random order. With a fixed order, a machine that slows down
  * over time would always penalize the second variant. Pair numbers start at 1.
  */
-export function planRunPair(seed: string, number: number): readonly PlannedRun[] {
+export function planRunPair(seed: string, number: number): readonly PlannedPairRun[] {
   const pairSeed = `${seed}-${number}`;
   const runs = ([0, 1] as const).map((variant) => ({ variant, seed: pairSeed }));
   return makeRandom(pairSeed).fork('order').shuffle(runs);

@@ -5,7 +5,7 @@ import { type ComparisonResult, describeResult } from './result.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from '../../report/markdown.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatTable } from '../../report/text/table.ts';
-import type { SetOutcome } from '../outcome/outcome.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 import type { ComparisonPlan } from './plan.ts';
 
@@ -25,11 +25,11 @@ export function describeComparisonPlan(
   ].join('\n');
 }
 
-export function formatComparisonText(result: ComparisonResult, outcome: SetOutcome): string {
+export function formatComparisonText(result: ComparisonResult, outcome: OverallOutcome): string {
   const lines = [
     describeResult(result).headline,
     ...formatTable(buildMetricTable(result)).map((line) => `  ${line}`),
-    ...describeDetails(result),
+    ...listDetailLines(result),
   ];
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;
 }
@@ -37,7 +37,7 @@ export function formatComparisonText(result: ComparisonResult, outcome: SetOutco
 /** Formats the result for a pull request. `command` repeats the comparison, if any command can. */
 export function formatComparisonMarkdown(
   result: ComparisonResult,
-  outcome: SetOutcome,
+  outcome: OverallOutcome,
   command: string | undefined,
 ): string {
   const [header = [], ...rows] = buildMetricTable(result);
@@ -47,14 +47,14 @@ export function formatComparisonMarkdown(
     ...outcomeMarkdown(outcome),
     ...markdownTable(header, rows),
     '',
-    ...describeDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
+    ...listDetailLines(result).map((line) => `- ${escapeMarkdown(line)}`),
     ...(command === undefined ? [] : ['', ...codeBlock([command], 'sh')]),
     '',
   ].join('\n');
 }
 
 /** Returns the lines that every report format prints below the metrics. */
-export function describeDetails(result: ComparisonResult): readonly string[] {
+export function listDetailLines(result: ComparisonResult): readonly string[] {
   const { errors, correctness, programs, ending } = describeResult(result);
   return [...errors, ...correctness, ...programs, ending];
 }

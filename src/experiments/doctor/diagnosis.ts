@@ -9,7 +9,7 @@ import type {
   ContainerCapabilities,
 } from './facts.ts';
 
-export type Check = {
+export type DoctorCheck = {
   readonly name: string;
   readonly found: string;
   /** A short description of what the checked resource is needed for. */
@@ -26,9 +26,9 @@ export interface RunModeSupport {
 }
 
 export interface Diagnosis {
-  readonly machine: readonly Check[];
-  readonly containers: readonly Check[];
-  readonly systems: readonly Check[];
+  readonly machine: readonly DoctorCheck[];
+  readonly containers: readonly DoctorCheck[];
+  readonly systems: readonly DoctorCheck[];
   readonly ways: readonly RunModeSupport[];
   /** True if a default `gong run` works, with the reference node as local processes. */
   readonly isFit: boolean;
@@ -52,7 +52,7 @@ const SLOW_CLOCK_SOURCES = ['hpet', 'acpi_pm', 'jiffies', 'refined-jiffies'];
 /** Evaluates the collected facts without any I/O. */
 export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis {
   const { platform, nodeVersion } = machine;
-  const own: readonly Check[] = [
+  const own: readonly DoctorCheck[] = [
     { name: 'node', status: 'ok', found: nodeVersion, why: 'runs Gong and its nodes' },
     checkCores(machine),
     checkMemory(machine),
@@ -74,7 +74,7 @@ export function diagnose({ machine, engine, etcd }: EnvironmentFacts): Diagnosis
   };
 }
 
-function checkCores({ cores, load }: MachineFacts): Check {
+function checkCores({ cores, load }: MachineFacts): DoctorCheck {
   const facts = {
     name: 'cores',
     found: `${cores}, load ${load.toFixed(1)}`,
@@ -88,7 +88,7 @@ function checkCores({ cores, load }: MachineFacts): Check {
   return { ...facts, status: 'warning', fix: 'npx gong run --nodes 3 --rate 100/s' };
 }
 
-function checkMemory({ memoryBytes }: MachineFacts): Check {
+function checkMemory({ memoryBytes }: MachineFacts): DoctorCheck {
   const found = `${formatSize(memoryBytes)} free`;
   const facts = { name: 'memory', found, why: 'checker uses up to 2 GiB' };
   if (memoryBytes >= RECOMMENDED_MEMORY_BYTES) return { ...facts, status: 'ok' };
@@ -96,7 +96,7 @@ function checkMemory({ memoryBytes }: MachineFacts): Check {
   return { ...facts, status, fix: 'npx gong run --nodes 3 --budget 60s,512MiB' };
 }
 
-function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): Check {
+function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): DoctorCheck {
   const isResults = use === 'results';
   const facts = {
     name: isResults ? 'results' : 'scratch',
@@ -112,7 +112,7 @@ function checkDisk({ use, directory, isWritable, freeBytes }: DiskFacts): Check 
   return { ...problem, status: 'cannot', fix };
 }
 
-function checkOpenFiles({ filesMax }: MachineFacts): Check {
+function checkOpenFiles({ filesMax }: MachineFacts): DoctorCheck {
   const why = 'one per connection';
   if (filesMax === undefined) return { name: 'files', status: 'ok', found: 'limit unknown', why };
   const found = filesMax === Infinity ? 'no limit' : `limit ${filesMax}`;
@@ -121,7 +121,7 @@ function checkOpenFiles({ filesMax }: MachineFacts): Check {
   return { name: 'files', status, found, why, fix: 'ulimit -n 4096' };
 }
 
-function checkPorts({ ports, platform }: MachineFacts): Check {
+function checkPorts({ ports, platform }: MachineFacts): DoctorCheck {
   const facts = { name: 'ports', why: `for ${ports.nodes} nodes and their links` };
   if (ports.failure === undefined) {
     return { ...facts, status: 'ok', found: `${ports.needed} of ${ports.needed} free` };
@@ -130,7 +130,7 @@ function checkPorts({ ports, platform }: MachineFacts): Check {
   return { ...facts, status: 'cannot', found: 'too few free', detail: ports.failure, fix };
 }
 
-function checkClock({ clock: { source, stepNs } }: MachineFacts): Check {
+function checkClock({ clock: { source, stepNs } }: MachineFacts): DoctorCheck {
   const facts = {
     name: 'clock',
     found: `${source === undefined ? '' : `${source}, `}${formatDuration(stepNs)} steps`,
@@ -173,7 +173,7 @@ const DOCKER_FAILURE_HINTS: Readonly<
   },
 };
 
-function describeEngineFailure(failure: DockerEngineFailure, platform: string): Check {
+function describeEngineFailure(failure: DockerEngineFailure, platform: string): DoctorCheck {
   const known = DOCKER_FAILURE_HINTS[failure.code];
   const fix = (platform === 'linux' ? known?.linux : known?.other) ?? 'docker version';
   return {
@@ -188,7 +188,7 @@ function describeEngineFailure(failure: DockerEngineFailure, platform: string): 
   };
 }
 
-function checkDockerEngine(engine: DockerEngineFacts): readonly Check[] {
+function checkDockerEngine(engine: DockerEngineFacts): readonly DoctorCheck[] {
   const { version, apiVersion, inside, powers } = engine;
   const found = `Docker ${version.replace(/\+.*/, '')}, API ${apiVersion}`;
   return [
@@ -200,12 +200,12 @@ function checkDockerEngine(engine: DockerEngineFacts): readonly Check[] {
 }
 
 /** Inside a container, Gong cannot reach published ports and joins the nodes' network instead. */
-function sharedNetworkCheck(container: string): Check {
+function sharedNetworkCheck(container: string): DoctorCheck {
   const found = `in ${container.slice(0, 20)}`;
   return { name: 'network', status: 'ok', found, why: 'Gong joins the node network' };
 }
 
-function describeSkippedProbe(reason: 'no image' | 'too slow'): Check {
+function describeSkippedProbe(reason: 'no image' | 'too slow'): DoctorCheck {
   const facts = { name: 'faults', status: 'warning', found: 'not tested' } as const;
   const why = 'container fault support';
   return reason === 'no image'
@@ -213,7 +213,7 @@ function describeSkippedProbe(reason: 'no image' | 'too slow'): Check {
     : { ...facts, why, detail: 'Docker is too busy to start a container', fix: 'docker ps' };
 }
 
-function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): Check {
+function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): DoctorCheck {
   const facts = { name: 'images', why: 'container images for nodes' };
   if (imagesMissing.length === 0) return { ...facts, status: 'ok', found: 'all built' };
   const detail = hasPackages
@@ -228,14 +228,14 @@ function checkImages({ imagesMissing, hasPackages }: DockerEngineFacts): Check {
   };
 }
 
-function checkCapabilities(capabilities: ContainerCapabilities): readonly Check[] {
+function checkCapabilities(capabilities: ContainerCapabilities): readonly DoctorCheck[] {
   const { iptables, queues, hasFreezer, hasLoopDevices } = capabilities;
   const rules = { name: 'cuts', why: 'partition, slow, loss' };
   const pauses = { name: 'pauses', why: 'pause' };
   const rates = { name: 'rates', why: 'bandwidth' };
   const disks = { name: 'disks', why: 'power failure, lost writes' };
   // Proxies inject delays, because the kernel's netem module is often missing.
-  const netem = queues.includes('netem') ? 'tbf, netem' : 'tbf; no netem needed';
+  const netem = queues.includes('netem') ? 'tbf, netem' : 'tbf (netem optional)';
   const module = (name: string): string => `sudo modprobe ${name}`;
   return [
     iptables.length > 0
@@ -253,7 +253,7 @@ function checkCapabilities(capabilities: ContainerCapabilities): readonly Check[
   ];
 }
 
-function checkEtcd({ version }: EtcdFacts, platform: string): Check {
+function checkEtcd({ version }: EtcdFacts, platform: string): DoctorCheck {
   const facts = { name: 'etcd', why: 'for --target etcd' };
   if (version !== undefined) return { ...facts, status: 'ok', found: version };
   return {

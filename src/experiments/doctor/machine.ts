@@ -24,9 +24,9 @@ export async function probeMachine(resultsDir: string): Promise<MachineFacts> {
     ports: {
       nodes: DEFAULT_NODE_COUNT,
       needed: portCount(DEFAULT_NODE_COUNT),
-      failure: await probePortClaimError(),
+      failure: await findPortClaimError(),
     },
-    clock: { source: clockSource(), stepNs: measureClockResolutionNs() },
+    clock: { source: readClockSource(), stepNs: measureClockResolutionNs() },
   };
 }
 
@@ -54,7 +54,7 @@ function readOpenFileLimit(): number | undefined {
   }
 }
 
-async function probePortClaimError(): Promise<string | undefined> {
+async function findPortClaimError(): Promise<string | undefined> {
   try {
     await using _claimed = await claimPorts(portCount(DEFAULT_NODE_COUNT));
     return undefined;
@@ -63,7 +63,7 @@ async function probePortClaimError(): Promise<string | undefined> {
   }
 }
 
-function clockSource(): string | undefined {
+function readClockSource(): string | undefined {
   return existsSync(CLOCK_SOURCE_PATH) ? readFileSync(CLOCK_SOURCE_PATH, 'utf8').trim() : undefined;
 }
 

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { insertExec } from './target-file.ts';
+import { prefixLastCommandWithExec } from './target-file.ts';
 
 test.each([
   ['./store --port {port}', 'exec ./store --port {port}'],
@@ -9,8 +9,8 @@ test.each([
   ['A=1 \\\n  B=2 ./store', 'A=1 \\\n  B=2 exec ./store'],
   ['cd db && A=1 ./store "a && b"', 'cd db && A=1 exec ./store "a && b"'],
   ['export A=1; ./store > log 2>&1 ', 'export A=1; exec ./store > log 2>&1'],
-])('insertExec adds exec before the program in %j', (script, expected) => {
-  expect(insertExec(script)).toBe(expected);
+])('prefixLastCommandWithExec adds exec before the program in %j', (script, expected) => {
+  expect(prefixLastCommandWithExec(script)).toBe(expected);
 });
 
 test.each([
@@ -23,12 +23,14 @@ test.each([
   'node <<END\nserve()\nEND',
   'A=1',
   './store "unclosed',
-])('insertExec leaves %j unchanged', (script) => {
-  expect(insertExec(script)).toBe(script);
+])('prefixLastCommandWithExec leaves %j unchanged', (script) => {
+  expect(prefixLastCommandWithExec(script)).toBe(script);
 });
 
 test("a program started with exec keeps the script's pid, directory and variables", () => {
-  const script = insertExec(`echo $$; cd / && LOG='a b' sh -c 'echo $$; echo "$LOG"; pwd'`);
+  const script = prefixLastCommandWithExec(
+    `echo $$; cd / && LOG='a b' sh -c 'echo $$; echo "$LOG"; pwd'`,
+  );
   const [shell, ...printed] = execFileSync('sh', ['-c', script]).toString().trim().split('\n');
   expect(printed).toEqual([shell, 'a b', '/']);
 });

@@ -2,22 +2,23 @@ import { type RequestTemplate, toTemplateLiteral } from './request-form.ts';
 
 /** A shell word: unquoted characters, escapes, quoted strings and redirections such as `2>&1`. */
 const SHELL_WORD_PATTERN = String.raw`(?:[<>]&|[^\s;&|()'"\\]|\\.|'[^']*'|"(?:[^"\\]|\\[^])*")+`;
-const SPACE = String.raw`(?:[ \t]|\\\n)`;
-const SIMPLE_COMMAND_PATTERN = `${SHELL_WORD_PATTERN}(?:${SPACE}+${SHELL_WORD_PATTERN})*`;
+const SHELL_SPACE_PATTERN = String.raw`(?:[ \t]|\\\n)`;
+const SIMPLE_COMMAND_PATTERN = `${SHELL_WORD_PATTERN}(?:${SHELL_SPACE_PATTERN}+${SHELL_WORD_PATTERN})*`;
 
 /** Simple commands joined by `&&`, `||`, `;` or newlines. The group is the last command. */
-const LIST = new RegExp(
-  String.raw`^(?:${SIMPLE_COMMAND_PATTERN}${SPACE}*(?:&&|\|\||;|\n)\s*)*(${SIMPLE_COMMAND_PATTERN})$`,
+const COMMAND_LIST_PATTERN = new RegExp(
+  String.raw`^(?:${SIMPLE_COMMAND_PATTERN}${SHELL_SPACE_PATTERN}*(?:&&|\|\||;|\n)\s*)*(${SIMPLE_COMMAND_PATTERN})$`,
 );
 const ENV_ASSIGNMENTS_PATTERN = new RegExp(
-  String.raw`^(?:(?=[A-Za-z_]\w*=)${SHELL_WORD_PATTERN}(?:${SPACE}+|$))*`,
+  String.raw`^(?:(?=[A-Za-z_]\w*=)${SHELL_WORD_PATTERN}(?:${SHELL_SPACE_PATTERN}+|$))*`,
 );
 
 /** The patterns above do not handle the quoting of here-documents and substitutions. */
 const HEREDOC_OR_SUBSTITUTION = /<<|\$[({]|`/;
 
 /** Keywords and built-in commands, which `exec` cannot run. */
-const NOT_A_PROGRAM = /^(?:exec|eval|command|source|time|wait|exit|done|fi|esac|[.!}])?(?:\s|$)/;
+const SHELL_BUILTIN_PATTERN =
+  /^(?:exec|eval|command|source|time|wait|exit|done|fi|esac|[.!}])?(?:\s|$)/;
 
 export interface StoreDescription {
   readonly read: RequestTemplate;
@@ -101,7 +102,7 @@ function generateLaunchCode(start: string): string {
   const names = ['clientPort', 'dataDir'].filter((_, i) =>
     start.includes(['{port}', '{data}'][i] ?? ''),
   );
-  const command = insertExec(start)
+  const command = prefixLastCommandWithExec(start)
     .replaceAll(/[\\`]|\$\{/g, (found) => `\\${found}`)
     .replaceAll('{port}', '${clientPort}')
     .replaceAll('{data}', '${dataDir}');
@@ -119,10 +120,12 @@ function generateLaunchCode(start: string): string {
  * Other scripts, such as pipelines, are returned unchanged. Faults still reach the store, because Gong
  * signals the whole process group.
  */
-export function insertExec(script: string): string {
+export function prefixLastCommandWithExec(script: string): string {
   const trimmed = script.trim();
-  const last = HEREDOC_OR_SUBSTITUTION.test(trimmed) ? undefined : LIST.exec(trimmed)?.[1];
+  const last = HEREDOC_OR_SUBSTITUTION.test(trimmed)
+    ? undefined
+    : COMMAND_LIST_PATTERN.exec(trimmed)?.[1];
   const program = last?.replace(ENV_ASSIGNMENTS_PATTERN, '');
-  if (program === undefined || NOT_A_PROGRAM.test(program)) return trimmed;
+  if (program === undefined || SHELL_BUILTIN_PATTERN.test(program)) return trimmed;
   return `${trimmed.slice(0, -program.length)}exec ${program}`;
 }

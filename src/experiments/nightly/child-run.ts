@@ -5,7 +5,7 @@ import { escapeToOneLine } from '../../lib/one-line.ts';
 import type { RunJson } from '../../report/json.ts';
 import type { RunError } from '../../results/cluster-log.ts';
 import { SEND_ERRORS_ENV_VAR } from '../../report/text/print-failure.ts';
-import { NO_DEFECT_ARGS_ENV } from '../run/defect-args.ts';
+import { SKIP_DEFECT_ARGS_ENV_VAR } from '../run/defect-args.ts';
 
 export interface ChildRunResult<Result = RunJson> {
   /** Null if the child was killed by a signal. */
@@ -38,7 +38,7 @@ export async function runInChildProcess<Result = RunJson>(
       GITHUB_STEP_SUMMARY: '',
       [SEND_ERRORS_ENV_VAR]: '1',
       // A self-test run uses only the suite's options, not the defaults of its planted bug.
-      [NO_DEFECT_ARGS_ENV]: '1',
+      [SKIP_DEFECT_ARGS_ENV_VAR]: '1',
     },
   });
   const interrupt = (): void => void child.kill('SIGINT');
@@ -53,7 +53,7 @@ export async function runInChildProcess<Result = RunJson>(
   signal.removeEventListener('abort', interrupt);
   return {
     exit,
-    result: parseResult(await stdout) as Result | undefined,
+    result: parseJsonOutput(await stdout) as Result | undefined,
     errors,
     seconds: (performance.now() - startMs) / 1e3,
   };
@@ -75,7 +75,7 @@ function isRunError(message: unknown): message is RunError {
 }
 
 /** Parses the last JSON line, because a target file may print to standard output before it. */
-function parseResult(stdout: string): unknown {
+function parseJsonOutput(stdout: string): unknown {
   try {
     return JSON.parse(
       stdout.split('\n').findLast((line) => line.startsWith('{"schema":')) ?? stdout,

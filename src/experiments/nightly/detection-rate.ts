@@ -1,4 +1,3 @@
-/** The number of planted bugs that were run and the number that were detected. */
 export interface DetectionCounts {
   readonly planted: number;
   readonly found: number;
@@ -28,7 +27,6 @@ export function explainLowDetection(
   );
 }
 
-/** Returns true if the detection rate is significantly lower than in earlier nightly runs. */
 export function hasDetectionRateDropped(
   current: DetectionCounts,
   earlier: DetectionCounts,
@@ -64,9 +62,9 @@ function logBinomialCoefficient(n: number, k: number): number {
 }
 
 /** Search runs per self-test. A self-test is short, because it stops at the first violation. */
-const RUNS_PER_SELF_TEST = 3;
+const SEARCH_RUNS_PER_SELF_TEST = 3;
 
 /** A self-test is due after the first search run, and then at regular intervals. */
 export function isSelfTestDue(searches: number, controls: number): boolean {
-  return controls * RUNS_PER_SELF_TEST < searches;
+  return controls * SEARCH_RUNS_PER_SELF_TEST < searches;
 }

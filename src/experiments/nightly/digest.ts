@@ -42,14 +42,14 @@ export function takeWebhookFromEnv(warn: (text: string) => void): SendDigest {
       fail(
         signal.aborted
           ? `no response within ${WEBHOOK_TIMEOUT_MS / 1000} s${PROXY_HINT}`
-          : explainError(error),
+          : describeWebhookError(error),
       );
     }
   };
 }
 
 /** Quotes only the error's code and status, because its message may contain the address. */
-function explainError(error: unknown): string {
+function describeWebhookError(error: unknown): string {
   const { code, statusCode }: Record<string, unknown> =
     typeof error === 'object' ? { ...error } : {};
   if (code === 'ERR_PROXY_TUNNEL' && typeof statusCode === 'number') {

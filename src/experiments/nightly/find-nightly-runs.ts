@@ -20,7 +20,7 @@ export interface NightlyRunLocation {
 
 export function findNightlyRuns(directory: string): readonly NightlyRunLocation[] {
   if (existsSync(path.join(directory, RESULT_FILE)) || isUnfinishedRun(directory)) {
-    return [{ ...toRunLocation(directory), isNamed: true }];
+    return [{ ...toNightlyRunLocation(directory), isNamed: true }];
   }
   const found = searchNightlyRuns(directory, SEARCH_DEPTH_MAX, new Set());
   // The output of an earlier merge may lie beside the shards.
@@ -37,7 +37,7 @@ function searchNightlyRuns(
   const real = realpathSync(directory);
   if (seen.has(real) || existsSync(path.join(directory, 'sweep.json'))) return [];
   seen.add(real);
-  if (existsSync(path.join(directory, RESULT_FILE))) return [toRunLocation(directory)];
+  if (existsSync(path.join(directory, RESULT_FILE))) return [toNightlyRunLocation(directory)];
   const nights = [directory, path.join(directory, NIGHTLY_DIRECTORY)].find(containsNightlyRuns);
   if (nights !== undefined) {
     const [night, ...otherNights] = findLatestNightlyRuns(nights);
@@ -49,13 +49,13 @@ function searchNightlyRuns(
     .flatMap((name) => searchNightlyRuns(path.join(directory, name), depth - 1, seen));
 }
 
-function toRunLocation(directory: string): NightlyRunLocation {
+function toNightlyRunLocation(directory: string): NightlyRunLocation {
   const night = path.basename(path.resolve(directory));
   return { nights: path.join(directory, '..'), night, otherNights: [], isNamed: false };
 }
 
 function isUnfinishedRun(directory: string): boolean {
-  const { nights, night } = toRunLocation(directory);
+  const { nights, night } = toNightlyRunLocation(directory);
   const lines = isDirectory(directory) ? readLogLines(path.join(nights, LOG_FILE)) : [];
   return lines.some((line) => line.type === 'begin' && line.night === night);
 }

@@ -25,10 +25,10 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
     return { ...search, purpose: 'repeat', attempt, exit };
   };
 
-  const simple = await repeats.next(FINDING);
+  const simple = await repeats.nextReproduction(FINDING);
   expect(simple?.args).toEqual(['--target', 'raft', '--seed', '7', '--nemesis', 'none']);
   for (let i = 0; i < 8; i++) runs.push(again(simple?.name ?? '', 0));
-  const whole = await repeats.next(FINDING);
+  const whole = await repeats.nextReproduction(FINDING);
   expect(whole).toMatchObject({ name: 'with all of its faults', isKnown: false });
   const file = whole?.args.at(-1) ?? '';
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
@@ -36,8 +36,8 @@ test('a violation that needs its fault is reproduced by a schedule that targets 
     faults: [{ kind: 'partition', shape: 'leader-minority', atNs: 1e9, durationNs: 6e9 }],
   });
   for (let i = 0; i < 3; i++) runs.push(again(whole?.name ?? '', 1));
-  expect(await repeats.next(FINDING)).toBeUndefined();
-  expect(await repeats.best(FINDING)).toMatchObject({ tried: { runs: 3, failed: 3 } });
+  expect(await repeats.nextReproduction(FINDING)).toBeUndefined();
+  expect(await repeats.bestReproduction(FINDING)).toMatchObject({ tried: { runs: 3, failed: 3 } });
 });
 
 test('a finding whose run directory was deleted cannot be reproduced', async () => {
@@ -46,6 +46,6 @@ test('a finding whose run directory was deleted cannot be reproduced', async () 
   const run: LoggedRun = { ...base, type: 'run', purpose: 'search', finding: FINDING, directory };
   const combinations = [{ id: 'c', target: 'raft', options: { target: 'raft' } }];
   const repeats = new FindingReproducer({ combinations, folder: tmpdir(), runs: () => [run] });
-  expect(await repeats.next(FINDING)).toBeUndefined();
-  expect(await repeats.best(FINDING)).toBeUndefined();
+  expect(await repeats.nextReproduction(FINDING)).toBeUndefined();
+  expect(await repeats.bestReproduction(FINDING)).toBeUndefined();
 });

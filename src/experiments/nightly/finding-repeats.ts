@@ -6,7 +6,7 @@ import { isFindingExit, type LoggedRun } from './log.ts';
 import {
   type ReproductionAttempt,
   chooseBestReproduction,
-  type RunFaults,
+  type FailedRunFaults,
   chooseNextReproduction,
   type AttemptCounts,
 } from './repeats.ts';
@@ -18,11 +18,11 @@ import { writeJson } from '../../results/atomic-file.ts';
 type InjectedFault = Extract<FaultRecord, { readonly outcome: 'injected' }>;
 
 /** The history and the cluster log record the same fault within this time of each other. */
-const FAULT_MATCH_TOLERANCE_NS = 1_000_000_000;
+const FAULT_START_TOLERANCE_NS = 1_000_000_000;
 
 interface FailedRun {
   readonly faults: readonly InjectedFault[];
-  readonly known: RunFaults;
+  readonly known: FailedRunFaults;
   /** The arguments of `gong run`, without the faults. */
   readonly args: readonly string[];
   readonly prefix: string;
@@ -56,7 +56,7 @@ export class FindingReproducer {
    *
    * @throws UserError (`infrastructure`, GONG-E041)
    */
-  async next(
+  async nextReproduction(
     finding: string,
   ): Promise<(ReproductionCommand & { readonly isKnown: boolean }) | undefined> {
     const failed = await this.#loadFailedRun(finding);
@@ -64,20 +64,20 @@ export class FindingReproducer {
     const next = chooseNextReproduction(failed.known, this.#attemptCountsFor(finding));
     if (next.type !== 'try') return undefined;
     return {
-      ...(await writeReproduction(failed, next.attempt)),
+      ...(await writeReproductionSchedule(failed, next.attempt)),
       isKnown: next.known !== undefined,
     };
   }
 
   /** Returns the best reproduction if the run still exists. @throws UserError GONG-E041 */
-  async best(
+  async bestReproduction(
     finding: string,
   ): Promise<(ReproductionCommand & { readonly tried: AttemptCounts }) | undefined> {
     const failed = await this.#loadFailedRun(finding);
     if (failed === undefined) return undefined;
     const counts = this.#attemptCountsFor(finding);
     const { attempt, tried } = chooseBestReproduction(failed.known, counts);
-    return { ...(await writeReproduction(failed, attempt)), tried };
+    return { ...(await writeReproductionSchedule(failed, attempt)), tried };
   }
 
   #attemptCountsFor(finding: string): ReadonlyMap<string, AttemptCounts> {
@@ -108,7 +108,7 @@ export class FindingReproducer {
     const isInForce = (fault: InjectedFault): boolean =>
       (culprit?.faults ?? []).some(
         ({ kind, startTime }) =>
-          kind === fault.kind && Math.abs(startTime - fault.startedNs) < FAULT_MATCH_TOLERANCE_NS,
+          kind === fault.kind && Math.abs(startTime - fault.startedNs) < FAULT_START_TOLERANCE_NS,
       );
     const { nemesis: _nemesis, ...rest } = cell.options;
     const failed = {
@@ -125,7 +125,7 @@ export class FindingReproducer {
   }
 }
 
-async function writeReproduction(
+async function writeReproductionSchedule(
   { faults, args, prefix }: FailedRun,
   { name, faults: some }: ReproductionAttempt,
 ): Promise<ReproductionCommand> {

@@ -13,7 +13,7 @@ const FATAL_LINE_LENGTH_MAX = 120;
 /** Groups the search runs by finding. The finding with the most runs comes first. */
 export function groupFindings(runs: readonly LoggedRun[]): readonly Finding[] {
   const searches = runs.filter(({ purpose }) => purpose === 'search');
-  const grouped = Map.groupBy(searches, (run) => (findRunWithCause(run, searches) ?? run).finding);
+  const grouped = Map.groupBy(searches, (run) => (findRootCauseRun(run, searches) ?? run).finding);
   return [...grouped]
     .flatMap(([name, own]) => (name === undefined ? [] : [{ name, runs: own }]))
     .toSorted((a, b) => b.runs.length - a.runs.length);
@@ -25,7 +25,7 @@ const CAUSES_BY_ANOMALY: Partial<Record<AnomalyKind, readonly AnomalyKind[]>> = 
   'stale-or-lost': ['lost-write', 'lost-update', 'stale-read'],
 };
 
-function findRunWithCause(run: LoggedRun, searches: readonly LoggedRun[]): LoggedRun | undefined {
+function findRootCauseRun(run: LoggedRun, searches: readonly LoggedRun[]): LoggedRun | undefined {
   const causes = run.anomaly === undefined ? [] : (CAUSES_BY_ANOMALY[run.anomaly] ?? []);
   return causes
     .map((cause) => searches.find(({ cell, anomaly }) => cell === run.cell && anomaly === cause))

@@ -18,7 +18,7 @@ export function joinShards(shards: readonly ShardResult[], night: string): Shard
   );
   const { exit, reasons } = decideOutcome(
     [],
-    [...shards.flatMap(reasonsWithShard), ...missing.map(infrastructureReason)],
+    [...shards.flatMap(attributeReasonsToShard), ...missing.map(infrastructureReason)],
   );
   const cells = new Map(shards.flatMap((each) => each.cells).map((cell) => [cell.cell, cell]));
   const names = [...new Set([...combinations, ...cells.keys()])];
@@ -62,8 +62,7 @@ export function formatShard({ index, count }: Shard): string {
   return `${index}/${count}`;
 }
 
-/** Attributes the reasons that concern a whole shard to that shard. */
-function reasonsWithShard({ reasons, shard }: ShardResult): readonly FailureReason[] {
+function attributeReasonsToShard({ reasons, shard }: ShardResult): readonly FailureReason[] {
   const name = `shard ${formatShard(shard)}`;
   return reasons.map((reason) => ({ ...reason, subject: reason.subject ?? name }));
 }

@@ -5,7 +5,7 @@ import type { TestedProgram } from '../../results/program.ts';
 import { writeError } from '../../results/write-error.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
 
-const UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
+const STORE_UNTESTED_EXIT_CODES: ReadonlySet<number | null> = new Set([
   null,
   EXIT.usage,
   EXIT.bug,
@@ -64,7 +64,7 @@ export interface LoggedRun {
 }
 
 /** The start or end of a nightly run. A run without an end mark can be resumed. */
-export interface NightlyBoundaryEntry {
+export interface NightlyRunMarker {
   readonly type: 'begin' | 'end';
   readonly night: string;
   readonly suite: string;
@@ -83,7 +83,7 @@ export interface ShardMergeEntry {
   readonly shards: readonly string[];
 }
 
-export type NightlyLogLine = LoggedRun | NightlyBoundaryEntry | ShardMergeEntry;
+export type NightlyLogLine = LoggedRun | NightlyRunMarker | ShardMergeEntry;
 
 /**
  * The append-only log of all nightly runs, with one line per finished run. A line torn by a kill is
@@ -106,7 +106,7 @@ export class NightlyLog {
     return this.#lines.filter((line) => line.type === 'run');
   }
 
-  get marks(): readonly NightlyBoundaryEntry[] {
+  get marks(): readonly NightlyRunMarker[] {
     return this.#lines.filter((line) => line.type !== 'run' && line.type !== 'merged');
   }
 
@@ -168,7 +168,7 @@ function parseLogLine(line: string): readonly NightlyLogLine[] {
 
 /** Returns true if a run got far enough to test the store. `exit` is null if the run was killed. */
 export function didRunTestStore(exit: number | null): boolean {
-  return !UNTESTED_EXIT_CODES.has(exit);
+  return !STORE_UNTESTED_EXIT_CODES.has(exit);
 }
 
 /** Returns true for the exit codes that indicate a bug in the store: a violation or a node crash. */

@@ -70,9 +70,9 @@ export async function mergeShards(
     (a, b) => a.result.shard.index - b.result.shard.index,
   );
   assertCompatibleShards(shards);
-  if (suite === undefined) refuseFailedSuites(sources, merges);
+  if (suite === undefined) rejectUnmergedFailedSuites(sources, merges);
   const outdated = new Map(
-    force ? [] : shards.map((shard) => [shard, explainOutdated(shard, shards, merges)]),
+    force ? [] : shards.map((shard) => [shard, explainWhyShardIsOutdated(shard, shards, merges)]),
   );
   const current = shards
     .filter((shard) => outdated.get(shard) === undefined)
@@ -111,7 +111,7 @@ function findShardLocations(directories: readonly string[]): readonly NightlyRun
   if (empty !== undefined) {
     throw noNightlyRunError(
       empty.directory,
-      `it contains neither ${RESULT_FILE} nor ${NIGHTLY_DIRECTORY}/${LOG_FILE}`,
+      `the directory contains neither ${RESULT_FILE} nor ${NIGHTLY_DIRECTORY}/${LOG_FILE}`,
     );
   }
   return sources;
@@ -167,7 +167,7 @@ function assertCompatibleShards(shards: readonly ShardRun[]): void {
     throw usageError({
       code: 'GONG-E412',
       what: `${first.folder} and ${other.folder} are not shards of the same nightly run`,
-      why: 'their suites or shard counts differ',
+      why: 'the two results have different suites or shard counts',
       fix: 'merge only results of commands that differ in nothing but the index in --shard',
     });
   }
@@ -177,8 +177,8 @@ function assertCompatibleShards(shards: readonly ShardRun[]): void {
     throw usageError({
       code: 'GONG-E413',
       what: `shard ${formatShard(result.shard)} appears twice`,
-      why: `it is in ${before.folder} and in ${folder}`,
-      fix: 'remove one of them from the input',
+      why: `both ${before.folder} and ${folder} contain this shard`,
+      fix: 'pass only one of the two directories',
     });
   }
 }
@@ -229,7 +229,7 @@ async function relocateSchedule(command: string, shard: ShardRun, folder: string
 }
 
 /** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */
-function refuseFailedSuites(
+function rejectUnmergedFailedSuites(
   sources: readonly NightlyRunLocation[],
   merges: readonly ShardMergeEntry[],
 ): void {
@@ -260,7 +260,7 @@ function refuseFailedSuites(
  *
  * @param merges - the merge marks in the logs of all machines and of the destination
  */
-function explainOutdated(
+function explainWhyShardIsOutdated(
   shard: ShardRun,
   all: readonly ShardRun[],
   merges: readonly ShardMergeEntry[],
@@ -271,19 +271,20 @@ function explainOutdated(
   const own = merges.filter(({ shards }) => shards.includes(shard.result.night));
   const companions = new Set(own.flatMap(({ shards }) => shards));
   const isUsed = own.length > 0 && later.some(({ result }) => !companions.has(result.night));
-  if (isUsed || isFromEarlierNight(shard, all)) return 'another shard has run again since';
+  if (isUsed || isFromEarlierNightlyRun(shard, all))
+    return 'another shard belongs to a later nightly run';
   const [target] = later.flatMap((other) => listChangedTargets(shard, other));
   return target === undefined ? undefined : `a later shard tested another version of ${target}`;
 }
 
-type Versions = ReadonlyMap<string, string | null>;
+type VersionByTarget = ReadonlyMap<string, string | null>;
 
 function listChangedTargets(a: ShardRun, b: ShardRun): readonly string[] {
   const differ = (x: string | null | undefined, y: string | null | undefined): boolean =>
     typeof x === 'string' && typeof y === 'string' && x !== y;
-  const versionsOf = ({ result }: ShardRun): Versions =>
+  const versionsOf = ({ result }: ShardRun): VersionByTarget =>
     new Map(result.programs?.map(({ target, version }) => [target, version]));
-  const changed = (own: Versions, other: Versions): readonly string[] =>
+  const changed = (own: VersionByTarget, other: VersionByTarget): readonly string[] =>
     [...own.keys()].filter((target) => differ(own.get(target), other.get(target)));
   return [...changed(a.builds, b.builds), ...changed(versionsOf(a), versionsOf(b))];
 }
@@ -293,7 +294,7 @@ function listChangedTargets(a: ShardRun, b: ShardRun): readonly string[] {
  * round. Such a shard ended before another began, and that other shard either began much later or
  * has recently run more often.
  */
-function isFromEarlierNight(shard: ShardRun, all: readonly ShardRun[]): boolean {
+function isFromEarlierNightlyRun(shard: ShardRun, all: readonly ShardRun[]): boolean {
   return all.some((other) => {
     const { startedAt } = other.result;
     if (startedAt <= shard.endedAt) return false;

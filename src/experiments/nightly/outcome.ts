@@ -1,10 +1,10 @@
 import type { LoggedRun } from './log.ts';
 import { exitOfProcess } from '../../lib/exit-codes.ts';
 import {
-  type CountedRun,
+  type RunOutcome,
   decideOutcome,
   type FailureReason,
-  type SetOutcome,
+  type OverallOutcome,
 } from '../outcome/outcome.ts';
 
 /**
@@ -16,11 +16,11 @@ import {
 export function decideNightlyOutcome(
   runs: readonly LoggedRun[],
   problems: readonly FailureReason[],
-): SetOutcome {
+): OverallOutcome {
   return decideOutcome(runs.map(toCountedRun), [...abandonedTargetReasons(runs), ...problems]);
 }
 
-export function addFailureReasons<Outcome extends SetOutcome>(
+export function addFailureReasons<Outcome extends OverallOutcome>(
   outcome: Outcome,
   more: readonly FailureReason[],
 ): Outcome {
@@ -39,7 +39,7 @@ export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly Fai
   }));
 }
 
-function toCountedRun(run: LoggedRun): CountedRun {
+function toCountedRun(run: LoggedRun): RunOutcome {
   const { cell, seed, seeds, purpose, exit, finding, anomaly, sentence, directory, excused } = run;
   const explained =
     anomaly === undefined || sentence === undefined ? sentence : `${anomaly}: ${sentence}`;

@@ -10,7 +10,7 @@ import { evaluateSelfTests } from './self-test-results.ts';
 import type { NightlyFinding, NightlyResult } from './result.ts';
 import { describeCrashes, describeSelfTests, describePrograms } from './text.ts';
 
-const TREND_ROWS_MAX = 60;
+const LISTED_PAST_RUNS_MAX = 60;
 const SHOWN_RUNS_MAX = 20;
 
 /** Renders the findings and the trend of a nightly run. Links are relative to `folder`. */
@@ -26,7 +26,7 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
     ${renderList('Crashes in self-test runs', describeCrashes(result))}
     ${renderList('Not run', problems)} ${renderList('Systems tested', describePrograms(result))}
     <h2>Earlier nightly runs</h2>
-    ${renderTrend(log, result)}
+    ${renderPastRuns(log, result)}
     <h2>Combinations</h2>
     <table>
       <tr>
@@ -84,12 +84,15 @@ function renderList(title: string, lines: readonly string[]): Html {
     </ul>`;
 }
 
-function renderTrend({ runs, marks }: NightlyLog, { suite, night: current }: NightlyResult): Html {
+function renderPastRuns(
+  { runs, marks }: NightlyLog,
+  { suite, night: current }: NightlyResult,
+): Html {
   const others = marks.filter((mark) => mark.suite === suite && mark.night !== current);
   const nights = [...new Set(others.map(({ night }) => night))];
   const byNight = Map.groupBy(runs, ({ night }) => night);
   const rows = nights
-    .slice(-TREND_ROWS_MAX)
+    .slice(-LISTED_PAST_RUNS_MAX)
     .toReversed()
     .map((night) => {
       const own = byNight.get(night) ?? [];

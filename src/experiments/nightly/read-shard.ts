@@ -7,7 +7,7 @@ import {
   didRunTestStore,
   isFindingExit,
   type LoggedRun,
-  type NightlyBoundaryEntry,
+  type NightlyRunMarker,
   readLogLines,
 } from './log.ts';
 import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
@@ -23,7 +23,7 @@ import {
   type CombinationResult,
   type ShardResult,
   summarizeNightlyRun,
-  applyWorstRun,
+  withWorstExitCode,
 } from './result.ts';
 
 export interface ShardRun {
@@ -48,7 +48,7 @@ const list = z.array(z.unknown());
 /** Checks only the fields that every released version wrote. */
 const STORED_RESULT_SCHEMA = z.object({
   schema: z.literal(1),
-  night: z.string().refine(isNightName),
+  night: z.string().refine(isNightlyRunName),
   shard: z.object({ index: z.int(), count: z.int() }),
   controls: z.object({ planted: z.int() }),
   earlierControls: z.object({ planted: z.int() }),
@@ -77,13 +77,15 @@ export function readShard(source: NightlyRunLocation & { readonly night: string 
   const begin = own.find(({ type }) => type === 'begin');
   let result: ShardResult;
   if (typeof stored !== 'string' && (begin === undefined || isReportUpToDate(stored, runs, own))) {
-    result = restoreOutcome(stored, runs);
-  } else if (begin !== undefined && isNightName(night)) {
+    result = upgradeStoredResult(stored, runs);
+  } else if (begin !== undefined && isNightlyRunName(night)) {
     result = rebuildFromLog(begin, runs);
   } else {
     throw noNightlyRunError(
       folder,
-      typeof stored === 'string' ? stored : 'its name is not that of a nightly run',
+      typeof stored === 'string'
+        ? stored
+        : 'the directory name does not have the form TIMESTAMP-SUITE',
     );
   }
   const closed = new Set([
@@ -122,7 +124,7 @@ function readStoredResult(file: string): StoredResult | string {
   }
 }
 
-function isNightName(night: string): boolean {
+function isNightlyRunName(night: string): boolean {
   return /^\d{8}T\d{6}Z-/.test(night) && path.basename(night) === night;
 }
 
@@ -130,14 +132,14 @@ function isNightName(night: string): boolean {
 function isReportUpToDate(
   { cells, supersededRuns = 0 }: StoredResult,
   runs: readonly LoggedRun[],
-  marks: readonly NightlyBoundaryEntry[],
+  marks: readonly NightlyRunMarker[],
 ): boolean {
   const reported = cells.reduce((sum, cell) => sum + cell.runs, supersededRuns);
   const logged = runs.filter(({ purpose }) => purpose === 'search').length;
   return reported >= logged || marks.some(({ type }) => type === 'end');
 }
 
-function rebuildFromLog(mark: NightlyBoundaryEntry, runs: readonly LoggedRun[]): ShardResult {
+function rebuildFromLog(mark: NightlyRunMarker, runs: readonly LoggedRun[]): ShardResult {
   const [index = 1, count = 1] = mark.shard.split('/').map(Number);
   const text = `the shard is incomplete: ${mark.night} has no final report; it was killed, or is still running`;
   const result = summarizeNightlyRun(
@@ -158,7 +160,7 @@ function rebuildFromLog(mark: NightlyBoundaryEntry, runs: readonly LoggedRun[]):
 }
 
 /** Re-evaluates old results from the log. Old versions used only each combination's last run. */
-function restoreOutcome(stored: StoredResult, runs: readonly LoggedRun[]): ShardResult {
+function upgradeStoredResult(stored: StoredResult, runs: readonly LoggedRun[]): ShardResult {
   const { reasons, excused = [], blind, cells } = stored;
   const decided =
     reasons === undefined
@@ -174,9 +176,13 @@ function restoreOutcome(stored: StoredResult, runs: readonly LoggedRun[]): Shard
       : { exit: stored.exit, reasons, excused };
   const exit = exitOfProcess(stored.exit);
   const isExplained = decided.reasons.some((reason) => reason.exit === exit);
-  const recorded = { exit, subject: null, text: 'the nightly run ended with this exit code' };
+  const recorded = {
+    exit,
+    subject: null,
+    text: 'the nightly run recorded this exit code without a reason',
+  };
   const outcome = addFailureReasons(decided, isExplained ? [] : [recorded]);
-  return { ...stored, ...outcome, cells: cells.map((cell) => applyWorstRun(cell, outcome)) };
+  return { ...stored, ...outcome, cells: cells.map((cell) => withWorstExitCode(cell, outcome)) };
 }
 
 /** Findings are skipped here, because their own runs provide the reasons. */

@@ -5,7 +5,7 @@ export interface ReproductionAttempt {
   readonly faults: readonly number[];
 }
 
-export interface RunFaults {
+export interface FailedRunFaults {
   readonly count: number;
   /** The faults that were active at the time of the violation. */
   readonly active: readonly number[];
@@ -39,11 +39,11 @@ export type NextAttempt =
  * @param tried - the results so far, by attempt name
  */
 export function chooseNextReproduction(
-  faults: RunFaults,
+  faults: FailedRunFaults,
   tried: ReadonlyMap<string, AttemptCounts>,
 ): NextAttempt {
   let known: ReproductionAttempt | undefined;
-  for (const attempt of initialReproductions(faults)) {
+  for (const attempt of listInitialAttempts(faults)) {
     const state = classifyAttempt(attempt, tried);
     if (state === 'open') return { type: 'try', attempt, known: undefined };
     if (state === 'works') {
@@ -67,7 +67,7 @@ export function chooseNextReproduction(
  * the highest failure rate, otherwise the one with all faults.
  */
 export function chooseBestReproduction(
-  faults: RunFaults,
+  faults: FailedRunFaults,
   tried: ReadonlyMap<string, AttemptCounts>,
 ): { readonly attempt: ReproductionAttempt; readonly tried: AttemptCounts } {
   const triedOf = ({ name }: ReproductionAttempt): AttemptCounts =>
@@ -81,25 +81,25 @@ export function chooseBestReproduction(
     return failed / Math.max(1, runs);
   };
   const whole = createAttempt(allFaultNumbers(faults), faults);
-  const best = initialReproductions(faults).reduce(
+  const best = listInitialAttempts(faults).reduce(
     (one, other) => (shareOf(other) > shareOf(one) ? other : one),
     whole,
   );
   return { attempt: best, tried: triedOf(best) };
 }
 
-function initialReproductions(faults: RunFaults): readonly ReproductionAttempt[] {
+function listInitialAttempts(faults: FailedRunFaults): readonly ReproductionAttempt[] {
   const all = [[], faults.active, allFaultNumbers(faults)].map((some) =>
     createAttempt(some, faults),
   );
   return [...new Map(all.map((attempt) => [attempt.name, attempt])).values()];
 }
 
-function allFaultNumbers({ count }: RunFaults): readonly number[] {
+function allFaultNumbers({ count }: FailedRunFaults): readonly number[] {
   return Array.from({ length: count }, (_, i) => i + 1);
 }
 
-function createAttempt(some: readonly number[], { count }: RunFaults): ReproductionAttempt {
+function createAttempt(some: readonly number[], { count }: FailedRunFaults): ReproductionAttempt {
   const name =
     some.length === 0
       ? 'without faults'

@@ -3,17 +3,21 @@ import { groupFindings } from './findings.ts';
 import {
   isFindingExit,
   type NightlyLog,
-  type NightlyBoundaryEntry,
+  type NightlyRunMarker,
   type LoggedRun,
   type TargetProgram,
 } from './log.ts';
 import { EXIT } from '../../lib/exit-codes.ts';
-import { type FailureReason, provedNothingReason, type SetOutcome } from '../outcome/outcome.ts';
+import {
+  type FailureReason,
+  provedNothingReason,
+  type OverallOutcome,
+} from '../outcome/outcome.ts';
 import { decideNightlyOutcome, abandonedTargetReasons } from './outcome.ts';
 import { evaluateSelfTests, type SelfTestResults } from './self-test-results.ts';
 
 /** The output of `gong nightly --json` and the contents of `night.json`. */
-export interface NightlyResult extends SetOutcome, SelfTestResults {
+export interface NightlyResult extends OverallOutcome, SelfTestResults {
   readonly schema: 1;
   readonly night: string;
   readonly suite: string;
@@ -71,8 +75,8 @@ export interface CombinationResult {
   readonly lastAt: string | null;
 }
 
-export interface NightlyContext {
-  readonly mark: Pick<NightlyBoundaryEntry, 'night' | 'suite' | 'at'>;
+export interface NightlySummaryInputs {
+  readonly mark: Pick<NightlyRunMarker, 'night' | 'suite' | 'at'>;
   readonly shard: Shard;
   /** The names of the combinations of this shard, and of the whole suite. */
   readonly cells: readonly string[];
@@ -93,7 +97,7 @@ export type ShardResult = NightlyResult &
 
 export function summarizeNightlyRun(
   log: Pick<NightlyLog, 'runs' | 'marks'>,
-  context: NightlyContext,
+  context: NightlySummaryInputs,
 ): ShardResult {
   const { mark, shard, cells, combinations, leftOut, problems, repeats } = context;
   const { superseded = new Set<LoggedRun>() } = context;
@@ -127,7 +131,7 @@ export function summarizeNightlyRun(
     cells: [...new Set([...cells, ...searches.map(({ cell }) => cell)])].map((cell) => {
       const own = searches.filter((run) => run.cell === cell);
       const lastAt = (own.at(-1) ?? lastRuns.get(cell))?.at ?? null;
-      return applyWorstRun({ cell, runs: own.length, exit: null, why: null, lastAt }, outcome);
+      return withWorstExitCode({ cell, runs: own.length, exit: null, why: null, lastAt }, outcome);
     }),
     problems: [
       ...[...problems, ...abandonedTargetReasons(runs)].flatMap(({ exit, text }) =>
@@ -153,8 +157,11 @@ export function distinctPrograms(all: readonly TargetProgram[]): readonly Target
 }
 
 /** Sets `exit` and `why` of a combination from the reasons of the nightly run. */
-export function applyWorstRun(cell: CombinationResult, { reasons }: SetOutcome): CombinationResult {
-  const worst = reasons.find(({ subject }) => subject === cell.cell);
+export function withWorstExitCode(
+  cell: CombinationResult,
+  outcome: OverallOutcome,
+): CombinationResult {
+  const worst = outcome.reasons.find(({ subject }) => subject === cell.cell);
   if (worst === undefined) return { ...cell, exit: cell.runs === 0 ? null : EXIT.pass, why: null };
   const { exit, text } = worst;
   return { ...cell, exit, why: isFindingExit(exit) || text === '' ? null : text };
@@ -176,7 +183,7 @@ function simulatedRuns(
 
 function listFindings(
   all: readonly LoggedRun[],
-  repeats: NightlyContext['repeats'],
+  repeats: NightlySummaryInputs['repeats'],
 ): readonly NightlyFinding[] {
   return groupFindings(all).map(({ name, runs }) => {
     const command = runs.find(({ again }) => again !== undefined)?.again;

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { computeVersionHashes, startOrResumeNightly } from './run-nightly.ts';
 import { mergeShards } from './merge-shards.ts';
-import type { RunFacts } from './run-facts.ts';
+import type { RunLogFields } from './run-facts.ts';
 import type { Job } from './run-job.ts';
 
 const COMBINATIONS = ['a', 'b'].map((id) => ({
@@ -13,7 +13,7 @@ const COMBINATIONS = ['a', 'b'].map((id) => ({
   options: { duration: '1s' },
   plantedBugs: ['client-loses-writes'],
 }));
-const pass = ({ purpose }: Job): RunFacts => ({ exit: purpose === 'control' ? 1 : 0 });
+const pass = ({ purpose }: Job): RunLogFields => ({ exit: purpose === 'control' ? 1 : 0 });
 
 beforeEach(() => {
   vi.stubEnv('GITHUB_STEP_SUMMARY', '');
@@ -146,7 +146,7 @@ test.each([
   async (controlExit, exit) => {
     using project = new ScratchProject();
     const seeds: string[] = [];
-    const facts = ({ purpose, seed }: Job): RunFacts => {
+    const facts = ({ purpose, seed }: Job): RunLogFields => {
       seeds.push(seed);
       if (purpose === 'control') return { exit: controlExit, crash: 'corrupt page' };
       return { exit: seeds.length === 1 ? 0 : exit };

@@ -12,24 +12,26 @@ import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRunResult, describeFirstError } from './child-run.ts';
 
 /** Node.js prints the source line, a caret, the thrown value, and then this line. */
-const NODE_VERSION_LINE = /^Node\.js v\d/;
+const NODEJS_CRASH_FOOTER_PATTERN = /^Node\.js v\d/;
 const CARET_LINE_PATTERN = /^\s*\^+\s*$/;
 /** Go prints this line, and then the stack of every goroutine. */
-const GO_PANIC: RegExp = /^(panic|fatal error): /;
+const GO_PANIC_PATTERN: RegExp = /^(panic|fatal error): /;
 const GO_STACK_FRAME_PATTERN: RegExp = /\.go:\d+|^goroutine \d+/;
 /** Rust prints the message on the following line. */
-const RUST_PANIC = /panicked at .*:$/;
+const RUST_PANIC_PATTERN = /panicked at .*:$/;
 const FATAL_LINE_PATTERN =
   /\b(fatal|panic|panicked)\b|\bassert(ion)?\b.*\bfail|^Exception in thread|what\(\):/i;
 /** Lines that runtimes and shells print after the cause. */
 const CRASH_TRAILER_PATTERN =
   /^(Aborted|exit status \d+|note: run with|stack backtrace:|\s*\.\.\. \d+ more|\s*[\]}]\s*$)/;
 
-/** The part of a log line that comes from the run itself. */
-export type RunFacts = Partial<LoggedRun> & Pick<LoggedRun, 'exit'>;
+export type RunLogFields = Partial<LoggedRun> & Pick<LoggedRun, 'exit'>;
 
 /** Reads the result of a search run from its directory. Only `--expect` excuses a violation. */
-export async function readSearchFacts(cell: Combination, run: ChildRunResult): Promise<RunFacts> {
+export async function readSearchResult(
+  cell: Combination,
+  run: ChildRunResult,
+): Promise<RunLogFields> {
   const record = await readOptionalRunRecord(run.result?.directory);
   const summary = record && (await summarizeRun(record, { honorsPromise: false }));
   const isWorse =
@@ -106,7 +108,7 @@ async function findGoPanic(logFile: string): Promise<string | undefined> {
   const input = createReadStream(logFile);
   try {
     for await (const line of createInterface({ input })) {
-      if (GO_PANIC.test(line)) return sanitizeLine(line);
+      if (GO_PANIC_PATTERN.test(line)) return sanitizeLine(line);
     }
     return undefined;
   } catch {
@@ -119,7 +121,7 @@ async function findGoPanic(logFile: string): Promise<string | undefined> {
 
 /** Picks the cause of a crash from the last lines of a node's log, without stack frames. */
 export function findFatalLine(lines: readonly string[]): string | undefined {
-  if (NODE_VERSION_LINE.test(lines.at(-1) ?? '')) {
+  if (NODEJS_CRASH_FOOTER_PATTERN.test(lines.at(-1) ?? '')) {
     const caret = lines.findLastIndex((line) => CARET_LINE_PATTERN.test(line));
     const thrown = lines.slice(caret + 1, -1);
     return (thrown.find((line) => /^\S*(Error|Exception)\b/.test(line)) ?? thrown[0])?.trim();
@@ -130,5 +132,5 @@ export function findFatalLine(lines: readonly string[]): string | undefined {
   const line = lines[fatal];
   if (line === undefined)
     return lines.findLast((each) => !CRASH_TRAILER_PATTERN.test(each))?.trim();
-  return (RUST_PANIC.test(line) ? (lines[fatal + 1] ?? line) : line).trim();
+  return (RUST_PANIC_PATTERN.test(line) ? (lines[fatal + 1] ?? line) : line).trim();
 }

@@ -6,7 +6,12 @@ import { didRunTestStore, type LoggedRun } from './log.ts';
 import { writeError } from '../../results/write-error.ts';
 import type { SearchJson } from '../../sim/search/text.ts';
 import { type ChildRunResult, describeFirstError, runInChildProcess } from './child-run.ts';
-import { readCrashName, readSearchFacts, type RunFacts, explanationField } from './run-facts.ts';
+import {
+  readCrashName,
+  readSearchResult,
+  type RunLogFields,
+  explanationField,
+} from './run-facts.ts';
 import { simulationLogFields } from './simulated-runs.ts';
 
 /** The error code of a failed write, such as on a full disk. Every further run would fail too. */
@@ -23,7 +28,7 @@ export interface Job {
 }
 
 export interface JobResult {
-  readonly facts: RunFacts;
+  readonly facts: RunLogFields;
   readonly seconds: number;
   readonly writeError?: string | undefined;
 }
@@ -70,18 +75,18 @@ async function runJobInDirectory(
   const childArgs = [...args, '--results-dir', resultsDir];
   if (cell.simulated !== undefined) {
     const run = await runInChildProcess<SearchJson>(['sim', ...childArgs], signal);
-    return toJobResult(run, { ...runFactsFromExit(run), ...simulationLogFields(job, run) });
+    return toJobResult(run, { ...logFieldsFromExit(run), ...simulationLogFields(job, run) });
   }
   if (!args.includes('--seed')) childArgs.push('--seed', seed);
   if (purpose === 'search') {
     const run = await runInChildProcess(['run', ...childArgs, '--suite', suite], signal);
-    return toJobResult(run, await readSearchFacts(cell, run));
+    return toJobResult(run, await readSearchResult(cell, run));
   }
   // With known failures, the first violation need not be the one that the run looks for.
   if (!args.includes('--expect')) childArgs.push('--stop-on-violation');
   const run = await runInChildProcess(['run', ...childArgs, '--no-html'], signal);
   const isMasked = purpose === 'control' && run.result?.expectations?.excuses === true;
-  const facts = { ...runFactsFromExit(run), ...(isMasked && { isMasked }) };
+  const facts = { ...logFieldsFromExit(run), ...(isMasked && { isMasked }) };
   const directory = run.result?.directory;
   if (directory === undefined || job.marks?.plantedIn !== 'client') return toJobResult(run, facts);
   // The exit code does not show a crash if the run also found the planted bug.
@@ -89,12 +94,12 @@ async function runJobInDirectory(
   return toJobResult(run, crash === undefined ? facts : { ...facts, crash, directory });
 }
 
-function runFactsFromExit(run: ChildRunResult<unknown>): RunFacts {
+function logFieldsFromExit(run: ChildRunResult<unknown>): RunLogFields {
   const { exit } = run;
   return { exit, ...(!didRunTestStore(exit) && explanationField(describeFirstError(run))) };
 }
 
-function toJobResult({ seconds, errors }: ChildRunResult<unknown>, facts: RunFacts): JobResult {
+function toJobResult({ seconds, errors }: ChildRunResult<unknown>, facts: RunLogFields): JobResult {
   const failedWrite = errors.find(({ code }) => code === WRITE_FAILED_ERROR_CODE);
   return { facts, seconds, writeError: failedWrite?.what };
 }

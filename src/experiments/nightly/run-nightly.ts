@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import path from 'node:path';
 import { errorMessage, plural } from '../../lib/text.ts';
 import { type Combination, optionsToArgs, selectShard } from './combinations.ts';
-import { NightlyLog, type NightlyBoundaryEntry } from './log.ts';
+import { NightlyLog, type NightlyRunMarker } from './log.ts';
 import { exitCodeOf, failureMessage } from '../../lib/failure-message.ts';
 import { lockFolder } from '../run/lock.ts';
 import { infrastructureReason, interruptionReasons } from '../outcome/outcome.ts';
@@ -15,7 +15,7 @@ import { removeOldResults } from './remove-old.ts';
 import { createChildJobRunner, type JobRunner } from './run-job.ts';
 import { printProgress, type SavedNightlyRun, saveNightlyReports } from './save.ts';
 import { type ResolvedSuite, toRunFlags } from './suite.ts';
-import { ARGV_FROM_ENV } from '../run/manifest.ts';
+import { ARGV_SOURCE_ENV_VAR } from '../run/manifest.ts';
 import { gongRevision } from '../run/revision.ts';
 import { takeWebhookFromEnv } from './digest.ts';
 import { makeDirectory } from '../../report/failure/files.ts';
@@ -49,7 +49,7 @@ export interface NightlyOptions extends SuiteRunOptions {
 export async function runNightlySuite(options: SuiteRunOptions): Promise<SavedNightlyRun> {
   const { suite, resultsDir } = options;
   const revision = (await gongRevision()) ?? 'unknown';
-  process.env[ARGV_FROM_ENV] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
+  process.env[ARGV_SOURCE_ENV_VAR] = `${suite.file ?? 'gong nightly'}, suite ${suite.name}`;
   const versions = await computeVersionHashes(suite.combinations, revision);
   using signals = onSignals('healing faults and saving the current run, then stopping the suite');
   const sendDigest = takeWebhookFromEnv(printProgress);
@@ -74,7 +74,7 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
   const log = new NightlyLog(path.join(nights, 'log.jsonl'));
   const which = { suite: suite.name, shard: `${shard.index}/${shard.count}` };
   const resumed = findUnfinishedRun(log, which);
-  const mark = resumed ?? addBeginMark(log, which);
+  const mark = resumed ?? logNightlyRunStart(log, which);
   const folder = path.join(nights, mark.night);
   await makeDirectory(folder);
   const combinations = selectShard(suite.combinations, shard);
@@ -99,8 +99,8 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     report('a target or its settings changed, so its earlier passed runs no longer count\n');
   }
   await night.run();
-  const repeats = await night.listRepeats();
-  const { ended } = night;
+  const repeats = await night.listReproductionCommands();
+  const { abortReason } = night;
   const signalExit = signals.exit;
   const result = summarizeNightlyRun(log, {
     mark,
@@ -109,9 +109,9 @@ export async function startOrResumeNightly(options: NightlyOptions): Promise<Sav
     combinations: suite.combinations.map(({ id }) => id),
     leftOut: suite.skipped,
     problems: [
-      ...(ended === undefined
+      ...(abortReason === undefined
         ? []
-        : [infrastructureReason(`the nightly run stopped early: ${ended}`)]),
+        : [infrastructureReason(`the nightly run stopped early: ${abortReason}`)]),
       ...interruptionReasons(signalExit),
     ],
     repeats,
@@ -128,7 +128,7 @@ async function pruneAndSaveReports(
   options: NightlyOptions & {
     readonly folder: string;
     readonly log: NightlyLog;
-    readonly end: NightlyBoundaryEntry | undefined;
+    readonly end: NightlyRunMarker | undefined;
   },
 ): Promise<NightlyResult> {
   const { folder, log, end, resultsDir, retentionMs, report } = options;
@@ -152,9 +152,9 @@ async function pruneAndSaveReports(
   }
 }
 
-type NightlyKey = Pick<NightlyBoundaryEntry, 'suite' | 'shard'>;
+type SuiteAndShard = Pick<NightlyRunMarker, 'suite' | 'shard'>;
 
-function addBeginMark(log: NightlyLog, { suite, shard }: NightlyKey): NightlyBoundaryEntry {
+function logNightlyRunStart(log: NightlyLog, { suite, shard }: SuiteAndShard): NightlyRunMarker {
   const suffix = shard === '1/1' ? suite : `${suite}-${shard.replace('/', '-of-')}`;
   const nameAt = (ms: number): string =>
     `${new Date(ms).toISOString().replaceAll(/[-:]|\.\d+/g, '')}-${suffix}`;
@@ -171,8 +171,8 @@ function addBeginMark(log: NightlyLog, { suite, shard }: NightlyKey): NightlyBou
 /** Returns the begin mark of a recent nightly run that was killed or interrupted. */
 function findUnfinishedRun(
   { marks }: NightlyLog,
-  which: NightlyKey,
-): NightlyBoundaryEntry | undefined {
+  which: SuiteAndShard,
+): NightlyRunMarker | undefined {
   const last = marks.findLast(({ suite, shard }) => suite === which.suite && shard === which.shard);
   const isRecent = Date.now() - Date.parse(last?.at ?? '') < RESUME_WINDOW_MS;
   return last?.type === 'begin' && isRecent ? last : undefined;
@@ -198,7 +198,7 @@ export async function computeVersionHashes(
     simulated === undefined ? builds.get(target) : undefined;
   // The default duration depends on the budget, which may differ when a nightly run is resumed.
   const versionOf = (cell: Combination): string =>
-    digest([buildOf(cell) ?? revision, { ...cell.options, duration: undefined }]);
+    shortHash([buildOf(cell) ?? revision, { ...cell.options, duration: undefined }]);
   return { versionOf, buildOf };
 }
 
@@ -210,14 +210,14 @@ async function hashTargetVersion(cells: readonly Combination[], revision: string
   const isBuiltIn = runs.some(({ config }) => !config.isTargetFile);
   try {
     // The names of the inputs are paths, which differ between machines.
-    return digest([isBuiltIn && revision, Object.values(await digestInputs(runs)).toSorted()]);
+    return shortHash([isBuiltIn && revision, Object.values(await digestInputs(runs)).toSorted()]);
   } catch (error) {
     // The program is not installed. The first run reports that, and the other targets are still tested.
-    if (error instanceof UserError) return digest([revision]);
+    if (error instanceof UserError) return shortHash([revision]);
     throw error;
   }
 }
 
-function digest(value: unknown): string {
+function shortHash(value: unknown): string {
   return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 }

@@ -10,19 +10,19 @@ import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { FindingReproducer } from './finding-repeats.ts';
 import { isStoreCrash, evaluateSelfTests } from './self-test-results.ts';
-import type { NightlyContext, NightlyFinding } from './result.ts';
+import type { NightlySummaryInputs, NightlyFinding } from './result.ts';
 import { WRITE_FAILED_ERROR_CODE, type Job, type JobRunner } from './run-job.ts';
 import { nextSeedRange, simulationArgs } from './simulated-runs.ts';
-import { estimateRunS } from './suite.ts';
+import { estimateRunSeconds } from './suite.ts';
 import { runPaths } from '../../results/paths.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
 
 /** The maximum share of the budget for reproducing findings. */
 const REPRODUCTION_BUDGET_SHARE = 0.6;
 /** The maximum share of the budget for minimizing the faults of a reproduced finding. */
-const FEWER_FAULTS_SHARE = 0.3;
+const FAULT_MINIMIZATION_BUDGET_SHARE = 0.3;
 /** A nightly run that has detected no planted bug tries this many, even beyond its budget. */
-const SELF_TEST_MISSES_MAX = 3;
+const MISSED_SELF_TESTS_MAX = 3;
 /** The exit codes of a run that a signal ended before the run had a result. */
 const INTERRUPTED_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
   EXIT.interrupted,
@@ -59,7 +59,7 @@ export class NightlyScheduler {
   readonly #repeats: FindingReproducer;
   /** The abandoned targets. A resumed run tries them again, and the log keeps the failure. */
   readonly #abandoned = new Set<string>();
-  #ended: string | undefined;
+  #abortReason: string | undefined;
 
   constructor(options: SchedulerOptions) {
     this.#options = options;
@@ -68,13 +68,13 @@ export class NightlyScheduler {
     const old = log.runs.filter(
       (run) => run.night === name && run.version !== versions.get(run.cell),
     );
-    this.superseded = new Set(old.filter((run) => !isFailure(run)));
-    this.#carriedOver = new Set(old.filter(isFailure));
+    this.superseded = new Set(old.filter((run) => !survivesTargetChange(run)));
+    this.#carriedOver = new Set(old.filter(survivesTargetChange));
     this.#repeats = new FindingReproducer({ combinations, folder, runs: () => this.runs });
   }
 
-  get ended(): string | undefined {
-    return this.#ended;
+  get abortReason(): string | undefined {
+    return this.#abortReason;
   }
 
   get runs(): readonly LoggedRun[] {
@@ -85,8 +85,8 @@ export class NightlyScheduler {
   async run(): Promise<void> {
     const { signal, budgetS } = this.#options;
     try {
-      while (!signal.aborted && this.#ended === undefined) {
-        const confirmation = this.#crashConfirmationJob() ?? this.#missedBugFollowUpJob();
+      while (!signal.aborted && this.#abortReason === undefined) {
+        const confirmation = this.#crashConfirmationJob() ?? this.#extraSelfTestJob();
         const job = confirmation ?? (await this.#chooseNextJob());
         if (job === undefined) return;
         const endS = this.#spentBudgetSeconds() + this.#estimateJobSeconds(job);
@@ -95,16 +95,16 @@ export class NightlyScheduler {
       }
     } catch (error) {
       if (!(error instanceof UserError) || error.code !== WRITE_FAILED_ERROR_CODE) throw error;
-      this.#ended = error.message;
+      this.#abortReason = error.message;
     }
   }
 
   /** Returns the best known command to reproduce each finding whose run directory still exists. */
-  async listRepeats(): Promise<NightlyContext['repeats']> {
+  async listReproductionCommands(): Promise<NightlySummaryInputs['repeats']> {
     const repeats = new Map<string, NightlyFinding['again']>();
     for (const { name, runs } of groupFindings(this.runs)) {
       if (runs.some(({ seeds }) => seeds !== undefined)) continue;
-      const repeat = await this.#repeats.best(name).catch((error: unknown) => {
+      const repeat = await this.#repeats.bestReproduction(name).catch((error: unknown) => {
         // The schedule cannot be written. The finding is reported without a command.
         if (error instanceof UserError) return undefined;
         throw error;
@@ -126,7 +126,7 @@ export class NightlyScheduler {
     const known = this.runs
       .filter((run) => run.purpose === purpose && (run.seeds !== undefined) === isSimulated)
       .map(({ seconds }) => seconds);
-    return Math.max(purpose === 'search' ? estimateRunS(cell) : 0, ...known);
+    return Math.max(purpose === 'search' ? estimateRunSeconds(cell) : 0, ...known);
   }
 
   async #chooseNextJob(): Promise<Job | undefined> {
@@ -172,11 +172,11 @@ export class NightlyScheduler {
   }
 
   /** A suite can miss one planted bug by chance, so more are tried before it fails. */
-  #missedBugFollowUpJob(): Job | undefined {
+  #extraSelfTestJob(): Job | undefined {
     const real = this.runs.filter(({ seeds }) => seeds === undefined);
     const { blind } = evaluateSelfTests(real, []);
     const attempts = real.filter(({ purpose }) => purpose === 'control').length;
-    const isInDoubt = blind !== null && attempts < SELF_TEST_MISSES_MAX;
+    const isInDoubt = blind !== null && attempts < MISSED_SELF_TESTS_MAX;
     const isNext = isInDoubt && this.runs.at(-1)?.seeds === undefined;
     return isNext ? this.#nextSelfTestJob(this.#activeCombinations()) : undefined;
   }
@@ -221,16 +221,16 @@ export class NightlyScheduler {
       .filter(({ purpose }) => purpose === 'repeat')
       .reduce((sum, { seconds }) => sum + seconds, 0);
     const { budgetS } = this.#options;
-    if (spentS > REPRODUCTION_BUDGET_SHARE * budgetS || this.#isLastChanceToCover(combinations))
-      return undefined;
+    if (spentS > REPRODUCTION_BUDGET_SHARE * budgetS) return undefined;
+    if (this.#isBudgetNeededForFirstRuns(combinations)) return undefined;
     for (const { name: finding, runs } of groupFindings(this.runs)) {
       const cell = combinations.find(({ id }) => id === runs[0]?.cell);
       // Simulated findings are deterministic and need no attempts.
       if (cell === undefined || cell.simulated !== undefined) continue;
-      const next = await this.#repeats.next(finding);
+      const next = await this.#repeats.nextReproduction(finding);
       if (next === undefined) continue;
       const { name: attempt, args, isKnown } = next;
-      if (isKnown && spentS > FEWER_FAULTS_SHARE * budgetS) continue;
+      if (isKnown && spentS > FAULT_MINIMIZATION_BUDGET_SHARE * budgetS) continue;
       const why = `trying to reproduce the finding ${attempt}`;
       const seed = runs[0]?.seed ?? '';
       return { cell, seed, purpose: 'repeat', args, why, marks: { finding, attempt } };
@@ -239,7 +239,7 @@ export class NightlyScheduler {
   }
 
   /** Returns true if the remaining combinations fit the budget now, but not after one more run. */
-  #isLastChanceToCover(combinations: readonly Combination[]): boolean {
+  #isBudgetNeededForFirstRuns(combinations: readonly Combination[]): boolean {
     const ran = new Set(this.runs.map(({ cell }) => cell));
     const waiting = combinations.filter(({ id }) => !ran.has(id));
     const times = waiting.map((cell) => this.#estimateJobSeconds({ cell, purpose: 'search' }));
@@ -254,8 +254,8 @@ export class NightlyScheduler {
     report(`${job.cell.id}   ${job.why}\n`);
     const first = await this.#runJobOnce(job, { isLast: false });
     if (first === undefined || didRunTestStore(first.exit)) return;
-    if (this.#ended !== undefined || signal.aborted) return;
-    report('  the run did not test the store: retrying\n');
+    if (this.#abortReason !== undefined || signal.aborted) return;
+    report('  the run failed before it could test the store; retrying\n');
     const second = await this.#runJobOnce(job, { isLast: true });
     if (second?.abandoned === undefined) return;
     this.#abandoned.add(second.abandoned);
@@ -291,14 +291,14 @@ export class NightlyScheduler {
     log.add(run);
     const found = finding === undefined ? '' : `: ${finding}`;
     report(`  exit ${exit ?? 'unknown'} after ${seconds.toFixed(0)} s${found}\n`);
-    this.#ended ??= writeError;
+    this.#abortReason ??= writeError;
     const isClean = exit === EXIT.pass && excused === undefined && cell.simulated === undefined;
     if (isClean && directory !== undefined) await prunePassedRun(directory);
     return run;
   }
 }
 
-function isFailure(run: LoggedRun): boolean {
+function survivesTargetChange(run: LoggedRun): boolean {
   if (run.purpose !== 'control') return run.purpose === 'repeat' || run.exit !== EXIT.pass;
   return run.abandoned !== undefined || isStoreCrash(run);
 }

@@ -5,7 +5,7 @@ import type { Combination } from './combinations.ts';
 import type { LoggedRun } from './log.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import { CLIENT_BUGS } from '../../targets/client-bugs.ts';
-import { NO_DEFECT_ARGS_ENV, addDefectArgs } from '../run/defect-args.ts';
+import { SKIP_DEFECT_ARGS_ENV_VAR, addDefectArgs } from '../run/defect-args.ts';
 import { FLAWED_TARGET_PATH, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { evaluateSelfTests } from './self-test-results.ts';
@@ -63,11 +63,11 @@ test('a self-test run has the workload, faults and options of its combination', 
   expect(args.join(' ')).toBe(
     '--nodes 5 --rate 70/s --nemesis partition --workload kv --expect k --defect stale-leader-read',
   );
-  process.env[NO_DEFECT_ARGS_ENV] = '1';
+  process.env[SKIP_DEFECT_ARGS_ENV_VAR] = '1';
   try {
     expect(await addDefectArgs(['run', ...args])).toEqual(['run', ...args]);
   } finally {
-    delete process.env[NO_DEFECT_ARGS_ENV];
+    delete process.env[SKIP_DEFECT_ARGS_ENV_VAR];
   }
 });
 

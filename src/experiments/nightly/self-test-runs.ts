@@ -35,7 +35,7 @@ const isolatesLeader = ({ faults, nodes }: CombinationTraits): boolean =>
   nodes >= 3 && faults.some((word) => /^partition(:leader(-minority)?)?$/.test(word));
 
 /** The bugs of the reference node that need no fault, and the combinations they affect. */
-const FAULT_FREE_BUGS: Readonly<Record<string, (traits: CombinationTraits) => boolean>> = {
+const BUGS_NEEDING_NO_FAULT: Readonly<Record<string, (traits: CombinationTraits) => boolean>> = {
   'lock-granted-while-held': hasLocks,
   'lock-released-by-others': hasLocks,
   'token-starts-again': hasLocks,
@@ -86,11 +86,10 @@ export function listPlantedBugs(options: CombinationOptions, config: RunConfig):
       .map((word) => word.trim()),
     confirmsReads: readMode === target.readModes[0] && readFrom !== 'follower',
   };
-  const ofNodes = Object.entries({ ...FAULT_FREE_BUGS, ...FAULT_TRIGGERED_BUGS });
+  const ofNodes = Object.entries({ ...BUGS_NEEDING_NO_FAULT, ...FAULT_TRIGGERED_BUGS });
   return [...ofClients, ...ofNodes.flatMap(([name, applies]) => (applies(traits) ? [name] : []))];
 }
 
-/** Lists the planted bugs that can have an effect on a simulated combination. */
 export function listSimulatedBugs(workload: Workload | undefined): readonly string[] {
   const isReading = workload !== undefined && hasReads(workload);
   return [...SIMULATOR_ONLY_BUGS, ...(isReading ? SIMULATED_READ_BUGS : [])];

@@ -2,17 +2,15 @@ import { createHash } from 'node:crypto';
 import type { SuiteConfig } from './config/config.ts';
 import { type Combination, listSuiteTargets } from './combinations.ts';
 
-/** The simulated seconds per seed. A small budget lowers them, down to the minimum. */
-const SECONDS_PER_SEED = 60;
-const SECONDS_PER_SEED_MIN = 10;
+/** A small budget lowers this, down to the minimum. */
+const SIMULATED_S_PER_SEED = 60;
+const SIMULATED_S_PER_SEED_MIN = 10;
 /** The limit keeps a simulated run about as short as a real run. */
 const SEEDS_PER_RUN_MAX = 10;
-/** The default simulated time per budget. Simulating it takes at most a tenth of the budget. */
-const SIMULATED_PER_BUDGET = 5;
-/** Simulated seconds per real second on a slow machine. */
-const SIMULATION_SPEEDUP = 40;
+/** The speed of the simulator on a slow machine. */
+const SIMULATED_S_PER_REAL_S = 40;
 /** The number of seeds for a self-test. The first few usually detect the planted bug. */
-export const SELF_TEST_SEEDS = 100;
+export const SELF_TEST_SEED_COUNT = 100;
 
 /** The amount of simulation for one combination in one nightly run. */
 export interface SimulationQuota {
@@ -35,8 +33,8 @@ export function simulatedCombinations(
   if (raft === undefined || amountS === 0) return [];
   const workloads = known.filter((name) => suite.workloads?.includes(name) ?? true);
   const shareS = Math.round(amountS / workloads.length);
-  const seedS = Math.max(SECONDS_PER_SEED_MIN, Math.min(SECONDS_PER_SEED, shareS));
-  const seeds = Math.max(1, Math.round(shareS / SECONDS_PER_SEED));
+  const seedS = Math.max(SIMULATED_S_PER_SEED_MIN, Math.min(SIMULATED_S_PER_SEED, shareS));
+  const seeds = Math.max(1, Math.round(shareS / SIMULATED_S_PER_SEED));
   const runs = Math.ceil(seeds / SEEDS_PER_RUN_MAX);
   const name = raft.name ?? raft.target;
   return workloads.map((workload) => ({
@@ -51,10 +49,6 @@ export function simulatedCombinations(
 export function lacksSimulatedTarget(suite: SuiteConfig): boolean {
   const isRequested = typeof suite.simulated === 'string';
   return isRequested && !listSuiteTargets(suite).some(({ target }) => target === 'raft');
-}
-
-export function defaultSimulatedS(budgetS: number): number {
-  return SIMULATED_PER_BUDGET * budgetS;
 }
 
 /**
@@ -73,7 +67,7 @@ export function seedRanges({ id, simulated }: Combination, night: string): reado
 }
 
 export function selfTestSeedRange(seed: string): string {
-  return formatSeedRange(hashToNumber(seed), SELF_TEST_SEEDS);
+  return formatSeedRange(hashToNumber(seed), SELF_TEST_SEED_COUNT);
 }
 
 function formatSeedRange(first: number, count: number): string {
@@ -85,7 +79,6 @@ function hashToNumber(text: string): number {
   return Number.parseInt(createHash('sha256').update(text).digest('hex').slice(0, 9), 16) + 1;
 }
 
-/** Estimates the wall-clock duration of one simulated run, in seconds. */
-export function estimateSimulationS({ seedsPerRun }: SimulationQuota): number {
-  return Math.ceil((seedsPerRun * SECONDS_PER_SEED) / SIMULATION_SPEEDUP) + 2;
+export function estimateSimulationSeconds({ seedsPerRun }: SimulationQuota): number {
+  return Math.ceil((seedsPerRun * SIMULATED_S_PER_SEED) / SIMULATED_S_PER_REAL_S) + 2;
 }

@@ -11,9 +11,8 @@ import {
 } from './combinations.ts';
 import {
   lacksSimulatedTarget,
-  estimateSimulationS,
+  estimateSimulationSeconds,
   simulatedCombinations,
-  defaultSimulatedS,
 } from './simulated.ts';
 import { SIMULATED_WORKLOADS } from '../../sim/search/workloads.ts';
 import { workloads } from '../../../workloads/index.ts';
@@ -34,10 +33,12 @@ const UNSUPPORTED_ERROR_CODES = new Set(['GONG-E147', 'GONG-E024', 'GONG-E154'])
 
 /** The bounds of the default run duration, which is chosen so that several runs fit the budget. */
 const RUN_DURATION_BOUNDS_NS = { least: 10 * SECOND, most: 30 * SECOND };
-const RUNS_AT_LEAST = 12;
+const DESIRED_RUNS_PER_BUDGET = 12;
 /** The time that a run needs for startup and checking. */
 const RUN_OVERHEAD_SECONDS = 8;
 const DEFAULT_TIME_BUDGET = '1h';
+/** The default amount of simulation. It takes at most a tenth of the budget. */
+const SIMULATED_S_PER_BUDGET_S = 5;
 
 export interface ResolvedSuite {
   readonly name: string;
@@ -75,7 +76,7 @@ export async function readSuite(
         names.length === 0
           ? 'the configuration defines no suites'
           : `available suites: ${names.join(', ')}`,
-      fix: `pass one of them, for example gong nightly ${names[0] ?? 'NAME'}`,
+      fix: `pass an available suite, for example gong nightly ${names[0] ?? 'NAME'}`,
     });
   }
   for (const workload of suite.workloads ?? [])
@@ -87,7 +88,7 @@ export async function readSuite(
   const combinations: Combination[] = [];
   const skipped: string[] = [];
   for (const combination of all) {
-    const run = await checkOptions(combination.options);
+    const run = await validateCombination(combination.options);
     if (run instanceof UserError) skipped.push(`${combination.id}: ${run.message}`);
     else
       combinations.push({ ...combination, plantedBugs: listPlantedBugs(combination.options, run) });
@@ -100,17 +101,17 @@ export async function readSuite(
       fix: 'choose workloads and faults that its targets support; see gong workloads and gong nemeses',
     });
   }
-  const least = Math.min(...combinations.map(estimateRunS));
+  const least = Math.min(...combinations.map(estimateRunSeconds));
   if (least * SECOND > budgetNs) {
     throw usageError({
       code: 'GONG-E385',
       what: `a budget of ${formatDuration(budgetNs)} is too short for the suite ${name}`,
-      why: `its shortest run takes ${least} s, including startup and checking`,
-      fix: `pass --budget ${Math.ceil((least * RUNS_AT_LEAST) / 60)}m to fit several runs, or set a shorter duration`,
+      why: `the shortest run of the suite takes ${least} s, including startup and checking`,
+      fix: `pass --budget ${Math.ceil((least * DESIRED_RUNS_PER_BUDGET) / 60)}m to fit several runs, or set a shorter duration`,
     });
   }
   if (lacksSimulatedTarget(suite))
-    skipped.push('simulated runs: only the target raft can be simulated');
+    skipped.push('simulated runs are skipped, because only the target raft can be simulated');
   const amountS = simulationSeconds(suite, budgetNs);
   const simulatable = [...SIMULATED_WORKLOADS.keys()];
   for (const combination of simulatedCombinations(suite, amountS, simulatable)) {
@@ -143,9 +144,8 @@ function deduplicateCombinations(combinations: readonly Combination[]): readonly
 
 function simulationSeconds({ simulated: amount }: SuiteConfig, budgetNs: number): number {
   if (amount === false) return 0;
-  return amount === undefined
-    ? defaultSimulatedS(budgetNs / SECOND)
-    : parseDurationFlag('simulated', amount) / SECOND;
+  if (amount === undefined) return SIMULATED_S_PER_BUDGET_S * (budgetNs / SECOND);
+  return parseDurationFlag('simulated', amount) / SECOND;
 }
 
 /** @throws UserError (`usage`, GONG-E410) if no name contains the text */
@@ -162,22 +162,21 @@ function filterByName(combinations: readonly Combination[], only: string): reado
 
 function applyDefaultDuration(suite: SuiteConfig, budgetNs: number): SuiteConfig {
   const { least, most } = RUN_DURATION_BOUNDS_NS;
-  const durationNs = Math.min(most, Math.max(least, budgetNs / RUNS_AT_LEAST));
+  const durationNs = Math.min(most, Math.max(least, budgetNs / DESIRED_RUNS_PER_BUDGET));
   const duration = `${Math.round(durationNs / SECOND)}s`;
   return { ...suite, options: { duration, ...suite.options } };
 }
 
-/** Estimates the duration of one run in seconds, including overhead. */
-export function estimateRunS({
+export function estimateRunSeconds({
   options: { duration },
   simulated: amount,
 }: Pick<Combination, 'options' | 'simulated'>): number {
-  if (amount !== undefined) return estimateSimulationS(amount);
+  if (amount !== undefined) return estimateSimulationSeconds(amount);
   return (parseDuration(String(duration)) ?? 0) / SECOND + RUN_OVERHEAD_SECONDS;
 }
 
 /** Returns the error for an unsupported workload or fault, and throws any other error. */
-async function checkOptions(options: CombinationOptions): Promise<RunConfig | UserError> {
+async function validateCombination(options: CombinationOptions): Promise<RunConfig | UserError> {
   try {
     const flags = toRunFlags(options);
     const config = await readRunConfig(flags);
@@ -189,7 +188,6 @@ async function checkOptions(options: CombinationOptions): Promise<RunConfig | Us
   }
 }
 
-/** Returns the flags that `gong run` would parse from these options. */
 export function toRunFlags(options: CombinationOptions): RunFlags {
   return { ...DEFAULT_RUN_FLAGS, ...options, seed: '0' };
 }

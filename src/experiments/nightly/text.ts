@@ -1,5 +1,5 @@
 import { plural } from '../../lib/text.ts';
-import { SELF_TEST_SEEDS } from './simulated.ts';
+import { SELF_TEST_SEED_COUNT } from './simulated.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { codeBlock, escapeMarkdown } from '../../report/markdown.ts';
 import { formatProgram } from '../../results/program.ts';
@@ -65,7 +65,7 @@ export function describeSelfTests(result: NightlyResult): string {
   if (blind !== null) return `This nightly run proved nothing: ${blind}.`;
   const { planted, found } = controls;
   if (planted === 0) {
-    const limits = describeCoverageLimits(result);
+    const limits = describeSelfTestCaveats(result);
     if (findings.length > 0)
       return ['The findings show that the suite can detect a bug.', ...limits].join(' ');
     if (limits.length > 0) return limits.join(' ');
@@ -78,11 +78,11 @@ export function describeSelfTests(result: NightlyResult): string {
   const interval = `detection rate ${Math.round(low * 100)} to ${Math.round(high * 100)} %, 95 % confidence interval`;
   return [
     `${passedPrefix}Self-tests detected ${found} of ${plural(planted, 'planted bug')}${over} (${interval}).`,
-    ...describeCoverageLimits(result),
+    ...describeSelfTestCaveats(result),
   ].join(' ');
 }
 
-function describeCoverageLimits(result: NightlyResult): readonly string[] {
+function describeSelfTestCaveats(result: NightlyResult): readonly string[] {
   const { controls, clientControls, maskedControls = 0 } = result;
   const { simulated = [], controlCrashes = [] } = result;
   const crashed = `The store crashed in ${plural(controlCrashes.length, 'self-test run')}, which a bug in the client cannot explain. Such a run counts as neither detected nor missed.`;
@@ -92,8 +92,8 @@ function describeCoverageLimits(result: NightlyResult): readonly string[] {
       ? 'Every bug was'
       : `${inClient} of the ${controls.planted} ${inClient === 1 ? 'was' : 'were'}`;
   const client = `${which} planted in the client, which tests recording and checking but not the store's failover.`;
-  const simulator = `A simulated self-test searches up to ${SELF_TEST_SEEDS} seeds for its planted bug.`;
-  const masked = `Not counted: ${plural(maskedControls, 'self-test run')} whose violations were excused as known failures. Such a bug can pass this suite.`;
+  const simulator = `A simulated self-test searches up to ${SELF_TEST_SEED_COUNT} seeds for its planted bug.`;
+  const masked = `Not counted: ${plural(maskedControls, 'self-test run')} whose violations were excused as known failures. The suite would miss a real bug of this kind.`;
   return [
     ...(inClient > 0 ? [client] : []),
     ...(simulated.length > 0 && inClient < controls.planted ? [simulator] : []),
@@ -118,7 +118,7 @@ function formatFindingSection({ name, sentence, runs, again }: NightlyFinding): 
       ? ['No command to reproduce this finding is available.']
       : [
           again.runs === 0
-            ? 'There was no time to try a reproduction. To try it:'
+            ? 'The time budget ended before a reproduction was attempted. To attempt one, run:'
             : again.failed > 0
               ? `Reproduced in ${again.failed} of ${again.runs} runs ${again.how}:`
               : `Not reproduced in ${plural(again.runs, 'run')} ${again.how}:`,

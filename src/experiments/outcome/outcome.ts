@@ -9,7 +9,7 @@ export interface ExcusedAnomaly {
   readonly excuse?: string | undefined;
 }
 
-export interface CountedRun {
+export interface RunOutcome {
   /** The variant, combination or read mode that the run belongs to. */
   readonly subject: string;
   /** The exit code; null if the process was killed. */
@@ -34,7 +34,6 @@ export interface FailureReason {
   readonly directory?: string;
 }
 
-/** The excused violations of one variant, combination or read mode. */
 export interface ExcusedViolations {
   readonly subject: string;
   readonly runs: { readonly count: number; readonly of: number };
@@ -44,7 +43,7 @@ export interface ExcusedViolations {
 }
 
 /** The result of a set of runs. `exit` is 0 if and only if `reasons` is empty. */
-export interface SetOutcome {
+export interface OverallOutcome {
   readonly exit: ExitCode;
   /** Sorted by the precedence of their exit codes. */
   readonly reasons: readonly FailureReason[];
@@ -71,9 +70,9 @@ export function isRetryableExit(exit: number | null): boolean {
  * @param problems - reasons that no run carries: a missing shard, an abandoned target, a regression
  */
 export function decideOutcome(
-  runs: readonly CountedRun[],
+  runs: readonly RunOutcome[],
   problems: readonly FailureReason[] = [],
-): SetOutcome {
+): OverallOutcome {
   const counted = dropRetriedRuns(runs.filter(({ isAuxiliary }) => isAuxiliary !== true));
   const subjects = [...Map.groupBy(counted, ({ subject }) => subject)];
   const all = [
@@ -108,7 +107,7 @@ function compareExitSeverity(a: ExitCode, b: ExitCode): number {
   return worstExit([a, b]) === a ? -1 : 1;
 }
 
-function dropRetriedRuns(runs: readonly CountedRun[]): readonly CountedRun[] {
+function dropRetriedRuns(runs: readonly RunOutcome[]): readonly RunOutcome[] {
   const lastAttempts = new Map(runs.map(({ task }, index) => [task, index]));
   return runs.filter(
     ({ task, exit }, index) =>
@@ -118,7 +117,7 @@ function dropRetriedRuns(runs: readonly CountedRun[]): readonly CountedRun[] {
 
 function collectFailureReasons(
   subject: string,
-  runs: readonly CountedRun[],
+  runs: readonly RunOutcome[],
 ): readonly FailureReason[] {
   const byExit = Map.groupBy(runs, ({ exit }) => exitOfProcess(exit));
   byExit.delete(EXIT.pass);
@@ -129,14 +128,14 @@ function collectFailureReasons(
       subject,
       text: first?.why ?? (first?.exit === null ? 'the run was killed' : ''),
       runs: { count: failed.length, of: runs.length },
-      ...pickDirectory(first),
+      ...optionalDirectoryField(first),
     };
   });
 }
 
 function collectExcusedViolations(
   subject: string,
-  runs: readonly CountedRun[],
+  runs: readonly RunOutcome[],
 ): readonly ExcusedViolations[] {
   const affected = runs.filter(({ excused = [] }) => excused.length > 0);
   if (affected.length === 0) return [];
@@ -150,9 +149,9 @@ function collectExcusedViolations(
     excuse: each[0]?.excuse,
   }));
   const counts = { count: affected.length, of: runs.length };
-  return [{ subject, runs: counts, anomalies, ...pickDirectory(affected[0]) }];
+  return [{ subject, runs: counts, anomalies, ...optionalDirectoryField(affected[0]) }];
 }
 
-function pickDirectory(run: CountedRun | undefined): { readonly directory?: string } {
+function optionalDirectoryField(run: RunOutcome | undefined): { readonly directory?: string } {
   return typeof run?.directory === 'string' ? { directory: run.directory } : {};
 }

@@ -1,7 +1,7 @@
 import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { printFailure } from '../../report/text/print-failure.ts';
-import type { SetOutcome } from './outcome.ts';
+import type { OverallOutcome } from './outcome.ts';
 import { meaningOfExit } from '../../report/index.ts';
 import { suiteElement } from '../../report/junit-elements.ts';
 import { writeXml } from '../../report/xml.ts';
@@ -14,7 +14,7 @@ import { outcomeJunitSuite } from './render.ts';
  * @returns the exit code of the command
  */
 export async function publishReports(
-  outcome: SetOutcome,
+  outcome: OverallOutcome,
   steps: readonly (() => void | Promise<void>)[],
 ): Promise<ExitCode> {
   const exits = [outcome.exit];
@@ -31,7 +31,7 @@ export async function publishReports(
 
 /** Returns a JUnit file that contains only the outcome of a set of runs. */
 export function outcomeJunit(
-  outcome: SetOutcome,
+  outcome: OverallOutcome,
   { command, startedAt }: { readonly command: string; readonly startedAt: string | undefined },
 ): string {
   const properties = { exit: `${outcome.exit} ${meaningOfExit(outcome.exit)}` };

@@ -3,7 +3,7 @@ import type { Suite, TestCase } from '../../report/junit-elements.ts';
 import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import type { ExcusedViolations, FailureReason, SetOutcome } from './outcome.ts';
+import type { ExcusedViolations, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
 
 /** JUnit reports these exit codes as failures of the store, and all others as test errors. */
@@ -30,24 +30,24 @@ function describeExcusedViolations(excused: ExcusedViolations): string {
 }
 
 /** Returns the lines that every report format prints: the reasons, then the excused violations. */
-export function outcomeLines({ reasons, excused }: SetOutcome): readonly string[] {
+export function outcomeLines({ reasons, excused }: OverallOutcome): readonly string[] {
   return [...reasons.map(describeFailureReason), ...excused.map(describeExcusedViolations)];
 }
 
 /** No line starts with text from the store, which GitHub Actions could take for a command. */
-export function outcomeText(outcome: SetOutcome): string {
+export function outcomeText(outcome: OverallOutcome): string {
   return outcomeLines(outcome)
     .map((line) => `${line}\n`)
     .join('');
 }
 
 /** Returns a Markdown list followed by a blank line, or no lines if there is nothing to report. */
-export function outcomeMarkdown(outcome: SetOutcome): readonly string[] {
+export function outcomeMarkdown(outcome: OverallOutcome): readonly string[] {
   const items = outcomeLines(outcome).map((line) => `- ${escapeMarkdown(line)}`);
   return items.length === 0 ? [] : [...items, ''];
 }
 
-export function outcomeHtml(outcome: SetOutcome): Html {
+export function outcomeHtml(outcome: OverallOutcome): Html {
   const items = outcomeLines(outcome).map((line) => html`<li>${line}</li>`);
   return items.length === 0
     ? html``
@@ -57,7 +57,7 @@ export function outcomeHtml(outcome: SetOutcome): Html {
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */
-export function outcomeJunitSuite({ reasons, excused }: SetOutcome): Suite {
+export function outcomeJunitSuite({ reasons, excused }: OverallOutcome): Suite {
   const failed = reasons.map((reason): TestCase => {
     const { exit, subject, directory } = reason;
     const message = describeFailureReason(reason);

@@ -6,10 +6,10 @@ import {
   listThresholdResults,
 } from '../../report/index.ts';
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
-import type { CountedRun } from './outcome.ts';
+import type { RunOutcome } from './outcome.ts';
 
 /** The facts of one run directory that affect the outcome of a set of runs. */
-export interface RunSummary extends Pick<CountedRun, 'why' | 'excused'> {
+export interface RunSummary extends Pick<RunOutcome, 'why' | 'excused'> {
   readonly exit: ExitCode;
   readonly anomalies: readonly FoundAnomaly[];
 }
@@ -26,7 +26,7 @@ export async function summarizeRun(
   record: RunRecord,
   options: { readonly honorsPromise: boolean; readonly exit?: ExitCode | undefined },
 ): Promise<RunSummary> {
-  const hint = explainUnusedEntries(record);
+  const hint = explainUnusedExpectations(record);
   const anomalies = (await findAnomalies(record)).map((anomaly) => ({
     ...anomaly,
     explanation: `${anomaly.explanation}${hint}`,
@@ -53,11 +53,12 @@ export async function summarizeRun(
 }
 
 /** Returns a hint if an `--expect` entry has expired or none matches the run, or else ''. */
-function explainUnusedEntries({ outcome, manifest }: RunRecord): string {
+function explainUnusedExpectations({ outcome, manifest }: RunRecord): string {
   if (!outcome?.expectations || manifest === undefined) return '';
   const { file, entries, others } = outcome.expectations;
   const expired = entries.find((entry) => entry.outcome === 'expired')?.expectation;
-  if (expired !== undefined) return ` (its entry in ${file} expired on ${expired.expires})`;
+  if (expired !== undefined)
+    return ` (the known-failure entry in ${file} expired on ${expired.expires})`;
   if (entries.length > 0 || others === 0) return '';
   return ` (${file} has no entry with the target "${manifest.target}" and the workload "${manifest.workload}")`;
 }

@@ -1,7 +1,7 @@
 import { requireOneOf, splitArgs } from './flag-values.ts';
 
 /** With this environment variable set to 1, `--defect` adds no flags. `gong nightly` sets it. */
-export const NO_DEFECT_ARGS_ENV = 'GONG_DEFECT_ALONE';
+export const SKIP_DEFECT_ARGS_ENV_VAR = 'GONG_DEFECT_ALONE';
 
 /**
  * Inserts the flags that expose the bug of `gong run --defect` before the user's flags, so that the
@@ -12,7 +12,7 @@ export const NO_DEFECT_ARGS_ENV = 'GONG_DEFECT_ALONE';
 export async function addDefectArgs(argv: readonly string[]): Promise<readonly string[]> {
   const [command, ...args] = argv;
   const name = command === 'run' ? findDefectName(args) : undefined;
-  if (name === undefined || process.env[NO_DEFECT_ARGS_ENV] === '1') return argv;
+  if (name === undefined || process.env[SKIP_DEFECT_ARGS_ENV_VAR] === '1') return argv;
   // The defect lists are loaded on demand, because most command lines do not need them.
   const { DEFECTS } = await import('../../raft/defects/index.ts');
   const { CLIENT_BUGS } = await import('../../targets/client-bugs.ts');

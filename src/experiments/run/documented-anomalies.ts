@@ -11,7 +11,7 @@ export function documentedAnomalies(
   workload: Workload,
 ): DocumentedAnomalies {
   const { weaknesses = [] } = promise;
-  const weaker = weaknessesOfPromise(promise);
+  const weaker = weaknessesOfGuarantee(promise);
   const hasWeakReads = [...weaker, ...weaknesses].some(({ allows }) =>
     allows.includes('stale-read'),
   );
@@ -23,14 +23,14 @@ export function documentedAnomalies(
   return { hasWeakReads, weaknesses: [...applicable, ...weaknesses] };
 }
 
-function weaknessesOfPromise(promise: ConsistencyPromise): readonly Weakness[] {
+function weaknessesOfGuarantee(promise: ConsistencyPromise): readonly Weakness[] {
   if (promise.consistency === 'linearizable') return [];
   const { allows = ['stale-read'], note, needsOldLeader } = promise;
   return [{ allows, note, ...(needsOldLeader === true && { needsOldLeader }) }];
 }
 
-/** Validates a fault name, `kind` or `kind:shape`. Returns the problem, or undefined if valid. */
-export function findFaultProblem(name: string): string | undefined {
+/** Returns why `kind` or `kind:shape` is not a fault, or undefined if it is one. */
+export function validateFaultName(name: string): string | undefined {
   const [kind = '', ...rest] = name.split(':');
   const shapes = nemeses.get(kind)?.shapes.map(({ shape }) => shape);
   if (shapes === undefined) return `the fault kinds are ${[...nemeses.keys()].join(', ')}`;
@@ -41,7 +41,7 @@ export function findFaultProblem(name: string): string | undefined {
 /** @throws UserError (`usage`, GONG-E550) if a weakness names a fault that does not exist */
 export function requireKnownFaults({ weaknesses = [] }: ConsistencyPromise, target: string): void {
   for (const name of weaknesses.flatMap(({ faults = [] }) => faults)) {
-    const why = findFaultProblem(name);
+    const why = validateFaultName(name);
     if (why === undefined) continue;
     throw usageError({
       code: 'GONG-E550',

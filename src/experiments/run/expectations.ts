@@ -11,7 +11,7 @@ import type {
   Expectation,
 } from '../../results/expectations.ts';
 import { readTextFile } from '../../results/text-file.ts';
-import { findFaultProblem } from './documented-anomalies.ts';
+import { validateFaultName } from './documented-anomalies.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { DocumentError, parseDocument } from '../../results/json-document.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -34,7 +34,7 @@ const ALLOWED_ENTRY_FIELDS: ReadonlySet<string> = new Set([
   'expires',
 ]);
 const REQUIRED_ENTRY_FIELDS = ['target', 'workload', 'check', 'reason', 'expires'] as const;
-const SUPPORTED_CHECK_NAME = 'linearizable' as const;
+const EXCUSABLE_CHECK_NAME = 'linearizable' as const;
 const EXAMPLE_FILE_JSON =
   '[{"target":"raft","workload":"register","check":"linearizable","kinds":["stale-read"],"reason":"…","expires":"2026-12-31"}]';
 
@@ -122,11 +122,11 @@ function readEntry(entry: ValueNode, location: string): Expectation {
     }
     if (fields.has(field)) throw new DocumentError(name.loc.start, `${at} appears twice`);
     if (field === 'kinds' || field === 'faults') {
-      const findProblem = field === 'kinds' ? findKindProblem : findFaultProblem;
+      const findProblem = field === 'kinds' ? validateAnomalyKind : validateFaultName;
       fields.set(field, readValidatedNames(value, at, findProblem));
       continue;
     }
-    const wrong = findValueProblem(field, value);
+    const wrong = validateFieldValue(field, value);
     if (wrong !== undefined) throw new DocumentError(value.loc.start, `${at} ${wrong}`);
     if (value.type === 'String') fields.set(field, value.value);
   }
@@ -137,7 +137,7 @@ function readEntry(entry: ValueNode, location: string): Expectation {
     (typeof REQUIRED_ENTRY_FIELDS)[number],
     string
   >;
-  return { ...required, check: SUPPORTED_CHECK_NAME };
+  return { ...required, check: EXCUSABLE_CHECK_NAME };
 }
 
 function readValidatedNames(
@@ -158,17 +158,17 @@ function readValidatedNames(
   });
 }
 
-function findKindProblem(name: string): string | undefined {
+function validateAnomalyKind(name: string): string | undefined {
   if (ANOMALY_KINDS.some((kind) => kind === name)) return undefined;
   return `the anomaly kinds are ${ANOMALY_KINDS.join(', ')}`;
 }
 
 /** Returns why the field cannot have this value, or undefined if the value is valid. */
-function findValueProblem(field: string, node: ValueNode): string | undefined {
+function validateFieldValue(field: string, node: ValueNode): string | undefined {
   if (node.type !== 'String' || node.value === '') return 'must be a non-empty string';
   const shown = JSON.stringify(node.value.slice(0, 60));
-  if (field === 'check' && node.value !== SUPPORTED_CHECK_NAME) {
-    return `is ${shown}, but only "${SUPPORTED_CHECK_NAME}" is allowed: gates, thresholds and crashes cannot be excused`;
+  if (field === 'check' && node.value !== EXCUSABLE_CHECK_NAME) {
+    return `is ${shown}, but only "${EXCUSABLE_CHECK_NAME}" is allowed: gates, thresholds and crashes cannot be excused`;
   }
   return field === 'expires' && !isValidDate(node.value)
     ? `is ${shown}, which is not a date such as 2026-12-31`

@@ -4,7 +4,7 @@ import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { selectIsolationLevel, applyIsolationFlag } from './isolation-flag.ts';
 import { readRunConfig, type RunFlags } from './options.ts';
 import { DEFAULT_RUN_FLAGS } from './defaults.ts';
-import { describePromise } from './system.ts';
+import { describeDocumentedAnomalies } from './system.ts';
 import { findWorkloadMismatch } from '../../targets/workload-compatibility.ts';
 
 const WITH_LEVELS = {
@@ -53,7 +53,7 @@ test('the txn workload notes when the target promises less than strict serializa
     workload: 'txn',
     defect: 'txn-g2-item',
   });
-  expect(describePromise(config)).toContain('only serializable');
+  expect(describeDocumentedAnomalies(config)).toContain('only serializable');
 });
 
 test('list-append is rejected for a target that supports txn but does not declare the list model', () => {

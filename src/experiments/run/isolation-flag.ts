@@ -87,7 +87,7 @@ function canonicalLevelName(name: string): string {
 }
 
 /** Weakens the promise if the workload needs strict serializability and the target lacks it. */
-export function adjustPromiseForWorkload(
+export function weakenGuaranteeForWorkload(
   promise: ConsistencyPromise,
   workload: Workload,
 ): ConsistencyPromise {
@@ -97,7 +97,7 @@ export function adjustPromiseForWorkload(
   return {
     ...promise,
     consistency: 'weaker',
-    note: `its transactions guarantee only ${isolation}`,
+    note: `the target's transactions guarantee only ${isolation}`,
   };
 }
 

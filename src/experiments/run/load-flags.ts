@@ -43,7 +43,6 @@ export function parseLoadFlags(flags: LoadFlags, workload: Workload): ClientLoad
   };
 }
 
-/** Parses `--operation-timeout` into nanoseconds. */
 export function parseOperationTimeout(text: string): number {
   const ns = parseDurationFlag('--operation-timeout', text);
   if (ns <= OPERATION_TIMEOUT_NS_MAX) return ns;

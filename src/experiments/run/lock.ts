@@ -16,7 +16,7 @@ export async function lockFolder(root: string, what: string): Promise<AsyncDispo
     throw usageError({
       code: 'GONG-E364',
       what: `${what} is already running in process ${owner}`,
-      why: `the lock file ${path} names a live process`,
+      why: `the lock file ${path} contains the id of a running process`,
       fix: 'wait for that process or stop it; if it is not Gong, delete the lock file',
     });
   }

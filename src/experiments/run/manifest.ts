@@ -19,13 +19,13 @@ export interface ManifestInputs {
 }
 
 /** `gong nightly` sets this variable to the source of the command lines that it generates. */
-export const ARGV_FROM_ENV = 'GONG_ARGV_FROM';
+export const ARGV_SOURCE_ENV_VAR = 'GONG_ARGV_FROM';
 
 /** Builds the manifest before a run starts. Throws a UserError if the program is not installed. */
 export async function buildManifest(config: RunConfig, run: ManifestInputs): Promise<Manifest> {
   const { seed, plan } = config;
   const { flags, argv, startedAt, suite } = run;
-  const argvFrom = process.env[ARGV_FROM_ENV];
+  const argvFrom = process.env[ARGV_SOURCE_ENV_VAR];
   return {
     schema: MANIFEST_SCHEMA_VERSION,
     gong: packageJson.version,

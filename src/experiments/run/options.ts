@@ -160,7 +160,7 @@ export async function readRunConfig(
       functions: workload.functions,
       workload: workload.name,
       hasFaults: plan.length > 0,
-      whyNotMeasured: whyNotMeasured(workload.model, flags.values),
+      whyNotMeasured: whyNoStalenessMetric(workload.model, flags.values),
     }),
   };
 }
@@ -169,7 +169,6 @@ export function randomSeed(): string {
   return String(randomInt(1_000_000_000));
 }
 
-/** These names in a results directory are reserved for other purposes. */
 const RESERVED_SUITE_NAMES: ReadonlySet<string> = new Set([
   'latest',
   'nights',
@@ -193,7 +192,7 @@ function validateSuiteName(suite: string): void {
 }
 
 /** Returns why read staleness cannot be measured for this workload, or undefined if it can. */
-function whyNotMeasured(model: string, values: string | undefined): string | undefined {
+function whyNoStalenessMetric(model: string, values: string | undefined): string | undefined {
   if (!isStalenessMeasurable({ model })) return `the model ${model} is not a register`;
   return values === undefined ? undefined : 'values are written more than once (--values)';
 }
@@ -241,7 +240,7 @@ function countSpareNodes(
   const canChange = capabilities.has('membership');
   if (spares === undefined) {
     const specs = nemesis.split(',').map((spec) => spec.trim().split(':')[0] ?? '');
-    const kinds = schedule === undefined ? specs : readScheduledKinds(schedule);
+    const kinds = schedule === undefined ? specs : readScheduledFaultKinds(schedule);
     const changesMembership = kinds.some((kind) => nemeses.get(kind)?.requires === 'membership');
     return changesMembership && canChange ? DEFAULT_SPARE_NODES : 0;
   }
@@ -256,7 +255,7 @@ function countSpareNodes(
 }
 
 /** Ignores an invalid schedule, which `buildFaultPlan` rejects later. */
-function readScheduledKinds(schedule: string): readonly string[] {
+function readScheduledFaultKinds(schedule: string): readonly string[] {
   try {
     return readScheduleFile(schedule).faults.map(({ kind }) => kind);
   } catch {

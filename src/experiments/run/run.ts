@@ -48,7 +48,7 @@ import { isMissingProgram, recordVersions } from './tested-program.ts';
 import { applyServerSettings } from './server-settings.ts';
 import { describeDefect, describePlan } from './text.ts';
 import { makeRunView, type RunView } from './view.ts';
-import { describePromise } from './system.ts';
+import { describeDocumentedAnomalies } from './system.ts';
 import { nonDisposingSignals, onSignals, type Signals } from '../../lib/processes/signals.ts';
 import { describeThresholds } from './threshold-text.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
@@ -63,7 +63,7 @@ const INTERRUPT_MESSAGE =
 export type RunStage = HarnessStage | 'judge' | 'report';
 
 /** The nodes' archived data is deleted after these exit codes. Only a failed run needs it. */
-const EXITS_WITHOUT_NODE_DATA: ReadonlySet<ExitCode> = new Set([
+const EXITS_THAT_DELETE_NODE_DATA: ReadonlySet<ExitCode> = new Set([
   EXIT.pass,
   EXIT.interrupted,
   EXIT.terminated,
@@ -124,22 +124,22 @@ export async function performRun({ flags, argv, hooks = {} }: RunRequest): Promi
   if (hooks.view === undefined) print(plan);
   const clock = systemClock();
   const context = { config, paths, signals, hooks, view, clock };
-  const outcome = await runAndJudge(context).finally(() => view.close());
-  const assessed = await assessRun(context, outcome, expected, startedAt);
+  const outcome = await executeAndCheckRun(context).finally(() => view.close());
+  const assessed = await classifyRunAnomalies(context, outcome, expected, startedAt);
   return { exit: await reportRun({ ...context, flags, ...assessed }), directory: paths.root };
 }
 
-interface AssessedRun extends Partial<ViolationAssessment> {
+interface RunWithAnomalies extends Partial<ViolationAssessment> {
   readonly outcome: RunExecution;
 }
 
 /** Classifies the violations and applies the excuses. If this fails, nothing is excused. */
-async function assessRun(
+async function classifyRunAnomalies(
   { config, paths, signals }: RunContext,
   outcome: RunExecution,
   expected: ExpectationFile | undefined,
   startedAt: Date,
-): Promise<AssessedRun> {
+): Promise<RunWithAnomalies> {
   const { target, workload, promise } = config;
   try {
     const assessment = await assessViolations(outcome.verdict, {
@@ -201,7 +201,7 @@ export interface RunContext {
  * @throws UserError if the program is missing. No node has started then, and the run directory is
  *   removed
  */
-export async function runAndJudge(context: RunContext): Promise<RunExecution> {
+export async function executeAndCheckRun(context: RunContext): Promise<RunExecution> {
   const { config, paths, view, hooks, signals } = context;
   const errors: unknown[] = [];
   const notes: string[] = [];
@@ -214,7 +214,7 @@ export async function runAndJudge(context: RunContext): Promise<RunExecution> {
     if (config.stopOnViolation) view.print(`${text}\n`);
   });
   try {
-    result = await runOnce(context, background, (exit) => {
+    result = await executeOnCluster(context, background, (exit) => {
       exits.push(exit);
       view.print(`${describeExit(exit)}\n`);
     });
@@ -266,7 +266,7 @@ function startBackgroundChecker(
   );
 }
 
-async function runOnce(
+async function executeOnCluster(
   { config, paths, signals, hooks, view, clock }: RunContext,
   judge: RunJudge,
   onNodeExit: (exit: NodeExit) => void,
@@ -350,11 +350,11 @@ function checkerBudget({ budget }: RunConfig, signals: Signals): IsolationBudget
 
 /** Prints the verdict before it writes the reports, which can be slow and can fail. */
 async function reportRun(
-  context: RunContext & AssessedRun & { readonly flags: RunFlags },
+  context: RunContext & RunWithAnomalies & { readonly flags: RunFlags },
 ): Promise<ExitCode> {
   const { flags, config, paths, signals, outcome, expectations, anomalies, clock, hooks } = context;
   const { result, verdict, program, errors, notes } = outcome;
-  const promise = describePromise(config);
+  const promise = describeDocumentedAnomalies(config);
   const known = decideRunExit(outcome, signals, expectations);
   const isInterrupted = signals.exit !== undefined;
   const facts = collectRunFacts({
@@ -390,7 +390,7 @@ async function reportRun(
   });
   printErrors(late, context);
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
-  if (EXITS_WITHOUT_NODE_DATA.has(exit))
+  if (EXITS_THAT_DELETE_NODE_DATA.has(exit))
     await rm(paths.archiveDir, { recursive: true, force: true });
   if (isJson) {
     const { seed, nodes, target, workload } = config;

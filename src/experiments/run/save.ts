@@ -20,7 +20,8 @@ import { readDefaultSettings } from './recorded-settings.ts';
 import { writeFailure } from '../../report/failure/files.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const MAX_DISK_NOTE = '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
+const SKIPPED_REPORTS_NOTE =
+  '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
 
 /** Collects, from memory, the same facts that the saved run directory will contain. */
 export function collectRunFacts(ended: {
@@ -92,7 +93,7 @@ export async function saveReports(options: {
       html: html && !isDiskBounded,
       defaultSettings: await readDefaultSettings(record.manifest),
     });
-    const note = isDiskBounded ? MAX_DISK_NOTE : opsCsvNote(record.historyBytes);
+    const note = isDiskBounded ? SKIPPED_REPORTS_NOTE : opsCsvNote(record.historyBytes);
     const messages = note === undefined ? problems : [...problems, note];
     for (const line of messages) process.stderr.write(`${line}\n`);
   });

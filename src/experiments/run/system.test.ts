@@ -9,7 +9,7 @@ import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { makeRaftTarget } from '../../targets/raft/index.ts';
 import { listFaultScripts } from './scripts.ts';
 import {
-  describePromise,
+  describeDocumentedAnomalies,
   compatibleNemeses,
   selectModel,
   loadSystemUnderTest,
@@ -70,7 +70,7 @@ test('the default system is five local Raft nodes without a key prefix', async (
   const broken = ['processes', 'links', 'bandwidth', 'restarts', 'hooks', 'damage'];
   expect(system.capabilities).toEqual(new Set([...broken, 'membership', 'leadership']));
   expect(system.keyPrefix).toBeUndefined();
-  expect(describePromise({ ...system, workload: register })).toBeUndefined();
+  expect(describeDocumentedAnomalies({ ...system, workload: register })).toBeUndefined();
 });
 
 test('clock faults are available only in containers, for nodes that read the time through libc', async () => {
@@ -84,10 +84,12 @@ test('clock faults are available only in containers, for nodes that read the tim
 
 test('--read-mode stale weakens the consistency promise and selects the lagging model for the staleness workload', async () => {
   const system = await read({ readMode: 'stale' });
-  expect(describePromise({ ...system, workload: register })).toMatch(
+  expect(describeDocumentedAnomalies({ ...system, workload: register })).toMatch(
     /--read-mode stale .* only stale-read$/,
   );
-  expect(describePromise({ ...system, workload: staleness })).toMatch(/staleness is measured/);
+  expect(describeDocumentedAnomalies({ ...system, workload: staleness })).toMatch(
+    /staleness is measured/,
+  );
   expect(selectModel(staleness, system.promise)).toBe('lagging-register');
   expect(selectModel(staleness, (await read({})).promise)).toBe('cas-register');
   expect(selectModel(register, system.promise)).toBe('cas-register');

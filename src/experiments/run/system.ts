@@ -28,7 +28,7 @@ import { parseDurationFlag, parseIntegerFlag, requireOneOf, splitSetting } from 
 import { documentedAnomalies, requireKnownFaults } from './documented-anomalies.ts';
 import {
   selectIsolationLevel,
-  adjustPromiseForWorkload,
+  weakenGuaranteeForWorkload,
   applyIsolationFlag,
 } from './isolation-flag.ts';
 import { type WorkloadChoice, chooseWorkload } from '../../targets/workload-compatibility.ts';
@@ -133,7 +133,7 @@ export async function loadSystemUnderTest(
     settings,
     explicitSettings,
     serverSettings,
-    promise: adjustPromiseForWorkload(promise, compatible.workload),
+    promise: weakenGuaranteeForWorkload(promise, compatible.workload),
     isolation: selectIsolationLevel({ target, promise, ...compatible }, flags.isolation),
     keyPrefix,
     hookTimeoutNs,
@@ -294,8 +294,7 @@ export function selectModel(workload: Workload, { consistency }: ConsistencyProm
   return consistency === 'linearizable' ? model : laggingModel;
 }
 
-/** Describes the anomalies that the target documents for this run, if there are any. */
-export function describePromise(
+export function describeDocumentedAnomalies(
   system: Pick<SystemUnderTest, 'promise' | 'readMode' | 'workload'>,
 ): string | undefined {
   const { promise, readMode, workload } = system;

@@ -48,7 +48,7 @@ export async function recordProgramPath(manifest: string, path: string): Promise
   if (program !== undefined) await updateManifest(manifest, { program: { ...program, path } });
 }
 
-interface VersionSource extends Pick<RunConfig, 'target' | 'versions'> {
+interface VersionRecordingContext extends Pick<RunConfig, 'target' | 'versions'> {
   readonly manifest: string;
   readonly cluster: Cluster;
 }
@@ -61,7 +61,7 @@ interface VersionSource extends Pick<RunConfig, 'target' | 'versions'> {
  */
 export async function recordVersions(
   stage: HarnessStage,
-  { manifest, target, cluster, versions }: VersionSource,
+  { manifest, target, cluster, versions }: VersionRecordingContext,
 ): Promise<void> {
   if (stage !== 'run' && (stage !== 'down' || versions === undefined)) return;
   const last = versions?.first === versions?.older ? versions?.newer : versions?.older;

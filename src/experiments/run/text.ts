@@ -4,7 +4,7 @@ import { formatRunCommand, formatVictims, withoutDefectFlag } from '../../report
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import type { RunConfig } from './options.ts';
 import { listRunWarnings } from './warnings.ts';
-import { describePromise } from './system.ts';
+import { describeDocumentedAnomalies } from './system.ts';
 import { plural } from '../../lib/text.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
 import { formatTable } from '../../report/text/table.ts';
@@ -17,7 +17,7 @@ const NORMAL_CHECKER_LAG_NS = 3_000_000_000;
 
 export function describePlan(config: RunConfig): string {
   const { load, plan, thresholds } = config;
-  const promise = describePromise(config);
+  const promise = describeDocumentedAnomalies(config);
   const pace =
     load.ratePerSecond === undefined
       ? `closed loop, ${load.concurrency} clients`
@@ -106,7 +106,6 @@ export function formatSeconds(ns: number): string {
   return `${Math.round(ns / 1e9)} s`;
 }
 
-/** Lists the planned faults, or summarizes them by kind if there are many. */
 export function describeFaults(plan: readonly PlannedFault[]): readonly string[] {
   if (plan.length === 0) return ['  faults    none'];
   if (plan.length > LISTED_FAULTS_MAX) return summarizeFaults(plan);

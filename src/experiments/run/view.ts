@@ -39,17 +39,12 @@ export function makeRunView(
   stream: TerminalOutput & Pick<WriteStream, 'isTTY'>,
   flags: { readonly json?: boolean } = {},
 ): RunView {
-  return canRedrawInPlace(stream, flags)
-    ? createLiveBlockView(stream)
-    : createLineByLineView(stream);
-}
-
-function createLineByLineView(screen: TerminalOutput): RunView {
+  if (canRedrawInPlace(stream, flags)) return createLiveBlockView(stream);
   return {
-    print: (text) => void screen.write(text),
-    progress: (progress) => void screen.write(describeProgress(progress)),
+    print: (text) => void stream.write(text),
+    progress: (progress) => void stream.write(describeProgress(progress)),
     stage: (stage) => {
-      if (stage === 'judge') screen.write(`${STAGE_LABELS[stage]}\n`);
+      if (stage === 'judge') stream.write(`${STAGE_LABELS[stage]}\n`);
     },
     close: () => {},
   };

@@ -9,9 +9,9 @@ const USEFUL_DURATION_NS_MIN = 100 * MILLISECOND;
 const OPERATION_TIMEOUT_NS_MIN = MILLISECOND;
 const MEBIBYTE = 1024 ** 2;
 /** Even a short run writes this much: logs, initial node data, history and final reads. */
-const RUN_DISK_BYTES_MIN = 8 * MEBIBYTE;
+const SHORT_RUN_DISK_BYTES = 8 * MEBIBYTE;
 
-type WarningInput = Pick<
+type WarningRelevantConfig = Pick<
   RunConfig,
   | 'durationNs'
   | 'limits'
@@ -26,7 +26,7 @@ type WarningInput = Pick<
 >;
 
 /** Returns warnings about options that are valid but probably unintended. */
-export function listRunWarnings(config: WarningInput): readonly string[] {
+export function listRunWarnings(config: WarningRelevantConfig): readonly string[] {
   const { durationNs, limits, load, maxDiskBytes = Infinity, nodes, plan, spares } = config;
   const { concurrency, ratePerSecond = Infinity } = load;
   const due = (ratePerSecond * durationNs) / SECOND;
@@ -50,7 +50,7 @@ export function listRunWarnings(config: WarningInput): readonly string[] {
       nodes > 1 &&
       !hasFaultDuringMixedVersions(plan) &&
       'no other fault occurs while versions are mixed; increase --duration to make room for one',
-    maxDiskBytes < RUN_DISK_BYTES_MIN &&
-      `even a short run writes ${RUN_DISK_BYTES_MIN / MEBIBYTE} MiB, so --max-disk will stop this run early`,
+    maxDiskBytes < SHORT_RUN_DISK_BYTES &&
+      `even a short run writes ${SHORT_RUN_DISK_BYTES / MEBIBYTE} MiB, so --max-disk will stop this run early`,
   ].filter((warning) => typeof warning === 'string');
 }

@@ -23,7 +23,7 @@ import {
 import { describeFailure, type FailureReport } from '../../sim/search/text.ts';
 import { Trace } from '../../sim/trace/trace.ts';
 import type { Violation } from '../../sim/violation.ts';
-import { reproduceCommand, type RunSource, type SimContext, type TraceFile } from './plan.ts';
+import { formatReproduceCommand, type RunSource, type SimContext, type TraceFile } from './plan.ts';
 
 export interface SimFailure {
   readonly scenario: Scenario;
@@ -47,7 +47,7 @@ export async function reportFailure(
     return { directory: null, schedule: null, shrunk: undefined, trace: null, history: null };
   });
   const from = source ?? (files.schedule === null ? undefined : { schedule: files.schedule });
-  const again = from === undefined ? 'npx gong sim' : reproduceCommand(from, plan);
+  const again = from === undefined ? 'npx gong sim' : formatReproduceCommand(from, plan);
   const report = { violation: failure.violation, again, ...files };
   output.printText(describeFailure(report));
   return report;
@@ -75,7 +75,8 @@ async function writeFailureFiles(
   await writeHistory(history, run.history);
   if (result === undefined) return { directory, schedule, shrunk: undefined, trace, history };
   const { before, after, tried } = result;
-  const shrunk = { file, again: reproduceCommand({ schedule: file }, plan), before, after, tried };
+  const again = formatReproduceCommand({ schedule: file }, plan);
+  const shrunk = { file, again, before, after, tried };
   return { directory, schedule, shrunk, trace, history };
 }
 
@@ -96,7 +97,9 @@ export async function shrinkFailure(
     signal,
     yieldToEventLoop: makeEventLoopYield(signal),
     onProgress: ({ tried, size: { faults, operations } }) =>
-      output.showStatus(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`),
+      output.showStatus(
+        `shrinking: ${tried} attempts; ${faults} faults and ${operations} operations left`,
+      ),
   });
   return unlessInterrupted(signal, shrinking);
 }

@@ -4,11 +4,11 @@ import type { Constraints, SearchProgress, Scenario } from '../../sim/search/ind
 import type { TraceLevel } from '../../sim/trace/trace.ts';
 
 export type SimTask =
-  | { readonly type: 'one'; readonly source: SingleRun }
+  | { readonly type: 'one'; readonly source: SingleRunSource }
   | { readonly type: 'many'; readonly seeds: SeedRange }
   | { readonly type: 'defects' };
 
-export type SingleRun =
+export type SingleRunSource =
   | { readonly type: 'seed'; readonly seed: string }
   | { readonly type: 'schedule'; readonly file: string; readonly scenario: Scenario };
 
@@ -39,7 +39,7 @@ export interface TraceFile {
 /** The seed or the schedule file that reproduces a run. */
 export type RunSource = { readonly seed: string } | { readonly schedule: string };
 
-export interface SeedSearchExtent {
+export interface SearchCompletion {
   /** The completed fraction, from 0 to 1. */
   readonly share: number;
   /** The total number of seeds. Undefined if a time limit or a finding ends the search. */
@@ -54,7 +54,7 @@ export interface SimOutput {
   readonly printNotice: (text: string) => void;
   /** Prints an error that does not end the command. */
   readonly printError: (error: UserError) => void;
-  readonly showProgress: (progress: SearchProgress, extent: SeedSearchExtent) => void;
+  readonly showProgress: (progress: SearchProgress, extent: SearchCompletion) => void;
   /** Shows a line that the next one replaces. `share` is the completed fraction, if known. */
   readonly showStatus: (line: string, share?: number) => void;
 }
@@ -69,7 +69,7 @@ export function* iterateSeeds({ from, to }: SeedRange): Generator<string> {
   for (let seed = from; seed <= to; seed++) yield String(seed);
 }
 
-export function reproduceCommand(
+export function formatReproduceCommand(
   source: RunSource,
   { constraints, defect }: Pick<SimPlan, 'constraints' | 'defect'>,
 ): string {

@@ -33,7 +33,7 @@ const POST_FAULT_RECOVERY_NS = 10 * SECOND;
  * @throws UserError (`usage`)
  */
 export function readSimSchedule(file: string): Scenario {
-  if (!isRunSchedule(file)) return readScenarioFile(file);
+  if (!isGongRunSchedule(file)) return readScenarioFile(file);
   const { faults, recordedNs = 0 } = readScheduleFile(file);
   for (const fault of faults) requireSimulatedFault(fault);
   const ends = faults.map(({ atNs, durationNs }) => atNs + durationNs + POST_FAULT_RECOVERY_NS);
@@ -49,14 +49,14 @@ export function readSimSchedule(file: string): Scenario {
         type: 'nemesis',
         kind: fault.kind,
         shape: fault.shape,
-        ...fixedVictimsAndValue(fault, drawn),
+        ...pinFaultVictims(fault, drawn),
       },
     })),
   });
 }
 
 /** Returns whether the path exists and holds the faults of a `gong run`. */
-function isRunSchedule(file: string): boolean {
+function isGongRunSchedule(file: string): boolean {
   if (existsSync(path.join(file, 'manifest.json'))) return true;
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return false;
   const text = readTextFile(file);
@@ -82,7 +82,7 @@ function inferClusterSize(faults: readonly ScheduledFault[]): number {
 }
 
 /** Returns the fixed victims and value of a fault, if the file names victims. */
-function fixedVictimsAndValue(
+function pinFaultVictims(
   { kind, shape, victims, value, seed = DEFAULT_SCENARIO_SEED }: ScheduledFault,
   { nodes }: Scenario,
 ): { readonly pinned?: { readonly victims: readonly string[]; readonly value: Json } } {
@@ -101,6 +101,6 @@ function requireSimulatedFault({ location, kind, shape }: ScheduledFault): void 
     code: 'GONG-E196',
     what: `${location}: the simulator does not support the fault ${kind}:${shape}`,
     why: nemesis === undefined ? 'there is no such fault' : 'only gong run can inject this fault',
-    fix: 'remove it from the file; gong nemeses marks the supported faults with "sim"',
+    fix: 'remove the fault from the schedule file; gong nemeses marks the supported faults with "sim"',
   });
 }

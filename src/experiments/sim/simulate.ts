@@ -20,10 +20,10 @@ import {
   shrinkFailure,
   unlessInterrupted,
 } from './failure.ts';
-import { type SeedRange, iterateSeeds, type SimContext, type SingleRun } from './plan.ts';
+import { type SeedRange, iterateSeeds, type SimContext, type SingleRunSource } from './plan.ts';
 
 /** With at least this many seeds, a coverage counter that is still zero fails the search. */
-const COVERAGE_CHECK_SEEDS_MIN = 1000;
+const SEEDS_TO_ENFORCE_COVERAGE_MIN = 1000;
 /** A smaller shrink budget per bug, since there are dozens of planted bugs. */
 const DEFECT_SHRINK_BUDGET = { ...SHRINK_BUDGET, tries: 4000 };
 
@@ -40,12 +40,12 @@ export function simulate(context: SimContext): Promise<ExitCode> {
 }
 
 /** A liveness violation exits like a missed threshold. All others are safety violations. */
-function exitCodeFor(violation: Violation | undefined): ExitCode {
+function exitCodeForViolation(violation: Violation | undefined): ExitCode {
   if (violation === undefined) return EXIT.pass;
   return violation.invariant.startsWith('liveness') ? EXIT.thresholdBroken : EXIT.violation;
 }
 
-async function runSingleScenario(context: SimContext, source: SingleRun): Promise<ExitCode> {
+async function runSingleScenario(context: SimContext, source: SingleRunSource): Promise<ExitCode> {
   const { plan, output, signal } = context;
   const isSeed = source.type === 'seed';
   const name = isSeed ? { seed: source.seed } : { schedule: source.file };
@@ -71,7 +71,7 @@ async function runSingleScenario(context: SimContext, source: SingleRun): Promis
   const report = violation && (await reportFailure(context, { scenario, violation }, name));
   output.printJson(text.runJson(name, run, report));
   return worstExit([
-    exitCodeFor(violation),
+    exitCodeForViolation(violation),
     (verdict?.undecided.length ?? 0) > 0 ? EXIT.unknown : EXIT.pass,
     violation === undefined && verdict?.operations === 0 ? EXIT.provedNothing : EXIT.pass,
   ]);
@@ -91,7 +91,7 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
     output.printNotice(`${entry.name} failed again: ${entry.about}\n`);
     const report = await reportFailure(context, { scenario: entry.scenario, violation });
     output.printJson(text.corpusFailureJson(report));
-    return exitCodeFor(violation);
+    return exitCodeForViolation(violation);
   }
   const count = seeds.to - seeds.from + 1;
   const result = await searchSeeds({
@@ -111,13 +111,13 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
   });
   const failure = result.firstFailure;
   const zero = findUncovered(result.coverage, constraints.nodes);
-  const isLarge = result.ran >= COVERAGE_CHECK_SEEDS_MIN;
+  const isLarge = result.ran >= SEEDS_TO_ENFORCE_COVERAGE_MIN;
   output.printText(text.describeSearch(result, { zero, isLarge, corpus: corpus.ran }));
   const report = failure && (await reportFailure(context, failure, { seed: failure.seed }));
   output.printJson(text.searchJson(result, zero, report));
   const isConclusive = failure !== undefined || (result.ran > 0 && !(isLarge && zero.length > 0));
   return worstExit([
-    exitCodeFor(failure?.violation),
+    exitCodeForViolation(failure?.violation),
     result.undecided > 0 ? EXIT.unknown : EXIT.pass,
     isConclusive ? EXIT.pass : EXIT.provedNothing,
   ]);

@@ -12,7 +12,7 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { exitCodeOf, usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from '../run/flag-values.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
-import { type CountedRun, decideOutcome, interruptionReasons } from '../outcome/outcome.ts';
+import { type RunOutcome, decideOutcome, interruptionReasons } from '../outcome/outcome.ts';
 import { outcomeText } from '../outcome/render.ts';
 import { printFailure, toRunError } from '../../report/text/print-failure.ts';
 import { randomSeed, readRunConfig, type RunFlags } from '../run/options.ts';
@@ -58,7 +58,7 @@ export async function compareReadModes(
   const seed = flags.seed ?? randomSeed();
   const modes = await selectReadModes(flags);
   const results: ReadModeResult[] = [];
-  const runs: CountedRun[] = [];
+  const runs: RunOutcome[] = [];
   const programs = new Set<string>();
   using signals = onSignals(INTERRUPT_MESSAGE);
   for (const [i, readMode] of modes.entries()) {

@@ -79,7 +79,7 @@ export class SweepStore {
   }
 
   /** Moves the directory away, so that new results do not overwrite it. Returns the new path. */
-  async setAside(): Promise<string> {
+  async moveToArchive(): Promise<string> {
     // A sibling would match `results/sweep/*`, and be merged by mistake.
     const parent = join(dirname(this.root), '..', 'sweep-earlier');
     const timestamp = new Date().toISOString().replaceAll(/[-:.]/g, '');
@@ -91,14 +91,14 @@ export class SweepStore {
     return aside;
   }
 
-  async save(number: number, run: MeasuredRun): Promise<void> {
+  async saveRun(number: number, run: MeasuredRun): Promise<void> {
     // The path is relative, so that the sweep directory can be moved.
     const directory = run.directory === null ? null : relative(this.root, run.directory);
     await writeJson(this.#runResultPath(number), { ...run, directory });
   }
 
   /** Returns the finished runs by number. A damaged file counts as missing. */
-  async read(): Promise<ReadonlyMap<number, MeasuredRun>> {
+  async readRuns(): Promise<ReadonlyMap<number, MeasuredRun>> {
     const names = await readdir(join(this.root, 'cells')).catch(() => []);
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
     const cells = new Map<number, MeasuredRun>();
@@ -121,7 +121,7 @@ export class SweepStore {
 /** @throws UserError (`usage`, GONG-E363) if the directory was not written by a sweep */
 export async function readSweepDefinition(root: string): Promise<SweepDefinition> {
   const path = join(root, 'sweep.json');
-  let why = `its sweep.json does not have schema version ${SWEEP_SCHEMA_VERSION}, which this Gong reads`;
+  let why = `this version of Gong reads only a sweep.json with schema version ${SWEEP_SCHEMA_VERSION}`;
   try {
     const found: unknown = JSON.parse(await readFile(path, 'utf8'));
     if (SWEEP_DEFINITION_SCHEMA.safeParse(found).success) return found as SweepDefinition;

@@ -12,7 +12,7 @@ import { locateProgram } from '../run/tested-program.ts';
 /** The SHA-256 of each input that sweep results depend on besides the command line, by name. */
 export type InputDigests = Readonly<Record<string, string>>;
 
-export interface PlannedRun {
+export interface RunInputs {
   readonly config: RunConfig;
   readonly args: readonly string[];
 }
@@ -30,11 +30,11 @@ const INTERPRETER_PATTERN =
   /^(?:node|bun|deno|tsx|python[\d.]*|ruby|perl|php|lua|java|env|(?:ba|da|z)?sh)$/;
 const SHELL_SCRIPT_PATTERN = /\.(?:ba)?sh$/i;
 /** This stored input name means that a change of the program may go unnoticed. */
-const UNLOCATED_PROGRAM_KEY = 'a program that Gong cannot locate';
+const UNKNOWN_PROGRAM_INPUT_NAME = 'a program that Gong cannot locate';
 
 /** Returns whether the inputs cover the store's program, unlike with `npm start`. */
 export function inputsIncludeProgram(inputs: InputDigests): boolean {
-  return !(UNLOCATED_PROGRAM_KEY in inputs);
+  return !(UNKNOWN_PROGRAM_INPUT_NAME in inputs);
 }
 
 /**
@@ -43,14 +43,14 @@ export function inputsIncludeProgram(inputs: InputDigests): boolean {
  *
  * @throws UserError (`infrastructure`) if the program is not installed
  */
-export async function digestInputs(runs: readonly PlannedRun[]): Promise<InputDigests> {
-  const named = runs.map(findNamedFiles);
+export async function digestInputs(runs: readonly RunInputs[]): Promise<InputDigests> {
+  const named = runs.map(findCommandLineFiles);
   const files = new Set(named.flatMap((each) => each.files));
   const inputs: Record<string, string> = {
     settings: sha256Hex(JSON.stringify(runs.map(({ config }) => config.settings))),
   };
   if (named.some(({ hasProgram }) => !hasProgram))
-    inputs[UNLOCATED_PROGRAM_KEY] = sha256Hex(UNLOCATED_PROGRAM_KEY);
+    inputs[UNKNOWN_PROGRAM_INPUT_NAME] = sha256Hex(UNKNOWN_PROGRAM_INPUT_NAME);
   // Gong builds its images, and the node in them, from its own sources.
   if (runs.some(({ config }) => config.isInContainers)) {
     inputs['the revision of Gong'] = sha256Hex(String(await gongRevision()));
@@ -65,9 +65,9 @@ export async function digestInputs(runs: readonly PlannedRun[]): Promise<InputDi
       SHELL_SCRIPT_PATTERN.test(file) &&
       PACKAGE_RUNNER_PATTERN.test(content.toString().replaceAll(/^\s*#.*/gm, ''));
     if (launches || files.size > HASHED_FILES_MAX)
-      inputs[UNLOCATED_PROGRAM_KEY] = sha256Hex(UNLOCATED_PROGRAM_KEY);
+      inputs[UNKNOWN_PROGRAM_INPUT_NAME] = sha256Hex(UNKNOWN_PROGRAM_INPUT_NAME);
     if (files.size > HASHED_FILES_MAX) continue;
-    for (const each of findMentionedFiles(file, content.toString())) files.add(each);
+    for (const each of findFilesNamedInScript(file, content.toString())) files.add(each);
   }
   return inputs;
 }
@@ -85,7 +85,7 @@ export function changedInputs(before: InputDigests, now: InputDigests): readonly
   return [...new Set([...missingFrom(now, before), ...missingFrom(before, now)])];
 }
 
-function findNamedFiles({ config, args: words }: PlannedRun): {
+function findCommandLineFiles({ config, args: words }: RunInputs): {
   readonly files: readonly string[];
   readonly hasProgram: boolean;
 } {
@@ -130,7 +130,7 @@ function sampleLaunchCommand({ target, settings }: RunConfig): LaunchSpec | unde
   }
 }
 
-function findMentionedFiles(script: string, text: string): readonly string[] {
+function findFilesNamedInScript(script: string, text: string): readonly string[] {
   const [folder, extension] = [path.dirname(script), path.extname(script)];
   const entries = new Set(['.', '..', ...readdirSync(folder)]);
   return [...new Set(extractPathTokens(text))]

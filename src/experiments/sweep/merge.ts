@@ -48,9 +48,9 @@ export async function runMergeCommand(
   for (const shard of shards)
     mergeRuns(done, await readResults(new SweepStore(shard.root), shard.definition));
   const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
-  if (!isInput && existsSync(root)) await handleEarlierResults(folder, definition, done);
+  if (!isInput && existsSync(root)) await continueOrArchiveEarlierMerge(folder, definition, done);
   await folder.initialize(definition);
-  for (const [number, run] of done) await folder.save(number, run);
+  for (const [number, run] of done) await folder.saveRun(number, run);
   const cells = countSweepRuns(definition);
   const missing = `${cells - done.size} of ${cells} runs are missing: a shard was not given, or did not finish`;
   return publishSweep(root, definition, {
@@ -87,12 +87,12 @@ function mergeRuns(done: RunsByNumber, cells: ReadonlyMap<number, MeasuredRun>):
  * Adds the runs of an incomplete earlier merge of the same shards. Any other results in the
  * directory are moved away: they must neither stand in for a missing shard nor be overwritten.
  */
-async function handleEarlierResults(
+async function continueOrArchiveEarlierMerge(
   folder: SweepStore,
   definition: SweepDefinition,
   done: RunsByNumber,
 ): Promise<void> {
-  const earlier = await folder.read();
+  const earlier = await folder.readRuns();
   const before = await readSweepDefinition(folder.root).catch(() => undefined);
   const numbers = [...earlier.keys()];
   const isSameRun = (number: number): boolean =>
@@ -105,7 +105,7 @@ async function handleEarlierResults(
     numbers.every((number) => !done.has(number) || isSameRun(number));
   if (isContinued) mergeRuns(done, earlier);
   else if (!numbers.every(isSameRun)) {
-    process.stderr.write(`the earlier results were moved to ${await folder.setAside()}\n`);
+    process.stderr.write(`the earlier results were moved to ${await folder.moveToArchive()}\n`);
   }
 }
 
@@ -115,12 +115,11 @@ function requireSameSweep(first: StoredShard, shards: readonly StoredShard[]): v
   throw usageError({
     code: 'GONG-E365',
     what: `${first.root} and ${other.root} belong to different sweeps`,
-    why: 'their settings, repetitions or seeds differ',
+    why: 'the two sweeps have different settings, repetitions or seeds',
     fix: 'merge only shards whose command lines differ in nothing but --shard',
   });
 }
 
-/** Returns why these shards are not comparable, or undefined if they are. */
 function findShardMismatch(definitions: readonly SweepDefinition[]): string | undefined {
   const machines = [...new Set(definitions.map(({ machine }) => machine))];
   if (machines.length > 1)

@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { listTestedPrograms, type MeasuredRun } from '../compare/comparison-report.ts';
 import { listCombinations, type SweepDimension } from './matrix.ts';
 import { defaultMetrics, type ComparedMetric } from '../compare/metrics.ts';
-import { describeCombination, reportSweep } from './sweep-report.ts';
+import { describeCombination, buildCombinationReports } from './sweep-report.ts';
 import { shellQuote } from '../../report/index.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { outcomeJunit, publishReports } from '../outcome/publish.ts';
-import { decideOutcome, type FailureReason, type SetOutcome } from '../outcome/outcome.ts';
+import { decideOutcome, type FailureReason, type OverallOutcome } from '../outcome/outcome.ts';
 import { appendToJobSummary } from '../run/save.ts';
 import type { SweepDefinition } from './folder.ts';
 import {
@@ -19,7 +19,7 @@ import {
 } from './text.ts';
 import { stringify } from 'csv-stringify/sync';
 import { textCell } from '../../report/csv-cells.ts';
-import { runCsvFields, runColumns } from '../compare/runs-csv.ts';
+import { runCsvFields, runCsvHeader } from '../compare/runs-csv.ts';
 import { renderDotPlot } from '../compare/dots.ts';
 import { renderPlotPage } from '../compare/page.ts';
 
@@ -38,7 +38,7 @@ export function summarizeSweep(
     runs.some(({ values }) => typeof values[name] === 'number'),
   );
   const planned = listCombinations(dimensions).map(describeCombination);
-  const combinations = reportSweep(planned, runs, metrics);
+  const combinations = buildCombinationReports(planned, runs, metrics);
   const programs = listTestedPrograms(runs);
   return { metrics, combinations, cells, done: done.size, repeat, programs };
 }
@@ -140,7 +140,7 @@ function formatSweepCsv(
 ): string {
   const combinations = listCombinations(dimensions);
   const names = dimensions.map(({ name }) => textCell(name));
-  const header = ['cell', ...names, 'repetition', ...runColumns(metrics)];
+  const header = ['cell', ...names, 'repetition', ...runCsvHeader(metrics)];
   const rows = [...cells].map(([number, run]) => [
     number,
     ...dimensions.map(({ name: dimension }, i) => {
@@ -155,7 +155,7 @@ function formatSweepCsv(
 }
 
 /** Renders `sweep.html`: a dot plot of all runs with one row per combination. */
-function sweepPage(result: SweepResult, outcome: SetOutcome, runs: readonly MeasuredRun[]): string {
+function sweepPage(result: SweepResult, outcome: OverallOutcome, runs: MeasuredRun[]): string {
   const { metrics, combinations } = result;
   const names = combinations.map(({ name, isBest }) => (isBest ? `* ${name}` : name));
   const parts = metrics.map((metric) => renderDotPlot(metric, { names, runs }, 'repetition'));

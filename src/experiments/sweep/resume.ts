@@ -10,7 +10,7 @@ import { readSweepDefinition, type SweepStore, type SweepDefinition } from './fo
 import { changedInputs, inputsIncludeProgram } from './inputs.ts';
 import type { SweepPlan } from './plan.ts';
 
-const LISTED_NAMES_MAX = 5;
+const LISTED_CHANGES_MAX = 5;
 
 export interface SweepResumeState {
   readonly done: Map<number, MeasuredRun>;
@@ -32,12 +32,15 @@ export async function findResumableRuns(
   const changed = before?.inputs && changedInputs(before.inputs, definition.inputs ?? {});
   if (changed !== undefined && changed.length > 0) {
     const more =
-      changed.length > LISTED_NAMES_MAX ? ` and ${changed.length - LISTED_NAMES_MAX} more` : '';
-    const listed = changed.slice(0, LISTED_NAMES_MAX).join(', ');
+      changed.length > LISTED_CHANGES_MAX ? ` and ${changed.length - LISTED_CHANGES_MAX} more` : '';
+    const listed = changed.slice(0, LISTED_CHANGES_MAX).join(', ');
     return { ...none, outdated: `changed: ${listed}${more}` };
   }
   if (before !== undefined && before.machine !== definition.machine) {
-    return { ...none, outdated: `they ran on a different machine type: ${before.machine}` };
+    return {
+      ...none,
+      outdated: `the stored runs are from a different machine type: ${before.machine}`,
+    };
   }
   const stored = await readResults(folder, definition);
   const done = new Map([...stored].filter(([, { exit }]) => !isRetryableExit(exit)));
@@ -62,7 +65,7 @@ export async function readResults(
   folder: SweepStore,
   definition: SweepDefinition,
 ): Promise<ReadonlyMap<number, MeasuredRun>> {
-  const results = new Map(await folder.read());
+  const results = new Map(await folder.readRuns());
   const metrics = defaultMetrics(definition.hasFaults);
   const planned = planSweepRuns(definition, definition.seed);
   for (const { number, combination: variant, repetition: pair } of planned) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { defaultMetrics } from '../compare/metrics.ts';
-import { describeCombination, reportSweep } from './sweep-report.ts';
+import { describeCombination, buildCombinationReports } from './sweep-report.ts';
 import { withFailedOperations } from '../compare/testing/sample-comparison.ts';
 
 /** Builds a run with the three Pareto metrics, or a failed run if they are omitted. */
@@ -29,7 +29,7 @@ test('a sweep marks the Pareto-optimal combinations, and never one with a violat
     settings: name,
     load: '',
   }));
-  const report = reportSweep(names, runs, defaultMetrics(true));
+  const report = buildCombinationReports(names, runs, defaultMetrics(true));
   expect(report.filter(({ isBest }) => isBest).map(({ name }) => name)).toEqual(['calm', 'quick']);
   expect(report.map(({ failed }) => failed)).toEqual([0, 0, 0, 0, 1]);
   expect(report[0]?.spreads).toContainEqual({ middle: 1400, min: 1300, max: 1500 });
@@ -43,7 +43,9 @@ test('combinations compete for the Pareto front only with others under the same 
     .map(describeCombination);
   expect(combinations[0]).toEqual({ name: 'a=1 calm', settings: 'a=1', load: 'calm' });
   const runs = [run(0, [0, 1, 1]), run(1, [0, 1, 2]), run(2, [0, 1, 9]), run(3, [0, 1, 8])];
-  const best = reportSweep(combinations, runs, defaultMetrics(true)).filter(({ isBest }) => isBest);
+  const best = buildCombinationReports(combinations, runs, defaultMetrics(true)).filter(
+    ({ isBest }) => isBest,
+  );
   expect(best.map(({ name }) => name)).toEqual(['a=1 calm', 'a=2 slow']);
 });
 
@@ -55,7 +57,7 @@ test('a combination with a high error rate, an inconclusive run or a failed thre
     { ...run(3, [0, 1, 3]), exit: 3 },
   ];
   const names = ['a', 'b', 'c', 'd'].map((name) => ({ name, settings: name, load: '' }));
-  const report = reportSweep(names, runs, defaultMetrics(true));
+  const report = buildCombinationReports(names, runs, defaultMetrics(true));
   expect(report.map(({ isBest, disqualified }) => isBest || disqualified)).toEqual([
     true,
     'its operations fail more often (60 % against 0 %)',

@@ -14,8 +14,7 @@ import { sumOperations } from '../compare/error-rate.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
 import type { Variant } from '../compare/variants.ts';
 
-/** The distribution of one metric over the runs of a combination. */
-export interface MetricSpread {
+export interface MedianAndRange {
   /** The median, or the mean for counts, because most counts are 0. */
   readonly middle: number;
   readonly min: number;
@@ -35,7 +34,7 @@ export interface CombinationReport extends Combination {
   readonly correctness: ViolationCounts;
   readonly failed: number;
   /** One entry per metric; null if the metric was not measured. */
-  readonly spreads: readonly (MetricSpread | null)[];
+  readonly spreads: readonly (MedianAndRange | null)[];
   readonly operations: OperationCounts | null;
   /** Why the combination cannot be Pareto-optimal; null if it can. */
   readonly disqualified: string | null;
@@ -55,7 +54,7 @@ export function describeCombination(choices: readonly Variant[]): Combination {
 }
 
 /** @param runs - the `variant` of each run is the index of its combination */
-export function reportSweep(
+export function buildCombinationReports(
   combinations: readonly Combination[],
   runs: readonly MeasuredRun[],
   metrics: readonly ComparedMetric[],
@@ -68,7 +67,7 @@ export function reportSweep(
       ...one,
       correctness: countViolations(combinationRuns, variant),
       failed: combinationRuns.filter((run) => !hasMetricValues(run)).length,
-      spreads: metrics.map((metric) => computeSpread(combinationRuns, metric)),
+      spreads: metrics.map((metric) => computeMedianAndRange(combinationRuns, metric)),
       operations: sumOperations(combinationRuns),
       disqualified: findDisqualification(combinationRuns, rivals.filter(hasNoViolation)) ?? null,
       isBest: false,
@@ -108,10 +107,10 @@ export function selectParetoMetrics(metrics: readonly ComparedMetric[]): readonl
   return metrics.filter(({ name }) => PARETO_METRICS.some((one) => one === name));
 }
 
-function computeSpread(
+function computeMedianAndRange(
   runs: readonly MeasuredRun[],
   { name, unit }: ComparedMetric,
-): MetricSpread | null {
+): MedianAndRange | null {
   const values = runs.flatMap((run) => run.values[name] ?? []);
   const sum = values.reduce((all, value) => all + value, 0);
   const middle = unit === 'count' && values.length > 0 ? sum / values.length : median(values);

@@ -69,7 +69,7 @@ async function shard(name: string, runNumber: number, overrides: Partial<SweepDe
   await store.initialize({ ...DEFINITION, ...overrides });
   const known = { pair: 1, seed: '1-1', directory: null, startedAt: null, exit: 0, kept: true };
   const run: MeasuredRun = { variant: runNumber - 1, ...known, values: { p50: runNumber * 1e6 } };
-  await store.save(runNumber, run);
+  await store.saveRun(runNumber, run);
   return root;
 }
 

@@ -50,10 +50,10 @@ export async function runSweepCommand(request: SeriesRequest<SweepFlags>): Promi
   if (flags.dryRun === true) return EXIT.pass;
   if (existsSync(root)) await (await lockFolder(root, 'this sweep'))[Symbol.asyncDispose]();
   if (outdated !== undefined)
-    view.print(`  the stored runs were moved to ${await folder.setAside()}\n`);
+    view.print(`  the stored runs were moved to ${await folder.moveToArchive()}\n`);
   await folder.initialize(definition);
   await using _lock = await lockFolder(root, 'this sweep');
-  for (const [number, run] of done) await folder.save(number, run);
+  for (const [number, run] of done) await folder.saveRun(number, run);
   const reused = [...done.values()];
   using series = new RunSeries(request, view, plan.metrics);
   await performRemainingRuns(series, { plan, definition, folder, done });
@@ -85,7 +85,8 @@ async function performRemainingRuns(series: RunSeries, state: SweepState): Promi
   for (const [i, { number, combination, choices, repetition }] of missing.entries()) {
     if (series.signals.exit !== undefined) return;
     const name = choices.map((choice) => choice.name).join(' ');
-    const run = await series.measure(defined(plan.templates[combination], 'a run template'), {
+    const template = defined(plan.templates[combination], 'a combination has no run template');
+    const run = await series.measureRun(template, {
       variant: combination,
       pair: repetition,
       // All combinations of a repetition get the same operations and faults.
@@ -95,8 +96,8 @@ async function performRemainingRuns(series: RunSeries, state: SweepState): Promi
       table: formatSweepTable(summarizeSweep(definition, done, total)),
     });
     // An interrupted run is repeated when the sweep is resumed.
-    if (!series.counts(run)) return;
-    await folder.save(number, run);
+    if (!series.shouldKeepRun(run)) return;
+    await folder.saveRun(number, run);
     done.set(number, run);
     const eachNs = ((performance.now() - beganMs) * 1e6) / (i + 1);
     left = formatDuration(eachNs * (missing.length - i - 1));

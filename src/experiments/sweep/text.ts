@@ -2,10 +2,14 @@ import { summarizeErrors } from '../../analysis/statistics/operation-counts.ts';
 import { formatMetricValue } from '../compare/answer.ts';
 import { formatErrorRate } from '../compare/error-rate.ts';
 import type { ComparedMetric } from '../compare/metrics.ts';
-import { type CombinationReport, type MetricSpread, selectParetoMetrics } from './sweep-report.ts';
+import {
+  type CombinationReport,
+  type MedianAndRange,
+  selectParetoMetrics,
+} from './sweep-report.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from '../../report/markdown.ts';
 import { formatTable } from '../../report/text/table.ts';
-import type { SetOutcome } from '../outcome/outcome.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 
 export interface SweepResult {
@@ -19,7 +23,7 @@ export interface SweepResult {
   readonly notes?: readonly string[];
 }
 
-export function formatSweepText(result: SweepResult, outcome: SetOutcome): string {
+export function formatSweepText(result: SweepResult, outcome: OverallOutcome): string {
   const lines = [...formatSweepTable(result), ...describeSweepDetails(result)];
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;
 }
@@ -30,7 +34,7 @@ export function formatSweepTable(result: SweepResult): readonly string[] {
 
 export function formatSweepMarkdown(
   result: SweepResult,
-  outcome: SetOutcome,
+  outcome: OverallOutcome,
   command: string,
 ): string {
   const [header = [], ...rows] = buildTable(result);
@@ -53,7 +57,7 @@ function buildTable({ metrics, combinations }: SweepResult): readonly (readonly 
       ...(violated === 0 ? [] : [`${violated} VIOLATED`]),
       ...(failed === 0 ? [] : [`${failed} FAILED`]),
     ];
-    const cells = metrics.map((metric, i) => formatSpread(metric, spreads[i] ?? null));
+    const cells = metrics.map((metric, i) => formatMedianAndRange(metric, spreads[i] ?? null));
     return [
       `${isBest ? '* ' : '  '}${name}`,
       [String(runs), ...marks].join(', '),
@@ -65,7 +69,7 @@ function buildTable({ metrics, combinations }: SweepResult): readonly (readonly 
 }
 
 /** Returns `1.42 s (1.10 s to 1.90 s)`. */
-function formatSpread(metric: ComparedMetric, spread: MetricSpread | null): string {
+function formatMedianAndRange(metric: ComparedMetric, spread: MedianAndRange | null): string {
   if (spread === null) return '-';
   const { middle, min, max } = spread;
   const shown = formatMetricValue(metric, middle);

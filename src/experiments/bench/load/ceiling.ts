@@ -13,7 +13,7 @@ const SERVER_START_TIMEOUT_MS = 20_000;
 export type CannedResponses = Readonly<Record<string, string>>;
 
 /** A bare HTTP server process, which shows the limit of the machine and load generator. */
-export interface CeilingServer extends AsyncDisposable {
+export interface BareServer extends AsyncDisposable {
   readonly url: string;
   readonly pid: number;
 }
@@ -23,9 +23,8 @@ export async function startCeiling(options: {
   /** The directory for the server's log. It is created if necessary. */
   readonly directory: string;
   readonly port: number;
-  /** The responses of the store under test. */
   readonly answers: CannedResponses;
-}): Promise<CeilingServer> {
+}): Promise<BareServer> {
   const { directory, port, answers } = options;
   mkdirSync(directory, { recursive: true });
   const server = await startProcess(
@@ -54,7 +53,7 @@ async function waitUntilResponding(url: string): Promise<void> {
       return;
     } catch (cause) {
       if (performance.now() > deadline)
-        throw new Error('the bare server does not respond', { cause });
+        throw new Error('the baseline HTTP server did not respond after it was started', { cause });
     }
     await sleep(50);
   }

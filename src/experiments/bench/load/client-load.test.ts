@@ -3,9 +3,9 @@ import type { Client, Completion } from '../../../contracts/client.ts';
 import type { Clock } from '../../../contracts/clock.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import { systemClock } from '../../../harness/system-clock.ts';
-import { loadByClients, performInvocations } from './client-load.ts';
+import { generateClientLoad, performInvocations } from './client-load.ts';
 import { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
-import { TIMEOUT_NS } from './ledger.ts';
+import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 const READ = { f: 'read', key: 'k', value: null };
 const OK: Completion = { type: 'ok', value: null };
@@ -35,7 +35,7 @@ async function simulate(options: {
     await clock.sleep(Math.min(waitNs, deadlineNs));
     return waitNs > deadlineNs ? { type: 'fail', error: 'no answer in time' } : completion;
   };
-  const load = loadByClients({
+  const load = generateClientLoad({
     clock,
     connect: () => ({ invoke, [Symbol.asyncDispose]: async () => {} }),
     connections: 2,
@@ -103,7 +103,7 @@ test.each(['fail', 'info'] as const)(
 test.each([undefined, 0.01])(
   'a client exception ends the load immediately (rate %s)',
   async (ratePerSecond) => {
-    const load = loadByClients({
+    const load = generateClientLoad({
       clock: systemClock(),
       connect: clientThat(() => Promise.reject(new Error('a bug'))),
       connections: 2,
@@ -118,7 +118,7 @@ test.each([undefined, 0.01])(
 
 test('performInvocations runs and counts each invocation once', async () => {
   let count = 0;
-  const tally = new OperationCounter(TIMEOUT_NS);
+  const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   await performInvocations(
     {
       clock: systemClock(),

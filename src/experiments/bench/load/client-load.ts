@@ -9,7 +9,7 @@ import type { OperationRecorder, StartedOperation } from '../../../harness/inter
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
 import type { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
-import { OperationLedger, type LoadResult, TIMEOUT_NS } from './ledger.ts';
+import { OperationLedger, type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 /** Keeps a closed loop from flooding a store that rejects requests. An open loop has its rate. */
 const PAUSE_AFTER_FAIL_NS = 20 * MILLISECOND;
@@ -33,10 +33,11 @@ export interface ClientLoadOptions extends ClientPool, LoadTiming {
  * Generates load with the target's own clients. After the measured interval, overdue operations are
  * still sent for one timeout period, and operations in flight are awaited.
  */
-export async function loadByClients(options: ClientLoadOptions): Promise<LoadResult> {
-  const { clock, draw, ratePerSecond, timeoutNs = TIMEOUT_NS } = options;
+export async function generateClientLoad(options: ClientLoadOptions): Promise<LoadResult> {
+  const { clock, draw, ratePerSecond, timeoutNs = OPERATION_TIMEOUT_NS } = options;
   const ledger = new OperationLedger(timeoutNs);
-  const schedule = ratePerSecond === undefined ? undefined : new Schedule(options, ratePerSecond);
+  const schedule =
+    ratePerSecond === undefined ? undefined : new OpenLoopSchedule(options, ratePerSecond);
   const stop = new AbortController();
   const clients = runClientPool(options, {
     source: { next: () => ({ type: 'invoke', invocation: draw() }) },
@@ -61,23 +62,23 @@ export async function loadByClients(options: ClientLoadOptions): Promise<LoadRes
     endInterval() {
       ledger.endInterval();
       if (schedule === undefined) stop.abort();
-      else schedule.end();
+      else schedule.stopScheduling();
     },
   };
   let seconds: number;
   try {
     seconds = await runMeasuredInterval({ ...options, signal }, interval);
     if (schedule !== undefined) {
-      await clock.sleep(timeoutNs, AbortSignal.any([signal, schedule.drained]));
+      await clock.sleep(timeoutNs, AbortSignal.any([signal, schedule.drainedSignal]));
     }
   } finally {
     stop.abort();
   }
   const stoppedNs = clock.now();
   await clients;
-  const backlog = schedule?.backlog(ledger.sentCount);
+  const backlog = schedule?.findUnsentBacklog(ledger.sentCount);
   if (backlog !== undefined) ledger.recordUnsent(backlog.count, stoppedNs - backlog.firstDueNs);
-  return ledger.close(seconds);
+  return ledger.buildResult(seconds);
 }
 
 /** Performs each invocation once, and counts its outcome in `tally`. */
@@ -96,7 +97,7 @@ export async function performInvocations(
     },
     pace: closedLoop(),
     pauseAfterFailNs: PAUSE_AFTER_FAIL_NS,
-    timeoutNs: TIMEOUT_NS,
+    timeoutNs: OPERATION_TIMEOUT_NS,
     signal,
     onCompleted({ invokedNs }, completion) {
       if (completion.type === 'ok') tally.recordSuccess();
@@ -142,7 +143,7 @@ async function runClientPool(
 }
 
 /** An open loop with an end. Operations that were due before the end still start after it. */
-class Schedule {
+class OpenLoopSchedule {
   readonly pace: Pace;
   readonly #clock: Clock;
   readonly #ratePerSecond: number;
@@ -174,12 +175,12 @@ class Schedule {
   }
 
   /** Aborts when every operation that was due before the end has completed. */
-  get drained(): AbortSignal {
+  get drainedSignal(): AbortSignal {
     return this.#drained.signal;
   }
 
   /** No operation becomes due from now on. */
-  end(): void {
+  stopScheduling(): void {
     this.#endNs = this.#clock.now();
     this.#wake.abort();
   }
@@ -189,9 +190,9 @@ class Schedule {
    *
    * @param sent - how many were sent; operations are sent in the order of their due times
    */
-  backlog(sent: number): { readonly count: number; readonly firstDueNs: number } | undefined {
+  findUnsentBacklog(sent: number): { count: number; firstDueNs: number } | undefined {
     const count = (this.pace.dueBy(this.#endNs) ?? 0) - sent;
-    if (count <= 0 || this.drained.aborted) return undefined;
+    if (count <= 0 || this.drainedSignal.aborted) return undefined;
     return { count, firstDueNs: this.#beganNs + (sent * SECOND) / this.#ratePerSecond };
   }
 }

@@ -3,7 +3,7 @@ import autocannon from 'autocannon';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
-import { type LoadResult, OperationLedger, TIMEOUT_NS } from './ledger.ts';
+import { type LoadResult, OperationLedger, OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 /** The members of `lib/httpClient.js` that Gong relies on. `package.json` pins autocannon's version. */
 interface AutocannonInternals extends EventEmitter {
@@ -24,14 +24,15 @@ export interface HttpLoadOptions extends LoadTiming {
   readonly requestsOf: (connection: number) => readonly HttpRequest[];
 }
 
-const DURATION_PADDING_SECONDS = 24 * 3600;
+const AUTOCANNON_DURATION_MARGIN_S = 24 * 3600;
 
 /**
  * Generates closed-loop load with autocannon: each connection sends its next request after the
  * previous response. Requests in flight at the end are awaited, up to their timeout.
  */
 export async function loadByHttp(options: HttpLoadOptions): Promise<LoadResult> {
-  const { url, connections, requestsOf, leadInMs, measuredMs, timeoutNs = TIMEOUT_NS } = options;
+  const { url, connections, requestsOf, leadInMs, measuredMs } = options;
+  const { timeoutNs = OPERATION_TIMEOUT_NS } = options;
   const ledger = new OperationLedger(timeoutNs);
   let opened = 0;
   const done = Promise.withResolvers<autocannon.Result>();
@@ -47,7 +48,7 @@ export async function loadByHttp(options: HttpLoadOptions): Promise<LoadResult> 
       },
       timeout: timeoutNs / SECOND,
       // Never reached: autocannon ends when all of its clients have stopped.
-      duration: DURATION_PADDING_SECONDS + (leadInMs + measuredMs) / 1000,
+      duration: AUTOCANNON_DURATION_MARGIN_S + (leadInMs + measuredMs) / 1000,
       // This bounds how late autocannon notices that it should stop.
       sampleInt: 100,
     },
@@ -56,7 +57,7 @@ export async function loadByHttp(options: HttpLoadOptions): Promise<LoadResult> 
   try {
     const seconds = await runMeasuredInterval(options, ledger);
     await done.promise;
-    return ledger.close(seconds);
+    return ledger.buildResult(seconds);
   } finally {
     run.stop();
   }

@@ -8,12 +8,12 @@ const BOUND = { text: 'p99 < 20ms', quantile: 'p99', limitNs: 20e6, maxErrorRate
 function search(breaksAt: number, first = 100) {
   const knee = new KneeSearch(BOUND, first);
   const rates: number[] = [];
-  for (let rate = knee.next; rate !== undefined; rate = knee.next) {
+  for (let rate = knee.nextRate; rate !== undefined; rate = knee.nextRate) {
     rates.push(rate);
     const latencyNs = rate < breaksAt ? 1e6 : 30e6;
-    knee.take(makeMeasurement({ askedPerSecond: rate, perSecond: rate }, latencyNs));
+    knee.recordMeasurement(makeMeasurement({ askedPerSecond: rate, perSecond: rate }, latencyNs));
   }
-  return { ...knee.found, rates };
+  return { ...knee.result, rates };
 }
 
 test('the knee search doubles the rate until the bound is violated, then bisects three times', () => {
@@ -46,12 +46,16 @@ test.each([
   ['errors and latency', withErrors(1), 30e6, ['errors', 'latency']],
 ])('the knee search reports why a rate failed: %s', (_, change, latencyNs, brokenBy) => {
   const knee = new KneeSearch(BOUND, 100);
-  knee.take(makeMeasurement({ askedPerSecond: 100, perSecond: 100, ...change }, latencyNs));
-  expect(knee.found).toMatchObject({ brokenPerSecond: 100, brokenBy });
+  knee.recordMeasurement(
+    makeMeasurement({ askedPerSecond: 100, perSecond: 100, ...change }, latencyNs),
+  );
+  expect(knee.result).toMatchObject({ brokenPerSecond: 100, brokenBy });
 });
 
 test('a latency bound may allow a nonzero error rate', () => {
   const knee = new KneeSearch({ ...BOUND, maxErrorRate: 0.1 }, 100);
-  knee.take(makeMeasurement({ askedPerSecond: 100, perSecond: 90, ...withErrors(100) }));
-  expect(knee.found).toMatchObject({ keptPerSecond: 100, brokenBy: [] });
+  knee.recordMeasurement(
+    makeMeasurement({ askedPerSecond: 100, perSecond: 90, ...withErrors(100) }),
+  );
+  expect(knee.result).toMatchObject({ keptPerSecond: 100, brokenBy: [] });
 });

@@ -3,7 +3,6 @@ import { fellBehindTargetRate, type Measurement, hasTooManyErrors } from './meas
 export const LATENCY_QUANTILES = ['p50', 'p90', 'p95', 'p99', 'p999', 'max'] as const;
 export type Quantile = (typeof LATENCY_QUANTILES)[number];
 
-/** An upper bound on a latency quantile. */
 export interface LatencyBound {
   /** The bound as the user wrote it, such as `p99 < 20ms`. */
   readonly text: string;
@@ -49,15 +48,15 @@ export class KneeSearch {
   }
 
   /** The next rate to measure; undefined once the search has ended. */
-  get next(): number | undefined {
+  get nextRate(): number | undefined {
     const isOver = this.#halvings > BISECTION_STEP_COUNT || this.#next > REQUEST_RATE_MAX;
     return isOver || (this.#lowestBadRate !== undefined && this.#highestGoodRate === undefined)
       ? undefined
       : this.#next;
   }
 
-  /** Records the measurement at the rate `next`. */
-  take(figures: Measurement): void {
+  /** Records the measurement at the rate `nextRate`. */
+  recordMeasurement(figures: Measurement): void {
     const reasons = findOverloadReasons(this.#bound, figures);
     if (reasons.length === 0) this.#highestGoodRate = this.#next;
     else {
@@ -73,7 +72,7 @@ export class KneeSearch {
     this.#next = Math.round(Math.sqrt((this.#highestGoodRate ?? 0) * this.#lowestBadRate));
   }
 
-  get found(): Omit<ThroughputKnee, 'operation' | 'connections'> {
+  get result(): Omit<ThroughputKnee, 'operation' | 'connections'> {
     return {
       bound: this.#bound.text,
       keptPerSecond: this.#highestGoodRate ?? null,

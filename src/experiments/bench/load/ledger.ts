@@ -8,7 +8,7 @@ import {
 } from '../../../analysis/statistics/operation-counts.ts';
 
 /** How long a load generator waits for the response to one operation. */
-export const TIMEOUT_NS: number = 10 * SECOND;
+export const OPERATION_TIMEOUT_NS: number = 10 * SECOND;
 /** An error that takes this long hides a stall from the latencies of the successful operations. */
 export const SLOW_ERROR_THRESHOLD_NS: number = SECOND;
 
@@ -100,7 +100,7 @@ export class OperationLedger {
   }
 
   /** @throws InvariantError if an operation has no outcome */
-  close(seconds: number): LoadResult {
+  buildResult(seconds: number): LoadResult {
     assert(this.#inFlight === 0, 'an operation that was sent has no outcome, or has several');
     return {
       seconds,

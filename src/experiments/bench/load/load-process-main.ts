@@ -1,14 +1,14 @@
 // The entry point of the child process that `LoadProcess` starts.
 import { defined } from '../../../lib/assert.ts';
 import { loadByHttp } from './http-load.ts';
-import type { FromLoadProcess, LoadRequest, LoadProcessCommand } from './load-process.ts';
+import type { LoadProcessMessage, LoadRequest, LoadProcessCommand } from './load-process.ts';
 
 let stopped = new AbortController();
 let go = Promise.withResolvers<void>();
 
-const send = (message: FromLoadProcess): void => void process.send?.(message);
+const send = (message: LoadProcessMessage): void => void process.send?.(message);
 
-async function notifyAndWait(type: 'begin' | 'end'): Promise<void> {
+async function notifyParentAndWait(type: 'begin' | 'end'): Promise<void> {
   go = Promise.withResolvers();
   send({ type });
   await go.promise;
@@ -19,11 +19,12 @@ async function runRequestedLoad({ url, requests, ...time }: LoadRequest): Promis
   const { latency, ...seen } = await loadByHttp({
     url,
     connections: requests.length,
-    requestsOf: (connection) => defined(requests[connection], 'the requests of the connection'),
+    requestsOf: (connection) =>
+      defined(requests[connection], 'a connection has no prepared requests'),
     ...time,
     signal: stopped.signal,
-    begin: () => notifyAndWait('begin'),
-    end: () => notifyAndWait('end'),
+    begin: () => notifyParentAndWait('begin'),
+    end: () => notifyParentAndWait('end'),
   });
   send({ type: 'seen', seen, histogram: latency.encode() });
 }

@@ -19,7 +19,7 @@ test('a load process runs several loads and reports the start and end of each me
   const url = await serve();
   const moments: string[] = [];
   for (const name of ['first', 'second']) {
-    const seen = await sender.load({
+    const seen = await sender.runLoad({
       ...load,
       url,
       begin: () => void moments.push(`${name} begins`),
@@ -34,7 +34,7 @@ test('a load process runs several loads and reports the start and end of each me
 test('aborting a load in the load process ends it immediately and keeps its results', async () => {
   await using sender = new LoadProcess();
   const interrupted = new AbortController();
-  const seen = await sender.load({
+  const seen = await sender.runLoad({
     ...load,
     url: await serve(),
     measuredMs: 3_600_000,
@@ -47,6 +47,6 @@ test('aborting a load in the load process ends it immediately and keeps its resu
 test('a load is rejected if its process is killed', async () => {
   await using sender = new LoadProcess();
   const begin = () => void process.kill(sender.pid ?? 0, 'SIGKILL');
-  const lost = sender.load({ ...load, url: await serve(), begin });
+  const lost = sender.runLoad({ ...load, url: await serve(), begin });
   await expect(lost).rejects.toThrow('the load generator exited');
 });

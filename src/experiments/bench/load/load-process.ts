@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { LatencyHistogram } from '../../../analysis/statistics/latency.ts';
 import type { HttpLoadOptions } from './http-load.ts';
-import { type LoadResult, TIMEOUT_NS } from './ledger.ts';
+import { type LoadResult, OPERATION_TIMEOUT_NS } from './ledger.ts';
 
 const LOAD_PROCESS_ENTRY_URL = new URL('./load-process-main.ts', import.meta.url);
 /**
@@ -30,7 +30,7 @@ export type LoadProcessCommand =
   | { readonly type: 'go' }
   | { readonly type: 'stop' };
 
-export type FromLoadProcess =
+export type LoadProcessMessage =
   | { readonly type: 'ready' }
   /** The measured interval is about to start or has just ended. The child waits for `go`. */
   | { readonly type: 'begin' | 'end' }
@@ -66,12 +66,12 @@ export class LoadProcess implements AsyncDisposable {
   }
 
   /** Runs one load; calls must not overlap. Rejects if the process exits or the load fails. */
-  async load(options: HttpLoadOptions): Promise<LoadResult> {
+  async runLoad(options: HttpLoadOptions): Promise<LoadResult> {
     const { url, connections, requestsOf, leadInMs, measuredMs, signal } = options;
-    const { timeoutNs = TIMEOUT_NS } = options;
+    const { timeoutNs = OPERATION_TIMEOUT_NS } = options;
     const requests = Array.from({ length: connections }, (_, i) => requestsOf(i));
     const seen = Promise.withResolvers<LoadResult>();
-    const onMessage = (message: FromLoadProcess): void => {
+    const onMessage = (message: LoadProcessMessage): void => {
       switch (message.type) {
         case 'ready':
           return;

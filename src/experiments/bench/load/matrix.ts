@@ -22,9 +22,9 @@ export interface MatrixOptions extends MeasureOptions, Omit<MeasuredLoad, 'figur
   readonly onFigures: (figures: Measurement) => void;
 }
 
-const KNEE_FIRST_RATE = 100;
+const KNEE_SEARCH_START_RATE = 100;
 /** An interrupted measurement is reported only if it ran at least this long. */
-const PARTIAL_MEASUREMENT_S_MIN = 1;
+const INTERRUPTED_MEASUREMENT_S_MIN = 1;
 const WARM_UP_CONNECTIONS = 64;
 const WARM_UP_MS = 1500;
 
@@ -38,8 +38,8 @@ export async function measureMatrix(options: MatrixOptions): Promise<void> {
       if (knee !== undefined) await findThroughputKnee(combination, knee, options);
       else if (!signal.aborted) {
         const figures = await measureCombination(combination, options);
-        if (!signal.aborted || figures.seconds >= PARTIAL_MEASUREMENT_S_MIN) onFigures(figures);
-        else discardMeasurement(figures, options);
+        if (!signal.aborted || figures.seconds >= INTERRUPTED_MEASUREMENT_S_MIN) onFigures(figures);
+        else countAsUnmeasured(figures, options);
       }
     }
   }
@@ -51,15 +51,15 @@ async function findThroughputKnee(
   options: MatrixOptions,
 ): Promise<void> {
   const { signal, onFigures, knees } = options;
-  const search = new KneeSearch(bound, combination.ratePerSecond ?? KNEE_FIRST_RATE);
-  for (let rate = search.next; rate !== undefined; rate = search.next) {
+  const search = new KneeSearch(bound, combination.ratePerSecond ?? KNEE_SEARCH_START_RATE);
+  for (let rate = search.nextRate; rate !== undefined; rate = search.nextRate) {
     const figures = await measureCombination({ ...combination, ratePerSecond: rate }, options);
-    if (signal.aborted) return discardMeasurement(figures, options);
+    if (signal.aborted) return countAsUnmeasured(figures, options);
     onFigures(figures);
-    search.take(figures);
+    search.recordMeasurement(figures);
   }
   const { operation, connections } = combination;
-  knees.push({ operation: operation.name, connections, ...search.found });
+  knees.push({ operation: operation.name, connections, ...search.result });
 }
 
 /** Runs each operation unmeasured, so that JIT compilation is done before the measurements. */
@@ -69,11 +69,11 @@ async function warmUp(options: MatrixOptions): Promise<void> {
   for (const operation of operations) {
     if (signal.aborted) return;
     const combination = { operation, connections: WARM_UP_CONNECTIONS, ratePerSecond };
-    discardMeasurement(await measureCombination(combination, uncounted), options);
+    countAsUnmeasured(await measureCombination(combination, uncounted), options);
   }
 }
 
-function discardMeasurement(figures: Measurement, { unmeasured }: MatrixOptions): void {
+function countAsUnmeasured(figures: Measurement, { unmeasured }: MatrixOptions): void {
   unmeasured.add(figures.leadIn);
   unmeasured.add(figures);
 }

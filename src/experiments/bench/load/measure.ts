@@ -2,7 +2,7 @@ import type { Clock } from '../../../contracts/clock.ts';
 import type { NodeId } from '../../../contracts/names.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
-import { loadByClients } from './client-load.ts';
+import { generateClientLoad } from './client-load.ts';
 import type { LoadTiming } from './load-timing.ts';
 import { errorRateOf } from '../../../analysis/statistics/operation-counts.ts';
 import type { Measurement } from './measurement.ts';
@@ -32,7 +32,7 @@ export interface MeasureOptions extends Pick<LoadTiming, 'leadInMs' | 'measuredM
 }
 
 /** The bare server is measured for this share of the time, because it varies less than a store. */
-const BARE_SERVER_TIME_SHARE = 0.5;
+const BARE_SERVER_DURATION_RATIO = 0.5;
 /** The number of requests to precompute across all connections, and their memory limit. */
 const PREPARED_REQUEST_COUNT = 4096;
 const PREPARED_BYTES_MAX = 128 * 2 ** 20;
@@ -46,11 +46,12 @@ export async function measureCombination(
 ): Promise<Measurement> {
   const { store, leadInMs, measuredMs, signal } = options;
   const { operation, connections, ratePerSecond } = combination;
-  const leader = await store.leader();
-  const meter = new ResourceMeter(store.groups(), options.sender.pid);
+  const leader = await store.findLeader();
+  const meter = new ResourceMeter(store.processGroups(), options.sender.pid);
   // The load does not wait for these requests: a stalled store would postpone its own measurement.
   const syncs: Promise<number | undefined>[] = [];
-  const readSyncs = (): void => void syncs.push(store.syncs(leader).catch(() => undefined));
+  const readSyncs = (): void =>
+    void syncs.push(store.readFsyncCount(leader).catch(() => undefined));
   const time = { leadInMs, measuredMs, signal };
   const requestsOf =
     ratePerSecond === undefined ? prepareRequests(combination, options) : undefined;
@@ -58,24 +59,24 @@ export async function measureCombination(
     ...time,
     begin() {
       options.onCounting(true);
-      meter.begin();
+      meter.beginInterval();
       readSyncs();
     },
     end() {
-      meter.end();
+      meter.endInterval();
       readSyncs();
     },
   });
   options.onCounting(false);
   const { latency, seconds, completed, counts } = seen;
-  const leaderChanged = (await store.leader()) !== leader;
+  const leaderChanged = (await store.findLeader()) !== leader;
   const ceilingUrl = signal?.aborted === true ? undefined : options.ceilingUrl;
   const ceiling =
     ceilingUrl === undefined || requestsOf === undefined
       ? undefined
-      : await options.sender.load({
+      : await options.sender.runLoad({
           ...time,
-          measuredMs: measuredMs * BARE_SERVER_TIME_SHARE,
+          measuredMs: measuredMs * BARE_SERVER_DURATION_RATIO,
           url: ceilingUrl,
           connections,
           requestsOf,
@@ -95,10 +96,10 @@ export async function measureCombination(
     errorRate: errorRateOf(counts),
     slowErrorTimeShare: ratePerSecond === undefined ? seen.slowErrorTimeShare : null,
     leadIn: seen.leadIn,
-    writesPerSync: writesPerSync(completed * (1 - operation.readShare), await Promise.all(syncs)),
+    writesPerSync: writesPerFsync(completed * (1 - operation.readShare), await Promise.all(syncs)),
     ceilingPerSecond: ceiling === undefined ? null : ceiling.completed / ceiling.seconds,
     ceiling: ceiling?.counts ?? null,
-    ...meter.used(),
+    ...meter.summarizeUsage(),
     leaderChanged,
   };
 }
@@ -115,11 +116,11 @@ function generateLoad(
   const url = store.url(leader);
   // An open loop uses the harness's clients, which know each operation's scheduled time. autocannon
   // would send each second's requests in a burst and estimate the latencies afterwards.
-  if (requestsOf !== undefined) return sender.load({ ...time, url, connections, requestsOf });
+  if (requestsOf !== undefined) return sender.runLoad({ ...time, url, connections, requestsOf });
   const random = makeRandom(seed).fork(operation.name);
   const draw = createOperationSampler(operation, data);
   const { model, readMode } = operation;
-  return loadByClients({
+  return generateClientLoad({
     ...time,
     clock,
     connections,
@@ -152,7 +153,7 @@ function prepareRequests(
 }
 
 /** Returns null if the node does not report fsyncs, or if there were no writes or fsyncs. */
-function writesPerSync(
+function writesPerFsync(
   writes: number,
   [before, after]: readonly (number | undefined)[],
 ): number | null {

@@ -68,13 +68,13 @@ export function hasTooManyErrors(figures: Measurement, maxErrorRate: number): bo
 }
 
 /** A store that completes less than this share of the requested rate builds up a backlog. */
-const COMPLETED_RATE_SHARE_MIN = 0.95;
+const ACHIEVED_RATE_RATIO_MIN = 0.95;
 
 /** Whether an open loop completed operations more slowly than they were due. Failures count as completed. */
 export function fellBehindTargetRate(figures: Measurement): boolean {
   const { askedPerSecond, perSecond, started, failed } = figures;
   const failedShare = started === 0 ? 0 : failed / started;
-  return perSecond < COMPLETED_RATE_SHARE_MIN * (askedPerSecond ?? 0) * (1 - failedShare);
+  return perSecond < ACHIEVED_RATE_RATIO_MIN * (askedPerSecond ?? 0) * (1 - failedShare);
 }
 
 /** A thread that is busy for at least this share of the time is the bottleneck. */

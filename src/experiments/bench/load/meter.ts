@@ -24,15 +24,15 @@ export class ResourceMeter {
     this.#trees = new Map(Array.from(groups, ([node, group]) => [node, new ProcessTree(group)]));
   }
 
-  begin(): void {
+  beginInterval(): void {
     this.#first = this.#takeSnapshot();
   }
 
-  end(): void {
+  endInterval(): void {
     this.#last = this.#takeSnapshot();
   }
 
-  used(): Pick<Measurement, 'nodes' | 'generator' | 'othersCores' | 'limit'> {
+  summarizeUsage(): Pick<Measurement, 'nodes' | 'generator' | 'othersCores' | 'limit'> {
     const last = this.#last ?? this.#takeSnapshot();
     const first = this.#first ?? last;
     const seconds = Math.max(0.001, (last.atMs - first.atMs) / 1000);

@@ -6,7 +6,7 @@ import { UserError } from '../../../lib/user-error.ts';
 import type { CannedResponses } from './ceiling.ts';
 import { performInvocations } from './client-load.ts';
 import { OperationCounter } from '../../../analysis/statistics/operation-counts.ts';
-import { TIMEOUT_NS } from './ledger.ts';
+import { OPERATION_TIMEOUT_NS } from './ledger.ts';
 import {
   type Dataset,
   initialKeyWrites,
@@ -21,7 +21,6 @@ export interface PrepareOptions {
   readonly data: Dataset;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** Counts the operations that prepare the measurements. */
   readonly unmeasured: OperationCounter;
 }
 
@@ -39,12 +38,12 @@ export async function populateKeys(prepared: PrepareOptions): Promise<void> {
   const writer = operations.find(({ type }) => type !== 'txn');
   // Transactions write their own keys.
   if (writer === undefined) return;
-  const url = store.url(await store.leader());
+  const url = store.url(await store.findLeader());
   const { model, readMode } = writer;
   const connect = () => store.target.connect(url, { model, readMode, inSessions: false });
   const writes = initialKeyWrites(data);
   const connections = Math.min(SETUP_CONNECTION_COUNT, writes.length);
-  const tally = new OperationCounter(TIMEOUT_NS);
+  const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   await performInvocations({ clock, connect, connections, signal, tally }, writes);
   const counts = tally.counts();
   unmeasured.add(counts);
@@ -65,7 +64,7 @@ export async function sampleResponses(
   const { store, operations, data, signal } = prepared;
   const { requests } = store.target;
   if (requests === undefined) return undefined;
-  const url = store.url(await store.leader());
+  const url = store.url(await store.findLeader());
   const answers: Record<string, string> = {};
   for (const operation of operations) {
     const draw = createOperationSampler(operation, data);
@@ -98,7 +97,7 @@ async function fetchSampleResponse(
       method,
       body: body ?? null,
       headers: { 'content-type': 'application/json', ...headers },
-      signal: AbortSignal.timeout(TIMEOUT_NS / MILLISECOND),
+      signal: AbortSignal.timeout(OPERATION_TIMEOUT_NS / MILLISECOND),
     });
     const answer = await response.text();
     if (response.status === 200) unmeasured.recordSuccess();

@@ -21,12 +21,12 @@ export class BenchCluster {
   }
 
   /** Returns the leader with the highest term, which gets all load, or else the first node. */
-  async leader(): Promise<NodeId> {
+  async findLeader(): Promise<NodeId> {
     const nodes = selectServingNodes(
       this.#cluster.nodes,
       assignRoles(this.target.roles, this.#cluster),
     );
-    const first = defined(nodes[0], 'a cluster has a node');
+    const first = defined(nodes[0], 'the cluster has no node that serves clients');
     if (this.target.hasLeader !== true || nodes.length === 1) return first;
     const probes = nodes.map(async (node) => {
       const status = await this.target
@@ -39,8 +39,7 @@ export class BenchCluster {
     return leaders.toSorted((a, b) => b.term - a.term)[0]?.node ?? first;
   }
 
-  /** The process group of each node that runs on this machine. */
-  groups(): ReadonlyMap<NodeId, number> {
+  processGroups(): ReadonlyMap<NodeId, number> {
     const { nodes, processes } = this.#cluster;
     return new Map(
       nodes.flatMap((node): [NodeId, number][] => {
@@ -50,7 +49,7 @@ export class BenchCluster {
     );
   }
 
-  async syncs(node: NodeId): Promise<number | undefined> {
+  async readFsyncCount(node: NodeId): Promise<number | undefined> {
     return this.target.logSyncs?.(this.url(node), PROBE_TIMEOUT_NS);
   }
 }

@@ -62,13 +62,13 @@ const CONFIG_SCHEMA: z.ZodType<GongConfig> = z.strictObject({
   suites: z.record(nonEmptyString, suite),
 });
 
-const PROPERTY_NAMES: readonly string[] = [
+const CONFIG_PROPERTY_NAMES: readonly string[] = [
   'suites',
   ...Object.keys(suite.shape),
   ...Object.keys(target.shape),
   ...Object.keys(options.shape),
 ];
-const PROVIDED_MODULES = new Map([['gong/config', new URL('./kit.ts', import.meta.url).href]]);
+const CONFIG_IMPORT_MAP = new Map([['gong/config', new URL('./kit.ts', import.meta.url).href]]);
 
 /** The configuration file names, in order of precedence. */
 const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map(
@@ -122,10 +122,10 @@ async function loadConfigFile(
   try {
     const text = readAsUtf8(file).toString();
     if (file.toLowerCase().endsWith('.json')) return { exported: JSON.parse(text), text };
-    const module = await loadModule(path.resolve(file), PROVIDED_MODULES);
+    const module = await loadModule(path.resolve(file), CONFIG_IMPORT_MAP);
     const exported = module['default'] ?? module['config'];
     if (exported === undefined)
-      throw new Error('it has no default export and no export named config');
+      throw new Error('the file has no default export and no export named config');
     return { exported, text };
   } catch (cause) {
     throw new UserError({
@@ -143,7 +143,8 @@ function describeSchemaIssue(
   issue: z.core.$ZodIssue | undefined,
   text: string,
 ): { readonly location: string; readonly why: string } {
-  if (issue === undefined) return { location: '', why: 'it does not match the schema' };
+  if (issue === undefined)
+    return { location: '', why: 'the configuration does not match the schema' };
   const unknown = issue.code === 'unrecognized_keys' ? issue.keys[0] : undefined;
   // The last member of each union is the object form, whose error is the most specific.
   const inner = issue.code === 'invalid_union' ? issue.errors.at(-1)?.[0] : undefined;
@@ -155,7 +156,7 @@ function describeSchemaIssue(
   const where = at.map(String).join('.');
   const location = line === undefined ? '' : `, line ${line}`;
   if (unknown === undefined) return { location, why: `${where}: ${issue.message}` };
-  const meant = findNearestName(unknown, PROPERTY_NAMES);
+  const meant = findNearestName(unknown, CONFIG_PROPERTY_NAMES);
   const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
   return { location, why: `unknown property ${where}${hint}` };
 }

@@ -6,13 +6,13 @@ import {
   OperationCounter,
 } from '../../../../analysis/statistics/operation-counts.ts';
 import type { Measurement } from '../measurement.ts';
-import { TIMEOUT_NS } from '../ledger.ts';
+import { OPERATION_TIMEOUT_NS } from '../ledger.ts';
 
-export const EMPTY_COUNTS: OperationCounts = new OperationCounter(TIMEOUT_NS).counts();
+export const EMPTY_COUNTS: OperationCounts = new OperationCounter(OPERATION_TIMEOUT_NS).counts();
 
 /** The counts of 1000 operations, of which `count` ended with the same error. */
 export function withErrors(count: number, error: Partial<ErrorKind> = {}): Partial<Measurement> {
-  const tally = new OperationCounter(TIMEOUT_NS);
+  const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   tally.add({ ...EMPTY_COUNTS, succeeded: 1000 - count });
   tally.recordErrors({ outcome: 'failed', kind: 'HTTP 503', count, maxNs: 1e6, ...error });
   const counts = tally.counts();
