@@ -13,7 +13,6 @@ import { exitCodeOf, failureMessage, formatStack, usageError } from '../../lib/f
 import { parseBudgetFlag, parseDurationFlag } from '../../experiments/run/flag-values.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { locateHistory } from './locate.ts';
-import { expectWithoutRunError, totalWithIsolationError } from './notes.ts';
 import { printAnalysis, type PrintFlags } from './print.ts';
 import { CheckProgress } from './progress.ts';
 import { type HistoryReadFlags, parseReadFlags } from './read-flags.ts';
@@ -28,11 +27,8 @@ export interface CheckFlags extends HistoryReadFlags, PrintFlags {
   /** Treats all files as logs of one history. */
   readonly merge?: boolean;
   readonly clockError?: string;
-  /** The isolation level that transactions must satisfy. */
   readonly isolation?: string;
 }
-
-type CommonAnalysisOptions = Omit<AnalysisRequest, 'name' | 'paths'>;
 
 /** Checks every file, even after an error, and returns the most severe exit code. */
 export async function runCheckCommand(
@@ -41,7 +37,14 @@ export async function runCheckCommand(
 ): Promise<ExitCode> {
   const budget = parseBudgetFlag('--budget', flags.budget);
   const { model, isolation, clockError } = flags;
-  if (isolation !== undefined && flags.total !== undefined) throw totalWithIsolationError();
+  if (isolation !== undefined && flags.total !== undefined) {
+    throw usageError({
+      code: 'GONG-E392',
+      what: '--total does not apply to --isolation',
+      why: 'the total is the initial state of the bank model, which is checked for linearizability',
+      fix: 'omit --total',
+    });
+  }
   const options = {
     model,
     isolation,
@@ -78,7 +81,7 @@ async function checkOneHistory(
   logs: readonly string[],
   flags: CheckFlags,
   context: {
-    readonly common: CommonAnalysisOptions;
+    readonly common: Omit<AnalysisRequest, 'name' | 'paths'>;
     readonly expected: ExpectationFile | undefined;
     /** The file name prefix of the explanation. */
     readonly stem: string;
@@ -92,7 +95,14 @@ async function checkOneHistory(
     if (manifest?.plantedBug !== undefined) {
       process.stderr.write(`${file}: ${describePlantedBug(manifest.plantedBug)}\n`);
     }
-    if (expected !== undefined && manifest === undefined) throw expectWithoutRunError(file);
+    if (expected !== undefined && manifest === undefined) {
+      throw usageError({
+        code: 'GONG-E184',
+        what: `--expect cannot be used with ${file}`,
+        why: 'known failures apply to a target and a workload, and only a run directory records those',
+        fix: 'pass the run directory, or omit --expect',
+      });
+    }
     const found = logs.length === 1 ? [{ path }] : await Promise.all(logs.map(findHistory));
     using progress = new CheckProgress(file, flags);
     const analysis = await analyzeHistory({
@@ -100,11 +110,11 @@ async function checkOneHistory(
       name: path,
       paths: found.map((its) => its.path),
       run,
-      onRead: (read) => progress.read(read),
-      onProgress: (decided) => progress.decided(decided),
+      onRead: ({ position, size }) => progress.reportBytesRead(position, size),
+      onProgress: (decided) => progress.reportKeysDecided(decided),
     });
     progress[Symbol.dispose]();
-    const subject = { file, path, manifest, expected, stem, signal: common.signal, limits: common };
+    const subject = { file, path, manifest, expected, stem, limits: common };
     return await printAnalysis(analysis, flags, subject);
   } catch (error) {
     process.stderr.write(failureMessage(error));
@@ -127,6 +137,6 @@ async function parseEngineFlag(name: string): Promise<EngineName | undefined> {
     code: 'GONG-E116',
     what: `unknown engine "${name}"`,
     why: `known engines: ${['auto', ...ENGINES.keys()].join(', ')}`,
-    fix: 'pass one of them with --engine, or omit the flag to choose automatically',
+    fix: 'pass one of these engines with --engine, or omit the flag to choose automatically',
   });
 }

@@ -1,9 +1,8 @@
 import type { StopReason } from '../../analysis/judge/analysis-budget.ts';
-import { usageError } from '../../lib/failure-message.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const STOP_REASONS: Readonly<Record<StopReason, readonly [why: string, fix: string]>> = {
-  interrupted: ['the check was interrupted', 'let the check run longer'],
+const STOP_REASON_MESSAGES: Readonly<Record<StopReason, readonly [why: string, fix: string]>> = {
+  interrupted: ['the check was interrupted', 'repeat the check without interrupting it'],
   time: [
     'the time limit of --budget was reached',
     'raise the time limit, for example --budget 10m,2GiB',
@@ -14,12 +13,12 @@ const STOP_REASONS: Readonly<Record<StopReason, readonly [why: string, fix: stri
   ],
 };
 
-export function formatPartialRead(file: string, reason: StopReason): string {
-  const [why, fix] = STOP_REASONS[reason];
+export function formatPartialReadError(file: string, reason: StopReason): string {
+  const [why, fix] = STOP_REASON_MESSAGES[reason];
   return `GONG-E111  ${file} was not read completely\n  why   ${why}\n  fix   ${fix}\n`;
 }
 
-export function formatEmptyHistory(
+export function formatEmptyHistoryError(
   file: string,
   { operations, failed }: Pick<JudgeVerdict, 'operations' | 'failed'>,
 ): string {
@@ -29,28 +28,10 @@ export function formatEmptyHistory(
   );
 }
 
-export function totalWithIsolationError(): Error {
-  return usageError({
-    code: 'GONG-E392',
-    what: '--total does not apply to --isolation',
-    why: 'the total is the initial state of the bank model, which is checked for linearizability',
-    fix: 'omit --total',
-  });
-}
-
-export function formatNilWarning(file: string): string {
+export function formatNilReadWarning(file: string): string {
   return (
     `GONG-E414  ${file} violates strict serializability only through reads of nil\n  why   ` +
     'Gong follows Elle, where nil means that the key was absent; in Knossos it means an ' +
     'unknown result\n  fix   if the history was recorded for Knossos, pass --nil unknown\n'
   );
-}
-
-export function expectWithoutRunError(file: string): Error {
-  return usageError({
-    code: 'GONG-E184',
-    what: `--expect cannot be used with ${file}`,
-    why: 'known failures apply to a target and a workload, and only a run directory records those',
-    fix: 'pass the run directory, or omit --expect',
-  });
 }

@@ -4,8 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { findConfigs } from '../../experiments/nightly/config/read.ts';
-import { UserError } from '../../lib/user-error.ts';
-import { optionsToArgs } from '../../experiments/nightly/combinations.ts';
+import { optionsToArgs, stringifyOptions } from '../../experiments/nightly/combinations.ts';
 import { writeError } from '../../results/write-error.ts';
 import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
@@ -25,7 +24,6 @@ export interface InitFlags {
   readonly check: boolean;
 }
 
-/** The range of `--base-port`. */
 const BASE_PORT_RANGE = { min: 1024, max: 32_767 };
 
 const TARGET_FILE = 'gong-target.ts';
@@ -59,8 +57,9 @@ const SETUP_PROMPTS = {
 
 /** `gong init`: writes the files for nightly tests and returns the exit code of a first run. */
 export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
-  if (flags.ci !== 'none') requireOneOf('--ci', flags.ci, Object.keys(CI_WORKFLOW_TEMPLATES));
-  const answered = await collectAnswers(flags).catch((error: unknown) => {
+  const services = Object.keys(CI_WORKFLOW_TEMPLATES) as CiService[];
+  const ci = flags.ci === 'none' ? undefined : requireOneOf('--ci', flags.ci, services);
+  const answered = await collectSetupAnswers(flags).catch((error: unknown) => {
     // The user pressed Ctrl-C, or the input ended.
     if (error instanceof Error && error.name === 'AbortError') return undefined;
     throw error;
@@ -71,11 +70,8 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   }
   const { address, read, write, isEtcdStore } = answered;
   const options = buildRunOptions(address, flags.start);
-  const suite: InitialSuite = isEtcdStore
-    ? { ...ETCD_SUITE_PRESET, options }
-    : { ...CUSTOM_STORE_PRESET, options };
-  const workflow = CI_WORKFLOW_TEMPLATES[flags.ci as CiService] as
-    (typeof CI_WORKFLOW_TEMPLATES)[CiService] | undefined;
+  const suite = { ...(isEtcdStore ? ETCD_SUITE_PRESET : CUSTOM_STORE_PRESET), options };
+  const workflow = ci && CI_WORKFLOW_TEMPLATES[ci];
   const store = {
     read: parseRequestTemplate('--read', read),
     write: parseRequestTemplate('--write', write),
@@ -90,17 +86,15 @@ export async function runInitCommand(flags: InitFlags): Promise<ExitCode> {
   ];
   if (isEtcdStore) process.stdout.write(`found etcd at ${address}\n`);
   for (const file of files) process.stdout.write(`${writeIfAbsent(file.path, file.text)}\n`);
-  if (existing !== undefined) process.stdout.write(formatKeptConfig(existing, suite));
+  if (existing !== undefined) process.stdout.write(formatExistingConfigWarning(existing, suite));
   if (workflow !== undefined && 'note' in workflow) process.stdout.write(`${workflow.note}\n`);
   if (!flags.check) return EXIT.pass;
   process.stdout.write('\nstarting a first run of 10 s:\n');
   return runFirstTest(suite);
 }
 
-function formatKeptConfig(
-  file: string,
-  { target, name, options, workloads }: InitialSuite,
-): string {
+function formatExistingConfigWarning(file: string, initial: InitialSuite): string {
+  const { target, name, options, workloads } = initial;
   const suite = JSON.stringify({ targets: [{ target, name, options }], workloads });
   return (
     `kept ${file} (already exists)\nwarning: no suite was added. To test this store, add a ` +
@@ -113,7 +107,7 @@ interface SetupAnswers extends Record<keyof typeof DEFAULT_PROMPT_ANSWERS, strin
 }
 
 /** Takes each setting from its flag, otherwise from a prompt, otherwise from the default. */
-async function collectAnswers(flags: InitFlags): Promise<SetupAnswers> {
+async function collectSetupAnswers(flags: InitFlags): Promise<SetupAnswers> {
   const isInteractive = flags.yes !== true && process.stdin.isTTY;
   using terminal = isInteractive
     ? createInterface({ input: process.stdin, output: process.stderr })
@@ -176,13 +170,12 @@ function writeIfAbsent(file: string, text: string): string {
   } catch (cause) {
     const isThere = cause instanceof Error && 'code' in cause && cause.code === 'EEXIST';
     if (isThere) return `kept ${file} (already exists)`;
-    throw cause instanceof UserError ? cause : writeError(file, cause);
+    throw writeError(file, cause);
   }
 }
 
 async function runFirstTest({ target, workloads, options }: InitialSuite): Promise<ExitCode> {
-  const texts = Object.entries(options).map(([name, value]) => [name, String(value)] as const);
-  const args = optionsToArgs(Object.fromEntries(texts));
+  const args = optionsToArgs(stringifyOptions(options));
   const [, entryPoint = ''] = process.argv;
   const run = ['run', '--target', target, '--workload', workloads[0], ...args, '--duration', '10s'];
   const child = spawn(process.execPath, [entryPoint, ...run], {

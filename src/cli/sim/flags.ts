@@ -27,9 +27,7 @@ export interface SimFlags {
   readonly threads?: string;
   readonly trace?: string;
   readonly traceLevel: string;
-  /** `--no-shrink` sets it to false. */
   readonly shrink: boolean;
-  /** `--no-corpus` sets it to false. */
   readonly corpus?: boolean;
   readonly resultsDir: string;
   readonly json?: boolean;
@@ -37,11 +35,10 @@ export interface SimFlags {
 }
 
 const DEFAULT_SEED_RANGE: SeedRange = { from: 1, to: 100 };
-/** The range used with `--duration`, where the time limit ends the search. */
-const TIMED_SEARCH_SEED_RANGE: SeedRange = { from: 1, to: 1_000_000 };
+const SEED_RANGE_WITH_TIME_LIMIT: SeedRange = { from: 1, to: 1_000_000 };
 const NODE_COUNT_RANGE = { min: 1, max: 7 };
 /** A run keeps its history in memory, about 1 GiB per simulated hour. */
-const SIM_TIME_NS_LONG = 3600 * SECOND;
+const SIM_TIME_WARNING_THRESHOLD_NS = 3600 * SECOND;
 const THREAD_COUNT_RANGE = { min: 1, max: 256 };
 
 /**
@@ -50,7 +47,7 @@ const THREAD_COUNT_RANGE = { min: 1, max: 256 };
  * @throws UserError (`usage`)
  */
 export function readSimFlags(flags: SimFlags): SimPlan {
-  const { defect, workload } = flags;
+  const { defect, workload, simTime, nodes, duration, threads } = flags;
   if (workloads.get(workload ?? '')?.isolationBy === 'dependencies') {
     throw usageError({
       code: 'GONG-E506',
@@ -61,7 +58,7 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   }
   if (workload !== undefined) requireOneOf('--workload', workload, SIMULATED_WORKLOADS.keys());
   if (defect !== undefined) requireOneOf('--defect', defect, DEFECTS.keys());
-  requireOneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
+  const level = requireOneOf('--trace-level', flags.traceLevel, TRACE_LEVELS);
   const task = parseSimTask(flags);
   if (flags.trace !== undefined && task.type !== 'one') {
     throw usageError({
@@ -74,26 +71,18 @@ export function readSimFlags(flags: SimFlags): SimPlan {
   return {
     task,
     constraints: constrainForDefect(defect, {
-      simTimeNs:
-        flags.simTime === undefined ? undefined : parseDurationFlag('--sim-time', flags.simTime),
-      nodes:
-        flags.nodes === undefined
-          ? undefined
-          : parseIntegerFlag('--nodes', flags.nodes, NODE_COUNT_RANGE),
+      simTimeNs: simTime === undefined ? undefined : parseDurationFlag('--sim-time', simTime),
+      nodes: nodes === undefined ? undefined : parseIntegerFlag('--nodes', nodes, NODE_COUNT_RANGE),
       workload,
       driftsBeyondBound: flags.driftBeyondBound === true ? true : undefined,
     }),
     defect,
-    durationNs:
-      flags.duration === undefined ? undefined : parseDurationFlag('--duration', flags.duration),
+    durationNs: duration === undefined ? undefined : parseDurationFlag('--duration', duration),
     threads:
-      flags.threads === undefined
+      threads === undefined
         ? availableParallelism()
-        : parseIntegerFlag('--threads', flags.threads, THREAD_COUNT_RANGE),
-    trace:
-      flags.trace === undefined
-        ? undefined
-        : { file: flags.trace, level: flags.traceLevel === 'full' ? 'full' : 'story' },
+        : parseIntegerFlag('--threads', threads, THREAD_COUNT_RANGE),
+    trace: flags.trace === undefined ? undefined : { file: flags.trace, level },
     isShrunk: flags.shrink,
     runsCorpus: flags.corpus !== false,
     resultsDir: flags.resultsDir,
@@ -103,7 +92,7 @@ export function readSimFlags(flags: SimFlags): SimPlan {
 /** Returns a warning if `--sim-time` is valid but unusually long. */
 export function simTimeWarning({ constraints }: Pick<SimPlan, 'constraints'>): string | undefined {
   const { simTimeNs = 0 } = constraints;
-  return simTimeNs <= SIM_TIME_NS_LONG
+  return simTimeNs <= SIM_TIME_WARNING_THRESHOLD_NS
     ? undefined
     : 'each run keeps its history in memory, about 1 GiB per hour; more --seeds find more bugs ' +
         'than a longer --sim-time';
@@ -122,7 +111,7 @@ function parseSimTask(flags: SimFlags): SimTask {
       code: 'GONG-E192',
       what: `${names} cannot be used together`,
       why: 'each of these flags selects what to run',
-      fix: 'pass only one of them',
+      fix: 'pass only one of these flags',
     });
   }
   if (defects === true) {
@@ -150,13 +139,12 @@ function parseSimTask(flags: SimFlags): SimTask {
     return { type: 'one', source: { type: 'schedule', file: schedule, scenario } };
   }
   if (seed !== undefined) return { type: 'one', source: { type: 'seed', seed } };
-  const fallback = flags.duration === undefined ? DEFAULT_SEED_RANGE : TIMED_SEARCH_SEED_RANGE;
-  return { type: 'many', seeds: parseSeedRange(seeds) ?? fallback };
+  const fallback = flags.duration === undefined ? DEFAULT_SEED_RANGE : SEED_RANGE_WITH_TIME_LIMIT;
+  return { type: 'many', seeds: seeds === undefined ? fallback : parseSeedRange(seeds) };
 }
 
 /** Parses a range such as `1..500`. @throws UserError (`usage`, GONG-E191) */
-function parseSeedRange(text: string | undefined): SeedRange | undefined {
-  if (text === undefined) return undefined;
+function parseSeedRange(text: string): SeedRange {
   const match = /^(\d{1,15})\.\.(\d{1,15})$/.exec(text);
   const [from, to] = [Number(match?.[1]), Number(match?.[2])];
   if (match !== null && from <= to) return { from, to };

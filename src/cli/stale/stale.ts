@@ -16,7 +16,6 @@ import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import type { RunFlags } from '../../experiments/run/options.ts';
 import type { PerformRun } from '../../experiments/run/run.ts';
-import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { loadOperations } from '../../analysis/judge/analyze.ts';
 import type { UserError } from '../../lib/user-error.ts';
 import type { Manifest } from '../../results/manifest.ts';
@@ -61,31 +60,25 @@ export async function runStaleCommand(
   perform?: PerformRun,
 ): Promise<ExitCode> {
   const { readModes } = flags;
-  if ((file === undefined) === (readModes === undefined)) {
-    throw usageError({
-      code: 'GONG-E291',
-      what:
-        file === undefined
-          ? 'gong stale needs a history file or --read-modes'
-          : `--read-modes cannot be used with the history ${file}`,
-      why: 'gong stale either measures a recorded history or runs a store in several read modes',
-      fix: 'for example gong stale results/latest, or gong stale --read-modes all',
-    });
-  }
-  if (readModes !== undefined) {
+  if (file !== undefined && readModes === undefined) return reportFileStaleness(file, flags);
+  if (file === undefined && readModes !== undefined) {
     const { compareReadModes } = await import('../../experiments/stale/read-modes.ts');
     return compareReadModes({ ...flags, readModes }, argv, perform);
   }
-  return file === undefined ? EXIT.usage : measureFileStaleness(file, flags);
+  throw usageError({
+    code: 'GONG-E291',
+    what:
+      file === undefined
+        ? 'gong stale needs a history file or --read-modes'
+        : `--read-modes cannot be used with the history ${file}`,
+    why: 'gong stale either measures a recorded history or runs a store in several read modes',
+    fix: 'for example gong stale results/latest, or gong stale --read-modes all',
+  });
 }
 
-async function measureFileStaleness(file: string, flags: StaleFlags): Promise<ExitCode> {
+async function reportFileStaleness(file: string, flags: StaleFlags): Promise<ExitCode> {
   const judge = parseStalenessThresholds(flags.threshold);
-  const reading = await parseReadFlags(flags);
-  const { staleness, manifest, directory, notes } = await measureHistoryFile(file, {
-    model: flags.model,
-    reading,
-  });
+  const { staleness, manifest, directory, notes } = await measureHistoryFile(file, flags);
   const thresholds = judge(staleness);
   const plantedBug = manifest?.plantedBug;
   if (plantedBug !== undefined)
@@ -109,7 +102,7 @@ async function measureFileStaleness(file: string, flags: StaleFlags): Promise<Ex
     process.stderr.write(`all stale reads: ${csv}\n`);
   }
   if ((staleness.rows[0]?.reads ?? 0) === 0 && staleness.corrupt.length === 0) {
-    process.stderr.write(formatNothingMeasured(file));
+    process.stderr.write(formatNoMeasuredReadsError(file));
     return EXIT.provedNothing;
   }
   return thresholds.some(({ kept }) => !kept) ? EXIT.thresholdBroken : EXIT.pass;
@@ -164,7 +157,7 @@ function buildStalenessJson(report: StalenessReport) {
   };
 }
 
-function formatNothingMeasured(file: string): string {
+function formatNoMeasuredReadsError(file: string): string {
   return (
     `GONG-E292  no read in ${file} could be measured\n  why   no read succeeded, or every ` +
     'value was written more than once\n  fix   measure a history in which every write has a ' +
@@ -177,10 +170,8 @@ function formatNothingMeasured(file: string): string {
  *
  * @throws UserError (`usage`) as `gong check` does; GONG-E290 if the model is not a register
  */
-async function measureHistoryFile(
-  file: string,
-  options: { readonly model: string | undefined; readonly reading: HistoryReadSettings },
-): Promise<MeasuredHistory> {
+async function measureHistoryFile(file: string, flags: StaleFlags): Promise<MeasuredHistory> {
+  const options = { model: flags.model, reading: await parseReadFlags(flags) };
   const { path, manifestPath, manifest, run } = await locateHistory(file, options);
   const directory =
     manifestPath !== undefined && existsSync(manifestPath) ? dirname(manifestPath) : undefined;

@@ -5,13 +5,13 @@ import {
   type CommandContext,
   inheritRunOptions,
   JSON_HELP,
-  readRunArgs,
+  buildSeriesRequest,
   repeatableOption,
   VERBOSE_HELP,
 } from '../run-args.ts';
 
 export function addSweepCommand(context: CommandContext): void {
-  const { program, run, argv, perform, setExit } = context;
+  const { program, run, argv, setExit } = context;
   const sweep = program
     .command('sweep')
     .description('run every combination of several settings and find the Pareto-optimal ones')
@@ -41,7 +41,7 @@ export function addSweepCommand(context: CommandContext): void {
   inheritRunOptions(sweep, run);
   sweep.action(async (flags: SweepFlags) => {
     const { runSweepCommand } = await import('../../experiments/sweep/sweep.ts');
-    setExit(await runSweepCommand({ flags, argv, perform, ...readRunArgs(sweep, run) }));
+    setExit(await runSweepCommand(buildSeriesRequest(context, sweep, flags)));
   });
   program
     .command('merge')

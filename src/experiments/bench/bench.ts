@@ -1,21 +1,18 @@
 import { OperationCounter } from '../../analysis/statistics/operation-counts.ts';
-import type { Measurement } from './load/measurement.ts';
-import type { ThroughputKnee } from './load/knee.ts';
-import { TIMEOUT_NS } from './load/ledger.ts';
+import { OPERATION_TIMEOUT_NS } from './load/ledger.ts';
 import { systemClock } from '../../harness/system-clock.ts';
 import type { Manifest } from '../../results/manifest.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import { openRunDir, type RunContext, runAndJudge } from '../run/run.ts';
+import { openRunDir, type RunContext, executeAndCheckRun } from '../run/run.ts';
 import { describeDefect } from '../run/text.ts';
 import type { RunView } from '../run/view.ts';
 import { onSignals } from '../../lib/processes/signals.ts';
 import { type BenchConfig, type BenchFlags, readBenchConfig } from './config.ts';
 import { runAllMeasurements } from './measure-all.ts';
 import { reportBench } from './report.ts';
-import { describeBenchPlan, formatProgressLine } from './text.ts';
-
-const BENCH_SUITE_NAME = 'bench';
+import { describeBenchPlan } from './text.ts';
+import type { MeasuredLoad } from './load/matrix.ts';
 
 const log = (text: string): void => void process.stderr.write(text);
 
@@ -29,7 +26,6 @@ const BENCH_RUN_VIEW: RunView = {
   close: () => {},
 };
 
-/** Runs `gong bench`: measures throughput and latency, and checks linearizability. */
 export async function runBench(flags: BenchFlags, argv: readonly string[]): Promise<ExitCode> {
   const config = await readBenchConfig(flags);
   const { run, runFlags } = config;
@@ -37,7 +33,8 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     describeDefect(run, argv) + formatForTerminal(describeBenchPlan(config), process.stderr);
   if (flags.dryRun === true) {
     log(plan);
-    if (flags.json === true) process.stdout.write(`${JSON.stringify(manifestSettings(config))}\n`);
+    if (flags.json === true)
+      process.stdout.write(`${JSON.stringify(benchSettingsForManifest(config))}\n`);
     return EXIT.pass;
   }
   using signals = onSignals(
@@ -48,25 +45,17 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
     flags: runFlags,
     argv,
     startedAt: new Date(),
-    suite: BENCH_SUITE_NAME,
-    settings: manifestSettings(config),
+    suite: 'bench',
+    settings: benchSettingsForManifest(config),
   });
   log(plan);
   const clock = systemClock();
-  const figures: Measurement[] = [];
-  const knees: ThroughputKnee[] = [];
-  const load = {
-    config,
-    paths,
-    clock,
-    log,
-    unmeasured: new OperationCounter(TIMEOUT_NS),
-    onFigures(one: Measurement) {
-      figures.push(one);
-      log(formatProgressLine(one));
-    },
-    onKnee: (knee: ThroughputKnee) => void knees.push(knee),
+  const measured: MeasuredLoad = {
+    figures: [],
+    knees: [],
+    unmeasured: new OperationCounter(OPERATION_TIMEOUT_NS),
   };
+  const load = { config, paths, clock, log, ...measured };
   const runOptions: RunContext = {
     config: run,
     paths,
@@ -78,18 +67,19 @@ export async function runBench(flags: BenchFlags, argv: readonly string[]): Prom
       beside: (cluster, signal) => runAllMeasurements(load, cluster, signal),
     },
   };
-  const outcome = await runAndJudge(runOptions);
-  const measured = {
-    figures,
-    knees,
-    unmeasured: load.unmeasured.counts(),
-    canaries: config.canaryCounts(),
-  };
-  return await reportBench({ ...runOptions, flags, bench: config, outcome, measured });
+  const outcome = await executeAndCheckRun(runOptions);
+  const counts = { unmeasured: measured.unmeasured.counts(), canaries: config.canaryCounts() };
+  return await reportBench({
+    ...runOptions,
+    flags,
+    bench: config,
+    outcome,
+    measured: { ...measured, ...counts },
+  });
 }
 
 /** Returns the benchmark settings that the manifest records in addition to the run flags. */
-function manifestSettings(config: BenchConfig): Manifest['config'] {
+function benchSettingsForManifest(config: BenchConfig): Manifest['config'] {
   const { operations, connections, data, measuredMs, ratePerSecond, knee } = config;
   return {
     duration: `${measuredMs}ms`,

@@ -2,7 +2,7 @@ import {
   type OperationCounts,
   OperationCounter,
 } from '../../analysis/statistics/operation-counts.ts';
-import { type KeyDistribution, KEY_DISTRIBUTIONS } from './load/keys.ts';
+import { KEY_DISTRIBUTIONS } from './load/keys.ts';
 import { type LatencyBound, LATENCY_QUANTILES } from './load/knee.ts';
 import type { Dataset, BenchOperation } from './load/operations.ts';
 import { DEFAULT_RUN_TIMEOUTS } from '../../harness/run-options.ts';
@@ -19,14 +19,14 @@ import { readRunConfig, type RunConfig, type RunFlags } from '../run/options.ts'
 import { applyServerSettings } from '../run/server-settings.ts';
 import { DEFAULT_RUN_FLAGS } from '../run/defaults.ts';
 import { TARGETS } from '../../targets/index.ts';
-import { CANARY_CLIENTS, createCanaryWorkload } from './canaries.ts';
+import { CANARY_CLIENT_COUNT, createCanaryWorkload } from './canaries.ts';
 import { parseMaxErrorRate } from './error-rate.ts';
 import { parseOperations } from './operations-flag.ts';
 
-type ClusterFlag = 'target' | 'defect' | 'endpoints' | 'nodes' | 'set' | 'readMode' | 'basePort';
-type CommandFlag = 'seed' | 'dryRun' | 'resultsDir' | 'json' | 'verbose';
+type ClusterFlagName = 'target' | 'defect' | 'endpoints' | 'nodes' | 'set' | 'basePort';
+type OtherRunFlagName = 'readMode' | 'seed' | 'dryRun' | 'resultsDir' | 'json' | 'verbose';
 
-export interface BenchFlags extends Pick<RunFlags, ClusterFlag | CommandFlag> {
+export interface BenchFlags extends Pick<RunFlags, ClusterFlagName | OtherRunFlagName> {
   readonly operations: string;
   readonly keys: string;
   readonly distribution: string;
@@ -64,9 +64,9 @@ const LOG_FLUSH_DELAY_MS = 5000;
 const DEFAULT_CONNECTIONS = '1,16,64';
 /** An open loop varies the rate, so it needs only one sufficiently large connection count. */
 const OPEN_LOOP_CONNECTIONS = '64';
-const MAX_ERROR_RATE = '5%';
+const DEFAULT_MAX_ERROR_RATE = '5%';
 /** The knee is the highest rate that the store serves without errors. */
-const KNEE_MAX_ERROR_RATE = '0%';
+const KNEE_SEARCH_MAX_ERROR_RATE = '0%';
 const KEY_COUNT_MAX = 50_000;
 const CONNECTIONS_MAX = 2000;
 const VALUE_BYTES_MAX = 2 ** 20;
@@ -90,7 +90,8 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     );
   const valueBytes = parseValueSize(flags.valueSize);
   const maxErrorRate = parseMaxErrorRate(
-    flags.maxErrorRate ?? (flags.knee === undefined ? MAX_ERROR_RATE : KNEE_MAX_ERROR_RATE),
+    flags.maxErrorRate ??
+      (flags.knee === undefined ? DEFAULT_MAX_ERROR_RATE : KNEE_SEARCH_MAX_ERROR_RATE),
   );
   const canaries = new OperationCounter(
     config.limits.operationNs ?? DEFAULT_RUN_TIMEOUTS.operationNs,
@@ -112,7 +113,7 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
     connections: [...new Set(connections)],
     data: {
       keys: parseIntegerFlag('--keys', flags.keys, { min: 1, max: KEY_COUNT_MAX }),
-      distribution: parseDistribution(flags.distribution),
+      distribution: requireOneOf('--distribution', flags.distribution, KEY_DISTRIBUTIONS),
       valueBytes,
     },
     measuredMs: parseDurationFlag('--duration', flags.duration) / 1e6,
@@ -124,27 +125,18 @@ export async function readBenchConfig(flags: BenchFlags): Promise<BenchConfig> {
 }
 
 function toRunFlags(flags: BenchFlags): RunFlags {
-  const { target, endpoints, nodes, defect, readMode, basePort, seed, set, resultsDir } = flags;
+  const { target, endpoints, defect, readMode, basePort, seed, set, resultsDir } = flags;
   // A store that defaults to one node is measured with one, because its standbys serve stale reads.
   const isAlone = TARGETS.get(target)?.().nodesDefault?.({}) === 1;
-  const isCounted =
-    nodes !== undefined || endpoints !== undefined || !TARGETS.has(target) || isAlone;
-  const given = { defect, endpoints, readMode, basePort, seed };
+  const needsDefault = endpoints === undefined && TARGETS.has(target) && !isAlone;
+  const nodes = flags.nodes ?? (needsDefault ? DEFAULT_NODE_COUNT : undefined);
+  const given = { target, set, resultsDir, defect, endpoints, nodes, readMode, basePort, seed };
   const present = Object.entries(given).filter(([, value]) => value !== undefined);
   return {
     ...DEFAULT_RUN_FLAGS,
     ...Object.fromEntries(present),
-    ...(isCounted ? (nodes === undefined ? {} : { nodes }) : { nodes: DEFAULT_NODE_COUNT }),
-    target,
-    set,
-    resultsDir,
-    concurrency: String(CANARY_CLIENTS),
+    concurrency: String(CANARY_CLIENT_COUNT),
   };
-}
-
-function parseDistribution(text: string): KeyDistribution {
-  requireOneOf('--distribution', text, KEY_DISTRIBUTIONS);
-  return KEY_DISTRIBUTIONS.find((one) => one === text) ?? 'uniform';
 }
 
 function parseValueSize(text: string): number {

@@ -9,7 +9,7 @@ import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { collectRunFacts, saveReports } from '../run/save.ts';
 import { decideRunExit, type RunExecution, type RunContext, printErrors } from '../run/run.ts';
-import { describePromise } from '../run/system.ts';
+import { describeDocumentedAnomalies } from '../run/system.ts';
 import type { BenchConfig, BenchFlags } from './config.ts';
 import { benchJson, type BenchResults, saveBenchResults } from './document.ts';
 import { checkErrorRate } from './error-rate.ts';
@@ -25,11 +25,11 @@ export interface BenchReportOptions extends RunContext {
 /** Prints and saves the results, even if they are incomplete. */
 export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
   const { flags, bench, measured, paths, signals, clock } = end;
-  const outcome = applyErrorGate(end);
+  const outcome = recordErrorRateFailure(end);
   const { verdict, program, errors } = outcome;
   const isEmpty = measured.figures.every(({ perSecond }) => perSecond === 0);
   const known = worstExit([
-    decideRunExit(outcome, { signals }),
+    decideRunExit(outcome, signals),
     isEmpty ? EXIT.provedNothing : EXIT.pass,
   ]);
   const interrupted = signals.exit !== undefined;
@@ -41,7 +41,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     process.stderr.write(formatForTerminal(describeCaveats(facts), process.stderr));
   } else {
     const { defect } = bench.run;
-    const promise = describePromise(bench.run);
+    const promise = describeDocumentedAnomalies(bench.run);
     const text = [
       defect === undefined ? '' : `${describePlantedBug(defect.name)}\n`,
       verdict?.valid === false ? VIOLATION_HEADLINE : '',
@@ -53,18 +53,15 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     ].join('');
     process.stdout.write(formatForTerminal(text, process.stdout));
   }
-  const late = [
-    ...(await saveReports({
-      paths,
-      facts,
-      verdict,
-      time: clock.now(),
-      isJson,
-      isDiskBounded: false,
-      // The HTML report on the canary clients is only worth its cost if they found a violation.
-      html: verdict?.valid === false,
-    })),
-  ];
+  const late = await saveReports({
+    paths,
+    facts,
+    time: clock.now(),
+    isJson,
+    isDiskBounded: false,
+    // The HTML report on the canary clients is only worth its cost if they found a violation.
+    html: verdict?.valid === false,
+  });
   const exit = worstExit([known, ...late.map(exitCodeOf)]);
   const json = benchJson(bench, measured, {
     exit,
@@ -74,11 +71,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
     program,
     gateFailures: facts.gateFailures,
   });
-  try {
-    await saveBenchResults(paths, json);
-  } catch (error) {
-    late.push(error);
-  }
+  await saveBenchResults(paths, json).catch((error: unknown) => late.push(error));
   printErrors(late, parts);
   if (isJson) process.stdout.write(`${JSON.stringify(json)}\n`);
   const last = worstExit([exit, ...late.map(exitCodeOf)]);
@@ -89,7 +82,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
 }
 
 /** Records too many errors as a failed gate of the run, so that the exit code and every report show it. */
-function applyErrorGate(options: BenchReportOptions): RunExecution {
+function recordErrorRateFailure(options: BenchReportOptions): RunExecution {
   const { bench, outcome, measured, paths, clock } = options;
   const { result, errors } = outcome;
   const { maxErrorRate, knee } = bench;
@@ -111,11 +104,11 @@ const VIOLATION_HEADLINE =
 
 /** Formats a valid verdict as one line, and any other with its full explanation. */
 function describeVerdict(verdict: JudgeVerdict | undefined): string {
-  if (verdict === undefined) return 'answers  not checked\n';
+  if (verdict === undefined) return 'verdict  not checked\n';
   if (verdict.valid !== true || verdict.completed === 0) return explain(verdict);
   const { completed, keys } = verdict;
   return (
-    `answers  linearizable: ${completed} operations on ${keys.total} separate keys, checked ` +
+    `verdict  linearizable: ${completed} operations on ${keys.total} separate keys, checked ` +
     'alongside the load\n'
   );
 }

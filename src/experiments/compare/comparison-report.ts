@@ -32,10 +32,7 @@ export interface MeasuredRun {
   readonly program?: string | null;
 }
 
-export function runsOfVariant(
-  runs: readonly MeasuredRun[],
-  variant: number,
-): readonly MeasuredRun[] {
+export function runsOfVariant(runs: readonly MeasuredRun[], variant: number): MeasuredRun[] {
   return runs.filter((run) => run.variant === variant);
 }
 
@@ -111,7 +108,6 @@ function compareMetric(
   };
 }
 
-/** Returns the pairs in which both runs have a value for the metric. */
 function collectMetricPairs(
   runs: readonly MeasuredRun[],
   { name }: ComparedMetric,

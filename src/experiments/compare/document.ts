@@ -1,10 +1,11 @@
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
-import type { ComparisonAnswer } from './answer.ts';
+import { type ComparisonAnswer, classifyComparison } from './answer.ts';
 import {
   type MeasuredRun,
   type MetricComparison,
   listTestedPrograms,
   runsOfVariant,
+  type SecondaryComparison,
 } from './comparison-report.ts';
 import { type ViolationCounts, countViolations } from './correctness.ts';
 import { sumOperations } from './error-rate.ts';
@@ -12,9 +13,9 @@ import {
   type ComparisonResult,
   describeResult,
   type StopReason,
-  finalMetricAnswer,
+  findDisqualifiedWinner,
 } from './result.ts';
-import type { SetOutcome } from '../outcome/outcome.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
 
 const COMPARISON_SCHEMA_VERSION = 1;
 
@@ -38,7 +39,7 @@ interface VariantDocument extends ViolationCounts {
 }
 
 /** The format of `--json` and `comparison.json`. Times are in nanoseconds, shares from 0 to 1. */
-export interface ComparisonDocument extends SetOutcome {
+export interface ComparisonDocument extends OverallOutcome {
   readonly schema: typeof COMPARISON_SCHEMA_VERSION;
   readonly directory: string | null;
   readonly sentence: string;
@@ -47,16 +48,13 @@ export interface ComparisonDocument extends SetOutcome {
   readonly variants: readonly VariantDocument[];
   readonly primary: MetricDocument;
   /** The secondary metrics. Their significance is corrected for multiple comparisons. */
-  readonly others: readonly (MetricDocument & {
-    readonly isSignificant: boolean;
-    readonly hasEnoughPairs: boolean;
-  })[];
+  readonly others: readonly (MetricDocument & Omit<SecondaryComparison, keyof MetricComparison>)[];
   readonly runs: readonly (Omit<MeasuredRun, 'variant'> & { readonly variant: string })[];
 }
 
 export function buildComparisonDocument(
   result: ComparisonResult,
-  options: { readonly directory: string | null; readonly outcome: SetOutcome },
+  options: { readonly directory: string | null; readonly outcome: OverallOutcome },
 ): ComparisonDocument {
   const { names, runs, report, precision, ending } = result;
   return {
@@ -85,6 +83,6 @@ export function buildComparisonDocument(
 function buildMetricDocument(result: ComparisonResult, one: MetricComparison): MetricDocument {
   const { name: metric, title, unit } = one.metric;
   const { pairs, ratio, low, high } = one.comparison;
-  const answer = finalMetricAnswer(result, one);
+  const answer = findDisqualifiedWinner(result, one) ? 'cannot tell' : classifyComparison(one);
   return { metric, title, unit, answer, medians: one.medians, pairs, ratio, low, high };
 }

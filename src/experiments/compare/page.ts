@@ -1,12 +1,11 @@
 import { describeDifference } from './answer.ts';
-import type { MetricComparison } from './comparison-report.ts';
 import { type ComparisonResult, describeResult } from './result.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
-import type { SetOutcome } from '../outcome/outcome.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeHtml } from '../outcome/render.ts';
-import { type DotPlotRow, renderDotPlot, renderConfidenceInterval } from './dots.ts';
-import { describeDetails } from './text.ts';
+import { renderDotPlot, renderConfidenceInterval } from './dots.ts';
+import { listDetailLines } from './text.ts';
 
 const PAGE_CSS = `
 :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
@@ -26,7 +25,7 @@ circle { fill: #2563eb; fill-opacity: 0.45; }
 /** Renders a page of dot plots, with the outcome and the details above them. */
 export function renderPlotPage(
   title: string,
-  outcome: SetOutcome,
+  outcome: OverallOutcome,
   details: readonly string[],
   plots: readonly Html[],
 ): string {
@@ -40,7 +39,7 @@ export function renderPlotPage(
 }
 
 /** Renders `comparison.html`: all runs as dots, and the interval of each difference. */
-export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): string {
+export function comparisonPage(result: ComparisonResult, outcome: OverallOutcome): string {
   const { primary, others } = result.report;
   const parts = [primary, ...others].map((one) => {
     const difference = html`<tr>
@@ -48,20 +47,7 @@ export function comparisonPage(result: ComparisonResult, outcome: SetOutcome): s
       <td>${renderConfidenceInterval(one.comparison)}</td>
       <td>${describeDifference(one)}</td>
     </tr>`;
-    return renderDotPlot(one.metric, toDotRows(result, one), difference);
+    return renderDotPlot(one.metric, result, 'pair', difference);
   });
-  return renderPlotPage(describeResult(result).headline, outcome, describeDetails(result), parts);
-}
-
-function toDotRows(
-  { names, runs }: ComparisonResult,
-  { metric }: MetricComparison,
-): readonly DotPlotRow[] {
-  return names.map((name, variant) => ({
-    name,
-    runs: runs.flatMap((run) => {
-      const value = run.variant === variant ? run.values[metric.name] : null;
-      return value === null || value === undefined ? [] : [{ about: `pair ${run.pair}`, value }];
-    }),
-  }));
+  return renderPlotPage(describeResult(result).headline, outcome, listDetailLines(result), parts);
 }

@@ -5,7 +5,7 @@ import { type ComparisonResult, describeResult } from './result.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from '../../report/markdown.ts';
 import { formatDuration } from '../../lib/duration.ts';
 import { formatTable } from '../../report/text/table.ts';
-import type { SetOutcome } from '../outcome/outcome.ts';
+import type { OverallOutcome } from '../outcome/outcome.ts';
 import { outcomeMarkdown, outcomeText } from '../outcome/render.ts';
 import type { ComparisonPlan } from './plan.ts';
 
@@ -25,13 +25,11 @@ export function describeComparisonPlan(
   ].join('\n');
 }
 
-export function formatComparisonText(result: ComparisonResult, outcome: SetOutcome): string {
+export function formatComparisonText(result: ComparisonResult, outcome: OverallOutcome): string {
   const lines = [
     describeResult(result).headline,
-    ...formatTable([buildTableHeader(result), ...buildMetricRows(result)]).map(
-      (line) => `  ${line}`,
-    ),
-    ...describeDetails(result),
+    ...formatTable(buildMetricTable(result)).map((line) => `  ${line}`),
+    ...listDetailLines(result),
   ];
   return `${lines.join('\n')}\n${outcomeText(outcome)}`;
 }
@@ -39,35 +37,34 @@ export function formatComparisonText(result: ComparisonResult, outcome: SetOutco
 /** Formats the result for a pull request. `command` repeats the comparison, if any command can. */
 export function formatComparisonMarkdown(
   result: ComparisonResult,
-  outcome: SetOutcome,
+  outcome: OverallOutcome,
   command: string | undefined,
 ): string {
+  const [header = [], ...rows] = buildMetricTable(result);
   return [
     `**${escapeMarkdown(describeResult(result).headline)}**`,
     '',
     ...outcomeMarkdown(outcome),
-    ...markdownTable(buildTableHeader(result), buildMetricRows(result)),
+    ...markdownTable(header, rows),
     '',
-    ...describeDetails(result).map((line) => `- ${escapeMarkdown(line)}`),
+    ...listDetailLines(result).map((line) => `- ${escapeMarkdown(line)}`),
     ...(command === undefined ? [] : ['', ...codeBlock([command], 'sh')]),
     '',
   ].join('\n');
 }
 
 /** Returns the lines that every report format prints below the metrics. */
-export function describeDetails(result: ComparisonResult): readonly string[] {
+export function listDetailLines(result: ComparisonResult): readonly string[] {
   const { errors, correctness, programs, ending } = describeResult(result);
   return [...errors, ...correctness, ...programs, ending];
 }
 
-function buildTableHeader({ names }: ComparisonResult): readonly string[] {
-  return ['median of runs', ...names, 'difference'];
-}
-
-function buildMetricRows({ report, runs }: ComparisonResult): readonly (readonly string[])[] {
+/** Returns the header and one row per metric. */
+function buildMetricTable({ names, report, runs }: ComparisonResult): string[][] {
   const [base, other] = [runsOfVariant(runs, 0), runsOfVariant(runs, 1)];
   const lower = failsMoreOften(base, other) ? 'clearly lower' : '';
   return [
+    ['median of runs', ...names, 'difference'],
     ...[report.primary, ...report.others].map((one) => [
       one.metric.title,
       ...one.medians.map((median) => formatMetricValue(one.metric, median)),

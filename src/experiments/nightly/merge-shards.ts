@@ -17,7 +17,8 @@ import {
   parseSuiteName,
 } from './find-nightly-runs.ts';
 import { joinShards, formatShard } from './join-shards.ts';
-import { infrastructureReason, addFailureReasons } from './outcome.ts';
+import { infrastructureReason } from '../outcome/outcome.ts';
+import { addFailureReasons } from './outcome.ts';
 import type { NightlyFinding, ShardResult } from './result.ts';
 import { noNightlyRunError, readShard, type ShardRun } from './read-shard.ts';
 import { type SavedNightlyRun, saveNightlyReports, printNightlyResult } from './save.ts';
@@ -62,12 +63,16 @@ export async function mergeShards(
 ): Promise<SavedNightlyRun> {
   const nights = path.join(resultsDir, NIGHTLY_DIRECTORY);
   const sources = findShardLocations(directories);
-  const merges = readMergeEntries([nights, ...sources.map((source) => source.nights)]);
-  const shards = readShards(directories, sources, suite).toSorted(byShardIndex);
+  const merges = [nights, ...sources.map((source) => source.nights)]
+    .flatMap((each) => readLogLines(path.join(each, LOG_FILE)))
+    .filter((line) => line.type === 'merged');
+  const shards = readShards(directories, sources, suite).toSorted(
+    (a, b) => a.result.shard.index - b.result.shard.index,
+  );
   assertCompatibleShards(shards);
-  if (suite === undefined) refuseFailedSuites(sources, merges);
+  if (suite === undefined) rejectUnmergedFailedSuites(sources, merges);
   const outdated = new Map(
-    force ? [] : shards.map((shard) => [shard, explainOutdated(shard, shards, merges)]),
+    force ? [] : shards.map((shard) => [shard, explainWhyShardIsOutdated(shard, shards, merges)]),
   );
   const current = shards
     .filter((shard) => outdated.get(shard) === undefined)
@@ -106,16 +111,10 @@ function findShardLocations(directories: readonly string[]): readonly NightlyRun
   if (empty !== undefined) {
     throw noNightlyRunError(
       empty.directory,
-      `it contains neither ${RESULT_FILE} nor ${NIGHTLY_DIRECTORY}/${LOG_FILE}`,
+      `the directory contains neither ${RESULT_FILE} nor ${NIGHTLY_DIRECTORY}/${LOG_FILE}`,
     );
   }
   return sources;
-}
-
-function readMergeEntries(folders: readonly string[]): readonly ShardMergeEntry[] {
-  return folders
-    .flatMap((nights) => readLogLines(path.join(nights, LOG_FILE)))
-    .filter((line) => line.type === 'merged');
 }
 
 /** A machine that started no nightly run yields no shard, which then counts as missing. */
@@ -154,13 +153,9 @@ function markShardOutdated(result: ShardResult, why: string): ShardResult {
   };
 }
 
-function byShardIndex(a: ShardRun, b: ShardRun): number {
-  return a.result.shard.index - b.result.shard.index;
-}
-
 function assertCompatibleShards(shards: readonly ShardRun[]): void {
   const first = shards.find(({ result }) => result.combinations.length > 0) ?? shards[0];
-  if (first === undefined) throw new Error('expected at least one shard');
+  if (first === undefined) throw new Error('there is no shard to merge');
   const { suite, shard: part, combinations } = first.result;
   const other = shards.find(
     ({ result }) =>
@@ -172,7 +167,7 @@ function assertCompatibleShards(shards: readonly ShardRun[]): void {
     throw usageError({
       code: 'GONG-E412',
       what: `${first.folder} and ${other.folder} are not shards of the same nightly run`,
-      why: 'their suites or shard counts differ',
+      why: 'the two results have different suites or shard counts',
       fix: 'merge only results of commands that differ in nothing but the index in --shard',
     });
   }
@@ -182,17 +177,15 @@ function assertCompatibleShards(shards: readonly ShardRun[]): void {
     throw usageError({
       code: 'GONG-E413',
       what: `shard ${formatShard(result.shard)} appears twice`,
-      why: `it is in ${before.folder} and in ${folder}`,
-      fix: 'remove one of them from the input',
+      why: `both ${before.folder} and ${folder} contain this shard`,
+      fix: 'pass only one of the two directories',
     });
   }
 }
 
 /** Rewrites a shard's paths, which refer to another machine, and copies its schedule files. */
-async function relocateShardPaths(
-  folder: string,
-  { folder: from, result }: ShardRun,
-): Promise<ShardResult> {
+async function relocateShardPaths(folder: string, shard: ShardRun): Promise<ShardResult> {
+  const { folder: from, result } = shard;
   const relocate = <Located extends { readonly directory?: string }>(located: Located): Located => {
     const { directory = '', ...rest } = located;
     const localPath = path.join(from, '../..', ...directory.split(/[/\\]/).slice(-2));
@@ -202,16 +195,11 @@ async function relocateShardPaths(
   };
   const findings: NightlyFinding[] = [];
   for (const finding of result.findings) {
-    const runs = finding.runs.map(relocate);
     const again = finding.again && {
       ...finding.again,
-      command: await relocateSchedule(finding.again.command, async (name) => {
-        const file = path.join(folder, `shard-${result.shard.index}-${name}`);
-        await copyIfPresent(path.join(from, name), file);
-        return file;
-      }),
+      command: await relocateSchedule(finding.again.command, shard, folder),
     };
-    findings.push({ ...finding, runs, again });
+    findings.push({ ...finding, runs: finding.runs.map(relocate), again });
   }
   const { reasons, excused, controlCrashes = [] } = result;
   return {
@@ -225,27 +213,23 @@ async function relocateShardPaths(
 
 const SCHEDULE_PATH_PATTERN = /(?<=--schedule )(?:'[^']*'|\S+)/;
 
-async function relocateSchedule(
-  command: string,
-  move: (name: string) => Promise<string>,
-): Promise<string> {
+/** Copies the schedule file that a command names into `folder`, and returns the new command. */
+async function relocateSchedule(command: string, shard: ShardRun, folder: string): Promise<string> {
   const [written] = SCHEDULE_PATH_PATTERN.exec(command) ?? [];
   if (written === undefined) return command;
-  const file = await move(path.basename(written.replaceAll("'", '')));
-  return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(file));
-}
-
-async function copyIfPresent(from: string, to: string): Promise<void> {
-  if (!existsSync(from)) return;
+  const name = path.basename(written.replaceAll("'", ''));
+  const from = path.join(shard.folder, name);
+  const to = path.join(folder, `shard-${shard.result.shard.index}-${name}`);
   try {
-    await copyFile(from, to);
+    if (existsSync(from)) await copyFile(from, to);
   } catch (cause) {
     throw writeError(to, cause);
   }
+  return command.replace(SCHEDULE_PATH_PATTERN, () => shellQuote(to));
 }
 
 /** Rejects a merge that would hide another suite's failure. @throws UserError GONG-E561 */
-function refuseFailedSuites(
+function rejectUnmergedFailedSuites(
   sources: readonly NightlyRunLocation[],
   merges: readonly ShardMergeEntry[],
 ): void {
@@ -276,7 +260,7 @@ function refuseFailedSuites(
  *
  * @param merges - the merge marks in the logs of all machines and of the destination
  */
-function explainOutdated(
+function explainWhyShardIsOutdated(
   shard: ShardRun,
   all: readonly ShardRun[],
   merges: readonly ShardMergeEntry[],
@@ -287,19 +271,20 @@ function explainOutdated(
   const own = merges.filter(({ shards }) => shards.includes(shard.result.night));
   const companions = new Set(own.flatMap(({ shards }) => shards));
   const isUsed = own.length > 0 && later.some(({ result }) => !companions.has(result.night));
-  if (isUsed || isFromEarlierNight(shard, all)) return 'another shard has run again since';
+  if (isUsed || isFromEarlierNightlyRun(shard, all))
+    return 'another shard belongs to a later nightly run';
   const [target] = later.flatMap((other) => listChangedTargets(shard, other));
   return target === undefined ? undefined : `a later shard tested another version of ${target}`;
 }
 
-type Versions = ReadonlyMap<string, string | null>;
+type VersionByTarget = ReadonlyMap<string, string | null>;
 
 function listChangedTargets(a: ShardRun, b: ShardRun): readonly string[] {
   const differ = (x: string | null | undefined, y: string | null | undefined): boolean =>
     typeof x === 'string' && typeof y === 'string' && x !== y;
-  const versionsOf = ({ result }: ShardRun): Versions =>
+  const versionsOf = ({ result }: ShardRun): VersionByTarget =>
     new Map(result.programs?.map(({ target, version }) => [target, version]));
-  const changed = (own: Versions, other: Versions): readonly string[] =>
+  const changed = (own: VersionByTarget, other: VersionByTarget): readonly string[] =>
     [...own.keys()].filter((target) => differ(own.get(target), other.get(target)));
   return [...changed(a.builds, b.builds), ...changed(versionsOf(a), versionsOf(b))];
 }
@@ -309,7 +294,7 @@ function listChangedTargets(a: ShardRun, b: ShardRun): readonly string[] {
  * round. Such a shard ended before another began, and that other shard either began much later or
  * has recently run more often.
  */
-function isFromEarlierNight(shard: ShardRun, all: readonly ShardRun[]): boolean {
+function isFromEarlierNightlyRun(shard: ShardRun, all: readonly ShardRun[]): boolean {
   return all.some((other) => {
     const { startedAt } = other.result;
     if (startedAt <= shard.endedAt) return false;

@@ -1,10 +1,10 @@
 import type { LoggedRun } from './log.ts';
-import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
+import { exitOfProcess } from '../../lib/exit-codes.ts';
 import {
-  type CountedRun,
+  type RunOutcome,
   decideOutcome,
   type FailureReason,
-  type SetOutcome,
+  type OverallOutcome,
 } from '../outcome/outcome.ts';
 
 /**
@@ -16,21 +16,16 @@ import {
 export function decideNightlyOutcome(
   runs: readonly LoggedRun[],
   problems: readonly FailureReason[],
-): SetOutcome {
+): OverallOutcome {
   return decideOutcome(runs.map(toCountedRun), [...abandonedTargetReasons(runs), ...problems]);
 }
 
-export function addFailureReasons<Outcome extends SetOutcome>(
+export function addFailureReasons<Outcome extends OverallOutcome>(
   outcome: Outcome,
   more: readonly FailureReason[],
 ): Outcome {
   const { exit, reasons } = decideOutcome([], [...outcome.reasons, ...more]);
   return { ...outcome, exit, reasons };
-}
-
-/** Creates a reason for an infrastructure problem that concerns the whole nightly run. */
-export function infrastructureReason(text: string): FailureReason {
-  return { exit: EXIT.infrastructure, subject: null, text };
 }
 
 export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly FailureReason[] {
@@ -44,7 +39,7 @@ export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly Fai
   }));
 }
 
-function toCountedRun(run: LoggedRun): CountedRun {
+function toCountedRun(run: LoggedRun): RunOutcome {
   const { cell, seed, seeds, purpose, exit, finding, anomaly, sentence, directory, excused } = run;
   const explained =
     anomaly === undefined || sentence === undefined ? sentence : `${anomaly}: ${sentence}`;

@@ -3,7 +3,7 @@ import type { Suite, TestCase } from '../../report/junit-elements.ts';
 import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
-import type { ExcusedViolations, FailureReason, SetOutcome } from './outcome.ts';
+import type { ExcusedViolations, FailureReason, OverallOutcome } from './outcome.ts';
 import { plural } from '../../lib/text.ts';
 
 /** JUnit reports these exit codes as failures of the store, and all others as test errors. */
@@ -15,14 +15,14 @@ const STORE_FAILURE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
 ]);
 
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
-export function describeFailureReason(reason: FailureReason): string {
+function describeFailureReason(reason: FailureReason): string {
   const { exit, text } = reason;
   const parts = [`exit ${exit} (${meaningOfExit(exit)})`, describeAffectedRuns(reason), text];
   return truncateToOneLine(parts.filter((part) => part !== '').join(': '));
 }
 
 /** Returns `excused: cached, 8 of 8 runs: 412 × stale-read (a cache serves reads)`. */
-export function describeExcusedViolations(excused: ExcusedViolations): string {
+function describeExcusedViolations(excused: ExcusedViolations): string {
   const kinds = excused.anomalies.map(({ kind, count }) => `${count} × ${kind}`).join(', ');
   const excuses = [...new Set(excused.anomalies.flatMap(({ excuse }) => excuse ?? []))];
   const why = excuses.length === 0 ? '' : ` (${excuses.join('; ')})`;
@@ -30,24 +30,24 @@ export function describeExcusedViolations(excused: ExcusedViolations): string {
 }
 
 /** Returns the lines that every report format prints: the reasons, then the excused violations. */
-export function outcomeLines({ reasons, excused }: SetOutcome): readonly string[] {
+export function outcomeLines({ reasons, excused }: OverallOutcome): readonly string[] {
   return [...reasons.map(describeFailureReason), ...excused.map(describeExcusedViolations)];
 }
 
 /** No line starts with text from the store, which GitHub Actions could take for a command. */
-export function outcomeText(outcome: SetOutcome): string {
+export function outcomeText(outcome: OverallOutcome): string {
   return outcomeLines(outcome)
     .map((line) => `${line}\n`)
     .join('');
 }
 
 /** Returns a Markdown list followed by a blank line, or no lines if there is nothing to report. */
-export function outcomeMarkdown(outcome: SetOutcome): readonly string[] {
+export function outcomeMarkdown(outcome: OverallOutcome): readonly string[] {
   const items = outcomeLines(outcome).map((line) => `- ${escapeMarkdown(line)}`);
   return items.length === 0 ? [] : [...items, ''];
 }
 
-export function outcomeHtml(outcome: SetOutcome): Html {
+export function outcomeHtml(outcome: OverallOutcome): Html {
   const items = outcomeLines(outcome).map((line) => html`<li>${line}</li>`);
   return items.length === 0
     ? html``
@@ -57,21 +57,15 @@ export function outcomeHtml(outcome: SetOutcome): Html {
 }
 
 /** Returns a failed test per reason (or one passed test) and a skipped test per excused subject. */
-export function outcomeJunitSuite({ reasons, excused }: SetOutcome): Suite {
+export function outcomeJunitSuite({ reasons, excused }: OverallOutcome): Suite {
   const failed = reasons.map((reason): TestCase => {
     const { exit, subject, directory } = reason;
     const message = describeFailureReason(reason);
     const details = [message, ...(directory === undefined ? [] : [directory])];
     const kind = meaningOfExit(exit);
-    return {
-      name: subject === null ? kind : `${subject}: ${kind}`,
-      result: {
-        type: STORE_FAILURE_EXIT_CODES.has(exit) ? 'failure' : 'error',
-        kind,
-        message,
-        details,
-      },
-    };
+    const name = subject === null ? kind : `${subject}: ${kind}`;
+    const type = STORE_FAILURE_EXIT_CODES.has(exit) ? 'failure' : 'error';
+    return { name, result: { type, kind, message, details } };
   });
   const skipped = excused.map((each): TestCase => ({
     name: `${each.subject}: excused violations`,

@@ -6,10 +6,10 @@ import {
   listThresholdResults,
 } from '../../report/index.ts';
 import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
-import type { CountedRun } from './outcome.ts';
+import type { RunOutcome } from './outcome.ts';
 
 /** The facts of one run directory that affect the outcome of a set of runs. */
-export interface RunSummary extends Pick<CountedRun, 'why' | 'excused'> {
+export interface RunSummary extends Pick<RunOutcome, 'why' | 'excused'> {
   readonly exit: ExitCode;
   readonly anomalies: readonly FoundAnomaly[];
 }
@@ -26,7 +26,7 @@ export async function summarizeRun(
   record: RunRecord,
   options: { readonly honorsPromise: boolean; readonly exit?: ExitCode | undefined },
 ): Promise<RunSummary> {
-  const hint = explainUnusedEntries(record);
+  const hint = explainUnusedExpectations(record);
   const anomalies = (await findAnomalies(record)).map((anomaly) => ({
     ...anomaly,
     explanation: `${anomaly.explanation}${hint}`,
@@ -53,53 +53,40 @@ export async function summarizeRun(
 }
 
 /** Returns a hint if an `--expect` entry has expired or none matches the run, or else ''. */
-function explainUnusedEntries({ outcome, manifest }: RunRecord): string {
+function explainUnusedExpectations({ outcome, manifest }: RunRecord): string {
   if (!outcome?.expectations || manifest === undefined) return '';
   const { file, entries, others } = outcome.expectations;
   const expired = entries.find((entry) => entry.outcome === 'expired')?.expectation;
-  if (expired !== undefined) return ` (its entry in ${file} expired on ${expired.expires})`;
+  if (expired !== undefined)
+    return ` (the known-failure entry in ${file} expired on ${expired.expires})`;
   if (entries.length > 0 || others === 0) return '';
   return ` (${file} has no entry with the target "${manifest.target}" and the workload "${manifest.workload}")`;
 }
 
 /** Lists every failure of a run other than a violation, with the exit code that it causes. */
-function listFailures(
-  record: RunRecord,
-): readonly { readonly exit: ExitCode; readonly why: string }[] {
+function listFailures(record: RunRecord): readonly { exit: ExitCode; why: string }[] {
   const { exits, gateFailures, statistics, verdict, outcome } = record;
-  const undecided = verdict?.keys.unknown ?? 0;
-  return [
-    ...exits
-      .filter((exit) => hasCrashed(exit) || exit.explainedBy === undefined)
-      .map((exit) => ({
-        exit: hasCrashed(exit) ? EXIT.nodeCrashed : EXIT.infrastructure,
-        why: describeExit(exit),
-      })),
-    ...(outcome === undefined
-      ? [{ exit: EXIT.infrastructure, why: 'the run ended before it recorded its outcome' }]
-      : []),
-    ...(outcome?.interrupted === true
-      ? [{ exit: EXIT.interrupted, why: 'the run was interrupted' }]
-      : []),
-    ...(outcome?.errors ?? []).map(({ code, what }) => ({
-      exit: code === 'GONG-E070' ? EXIT.bug : EXIT.infrastructure,
-      why: `${code} ${what}`,
-    })),
-    ...gateFailures.map(({ gate, sentence }) => ({
-      exit: EXIT.provedNothing,
-      why: `sanity check ${gate} failed: ${sentence}`,
-    })),
-    ...(verdict?.completed === 0
-      ? [{ exit: EXIT.provedNothing, why: 'no operation completed' }]
-      : []),
-    ...(undecided > 0 || verdict?.valid === 'unknown'
-      ? [{ exit: EXIT.unknown, why: 'the checker reached no verdict within its budget' }]
-      : []),
-    ...listThresholdResults(statistics)
-      .filter(({ kept }) => !kept)
-      .map(({ text, shown }) => ({
-        exit: EXIT.thresholdBroken,
-        why: `threshold ${text} failed: ${shown}`,
-      })),
-  ];
+  const failures: { exit: ExitCode; why: string }[] = [];
+  const add = (exit: ExitCode, why: string): void => void failures.push({ exit, why });
+  for (const exit of exits) {
+    if (hasCrashed(exit)) add(EXIT.nodeCrashed, describeExit(exit));
+    else if (exit.explainedBy === undefined) add(EXIT.infrastructure, describeExit(exit));
+  }
+  if (outcome === undefined)
+    add(EXIT.infrastructure, 'the run ended before it recorded its outcome');
+  if (outcome?.interrupted === true) add(EXIT.interrupted, 'the run was interrupted');
+  for (const { code, what } of outcome?.errors ?? []) {
+    add(code === 'GONG-E070' ? EXIT.bug : EXIT.infrastructure, `${code} ${what}`);
+  }
+  for (const { gate, sentence } of gateFailures) {
+    add(EXIT.provedNothing, `sanity check ${gate} failed: ${sentence}`);
+  }
+  if (verdict?.completed === 0) add(EXIT.provedNothing, 'no operation completed');
+  if ((verdict?.keys.unknown ?? 0) > 0 || verdict?.valid === 'unknown') {
+    add(EXIT.unknown, 'the checker reached no verdict within its budget');
+  }
+  for (const { kept, text, shown } of listThresholdResults(statistics)) {
+    if (!kept) add(EXIT.thresholdBroken, `threshold ${text} failed: ${shown}`);
+  }
+  return failures;
 }

@@ -122,7 +122,7 @@ export async function readRunConfig(
   const { workload } = system;
   const load = parseLoadFlags(flags, workload);
   const durationNs = parseDurationFlag('--duration', flags.duration);
-  const seed = flags.seed ?? String(randomInt(1_000_000_000));
+  const seed = flags.seed ?? randomSeed();
   const spares = countSpareNodes(flags, system);
   const plan = buildFaultPlan(flags, { ...system, spares, seed, durationNs });
   requireCompatibleDefect(system, plan.length > 0);
@@ -160,12 +160,15 @@ export async function readRunConfig(
       functions: workload.functions,
       workload: workload.name,
       hasFaults: plan.length > 0,
-      whyNotMeasured: whyNotMeasured(workload.model, flags.values),
+      whyNotMeasured: whyNoStalenessMetric(workload.model, flags.values),
     }),
   };
 }
 
-/** These names in a results directory are reserved for other purposes. */
+export function randomSeed(): string {
+  return String(randomInt(1_000_000_000));
+}
+
 const RESERVED_SUITE_NAMES: ReadonlySet<string> = new Set([
   'latest',
   'nights',
@@ -189,30 +192,21 @@ function validateSuiteName(suite: string): void {
 }
 
 /** Returns why read staleness cannot be measured for this workload, or undefined if it can. */
-function whyNotMeasured(model: string, values: string | undefined): string | undefined {
+function whyNoStalenessMetric(model: string, values: string | undefined): string | undefined {
   if (!isStalenessMeasurable({ model })) return `the model ${model} is not a register`;
   return values === undefined ? undefined : 'values are written more than once (--values)';
 }
 
 /** Returns the startup timeouts. Nodes start slowly on a busy host, and more so in Docker. */
-function startupTimeouts({
-  isInContainers,
-  endpoints,
-  target,
-}: SystemUnderTest): Partial<RunTimeouts> {
-  const ownNs = endpoints === undefined ? target.startNsMax : undefined;
-  if (ownNs !== undefined) return { settleNs: ownNs, settleAgainNs: ownNs };
-  if (isInContainers) return { settleNs: 60 * SECOND, settleAgainNs: 60 * SECOND };
-  return endpoints === undefined ? { settleNs: 30 * SECOND } : {};
+function startupTimeouts(system: SystemUnderTest): Partial<RunTimeouts> {
+  if (system.endpoints !== undefined) return {};
+  const ns = system.target.startNsMax ?? (system.isInContainers ? 60 * SECOND : undefined);
+  return ns === undefined ? { settleNs: 30 * SECOND } : { settleNs: ns, settleAgainNs: ns };
 }
 
 function buildFaultPlan(
   flags: RunFlags,
-  run: SystemUnderTest & {
-    readonly spares: number;
-    readonly seed: string;
-    readonly durationNs: number;
-  },
+  run: SystemUnderTest & Pick<RunConfig, 'spares' | 'seed' | 'durationNs'>,
 ): readonly PlannedFault[] {
   const { nemesis, nemesisInterval, schedule } = flags;
   const { capabilities, spares, seed, durationNs, target } = run;
@@ -246,7 +240,7 @@ function countSpareNodes(
   const canChange = capabilities.has('membership');
   if (spares === undefined) {
     const specs = nemesis.split(',').map((spec) => spec.trim().split(':')[0] ?? '');
-    const kinds = schedule === undefined ? specs : readScheduledKinds(schedule);
+    const kinds = schedule === undefined ? specs : readScheduledFaultKinds(schedule);
     const changesMembership = kinds.some((kind) => nemeses.get(kind)?.requires === 'membership');
     return changesMembership && canChange ? DEFAULT_SPARE_NODES : 0;
   }
@@ -261,7 +255,7 @@ function countSpareNodes(
 }
 
 /** Ignores an invalid schedule, which `buildFaultPlan` rejects later. */
-function readScheduledKinds(schedule: string): readonly string[] {
+function readScheduledFaultKinds(schedule: string): readonly string[] {
   try {
     return readScheduleFile(schedule).faults.map(({ kind }) => kind);
   } catch {
@@ -270,8 +264,7 @@ function readScheduledKinds(schedule: string): readonly string[] {
 }
 
 function parseReadFrom(text: string, { hasLeader, name }: Target): ReadRoutingMode {
-  requireOneOf('--read-from', text, READ_ROUTING_MODES);
-  const readFrom = READ_ROUTING_MODES.find((one) => one === text) ?? 'any';
+  const readFrom = requireOneOf('--read-from', text, READ_ROUTING_MODES);
   if (readFrom === 'any' || hasLeader === true) return readFrom;
   throw usageError({
     code: 'GONG-E166',

@@ -1,6 +1,5 @@
 import { appendFile, readFile } from 'node:fs/promises';
 import type { RunResult } from '../../harness/run-options.ts';
-
 import { UserError } from '../../lib/user-error.ts';
 import {
   githubAnnotations,
@@ -21,7 +20,8 @@ import { readDefaultSettings } from './recorded-settings.ts';
 import { writeFailure } from '../../report/failure/files.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
-const MAX_DISK_NOTE = '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
+const SKIPPED_REPORTS_NOTE =
+  '--max-disk skips ops.csv and report.html; run gong report DIR to write them';
 
 /** Collects, from memory, the same facts that the saved run directory will contain. */
 export function collectRunFacts(ended: {
@@ -66,7 +66,6 @@ export function collectRunFacts(ended: {
 export async function saveReports(options: {
   readonly paths: RunPaths;
   readonly facts: RunFacts;
-  readonly verdict: JudgeVerdict | undefined;
   readonly time: number;
   readonly isJson: boolean;
   /** True with `--max-disk`. Large reports are then skipped, so that the limit holds. */
@@ -74,8 +73,9 @@ export async function saveReports(options: {
   readonly html: boolean;
   /** True if the run is part of a series, whose command reports to GitHub Actions itself. */
   readonly isOneOfSeveral?: boolean;
-}): Promise<readonly unknown[]> {
-  const { paths, facts, verdict, time, isJson, isDiskBounded, html, isOneOfSeveral } = options;
+}): Promise<unknown[]> {
+  const { paths, facts, time, isJson, isDiskBounded, html, isOneOfSeveral } = options;
+  const { verdict } = facts;
   const errors: unknown[] = [];
   const attempt = async (step: () => void | Promise<void>): Promise<void> => {
     try {
@@ -93,7 +93,7 @@ export async function saveReports(options: {
       html: html && !isDiskBounded,
       defaultSettings: await readDefaultSettings(record.manifest),
     });
-    const note = isDiskBounded ? MAX_DISK_NOTE : opsCsvNote(record.historyBytes);
+    const note = isDiskBounded ? SKIPPED_REPORTS_NOTE : opsCsvNote(record.historyBytes);
     const messages = note === undefined ? problems : [...problems, note];
     for (const line of messages) process.stderr.write(`${line}\n`);
   });

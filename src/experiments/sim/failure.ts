@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { type HistoryEvent, writeJsonlLine } from '../../../checker/index.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nodeId } from '../../raft/core/types.ts';
@@ -22,7 +23,7 @@ import {
 import { describeFailure, type FailureReport } from '../../sim/search/text.ts';
 import { Trace } from '../../sim/trace/trace.ts';
 import type { Violation } from '../../sim/violation.ts';
-import { reproduceCommand, type RunSource, type SimContext, type TraceFile } from './plan.ts';
+import { formatReproduceCommand, type RunSource, type SimContext, type TraceFile } from './plan.ts';
 
 export interface SimFailure {
   readonly scenario: Scenario;
@@ -46,7 +47,7 @@ export async function reportFailure(
     return { directory: null, schedule: null, shrunk: undefined, trace: null, history: null };
   });
   const from = source ?? (files.schedule === null ? undefined : { schedule: files.schedule });
-  const again = from === undefined ? 'npx gong sim' : reproduceCommand(from, plan);
+  const again = from === undefined ? 'npx gong sim' : formatReproduceCommand(from, plan);
   const report = { violation: failure.violation, again, ...files };
   output.printText(describeFailure(report));
   return report;
@@ -74,7 +75,8 @@ async function writeFailureFiles(
   await writeHistory(history, run.history);
   if (result === undefined) return { directory, schedule, shrunk: undefined, trace, history };
   const { before, after, tried } = result;
-  const shrunk = { file, again: reproduceCommand({ schedule: file }, plan), before, after, tried };
+  const again = formatReproduceCommand({ schedule: file }, plan);
+  const shrunk = { file, again, before, after, tried };
   return { directory, schedule, shrunk, trace, history };
 }
 
@@ -95,7 +97,9 @@ export async function shrinkFailure(
     signal,
     yieldToEventLoop: makeEventLoopYield(signal),
     onProgress: ({ tried, size: { faults, operations } }) =>
-      output.showStatus(`shrinking: ${tried} tried, ${faults} faults, ${operations} operations`),
+      output.showStatus(
+        `shrinking: ${tried} attempts; ${faults} faults and ${operations} operations left`,
+      ),
   });
   return unlessInterrupted(signal, shrinking);
 }
@@ -125,12 +129,8 @@ export async function runScenarioWithTrace(
           sim.fail(error instanceof Error ? error : new Error(String(error)));
         }
       };
-      trace = new Trace({
-        nodes: nodesOf(scenario).map(nodeId),
-        level,
-        now: () => sim.now(),
-        sink,
-      });
+      const nodes = nodesOf(scenario).map(nodeId);
+      trace = new Trace({ nodes, level, now: () => sim.now(), sink });
       return [trace];
     },
   });
@@ -144,7 +144,7 @@ export async function runScenarioWithTrace(
  */
 export function makeEventLoopYield(signal?: AbortSignal): () => Promise<void> {
   return async () => {
-    await new Promise((resolve) => setImmediate(resolve));
+    await setImmediate();
     signal?.throwIfAborted();
   };
 }

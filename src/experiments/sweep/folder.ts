@@ -41,20 +41,12 @@ export interface SweepDefinition {
 }
 
 export function defineSweep(plan: SweepPlan): SweepDefinition {
-  const { sharedArgs, dimensions, repeat, seed, shard, metrics, inputs } = plan;
+  const { sharedArgs, dimensions, repeat, seed, shard = null, metrics, inputs } = plan;
   const identity = { words: sharedArgs, dimensions, repeat, seed };
   const id = createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 10);
   const hasFaults = metrics.some(({ name }) => name === 'leaderless');
   const machine = describeHardware();
-  return {
-    schema: SWEEP_SCHEMA_VERSION,
-    id,
-    ...identity,
-    hasFaults,
-    shard: shard ?? null,
-    machine,
-    inputs,
-  };
+  return { schema: SWEEP_SCHEMA_VERSION, id, ...identity, hasFaults, shard, machine, inputs };
 }
 
 /** Returns `results/sweep/<id>` plus the shard. The same command line gets the same path. */
@@ -87,13 +79,11 @@ export class SweepStore {
   }
 
   /** Moves the directory away, so that new results do not overwrite it. Returns the new path. */
-  async setAside(): Promise<string> {
+  async moveToArchive(): Promise<string> {
     // A sibling would match `results/sweep/*`, and be merged by mistake.
     const parent = join(dirname(this.root), '..', 'sweep-earlier');
-    const aside = join(
-      parent,
-      `${basename(this.root)}-${new Date().toISOString().replaceAll(/[-:.]/g, '')}`,
-    );
+    const timestamp = new Date().toISOString().replaceAll(/[-:.]/g, '');
+    const aside = join(parent, `${basename(this.root)}-${timestamp}`);
     await makeDirectories(parent);
     await rename(this.root, aside).catch((cause: unknown) => {
       throw writeError(aside, cause);
@@ -101,22 +91,22 @@ export class SweepStore {
     return aside;
   }
 
-  async save(number: number, run: MeasuredRun): Promise<void> {
+  async saveRun(number: number, run: MeasuredRun): Promise<void> {
     // The path is relative, so that the sweep directory can be moved.
     const directory = run.directory === null ? null : relative(this.root, run.directory);
     await writeJson(this.#runResultPath(number), { ...run, directory });
   }
 
   /** Returns the finished runs by number. A damaged file counts as missing. */
-  async read(): Promise<ReadonlyMap<number, MeasuredRun>> {
+  async readRuns(): Promise<ReadonlyMap<number, MeasuredRun>> {
     const names = await readdir(join(this.root, 'cells')).catch(() => []);
     const numbers = names.flatMap((name) => /^(\d+)\.json$/.exec(name)?.[1] ?? []).map(Number);
     const cells = new Map<number, MeasuredRun>();
     for (const number of numbers.toSorted((a, b) => a - b)) {
-      const run = parseStoredRun(
-        await readFile(this.#runResultPath(number), 'utf8').catch(() => ''),
-      );
-      if (run === undefined) continue;
+      const run = await readFile(this.#runResultPath(number), 'utf8')
+        .then((text) => JSON.parse(text) as MeasuredRun)
+        .catch(() => undefined);
+      if (run === undefined || !STORED_RUN_SCHEMA.safeParse(run).success) continue;
       const directory = run.directory === null ? null : join(this.root, run.directory);
       cells.set(number, { ...run, directory });
     }
@@ -128,19 +118,10 @@ export class SweepStore {
   }
 }
 
-function parseStoredRun(text: string): MeasuredRun | undefined {
-  try {
-    const run: unknown = JSON.parse(text);
-    return STORED_RUN_SCHEMA.safeParse(run).success ? (run as MeasuredRun) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 /** @throws UserError (`usage`, GONG-E363) if the directory was not written by a sweep */
 export async function readSweepDefinition(root: string): Promise<SweepDefinition> {
   const path = join(root, 'sweep.json');
-  let why = `its sweep.json does not have schema version ${SWEEP_SCHEMA_VERSION}, which this Gong reads`;
+  let why = `this version of Gong reads only a sweep.json with schema version ${SWEEP_SCHEMA_VERSION}`;
   try {
     const found: unknown = JSON.parse(await readFile(path, 'utf8'));
     if (SWEEP_DEFINITION_SCHEMA.safeParse(found).success) return found as SweepDefinition;

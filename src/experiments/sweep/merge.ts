@@ -2,13 +2,14 @@ import { existsSync, globSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { countSweepRuns } from './matrix.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import { type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
-import { isRetryableExit, type FailureReason } from '../outcome/outcome.ts';
+import { infrastructureReason, isRetryableExit } from '../outcome/outcome.ts';
 import { readSweepDefinition, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
 import { changedInputs } from './inputs.ts';
 import { publishSweep } from './results.ts';
 import { readResults } from './resume.ts';
+import { defined } from '../../lib/assert.ts';
 
 type RunsByNumber = Map<number, MeasuredRun>;
 type StoredShard = { readonly root: string; readonly definition: SweepDefinition };
@@ -34,8 +35,7 @@ export async function runMergeCommand(
   const shards = [];
   for (const root of directories.flatMap(findSweeps))
     shards.push({ root, definition: await readSweepDefinition(root) });
-  const [first] = shards;
-  if (first === undefined) throw new Error('the parser requires at least one directory');
+  const first = defined(shards[0], 'gong merge was called without a directory');
   const definitions = shards.map(({ definition }) => definition);
   requireSameSweep(first, shards);
   requireComparableShards(definitions, flags.force === true);
@@ -48,17 +48,18 @@ export async function runMergeCommand(
   for (const shard of shards)
     mergeRuns(done, await readResults(new SweepStore(shard.root), shard.definition));
   const isInput = shards.some((shard) => resolve(shard.root) === resolve(root));
-  if (!isInput && existsSync(root)) await handleEarlierResults(folder, definition, done);
+  if (!isInput && existsSync(root)) await continueOrArchiveEarlierMerge(folder, definition, done);
   await folder.initialize(definition);
-  for (const [number, run] of done) await folder.save(number, run);
+  for (const [number, run] of done) await folder.saveRun(number, run);
   const cells = countSweepRuns(definition);
+  const missing = `${cells - done.size} of ${cells} runs are missing: a shard was not given, or did not finish`;
   return publishSweep(root, definition, {
     done,
     reused: [...done.values()],
     cells,
     argv,
     isJson: flags.json === true,
-    problems: done.size < cells ? [missingRunsReason(cells - done.size, cells)] : [],
+    problems: done.size < cells ? [infrastructureReason(missing)] : [],
   });
 }
 
@@ -86,12 +87,12 @@ function mergeRuns(done: RunsByNumber, cells: ReadonlyMap<number, MeasuredRun>):
  * Adds the runs of an incomplete earlier merge of the same shards. Any other results in the
  * directory are moved away: they must neither stand in for a missing shard nor be overwritten.
  */
-async function handleEarlierResults(
+async function continueOrArchiveEarlierMerge(
   folder: SweepStore,
   definition: SweepDefinition,
   done: RunsByNumber,
 ): Promise<void> {
-  const earlier = await folder.read();
+  const earlier = await folder.readRuns();
   const before = await readSweepDefinition(folder.root).catch(() => undefined);
   const numbers = [...earlier.keys()];
   const isSameRun = (number: number): boolean =>
@@ -104,13 +105,8 @@ async function handleEarlierResults(
     numbers.every((number) => !done.has(number) || isSameRun(number));
   if (isContinued) mergeRuns(done, earlier);
   else if (!numbers.every(isSameRun)) {
-    process.stderr.write(`the earlier results were moved to ${await folder.setAside()}\n`);
+    process.stderr.write(`the earlier results were moved to ${await folder.moveToArchive()}\n`);
   }
-}
-
-function missingRunsReason(missing: number, cells: number): FailureReason {
-  const text = `${missing} of ${cells} runs are missing: a shard was not given, or did not finish`;
-  return { exit: EXIT.infrastructure, subject: null, text };
 }
 
 function requireSameSweep(first: StoredShard, shards: readonly StoredShard[]): void {
@@ -119,19 +115,16 @@ function requireSameSweep(first: StoredShard, shards: readonly StoredShard[]): v
   throw usageError({
     code: 'GONG-E365',
     what: `${first.root} and ${other.root} belong to different sweeps`,
-    why: 'their settings, repetitions or seeds differ',
+    why: 'the two sweeps have different settings, repetitions or seeds',
     fix: 'merge only shards whose command lines differ in nothing but --shard',
   });
 }
 
-/** Returns why these shards are not comparable, or undefined if they are. */
 function findShardMismatch(definitions: readonly SweepDefinition[]): string | undefined {
   const machines = [...new Set(definitions.map(({ machine }) => machine))];
   if (machines.length > 1)
     return `the shards ran on different machine types: ${machines.join(' / ')}`;
-  const [first = {}, ...others] = definitions
-    .map(({ inputs }) => inputs)
-    .filter((inputs) => inputs !== undefined);
+  const [first = {}, ...others] = definitions.flatMap(({ inputs }) => (inputs ? [inputs] : []));
   const [changed] = others.flatMap((inputs) => changedInputs(first, inputs));
   return changed === undefined
     ? undefined

@@ -6,7 +6,7 @@ export interface LoadTiming {
   /** Called just before and after the measured interval, to read clocks and counters. */
   readonly begin?: () => void | Promise<void>;
   readonly end?: () => void | Promise<void>;
-  /** How long one operation may take. The default is `TIMEOUT_NS`. */
+  /** How long one operation may take. The default is `OPERATION_TIMEOUT_NS`. */
   readonly timeoutNs?: number;
   /** Ends the load early. The results so far remain valid. */
   readonly signal?: AbortSignal | undefined;

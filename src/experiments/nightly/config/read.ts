@@ -5,6 +5,7 @@ import { UserError } from '../../../lib/user-error.ts';
 import { readAsUtf8 } from '../../../results/text-file.ts';
 import { loadModule } from '../../../lib/modules/load-module.ts';
 import type { GongConfig } from './config.ts';
+import { usageError } from '../../../lib/failure-message.ts';
 
 const nonEmptyString = z.string().min(1);
 const number = z.union([nonEmptyString, z.number()]);
@@ -61,16 +62,13 @@ const CONFIG_SCHEMA: z.ZodType<GongConfig> = z.strictObject({
   suites: z.record(nonEmptyString, suite),
 });
 
-const PROPERTY_NAMES: readonly string[] = [
+const CONFIG_PROPERTY_NAMES: readonly string[] = [
   'suites',
   ...Object.keys(suite.shape),
   ...Object.keys(target.shape),
   ...Object.keys(options.shape),
 ];
-const CONFIG_API_MODULE_URL = new URL('./kit.ts', import.meta.url).href;
-const PROVIDED_MODULES: ReadonlyMap<string, string> = new Map([
-  ['gong/config', CONFIG_API_MODULE_URL],
-]);
+const CONFIG_IMPORT_MAP = new Map([['gong/config', new URL('./kit.ts', import.meta.url).href]]);
 
 /** The configuration file names, in order of precedence. */
 const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map(
@@ -100,10 +98,8 @@ export async function readConfig(named?: string): Promise<LoadedConfig | undefin
   const { exported, text } = await loadConfigFile(file);
   const { success, data, error } = CONFIG_SCHEMA.safeParse(exported);
   if (success) return { file, config: data };
-  const [issue] = error.issues;
-  const { location, why } = describeSchemaIssue(issue, text);
-  throw new UserError({
-    kind: 'usage',
+  const { location, why } = describeSchemaIssue(error.issues[0], text);
+  throw usageError({
     code: 'GONG-E381',
     what: `invalid configuration in ${file}${location}`,
     why,
@@ -126,10 +122,10 @@ async function loadConfigFile(
   try {
     const text = readAsUtf8(file).toString();
     if (file.toLowerCase().endsWith('.json')) return { exported: JSON.parse(text), text };
-    const module = await loadModule(path.resolve(file), PROVIDED_MODULES);
+    const module = await loadModule(path.resolve(file), CONFIG_IMPORT_MAP);
     const exported = module['default'] ?? module['config'];
     if (exported === undefined)
-      throw new Error('it has no default export and no export named config');
+      throw new Error('the file has no default export and no export named config');
     return { exported, text };
   } catch (cause) {
     throw new UserError({
@@ -147,7 +143,8 @@ function describeSchemaIssue(
   issue: z.core.$ZodIssue | undefined,
   text: string,
 ): { readonly location: string; readonly why: string } {
-  if (issue === undefined) return { location: '', why: 'it does not match the schema' };
+  if (issue === undefined)
+    return { location: '', why: 'the configuration does not match the schema' };
   const unknown = issue.code === 'unrecognized_keys' ? issue.keys[0] : undefined;
   // The last member of each union is the object form, whose error is the most specific.
   const inner = issue.code === 'invalid_union' ? issue.errors.at(-1)?.[0] : undefined;
@@ -159,7 +156,7 @@ function describeSchemaIssue(
   const where = at.map(String).join('.');
   const location = line === undefined ? '' : `, line ${line}`;
   if (unknown === undefined) return { location, why: `${where}: ${issue.message}` };
-  const meant = findNearestName(unknown, PROPERTY_NAMES);
+  const meant = findNearestName(unknown, CONFIG_PROPERTY_NAMES);
   const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
   return { location, why: `unknown property ${where}${hint}` };
 }
