@@ -1,13 +1,7 @@
-import type {
-  AdminOutcome,
-  AdminRequest,
-  LeadershipControl,
-  MembershipControl,
-} from '../contracts/cluster.ts';
-import type { NodeId as Name } from '../contracts/names.ts';
+import type { AdminOutcome, AdminRequest, MembershipControl } from '../contracts/cluster.ts';
 import { assertNever } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
-import { nodeId, type NodeId } from '../raft/core/types.ts';
+import type { NodeId } from '../raft/core/types.ts';
 import type { SimCluster } from './cluster.ts';
 import { hasHealthyMajority } from './faults/membership.ts';
 import type { MembershipChangeReply } from './node.ts';
@@ -16,6 +10,8 @@ import type { Simulation } from './simulation.ts';
 /** The limit in election timeouts. A change may wait for an election and for catch-up. */
 const DEADLINE_ELECTION_TIMEOUTS = 15;
 const RETRY_DELAY_NS = 100 * MILLISECOND;
+const NO_LEADER: AdminOutcome = { type: 'refused', error: 'no leader was available' };
+const TIMED_OUT: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
 
 /** Creates a membership control that retries at the current leader, like an operator. */
 export function makeMembershipControl(
@@ -29,7 +25,7 @@ export function makeMembershipControl(
     members: async (node) => {
       const reported = cluster.node(node).status()?.members;
       if (reported === undefined) return undefined;
-      const named = (names: readonly string[]): readonly Name[] =>
+      const named = (names: readonly string[]): readonly NodeId[] =>
         cluster.nodes.filter((one) => names.includes(one));
       return {
         voters: named(reported.voters),
@@ -38,24 +34,25 @@ export function makeMembershipControl(
         isCommitted: reported.committed,
       };
     },
-    change: (voters) => requestMembershipChange(sim, cluster, { voters, number: changes++ }),
+    change: (voters) => requestMembershipChange(sim, cluster, voters, changes++),
   };
 }
 
 async function requestMembershipChange(
   sim: Simulation,
   cluster: SimCluster,
-  { voters, number }: { readonly voters: readonly Name[]; readonly number: number },
+  voters: readonly NodeId[],
+  changeNumber: number,
 ): Promise<AdminRequest> {
-  const random = sim.random(`membership/${number}`);
+  const random = sim.random(`membership/${changeNumber}`);
   const { electionTimeout, requestTimeoutNs } = cluster.profile.node;
   const startedNs = sim.now();
   const endNs = startedNs + DEADLINE_ELECTION_TIMEOUTS * electionTimeout.maxNs;
-  let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
+  let outcome = NO_LEADER;
   let attempts = 0;
   // Never request a configuration whose quorum depends on damaged disks.
   while (hasHealthyMajority(cluster, voters) && sim.now() < endNs) {
-    const leader = cluster.nodes.find((node) => String(node) === cluster.leader);
+    const { leader } = cluster;
     if (leader !== undefined) {
       attempts++;
       const deadlineNs = 8 * requestTimeoutNs;
@@ -76,25 +73,21 @@ function toAdminOutcome(reply: MembershipChangeReply): AdminOutcome {
     case 'unknown':
       return { type: reply.type, error: reply.error };
     case 'lost':
-      return { type: 'unknown', error: 'no answer in time' };
+      return TIMED_OUT;
     default:
       return assertNever(reply);
   }
 }
 
-/** Creates a leadership control that retries at the current leader, like an operator. */
-export function makeLeadershipControl(sim: Simulation, cluster: SimCluster): LeadershipControl {
-  return { transfer: (to) => requestLeaderTransfer(sim, cluster, to) };
-}
-
-async function requestLeaderTransfer(
+/** Transfers leadership, retrying at the current leader like an operator. */
+export async function requestLeaderTransfer(
   sim: Simulation,
   cluster: SimCluster,
-  to: Name,
+  to: NodeId,
 ): Promise<AdminRequest> {
   const startedNs = sim.now();
   const endNs = startedNs + DEADLINE_ELECTION_TIMEOUTS * cluster.profile.node.electionTimeout.maxNs;
-  let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
+  let outcome = NO_LEADER;
   let attempts = 0;
   let termBefore: number | undefined;
   const ended = (last: AdminOutcome): AdminRequest => {
@@ -105,11 +98,11 @@ async function requestLeaderTransfer(
     if (status !== undefined) {
       termBefore ??= status.term;
       const led = { term: status.term, termBefore };
-      if (String(status.id) === String(to)) return { ...ended({ type: 'done' }), led };
+      if (status.id === to) return { ...ended({ type: 'done' }), led };
       attempts++;
-      const answer = await submitTransfer(sim, cluster, { leader: status.id, to });
+      const answer = await submitTransfer(sim, cluster, status.id, to);
       if (answer.type !== 'done') outcome = answer;
-      else if (cluster.leader === nodeId(to)) continue;
+      else if (cluster.leader === to) continue;
     }
     if (sim.now() >= endNs) return ended(outcome);
     await sim.sleep(RETRY_DELAY_NS);
@@ -120,18 +113,18 @@ async function requestLeaderTransfer(
 function submitTransfer(
   sim: Simulation,
   cluster: SimCluster,
-  { leader, to }: { readonly leader: NodeId; readonly to: Name },
+  leader: NodeId,
+  to: NodeId,
 ): Promise<AdminOutcome> {
   return new Promise((resolve) => {
     const end = (outcome: AdminOutcome): void => {
       sim.settles();
       resolve(outcome);
     };
-    const lost: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
-    sim.after(8 * cluster.profile.node.requestTimeoutNs, () => end(lost));
-    cluster.node(leader).submit({ type: 'transfer', to: nodeId(to) }, (reply) => {
+    sim.after(8 * cluster.profile.node.requestTimeoutNs, () => end(TIMED_OUT));
+    cluster.node(leader).submit({ type: 'transfer', to }, (reply) => {
       if (reply.type === 'ok') end({ type: 'done' });
-      else end(reply.type === 'lost' ? lost : { type: reply.type, error: reply.error });
+      else end(reply.type === 'lost' ? TIMED_OUT : { type: reply.type, error: reply.error });
     });
   });
 }

@@ -34,49 +34,32 @@ export interface SimClientOptions {
   /** Draws the latency of each message. */
   readonly random: Random;
   /** The nodes to which a session client retries, in turn, when `node` does not respond. */
-  readonly others?: readonly SimNode[];
-  /** The session expiry time. */
-  readonly expiryMs?: number | undefined;
+  readonly others: readonly SimNode[];
+  readonly sessionExpiryMs: number | undefined;
 }
 
-/** Creates a client that is connected to a simulated node. */
 export function connectSimClient(
   options: SimClientOptions,
   { model, inSessions, leaseShare = 0 }: ClientBehaviour,
 ): Client {
-  const { sim, node, others = [], expiryMs } = options;
+  const { sim, sessionExpiryMs: expiryMs } = options;
   const choice = options.random.fork('read modes');
   const consistency = (): Consistency =>
     leaseShare > 0 && choice.float() < leaseShare ? 'lease' : 'linearizable';
-  const call = (invocation: Invocation): Call =>
+  const toCall = (invocation: Invocation): Call =>
     defined(
       toStoreCall(model, invocation),
       `the simulated store supports ${invocation.f} for the ${model} model`,
     );
-  const attempt = (
-    what: Call,
-    stamp: SessionWriteId | undefined,
-    deadlineNs: number,
-  ): Promise<AttemptOutcome> =>
-    sendRequest(options, makeRequest(what, stamp, consistency), deadlineNs);
   const close = async (): Promise<void> => {};
   if (inSessions) {
-    const nodes = [node, ...others];
-    const attemptRoundRobin = makeRoundRobin(nodes, (at, what, stamp, deadlineNs) =>
-      sendRequest({ ...options, node: at }, makeRequest(what, stamp, consistency), deadlineNs),
-    );
-    return new SessionClient({
-      model,
-      toCall: call,
-      attempt: attemptRoundRobin,
-      clock: sim,
-      expiryMs,
-      close,
-    });
+    const attempt = makeRoundRobinSender(options, consistency);
+    return new SessionClient({ model, toCall, attempt, clock: sim, expiryMs, close });
   }
   return {
     async invoke(invocation, deadlineNs): Promise<Completion> {
-      const ended = await attempt(call(invocation), undefined, deadlineNs);
+      const request = makeRequest(toCall(invocation), undefined, consistency);
+      const ended = await sendRequest(options, request, deadlineNs);
       return outcomeToCompletion(model, invocation, ended);
     },
     [Symbol.asyncDispose]: close,
@@ -84,10 +67,11 @@ export function connectSimClient(
 }
 
 /** Sends a request to the first node, and each retry of it to the next node in turn. */
-function makeRoundRobin(
-  nodes: readonly SimNode[],
-  attemptAt: (node: SimNode, ...args: Parameters<SingleRequestSender>) => Promise<AttemptOutcome>,
+function makeRoundRobinSender(
+  options: SimClientOptions,
+  consistency: () => Consistency,
 ): SingleRequestSender {
+  const nodes = [options.node, ...options.others];
   let last: SessionWriteId | undefined;
   let tries = 0;
   return (call, stamp, deadlineNs) => {
@@ -96,7 +80,7 @@ function makeRoundRobin(
     tries = isRetry ? tries + 1 : 0;
     last = stamp;
     const node = defined(nodes[tries % nodes.length], 'the index selects a node');
-    return attemptAt(node, call, stamp, deadlineNs);
+    return sendRequest({ ...options, node }, makeRequest(call, stamp, consistency), deadlineNs);
   };
 }
 

@@ -7,8 +7,6 @@ import type {
   ProcessControl,
   UnexpectedExit,
 } from '../contracts/cluster.ts';
-import type { NodeId as Name } from '../contracts/names.ts';
-import { nodeId as name } from '../contracts/names.ts';
 import { defined } from '../lib/assert.ts';
 import type { Random } from '../lib/prng.ts';
 import {
@@ -25,7 +23,7 @@ import { parseSnapshotName } from '../raft/driver/snapshot-format.ts';
 import type { DriverStatus } from '../raft/driver/driver.ts';
 import { type ClientBehaviour, connectSimClient, REGISTER_CLIENT_OPTIONS } from './client.ts';
 import { SimDisk } from './disk/disk.ts';
-import { diskCounterOf, diskEventDetail } from './disk/events.ts';
+import { describeDiskEvent, type DiskEvent } from './disk/events.ts';
 import { SimNetwork } from './network/network.ts';
 import { canVoteFromDisk } from './disk/newcomer-disk.ts';
 import { NodeClock } from './node-clock.ts';
@@ -34,7 +32,7 @@ import { type SimObserver, combineObservers } from './observer.ts';
 import type { SimProfile } from './profile.ts';
 import { hasSameMembers } from './same-members.ts';
 import type { Simulation } from './simulation.ts';
-import { makeLeadershipControl, makeMembershipControl } from './admin.ts';
+import { makeMembershipControl, requestLeaderTransfer } from './admin.ts';
 
 export interface SimClusterOptions {
   /** The number of initial members. */
@@ -47,36 +45,42 @@ export interface SimClusterOptions {
   readonly observers: readonly SimObserver[];
 }
 
+/**
+ * A moment at which a fault can strike: the step in which a node is elected, grants its vote or, as
+ * leader, appends a joint configuration, or just before a node reads a chunk of a snapshot.
+ */
+export type FaultTrigger = 'elected' | 'voted' | 'changing-members' | 'snapshot-read';
+type TriggerListener = (node: NodeId, snapshotFile?: string) => void;
+
 /** A cluster of real Raft drivers in simulated time. A node that fails on its own is restarted. */
 export class SimCluster implements Cluster {
   /** All nodes: the initial members, then the spares. */
-  readonly nodes: readonly Name[];
+  readonly nodes: readonly NodeId[];
   readonly profile: SimProfile;
   readonly network: SimNetwork;
   readonly links: LinkControl;
   readonly processes: ProcessControl;
-  readonly spares: readonly Name[];
+  readonly spares: readonly NodeId[];
   readonly membership: MembershipControl;
   readonly leadership: LeadershipControl;
   readonly #sim: Simulation;
   readonly #nodes = new Map<string, SimNode>();
   /** The nodes whose synced data was corrupted. */
   readonly damaged: Set<NodeId> = new Set<NodeId>();
-  /** The node that most recently lost its data directory. */
-  #forgetful: NodeId | undefined;
+  #lastErased: NodeId | undefined;
   readonly #exits: ((exit: UnexpectedExit) => void)[] = [];
-  readonly #elected = new Set<(node: NodeId) => void>();
-  readonly #voted = new Set<(node: NodeId) => void>();
-  readonly #changing = new Set<(node: NodeId) => void>();
-  readonly #snapshotReads = new Set<(node: NodeId, name: string) => void>();
+  readonly #listeners = {
+    elected: new Set<TriggerListener>(),
+    voted: new Set<TriggerListener>(),
+    'changing-members': new Set<TriggerListener>(),
+    'snapshot-read': new Set<TriggerListener>(),
+  };
   /** The last term in which each node was leader. */
   readonly #ledTerms = new Map<NodeId, number>();
   #clients = 0;
-  /** The last configuration seen at the leader of the highest term. */
   #configuration: Configuration;
   #newestTerm = 0;
-  /** Whether a membership change has been requested. */
-  #hasChanged = false;
+  #wasChangeRequested = false;
 
   constructor(sim: Simulation, options: SimClusterOptions) {
     const { size, spares = 0, profile } = options;
@@ -85,21 +89,22 @@ export class SimCluster implements Cluster {
     const ids = Array.from({ length: size + spares }, (_, i) => nodeId(`n${i + 1}`));
     const initial = makeConfiguration(ids.slice(0, size));
     this.#configuration = initial;
-    this.nodes = ids.map((id) => name(id));
+    this.nodes = ids;
     this.spares = this.nodes.slice(size);
     this.membership = makeMembershipControl(sim, this, size);
-    this.leadership = makeLeadershipControl(sim, this);
+    this.leadership = { transfer: (to) => requestLeaderTransfer(sim, this, to) };
     const restarts = sim.random('restarts');
     const observer = combineObservers([
       ...options.observers,
       {
         stepped: ({ node }, _, { role, term, configuration, entries, messagesAfterSync }) => {
-          if (this.#voted.size > 0 && messagesAfterSync.some(isGrantedVote)) {
-            for (const listener of this.#voted) listener(node);
+          const { elected, voted, 'changing-members': changing } = this.#listeners;
+          if (voted.size > 0 && messagesAfterSync.some(isGrantedVote)) {
+            for (const listener of voted) listener(node);
           }
           if (role !== 'leader') return;
-          if (this.#changing.size > 0 && entries.some(isJointConfiguration)) {
-            for (const listener of this.#changing) listener(node);
+          if (changing.size > 0 && entries.some(isJointConfiguration)) {
+            for (const listener of changing) listener(node);
           }
           if (term >= this.#newestTerm) {
             this.#newestTerm = term;
@@ -111,12 +116,12 @@ export class SimCluster implements Cluster {
           }
           if (this.#ledTerms.get(node) === term) return;
           this.#ledTerms.set(node, term);
-          for (const listener of this.#elected) listener(node);
+          for (const listener of elected) listener(node);
         },
         stopped: ({ node }, { type }) => {
           if (type === 'killed' || type === 'power-failure') return;
           for (const listener of this.#exits) {
-            listener({ node: name(node), code: type === 'refused' ? 65 : 74, signal: null });
+            listener({ node, code: type === 'refused' ? 65 : 74, signal: null });
           }
           if (type === 'refused') return;
           const { minNs, maxNs } = profile.restartNs;
@@ -135,22 +140,8 @@ export class SimCluster implements Cluster {
     const drifts = sim.random('drifts');
     const driftMax = profile.driftPpmMax ?? 0;
     for (const id of ids) {
-      const disk = new SimDisk(
-        {
-          now: () => sim.now(),
-          after: (ns, run) => sim.after(ns, run),
-          settles: () => sim.settles(),
-          random: sim.random(`disk/${id}`),
-          observer: (event) => {
-            if (event.type === 'synced') return observer.synced(id, event.name, event.bytes);
-            if (event.type === 'call' && event.operation === 'read')
-              this.#onSnapshotRead(id, event.name);
-            const kind = diskCounterOf(event);
-            if (kind === undefined) return;
-            observer.happened({ kind, node: id, detail: diskEventDetail(event) });
-          },
-        },
-        profile.disk,
+      const disk = new SimDisk(sim, sim.random(`disk/${id}`), profile.disk, (event) =>
+        this.#onDiskEvent(observer, id, event),
       );
       const clock = new NodeClock(sim, origins.integer(0, 1e12), profile.clockBoundPpm);
       clock.drift(drifts.integer(-driftMax, driftMax));
@@ -180,7 +171,6 @@ export class SimCluster implements Cluster {
     };
   }
 
-  /** Starts every node that is down. */
   startAll(): void {
     for (const node of this.#nodes.values()) node.start();
   }
@@ -189,7 +179,6 @@ export class SimCluster implements Cluster {
     return defined(this.#nodes.get(id), () => `node ${id} exists`);
   }
 
-  /** Returns the statuses of the running nodes. */
   statuses(): readonly DriverStatus[] {
     return this.nodes.flatMap((id) => this.node(id).status() ?? []);
   }
@@ -201,12 +190,12 @@ export class SimCluster implements Cluster {
    */
   mayDamage(node: NodeId): boolean {
     if (this.damaged.has(node)) return true;
-    return !this.#hasChanged && this.hasQuorumWithout([...this.impairedNodes, node]);
+    return !this.#wasChangeRequested && this.hasQuorumWithout([...this.impairedNodes, node]);
   }
 
   /** The nodes that cannot vote because their disk is damaged, or lost and not caught up. */
   get impairedNodes(): readonly NodeId[] {
-    const lastErased = this.#forgetful;
+    const lastErased = this.#lastErased;
     const isBack = lastErased === undefined || canVoteFromDisk(this.node(lastErased).disk);
     return isBack ? [...this.damaged] : [...this.damaged, lastErased];
   }
@@ -218,14 +207,14 @@ export class SimCluster implements Cluster {
    * term, or the vote for that leader would be forgotten.
    */
   mayErase(node: NodeId): boolean {
-    if (this.#hasChanged || !this.hasQuorumWithout([...this.damaged, node])) return false;
+    if (this.#wasChangeRequested || !this.hasQuorumWithout([...this.damaged, node])) return false;
     const isHeard = this.statuses().every(({ term }) => term === this.#newestTerm);
     return isHeard && this.nodes.every((one) => canVoteFromDisk(this.node(one).disk));
   }
 
   /** Erases the data directory of a stopped node. */
   eraseDirectory(node: NodeId): void {
-    this.#forgetful = node;
+    this.#lastErased = node;
     this.node(node).disk.erase();
   }
 
@@ -234,7 +223,6 @@ export class SimCluster implements Cluster {
     return hasQuorum(this.#configuration, (voter) => !lost.includes(voter));
   }
 
-  /** Sleeps in simulated time. */
   sleep(ns: number): Promise<void> {
     return this.#sim.sleep(ns);
   }
@@ -251,13 +239,13 @@ export class SimCluster implements Cluster {
    * @returns the response, or `lost` if the node went down or `deadlineNs` passed
    */
   changeMembers(
-    via: Name,
-    voters: readonly Name[],
+    via: NodeId,
+    voters: readonly NodeId[],
     { deadlineNs, random }: { readonly deadlineNs: number; readonly random: Random },
   ): Promise<MembershipChangeReply> {
     const { minNs, maxNs } = this.profile.clientLatency;
-    const change = { voters: voters.map((voter) => nodeId(voter)), addresses: new Map() };
-    this.#hasChanged = true;
+    const change = { voters, addresses: new Map() };
+    this.#wasChangeRequested = true;
     return new Promise((resolve) => {
       const end = (reply: MembershipChangeReply): void => {
         this.#sim.settles();
@@ -283,36 +271,25 @@ export class SimCluster implements Cluster {
     return leader?.id;
   }
 
-  /** Subscribes to elections. `listener` runs before the new leader's output is processed. */
-  onElected(listener: (node: NodeId) => void): () => void {
-    this.#elected.add(listener);
-    return () => void this.#elected.delete(listener);
+  /** `listener` runs before the step's output is processed. Returns a function that removes it. */
+  addTriggerListener(trigger: FaultTrigger, listener: TriggerListener): () => void {
+    this.#listeners[trigger].add(listener);
+    return () => void this.#listeners[trigger].delete(listener);
   }
 
-  /** Like `onElected`, for the step in which a node grants its vote. */
-  onVoted(listener: (node: NodeId) => void): () => void {
-    this.#voted.add(listener);
-    return () => void this.#voted.delete(listener);
+  #onDiskEvent(observer: Required<SimObserver>, node: NodeId, event: DiskEvent): void {
+    if (event.type === 'synced') return observer.synced(node, event.name, event.bytes);
+    if (event.type === 'call' && event.operation === 'read') {
+      const listeners = this.#listeners['snapshot-read'];
+      if (listeners.size === 0 || parseSnapshotName(event.name) === undefined) return;
+      for (const listener of listeners) listener(node, event.name);
+    }
+    const described = describeDiskEvent(event);
+    if (described !== undefined)
+      observer.happened({ kind: described.kind, node, detail: described.detail });
   }
 
-  /** Like `onElected`, for the step in which a leader appends a joint configuration. */
-  onChanging(listener: (node: NodeId) => void): () => void {
-    this.#changing.add(listener);
-    return () => void this.#changing.delete(listener);
-  }
-
-  /** Subscribes to snapshot reads. `listener` runs just before a node reads a chunk. */
-  onSnapshotRead(listener: (node: NodeId, name: string) => void): () => void {
-    this.#snapshotReads.add(listener);
-    return () => void this.#snapshotReads.delete(listener);
-  }
-
-  #onSnapshotRead(node: NodeId, file: string): void {
-    if (this.#snapshotReads.size === 0 || parseSnapshotName(file) === undefined) return;
-    for (const listener of this.#snapshotReads) listener(node, file);
-  }
-
-  url(node: Name): string {
+  url(node: NodeId): string {
     return `sim://${node}`;
   }
 
@@ -321,7 +298,7 @@ export class SimCluster implements Cluster {
    * @param kind - defaults to a register client
    */
   connect(
-    node: Name,
+    node: NodeId,
     stream: string = String(this.#clients++),
     kind: ClientBehaviour = REGISTER_CLIENT_OPTIONS,
   ): Client {
@@ -337,7 +314,8 @@ export class SimCluster implements Cluster {
         latency,
         random,
         others: others.map((id) => this.node(id)),
-        expiryMs: sessionExpiryNs === undefined ? undefined : Math.ceil(sessionExpiryNs / 1e6),
+        sessionExpiryMs:
+          sessionExpiryNs === undefined ? undefined : Math.ceil(sessionExpiryNs / 1e6),
       },
       kind,
     );

@@ -1,28 +1,24 @@
 import type { NodeClock } from './node-clock.ts';
 import type { Simulation } from './simulation.ts';
 
+interface NodeTimerOptions {
+  readonly sim: Simulation;
+  readonly clock: NodeClock;
+  /** Returns false while the process is paused or dead. */
+  readonly mayFire: () => boolean;
+  readonly fire: (run: () => void) => void;
+}
+
 /** The timer of one node incarnation, driven by the node's own clock. */
 export class NodeTimer {
-  readonly #sim: Simulation;
-  readonly #clock: NodeClock;
-  /** Returns false while the process is paused or dead. */
-  readonly #mayFire: () => boolean;
-  readonly #fire: (run: () => void) => void;
+  readonly #options: NodeTimerOptions;
   #dueNs = Infinity;
   #run: () => void = () => {};
   /** The time of the earliest scheduled event that checks this timer. */
   #nextCheckNs = Infinity;
 
-  constructor(options: {
-    readonly sim: Simulation;
-    readonly clock: NodeClock;
-    readonly mayFire: () => boolean;
-    readonly fire: (run: () => void) => void;
-  }) {
-    this.#sim = options.sim;
-    this.#clock = options.clock;
-    this.#mayFire = options.mayFire;
-    this.#fire = options.fire;
+  constructor(options: NodeTimerOptions) {
+    this.#options = options;
   }
 
   /** @param dueNs - the deadline on the node's clock, or Infinity for none */
@@ -38,15 +34,15 @@ export class NodeTimer {
    */
   reschedule(): void {
     if (this.#dueNs === Infinity) return;
-    const atNs = this.#clock.toSimulationTime(this.#dueNs);
+    const atNs = this.#options.clock.toSimulationTime(this.#dueNs);
     if (this.#nextCheckNs <= atNs) return;
     this.#nextCheckNs = atNs;
-    this.#sim.at(atNs, () => {
+    this.#options.sim.at(atNs, () => {
       if (this.#nextCheckNs === atNs) this.#nextCheckNs = Infinity;
-      if (this.#dueNs === Infinity || !this.#mayFire()) return;
-      if (this.#clock.now() < this.#dueNs) return this.reschedule();
+      if (this.#dueNs === Infinity || !this.#options.mayFire()) return;
+      if (this.#options.clock.now() < this.#dueNs) return this.reschedule();
       this.#dueNs = Infinity;
-      this.#fire(this.#run);
+      this.#options.fire(this.#run);
     });
   }
 }

@@ -18,7 +18,7 @@ import { type CrashPoint, CrashPointTracker } from './faults/crash-points.ts';
 import { makeCrashablePorts, type PortCall, ProcessDied } from './node-ports.ts';
 import { NodeTimer } from './node-timer.ts';
 import type { Incarnation, SimObserver, StopReason } from './observer.ts';
-import type { NodeProfile, RangeNs } from './profile.ts';
+import type { NodeProfile } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
 /** A node's response, or `lost` if the node died before responding. */
@@ -47,12 +47,8 @@ export interface SimNodeOptions {
 export interface PlantedBugs {
   readonly stateRules?: StateRules;
   /** Wrappers between the node and its ports. */
-  readonly wrapDisk?: (disk: Disk) => Disk;
-  readonly wrapNetwork?: (network: Network) => Network;
-}
-
-function identity<T>(port: T): T {
-  return port;
+  readonly wrapDisk?: ((disk: Disk) => Disk) | undefined;
+  readonly wrapNetwork?: ((network: Network) => Network) | undefined;
 }
 
 /** The state of a running process, discarded when the process dies. */
@@ -67,12 +63,6 @@ interface RunningProcess {
   readonly timer: NodeTimer;
   /** The events that arrived while the process was paused, in order. */
   readonly inbox: (() => void)[];
-}
-
-function electionTimeoutOf(profile: NodeProfile, { number }: Incarnation): RangeNs {
-  return number === 1
-    ? profile.electionTimeout
-    : (profile.nextElectionTimeout ?? profile.electionTimeout);
 }
 
 /** A simulated node across all of its incarnations: the real driver on simulated ports. */
@@ -133,8 +123,7 @@ export class SimNode implements Endpoint {
   start(): void {
     if (this.#running !== undefined) return;
     this.#startGeneration += 1;
-    this.#incarnations += 1;
-    const incarnation: Incarnation = { node: this.node, number: this.#incarnations };
+    const incarnation: Incarnation = { node: this.node, number: ++this.#incarnations };
     const running: RunningProcess = {
       incarnation,
       driver: undefined,
@@ -161,8 +150,7 @@ export class SimNode implements Endpoint {
    * @returns a function that performs this start early, unless it was cancelled
    */
   startAfter(ns: number): () => void {
-    this.#startGeneration += 1;
-    const generation = this.#startGeneration;
+    const generation = ++this.#startGeneration;
     const start = (): void => {
       if (generation === this.#startGeneration) this.start();
     };
@@ -253,8 +241,7 @@ export class SimNode implements Endpoint {
     if (!this.#hasPower) return;
     const running = this.#running;
     if (running?.driver === undefined) return done({ type: 'refused', error: 'nobody listens' });
-    this.#requests += 1;
-    const id = this.#requests;
+    const id = ++this.#requests;
     running.waiting.set(id, done);
     this.#runInProcess(running, () => {
       this.#options.observer.submitted(running.incarnation, id, request);
@@ -271,8 +258,7 @@ export class SimNode implements Endpoint {
     if (!this.#hasPower) return;
     const running = this.#running;
     if (running?.driver === undefined) return done({ type: 'refused', error: 'nobody listens' });
-    this.#requests += 1;
-    const id = this.#requests;
+    const id = ++this.#requests;
     running.waitingChanges.add(done);
     this.#runInProcess(running, () => {
       this.#options.observer.changeSubmitted(running.incarnation, id, change);
@@ -327,24 +313,26 @@ export class SimNode implements Endpoint {
 
   #driverOptions(running: RunningProcess): DriverOptions {
     const { configuration, rules, profile, network, planted = {} } = this.#options;
-    const { fsync } = profile;
-    const { changeTimeoutNs = CHANGE_ELECTION_TIMEOUTS * profile.electionTimeout.maxNs } = profile;
-    const { stateRules, wrapDisk = identity, wrapNetwork = identity } = planted;
+    const { fsync, electionTimeout, nextElectionTimeout = electionTimeout } = profile;
+    const { changeTimeoutNs = CHANGE_ELECTION_TIMEOUTS * electionTimeout.maxNs } = profile;
+    const { stateRules, wrapDisk, wrapNetwork } = planted;
+    const disk = this.disk.attach();
+    const peers: Network = { send: (to, bytes) => network.send(this.node, to, bytes) };
     const ports = makeCrashablePorts({
       incarnation: {
         isAlive: () => this.#running === running,
         enterCall: (call) => this.#beforeIoCall(running, call),
         whenRunning: (act) => this.#runInProcess(running, act),
       },
-      disk: wrapDisk(this.disk.attach()),
-      network: wrapNetwork({ send: (to, bytes) => network.send(this.node, to, bytes) }),
+      disk: wrapDisk?.(disk) ?? disk,
+      network: wrapNetwork?.(peers) ?? peers,
       scheduler: this.#makeScheduler(running),
     });
     return {
       config: {
         id: this.node,
         configuration,
-        electionTimeout: electionTimeoutOf(profile, running.incarnation),
+        electionTimeout: running.incarnation.number === 1 ? electionTimeout : nextElectionTimeout,
         heartbeatIntervalNs: profile.heartbeatIntervalNs,
         maxEntriesPerAppend: profile.maxEntriesPerAppend,
         maxBytesPerAppend: profile.maxBytesPerAppend,

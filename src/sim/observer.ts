@@ -47,7 +47,6 @@ export interface SimObserver {
   synced?(node: NodeId, file: string, bytes: number): void;
   /** @param applied - the result of a command; undefined for other entries */
   applied?(incarnation: Incarnation, entry: Entry, applied: ApplyOutcome | undefined): void;
-  /** Called for each snapshot event of a node. */
   snapshot?(incarnation: Incarnation, event: SnapshotEvent): void;
   /** Called when a client request reaches a node. */
   submitted?(incarnation: Incarnation, request: number, what: Request): void;
@@ -55,17 +54,14 @@ export interface SimObserver {
   answered?(incarnation: Incarnation, request: number, answer: StoreResponse): void;
   /** Called when a membership change reaches a node. Changes and requests share one id sequence. */
   changeSubmitted?(incarnation: Incarnation, request: number, change: MembershipChange): void;
-  /** Called when a node responds to a membership change. */
   changeAnswered?(incarnation: Incarnation, request: number, answer: ChangeResponse): void;
-  /** Called for environment events such as a lost message or a clock jump. */
   happened?(what: EnvironmentEvent): void;
 }
 
 /** An event of the simulated network, disks, clocks or processes. */
 export interface EnvironmentEvent {
-  /** The name of a `COVERAGE` counter, such as `message-lost`. */
+  /** The name of a coverage counter, such as `message-lost`. */
   readonly kind: EnvironmentEventKind;
-  /** The affected node, if any. */
   readonly node?: NodeId;
   /** One line of trace text that does not repeat `kind` or `node`. */
   readonly detail?: string;

@@ -36,13 +36,11 @@ function computeRanks(sorted: readonly number[]): {
 } {
   const rankOf = new Map<number, number>();
   let tieSum = 0;
-  for (let from = 0; from < sorted.length;) {
-    let to = from;
-    while (to < sorted.length && sorted[to] === sorted[from]) to += 1;
-    const count = to - from;
-    rankOf.set(sorted[from] ?? NaN, (from + 1 + to) / 2);
+  let below = 0;
+  for (const [value, { length: count }] of Map.groupBy(sorted, (one) => one)) {
+    rankOf.set(value, below + (count + 1) / 2);
     tieSum += count ** 3 - count;
-    from = to;
+    below += count;
   }
   return { rankOf, tieSum };
 }

@@ -16,17 +16,9 @@ import type { Command } from '../../raft/kv/commands.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { encodeStamped } from '../../raft/kv/stamped-command.ts';
 import type { StoreResponse } from '../../raft/driver/requests.ts';
-import {
-  COVERAGE_COUNTERS,
-  COVERAGE_NAMES,
-  type CoverageName,
-  makeCoverage,
-  findUncovered,
-  zeroCounts,
-} from './coverage.ts';
-import { DISK_COUNTERS } from '../disk/events.ts';
+import { makeCoverage, findUncovered, zeroCounts } from './coverage.ts';
+import { COVERAGE_NAMES, type CoverageName } from './names.ts';
 import { entry, hard, logOf } from '../invariants/testing/scripted-cluster.ts';
-import { PORT_CALLS } from '../node-ports.ts';
 
 const nodes = ['n1', 'n2', 'n3'].map(nodeId);
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
@@ -482,15 +474,6 @@ test('coverage counts environment events by kind, and crashes also by port call'
     'crashed-at-port': 1,
     'crashed-at-Disk.sync': 1,
   });
-});
-
-test('every disk counter and port call has a coverage counter with a description', () => {
-  const calls = PORT_CALLS.map((call) => `crashed-at-${call}`);
-  expect(Object.keys(COVERAGE_COUNTERS)).toEqual(
-    expect.arrayContaining([...DISK_COUNTERS, ...calls]),
-  );
-  for (const { description } of Object.values(COVERAGE_COUNTERS))
-    expect(description).toMatch(/^[a-zA-Z].{10,}[^.]$/);
 });
 
 test('the list of uncovered counters omits those that need a larger cluster', () => {

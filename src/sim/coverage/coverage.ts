@@ -1,8 +1,8 @@
-import { assertNever, defined } from '../../lib/assert.ts';
+import { defined } from '../../lib/assert.ts';
 import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { NodeId, Entry } from '../../raft/core/types.ts';
-import { COVERAGE_COUNTERS, COVERAGE_NAMES, type CoverageName } from './names.ts';
+import { COVERAGE_NAMES, type CoverageName, NODES_MIN_BY_COUNTER } from './names.ts';
 import { countStepEvents, type TrackedCluster, type TrackedNode } from './steps.ts';
 import {
   countSnapshotEvent,
@@ -12,18 +12,9 @@ import {
 } from './snapshots.ts';
 import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { Incarnation, SimObserver, StopReason } from '../observer.ts';
-import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { decodeStamped } from '../../raft/kv/stamped-command.ts';
 
-export {
-  COVERAGE_COUNTERS,
-  COVERAGE_NAMES,
-  type CounterDefinition,
-  type CoverageName,
-} from './names.ts';
-
-/** The value of each `COVERAGE_COUNTERS` counter. */
 export type Counts = Record<CoverageName, number>;
 
 export interface CoverageObserver extends SimObserver {
@@ -46,10 +37,7 @@ export function addCounts(sum: Counts, counts: Counts): void {
  * @param nodes - the fixed cluster size, if any; counters that need more nodes are omitted
  */
 export function findUncovered(counts: Counts, nodes: number = Infinity): readonly CoverageName[] {
-  return COVERAGE_NAMES.filter((name) => {
-    const { nodes: nodesMin = 1 } = COVERAGE_COUNTERS[name];
-    return counts[name] === 0 && nodes >= nodesMin;
-  });
+  return COVERAGE_NAMES.filter((name) => counts[name] === 0 && nodes >= NODES_MIN_BY_COUNTER[name]);
 }
 
 interface TrackedIncarnation extends TrackedNode {
@@ -59,6 +47,8 @@ interface TrackedIncarnation extends TrackedNode {
   isServing: boolean;
   /** The pending requests by id. The value is true if the request was forwarded to the leader. */
   requests: Map<number, boolean>;
+  /** The pending requests that repeat a session's sequence number. */
+  readonly retries: Set<number>;
   readonly snapshots: TrackedSnapshots;
 }
 
@@ -74,7 +64,8 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
     candidacies: new Map(),
   };
   let lastApplied = 0;
-  const sessions = new SessionTracker(counts);
+  /** The session writes that were submitted so far, as `session/sequence`. */
+  const sessionWrites = new Set<string>();
   const of = (node: NodeId): TrackedIncarnation =>
     defined(incarnations.get(node), 'the node is in the cluster');
   return {
@@ -114,7 +105,7 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       seen.isServing = false;
       counts['request-lost-with-node'] += seen.requests.size;
       seen.requests.clear();
-      sessions.stopped(incarnation.node);
+      seen.retries.clear();
     },
     stepped({ node }, inputs, ready) {
       const seen = of(node);
@@ -141,19 +132,22 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       if (proposed !== term) counts['proposal-replaced'] += 1;
     },
     submitted({ node }, request, what) {
-      const { leader, requests } = of(node);
+      const { leader, requests, retries } = of(node);
       const isStale = what.type === 'read' && what.consistency === 'stale';
       const isForwarded = what.type !== 'read' && leader !== undefined && leader !== node;
       if (isForwarded) counts['request-forwarded'] += 1;
       if (!isStale && leader === undefined) counts['request-without-leader'] += 1;
       requests.set(request, isForwarded);
-      sessions.submitted(node, request, what);
+      if (what.type !== 'command' || what.session === undefined) return;
+      const write = `${what.session.id}/${what.session.sequence}`;
+      if (sessionWrites.has(write)) retries.add(request);
+      else sessionWrites.add(write);
     },
     answered({ node }, request, answer) {
-      const { requests } = of(node);
+      const { requests, retries } = of(node);
       const isForwarded = requests.get(request) === true;
       requests.delete(request);
-      sessions.answered(node, request, answer);
+      if (retries.delete(request) && answer.type === 'ok') counts['session-retry-answered'] += 1;
       if (answer.type !== 'ok' && answer.error === TIMEOUT_MESSAGE) {
         counts[isForwarded ? 'forwarded-answer-lost' : 'request-timed-out'] += 1;
       }
@@ -188,28 +182,15 @@ function trackIncarnation(node: NodeId): TrackedIncarnation {
     file: undefined,
     isServing: false,
     requests: new Map(),
+    retries: new Set(),
     snapshots: { isTaking: false, receiving: 'nothing', installing: Infinity },
   };
 }
 
 function countNodeStop(counts: Counts, { isServing }: TrackedIncarnation, stop: StopReason): void {
   if (!isServing) counts['crashed-in-recovery'] += 1;
-  switch (stop.type) {
-    case 'killed':
-      counts.killed += 1;
-      return;
-    case 'power-failure':
-      counts['power-failure'] += 1;
-      return;
-    case 'failed':
-      counts[isServing ? 'stopped-by-disk' : 'start-failed'] += 1;
-      return;
-    case 'refused':
-      counts['start-refused'] += 1;
-      return;
-    default:
-      assertNever(stop);
-  }
+  if (stop.type === 'failed') counts[isServing ? 'stopped-by-disk' : 'start-failed'] += 1;
+  else counts[stop.type === 'refused' ? 'start-refused' : stop.type] += 1;
 }
 
 /** Counts the effects of an entry that is applied for the first time in the cluster. */
@@ -233,33 +214,4 @@ function countAppliedEntry(
   if (type === 'open-session') counts['session-opened'] += 1;
   if (type === 'acquire') counts[result.applied ? 'lock-granted' : 'lock-refused'] += 1;
   if (type === 'txn') counts[result.applied ? 'txn-succeeded' : 'txn-failed-branch'] += 1;
-}
-
-/** Tracks session sequence numbers in order to count retries that succeed. */
-class SessionTracker {
-  readonly #counts: Counts;
-  readonly #sequences = new Set<string>();
-  /** The pending requests that repeat a sequence number, by node. */
-  readonly #retries = new Map<NodeId, Set<number>>();
-
-  constructor(counts: Counts) {
-    this.#counts = counts;
-  }
-
-  submitted(node: NodeId, request: number, what: Request): void {
-    if (what.type !== 'command' || what.session === undefined) return;
-    const number = `${what.session.id}/${what.session.sequence}`;
-    if (!this.#sequences.has(number)) return void this.#sequences.add(number);
-    const retries = this.#retries.get(node) ?? new Set();
-    this.#retries.set(node, retries.add(request));
-  }
-
-  answered(node: NodeId, request: number, answer: StoreResponse): void {
-    const isRetry = this.#retries.get(node)?.delete(request) === true;
-    if (isRetry && answer.type === 'ok') this.#counts['session-retry-answered'] += 1;
-  }
-
-  stopped(node: NodeId): void {
-    this.#retries.delete(node);
-  }
 }

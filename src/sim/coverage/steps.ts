@@ -1,7 +1,6 @@
 import type {
   AppendEntries,
   Entry,
-  Envelope,
   Input,
   NodeId,
   Ready,
@@ -44,8 +43,14 @@ export interface TrackedCluster {
   readonly nodes: TrackedNode[];
   /** The highest index that any node has committed. */
   committed: number;
-  /** The number of candidates and the election outcome of each term. */
-  readonly candidacies: Map<number, { count: number; failed: number; isWon: boolean }>;
+  /** The elections by term. */
+  readonly candidacies: Map<number, ElectionOutcome>;
+}
+
+interface ElectionOutcome {
+  /** The number of candidates that timed out. */
+  failed: number;
+  isWon: boolean;
 }
 
 /** Counts the events of a step and updates the tracked state. */
@@ -85,7 +90,7 @@ export function countStepEvents(
   else seen.waitingReads = 0;
   countLeaderTransfers(counts, seen, inputs, ready);
   if (ready.messagesAfterSync.length > 0) countVotes(counts, seen, inputs, ready);
-  if (ready.refused.length > 0) counts['proposal-refused'] += ready.refused.length;
+  counts['proposal-refused'] += ready.refused.length;
   if (ready.refusedReads.length > 0) {
     const lost = seen.role === 'leader';
     counts[lost ? 'read-refused-leadership-lost' : 'read-refused-leader-lost'] += 1;
@@ -133,18 +138,12 @@ function countRoleChanges(
 ): void {
   const { node, role, term } = seen;
   const isNewTerm = ready.term > term;
-  const { candidacies } = cluster;
-  const candidacyOf = (at: number): { count: number; failed: number; isWon: boolean } => {
-    const found = candidacies.get(at);
-    if (found !== undefined) return found;
-    const created = { count: 0, failed: 0, isWon: false };
-    candidacies.set(at, created);
-    return created;
+  const candidacyOf = (at: number): ElectionOutcome => {
+    const candidacy = cluster.candidacies.get(at) ?? { failed: 0, isWon: false };
+    cluster.candidacies.set(at, candidacy);
+    return candidacy;
   };
-  if (isNewTerm && ready.hardState?.votedFor === node) {
-    counts['election-started'] += 1;
-    candidacyOf(ready.term).count += 1;
-  }
+  if (isNewTerm && ready.hardState?.votedFor === node) counts['election-started'] += 1;
   if (ready.role === 'leader') {
     counts['election-won'] += 1;
     candidacyOf(ready.term).isWon = true;
@@ -251,7 +250,7 @@ function countVotes(
 
 function findVoteRequest(
   inputs: readonly Input[],
-  from: Envelope['to'],
+  from: NodeId,
   preVote: boolean,
 ): RequestVote | undefined {
   for (const input of inputs) {

@@ -83,24 +83,18 @@ export class SimDirectory {
 
   /** Fails a sync: each change up to `sequence` randomly becomes durable or never does. */
   drop(sequence: number, random: Random): NameChangeOutcome[] {
-    return this.#takeUnsyncedChanges(sequence).map((change) =>
-      this.#decideCrashSurvival(change, random),
-    );
+    return this.#takeUnsyncedChanges(sequence).map((change) => {
+      const survived = random.integer(0, 1) === 1;
+      if (survived) applyNameChange(this.#durable, change);
+      return { change: change.change, name: change.name, survived };
+    });
   }
 
   /** Simulates a power failure, which each unsynced change survives independently. */
   powerFailure(random: Random): NameChangeOutcome[] {
-    const fates = this.#takeUnsyncedChanges(Infinity).map((change) =>
-      this.#decideCrashSurvival(change, random),
-    );
+    const fates = this.drop(Infinity, random);
     this.#names = new Map(this.#durable);
     return fates;
-  }
-
-  #decideCrashSurvival(change: DirectoryEntryChange, random: Random): NameChangeOutcome {
-    const survived = random.integer(0, 1) === 1;
-    if (survived) applyNameChange(this.#durable, change);
-    return { change: change.change, name: change.name, survived };
   }
 
   #recordNameChange(what: Omit<DirectoryEntryChange, 'sequence'>): void {

@@ -2,9 +2,10 @@ import { defined } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
 import { SimDirectory } from './directory.ts';
-import type { DiskEvent, DiskObserver, DiskOperation, PowerLossReport } from './events.ts';
+import type { DiskObserver, DiskOperation, PowerLossReport } from './events.ts';
 import { SimFile } from './file.ts';
 import type { RangeNs } from '../profile.ts';
+import type { Simulation } from '../simulation.ts';
 
 /** The latencies of a healthy disk. */
 export interface DiskLatencyProfile {
@@ -13,17 +14,6 @@ export interface DiskLatencyProfile {
   readonly sync: RangeNs;
   /** The latency that each append adds to the next sync of its file. Defaults to 0. */
   readonly write?: RangeNs;
-}
-
-/** The simulation services that a disk uses. */
-export interface DiskDependencies {
-  /** Returns the simulated time, which also labels the PRNG stream of a crash. */
-  readonly now: () => number;
-  readonly after: (ns: number, run: () => void) => void;
-  /** Called in an event that settles a promise. */
-  readonly settles: () => void;
-  readonly random: Random;
-  readonly observer?: DiskObserver;
 }
 
 /** The operations that have the latency of a sync. */
@@ -44,7 +34,9 @@ interface PendingDiskCall {
  * the data and the next sync succeeds, as on Linux ("fsyncgate", Rebello et al., ATC 2020).
  */
 export class SimDisk {
-  readonly #ports: DiskDependencies;
+  readonly #sim: Simulation;
+  readonly #random: Random;
+  readonly #emit: DiskObserver;
   readonly #profile: DiskLatencyProfile;
   readonly #latency: Random;
   readonly #slowness: Random;
@@ -61,15 +53,22 @@ export class SimDisk {
   readonly #slow = new Set<{ readonly addNs: RangeNs }>();
   readonly #readErrors = new Set<{ readonly probability: number }>();
   #failingSyncs: object[] = [];
-  #fulls = 0;
+  readonly #spaceLimits = new Set<object>();
   #freeBytes = Infinity;
 
-  constructor(ports: DiskDependencies, profile: DiskLatencyProfile) {
-    this.#ports = ports;
+  constructor(
+    sim: Simulation,
+    random: Random,
+    profile: DiskLatencyProfile,
+    observer: DiskObserver,
+  ) {
+    this.#sim = sim;
+    this.#random = random;
+    this.#emit = observer;
     this.#profile = profile;
-    this.#latency = ports.random.fork('latency');
-    this.#slowness = ports.random.fork('slow');
-    this.#readErrorRandom = ports.random.fork('read-errors');
+    this.#latency = random.fork('latency');
+    this.#slowness = random.fork('slow');
+    this.#readErrorRandom = random.fork('read-errors');
   }
 
   /**
@@ -182,12 +181,13 @@ export class SimDisk {
 
   /** Limits the free space. An append that does not fit writes a prefix and throws ENOSPC. */
   full(freeBytes: number): () => void {
-    this.#fulls += 1;
+    const fault = {};
+    this.#spaceLimits.add(fault);
     this.#freeBytes = Math.min(this.#freeBytes, freeBytes);
-    return once(() => {
-      this.#fulls -= 1;
-      if (this.#fulls === 0) this.#freeBytes = Infinity;
-    });
+    return () => {
+      this.#spaceLimits.delete(fault);
+      if (this.#spaceLimits.size === 0) this.#freeBytes = Infinity;
+    };
   }
 
   /** Makes the next file or directory sync fail. Returns a function that cancels the fault. */
@@ -251,23 +251,23 @@ export class SimDisk {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const call: PendingDiskCall = { effect };
     this.#calls.add(call);
-    this.#ports.after(this.#latencyNs(operation, name), () => {
+    this.#sim.after(this.#latencyNs(operation, name), () => {
       // A crash has already decided the outcome of this call.
       if (!this.#calls.delete(call)) return;
       try {
         const value = effect();
         // The observer may have killed the process during the effect.
-        if (isAlive()) resolve(value);
-        else return;
+        if (!isAlive()) return;
+        resolve(value);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
         if (error.code !== 'ENOENT') {
           this.#emit({ type: 'failed', operation, name, code: error.code });
         }
-        if (isAlive()) reject(error);
-        else return;
+        if (!isAlive()) return;
+        reject(error);
       }
-      this.#ports.settles();
+      this.#sim.settles();
     });
     return promise;
   }
@@ -286,7 +286,7 @@ export class SimDisk {
 
   /** Returns a PRNG stream for one event, which removing other events does not affect. */
   #forkRandomForEvent(event: string): Random {
-    return this.#ports.random.fork(`${event} at ${this.#ports.now()}`);
+    return this.#random.fork(`${event} at ${this.#sim.now()}`);
   }
 
   #resolvePendingCalls(random: Random): void {
@@ -406,13 +406,8 @@ export class SimDisk {
     if (file === undefined) throw new DiskError('ENOENT', operation, name);
     return file;
   }
-
-  #emit(event: DiskEvent): void {
-    this.#ports.observer?.(event);
-  }
 }
 
-/** A simulated I/O error. */
 export class DiskError extends Error {
   override readonly name = 'DiskError';
   readonly code: 'EIO' | 'ENOSPC' | 'ENOENT';
@@ -421,12 +416,4 @@ export class DiskError extends Error {
     super(`${code}: ${operation}${file === '' ? '' : ` of ${file}`}`);
     this.code = code;
   }
-}
-
-function once(act: () => void): () => void {
-  let isDone = false;
-  return () => {
-    if (!isDone) act();
-    isDone = true;
-  };
 }

@@ -1,4 +1,5 @@
 import { assertNever } from '../../lib/assert.ts';
+import type { EnvironmentEventKind } from '../coverage/names.ts';
 
 export type DiskOperation =
   'list' | 'read' | 'append' | 'allocate' | 'sync' | 'rename' | 'remove' | 'sync-directory';
@@ -67,106 +68,49 @@ export type DiskEvent =
 /** Receives every disk event, for invariants, coverage and traces. */
 export type DiskObserver = (event: DiskEvent) => void;
 
-/** The disk behaviours that a large search must reach at least once. */
-export const DISK_COUNTERS = [
-  'torn-none',
-  'torn-prefix',
-  'torn-whole',
-  'torn-holes',
-  'name-kept',
-  'name-lost',
-  'cache-kept',
-  'ghost-read',
-  'cache-evicted',
-  'sync-failed',
-  'directory-sync-failed',
-  'read-failed',
-  'disk-full',
-  'bit-flipped',
-  'allocation-failed',
-  'directory-lost',
-  'directory-copied',
-  'directory-given-back',
-] as const;
+const FAILURE_KIND_BY_OPERATION: Partial<Record<DiskOperation, EnvironmentEventKind>> = {
+  sync: 'sync-failed',
+  'sync-directory': 'directory-sync-failed',
+  read: 'read-failed',
+  append: 'disk-full',
+  allocate: 'allocation-failed',
+};
 
-export type DiskCounter = (typeof DISK_COUNTERS)[number];
-
-/** Returns the coverage counter of an event, if any. */
-export function diskCounterOf(event: DiskEvent): DiskCounter | undefined {
+/** Returns the coverage counter and the trace text of an event, or undefined for a routine one. */
+export function describeDiskEvent(
+  event: DiskEvent,
+): { readonly kind: EnvironmentEventKind; readonly detail: string } | undefined {
   switch (event.type) {
-    case 'write-fate':
-      return `torn-${event.fate.shape}`;
-    case 'name-fate':
-      return event.fate.survived ? 'name-kept' : 'name-lost';
+    case 'write-fate': {
+      const { shape, name, bytes } = event.fate;
+      return { kind: `torn-${shape}`, detail: `${name}, ${bytes} bytes` };
+    }
+    case 'name-fate': {
+      const { survived, change, name } = event.fate;
+      return { kind: survived ? 'name-kept' : 'name-lost', detail: `${change} ${name}` };
+    }
     case 'cache-kept':
-      return 'cache-kept';
+      return { kind: 'cache-kept', detail: `${event.name}, ${event.bytes} bytes` };
     case 'ghost-read':
-      return 'ghost-read';
+      return { kind: 'ghost-read', detail: event.name };
     case 'evicted':
-      return 'cache-evicted';
-    case 'failed':
-      return failureCounter(event.operation);
+      return { kind: 'cache-evicted', detail: event.name };
+    case 'failed': {
+      const kind = FAILURE_KIND_BY_OPERATION[event.operation];
+      return kind && { kind, detail: `${event.operation} ${event.name}`.trimEnd() };
+    }
     case 'flipped':
-      return 'bit-flipped';
+      return { kind: 'bit-flipped', detail: `${event.name} at byte ${event.at}` };
     case 'erased':
-      return 'directory-lost';
+      return { kind: 'directory-lost', detail: '' };
     case 'borrowed':
-      return 'directory-copied';
+      return { kind: 'directory-copied', detail: '' };
     case 'given-back':
-      return 'directory-given-back';
+      return { kind: 'directory-given-back', detail: '' };
     case 'call':
     case 'synced':
     case 'directory-synced':
       return undefined;
-    default:
-      return assertNever(event);
-  }
-}
-
-function failureCounter(operation: DiskOperation): DiskCounter | undefined {
-  switch (operation) {
-    case 'sync':
-      return 'sync-failed';
-    case 'sync-directory':
-      return 'directory-sync-failed';
-    case 'read':
-      return 'read-failed';
-    case 'append':
-      return 'disk-full';
-    case 'allocate':
-      return 'allocation-failed';
-    case 'list':
-    case 'rename':
-    case 'remove':
-      return undefined;
-    default:
-      return assertNever(operation);
-  }
-}
-
-/** Returns the trace text that follows the counter name of an event. */
-export function diskEventDetail(event: DiskEvent): string {
-  switch (event.type) {
-    case 'write-fate':
-      return `${event.fate.name}, ${event.fate.bytes} bytes`;
-    case 'name-fate':
-      return `${event.fate.change} ${event.fate.name}`;
-    case 'cache-kept':
-      return `${event.name}, ${event.bytes} bytes`;
-    case 'flipped':
-      return `${event.name} at byte ${event.at}`;
-    case 'failed':
-      return `${event.operation} ${event.name}`.trimEnd();
-    case 'ghost-read':
-    case 'evicted':
-    case 'call':
-    case 'synced':
-      return event.name;
-    case 'directory-synced':
-    case 'erased':
-    case 'borrowed':
-    case 'given-back':
-      return '';
     default:
       return assertNever(event);
   }

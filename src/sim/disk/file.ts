@@ -2,7 +2,7 @@ import type { Random } from '../../lib/prng.ts';
 import type { TornWriteShape, WriteOutcome } from './events.ts';
 
 /** The unit that a disk writes atomically. */
-export const SECTOR_BYTES = 512;
+const SECTOR_BYTES = 512;
 
 const TORN_WRITE_SHAPES: readonly TornWriteShape[] = ['none', 'prefix', 'whole', 'holes'];
 
@@ -92,7 +92,7 @@ export class SimFile {
 
   /** Returns a copy of the durable content. */
   durable(): Uint8Array {
-    return this.#durable.copy();
+    return this.#durable.view().slice();
   }
 
   /** Completes a sync of all writes up to `sequence`. */
@@ -105,18 +105,16 @@ export class SimFile {
    * they were written, so no later sync writes them.
    */
   drop(sequence: number, name: string, random: Random): WriteOutcome[] {
-    const fates = this.#takeUnsyncedWrites(sequence).map((append) =>
-      this.#tearWrite(append, name, random),
-    );
+    const fates = this.#takeUnsyncedWrites(sequence).map(({ at, bytes }) => {
+      return { name, bytes: bytes.length, shape: this.#tearWrite(at, bytes, random) };
+    });
     this.#hasDroppedData ||= fates.some(({ shape }) => shape !== 'whole');
     return fates;
   }
 
   /** Discards the cache and tears each unsynced write at random. */
   powerFailure(name: string, random: Random): WriteOutcome[] {
-    const fates = this.#takeUnsyncedWrites(Infinity).map((append) =>
-      this.#tearWrite(append, name, random),
-    );
+    const fates = this.drop(Infinity, name, random);
     this.#dropCache();
     return fates;
   }
@@ -134,7 +132,7 @@ export class SimFile {
   }
 
   #dropCache(): void {
-    this.#cache.truncate(0);
+    this.#cache.clear();
     this.#cache.writeAt(0, this.#durable.view());
     this.#hasDroppedData = false;
   }
@@ -151,20 +149,15 @@ export class SimFile {
     if (this.#intact === at) this.#intact += bytes.length;
   }
 
-  #tearWrite({ at, bytes }: UnsyncedWrite, name: string, random: Random): WriteOutcome {
-    const shape = this.#tearAppend(at, bytes, random);
-    if (shape === 'whole') this.#writeDurably(at, bytes);
-    return { name, bytes: bytes.length, shape };
-  }
-
-  /** Picks how a write tears and stores the surviving part, unless the whole write survives. */
-  #tearAppend(at: number, bytes: Uint8Array, random: Random): TornWriteShape {
+  /** Picks how a write tears and stores the surviving part. */
+  #tearWrite(at: number, bytes: Uint8Array, random: Random): TornWriteShape {
     const shape = random.pick(TORN_WRITE_SHAPES);
     if (shape === 'prefix') {
       const kept = random.integer(0, bytes.length - 1);
       if (kept === 0) return 'none';
       this.#writeDurably(at, bytes.subarray(0, kept));
     }
+    if (shape === 'whole') this.#writeDurably(at, bytes);
     if (shape === 'holes') this.#writePartialSectors(at, bytes, random);
     return shape;
   }
@@ -219,17 +212,13 @@ class GrowableByteBuffer {
     this.#buffer = grown;
   }
 
-  truncate(size: number): void {
-    this.#size = Math.min(this.#size, size);
+  clear(): void {
+    this.#size = 0;
   }
 
   /** Returns a view, which reflects later overwrites. */
   view(from: number = 0, to: number = this.#size): Uint8Array {
     return this.#buffer.subarray(from, Math.min(to, this.#size));
-  }
-
-  copy(): Uint8Array {
-    return this.#buffer.slice(0, this.#size);
   }
 
   /** Flips the bits in `mask` of the byte at `at`. Has no effect beyond the end. */

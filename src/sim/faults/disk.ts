@@ -5,7 +5,6 @@ import { flipBits, flipSnapshotBit } from '../disk/flip.ts';
 import type { SimNode } from '../node.ts';
 import type { RangeNs } from '../profile.ts';
 import { type Victims, chooseVictims, toDisposable } from './victims.ts';
-import { nodeId } from '../../raft/core/types.ts';
 
 /** Makes disks misbehave until the fault ends. */
 export interface DiskFault {
@@ -39,10 +38,7 @@ export type DiskFaultMode =
    * Permanently flips a bit in a snapshot, which the next start or a receiving follower must
    * detect. The same minority limit applies.
    */
-  | {
-      readonly type: 'snapshot-flip';
-      readonly when: SnapshotCorruptionTime;
-    };
+  | { readonly type: 'snapshot-flip'; readonly when: SnapshotCorruptionTime };
 
 export async function injectDiskFault(
   cluster: SimCluster,
@@ -73,34 +69,25 @@ function startDiskFault(
     case 'read-errors':
       return disk.readErrors(trouble.probability);
     case 'bit-flips':
-      flipWalBits(cluster, node, trouble.count, random);
+      if (cluster.mayDamage(node.node) && flipBits(disk, random, trouble.count).length > 0) {
+        cluster.damaged.add(node.node);
+      }
       return () => {};
     case 'snapshot-flip':
-      if (trouble.when !== 'read') {
-        corruptSnapshot(cluster, node, { when: trouble.when }, random);
-        return () => {};
+      if (trouble.when === 'read') return corruptNextSnapshotRead(cluster, node, random);
+      if (corruptSnapshot(cluster, node, random) && trouble.when === 'restart' && node.isUp()) {
+        node.stop({ type: 'killed' });
+        node.start();
       }
-      return flipWhenRead(cluster, node, random);
+      return () => {};
     default:
       return assertNever(trouble);
   }
 }
 
-function flipWalBits(
-  cluster: SimCluster,
-  { node, disk }: SimNode,
-  count: number,
-  random: Random,
-): void {
-  if (!cluster.mayDamage(node)) return;
-  if (flipBits(disk, random, count).length > 0) cluster.damaged.add(node);
-}
-
-/** Corrupts the next snapshot that the node reads. */
-function flipWhenRead(cluster: SimCluster, node: SimNode, random: Random): () => void {
-  const stop = cluster.onSnapshotRead((reader, file) => {
-    if (reader !== node.node) return;
-    if (corruptSnapshot(cluster, node, { when: 'read', file }, random)) stop();
+function corruptNextSnapshotRead(cluster: SimCluster, node: SimNode, random: Random): () => void {
+  const stop = cluster.addTriggerListener('snapshot-read', (reader, file) => {
+    if (reader === node.node && corruptSnapshot(cluster, node, random, file)) stop();
   });
   return stop;
 }
@@ -109,14 +96,11 @@ function flipWhenRead(cluster: SimCluster, node: SimNode, random: Random): () =>
 function corruptSnapshot(
   cluster: SimCluster,
   node: SimNode,
-  { when, file }: { readonly when: SnapshotCorruptionTime; readonly file?: string },
   random: Random,
+  file?: string,
 ): boolean {
   if (!cluster.mayDamage(node.node) || !flipSnapshotBit(node.disk, random, file)) return false;
   cluster.damaged.add(node.node);
-  if (when !== 'restart' || !node.isUp()) return true;
-  node.stop({ type: 'killed' });
-  node.start();
   return true;
 }
 
@@ -166,9 +150,7 @@ export function injectLostDirectoryFault(
   { victims }: LostDirectoryFault,
   random: Random,
 ): AsyncDisposable {
-  const victim = chooseVictims(cluster, victims, random).find((one) =>
-    cluster.mayErase(nodeId(one)),
-  );
+  const victim = chooseVictims(cluster, victims, random).find((one) => cluster.mayErase(one));
   const node = victim === undefined ? undefined : cluster.node(victim);
   if (node !== undefined) {
     node.stop({ type: 'killed' });

@@ -20,20 +20,7 @@ import { type ForgedValuesFault, injectForgedValuesFault } from './forged-values
 import { injectMembershipFault, type MembershipFault } from './membership.ts';
 import { injectMuteLeaderFault, type MuteLeaderFault } from './mute-leader.ts';
 import { type Victims, chooseVictims, toDisposable } from './victims.ts';
-import {
-  injectTriggeredCrash,
-  type SnapshotSenderFault,
-  type YoungLeaderFault,
-  type YoungVoterFault,
-} from './young-leader.ts';
-import { nodeId } from '../../raft/core/types.ts';
-
-export type { CrashFault } from './crash.ts';
-export type { MembershipGoal, MembershipFault } from './membership.ts';
-export type { MuteLeaderFault } from './mute-leader.ts';
-export type { LinkSelector } from './network.ts';
-export type { Victims } from './victims.ts';
-export type { SnapshotSenderFault, YoungLeaderFault } from './young-leader.ts';
+import { injectTriggeredCrash, type TriggeredCrashFault } from './triggered-crash.ts';
 
 /**
  * A fault that only the simulator can inject, in addition to those of `nemesis/`. It is plain JSON
@@ -49,9 +36,7 @@ export type SimFault =
   | ForgedValuesFault
   | AbsurdTermFault
   | CopiedDirectoryFault
-  | YoungLeaderFault
-  | YoungVoterFault
-  | SnapshotSenderFault
+  | TriggeredCrashFault
   | MuteLeaderFault
   | LeaderTransferFault
   | MembershipFault;
@@ -126,15 +111,10 @@ function injectClockFault(
   random: Random,
 ): AsyncDisposable {
   const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
-  switch (change.type) {
-    case 'drift':
-      return toDisposable(nodes.map((node) => node.driftClock(change.partsPerMillion)));
-    case 'jump':
-      for (const node of nodes) node.jumpClock(change.aheadNs);
-      return toDisposable([]);
-    default:
-      return assertNever(change);
-  }
+  if (change.type === 'drift')
+    return toDisposable(nodes.map((node) => node.driftClock(change.partsPerMillion)));
+  for (const node of nodes) node.jumpClock(change.aheadNs);
+  return toDisposable([]);
 }
 
 function injectPowerFault(
@@ -160,9 +140,5 @@ function injectTransferFault(
   random: Random,
 ): void {
   const [target] = to === undefined ? [] : chooseVictims(cluster, to, random);
-  const request = {
-    type: 'transfer',
-    to: target === undefined ? undefined : nodeId(target),
-  } as const;
-  cluster.node(random.pick(cluster.nodes)).submit(request, () => {});
+  cluster.node(random.pick(cluster.nodes)).submit({ type: 'transfer', to: target }, () => {});
 }

@@ -4,7 +4,8 @@ import { makeRandom } from '../../lib/prng.ts';
 import { isJoint, isSameSet } from '../../raft/core/configuration.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { makeCoverage } from '../coverage/coverage.ts';
-import { injectFault, type MembershipGoal, type MembershipFault } from './faults.ts';
+import { injectFault } from './faults.ts';
+import type { MembershipFault, MembershipGoal } from './membership.ts';
 import { checkLiveness } from '../liveness/liveness.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 

@@ -1,8 +1,7 @@
-import type { NodeId as Name } from '../../contracts/names.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import type { Random } from '../../lib/prng.ts';
-import { nodeId } from '../../raft/core/types.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 
 /** Which voters a change removes: the leader first, only followers, or any. */
@@ -28,7 +27,6 @@ export interface MembershipFault {
   readonly isUndone: boolean;
 }
 
-/** The delay between attempts. */
 const RETRY_DELAY_RANGE_NS = { minNs: 20 * MILLISECOND, maxNs: 400 * MILLISECOND };
 /** The undo continues after the fault has ended, so its attempts need a limit. */
 const CHANGE_ATTEMPTS_MAX = 200;
@@ -51,13 +49,13 @@ export function injectMembershipFault(
   };
 }
 
-function votersOf({ nodes, configuration }: SimCluster): readonly Name[] {
-  return nodes.filter((node) => configuration.voters.includes(nodeId(node)));
+function votersOf({ nodes, configuration }: SimCluster): readonly NodeId[] {
+  return nodes.filter((node) => configuration.voters.includes(node));
 }
 
 /** Returns whether damaged disks would be a minority of `voters`, as Raft requires. */
-export function hasHealthyMajority({ damaged }: SimCluster, voters: readonly Name[]): boolean {
-  const lost = voters.filter((voter) => damaged.has(nodeId(voter))).length;
+export function hasHealthyMajority({ damaged }: SimCluster, voters: readonly NodeId[]): boolean {
+  const lost = voters.filter((voter) => damaged.has(voter)).length;
   return voters.length > 0 && 2 * lost < voters.length;
 }
 
@@ -66,35 +64,21 @@ function chooseVoters(
   cluster: SimCluster,
   aim: MembershipGoal,
   random: Random,
-): readonly Name[] | undefined {
+): readonly NodeId[] | undefined {
   const { nodes, damaged } = cluster;
   const current = votersOf(cluster);
   const others = random.shuffle(
-    nodes.filter((node) => !current.includes(node) && !damaged.has(nodeId(node))),
+    nodes.filter((node) => !current.includes(node) && !damaged.has(node)),
   );
-  const target = (): readonly string[] => {
-    switch (aim.type) {
-      case 'add':
-        return [...current, ...others.slice(0, aim.count)];
-      case 'remove': {
-        const leaving = pickLeavingVoters(cluster, current, aim, random).slice(
-          0,
-          current.length - 1,
-        );
-        return current.filter((node) => !leaving.includes(node));
-      }
-      case 'replace': {
-        const leaving = pickLeavingVoters(cluster, current, aim, random).slice(0, others.length);
-        const joining = others.slice(0, leaving.length);
-        return [...current.filter((node) => !leaving.includes(node)), ...joining];
-      }
-      case 'set':
-        return aim.voters;
-      default:
-        return assertNever(aim);
-    }
-  };
-  const wished = target();
+  let wished: readonly string[];
+  if (aim.type === 'set') wished = aim.voters;
+  else if (aim.type === 'add') wished = [...current, ...others.slice(0, aim.count)];
+  else {
+    const leavingMax = aim.type === 'remove' ? current.length - 1 : others.length;
+    const leaving = pickLeavingVoters(cluster, current, aim, random).slice(0, leavingMax);
+    const joining = aim.type === 'remove' ? [] : others.slice(0, leaving.length);
+    wished = [...current.filter((node) => !leaving.includes(node)), ...joining];
+  }
   const voters = nodes.filter((node) => wished.includes(node));
   const isSame = voters.length === current.length && voters.every((one) => current.includes(one));
   return isSame || !hasHealthyMajority(cluster, voters) ? undefined : voters;
@@ -102,12 +86,12 @@ function chooseVoters(
 
 function pickLeavingVoters(
   { leader }: SimCluster,
-  current: readonly Name[],
+  current: readonly NodeId[],
   { count, of }: { readonly count: number; readonly of: RemovalTarget },
   random: Random,
-): readonly Name[] {
+): readonly NodeId[] {
   const shuffled = random.shuffle(current);
-  const isLeader = (node: Name): boolean => String(node) === leader;
+  const isLeader = (node: NodeId): boolean => node === leader;
   const followers = shuffled.filter((node) => !isLeader(node));
   switch (of) {
     case 'leader':
@@ -123,7 +107,7 @@ function pickLeavingVoters(
 
 async function requestChange(
   cluster: SimCluster,
-  voters: readonly Name[],
+  voters: readonly NodeId[],
   random: Random,
   isOver: () => boolean,
 ): Promise<void> {

@@ -4,7 +4,8 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import { injectFault, type MuteLeaderFault } from './faults.ts';
+import { injectFault } from './faults.ts';
+import type { MuteLeaderFault } from './mute-leader.ts';
 import { smallCluster } from '../testing/small-cluster.ts';
 
 /** Returns the highest term in the cluster. */

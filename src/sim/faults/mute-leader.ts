@@ -42,9 +42,7 @@ export function injectMuteLeaderFault(
     silences.delete(silence);
     await silence[Symbol.asyncDispose]();
   };
-  const listen = (listener: (node: NodeId) => void): (() => void) =>
-    once === 'elected' ? cluster.onElected(listener) : cluster.onChanging(listener);
-  const stopListening = listen((node) => {
+  const stopListening = cluster.addTriggerListener(once, (node) => {
     const afterNs = random.float() < 0.5 ? 0 : random.integer(1, afterNsMax);
     void mute(node, afterNs, random.integer(1, lastsNsMax));
   });

@@ -5,7 +5,7 @@ import type { SimCluster } from '../cluster.ts';
 import type { MessageFault } from '../network/message-faults.ts';
 import { type Victims, chooseVictims, toDisposable } from './victims.ts';
 import { LOG_START } from '../../raft/core/log.ts';
-import { type Message, nodeId, type Term, term } from '../../raft/core/types.ts';
+import { type Message, type Term, term } from '../../raft/core/types.ts';
 import { TERM_OR_INDEX_MAX } from '../../raft/driver/peer-check.ts';
 import { encodePeerMessage } from '../../raft/driver/peer-message.ts';
 
@@ -48,8 +48,8 @@ export async function injectNetworkFault(
     case 'reset':
       return cluster.links.resetEvery(links, trouble.everyNs);
     case 'messages': {
-      const ends = links.map((link) =>
-        cluster.network.trouble(link, trouble, random.fork(`${link.from}>${link.to}`)),
+      const ends = links.map(({ from, to }) =>
+        cluster.network.link(from, to).troubles.add(trouble, random.fork(`${from}>${to}`)),
       );
       return toDisposable(ends);
     }
@@ -105,7 +105,7 @@ export function injectAbsurdTermFault(
   const others = cluster.nodes.filter((node) => node !== victim);
   if (victim === undefined || others.length === 0) return;
   const message = random.pick(rejectionMessages(term(random.pick(EXTREME_RAFT_TERMS))));
-  const from = nodeId(random.pick(others));
+  const from = random.pick(others);
   cluster.network.hasInvalidMessages = true;
   cluster.node(victim).receive(from, encodePeerMessage({ type: 'raft', message }));
 }

@@ -1,4 +1,4 @@
-import type { NodeId as Name } from '../../contracts/names.ts';
+import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
@@ -16,21 +16,17 @@ export function chooseVictims(
   cluster: SimCluster,
   victims: Victims,
   random: Random,
-): readonly Name[] {
+): readonly NodeId[] {
   const { nodes } = cluster;
   const chosen = drawVictims(cluster, victims, random);
-  for (const node of chosen)
-    assert(
-      nodes.some((one) => one === node),
-      `node ${node} exists`,
-    );
+  for (const name of chosen)
+    assert(nodes.includes(nodeId(name)), `the cluster has no node ${name}`);
   return nodes.filter((node) => chosen.includes(node));
 }
 
 function drawVictims(cluster: SimCluster, victims: Victims, random: Random): readonly string[] {
-  const { nodes } = cluster;
-  const leader = nodes.find((node) => String(node) === cluster.leader);
-  const some = (count: number): readonly Name[] => random.shuffle(nodes).slice(0, count);
+  const { nodes, leader } = cluster;
+  const some = (count: number): readonly NodeId[] => random.shuffle(nodes).slice(0, count);
   switch (victims) {
     case 'one':
       return some(1);

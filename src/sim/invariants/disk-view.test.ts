@@ -20,14 +20,15 @@ test('the disk view accepts any prefix of the records that were pending when the
     [[1, 1, 1, 1], false],
   ] as const) {
     const view = new DurableDiskState();
-    for (const entry of logOf(1, 1, 1)) view.addPending({ entries: [entry] });
+    for (const entry of logOf(1, 1, 1))
+      view.addPending({ write: 1, hardState: undefined, entries: [entry] });
     expect(view.explains(found(...there)), there.join()).toBe(isExplained);
   }
 });
 
 test('a settings record does not consume the pending records of the disk view', () => {
   const view = new DurableDiskState();
-  view.addPending({ entries: logOf(1) });
+  view.addPending({ write: 1, hardState: undefined, entries: logOf(1) });
   view.written('wal', 10, [{ patienceNs: 5 }]);
   expect(view.explains(found(1))).toBe(true);
 });

@@ -1,5 +1,5 @@
 import type { RestoredState } from '../../raft/core/core.ts';
-import { type HardState, type LogPosition, term } from '../../raft/core/types.ts';
+import { type HardState, type LogPosition, type Ready, term } from '../../raft/core/types.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { LogView } from './log-view.ts';
@@ -11,7 +11,7 @@ interface UnsyncedWalBatch {
   readonly records: readonly WalRecords[];
 }
 
-const INITIAL_HARD_STATE: HardState = { term: term(0), votedFor: undefined };
+export const INITIAL_HARD_STATE: HardState = { term: term(0), votedFor: undefined };
 
 /**
  * The durable state of a node's disk, derived from its writes and the disk's sync events rather
@@ -45,9 +45,21 @@ export class DurableDiskState {
     this.log = new LogView(first);
   }
 
-  /** Records that a step passed `records` to the WAL. */
-  addPending(records: WalRecords): void {
-    this.#handed.push(records);
+  /** Tracks the records that a step passes to the WAL, if any. */
+  addPending(step: Pick<Ready, 'write' | 'hardState' | 'logChange' | 'entries'>): void {
+    const { write, hardState, logChange, entries } = step;
+    if (logChange !== undefined) {
+      const { type, base, configuration } = logChange;
+      this.#handed.push({
+        hardState,
+        base,
+        configuration,
+        entries,
+        isReplaced: type === 'replaced',
+      });
+    } else if (write !== undefined || hardState !== undefined) {
+      this.#handed.push({ hardState, entries });
+    }
   }
 
   written(file: string, end: number, records: readonly WalRecords[]): void {

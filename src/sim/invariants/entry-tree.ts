@@ -1,7 +1,7 @@
 import type { Entry, LogPosition, NodeId } from '../../raft/core/types.ts';
 
 /** An entry that some node has appended. */
-export interface AppendedLogEntry {
+interface AppendedLogEntry {
   readonly entry: Entry;
   readonly previousTerm: number;
   /** The first node that was seen to append the entry. */

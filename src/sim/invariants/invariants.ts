@@ -1,15 +1,6 @@
 import { defined } from '../../lib/assert.ts';
-import {
-  type HardState,
-  type Input,
-  type LogChange,
-  type NodeId,
-  type Ready,
-  term,
-} from '../../raft/core/types.ts';
-import type { WalRecords } from '../../raft/driver/wal.ts';
+import type { HardState, Input, LogChange, NodeId, Ready } from '../../raft/core/types.ts';
 import type { Incarnation, SimObserver } from '../observer.ts';
-import type { Violation } from '../violation.ts';
 import {
   makeAcknowledgedOnMajority,
   checkAcknowledgementOnDisk,
@@ -19,7 +10,6 @@ import {
   type Configuration,
   isSameSet,
   makeConfiguration,
-  NO_CONFIGURATION,
 } from '../../raft/core/configuration.ts';
 import {
   checkElectedByQuorum,
@@ -29,11 +19,12 @@ import {
 } from './configuration-changes.ts';
 import { CommittedEntries, checkApply, checkCommit } from './state-machine-safety.ts';
 import { makeElectionSafety, checkLeaderAppendOnly, makeLeaseExclusive } from './leadership.ts';
+import { INITIAL_HARD_STATE } from './disk-view.ts';
 import { AppendedEntryIndex } from './entry-tree.ts';
 import { makeLeaderCompleteness } from './leader-completeness.ts';
 import { checkLogBounded } from './log-bounded.ts';
 import { checkLogMatching, checkRestoredLogMatching } from './log-matching.ts';
-import { checkNodeStop, checkRecovery, CopiedDirectories } from './recovery.ts';
+import { checkRecovery, DiskFaultTracker } from './recovery.ts';
 import { NodeView } from './node-view.ts';
 import { makeReadConfirmed } from './read-confirmed.ts';
 import { makeReadReflectsAcknowledged } from './reads.ts';
@@ -51,36 +42,26 @@ import {
   checkVoteOnDisk,
 } from './votes.ts';
 
-export interface InvariantChecker extends SimObserver {
-  /** The first violation, if any. */
-  readonly broken: Violation | undefined;
+export interface InvariantOptions {
+  readonly sim: InvariantDependencies;
+  /** All nodes, including stopped nodes and non-members. */
+  readonly nodes: readonly NodeId[];
+  /** The initial configuration. Defaults to all nodes. */
+  readonly initial?: Configuration | undefined;
+  /** The limit on a node's in-memory log. By default there is none. */
+  readonly logBytesMax?: number;
 }
 
 /**
  * Creates an observer that checks all `INVARIANTS` after every event and ends the run at the first
  * violation. The checks are incremental and never scan entire logs.
- *
- * @param options.nodes - all nodes, including stopped nodes and non-members
- * @param options.initial - the initial configuration; defaults to all nodes
- * @param options.logBytesMax - the limit on a node's in-memory log; unbounded by default
  */
-export function makeInvariants(options: {
-  readonly sim: InvariantDependencies;
-  readonly nodes: readonly NodeId[];
-  readonly initial?: Configuration | undefined;
-  readonly logBytesMax?: number;
-}): InvariantChecker {
+export function makeInvariants(options: InvariantOptions): SimObserver {
   const { initial = makeConfiguration(options.nodes), logBytesMax = Infinity } = options;
-  let broken: Violation | undefined;
-  const report = makeViolationReporter(options.sim, (violation) => {
-    broken = violation;
-  });
-  const views = options.nodes.map(
-    (node) => new NodeView(node, initial.voters.includes(node) ? initial : NO_CONFIGURATION),
-  );
+  const report = makeViolationReporter(options.sim);
+  const views = options.nodes.map((node) => new NodeView(node, initial));
   const byNode = new Map(views.map((view) => [view.node, view]));
-  const of = (node: NodeId): NodeView =>
-    defined(byNode.get(node), () => 'the node is in the cluster');
+  const of = (node: NodeId): NodeView => defined(byNode.get(node), 'the node is in the cluster');
   const tree = new AppendedEntryIndex();
   const committed = new CommittedEntries();
   const elections = makeElectionSafety(report);
@@ -93,8 +74,7 @@ export function makeInvariants(options: {
   const leases = makeLeaseExclusive(report);
   const changes = makeConfirmedChanges(report, committed);
   const lastHard = new Map<NodeId, HardState>();
-  const damaged = new Set<NodeId>();
-  const copied = new CopiedDirectories();
+  const diskFaults = new DiskFaultTracker();
 
   const received = (view: NodeView, inputs: readonly Input[]): void => {
     for (const input of inputs) {
@@ -122,9 +102,7 @@ export function makeInvariants(options: {
     if (ready.logChange !== undefined) applyLogChange(view, ready.logChange);
     if (ready.entries.length > 0) checkLogMatching(report, tree, view, ready.entries);
     checkLogBounded(report, view, logBytesMax);
-    if (ready.write !== undefined || ready.hardState !== undefined || ready.logChange) {
-      view.disk.addPending(toWalRecords(ready));
-    }
+    view.disk.addPending(ready);
     if (ready.installed !== undefined) {
       snapshots.installed(view, ready.installed, ready.logChange?.configuration);
       view.commitIndex = ready.installed.index;
@@ -158,12 +136,9 @@ export function makeInvariants(options: {
   };
 
   return {
-    get broken() {
-      return broken;
-    },
     started(incarnation, restored) {
       const view = of(incarnation.node);
-      copied.started(report, incarnation.node);
+      diskFaults.checkStartOnOwnDirectory(report, incarnation.node);
       checkRecovery(report, view, restored);
       if (isSoleVoter(view)) {
         // A sole voter leads before its term is durable, so a crash may erase that term everywhere.
@@ -180,16 +155,13 @@ export function makeInvariants(options: {
       rounds.stopped(incarnation.node);
       machines.stopped(incarnation.node);
       changes.stopped(incarnation.node);
-      const { node } = incarnation;
-      checkNodeStop(report, incarnation, stop, {
-        isDamaged: damaged.has(node) || copied.has(node),
-      });
+      diskFaults.checkStopReason(report, incarnation, stop);
     },
     stepped,
     written({ node }, file, end, records) {
       snapshots.written(of(node), records);
       of(node).disk.written(file, end, records);
-      const last = lastHard.get(node) ?? { term: term(0), votedFor: undefined };
+      const last = lastHard.get(node) ?? INITIAL_HARD_STATE;
       lastHard.set(node, checkHardState(report, node, last, records));
     },
     synced(node, file, bytes) {
@@ -204,8 +176,7 @@ export function makeInvariants(options: {
       if (applied !== undefined) machines.applied(node, entry, applied);
     },
     snapshot({ node }, event) {
-      const isDamaged = damaged.has(node);
-      snapshots.happened(of(node), event, { isDamaged, isAnyDamaged: damaged.size > 0 });
+      snapshots.happened(of(node), event, diskFaults.damaged);
     },
     submitted({ node }, request, what) {
       reads.submitted(node, request, what);
@@ -220,9 +191,8 @@ export function makeInvariants(options: {
     changeAnswered: ({ node }, request, answer) => changes.answered(node, request, answer),
     happened(what) {
       const { kind, node } = what;
-      copied.happened(what);
+      diskFaults.onEnvironmentEvent(what);
       if (node === undefined) return;
-      if (kind === 'bit-flipped') damaged.add(node);
       if (kind === 'directory-lost') {
         of(node).loseDirectory();
         lastHard.delete(node);
@@ -235,19 +205,6 @@ export function makeInvariants(options: {
 function applyLogChange({ log }: NodeView, { type, base, configuration }: LogChange): void {
   if (type === 'replaced') log.reset(base, [], configuration);
   else log.compact(base);
-}
-
-/** Returns the records that a step passes to the WAL. */
-export function toWalRecords({ hardState, logChange, entries }: Ready): WalRecords {
-  if (logChange === undefined) return { hardState, entries };
-  const { type, base, configuration } = logChange;
-  return {
-    hardState,
-    base,
-    configuration,
-    entries,
-    ...(type === 'replaced' ? { isReplaced: true } : {}),
-  };
 }
 
 /** Checks that the commit index never decreases within an incarnation (Raft, Figure 2). */

@@ -1,6 +1,6 @@
 import type { RestoredState } from '../../raft/core/core.ts';
 import type { Entry } from '../../raft/core/types.ts';
-import type { AppendedEntryIndex, AppendedLogEntry } from './entry-tree.ts';
+import type { AppendedEntryIndex } from './entry-tree.ts';
 import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
@@ -26,8 +26,7 @@ export function checkLogMatching(
       report('log-matching', [node], explanation);
       return;
     }
-    const known = tree.learn(node, entry, previousTerm);
-    if (known !== undefined) checkSameEntry(report, view, entry, previousTerm, known);
+    checkSameEntry(report, tree, view, entry, previousTerm);
     log.put(entry);
   }
 }
@@ -41,19 +40,21 @@ export function checkRestoredLogMatching(
 ): void {
   let previousTerm: number = base.term;
   for (const entry of entries) {
-    const known = tree.learn(view.node, entry, previousTerm);
-    if (known !== undefined) checkSameEntry(report, view, entry, previousTerm, known);
+    checkSameEntry(report, tree, view, entry, previousTerm);
     previousTerm = entry.term;
   }
 }
 
+/** Records an entry, or compares it with the one recorded at its position. */
 function checkSameEntry(
   report: ReportViolation,
+  tree: AppendedEntryIndex,
   { node }: NodeView,
   entry: Entry,
   previousTerm: number,
-  known: AppendedLogEntry,
 ): void {
+  const known = tree.learn(node, entry, previousTerm);
+  if (known === undefined) return;
   const nodes = node === known.node ? [node] : [known.node, node];
   if (previousTerm !== known.previousTerm) {
     const explanation =

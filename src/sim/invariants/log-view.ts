@@ -102,16 +102,11 @@ export class LogView {
     this.#base = base;
   }
 
-  /**
-   * Stores an entry at its index, truncating the log from there.
-   *
-   * @returns false, without changing anything, if that would leave a gap
-   */
-  put(entry: Entry): boolean {
+  /** Stores an entry at its index, truncating the log from there, unless that would leave a gap. */
+  put(entry: Entry): void {
     const at = entry.index - this.#base.index - 1;
-    if (at > this.#entries.length) return false;
     // Entries before the base are in a snapshot.
-    if (at < 0) return true;
+    if (at < 0 || at > this.#entries.length) return;
     if (at < this.#entries.length) {
       this.#bytes -= totalEntryBytes(this.#entries.slice(at));
       this.#entries.length = at;
@@ -123,7 +118,6 @@ export class LogView {
       const configuration = decodeConfiguration(entry.data);
       this.#configurations.push({ index: entry.index, configuration });
     }
-    return true;
   }
 
   copy(): LogView {

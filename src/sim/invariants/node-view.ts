@@ -1,7 +1,7 @@
 import type { RestoredState } from '../../raft/core/core.ts';
 import type { LogPosition, NodeId, Role } from '../../raft/core/types.ts';
 import type { Incarnation } from '../observer.ts';
-import type { Configuration } from '../../raft/core/configuration.ts';
+import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { DurableDiskState } from './disk-view.ts';
 import { LogView } from './log-view.ts';
 
@@ -24,15 +24,15 @@ export class NodeView {
 
   readonly #first: Configuration;
 
-  /** @param first - the initial configuration, used when the disk is empty */
-  constructor(node: NodeId, first: Configuration) {
+  /** @param initial - the initial configuration, which only its voters know at the start */
+  constructor(node: NodeId, initial: Configuration) {
+    const first = initial.voters.includes(node) ? initial : NO_CONFIGURATION;
     this.node = node;
     this.#first = first;
     this.disk = new DurableDiskState(first);
     this.log = new LogView(first);
   }
 
-  /** Records that the node lost its directory. */
   loseDirectory(): void {
     this.#lost = [...this.#lost, this.disk];
     this.disk = new DurableDiskState(this.#first);
@@ -49,7 +49,7 @@ export class NodeView {
     return true;
   }
 
-  /** See `DiskView.holds`. */
+  /** See `DurableDiskState.holds`. */
   holds(position: LogPosition): boolean {
     return this.disk.holds(position) || this.#lost.some((disk) => disk.holds(position));
   }

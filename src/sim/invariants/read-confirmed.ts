@@ -32,7 +32,7 @@ export function makeReadConfirmed(
   const checkHeardByQuorum = (
     { node, term, log }: NodeView,
     since: number,
-    where: { readonly reader: NodeId },
+    reader: NodeId,
   ): void => {
     const { configuration } = log;
     const hasHeard = (one: NodeId): boolean =>
@@ -40,7 +40,7 @@ export function makeReadConfirmed(
     if (hasQuorum(configuration, hasHeard)) return;
     const all = allVoters(configuration);
     const names = all.filter(hasHeard).join(', ');
-    const of = where.reader === node ? '' : ` of ${where.reader}`;
+    const of = reader === node ? '' : ` of ${reader}`;
     const explanation =
       `${node} confirmed a linearizable read${of} as leader of term ${term}, but only ` +
       `${names} (of ${all.length} voters) heard from it after the read arrived`;
@@ -49,9 +49,7 @@ export function makeReadConfirmed(
   const leaderStepped = (view: NodeView, { reads, messages }: Ready): void => {
     for (const { id, leaseEndNs } of reads) {
       if (leaseEndNs !== undefined) continue;
-      checkHeardByQuorum(view, arrivalSteps.get(view.node)?.get(id) ?? Infinity, {
-        reader: view.node,
-      });
+      checkHeardByQuorum(view, arrivalSteps.get(view.node)?.get(id) ?? Infinity, view.node);
     }
     for (const { to, message } of messages) {
       if (message.type !== 'read-index-response' || message.lease) continue;
@@ -59,7 +57,7 @@ export function makeReadConfirmed(
         message.readIndex === undefined ? undefined : requestSteps.get(to)?.get(message.ask);
       // A request from an earlier incarnation has no recorded send time, and its response is
       // ignored.
-      if (since !== undefined) checkHeardByQuorum(view, since, { reader: to });
+      if (since !== undefined) checkHeardByQuorum(view, since, to);
     }
   };
   const followerStepped = ({ node }: NodeView, { reads, messages }: Ready): void => {

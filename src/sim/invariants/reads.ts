@@ -38,11 +38,9 @@ export function makeReadReflectsAcknowledged(report: ReportViolation): {
   let elected: NodeId | undefined;
   const open = new Map<NodeId, Map<number, PendingRequest>>();
   const openAt = (node: NodeId): Map<number, PendingRequest> => {
-    const found = open.get(node);
-    if (found !== undefined) return found;
-    const created = new Map<number, PendingRequest>();
-    open.set(node, created);
-    return created;
+    let pending = open.get(node);
+    if (pending === undefined) open.set(node, (pending = new Map()));
+    return pending;
   };
   return {
     elected({ node, term }) {

@@ -45,45 +45,43 @@ export function checkRecovery(
   report('synced-found-again', [node], explanation);
 }
 
-/**
- * Checks that a node exits only on a disk error and refuses to start only on a damaged disk. Any
- * other stop is a bug. ENOENT does not count as a disk error.
- */
-export function checkNodeStop(
-  report: ReportViolation,
-  { node, number }: Incarnation,
-  stop: StopReason,
-  disk: { readonly isDamaged: boolean },
-): void {
-  if (stop.type === 'killed' || stop.type === 'power-failure') return;
-  const { error } = stop;
-  const cause = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  if (stop.type === 'refused') {
-    if (disk.isDamaged) return;
-    const explanation = `${node} refused to start although no fault damaged its disk (incarnation ${number}): ${cause}`;
-    report('node-failed', [node], explanation);
-  } else if (!(error instanceof DiskError) || error.code === 'ENOENT') {
-    report('node-failed', [node], `${node} exited unexpectedly in incarnation ${number}: ${cause}`);
-  }
-}
+/** Tracks which disks a fault has damaged or replaced, and checks starts and stops against that. */
+export class DiskFaultTracker {
+  readonly damaged: Set<NodeId> = new Set();
+  /** The nodes that currently have a copy of another node's directory. */
+  readonly #copied = new Set<NodeId>();
 
-/** Tracks the nodes that currently have a copy of another node's directory. */
-export class CopiedDirectories {
-  readonly #nodes = new Set<NodeId>();
-
-  happened({ kind, node }: EnvironmentEvent): void {
+  onEnvironmentEvent({ kind, node }: EnvironmentEvent): void {
     if (node === undefined) return;
-    if (kind === 'directory-copied') this.#nodes.add(node);
-    if (kind === 'directory-given-back') this.#nodes.delete(node);
-  }
-
-  has(node: NodeId): boolean {
-    return this.#nodes.has(node);
+    if (kind === 'bit-flipped') this.damaged.add(node);
+    if (kind === 'directory-copied') this.#copied.add(node);
+    if (kind === 'directory-given-back') this.#copied.delete(node);
   }
 
   /** Checks that a starting node is on its own directory (Raft, Figure 2: persistent state). */
-  started(report: ReportViolation, node: NodeId): void {
-    if (!this.#nodes.has(node)) return;
+  checkStartOnOwnDirectory(report: ReportViolation, node: NodeId): void {
+    if (!this.#copied.has(node)) return;
     report('own-directory', [node], `${node} started on a copy of another node's directory`);
+  }
+
+  /**
+   * Checks that a node exits only on a disk error and refuses to start only on a damaged disk. Any
+   * other stop is a bug. ENOENT does not count as a disk error.
+   */
+  checkStopReason(report: ReportViolation, { node, number }: Incarnation, stop: StopReason): void {
+    if (stop.type === 'killed' || stop.type === 'power-failure') return;
+    const { error } = stop;
+    const cause = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+    if (stop.type === 'refused') {
+      if (this.damaged.has(node) || this.#copied.has(node)) return;
+      const explanation = `${node} refused to start although no fault damaged its disk (incarnation ${number}): ${cause}`;
+      report('node-failed', [node], explanation);
+    } else if (!(error instanceof DiskError) || error.code === 'ENOENT') {
+      report(
+        'node-failed',
+        [node],
+        `${node} exited unexpectedly in incarnation ${number}: ${cause}`,
+      );
+    }
   }
 }

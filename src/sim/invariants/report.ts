@@ -1,44 +1,8 @@
 import type { NodeId } from '../../raft/core/types.ts';
-import { type Violation, ViolationError } from '../violation.ts';
-
-export type InvariantName =
-  | 'election-safety'
-  | 'leader-append-only'
-  | 'log-matching'
-  | 'leader-completeness'
-  | 'state-machine-safety'
-  | 'committed-by-leader'
-  | 'acknowledgement-on-disk'
-  | 'acknowledged-on-majority-of-disks'
-  | 'applied-never-back'
-  | 'commit-never-back'
-  | 'disk-term-never-back'
-  | 'vote-kept'
-  | 'vote-for-complete-log'
-  | 'synced-found-again'
-  | 'read-confirmed'
-  | 'read-reflects-acknowledged'
-  | 'applied-alike'
-  | 'session-once'
-  | 'lock-fenced'
-  | 'lease-exclusive'
-  | 'one-change-at-a-time'
-  | 'elected-by-quorum'
-  | 'who-left-leads-no-more'
-  | 'confirmed-change-was-made'
-  | 'snapshot-of-committed'
-  | 'snapshot-found-again'
-  | 'snapshot-is-the-state'
-  | 'sent-snapshot-is-whole'
-  | 'compacted-behind-snapshot'
-  | 'log-bounded'
-  | 'own-directory'
-  | 'node-failed';
+import { ViolationError } from '../violation.ts';
 
 /** The invariants that are checked after every event of a simulated run. */
-export const INVARIANTS: Readonly<
-  Record<InvariantName, { readonly section: string; readonly description: string }>
-> = {
+export const INVARIANTS = {
   'election-safety': {
     section: 'Raft §5.2, Figure 3',
     description: 'at most one leader is elected in a term',
@@ -175,11 +139,11 @@ export const INVARIANTS: Readonly<
     section: "the node's own assertions",
     description: 'a node exits only if its disk failed or was damaged',
   },
-};
+} as const;
 
 /** Reports a violated invariant with the nodes involved and an explanation. */
 export type ReportViolation = (
-  invariant: InvariantName,
+  invariant: keyof typeof INVARIANTS,
   nodes: readonly NodeId[],
   explanation: string,
 ) => void;
@@ -193,17 +157,12 @@ export interface InvariantDependencies {
 }
 
 /** Creates a reporter that ends the run at the first violation and ignores its consequences. */
-export function makeViolationReporter(
-  sim: InvariantDependencies,
-  onBroken: (violation: Violation) => void,
-): ReportViolation {
+export function makeViolationReporter(sim: InvariantDependencies): ReportViolation {
   let hasBroken = false;
   return (invariant, nodes, sentence) => {
     if (hasBroken) return;
     hasBroken = true;
     const { section } = INVARIANTS[invariant];
-    const violation: Violation = { invariant, section, sentence, atNs: sim.now(), nodes };
-    onBroken(violation);
-    sim.fail(new ViolationError(violation));
+    sim.fail(new ViolationError({ invariant, section, sentence, atNs: sim.now(), nodes }));
   };
 }

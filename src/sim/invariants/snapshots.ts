@@ -17,12 +17,6 @@ import { formatPosition } from './log-view.ts';
 import type { NodeView } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
-/** Whether a fault damaged this node's disk, and whether one damaged any disk. */
-interface DamagedDisks {
-  readonly isDamaged: boolean;
-  readonly isAnyDamaged: boolean;
-}
-
 /**
  * Checks the snapshot rules of Raft §7: a snapshot covers only committed entries and holds the
  * state that they produce, a log is compacted only up to a durable snapshot, and a node starts from
@@ -36,7 +30,7 @@ export function makeSnapshotSafety(
   /** Called when the first `bytes` of a file are durable under its name. */
   synced(view: NodeView, file: string, bytes: number, atNs: number): void;
   written(view: NodeView, records: readonly WalRecords[]): void;
-  happened(view: NodeView, event: SnapshotEvent, disks: DamagedDisks): void;
+  happened(view: NodeView, event: SnapshotEvent, damagedDisks: ReadonlySet<NodeId>): void;
   /** Called when the core replaces its log with a received snapshot. */
   installed(view: NodeView, last: LogPosition, configuration: Configuration | undefined): void;
 } {
@@ -76,7 +70,7 @@ export function makeSnapshotSafety(
         report('compacted-behind-snapshot', [node], explanation);
       }
     },
-    happened(view, event, { isDamaged, isAnyDamaged }) {
+    happened(view, event, damagedDisks) {
       switch (event.type) {
         case 'restored': {
           const newest = view.disk.snapshot;
@@ -89,14 +83,15 @@ export function makeSnapshotSafety(
               checkCommitted(view, last, 'starts from');
             }
           }
-          if (newest === undefined || isDamaged || (last?.index ?? 0) >= newest.index) return;
+          if (newest === undefined || damagedDisks.has(view.node)) return;
+          if ((last?.index ?? 0) >= newest.index) return;
           const found =
             last === undefined ? 'no snapshot' : `a snapshot up to ${formatPosition(last)}`;
           const explanation = `${view.node} started from ${found}, but its disk has one up to ${formatPosition(newest)}`;
           return report('snapshot-found-again', [view.node], explanation);
         }
         case 'damaged': {
-          if (isAnyDamaged) return;
+          if (damagedDisks.size > 0) return;
           const explanation =
             `${view.node} received a damaged snapshot up to ${formatPosition(event.last)}, though no ` +
             `disk was damaged (${event.why})`;

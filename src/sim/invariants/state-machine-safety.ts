@@ -25,11 +25,7 @@ export class CommittedEntries {
   add(node: NodeId, entry: Entry): LogPosition | undefined {
     const before = this.#entries[entry.index];
     if (before !== undefined) return before;
-    // Indexes may be skipped after a snapshot that was not taken in this run.
-    while (this.#entries.length < entry.index) {
-      this.#entries.push(undefined);
-      this.#nodes.push(undefined);
-    }
+    // This leaves a gap after a snapshot that was not taken in this run.
     this.#entries[entry.index] = entry;
     this.#nodes[entry.index] = node;
     return undefined;

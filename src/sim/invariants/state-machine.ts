@@ -1,4 +1,3 @@
-import { assertNever } from '../../lib/assert.ts';
 import type { Entry, NodeId } from '../../raft/core/types.ts';
 import type { StoreResponse, Request, SessionSequenceNumber } from '../../raft/driver/requests.ts';
 import type { Result } from '../../raft/kv/result.ts';
@@ -33,7 +32,7 @@ export function makeStateMachineInvariants(report: ReportViolation): {
 } {
   const firsts = new Map<number, FirstApplyRecord>();
   const effects = new Map<string, AppliedSessionWrite>();
-  const locks = makeLockTracker(report);
+  const checkLocks = makeLockChecker(report);
   const pending = new Map<NodeId, Map<number, SessionSequenceNumber>>();
   return {
     applied(node, entry, applied) {
@@ -41,8 +40,8 @@ export function makeStateMachineInvariants(report: ReportViolation): {
       if (first !== undefined)
         return checkSameResult(report, entry.index, first, { node, applied });
       firsts.set(entry.index, { node, applied });
-      if (entry.client !== undefined) checkAppliedOnce(report, effects, { node, entry, applied });
-      locks.applied(node, applied, decodeStamped(entry.data));
+      if (entry.client !== undefined) checkAppliedOnce(report, effects, entry, { node, applied });
+      checkLocks(node, applied, decodeStamped(entry.data));
     },
     submitted(node, request, what) {
       if (what.type !== 'command' || what.session === undefined) return;
@@ -92,12 +91,10 @@ function checkSameResult(
 function checkAppliedOnce(
   report: ReportViolation,
   effects: Map<string, AppliedSessionWrite>,
-  {
-    node,
-    entry: { index, client },
-    applied: { result, isRepeated },
-  }: { readonly node: NodeId; readonly entry: Entry; readonly applied: ApplyOutcome },
+  { index, client }: Entry,
+  { node, applied }: FirstApplyRecord,
 ): void {
+  const { result, isRepeated } = applied;
   if (client === undefined || (result.type === 'refused' && result.reason === 'session')) return;
   const name = formatSessionWrite(client);
   const effect = effects.get(name);
@@ -107,11 +104,8 @@ function checkAppliedOnce(
     const explanation = `${name} took effect at index ${effect.index}, and at ${index} again`;
     report('session-once', [node], explanation);
   } else if (effect === undefined) {
-    report(
-      'session-once',
-      [node],
-      `entry ${index} was treated as a duplicate, but has no original`,
-    );
+    const explanation = `entry ${index} was treated as a duplicate, but has no original`;
+    report('session-once', [node], explanation);
   } else if (formatResult(effect.result) !== formatResult(result)) {
     const explanation =
       `entry ${index} returns ${formatResult(result)} for ${name}, which took effect at index ` +
@@ -121,69 +115,42 @@ function checkAppliedOnce(
 }
 
 /** Tracks the lock holders from applied entries and checks the fencing tokens. */
-function makeLockTracker(report: ReportViolation): {
-  applied(node: NodeId, applied: ApplyOutcome, stamped: TimestampedCommand): void;
-} {
+function makeLockChecker(
+  report: ReportViolation,
+): (node: NodeId, applied: ApplyOutcome, stamped: TimestampedCommand) => void {
   const held = new Map<string, { readonly token: number; readonly untilMs: number }>();
   let [nowMs, greatest] = [0, -1];
-  return {
-    applied(node, { result, isRepeated }, { timeMs, command }) {
-      nowMs = Math.max(nowMs, timeMs);
-      if (isRepeated || result.type === 'refused' || !result.applied) return;
-      switch (command.type) {
-        case 'acquire': {
-          const token = Number(result.value);
-          const before = held.get(command.key);
-          if (token <= greatest) {
-            const explanation = `${node} granted token ${token}, though ${greatest} had been granted`;
-            report('lock-fenced', [node], explanation);
-          } else if (before !== undefined && before.untilMs > nowMs) {
-            const explanation =
-              `${node} granted lock ${command.key} with token ${token} ` +
-              `while it was held with token ${before.token}`;
-            report('lock-fenced', [node], explanation);
-          }
-          greatest = Math.max(greatest, token);
-          held.set(command.key, { token, untilMs: nowMs + command.ttlMs });
-          return;
-        }
-        case 'renew':
-        case 'release': {
-          const { key, token } = command;
-          if (held.get(key)?.token !== token) {
-            const explanation = `${node} let token ${token} ${command.type} lock ${key}, which is not the lock's current token`;
-            report('lock-fenced', [node], explanation);
-          }
-          if (command.type === 'release') held.delete(key);
-          else held.set(key, { token, untilMs: nowMs + command.ttlMs });
-          return;
-        }
-        case 'put':
-        case 'delete':
-        case 'cas':
-        case 'incr':
-        case 'append':
-        case 'txn':
-        case 'set-add':
-        case 'set-remove':
-        case 'enqueue':
-        case 'dequeue':
-        case 'open-session':
-        case 'keep-session':
-        case 'close-session':
-          return;
-        default:
-          assertNever(command);
+  return (node, { result, isRepeated }, { timeMs, command }) => {
+    nowMs = Math.max(nowMs, timeMs);
+    if (isRepeated || result.type === 'refused' || !result.applied) return;
+    if (command.type === 'acquire') {
+      const token = Number(result.value);
+      const before = held.get(command.key);
+      if (token <= greatest) {
+        const explanation = `${node} granted token ${token}, though ${greatest} had been granted`;
+        report('lock-fenced', [node], explanation);
+      } else if (before !== undefined && before.untilMs > nowMs) {
+        const explanation =
+          `${node} granted lock ${command.key} with token ${token} ` +
+          `while it was held with token ${before.token}`;
+        report('lock-fenced', [node], explanation);
       }
-    },
+      greatest = Math.max(greatest, token);
+      held.set(command.key, { token, untilMs: nowMs + command.ttlMs });
+    } else if (command.type === 'renew' || command.type === 'release') {
+      const { key, token } = command;
+      if (held.get(key)?.token !== token) {
+        const explanation = `${node} let token ${token} ${command.type} lock ${key}, which is not the lock's current token`;
+        report('lock-fenced', [node], explanation);
+      }
+      if (command.type === 'release') held.delete(key);
+      else held.set(key, { token, untilMs: nowMs + command.ttlMs });
+    }
   };
 }
 
-function formatSessionWrite({
-  id,
-  sequence,
-}: Pick<SessionSequenceNumber, 'id' | 'sequence'>): string {
-  return `write ${sequence} of session ${id}`;
+function formatSessionWrite(write: Pick<SessionSequenceNumber, 'id' | 'sequence'>): string {
+  return `write ${write.sequence} of session ${write.id}`;
 }
 
 /** Converts a response into the state machine result that it reports. */

@@ -1,14 +1,13 @@
 import { defined } from '../../lib/assert.ts';
 import type { NodeId } from '../../raft/core/types.ts';
-import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
+import type { Configuration } from '../../raft/core/configuration.ts';
 import type { EnvironmentEventKind } from '../coverage/names.ts';
 import { type SimObserver, combineObservers } from '../observer.ts';
-import { toWalRecords, makeInvariants } from './invariants.ts';
-import { checkNodeStop, checkRecovery, CopiedDirectories } from './recovery.ts';
+import { type InvariantOptions, makeInvariants } from './invariants.ts';
+import { checkRecovery, DiskFaultTracker } from './recovery.ts';
 import { NodeView } from './node-view.ts';
-import { makeViolationReporter, type InvariantDependencies } from './report.ts';
+import { makeViolationReporter } from './report.ts';
 
-/** The disk events that mean that written data was lost. */
 const DATA_LOSS_EVENT_KINDS: ReadonlySet<EnvironmentEventKind> = new Set<EnvironmentEventKind>([
   'torn-none',
   'torn-prefix',
@@ -18,12 +17,7 @@ const DATA_LOSS_EVENT_KINDS: ReadonlySet<EnvironmentEventKind> = new Set<Environ
   'bit-flipped',
 ]);
 
-interface InvariantOptions {
-  readonly sim: InvariantDependencies;
-  readonly nodes: readonly NodeId[];
-  readonly initial: Configuration;
-  readonly logBytesMax?: number;
-}
+type UntilLossOptions = InvariantOptions & { readonly initial: Configuration };
 
 /**
  * Creates the invariants for the `interval` and `never` modes of `raft.fsync`. Written data counts
@@ -31,7 +25,7 @@ interface InvariantOptions {
  * remains: every node restarts and recovers what was synced.
  */
 export function makeInvariantsUntilLoss(
-  options: InvariantOptions,
+  options: UntilLossOptions,
 ): SimObserver & { readonly hasLost: boolean } {
   const untilLoss: SimObserver[] = [makeInvariants(options)];
   const conditional = combineObservers(untilLoss);
@@ -59,41 +53,24 @@ export function makeInvariantsUntilLoss(
 }
 
 /** Checks that every node restarts and recovers what was synced, even after data loss. */
-function makeRecoveryInvariants({ sim, nodes, initial }: InvariantOptions): SimObserver {
-  const report = makeViolationReporter(sim, () => {});
-  const damaged = new Set<NodeId>();
-  const copied = new CopiedDirectories();
-  const views = new Map(
-    nodes.map((node) => {
-      const first = initial.voters.includes(node) ? initial : NO_CONFIGURATION;
-      return [node, new NodeView(node, first)];
-    }),
-  );
+function makeRecoveryInvariants({ sim, nodes, initial }: UntilLossOptions): SimObserver {
+  const report = makeViolationReporter(sim);
+  const diskFaults = new DiskFaultTracker();
+  const views = new Map(nodes.map((node) => [node, new NodeView(node, initial)]));
   const of = (node: NodeId): NodeView => defined(views.get(node), 'the node is in the cluster');
   return {
     started({ node }, restored) {
-      copied.started(report, node);
-      if (!damaged.has(node)) checkRecovery(report, of(node), restored);
+      diskFaults.checkStartOnOwnDirectory(report, node);
+      if (!diskFaults.damaged.has(node)) checkRecovery(report, of(node), restored);
     },
-    stopped(incarnation, stop) {
-      const { node } = incarnation;
-      checkNodeStop(report, incarnation, stop, {
-        isDamaged: damaged.has(node) || copied.has(node),
-      });
-    },
-    stepped({ node }, _, ready) {
-      if (ready.write !== undefined || ready.hardState !== undefined || ready.logChange) {
-        of(node).disk.addPending(toWalRecords(ready));
-      }
-    },
+    stopped: (incarnation, stop) => diskFaults.checkStopReason(report, incarnation, stop),
+    stepped: ({ node }, _, ready) => of(node).disk.addPending(ready),
     written: ({ node }, file, end, records) => of(node).disk.written(file, end, records),
     synced: (node, file, bytes) => void of(node).disk.synced(file, bytes),
     happened(what) {
       const { kind, node } = what;
-      copied.happened(what);
-      if (node === undefined) return;
-      if (kind === 'bit-flipped') damaged.add(node);
-      if (kind === 'directory-lost') of(node).loseDirectory();
+      diskFaults.onEnvironmentEvent(what);
+      if (node !== undefined && kind === 'directory-lost') of(node).loseDirectory();
     },
   };
 }

@@ -1,5 +1,4 @@
-import { nodeId as name, type NodeId as Name } from '../../contracts/names.ts';
-import { nodeId, type NodeId } from '../../raft/core/types.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { SimCluster } from '../cluster.ts';
 import {
@@ -13,7 +12,7 @@ import {
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
-/** Under `WRITER_CLIENT_COUNT` clients, a log of at most this many entries is compacted every round trip. */
+/** Under the writers' load, a log of at most this many entries is compacted every round trip. */
 const RETAINED_ENTRIES_MAX = 30;
 const WRITER_CLIENT_COUNT = 2 * RETAINED_ENTRIES_MAX;
 
@@ -31,11 +30,11 @@ export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promis
   const leader = findQuorumLeader(cluster);
   const behind = nodes.find(
     (node) =>
-      configuration.voters.includes(nodeId(node)) &&
-      String(node) !== leader &&
+      configuration.voters.includes(node) &&
+      node !== leader &&
       cluster.node(node).isServing &&
-      !damaged.has(nodeId(node)) &&
-      cluster.hasQuorumWithout([...damaged, nodeId(node)]),
+      !damaged.has(node) &&
+      cluster.hasQuorumWithout([...damaged, node]),
   );
   if (leader === undefined || behind === undefined) return;
   const had = cluster.node(behind).status()?.log.lastIndex ?? 0;
@@ -58,15 +57,11 @@ export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promis
   await Promise.all(writers);
 }
 
-interface StopFlag {
-  readonly isOver: boolean;
-}
-
 async function runWriterClient(
   sim: Simulation,
   cluster: SimCluster,
   writer: number,
-  work: StopFlag,
+  work: { readonly isOver: boolean },
 ): Promise<void> {
   const { profile } = cluster;
   const pauses = sim.random(`catch up/${writer}`);
@@ -75,13 +70,13 @@ async function runWriterClient(
     await sim.sleep(pauses.integer(1, profile.latency.maxNs));
     const { leader } = cluster;
     if (leader === undefined) continue;
-    await using client = cluster.connect(name(leader), `catch up/${writer}/${value}`);
+    await using client = cluster.connect(leader, `catch up/${writer}/${value}`);
     await client.invoke({ f: 'write', key: `liveness/${writer}`, value }, deadlineNs);
   }
 }
 
 /** Returns the time bound for a snapshot transfer that sends one chunk at a time. */
-export function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): number {
+function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): number {
   const { latency, turnNs, disk, node } = profile;
   const { chunkBytes = Infinity, windowBytes = Infinity } = node.snapshots ?? {};
   const chunks = Math.ceil(bytes / Math.min(chunkBytes, windowBytes)) + 10;
@@ -92,7 +87,7 @@ export function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number
 async function watchFollowerCatchUp(
   sim: Simulation,
   cluster: SimCluster,
-  { leader, behind }: { readonly leader: NodeId; readonly behind: Name },
+  { leader, behind }: { readonly leader: NodeId; readonly behind: NodeId },
 ): Promise<void> {
   const { profile, nodes } = cluster;
   const led = cluster.node(leader).status();
@@ -114,7 +109,7 @@ async function watchFollowerCatchUp(
       `${behind} restarted and needs compacted entries, but received no snapshot from ` +
       `${leader} within ${formatSeconds(boundNs)} (${describeNodes(cluster)})`,
     atNs: sim.now(),
-    nodes: [nodeId(behind), leader],
+    nodes: [behind, leader],
   });
 }
 
@@ -125,8 +120,8 @@ async function watchFollowerCatchUp(
 async function readFromLaggingNode(
   sim: Simulation,
   cluster: SimCluster,
-  at: Name,
-  work: StopFlag,
+  at: NodeId,
+  work: { readonly isOver: boolean },
 ): Promise<void> {
   const { latency, node } = cluster.profile;
   const boundNs = 2 * node.heartbeatIntervalNs + 12 * latency.maxNs;
@@ -152,7 +147,7 @@ async function readFromLaggingNode(
         `${at} is receiving a snapshot and blocked a read for ${formatSeconds(boundNs)}, although ` +
         'other nodes could have served it',
       atNs: sim.now(),
-      nodes: [nodeId(at)],
+      nodes: [at],
     });
   }
 }

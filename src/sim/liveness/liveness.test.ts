@@ -11,8 +11,8 @@ import {
   livenessBounds,
   type LivenessResult,
   checkLiveness,
-  watchLiveness,
 } from './liveness.ts';
+import { watchLiveness } from './availability.ts';
 import type { SimProfile } from '../profile.ts';
 import { QUICK_RESTARTS } from '../testing/test-profile.ts';
 import { smallCluster } from '../testing/small-cluster.ts';

@@ -1,15 +1,12 @@
-import type { NodeId as Name } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { allVoters, hasQuorum } from '../../raft/core/configuration.ts';
-import { nodeId, type NodeId } from '../../raft/core/types.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 import { RECONNECT_NS_MAX } from '../network/link.ts';
 import type { RangeNs, SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import { type Violation, ViolationError } from '../violation.ts';
-
-export { type LivenessStats, type LivenessObserver, watchLiveness } from './bounds.ts';
 
 /** The time limits for a cluster to recover after the last heal. */
 export interface LivenessBounds {
@@ -101,8 +98,17 @@ export async function checkLiveness(
     bounds.leaderNs,
     async () => findQuorumLeader(cluster) !== undefined,
   );
-  if (leaderNs === undefined)
-    return failWithViolation(sim, noLeaderViolation(cluster, healedNs, bounds.leaderNs));
+  if (leaderNs === undefined) {
+    return failWithViolation(sim, {
+      invariant: 'liveness-leader',
+      section: 'Raft §5.2, §5.6; thesis §9.6',
+      sentence:
+        `no leader had a quorum of followers within ${formatSeconds(bounds.leaderNs)} after the ` +
+        `last heal (${describeNodes(cluster)})`,
+      atNs: healedNs + bounds.leaderNs,
+      nodes,
+    });
+  }
   const deadlineNs = 2 * profile.clientLatency.maxNs + 2 * profile.node.requestTimeoutNs;
   let attempts = 0;
   const progressNs = await pollUntil(sim, bounds.progressNs, async () => {
@@ -114,13 +120,17 @@ export async function checkLiveness(
     const read = { f: 'read', key: 'liveness', value: null };
     return (await client.invoke(read, deadlineNs)).type === 'ok';
   });
-  if (progressNs === undefined) {
-    return failWithViolation(
-      sim,
-      noProgressViolation(cluster, { attempts, healedNs, atNs: sim.now() }, bounds.progressNs),
-    );
-  }
-  return { bounds, leaderNs, progressNs };
+  if (progressNs !== undefined) return { bounds, leaderNs, progressNs };
+  return failWithViolation(sim, {
+    invariant: 'liveness-progress',
+    section: 'Raft §5.3, §5.4.2, §8',
+    sentence:
+      `${cluster.leader ?? 'no node'} leads, but none of ${attempts} commands was committed and ` +
+      `acknowledged within ${formatSeconds(bounds.progressNs)}, ` +
+      `${formatSeconds(sim.now() - healedNs)} after the last heal (${describeNodes(cluster)})`,
+    atNs: sim.now(),
+    nodes,
+  });
 }
 
 /** Polls a condition. Returns the time until it held, or undefined if the bound was missed. */
@@ -165,47 +175,11 @@ export function failWithViolation(sim: Simulation, violation: Violation): undefi
   sim.fail(new ViolationError(violation));
 }
 
-function noLeaderViolation(cluster: SimCluster, healedNs: number, boundNs: number): Violation {
-  return {
-    invariant: 'liveness-leader',
-    section: 'Raft §5.2, §5.6; thesis §9.6',
-    sentence:
-      `no leader had a quorum of followers within ${formatSeconds(boundNs)} after the last heal ` +
-      `(${describeNodes(cluster)})`,
-    atNs: healedNs + boundNs,
-    nodes: toNodeIds(cluster.nodes),
-  };
-}
-
-function noProgressViolation(
-  cluster: SimCluster,
-  when: { readonly attempts: number; readonly healedNs: number; readonly atNs: number },
-  boundNs: number,
-): Violation {
-  const { attempts, healedNs, atNs } = when;
-  const { leader } = cluster;
-  return {
-    invariant: 'liveness-progress',
-    section: 'Raft §5.3, §5.4.2, §8',
-    sentence:
-      `${leader ?? 'no node'} leads, but none of ${attempts} commands was committed and ` +
-      `acknowledged within ${formatSeconds(boundNs)}, ${formatSeconds(atNs - healedNs)} after the last ` +
-      `heal (${describeNodes(cluster)})`,
-    atNs,
-    nodes: toNodeIds(cluster.nodes),
-  };
-}
-
-function toNodeIds(names: readonly Name[]): readonly NodeId[] {
-  return names.map((name) => nodeId(name));
-}
-
 /** Describes each node's role, term and commit index. */
 export function describeNodes(cluster: SimCluster): string {
-  const statuses = new Map(cluster.statuses().map((status) => [String(status.id), status]));
   return cluster.nodes
     .map((node) => {
-      const status = statuses.get(node);
+      const status = cluster.node(node).status();
       if (status === undefined) return `${node} is down`;
       const { role, term, commitIndex, log } = status;
       return `${node} ${role} of term ${term}, committed ${commitIndex} of ${log.lastIndex}`;

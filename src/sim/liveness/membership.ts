@@ -1,4 +1,3 @@
-import type { NodeId as Name } from '../../contracts/names.ts';
 import { isJoint } from '../../raft/core/configuration.ts';
 import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
@@ -27,21 +26,10 @@ export async function checkLivenessDuringChange(
   for (const node of down) cluster.node(node).stop({ type: 'killed' });
   // Only half of these voters are up, which is not a majority.
   const wished = [...down, ...living.slice(0, down.length)];
-  await requestChange(sim, cluster, { via: leader, voters: wished });
-  await checkLiveness(sim, cluster);
-  for (const node of down) cluster.node(node).start();
-}
-
-/** Requests a change and waits until it is answered or has had time to start. */
-async function requestChange(
-  sim: Simulation,
-  cluster: SimCluster,
-  { via, voters }: { readonly via: NodeId; readonly voters: readonly NodeId[] },
-): Promise<void> {
-  const named = (id: NodeId): Name[] => cluster.nodes.filter((node) => String(node) === id);
-  const [leader] = named(via);
-  if (leader === undefined) return;
+  // By this deadline the change is answered or has had time to start.
   const deadlineNs = 2 * cluster.profile.node.electionTimeout.maxNs;
   const random = sim.random(`changes/${sim.now()}`);
-  await cluster.changeMembers(leader, voters.flatMap(named), { deadlineNs, random });
+  await cluster.changeMembers(leader, wished, { deadlineNs, random });
+  await checkLiveness(sim, cluster);
+  for (const node of down) cluster.node(node).start();
 }

@@ -1,5 +1,4 @@
-import { defined } from '../../lib/assert.ts';
-import type { NodeId } from '../../raft/core/types.ts';
+import type { DriverStatus } from '../../raft/driver/driver.ts';
 import type { SimCluster } from '../cluster.ts';
 import { findQuorumLeader, failWithViolation, checkLiveness, describeNodes } from './liveness.ts';
 import type { SimProfile } from '../profile.ts';
@@ -10,13 +9,8 @@ import type { Simulation } from '../simulation.ts';
  * the shortest election timeout on the fastest clock. PreVote and CheckQuorum are required, or a
  * removed node could disrupt the cluster (thesis §4.2.3).
  */
-export function guaranteesStableLeader({
-  node,
-  latency,
-  turnNs,
-  disk,
-  driftPpmMax = 0,
-}: SimProfile): boolean {
+export function guaranteesStableLeader(profile: SimProfile): boolean {
+  const { node, latency, turnNs, disk, driftPpmMax = 0 } = profile;
   const { heartbeatIntervalNs, preVote = true, checkQuorum = true } = node;
   const { minNs } = node.nextElectionTimeout ?? node.electionTimeout;
   const drift = driftPpmMax / 1e6;
@@ -35,32 +29,28 @@ export async function checkStableLeader(
   cluster: SimCluster,
   forNs: number,
 ): Promise<void> {
-  const before = currentLeaderAndTerm(cluster);
+  const before = quorumLeaderStatus(cluster);
   const { configuration } = cluster;
   await sim.sleep(forNs);
   if (before === undefined || !guaranteesStableLeader(cluster.profile)) return;
   if (cluster.configuration !== configuration || configuration.outgoing.length > 0) return;
-  const after = currentLeaderAndTerm(cluster);
+  const after = quorumLeaderStatus(cluster);
   if (after?.term === before.term) return;
-  const now = after === undefined ? 'there is no leader' : `${after.node} leads term ${after.term}`;
+  const now = after === undefined ? 'there is no leader' : `${after.id} leads term ${after.term}`;
   failWithViolation(sim, {
     invariant: 'liveness-steady',
     section: 'thesis §4.2.3, §6.2, §9.6',
     sentence:
-      `${before.node} led term ${before.term}, but after ${(forNs / 1e9).toFixed(1)} s ` +
+      `${before.id} led term ${before.term}, but after ${(forNs / 1e9).toFixed(1)} s ` +
       `without faults ${now} (${describeNodes(cluster)})`,
     atNs: sim.now(),
-    nodes: [before.node],
+    nodes: [before.id],
   });
 }
 
-function currentLeaderAndTerm(
-  cluster: SimCluster,
-): { readonly node: NodeId; readonly term: number } | undefined {
-  const node = findQuorumLeader(cluster);
-  if (node === undefined) return undefined;
-  const { term } = defined(cluster.node(node).status(), 'the leader is running');
-  return { node, term };
+function quorumLeaderStatus(cluster: SimCluster): DriverStatus | undefined {
+  const leader = findQuorumLeader(cluster);
+  return leader && cluster.node(leader).status();
 }
 
 /** Stops the leader if a quorum remains, checks liveness, and restarts the leader. */

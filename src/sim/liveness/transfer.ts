@@ -1,8 +1,7 @@
-import { nodeId as name } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { isJoint } from '../../raft/core/configuration.ts';
-import { nodeId, type NodeId } from '../../raft/core/types.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 import { findQuorumLeader, failWithViolation, describeNodes } from './liveness.ts';
 import { hasHealthyMajority } from '../faults/membership.ts';
@@ -22,13 +21,8 @@ const START_ELECTION_TIMEOUTS = 4;
  *
  * @returns undefined if a transfer may take as long as an election timeout
  */
-export function transferBoundNs({
-  latency,
-  turnNs,
-  disk,
-  driftPpmMax = 0,
-  node,
-}: SimProfile): number | undefined {
+export function transferBoundNs(profile: SimProfile): number | undefined {
+  const { latency, turnNs, disk, driftPpmMax = 0, node } = profile;
   const { minNs } = node.nextElectionTimeout ?? node.electionTimeout;
   const timeoutNs = minNs / (1 + driftPpmMax / 1e6);
   const syncNs = disk.sync.maxNs + (disk.write?.maxNs ?? 0);
@@ -52,8 +46,7 @@ export async function checkLeadershipTransfer(sim: Simulation, cluster: SimClust
     await sim.sleep(profile.node.electionTimeout.maxNs);
     const leader = findQuorumLeader(cluster);
     if (leader === undefined || !handOver(sim, cluster, leader)) continue;
-    const untilNs = sim.now() + START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
-    await watchLeaderTransfer(sim, cluster, { leader, boundNs, untilNs });
+    await watchLeaderTransfer(sim, cluster, leader, boundNs);
   }
   work.isOver = true;
   await Promise.all(writers);
@@ -69,14 +62,12 @@ const transfer: LeaderStepDownAction = (_, cluster, leader) => {
 
 const leave: LeaderStepDownAction = (sim, cluster, leader) => {
   const { configuration, nodes, profile } = cluster;
-  const staying = nodes.filter(
-    (node) => configuration.voters.includes(nodeId(node)) && String(node) !== leader,
-  );
+  const staying = nodes.filter((node) => configuration.voters.includes(node) && node !== leader);
   const areUp = staying.every((node) => cluster.node(node).isServing);
   if (isJoint(configuration) || !areUp || !hasHealthyMajority(cluster, staying)) return false;
   const deadlineNs = START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
   const random = sim.random('hand over');
-  void cluster.changeMembers(name(leader), staying, { deadlineNs, random });
+  void cluster.changeMembers(leader, staying, { deadlineNs, random });
   return true;
 };
 
@@ -93,23 +84,20 @@ async function runWriterClient(
     // A random pause keeps the writers from running in lockstep.
     await sim.sleep(pauses.integer(1, profile.latency.maxNs));
     // Write directly to the leader, since forwarding would delay the write.
-    const leading = nodes.find((node) => String(node) === cluster.leader);
-    const via = defined(leading ?? nodes[0], 'a cluster has a node');
+    const via = defined(cluster.leader ?? nodes[0], 'a cluster has a node');
     await using client = cluster.connect(via, `hand over/${writer}/${written}`);
-    const value = written;
-    await client.invoke({ f: 'write', key: 'liveness', value }, deadlineNs);
+    await client.invoke({ f: 'write', key: 'liveness', value: written }, deadlineNs);
   }
 }
 
 async function watchLeaderTransfer(
   sim: Simulation,
   cluster: SimCluster,
-  {
-    leader,
-    boundNs,
-    untilNs,
-  }: { readonly leader: NodeId; readonly boundNs: number; readonly untilNs: number },
+  leader: NodeId,
+  boundNs: number,
 ): Promise<void> {
+  const { maxNs } = cluster.profile.node.electionTimeout;
+  const untilNs = sim.now() + START_ELECTION_TIMEOUTS * maxNs;
   const stepNs = Math.ceil(boundNs / 100);
   while (cluster.leader === leader) {
     // The request was rejected.

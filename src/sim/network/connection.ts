@@ -1,8 +1,6 @@
 import type { Packet } from './link-gate.ts';
-import type { Simulation } from '../simulation.ts';
 
 export interface ConnectionOptions {
-  readonly sim: Simulation;
   /** Draws the arrival time of a message that is sent now. */
   readonly flightNs: () => number;
   readonly enter: (crossing: Packet) => void;
@@ -18,7 +16,7 @@ export type MessageEventKind = 'message-held' | 'message-overtaken' | 'message-d
 
 /**
  * A simulated one-way TCP connection. It delivers messages in order and once each until it ends.
- * `link-trouble.ts` adds loss, duplication and reordering.
+ * `message-faults.ts` adds loss, duplication and reordering.
  */
 export class SimConnection {
   readonly #options: ConnectionOptions;

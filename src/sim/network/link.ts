@@ -1,4 +1,3 @@
-import type { LinkTraffic } from '../../contracts/cluster.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
@@ -79,15 +78,6 @@ export class Link {
     return this.#options.to.node;
   }
 
-  get isConnected(): boolean {
-    return this.#outgoing !== undefined;
-  }
-
-  get traffic(): LinkTraffic {
-    return this.gate.traffic;
-  }
-
-  /** Starts dialling. */
   open(): void {
     this.#backoffNs = RECONNECT_BACKOFF_NS.first;
     this.#dialNow();
@@ -107,7 +97,7 @@ export class Link {
     for (const connection of this.#connections) {
       if (!connection.isReceiving) continue;
       connection.isReceiving = false;
-      if (isOff) this.#emitNetworkEvent('connection-half-open', this.from, `to ${this.to}`);
+      if (isOff) this.#emitConnectionEvent('connection-half-open');
       else this.#sendReset(connection);
     }
   }
@@ -174,7 +164,7 @@ export class Link {
     const dial = this.#dial;
     sim.after(DIAL_TIMEOUT_NS, () => {
       if (dial !== this.#dial || this.#outgoing !== undefined) return;
-      this.#emitNetworkEvent('dial-timed-out', this.from, `to ${this.to}`);
+      this.#emitConnectionEvent('dial-timed-out');
       this.#onDialFailed(dial);
     });
     this.#sendControlPacket(() => {
@@ -187,9 +177,8 @@ export class Link {
   }
 
   #acceptConnection(): SimConnection {
-    const { sim, from, to } = this.#options;
+    const { from, to } = this.#options;
     const connection = new SimConnection({
-      sim,
       flightNs: () => this.#drawArrivalTimeNs(),
       enter: (message) => this.gate.enter(message),
       deliver: (bytes) => to.receive(from.node, bytes),
@@ -214,7 +203,7 @@ export class Link {
     this.#outgoing = connection;
     this.#connectedAtNs = this.#options.sim.now();
     this.gate.count('connections');
-    this.#emitNetworkEvent('connection-made', this.from, `to ${this.to}`);
+    this.#emitConnectionEvent('connection-made');
   }
 
   #onDialFailed(dial: number): void {
@@ -248,7 +237,7 @@ export class Link {
     if (connection.isGivenUp) return;
     connection.isGivenUp = true;
     connection.isReceiving = false;
-    this.#emitNetworkEvent('connection-stalled', this.from, `to ${this.to}`);
+    this.#emitConnectionEvent('connection-stalled');
     // A socket reports the error in a separate event, not within the send call.
     this.#options.sim.after(0, () => this.#onConnectionLost(connection));
   }
@@ -256,7 +245,7 @@ export class Link {
   #resetConnection(connection: SimConnection): void {
     connection.isReceiving = false;
     this.gate.count('resets');
-    this.#emitNetworkEvent('connection-reset', this.from, `to ${this.to}`);
+    this.#emitConnectionEvent('connection-reset');
     this.#onConnectionLost(connection);
   }
 
@@ -286,7 +275,7 @@ export class Link {
     this.#options.happened({ kind, node: this.to, detail: `from ${this.from}`, message });
   }
 
-  #emitNetworkEvent(kind: EnvironmentEventKind, node: NodeId, detail: string): void {
-    this.#options.happened({ kind, node, detail });
+  #emitConnectionEvent(kind: EnvironmentEventKind): void {
+    this.#options.happened({ kind, node: this.from, detail: `to ${this.to}` });
   }
 }

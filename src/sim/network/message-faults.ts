@@ -29,7 +29,7 @@ const NORMAL_DELIVERY: MessageOutcome = { isLost: false, copyLateNs: undefined, 
 export class ActiveMessageFaults {
   readonly #troubles = new Map<MessageFault, Random>();
 
-  /** Adds a fault and returns a function that removes it. */
+  /** Returns a function that removes the fault. `random` must serve only this fault and link. */
   add(trouble: MessageFault, random: Random): () => void {
     const own = { ...trouble };
     this.#troubles.set(own, random);

@@ -318,7 +318,7 @@ test('message faults lose, duplicate and reorder at their rates, on the affected
     reorderRate: 0.2,
     lateNsMax: 20 * MILLISECOND,
   };
-  const end = lone.network.trouble(link(1, 2), trouble, makeRandom('trouble'));
+  const end = lone.network.link('n1', 'n2').troubles.add(trouble, makeRandom('trouble'));
   for (const number of range(1, 1000)) {
     lone.send('n1', 'n2', number);
     lone.send('n1', 'n3', number);
@@ -345,7 +345,7 @@ test('message faults lose, duplicate and reorder at their rates, on the affected
 test('message faults never duplicate a forwarded request', async () => {
   const lone = await connected();
   const trouble = { lossRate: 0.1, duplicateRate: 1, reorderRate: 0.5, lateNsMax: SECOND };
-  lone.network.trouble(link(1, 2), trouble, makeRandom('forwards'));
+  lone.network.link('n1', 'n2').troubles.add(trouble, makeRandom('forwards'));
   for (const number of range(1, 500)) lone.send('n1', 'n2', number, 1);
   await lone.pass(3 * SECOND);
   const numbers = lone.numbers('n1', 'n2');

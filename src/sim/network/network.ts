@@ -1,15 +1,12 @@
 import type { LinkControl } from '../../contracts/cluster.ts';
 import { defined } from '../../lib/assert.ts';
-import type { Random } from '../../lib/prng.ts';
 import type { NodeId } from '../../raft/core/types.ts';
-import type { MessageFault } from './message-faults.ts';
 import { type Endpoint, Link } from './link.ts';
 import type { EnvironmentEvent } from '../observer.ts';
 import type { RangeNs } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import type { Link as Name } from '../../contracts/names.ts';
 
-/** The default send buffer size. */
 const SEND_BUFFER_BYTES = 64 * 1024;
 
 export interface SimNetworkOptions {
@@ -66,19 +63,6 @@ export class SimNetwork {
   /** Returns false if the message was certainly not sent. */
   send(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
     return this.#outgoingLinks(from).get(to)?.send(bytes) ?? false;
-  }
-
-  /**
-   * Adds per-message faults to a link and returns a function that removes them.
-   *
-   * @param random - a stream used only for this fault on this link
-   */
-  trouble(
-    { from, to }: { readonly from: string; readonly to: string },
-    trouble: MessageFault,
-    random: Random,
-  ): () => void {
-    return this.link(from, to).troubles.add(trouble, random);
   }
 
   link(from: string, to: string): Link {
@@ -155,6 +139,6 @@ function makeLinkControl(sim: Simulation, link: (from: string, to: string) => Li
         end();
       }
     },
-    traffic: async ({ from, to }) => link(from, to).traffic,
+    traffic: async ({ from, to }) => link(from, to).gate.traffic,
   };
 }

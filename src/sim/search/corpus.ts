@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 import { DEFECTS } from '../../raft/defects/index.ts';
@@ -91,7 +92,7 @@ export async function runCorpus(
     const { violation } = result;
     if (violation !== undefined) return { ran, failure: { entry: one, violation }, simulatedNs };
     // Yield to the event loop so that a signal can be handled.
-    await new Promise((resolve) => setImmediate(resolve));
+    await setImmediate();
   }
   return { ran, failure: undefined, simulatedNs };
 }

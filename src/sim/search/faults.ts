@@ -1,23 +1,22 @@
 import type { Json } from '../../../checker/index.ts';
-import { nodeId as name, type NodeId as Name } from '../../contracts/names.ts';
-import type { NemesisShape, ResolvedFault } from '../../contracts/nemesis.ts';
+import type { ResolvedFault } from '../../contracts/nemesis.ts';
+import { nodeId } from '../../raft/core/types.ts';
 import { assertNever, defined } from '../../lib/assert.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { SimCluster } from '../cluster.ts';
-import { injectFault, type Victims } from '../faults/faults.ts';
+import { injectFault } from '../faults/faults.ts';
+import type { Victims } from '../faults/victims.ts';
 import type { SimObserver } from '../observer.ts';
 import type { Simulation } from '../simulation.ts';
 import type { FaultKind, FaultWithFixedVictims, ScheduledFault } from './scenario.ts';
 
-/** Called when a nemesis fault starts, with its resolved victims. */
-export type FaultInjectedCallback = (fault: ScheduledFault, resolved: ResolvedFault) => void;
-
 interface FaultRunOptions {
   readonly ended: AbortSignal;
   readonly observer: Required<SimObserver>;
-  readonly onInjected: FaultInjectedCallback;
+  /** Called when a nemesis fault starts, with its resolved victims. */
+  readonly onInjected: (fault: ScheduledFault, resolved: ResolvedFault) => void;
 }
 
 /**
@@ -93,7 +92,7 @@ export function describeFault(what: FaultKind, resolved?: ResolvedFault): string
     case 'copied-directory':
       return `copied directory, ${formatVictims(fault.victims)}`;
     case 'forged-values':
-      return 'values that contain forged WAL batches';
+      return 'clients write values that contain forged WAL batches';
     case 'lost-directory':
       return `lost directory, ${formatVictims(fault.victims)}`;
     case 'disk':
@@ -135,24 +134,17 @@ async function injectScheduledFault(
   { sim, cluster, random, onResolved }: InjectionContext,
   what: FaultKind,
 ): Promise<AsyncDisposable | undefined> {
-  switch (what.type) {
-    case 'nemesis': {
-      const nemesis = defined(nemeses.get(what.kind), `nemesis ${what.kind} exists`);
-      const resolved =
-        what.pinned === undefined
-          ? resolveFaultVictims(cluster, what, random)
-          : resolvePinnedFault(what.pinned);
-      if (resolved === undefined || !namesExistingNodes(cluster.nodes, what.kind, resolved)) {
-        return undefined;
-      }
-      onResolved(resolved);
-      return nemesis.inject(cluster, resolved, what.shape, sim);
-    }
-    case 'sim':
-      return injectFault(cluster, what.fault, random);
-    default:
-      return assertNever(what);
+  if (what.type === 'sim') return injectFault(cluster, what.fault, random);
+  const nemesis = defined(nemeses.get(what.kind), `there is no nemesis ${what.kind}`);
+  const resolved =
+    what.pinned === undefined
+      ? resolveFaultVictims(cluster, what, random)
+      : resolvePinnedFault(what.pinned);
+  if (resolved === undefined || !namesExistingNodes(cluster.nodes, what.kind, resolved)) {
+    return undefined;
   }
+  onResolved(resolved);
+  return nemesis.inject(cluster, resolved, what.shape, sim);
 }
 
 /**
@@ -180,27 +172,16 @@ function resolveFaultVictims(
   random: Random,
 ): ResolvedFault | undefined {
   const { nodes, configuration, membership } = cluster;
-  const voters = nodes.filter((node) => configuration.voters.some((id) => id === String(node)));
-  const shape = findNemesisShape(what);
+  const voters = nodes.filter((node) => configuration.voters.includes(node));
+  const found = nemeses.get(what.kind)?.shapes.find((one) => one.shape === what.shape);
+  const shape = defined(found, `the nemesis ${what.kind} has no shape ${what.shape}`);
   const { nodesMin, sparesMin = 0 } = shape;
   const { first } = membership;
   if (voters.length < nodesMin || nodes.length - first.length < sparesMin) return undefined;
-  return shape.resolve({ nodes, voters, first, leader: leaderOf(cluster) }, random);
+  return shape.resolve({ nodes, voters, first, leader: cluster.leader }, random);
 }
 
 /** Converts fixed victims into a resolved fault that is independent of the leader. */
 export function resolvePinnedFault({ victims, value }: FaultWithFixedVictims): ResolvedFault {
-  return { victims: victims.map(name), leader: undefined, value };
-}
-
-/** @throws InvariantError if the shape does not exist; files are validated when they are read */
-export function findNemesisShape({ kind, shape }: { kind: string; shape: string }): NemesisShape {
-  const nemesis = defined(nemeses.get(kind), `nemesis ${kind} exists`);
-  const found = nemesis.shapes.find((one) => one.shape === shape);
-  return defined(found, `${kind} has a shape ${shape}`);
-}
-
-function leaderOf(cluster: SimCluster): Name | undefined {
-  const { leader } = cluster;
-  return cluster.nodes.find((node) => String(node) === String(leader));
+  return { victims: victims.map(nodeId), leader: undefined, value };
 }

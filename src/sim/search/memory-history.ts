@@ -54,3 +54,7 @@ export class MemoryHistory implements OperationRecorder {
 function optionalKeyField(key: string | undefined): { readonly key?: string } {
   return key === undefined ? {} : { key };
 }
+
+export function countInvocations(history: readonly HistoryEvent[]): number {
+  return history.reduce((count, { type }) => count + (type === 'invoke' ? 1 : 0), 0);
+}

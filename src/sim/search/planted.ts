@@ -13,15 +13,7 @@ export function plantDefect(name: string | undefined): Pick<ScenarioOptions, 'ru
   if (name === undefined) return {};
   const defect = requireDefect(name);
   const { rules, stateRules } = rulesWithDefect(defect);
-  const { disk, network } = defect;
-  return {
-    rules,
-    planted: {
-      stateRules,
-      ...(disk === undefined ? {} : { wrapDisk: disk }),
-      ...(network === undefined ? {} : { wrapNetwork: network }),
-    },
-  };
+  return { rules, planted: { stateRules, wrapDisk: defect.disk, wrapNetwork: defect.network } };
 }
 
 /**

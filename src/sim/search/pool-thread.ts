@@ -1,12 +1,11 @@
 // The worker thread that runs seeds. A simulated run is independent of the thread that runs it.
+import { MICROSECOND } from '../../lib/duration.ts';
 import { Host } from '../../lib/threads/host.ts';
 import { plantDefect } from './planted.ts';
 import type { SeedWorkerProtocol } from './pool.ts';
 import { summarizeRun, runSeed } from './run-seed.ts';
 
-/** The interval between progress reports. */
 const PROGRESS_INTERVAL_MS = 200;
-const NS_PER_US = 1000;
 
 const host = new Host<SeedWorkerProtocol>();
 host.serve(async ({ seed, constraints, defect }) => {
@@ -22,8 +21,7 @@ host.serve(async ({ seed, constraints, defect }) => {
   return summarizeRun(seed, run, threadCpuTimeNs() - before);
 });
 
-/** Returns the CPU time of this thread only. */
 function threadCpuTimeNs(): number {
   const { user, system } = process.threadCpuUsage();
-  return (user + system) * NS_PER_US;
+  return (user + system) * MICROSECOND;
 }

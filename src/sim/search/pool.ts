@@ -25,11 +25,9 @@ const HEAP_MEBIBYTES_MAX = 1024;
 const STUCK_TIMEOUT_NS = 120 * SECOND;
 
 export interface SeedWorkerOptions {
-  readonly constraints: Constraints;
-  /** The name of the planted bug, if any. */
-  readonly defect: string | undefined;
-  /** Called with the simulated time of the current run. */
-  readonly onProgress: (simulatedNs: number) => void;
+  readonly constraints?: Constraints | undefined;
+  /** The name of the planted bug to search for, if any. */
+  readonly defect?: string | undefined;
   /** Replaces the worker program in tests. */
   readonly program?: URL | undefined;
   /** How long a thread may be silent before it counts as stuck. Default 120 s. */
@@ -42,7 +40,8 @@ export class SeedWorker implements AsyncDisposable {
   readonly #patienceNs: number;
   readonly #thread: Thread<SeedWorkerProtocol>;
 
-  constructor(options: SeedWorkerOptions) {
+  /** @param onProgress - called with the simulated time of the current run */
+  constructor(options: SeedWorkerOptions, onProgress: (simulatedNs: number) => void) {
     this.#options = options;
     this.#patienceNs = options.patienceNs ?? STUCK_TIMEOUT_NS;
     this.#thread = new Thread(options.program ?? WORKER_SCRIPT_URL, {
@@ -50,7 +49,7 @@ export class SeedWorker implements AsyncDisposable {
       heapMebibytesMax: HEAP_MEBIBYTES_MAX,
       onProgress: (simulatedNs) => {
         this.#thread.setResponseTimeout(this.#patienceNs);
-        options.onProgress(simulatedNs);
+        onProgress(simulatedNs);
       },
     });
   }
@@ -62,7 +61,7 @@ export class SeedWorker implements AsyncDisposable {
    *   if the run throws anything but a violation
    */
   async run(seed: string): Promise<SeedOutcome> {
-    const { constraints, defect } = this.#options;
+    const { constraints = {}, defect } = this.#options;
     try {
       return await this.#thread.request({ seed, constraints, defect }, this.#patienceNs);
     } catch (cause) {

@@ -4,7 +4,7 @@ import { readFromEveryNode } from '../../harness/interpreter/final-reads.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { PAPER_RULES, type Rules } from '../../raft/core/rules.ts';
-import { nodeId } from '../../raft/core/types.ts';
+import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
 import type { PlantedBugs } from '../node.ts';
 import { checkLivenessWithoutLeader, checkStableLeader } from '../liveness/stable-leader.ts';
@@ -12,12 +12,8 @@ import { type Counts, makeCoverage } from '../coverage/coverage.ts';
 import { makeInvariants } from '../invariants/invariants.ts';
 import { logBytesMax } from '../invariants/log-bounded.ts';
 import { makeInvariantsUntilLoss } from '../invariants/until-loss.ts';
-import {
-  isQuorumConnected,
-  type LivenessStats,
-  checkLiveness,
-  watchLiveness,
-} from '../liveness/liveness.ts';
+import { type LivenessStats, watchLiveness } from '../liveness/availability.ts';
+import { checkLiveness, isQuorumConnected } from '../liveness/liveness.ts';
 import { checkCatchUp } from '../liveness/catch-up.ts';
 import { checkLeadershipTransfer } from '../liveness/transfer.ts';
 import { checkLivenessDuringChange } from '../liveness/membership.ts';
@@ -72,7 +68,6 @@ export interface ScenarioResult {
   readonly simulatedNs: number;
   /** The number of simulation events, not of history events. */
   readonly events: number;
-  /** The value of each `COVERAGE` counter. */
   readonly coverage: Counts;
   readonly liveness: LivenessStats;
   /** The injected nemesis faults, in injection order. */
@@ -113,7 +108,6 @@ export async function runScenario(
     ...(options.observe?.(sim) ?? []),
     ...progressObservers(sim, options.onProgress),
   ];
-  const observer = combineObservers(observers);
   const cluster: SimCluster = new SimCluster(sim, {
     size: scenario.nodes,
     spares: scenario.spares,
@@ -122,36 +116,26 @@ export async function runScenario(
     planted: options.planted,
     observers,
   });
-  const history = new MemoryHistory(sim);
-  const injected: InjectedFault[] = [];
-  const began = { atNs: 0 };
+  const context: RunContext = {
+    sim,
+    cluster,
+    observer: combineObservers(observers),
+    isLivenessRequired: () => options.checksHistoryOnly !== true && !hasLost(),
+    history: new MemoryHistory(sim),
+    injected: [],
+    clientsBeganNs: 0,
+  };
   const seconds = Math.ceil(scenario.durationNs / SECOND) + 60;
   const eventsMax = Math.min(options.eventsMax ?? Infinity, seconds * EVENTS_PER_SECOND_MAX);
-  const broken = await sim
-    .drive(
-      driveScenario({
-        sim,
-        cluster,
-        scenario,
-        observer,
-        history,
-        injected,
-        began,
-        hasLost,
-        options,
-      }),
-      {
-        eventsMax,
-        yieldToEventLoop: options.yieldToEventLoop,
-      },
-    )
-    .then(
-      () => undefined,
-      (error: unknown) => {
-        if (error instanceof ViolationError) return error.violation;
-        throw error;
-      },
-    );
+  let broken: Violation | undefined;
+  try {
+    const { yieldToEventLoop } = options;
+    await sim.drive(driveScenario(scenario, context), { eventsMax, yieldToEventLoop });
+  } catch (error) {
+    if (!(error instanceof ViolationError)) throw error;
+    broken = error.violation;
+  }
+  const { history, injected, clientsBeganNs } = context;
   const isDecided = broken === undefined && options.isHistoryDecided !== false && !hasLost();
   const verdict = isDecided ? decideHistory(scenario.load.workload, history.events) : undefined;
   return {
@@ -163,7 +147,7 @@ export async function runScenario(
     coverage: coverage.counts(),
     liveness: liveness.figures(),
     injected,
-    clientsBeganNs: began.atNs,
+    clientsBeganNs,
   };
 }
 
@@ -200,28 +184,26 @@ function progressObservers(
 interface RunContext {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
-  readonly scenario: Scenario;
   readonly observer: Required<SimObserver>;
   readonly history: MemoryHistory;
   readonly injected: InjectedFault[];
-  readonly began: { atNs: number };
-  /** Returns whether a disk lost writes as `raft.fsync` allows, which waives liveness. */
-  readonly hasLost: () => boolean;
-  readonly options: ScenarioOptions;
+  /** Liveness is waived once a disk has lost writes, as `raft.fsync` may allow. */
+  readonly isLivenessRequired: () => boolean;
+  clientsBeganNs: number;
 }
 
-async function driveScenario(context: RunContext): Promise<void> {
-  const { sim, cluster, scenario, observer, history, injected, began, hasLost, options } = context;
+async function driveScenario(scenario: Scenario, context: RunContext): Promise<void> {
+  const { sim, cluster, observer, history, injected, isLivenessRequired } = context;
   const { load, profile, durationNs } = scenario;
   cluster.startAll();
   const limitNs = FIRST_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
   while (cluster.leader === undefined && sim.now() < limitNs) await sim.sleep(50 * MILLISECOND);
-  began.atNs = sim.now();
+  context.clientsBeganNs = sim.now();
   const kind = clientOptionsFor(load);
   const ports = {
     clock: sim,
     recorder: history,
-    connect: (node: (typeof cluster.nodes)[number]) => cluster.connect(node, undefined, kind),
+    connect: (node: NodeId) => cluster.connect(node, undefined, kind),
     deadlineNs: load.deadlineNs,
     pauseAfterFailNs: 20 * MILLISECOND,
   };
@@ -236,12 +218,9 @@ async function driveScenario(context: RunContext): Promise<void> {
       }),
     ),
   );
-  const isLivenessRequired = (): boolean => options.checksHistoryOnly !== true && !hasLost();
+  const when = { ended: ended.signal, isRequired: isLivenessRequired };
   const proving = isLivenessRequired()
-    ? checkLivenessBetweenFaults(sim, cluster, scenario, {
-        ended: ended.signal,
-        isRequired: isLivenessRequired,
-      })
+    ? checkLivenessBetweenFaults(sim, cluster, scenario, when)
     : undefined;
   const ending = sim.sleep(durationNs).then(() => ended.abort());
   // Await all together, so that an early error fails the run immediately.

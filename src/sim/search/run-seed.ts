@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { HistoryEvent } from '../../../checker/index.ts';
 import type { Counts } from '../coverage/coverage.ts';
-import type { LivenessStats } from '../liveness/liveness.ts';
+import type { LivenessStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
+import { countInvocations } from './memory-history.ts';
 import { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
 import { type Constraints, drawScenario } from './swarm/swarm.ts';
@@ -49,7 +50,7 @@ export function summarizeRun(seed: string, run: ScenarioResult, cpuNs: number): 
     events,
     coverage: run.coverage,
     liveness: run.liveness,
-    operations: history.reduce((count, { type }) => count + (type === 'invoke' ? 1 : 0), 0),
+    operations: countInvocations(history),
     undecided: verdict?.undecided.length ?? 0,
     digest: digestRun(history, events),
   };

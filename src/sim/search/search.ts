@@ -1,12 +1,12 @@
 import { availableParallelism } from 'node:os';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { addCounts, type Counts, zeroCounts } from '../coverage/coverage.ts';
-import type { LivenessStats } from '../liveness/liveness.ts';
+import type { LivenessStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
-import { SeedWorker } from './pool.ts';
+import { SeedWorker, type SeedWorkerOptions } from './pool.ts';
 import { digestRuns, type SeedOutcome } from './run-seed.ts';
 import type { Scenario } from './scenario.ts';
-import { type Constraints, drawScenario } from './swarm/swarm.ts';
+import { drawScenario } from './swarm/swarm.ts';
 import { constrainForDefect } from './planted.ts';
 
 export interface SearchProgress {
@@ -17,12 +17,9 @@ export interface SearchProgress {
   readonly wallNs: number;
 }
 
-export interface SearchOptions {
+export interface SearchOptions extends SeedWorkerOptions {
   /** The seeds in search order. The sequence may be infinite if there is a time budget. */
   readonly seeds: Iterable<string>;
-  readonly constraints?: Constraints | undefined;
-  /** The name of the planted bug to search for, if any. */
-  readonly defect?: string | undefined;
   /** Defaults to one thread per core. */
   readonly threads?: number | undefined;
   /** Stops the search immediately. Finished seeds still count. */
@@ -30,10 +27,6 @@ export interface SearchOptions {
   readonly onProgress?: ((progress: SearchProgress) => void) | undefined;
   /** The wall-clock time after which no further seed starts. */
   readonly budgetNs?: number | undefined;
-  /** Replaces the worker program in tests. */
-  readonly program?: URL | undefined;
-  /** How long a thread may be silent before it counts as stuck. */
-  readonly patienceNs?: number | undefined;
 }
 
 export interface SearchFailure {
@@ -52,7 +45,7 @@ export interface SearchResult {
   readonly wallNs: number;
   readonly events: number;
   readonly operations: number;
-  /** The `COVERAGE` counters, summed over all seeds. */
+  /** The sums over all seeds. */
   readonly coverage: Counts;
   /** The sums over all seeds, and the longest leaderless time. */
   readonly liveness: LivenessStats;
@@ -79,15 +72,8 @@ export async function searchSeeds(options: SearchOptions): Promise<SearchResult>
   await using workers = new AsyncDisposableStack();
   const threads = Math.max(1, options.threads ?? availableParallelism());
   const working = Array.from({ length: threads }, async (_, number) => {
-    const worker = new SeedWorker({
-      constraints: options.constraints ?? {},
-      defect: options.defect,
-      onProgress: (simulatedNs) => search.progressed(number, simulatedNs),
-      program: options.program,
-      patienceNs: options.patienceNs,
-    });
-    workers.use(worker);
-    await search.work(number, worker);
+    const worker = new SeedWorker(options, (simulatedNs) => search.progressed(number, simulatedNs));
+    await search.work(number, workers.use(worker));
   });
   await Promise.race([Promise.all(working), search.ended]);
   return search.result();

@@ -11,8 +11,10 @@ import { formatDuration, formatTimestamp, SECOND } from '../../lib/duration.ts';
 import { formatPercent, plural } from '../../lib/text.ts';
 import { formatTable } from '../../report/text/table.ts';
 import type { Defect } from '../../raft/defects/index.ts';
-import type { LivenessStats } from '../liveness/liveness.ts';
+import type { LivenessStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
+import { countInvocations } from './memory-history.ts';
+import { measureScheduleSize } from './shrink/shrink.ts';
 
 /** A failure and the paths of its files. A path is null if the file could not be written. */
 export interface FailureReport {
@@ -39,18 +41,14 @@ type SeedOrSchedule = { readonly seed: string } | { readonly schedule: string };
 const nameOf = (name: SeedOrSchedule): string =>
   'seed' in name ? `seed ${name.seed}` : name.schedule;
 
-/** Formats the summary of a single run. */
 export function describeRun(
   name: SeedOrSchedule,
   scenario: Scenario,
   run: ScenarioResult,
   traceFile: string | undefined,
 ): string {
-  const { violation, simulatedNs, events, verdict, history } = run;
-  const operations = history.filter(({ type }) => type === 'invoke').length;
-  const lines = [
-    `${nameOf(name)}  ${describeSize({ nodes: scenario.nodes, faults: scenario.faults.length, operations, events, simulatedNs })} simulated`,
-  ];
+  const { violation, verdict } = run;
+  const lines = [`${nameOf(name)}  ${describeSize(measureScheduleSize(scenario, run))} simulated`];
   if (traceFile !== undefined) lines.push(`trace  ${traceFile}`);
   if (violation === undefined) {
     const undecided = verdict?.undecided.length ?? 0;
@@ -63,7 +61,6 @@ export function describeRun(
   return `${lines.join('\n')}\n`;
 }
 
-/** Formats the summary of a single run that a signal interrupted. */
 export function describeInterrupted(name: SeedOrSchedule): string {
   return `${nameOf(name)}  NOTHING PROVED  the run was interrupted\n`;
 }
@@ -90,14 +87,9 @@ export function describeFailure(report: FailureReport): string {
   return `${lines.join('\n')}\n`;
 }
 
-function describeSize({ nodes, faults, operations, events, simulatedNs }: ScheduleSize): string {
-  const counts = [
-    plural(nodes, 'node'),
-    plural(faults, 'fault'),
-    plural(operations, 'operation'),
-    plural(events, 'event'),
-  ];
-  return `${counts.join(', ')}, ${formatDuration(simulatedNs)}`;
+function describeSize(size: ScheduleSize): string {
+  const { nodes, simulatedNs } = size;
+  return `${plural(nodes, 'node')}, ${formatScheduleSize(size)}, ${formatDuration(simulatedNs)}`;
 }
 
 /** The most counter names to print. The JSON output lists all of them. */
@@ -120,12 +112,9 @@ function describeCoverage({ coverage }: SearchResult, zero: readonly string[]): 
  */
 export function describeSearch(
   result: SearchResult,
-  {
-    zero,
-    isLarge,
-    corpus,
-  }: { readonly zero: readonly string[]; readonly isLarge: boolean; readonly corpus: number },
+  options: { readonly zero: readonly string[]; readonly isLarge: boolean; readonly corpus: number },
 ): string {
+  const { zero, isLarge, corpus } = options;
   const { ran, simulatedNs, wallNs, cpuNs, operations, events, undecided, liveness } = result;
   const seconds = Math.round(simulatedNs / SECOND);
   const isClean = result.firstFailure === undefined && ran > 0;
@@ -147,9 +136,7 @@ export function describeSearch(
   }
   if (undecided > 0)
     lines.push(`UNKNOWN  the history check gave up on ${plural(undecided, 'key')}`);
-  if (result.isInterrupted) {
-    lines.push('interrupted: unfinished seeds are not counted');
-  }
+  if (result.isInterrupted) lines.push('interrupted: unfinished seeds are not counted');
   if (ran === 0) lines.push('NOTHING PROVED  no seed finished');
   else if (isClean && isLarge && zero.length > 0) {
     lines.push(`NOTHING PROVED  about these situations, which no seed reached: ${zero.join(', ')}`);
@@ -200,9 +187,7 @@ export function defectRow(
 
 /** Formats a size as `2 faults, 5 operations, 318 events`. */
 function formatScheduleSize({ faults, operations, events }: ScheduleSize): string {
-  return [plural(faults, 'fault'), plural(operations, 'operation'), plural(events, 'event')].join(
-    ', ',
-  );
+  return `${plural(faults, 'fault')}, ${plural(operations, 'operation')}, ${plural(events, 'event')}`;
 }
 
 /** Formats a table of the planted bugs, with the invariant that found each and the search cost. */
@@ -298,7 +283,6 @@ export interface RunJson {
   readonly failure: FailureJson | null;
 }
 
-/** Returns the JSON output for an interrupted single run. */
 export function interruptedJson(
   name: SeedOrSchedule,
 ): Pick<RunJson, 'schema' | 'seed' | 'schedule' | 'valid' | 'interrupted' | 'failure'> {
@@ -325,7 +309,7 @@ export function runJson(
     schedule,
     simulatedNs: run.simulatedNs,
     events: run.events,
-    operations: run.history.filter(({ type }) => type === 'invoke').length,
+    operations: countInvocations(run.history),
     valid: toPublishedVerdict({ valid: run.verdict?.valid ?? null, completed }).valid,
     coverage: run.coverage,
     interrupted: false,

@@ -18,19 +18,10 @@ export class DiskFixture {
 
   constructor(seed: string | number) {
     this.sim = new Simulation(String(seed));
-    this.disk = new SimDisk(
-      {
-        now: () => this.sim.now(),
-        after: (ns, run) => this.sim.after(ns, run),
-        settles: () => this.sim.settles(),
-        random: this.sim.random('disk'),
-        observer: (event) => {
-          this.events.push(event);
-          this.tap(event);
-        },
-      },
-      TEST_DISK_LATENCIES,
-    );
+    this.disk = new SimDisk(this.sim, this.sim.random('disk'), TEST_DISK_LATENCIES, (event) => {
+      this.events.push(event);
+      this.tap(event);
+    });
   }
 
   /** Runs the simulation until `work` is done. */

@@ -45,7 +45,7 @@ export function smallCluster(
     spares,
     profile: { ...SMALL_SEGMENT_PROFILE, ...profile },
     rules: { ...PAPER_RULES, ...rules },
-    planted: wrapDisk === undefined ? {} : { wrapDisk },
+    planted: { wrapDisk },
     observers: [...observers, { happened: (what) => void happened.push(what) }],
   });
   cluster.startAll();

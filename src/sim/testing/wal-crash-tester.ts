@@ -5,7 +5,7 @@ import type { RestoredState } from '../../raft/core/core.ts';
 import { type Entry, logIndex, nodeId, term } from '../../raft/core/types.ts';
 import { Wal, WalDamage, type WalRecords } from '../../raft/driver/wal.ts';
 import { parseSegmentName } from '../../raft/driver/wal-segments.ts';
-import { diskCounterOf, type DiskEvent } from '../disk/events.ts';
+import { describeDiskEvent, type DiskEvent } from '../disk/events.ts';
 import { flipBits } from '../disk/flip.ts';
 import { DiskError } from '../disk/disk.ts';
 import { DiskFixture } from './disk-fixture.ts';
@@ -25,7 +25,7 @@ type CrashTrigger =
   | { readonly at: 'end' };
 
 /** Thrown if the WAL lost durable data or recovered data that was never written. */
-export class WalDurabilityError extends Error {
+class WalDurabilityError extends Error {
   override readonly name = 'WalDurabilityError';
 }
 
@@ -35,7 +35,7 @@ export class WalDurabilityError extends Error {
  * older than the last that was reported durable or recovered.
  */
 export class WalCrashTester {
-  readonly lone: DiskFixture;
+  readonly fixture: DiskFixture;
   readonly counts: Map<string, number> = new Map();
   readonly #random: Random;
   readonly #segmentBytesMax: number;
@@ -52,10 +52,10 @@ export class WalCrashTester {
   readonly #names = new Set<string>();
 
   constructor(seed: number) {
-    this.lone = new DiskFixture(seed);
+    this.fixture = new DiskFixture(seed);
     this.#random = makeRandom(`lives/${seed}`);
     this.#segmentBytesMax = this.#random.pick([60, 200, 600, 2000]);
-    this.lone.tap = (event) => this.#onDiskEvent(event);
+    this.fixture.tap = (event) => this.#onDiskEvent(event);
   }
 
   async run(incarnations: number): Promise<void> {
@@ -66,7 +66,7 @@ export class WalCrashTester {
   async reopen(): Promise<RestoredState> {
     this.#incarnation += 1;
     this.#crash = { at: 'end' };
-    const { restored } = await this.lone.drive(() => this.#openWal());
+    const { restored } = await this.fixture.drive(() => this.#openWal());
     this.#checkRestoredState(restored);
     this.#crashProcess('power failure');
     return restored;
@@ -80,18 +80,18 @@ export class WalCrashTester {
   async flip(): Promise<boolean> {
     this.#incarnation += 1;
     this.#crash = { at: 'end' };
-    const isFlipped = await this.lone.drive(async () => {
+    const isFlipped = await this.fixture.drive(async () => {
       const { wal, restored } = await this.#openWal();
       this.#checkRestoredState(restored);
       this.#stage = 'work';
       const persistSome = async (): Promise<void> => {
         for (let i = this.#random.integer(0, 4); i > 0; i--) {
           this.#persist(wal);
-          await this.lone.sim.sleep(this.#random.integer(0, 20_000));
+          await this.fixture.sim.sleep(this.#random.integer(0, 20_000));
         }
       };
       await persistSome();
-      const flipped = flipBits(this.lone.disk, this.#random, 1);
+      const flipped = flipBits(this.fixture.disk, this.#random, 1);
       await persistSome();
       return flipped.length > 0;
     });
@@ -102,8 +102,8 @@ export class WalCrashTester {
   /** Removes a random segment other than the last. Returns false if there is only one. */
   async loseSegment(): Promise<boolean> {
     this.#crash = { at: 'end' };
-    const handle = this.lone.disk.attach();
-    return this.lone.drive(async () => {
+    const handle = this.fixture.disk.attach();
+    return this.fixture.drive(async () => {
       const names = (await handle.list()).filter((name) => parseSegmentName(name) !== undefined);
       if (names.length < 2) return false;
       await handle.remove(this.#random.pick(names.toSorted().slice(0, -1)));
@@ -114,7 +114,7 @@ export class WalCrashTester {
 
   #openWal(onFailure: (error: unknown) => void = () => {}): ReturnType<typeof Wal.open> {
     this.#isDown = false;
-    return Wal.open(this.lone.disk.attach(), {
+    return Wal.open(this.fixture.disk.attach(), {
       identity: WAL_NODE_IDENTITY,
       fsync: 'always',
       salt: 7,
@@ -131,7 +131,7 @@ export class WalCrashTester {
     this.#crash = this.#drawCrash();
     this.#crashed = Promise.withResolvers();
     const faults = this.#drawFaults();
-    for (const { name, bytes } of this.lone.disk.durableFiles() ?? []) {
+    for (const { name, bytes } of this.fixture.disk.durableFiles() ?? []) {
       const isSegment = parseSegmentName(name) !== undefined;
       if (isSegment && bytes.length === 0) this.#incrementCounter('empty segment found');
     }
@@ -139,15 +139,14 @@ export class WalCrashTester {
     const crashed = this.#crashed.promise;
     if (this.#crash.at === 'time') {
       const incarnation = this.#incarnation;
-      this.lone.sim.after(this.#crash.ns, () => {
+      this.fixture.sim.after(this.#crash.ns, () => {
         if (incarnation === this.#incarnation && !this.#isDown) this.#crashProcess();
       });
     }
     const fail = (error: unknown): void => {
       if (!(error instanceof DiskError) || faults.length === 0) ended.reject(error);
-      else if (this.#isDown) ended.resolve();
       else {
-        this.#incrementCounter(`failed in ${this.#stage}`);
+        if (!this.#isDown) this.#incrementCounter(`failed in ${this.#stage}`);
         ended.resolve();
       }
     };
@@ -160,18 +159,18 @@ export class WalCrashTester {
       const isAlive = (): boolean => this.#incarnation === incarnation && !this.#isDown;
       for (let i = random.integer(0, 12); i > 0 && isAlive(); i--) {
         this.#persist(wal);
-        if (random.integer(0, 2) === 0) await this.lone.sim.sleep(random.integer(0, 8000));
+        if (random.integer(0, 2) === 0) await this.fixture.sim.sleep(random.integer(0, 8000));
       }
-      while (wal.isBusy && isAlive()) await this.lone.sim.sleep(2000);
+      while (wal.isBusy && isAlive()) await this.fixture.sim.sleep(2000);
       ended.resolve();
     };
     work().catch(fail);
-    await this.lone.drive(() => Promise.race([ended.promise, crashed]));
+    await this.fixture.drive(() => Promise.race([ended.promise, crashed]));
     if (!this.#isDown) this.#crashProcess();
     for (const heal of faults) heal();
     if (random.integer(0, 3) === 0) {
       this.#incrementCounter('power failure while down');
-      this.lone.disk.powerFailure();
+      this.fixture.disk.powerFailure();
     }
   }
 
@@ -189,7 +188,7 @@ export class WalCrashTester {
 
   #drawFaults(): (() => void)[] {
     const random = this.#random;
-    const { disk } = this.lone;
+    const { disk } = this.fixture;
     const heals: (() => void)[] = [];
     const kind = random.integer(0, 5);
     if (kind === 0) heals.push(disk.readErrors(random.pick([0.05, 0.3])));
@@ -198,7 +197,7 @@ export class WalCrashTester {
     if (kind === 2) {
       let isOver = false;
       let undo = (): void => {};
-      this.lone.sim.after(random.integer(0, 50_000), () => {
+      this.fixture.sim.after(random.integer(0, 50_000), () => {
         if (!isOver) undo = disk.failNextSync();
       });
       heals.push(() => {
@@ -210,10 +209,9 @@ export class WalCrashTester {
   }
 
   #persist(wal: Wal): void {
-    const records = this.#drawRecords(defined(this.#states.at(-1), 'there is always a state'));
-    this.#states.push(
-      stateAfterRecords(defined(this.#states.at(-1), 'there is always a state'), records),
-    );
+    const state = defined(this.#states.at(-1), 'the list of WAL states is empty');
+    const records = this.#drawRecords(state);
+    this.#states.push(stateAfterRecords(state, records));
     const number = this.#states.length - 1;
     const { base } = records;
     const isRemoved = base !== undefined && this.#random.integer(0, 3) > 0;
@@ -278,7 +276,7 @@ export class WalCrashTester {
   }
 
   #onDiskEvent(event: DiskEvent): void {
-    const counter = diskCounterOf(event);
+    const counter = describeDiskEvent(event)?.kind;
     if (counter !== undefined) this.#incrementCounter(counter);
     if (event.type === 'name-fate') {
       this.#incrementCounter(`${event.fate.change} ${event.fate.survived ? 'kept' : 'lost'}`);
@@ -305,12 +303,12 @@ export class WalCrashTester {
     this.#isDown = true;
     this.#incrementCounter(`${how} in ${this.#stage}`);
     this.#incrementCounter(`ended at ${this.#lastCall}`);
-    if (this.lone.disk.durableFiles() === undefined)
+    if (this.fixture.disk.durableFiles() === undefined)
       this.#incrementCounter(`unsynced names at ${how}`);
-    if (how === 'kill') this.lone.disk.kill();
-    else this.lone.disk.powerFailure();
+    if (how === 'kill') this.fixture.disk.kill();
+    else this.fixture.disk.powerFailure();
     this.#crashed.resolve();
-    this.lone.sim.settles();
+    this.fixture.sim.settles();
   }
 
   #incrementCounter(what: string): void {
@@ -335,9 +333,9 @@ function stateAfterRecords(
 }
 
 /** Returns whether recovery rejects the disk as damaged. */
-export async function isRecoveryRejected(incarnations: WalCrashTester): Promise<boolean> {
+export async function isRecoveryRejected(tester: WalCrashTester): Promise<boolean> {
   try {
-    await incarnations.reopen();
+    await tester.reopen();
     return false;
   } catch (error) {
     if (error instanceof WalDamage) return true;

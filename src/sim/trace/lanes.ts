@@ -9,7 +9,6 @@ const TIME_COLUMN_WIDTH = 10;
 const LANE_WIDTH = 13;
 const LINE_WIDTH = 160;
 const TEXT_WIDTH_MIN = 60;
-/** The indentation of a continuation line. */
 const CONTINUATION_INDENT = '  ';
 
 const UP_DOWN_SYMBOLS: Readonly<Record<NodeUpDownState, string>> = { down: 'x', up: '|' };
@@ -43,7 +42,11 @@ export class TraceLaneLayout {
    * @param at - the node that the line is about, if any, and the content of its lane
    * @param parts - the text, wrapped between parts unless a single part is too long
    */
-  lines(atNs: number, at: { node?: NodeId; cell?: string }, parts: readonly string[]): string[] {
+  lines(
+    atNs: number,
+    at: { node: NodeId | undefined; cell: string | undefined },
+    parts: readonly string[],
+  ): string[] {
     const cells = this.#nodes.map((node, i) => {
       if (node === at.node && at.cell !== undefined) return at.cell;
       return UP_DOWN_SYMBOLS[this.#lifeLines[i] ?? 'down'];

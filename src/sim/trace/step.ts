@@ -15,7 +15,6 @@ export interface TracedNodeState {
   role: Role;
   term: number;
   leader: NodeId | undefined;
-  votedFor: NodeId | undefined;
   commitIndex: number;
   lastIndex: number;
   /** The latest round that the node started as leader, for reads or for probing logs. */
@@ -47,7 +46,6 @@ export function describeEffects(node: NodeId, known: TracedNodeState, ready: Rea
   known.role = ready.role;
   known.term = ready.term;
   known.leader = ready.leader;
-  if (ready.hardState !== undefined) known.votedFor = ready.hardState.votedFor;
   known.commitIndex = ready.commitIndex;
   known.lastIndex = ready.lastIndex;
   return descriptions;
@@ -163,13 +161,8 @@ function describeMessageEffects(known: TracedNodeState, ready: Ready): string[] 
   return descriptions;
 }
 
-function describeClientEffects({
-  reads,
-  refused,
-  refusedReads,
-  changes,
-  transfers,
-}: Ready): string[] {
+function describeClientEffects(ready: Ready): string[] {
+  const { reads, refused, refusedReads, changes, transfers } = ready;
   const descriptions = reads.map(({ readIndex, leaseEndNs }) => {
     return `may read at ${readIndex}${leaseEndNs === undefined ? '' : ' by its lease'}`;
   });
@@ -207,7 +200,6 @@ export function isShownInBriefTrace(input: Input, known: TracedNodeState): boole
   }
 }
 
-/** Returns whether the response belongs to the node's current election. */
 function isForCurrentElection({ preVote }: VoteResponse, { role }: TracedNodeState): boolean {
   return role === (preVote ? 'pre-candidate' : 'candidate');
 }
@@ -226,14 +218,8 @@ export function didInputCauseEffects(input: Input, known: TracedNodeState, ready
 
 /** Describes the messages that a step sends, grouping equal messages to several nodes. */
 export function describeSentMessages(envelopes: readonly Envelope[]): string[] {
-  const groups = new Map<string, NodeId[]>();
-  for (const { to, message } of envelopes) {
-    const text = format.message(message);
-    const group = groups.get(text);
-    if (group === undefined) groups.set(text, [to]);
-    else group.push(to);
-  }
-  return [...groups].map(([text, to]) => `>${to.join(' ')} ${text}`);
+  const groups = Map.groupBy(envelopes, ({ message }) => format.message(message));
+  return Array.from(groups, ([text, group]) => `>${group.map(({ to }) => to).join(' ')} ${text}`);
 }
 
 /** Merges the entries of several writes. Later entries replace earlier ones at the same index. */

@@ -21,7 +21,7 @@ import * as format from './format.ts';
 import type { Violation } from '../violation.ts';
 
 /** The trace format version. Increment it when the layout or meaning of a line changes. */
-export const TRACE_VERSION = 1;
+const TRACE_VERSION = 1;
 
 /**
  * `full` shows every step, message, write and sync. `story` omits routine events: heartbeats, their
@@ -57,9 +57,9 @@ const FULL_TRACE_ONLY_EVENTS: ReadonlySet<string> = new Set([
 /** Returns whether the message is a heartbeat or an append response. */
 function isHeartbeatTraffic(message: Uint8Array | undefined): boolean {
   if (message === undefined) return false;
-  const { type, ...rest } = decodePeerMessage(message);
-  if (type !== 'raft' || !('message' in rest)) return false;
-  const { message: raft } = rest;
+  const decoded = decodePeerMessage(message);
+  if (decoded.type !== 'raft') return false;
+  const raft = decoded.message;
   return raft.type === 'append-entries'
     ? raft.entries.length === 0
     : raft.type === 'append-response';
@@ -106,7 +106,6 @@ export class Trace implements SimObserver {
         role: 'follower',
         term: hardState.term,
         leader: undefined,
-        votedFor: hardState.votedFor,
         commitIndex: snapshot.index,
         lastIndex,
         round: 0,
@@ -125,8 +124,8 @@ export class Trace implements SimObserver {
   }
 
   stopped({ node }: Incarnation, what: StopReason): void {
-    const lane = this.#nodes.get(node);
-    const lost = lane === undefined ? [] : this.#summarizeUnsynced(lane);
+    const unsynced = this.#nodes.get(node)?.unsynced ?? [];
+    const lost = summarizeRecords(unsynced.flatMap(({ records }) => records));
     this.#nodes.delete(node);
     this.#lanes.set(node, 'down');
     const notes = lost.length === 0 ? [] : [`(not synced: ${lost.join(', ')})`];
@@ -223,16 +222,11 @@ export class Trace implements SimObserver {
     this.#write(undefined, [`VIOLATION of ${invariant} (${section}):`, sentence]);
   }
 
-  #summarizeUnsynced({ unsynced }: NodeLaneState): string[] {
-    return summarizeRecords(unsynced.flatMap(({ records }) => records));
-  }
-
   #write(node: NodeId | undefined, parts: readonly string[], mark?: string): void {
     const { now, sink } = this.#options;
     const known = node === undefined ? undefined : this.#nodes.get(node)?.known;
     const shown = mark ?? (known === undefined ? undefined : formatLane(known));
-    const at = node === undefined ? {} : { node, ...(shown === undefined ? {} : { cell: shown }) };
-    for (const line of this.#lanes.lines(now(), at, parts)) sink(line);
+    for (const line of this.#lanes.lines(now(), { node, cell: shown }, parts)) sink(line);
   }
 }
 

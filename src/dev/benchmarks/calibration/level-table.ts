@@ -4,7 +4,7 @@ import { significanceLevelAt } from '../../../analysis/statistics/sequential-tes
 import { criticalRankSum } from '../../../analysis/statistics/signed-ranks.ts';
 
 /** The overall error rates that have a row in the table. */
-export const ERROR_RATES: readonly number[] = [
+const ERROR_RATES: readonly number[] = [
   0.3, 0.2, 0.15, 0.1, 0.07, 0.05, 0.035, 0.025, 0.0175, 0.0125, 0.01, 0.007, 0.005, 0.0035, 0.0025,
   0.0018, 0.0013, 0.001,
 ];

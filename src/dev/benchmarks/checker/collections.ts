@@ -22,7 +22,7 @@ export class SimulatedQueue implements SimulatedObject {
     const isEnqueue = this.#random.float() < (this.#elements.length - this.#head < 50 ? 0.6 : 0.4);
     const f = isEnqueue ? 'enqueue' : 'dequeue';
     const input = isEnqueue ? String(this.#next++) : 'null';
-    return { ...newCall(f, input, position), isCrashed };
+    return newCall(f, input, position, isCrashed);
   }
 
   apply(call: PendingCall): boolean {
@@ -74,8 +74,8 @@ export class SimulatedSet implements SimulatedObject {
     const mustRead = this.#isPlanting && !this.#isPlanted && !isCrashed;
     const isRead = mustRead || this.#random.float() < this.#readShare;
     return isRead
-      ? { ...newCall('read', 'null', position), isCrashed }
-      : { ...newCall('add', String(this.#next++), position), isCrashed };
+      ? newCall('read', 'null', position, isCrashed)
+      : newCall('add', String(this.#next++), position, isCrashed);
   }
 
   apply(call: PendingCall): boolean {
@@ -125,26 +125,20 @@ export class SimulatedLock implements SimulatedObject {
     // The holder does not release the lock until the violation is planted.
     if (isHolding && waitsForPlant) return undefined;
     if (isHolding) this.#isHeldForCertain = false;
-    const call = { ...newCall(isHolding ? 'release' : 'acquire', 'null', position), isCrashed };
+    const call = newCall(isHolding ? 'release' : 'acquire', 'null', position, isCrashed);
     this.#clientOf.set(call, client);
     return call;
   }
 
   apply(call: PendingCall): boolean {
     const client = this.#clientOf.get(call);
-    if (call.f === 'release') {
-      this.#holder = undefined;
-      call.output = 'null';
-      return true;
-    }
-    if (this.#holder !== undefined) {
+    if (call.f === 'release') this.#holder = undefined;
+    else if (this.#holder === undefined) this.#holder = client;
+    else {
       const mayPlant = this.#isPlanting && !this.#isPlanted && this.#planted === undefined;
       if (!mayPlant || !this.#isHeldForCertain || call.isCrashed) return false;
       this.#planted = call;
-      call.output = 'null';
-      return true;
     }
-    this.#holder = client;
     call.output = 'null';
     return true;
   }
@@ -165,6 +159,14 @@ export class SimulatedLock implements SimulatedObject {
   }
 }
 
-function newCall(f: string, input: string, invokedAt: number): Omit<PendingCall, 'isCrashed'> {
-  return { f, input, invokedAt, output: undefined, isFailed: false, isObservation: false };
+function newCall(f: string, input: string, invokedAt: number, isCrashed: boolean): PendingCall {
+  return {
+    f,
+    input,
+    invokedAt,
+    isCrashed,
+    output: undefined,
+    isFailed: false,
+    isObservation: false,
+  };
 }

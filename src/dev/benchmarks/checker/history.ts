@@ -168,7 +168,7 @@ class HistoryGenerator {
       const at = this.#random.integer(0, this.#clients.length - 1);
       const client = this.#clients[at] as Client;
       const object = this.#objects[Math.floor(at / clients)];
-      if (object === undefined) throw new RangeError('every client has an object');
+      if (object === undefined) throw new RangeError('a client has no simulated object');
       const { simulated, key } = object;
       idle++;
       const { call } = client;
@@ -194,11 +194,8 @@ class HistoryGenerator {
     yield this.#takeBufferedText();
   }
 
-  #invokeOperation(
-    client: Client,
-    { simulated, key, isChosen }: KeyedObject,
-    number: number,
-  ): boolean {
+  #invokeOperation(client: Client, object: KeyedObject, number: number): boolean {
+    const { simulated, key, isChosen } = object;
     const { crashRate = 0, violationAt = Infinity, operations } = this.#options;
     const call = simulated.invoke({
       client: number,

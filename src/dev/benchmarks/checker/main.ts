@@ -20,7 +20,7 @@ const HELP = `npm run bench:checker -- [options]
 `;
 const ROOT = path.resolve(import.meta.dirname, '../../../..');
 const BASELINE_FILE_PATH = path.join(ROOT, 'results/bench-checker.json');
-const print = (formatLine: string): void => void process.stdout.write(`${formatLine}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 async function readBaseline(): Promise<ReadonlyMap<string, RowMeasurement>> {
   try {

@@ -1,4 +1,5 @@
 import { defined } from '../../../lib/assert.ts';
+import { MILLISECOND } from '../../../lib/duration.ts';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { makeConfiguration } from '../../../raft/core/configuration.ts';
 import { PAPER_RULES } from '../../../raft/core/rules.ts';
@@ -8,7 +9,6 @@ import type { Disk, Scheduler } from '../../../raft/driver/ports.ts';
 import type { StoreResponse, Request } from '../../../raft/driver/requests.ts';
 import { EventQueue } from '../../../sim/event-queue.ts';
 
-const NS_PER_MS = 1_000_000;
 /** The microtask turns between a disk completion and the driver's reaction to it. */
 const MICROTASK_DRAIN_TURNS = 8;
 
@@ -61,11 +61,11 @@ export class BenchDrivers {
       // Recovery makes several sequential disk calls; each needs an event and some microtasks.
       for (let i = 0; i < 20; i++) {
         await drainMicrotasks();
-        await this.run(5 * NS_PER_MS);
+        await this.run(5 * MILLISECOND);
       }
       this.#drivers.set(id, await starting);
     }
-    await this.run(2000 * NS_PER_MS);
+    await this.run(2000 * MILLISECOND);
   }
 
   /** Starts evenly spaced operations for `seconds` of simulated time. */
@@ -100,8 +100,8 @@ export class BenchDrivers {
       config: {
         id,
         configuration: makeConfiguration(this.#ids),
-        electionTimeout: { minNs: 150 * NS_PER_MS, maxNs: 300 * NS_PER_MS },
-        heartbeatIntervalNs: 50 * NS_PER_MS,
+        electionTimeout: { minNs: 150 * MILLISECOND, maxNs: 300 * MILLISECOND },
+        heartbeatIntervalNs: 50 * MILLISECOND,
         maxEntriesPerAppend: 64,
         maxBytesPerAppend: 1_000_000,
         catchUpTimeoutNs: 60e9,
@@ -112,8 +112,8 @@ export class BenchDrivers {
       },
       clusterId: 'bench',
       fsync: 'always',
-      fsyncIntervalNs: 100 * NS_PER_MS,
-      requestTimeoutNs: 1000 * NS_PER_MS,
+      fsyncIntervalNs: 100 * MILLISECOND,
+      requestTimeoutNs: 1000 * MILLISECOND,
       changeTimeoutNs: 120e9,
       rules: PAPER_RULES,
       random: this.#random.fork(id),
@@ -130,7 +130,7 @@ export class BenchDrivers {
   #sendPeerMessage(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
     this.messages += 1;
     this.#options.traffic?.messages.push(bytes);
-    const delayNs = this.#random.integer(0.2 * NS_PER_MS, 1 * NS_PER_MS);
+    const delayNs = this.#random.integer(0.2 * MILLISECOND, 1 * MILLISECOND);
     this.#events.add(this.#nowNs + delayNs, () => this.#drivers.get(to)?.receive(from, bytes));
     return true;
   }
@@ -163,7 +163,7 @@ export class BenchDrivers {
     const random = this.#random.fork(`disk/${id}`);
     const later = (): Promise<void> => {
       const { promise, resolve } = Promise.withResolvers<void>();
-      this.#events.add(this.#nowNs + random.integer(0.5 * NS_PER_MS, 2 * NS_PER_MS), () => {
+      this.#events.add(this.#nowNs + random.integer(0.5 * MILLISECOND, 2 * MILLISECOND), () => {
         this.#hasMicrotasks = true;
         resolve();
       });

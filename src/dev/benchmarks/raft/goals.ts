@@ -31,7 +31,6 @@ const LINEARIZABLE_READ_GOALS: Readonly<Record<number, TargetRatios>> = {
  * Stale reads must reach this multiple of etcd's serializable reads, or this share of the ceiling.
  */
 const STALE_READ_GOALS = { throughput: 4, ofCeiling: 0.7 };
-/** The required batching of writes. */
 const WRITE_BATCHING_GOAL = { connections: 64, writesPerSync: 25 };
 /** The required throughput of linearizable reads, as a share of the bare server's throughput. */
 const READ_RATIO_TO_BARE_MIN = 0.75;
@@ -58,7 +57,7 @@ function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
     case 'linearizable read':
       return [
         ...evaluateEtcdGoals(figures, LINEARIZABLE_READ_GOALS[connections]),
-        ...evaluateBareServerGoal(figures, READ_RATIO_TO_BARE_MIN),
+        ...evaluateBareServerGoal(figures),
       ];
     case 'stale read':
       return evaluateStaleReads(figures);
@@ -69,29 +68,21 @@ function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
 
 function evaluateEtcdGoals(figures: CombinationFigures, wanted: TargetRatios | undefined): Goal[] {
   const { throughputToEtcd, p99ToEtcd } = figures;
-  if (wanted === undefined || throughputToEtcd === undefined) return [];
-  const goals: Goal[] = [
-    {
-      text: `${throughputToEtcd.median.toFixed(2)} of ${wanted.throughput} × etcd's throughput`,
-      isRequired: false,
-      isMet: throughputToEtcd.median >= wanted.throughput,
-    },
+  if (wanted === undefined || throughputToEtcd === undefined || p99ToEtcd === undefined) return [];
+  const throughput = `${throughputToEtcd.median.toFixed(2)} of ${wanted.throughput} × etcd's throughput`;
+  const p99 = `p99 ${p99ToEtcd.median.toFixed(2)} of etcd's, at most ${wanted.p99}`;
+  return [
+    { text: throughput, isRequired: false, isMet: throughputToEtcd.median >= wanted.throughput },
+    { text: p99, isRequired: false, isMet: p99ToEtcd.median <= wanted.p99 },
   ];
-  if (p99ToEtcd === undefined) return goals;
-  goals.push({
-    text: `p99 ${p99ToEtcd.median.toFixed(2)} of etcd's, at most ${wanted.p99}`,
-    isRequired: false,
-    isMet: p99ToEtcd.median <= wanted.p99,
-  });
-  return goals;
 }
 
-/** Returns whether this combination has a required goal. */
 export function hasRequiredGoal({ operation, connections }: LoadCombination): boolean {
   return operation === 'write' && connections === WRITE_BATCHING_GOAL.connections;
 }
 
-function evaluateBareServerGoal(figures: CombinationFigures, wanted: number): Goal[] {
+function evaluateBareServerGoal(figures: CombinationFigures): Goal[] {
+  const wanted = READ_RATIO_TO_BARE_MIN;
   const { throughputToBare, combination } = figures;
   if (throughputToBare === undefined || combination.connections !== WRITE_BATCHING_GOAL.connections)
     return [];

@@ -10,7 +10,6 @@ import {
   type Input,
   logIndex,
   nodeId,
-  type NodeId,
   type Ready,
   type Role,
   term,
@@ -24,8 +23,7 @@ import {
   combineObservers,
 } from '../../observer.ts';
 import { ViolationError, type Violation } from '../../violation.ts';
-import { makeInvariants } from '../invariants.ts';
-import type { InvariantDependencies } from '../report.ts';
+import { type InvariantOptions, makeInvariants } from '../invariants.ts';
 
 /** Creates a command entry whose content defaults to its index and term. */
 export function entry(index: number, at: number, text: string = `${index}/${at}`): Entry {
@@ -33,7 +31,6 @@ export function entry(index: number, at: number, text: string = `${index}/${at}`
   return { index: logIndex(index), term: term(at), kind: 'command', data };
 }
 
-/** Creates a configuration entry. */
 export function members(
   index: number,
   at: number,
@@ -75,11 +72,7 @@ export interface ScriptedStep {
   readonly messages?: readonly Envelope[];
 }
 
-interface ObserverOptions {
-  readonly sim: InvariantDependencies;
-  readonly nodes: readonly NodeId[];
-  readonly initial: Configuration;
-}
+type ObserverFactory = (options: InvariantOptions & { initial: Configuration }) => SimObserver;
 
 interface ScriptedNode {
   incarnation: Incarnation;
@@ -104,7 +97,7 @@ export class ScriptedCluster {
   #requests = 0;
 
   /** @param make - creates the observer under test */
-  constructor(size: number, make: (options: ObserverOptions) => SimObserver = makeInvariants) {
+  constructor(size: number, make: ObserverFactory = makeInvariants) {
     const nodes = Array.from({ length: size }, (_, i) => nodeId(`n${i + 1}`));
     this.#initial = makeConfiguration(nodes);
     const sim = {
@@ -311,7 +304,6 @@ export function heartbeatInput(from: string, at: number): Input {
   return { type: 'message', from: nodeId(from), message };
 }
 
-/** Creates a granted vote. */
 export function grantedVoteInput(from: string, at: number): Input {
   const message = { type: 'vote-response', preVote: false, term: term(at), granted: true } as const;
   return { type: 'message', from: nodeId(from), message };

@@ -9,7 +9,7 @@ export interface FailingRun {
 
 /** A smaller scenario that may still fail. */
 export interface Candidate {
-  /** A description of the reduction, such as `without 3 faults`. */
+  /** A description of the reduction, such as `remove 3 faults`. */
   readonly what: string;
   readonly scenario: Scenario;
   /** Whether the candidate is worth keeping even if its run is slightly longer. */
@@ -20,8 +20,11 @@ export interface Candidate {
   readonly seeds?: number;
 }
 
+/** Yields candidates and learns whether each was accepted. */
+export type Candidates = Generator<Candidate, void, boolean>;
+
 /**
- * A shrinking strategy. It yields candidates and learns whether each was accepted, in which case
- * `best` returns it. A pass terminates because every accepted candidate leaves less to propose.
+ * A shrinking strategy. `best` returns the last accepted candidate. A pass terminates because every
+ * accepted candidate leaves less to propose.
  */
-export type ShrinkPass = (best: () => FailingRun) => Generator<Candidate, void, boolean>;
+export type ShrinkPass = (best: () => FailingRun) => Candidates;

@@ -23,7 +23,6 @@ export function variantsWithFewerNodes(scenario: Scenario, count: number): reado
   }));
 }
 
-/** Returns the scenario without its last spare node. */
 export function withoutLastSpareNode(scenario: Scenario): Scenario {
   const { spares = 0 } = scenario;
   return { ...keepOnlyNodes(scenario, nodesOf(scenario).slice(0, -1)), spares: spares - 1 };
@@ -60,7 +59,9 @@ function renameNodesInJson(
 ): Json | undefined {
   if (typeof json === 'string') return renamed.has(json) ? renamed.get(json) : json;
   if (Array.isArray(json))
-    return json.flatMap((item: Json) => wrapIfDefined(renameNodesInJson(item, renamed)));
+    return json
+      .map((item: Json) => renameNodesInJson(item, renamed))
+      .filter((item) => item !== undefined);
   if (json === null || typeof json !== 'object') return json;
   const entries: [string, Json][] = [];
   for (const [name, value] of Object.entries(json)) {
@@ -70,11 +71,6 @@ function renameNodesInJson(
     entries.push([name, changed]);
   }
   return Object.fromEntries(entries);
-}
-
-/** Wraps an item for `flatMap`, so that a nested list is not flattened. */
-function wrapIfDefined(item: Json | undefined): readonly Json[] {
-  return item === undefined ? [] : [item];
 }
 
 function visitJsonStrings(json: Json, onText: (text: string) => void): void {

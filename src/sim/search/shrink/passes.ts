@@ -1,9 +1,9 @@
-import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
+import { formatDuration, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Scenario, ScheduledFault, ScheduledOperation } from '../scenario.ts';
-import type { Candidate, FailingRun, ShrinkPass } from './candidate.ts';
+import type { Candidates, FailingRun, ShrinkPass } from './candidate.ts';
 import { variantsWithFewerNodes, withoutLastSpareNode } from './nodes.ts';
 import { simplifyProfile } from './profile.ts';
-import { removeTimeInterval, scheduleBoundaries, roundSchedule } from './time.ts';
+import { editOperations, removeTimeInterval, scheduleBoundaries, roundSchedule } from './time.ts';
 import { pinVictimsToOneNode } from './victims.ts';
 
 /** The passes that remove the most come first, which makes later runs cheap. */
@@ -27,7 +27,7 @@ export const SHRINK_PASSES: readonly ShrinkPass[] = [
 export const FINAL_SHRINK_PASSES: readonly ShrinkPass[] = [roundTimes];
 
 /** Removes everything that is scheduled after the violation. */
-function* stopAtViolation(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* stopAtViolation(best: () => FailingRun): Candidates {
   const { scenario, result } = best();
   const { violation, verdict, clientsBeganNs } = result;
   if (violation === undefined || verdict !== undefined) {
@@ -37,7 +37,7 @@ function* stopAtViolation(best: () => FailingRun): Generator<Candidate, void, bo
   const durationNs = Math.max(MILLISECOND, Math.ceil(violation.atNs - clientsBeganNs));
   if (durationNs >= scenario.durationNs) return;
   yield {
-    what: 'ending at the violation',
+    what: 'end the run at the violation',
     scenario: truncateScenario(scenario, durationNs),
     isSimpler: true,
   };
@@ -53,7 +53,7 @@ const SUFFIX_SEEDS_MAX = 300;
  * Keeps only a suffix of the schedule, since early events rarely matter. The suffix is effectively
  * a new run, so many seeds are tried.
  */
-function* keepScheduleSuffix(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* keepScheduleSuffix(best: () => FailingRun): Candidates {
   for (const ms of [250, 500, 1000, 2000, 4000, 8000, 16_000]) {
     const { scenario, result } = best();
     if (result.violation === undefined) return;
@@ -62,7 +62,7 @@ function* keepScheduleSuffix(best: () => FailingRun): Generator<Candidate, void,
     if (fromNs < scenario.durationNs / 4) return;
     const wholeMs = RUN_OVERHEAD_MS + scenario.durationNs / MILLISECOND;
     const isTaken = yield {
-      what: `only the last ${ms} ms`,
+      what: `keep only the last ${ms} ms of the schedule`,
       scenario: removeTimeInterval(scenario, { fromNs: 0, toNs: fromNs }),
       seeds: Math.min(
         SUFFIX_SEEDS_MAX,
@@ -74,36 +74,31 @@ function* keepScheduleSuffix(best: () => FailingRun): Generator<Candidate, void,
 }
 
 /** Shortens a run whose violation is found only by the history check at the end. */
-function* shortenRun(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* shortenRun(best: () => FailingRun): Candidates {
   for (const share of [1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4, 7 / 8, 15 / 16]) {
     const { scenario } = best();
     const durationNs = Math.ceil(scenario.durationNs * share);
-    const isTaken = yield {
-      what: `${share} of the time`,
-      scenario: truncateScenario(scenario, durationNs),
-    };
-    if (isTaken) return;
+    if (
+      yield { what: `keep ${share} of the run`, scenario: truncateScenario(scenario, durationNs) }
+    )
+      return;
   }
 }
 
 function truncateScenario(scenario: Scenario, durationNs: number): Scenario {
-  const { load, faults } = scenario;
   const begins = ({ atNs }: { readonly atNs: number }): boolean => atNs < durationNs;
   return {
     ...scenario,
     durationNs,
-    faults: faults.filter(begins).map((fault) => ({
+    faults: scenario.faults.filter(begins).map((fault) => ({
       ...fault,
       durationNs: Math.min(fault.durationNs, durationNs - fault.atNs),
     })),
-    load:
-      load.operations === undefined
-        ? load
-        : { ...load, operations: load.operations.filter(begins) },
+    load: editOperations(scenario, (operations) => operations.filter(begins)),
   };
 }
 
-function* fewerFaults(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* fewerFaults(best: () => FailingRun): Candidates {
   yield* removeItems<ScheduledFault>('faults', {
     list: () => best().scenario.faults,
     having: (faults) => ({ ...best().scenario, faults }),
@@ -111,7 +106,7 @@ function* fewerFaults(best: () => FailingRun): Generator<Candidate, void, boolea
 }
 
 /** Replaces the workload with its recorded operations, so that single ones can be removed. */
-function* scriptOperations(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* scriptOperations(best: () => FailingRun): Candidates {
   const { scenario, result } = best();
   if (scenario.load.operations !== undefined) return;
   const operations = result.history.flatMap(
@@ -125,20 +120,17 @@ function* scriptOperations(best: () => FailingRun): Generator<Candidate, void, b
   // This removes nothing by itself, but it enables later passes and is worth trying with other
   // seeds.
   yield {
-    what: 'scripted operations',
+    what: 'script the operations',
     scenario: { ...scenario, load },
     isSimpler: true,
     share: 0.5,
   };
 }
 
-function* fewerOperations(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* fewerOperations(best: () => FailingRun): Candidates {
   yield* removeItems<ScheduledOperation>('operations', {
     list: () => best().scenario.load.operations ?? [],
-    having: (operations) => ({
-      ...best().scenario,
-      load: { ...best().scenario.load, operations },
-    }),
+    having: (operations) => ({ ...best().scenario, load: { ...best().scenario.load, operations } }),
   });
 }
 
@@ -149,7 +141,7 @@ function* fewerOperations(best: () => FailingRun): Generator<Candidate, void, bo
 function* removeItems<T>(
   what: string,
   of: { readonly list: () => readonly T[]; readonly having: (list: readonly T[]) => Scenario },
-): Generator<Candidate, void, boolean> {
+): Candidates {
   for (let size = of.list().length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
     // Start from the end, where a removal changes the least.
     let end = of.list().length;
@@ -159,7 +151,7 @@ function* removeItems<T>(
       const rest = [...list.slice(0, start), ...list.slice(end)];
       const gone = list.length - rest.length;
       yield {
-        what: `without ${gone} ${what}`,
+        what: `remove ${gone} ${what}`,
         scenario: of.having(rest),
         share: gone / list.length / 2,
       };
@@ -169,7 +161,7 @@ function* removeItems<T>(
 }
 
 /** Removes equal time intervals from the schedule, from halves down to 1/32. */
-function* removeTimeIntervals(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* removeTimeIntervals(best: () => FailingRun): Candidates {
   for (let parts = 2; parts <= 32; parts *= 2) {
     const lengthNs = Math.ceil(best().scenario.durationNs / parts);
     if (lengthNs < 10 * MILLISECOND) return;
@@ -178,7 +170,7 @@ function* removeTimeIntervals(best: () => FailingRun): Generator<Candidate, void
       const { scenario } = best();
       const toNs = Math.min(fromNs + lengthNs, scenario.durationNs);
       const isTaken = yield {
-        what: `without ${formatSeconds(toNs - fromNs)} of time`,
+        what: `remove ${formatDuration(toNs - fromNs)} from the schedule`,
         scenario: removeTimeInterval(scenario, { fromNs, toNs }),
         share: savedRunFraction(toNs - fromNs, scenario),
       };
@@ -191,7 +183,7 @@ function* removeTimeIntervals(best: () => FailingRun): Generator<Candidate, void
 const SCHEDULE_BOUNDARIES_MAX = 60;
 
 /** Removes all, most or half of each gap between two scheduled events. */
-function* removeIdleGaps(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* removeIdleGaps(best: () => FailingRun): Candidates {
   for (let at = scheduleBoundaries(best().scenario).length - 1; at > 0; at--) {
     for (const kept of [0, 0.1, 0.5]) {
       const { scenario } = best();
@@ -201,7 +193,7 @@ function* removeIdleGaps(best: () => FailingRun): Generator<Candidate, void, boo
       if (fromNs === undefined || toNs === undefined || toNs - fromNs < MILLISECOND) break;
       const keptNs = Math.ceil((toNs - fromNs) * kept);
       const isTaken = yield {
-        what: `a shorter gap than ${formatSeconds(toNs - fromNs)}`,
+        what: `shorten an idle gap of ${formatDuration(toNs - fromNs)}`,
         scenario: removeTimeInterval(scenario, { fromNs: fromNs + keptNs, toNs }),
         share: savedRunFraction(toNs - fromNs - keptNs, scenario),
       };
@@ -210,7 +202,7 @@ function* removeIdleGaps(best: () => FailingRun): Generator<Candidate, void, boo
   }
 }
 
-function* shorterFaults(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* shorterFaults(best: () => FailingRun): Candidates {
   for (let at = best().scenario.faults.length - 1; at >= 0; at--) {
     for (const share of [0.1, 0.5, 0.8]) {
       const { scenario } = best();
@@ -218,88 +210,69 @@ function* shorterFaults(best: () => FailingRun): Generator<Candidate, void, bool
       if (fault === undefined || fault.durationNs < 10 * MILLISECOND) break;
       const durationNs = Math.ceil(fault.durationNs * share);
       const faults = scenario.faults.with(at, { ...fault, durationNs });
-      yield { what: 'a shorter fault', scenario: { ...scenario, faults } };
+      yield { what: 'shorten a fault', scenario: { ...scenario, faults } };
     }
   }
 }
 
 /** Reduces the concurrency and rate of a load that could not be scripted. */
-function* fewerClients(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* fewerClients(best: () => FailingRun): Candidates {
   const { load } = best().scenario;
   if (load.operations !== undefined) return;
   for (const concurrency of [1, 2, Math.ceil(load.concurrency / 2)]) {
     const { scenario } = best();
     if (concurrency >= scenario.load.concurrency) break;
-    const isTaken = yield {
-      what: `${concurrency} clients`,
-      scenario: { ...scenario, load: { ...scenario.load, concurrency } },
-    };
-    if (isTaken) break;
+    const fewer = { ...scenario, load: { ...scenario.load, concurrency } };
+    if (yield { what: `use ${concurrency} clients`, scenario: fewer }) break;
   }
   for (const share of [0.1, 0.5]) {
     const { scenario } = best();
     const { ratePerSecond } = scenario.load;
     if (ratePerSecond === null || ratePerSecond < 1) break;
     const slower = { ...scenario.load, ratePerSecond: ratePerSecond * share };
-    const isTaken = yield {
-      what: 'fewer operations per second',
-      scenario: { ...scenario, load: slower },
-    };
-    if (isTaken) break;
+    if (yield { what: 'lower the request rate', scenario: { ...scenario, load: slower } }) break;
   }
 }
 
-function* fewerNodesPass(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* fewerNodesPass(best: () => FailingRun): Candidates {
   while ((best().scenario.spares ?? 0) > 0) {
-    const isTaken = yield {
-      what: 'one spare node fewer',
-      scenario: withoutLastSpareNode(best().scenario),
-    };
-    if (!isTaken) break;
+    const scenario = withoutLastSpareNode(best().scenario);
+    if (!(yield { what: 'remove a spare node', scenario })) break;
   }
   const { nodes } = best().scenario;
   // Try three nodes first: two is an unusual cluster size, and a single node has no peers.
-  for (const count of new Set([3, 2, 1, 4, 5, 6])) {
+  for (const count of [3, 2, 1, 4, 5, 6]) {
     if (count >= nodes || count >= best().scenario.nodes) continue;
     for (const scenario of variantsWithFewerNodes(best().scenario, count)) {
       const share = (nodes - count) / nodes;
-      const isTaken = yield { what: `${count} nodes`, scenario, share };
-      if (isTaken) break;
+      if (yield { what: `use ${count} nodes`, scenario, share }) break;
     }
   }
 }
 
 /** Resets the load settings that scripted operations make irrelevant. */
-function* simplifyLoad(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* simplifyLoad(best: () => FailingRun): Candidates {
   const { scenario } = best();
   const { workload, operations } = scenario.load;
   if (operations === undefined) return;
   const plain = { concurrency: 1, keyOps: 100, values: null, settings: {}, ratePerSecond: null };
   const load = { workload, ...plain, deadlineNs: SECOND, operations };
   if (JSON.stringify(load) === JSON.stringify(scenario.load)) return;
-  yield { what: 'default load settings', scenario: { ...scenario, load }, isSimpler: true };
+  yield { what: 'reset the load settings', scenario: { ...scenario, load }, isSimpler: true };
 }
 
 /** Rounds the scheduled times for readability. */
-function* roundTimes(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* roundTimes(best: () => FailingRun): Candidates {
   for (const unitNs of [10 * MILLISECOND, MILLISECOND]) {
     const { scenario } = best();
     const isRound = (ns: number): boolean => ns % unitNs === 0;
     if (scheduleBoundaries(scenario).every(isRound)) return;
-    const isTaken = yield {
-      what: 'round times',
-      scenario: roundSchedule(scenario, unitNs),
-      isSimpler: true,
-    };
-    if (isTaken) return;
+    const rounded = roundSchedule(scenario, unitNs);
+    if (yield { what: 'round the times', scenario: rounded, isSimpler: true }) return;
   }
 }
 
 /** Returns the fraction of a run that removing `cutNs` of its schedule saves. */
 function savedRunFraction(cutNs: number, { durationNs }: Scenario): number {
   return cutNs / (durationNs + RUN_OVERHEAD_MS * MILLISECOND);
-}
-
-function formatSeconds(ns: number): string {
-  return `${(ns / 1e9).toFixed(3)} s`;
 }

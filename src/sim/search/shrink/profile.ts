@@ -1,6 +1,6 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { RangeNs, SimProfile } from '../../profile.ts';
-import type { Candidate, FailingRun } from './candidate.ts';
+import type { Candidates, FailingRun } from './candidate.ts';
 
 const constant = (ns: number): RangeNs => ({ minNs: ns, maxNs: ns });
 
@@ -46,13 +46,7 @@ function isSameJson(one: object, other: object): boolean {
 }
 
 /** Proposes the baseline profile as a whole, then one part at a time. */
-export function* simplifyProfile(best: () => FailingRun): Generator<Candidate, void, boolean> {
-  const propose = (plain: SimProfile): Candidate | undefined => {
-    const { scenario } = best();
-    const profile = keepClockDriftBounds(scenario.profile, plain);
-    if (isSameJson(scenario.profile, profile)) return undefined;
-    return { what: 'a simpler profile', scenario: { ...scenario, profile }, isSimpler: true };
-  };
+export function* simplifyProfile(best: () => FailingRun): Candidates {
   const current = (): SimProfile => best().scenario.profile;
   const proposals = [
     () => BASELINE_PROFILE,
@@ -70,7 +64,9 @@ export function* simplifyProfile(best: () => FailingRun): Generator<Candidate, v
     () => ({ ...current(), restartNs: BASELINE_PROFILE.restartNs }),
   ];
   for (const proposal of proposals) {
-    const candidate = propose(proposal());
-    if (candidate !== undefined) yield candidate;
+    const { scenario } = best();
+    const profile = keepClockDriftBounds(scenario.profile, proposal());
+    if (isSameJson(scenario.profile, profile)) continue;
+    yield { what: 'simplify the profile', scenario: { ...scenario, profile }, isSimpler: true };
   }
 }

@@ -1,5 +1,6 @@
 import { assert } from '../../../lib/assert.ts';
 import type { Violation } from '../../violation.ts';
+import { countInvocations } from '../memory-history.ts';
 import { plantDefect } from '../planted.ts';
 import { LINEARIZABILITY_INVARIANT, runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario } from '../scenario.ts';
@@ -116,7 +117,7 @@ export async function shrink(
 export function measureScheduleSize(scenario: Scenario, result: ScenarioResult): ScheduleSize {
   return {
     faults: scenario.faults.length,
-    operations: result.history.filter(({ type }) => type === 'invoke').length,
+    operations: countInvocations(result.history),
     events: result.events,
     nodes: scenario.nodes,
     simulatedNs: result.simulatedNs,
@@ -136,6 +137,7 @@ const EXTRA_EVENTS_ALLOWED = 200;
 
 type ReseedLimits = (typeof RESEED_LIMITS_BY_ROUND)[number];
 type ScenarioRunner = NonNullable<ShrinkOptions['run']>;
+type ShrinkerOptions = ShrinkOptions & { readonly run: ScenarioRunner };
 
 class Shrinker {
   best: FailingRun;
@@ -144,20 +146,14 @@ class Shrinker {
   readonly steps: string[] = [];
   readonly #root: string;
   readonly #invariant: string;
-  readonly #options: ShrinkOptions;
-  readonly #run: ScenarioRunner;
+  readonly #options: ShrinkerOptions;
 
-  constructor(
-    first: FailingRun,
-    invariant: string,
-    options: ShrinkOptions & { readonly run: ScenarioRunner },
-  ) {
+  constructor(first: FailingRun, invariant: string, options: ShrinkerOptions) {
     this.best = first;
     this.events = first.result.events;
     this.#root = first.scenario.seed;
     this.#invariant = invariant;
     this.#options = options;
-    this.#run = options.run;
   }
 
   /** Repeats all passes until none helps. Returns false if the budget or the signal stopped it. */
@@ -191,19 +187,13 @@ class Shrinker {
   async #tryCandidate(candidate: Candidate, { least, most }: ReseedLimits): Promise<boolean> {
     const { what, scenario, isSimpler, share = 0, seeds = 0 } = candidate;
     const costMax = failureComplexity(this.best) * (isSimpler === true ? COMPLEXITY_GROWTH_MAX : 1);
-    for (const seed of this.#seedsToTry(
-      scenario.seed,
-      Math.max(seeds, least, Math.round(share * most)),
-    )) {
+    const otherSeeds = Math.max(seeds, least, Math.round(share * most));
+    for (const seed of this.#seedsToTry(scenario.seed, otherSeeds)) {
       if (this.#isOver) return false;
       const found = await this.#reproduceFailure({ ...scenario, seed });
       if (found === undefined) continue;
-      if (
-        isSimpler === true
-          ? failureComplexity(found) > costMax
-          : failureComplexity(found) >= costMax
-      )
-        continue;
+      const cost = failureComplexity(found);
+      if (isSimpler === true ? cost > costMax : cost >= costMax) continue;
       this.best = found;
       this.steps.push(what);
       return true;
@@ -225,7 +215,7 @@ class Shrinker {
     let result: ScenarioResult;
     try {
       await yieldToEventLoop?.();
-      result = await this.#run(scenario, eventsMax);
+      result = await this.#options.run(scenario, eventsMax);
     } catch {
       // A candidate that cannot run or exceeds the event limit is rejected.
       this.events += eventsMax;

@@ -1,8 +1,8 @@
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { Scenario, ScheduledFault } from '../scenario.ts';
+import type { Scenario, ScenarioLoad, ScheduledFault, ScheduledOperation } from '../scenario.ts';
 
 /** A half-open time interval, relative to the start of the clients. */
-export interface Interval {
+interface Interval {
   readonly fromNs: number;
   readonly toNs: number;
 }
@@ -16,7 +16,6 @@ export function removeTimeInterval(scenario: Scenario, interval: Interval): Scen
     return atNs < toNs ? fromNs : atNs - lengthNs;
   };
   const isInside = (atNs: number): boolean => atNs >= fromNs && atNs < toNs;
-  const { load } = scenario;
   return {
     ...scenario,
     durationNs: Math.max(MILLISECOND, scenario.durationNs - lengthNs),
@@ -26,22 +25,17 @@ export function removeTimeInterval(scenario: Scenario, interval: Interval): Scen
         const atNs = moved(fault.atNs);
         return { ...fault, atNs, durationNs: Math.max(1, moved(faultEndNs(fault)) - atNs) };
       }),
-    load:
-      load.operations === undefined
-        ? load
-        : {
-            ...load,
-            operations: load.operations
-              .filter(({ atNs }) => !isInside(atNs))
-              .map((operation) => ({ ...operation, atNs: moved(operation.atNs) })),
-          },
+    load: editOperations(scenario, (operations) =>
+      operations
+        .filter(({ atNs }) => !isInside(atNs))
+        .map((one) => ({ ...one, atNs: moved(one.atNs) })),
+    ),
   };
 }
 
 /** Rounds all scheduled times to a multiple of `unitNs`. */
 export function roundSchedule(scenario: Scenario, unitNs: number): Scenario {
   const near = (ns: number): number => Math.round(ns / unitNs) * unitNs;
-  const { load } = scenario;
   return {
     ...scenario,
     durationNs: Math.max(unitNs, near(scenario.durationNs)),
@@ -49,13 +43,7 @@ export function roundSchedule(scenario: Scenario, unitNs: number): Scenario {
       const atNs = near(fault.atNs);
       return { ...fault, atNs, durationNs: Math.max(unitNs, near(faultEndNs(fault)) - atNs) };
     }),
-    load:
-      load.operations === undefined
-        ? load
-        : {
-            ...load,
-            operations: load.operations.map((one) => ({ ...one, atNs: near(one.atNs) })),
-          },
+    load: editOperations(scenario, (all) => all.map((one) => ({ ...one, atNs: near(one.atNs) }))),
   };
 }
 
@@ -72,4 +60,12 @@ export function scheduleBoundaries({ durationNs, faults, load }: Scenario): read
 
 function faultEndNs({ atNs, durationNs }: ScheduledFault): number {
   return atNs + durationNs;
+}
+
+/** Returns the load with its scripted operations replaced. A generated load stays unchanged. */
+export function editOperations(
+  { load }: Scenario,
+  edit: (operations: readonly ScheduledOperation[]) => readonly ScheduledOperation[],
+): ScenarioLoad {
+  return load.operations === undefined ? load : { ...load, operations: edit(load.operations) };
 }

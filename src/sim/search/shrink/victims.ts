@@ -1,12 +1,12 @@
 import type { Json } from '../../../../checker/index.ts';
 import { nodesOf, type ScheduledFault } from '../scenario.ts';
-import type { Candidate, FailingRun } from './candidate.ts';
+import type { Candidates, FailingRun } from './candidate.ts';
 
 /** The fields of a simulator fault that select victims. */
 const VICTIM_SELECTOR_FIELDS: ReadonlySet<string> = new Set(['victims', 'of']);
 
 /** Replaces victim selectors with a single named node, which is easier to read. */
-export function* pinVictimsToOneNode(best: () => FailingRun): Generator<Candidate, void, boolean> {
+export function* pinVictimsToOneNode(best: () => FailingRun): Candidates {
   yield* pinNemesisFaults(best);
   for (let at = 0; at < best().scenario.faults.length; at++) {
     for (const node of nodesOf(best().scenario)) {
@@ -19,18 +19,14 @@ export function* pinVictimsToOneNode(best: () => FailingRun): Generator<Candidat
       ) as unknown as typeof fault.what;
       if (JSON.stringify(what) === JSON.stringify(fault.what)) break;
       const faults = scenario.faults.with(at, { ...fault, what });
-      const isTaken = yield {
-        what: 'a named victim',
-        scenario: { ...scenario, faults },
-        isSimpler: true,
-      };
-      if (isTaken) break;
+      const pinned = { ...scenario, faults };
+      if (yield { what: 'pin a victim', scenario: pinned, isSimpler: true }) break;
     }
   }
 }
 
 /** Pins each nemesis fault to the victims that it had in the failing run. */
-function* pinNemesisFaults(best: () => FailingRun): Generator<Candidate, void, boolean> {
+function* pinNemesisFaults(best: () => FailingRun): Candidates {
   const { scenario, result } = best();
   let isNew = false;
   const faults = scenario.faults.map((fault): ScheduledFault => {
@@ -42,7 +38,7 @@ function* pinNemesisFaults(best: () => FailingRun): Generator<Candidate, void, b
     const { victims, value } = resolved;
     return { ...fault, what: { ...what, pinned: { victims, value } } };
   });
-  if (isNew) yield { what: 'named victims', scenario: { ...scenario, faults }, isSimpler: true };
+  if (isNew) yield { what: 'pin the victims', scenario: { ...scenario, faults }, isSimpler: true };
 }
 
 /** Replaces every victim selection with `node`, unless it already names a single node. */

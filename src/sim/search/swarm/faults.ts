@@ -7,19 +7,15 @@ import type { Random } from '../../../lib/prng.ts';
 import type { RangeNs } from '../../profile.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 import type { FaultKind, ScheduledFault } from '../scenario.ts';
+import { MEMBERSHIP_CHANGE_FAMILY, MUTE_DURING_CHANGE_FAMILY } from './membership.ts';
+import { type FaultRarity, RARE_FAULTS } from './rare-faults.ts';
 import {
-  drawMembershipFault,
-  drawMuteLeaderFault,
-  MEMBERSHIP_FAULT_DURATION,
-  LEADER_MUTE_DURATION,
-} from './membership.ts';
-import {
-  drawSenderCrash,
   drawFaultBias,
   SIM_FAULT_FAMILIES,
   type SimFaultContext,
+  type SimFaultFamily,
+  SNAPSHOT_SENDER_CRASH_FAMILY,
 } from './sim-faults.ts';
-import { drawRareFaults, RARE_FAULTS, type RareFaultFamily } from './rare-faults.ts';
 
 /** The properties of a scenario that influence its faults. */
 export interface FaultContext {
@@ -78,31 +74,33 @@ function drawFaultShapeWeights(random: Random): ReadonlyMap<NemesisShape, number
 }
 
 /** A group of faults that a seed enables or disables as a whole. */
-export interface FaultFamily {
-  readonly name: string;
-  readonly nodesMin: number;
-  readonly isBackground?: true;
-  /** The duration range, in election timeouts. */
-  readonly lasts: { readonly min: number; readonly max: number };
+interface FaultFamily extends Omit<SimFaultFamily, 'draw'> {
   readonly draw: (setting: FaultDrawContext, random: Random) => FaultKind;
 }
 
 const FAULT_FAMILIES: readonly FaultFamily[] = [
   ...drawnTogether.map(({ kind }) => nemesisFamily(kind)),
-  ...SIM_FAULT_FAMILIES.map(({ draw, ...family }): FaultFamily => ({
-    ...family,
-    draw: (setting, random) => ({ type: 'sim', fault: draw(setting, random) }),
-  })),
+  ...SIM_FAULT_FAMILIES.map(toFaultFamily),
 ];
 
-const RARE_FAULT_FAMILIES: readonly RareFaultFamily[] = [
-  ...RARE_FAULTS,
+const RARE_FAULT_FAMILIES: readonly (FaultFamily & FaultRarity)[] = [
+  ...RARE_FAULTS.map((family) => ({ ...family, draw: toFaultFamily(family).draw })),
   ...SIMULATED_NEMESES.filter(({ kind }) => !SHARED_STREAM_KINDS.has(kind)).map(({ kind }) => ({
     ...nemesisFamily(kind),
     share: 0.1,
-    isEligible: () => true,
   })),
 ];
+
+function toFaultFamily({ draw, ...family }: SimFaultFamily): FaultFamily {
+  return { ...family, draw: (setting, random) => ({ type: 'sim', fault: draw(setting, random) }) };
+}
+
+function drawRareFamilies(setting: FaultContext, random: Random): readonly FaultFamily[] {
+  return RARE_FAULT_FAMILIES.filter(({ name, share, nodesMin, isEligible }) => {
+    if (setting.nodes < nodesMin || isEligible?.(setting) === false) return false;
+    return setting.requiredFamilies?.includes(name) === true || chance(random.fork(name), share);
+  });
+}
 
 function nemesisFamily(kind: string): FaultFamily {
   const shapes = eligibleFaultShapes(kind);
@@ -141,90 +139,32 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
     [2, 5],
   ]);
   const faults: ScheduledFault[] = [];
+  const addLane = (
+    lane: string,
+    choices: WeightedFaultFamilies,
+    stream = random.fork(`lane/${lane}`),
+  ) => faults.push(...drawFaultSequence({ setting, families: choices, calm, lane }, stream));
   if (given.changesMembers) {
-    const lane = { setting, families: MEMBERSHIP_FAULTS, calm, lane: 'membership' };
-    faults.push(...drawFaultSequence(lane, random.fork('lane/membership')));
+    addLane('membership', [[1, toFaultFamily(MEMBERSHIP_CHANGE_FAMILY)]]);
     const silences = random.fork('lane/silence');
-    if (chance(silences, 1)) {
-      faults.push(
-        ...drawFaultSequence({ ...lane, families: LEADER_MUTE_FAULTS, lane: 'silence' }, silences),
-      );
-    }
+    // This draw is always true, but removing it would change the faults of existing seeds.
+    if (chance(silences, 1))
+      addLane('silence', [[1, toFaultFamily(MUTE_DURING_CHANGE_FAMILY)]], silences);
   }
   const senders = random.fork('lane/senders');
-  if (
-    given.nodes > 2 &&
-    given.clocks !== 'drifting' &&
-    chance(senders, given.compactsOften ? 1 : 0.1)
-  ) {
-    const lane = { setting, families: SNAPSHOT_SENDER_FAULTS, calm, lane: 'senders' };
-    faults.push(...drawFaultSequence(lane, senders));
+  const mayCrashSenders = given.nodes > 2 && given.clocks !== 'drifting';
+  if (mayCrashSenders && chance(senders, given.compactsOften ? 1 : 0.1)) {
+    addLane('senders', [[1, toFaultFamily(SNAPSHOT_SENDER_CRASH_FAMILY)]], senders);
   }
-  const requiredFamilies = FAULT_FAMILIES.filter(({ name }) =>
-    given.requiredFamilies?.includes(name),
-  );
-  for (const family of [
-    ...requiredFamilies,
-    ...drawRareFaults(RARE_FAULT_FAMILIES, given, random.fork('rare')),
-  ]) {
-    const { name } = family;
-    const lane = { setting, families: [[1, family]] as const, calm, lane: name };
-    faults.push(...drawFaultSequence(lane, random.fork(`lane/${name}`)));
+  const required = FAULT_FAMILIES.filter(({ name }) => given.requiredFamilies?.includes(name));
+  for (const family of [...required, ...drawRareFamilies(given, random.fork('rare'))]) {
+    addLane(family.name, [[1, family]]);
   }
   const background = drawBackgroundFault(families, random.fork('background'));
-  if (background !== undefined) {
-    const lane = { setting, families: background, calm, lane: 'background' };
-    faults.push(...drawFaultSequence(lane, random.fork('lane/background')));
-  }
-  for (let lane = 0; lane < lanes && families.length > 0; lane++) {
-    faults.push(
-      ...drawFaultSequence({ setting, families, calm, lane }, random.fork(`lane/${lane}`)),
-    );
-  }
+  if (background !== undefined) addLane('background', background);
+  for (let lane = 0; lane < lanes && families.length > 0; lane++) addLane(String(lane), families);
   return faults.toSorted((a, b) => a.atNs - b.atNs);
 }
-
-/** The lane of membership changes, which runs alongside the other faults. */
-const MEMBERSHIP_FAULTS: WeightedFaultFamilies = [
-  [
-    1,
-    {
-      name: 'membership',
-      nodesMin: 1,
-      lasts: MEMBERSHIP_FAULT_DURATION,
-      draw: (_, random) => ({ type: 'sim', fault: drawMembershipFault(random) }),
-    },
-  ],
-];
-
-/** The lane that mutes leaders during membership changes. */
-const LEADER_MUTE_FAULTS: WeightedFaultFamilies = [
-  [
-    1,
-    {
-      name: 'silence',
-      nodesMin: 1,
-      lasts: LEADER_MUTE_DURATION,
-      draw: ({ electionNs }, random) => ({
-        type: 'sim',
-        fault: drawMuteLeaderFault(electionNs, random),
-      }),
-    },
-  ],
-];
-
-/** The lane that crashes snapshot senders, which only some seeds have. */
-const SNAPSHOT_SENDER_FAULTS: WeightedFaultFamilies = [
-  [
-    1,
-    {
-      name: 'snapshot-sender',
-      nodesMin: 3,
-      lasts: { min: 4, max: 24 },
-      draw: (_, random) => ({ type: 'sim', fault: drawSenderCrash(random) }),
-    },
-  ],
-];
 
 type WeightedFaultFamilies = readonly (readonly [number, FaultFamily])[];
 
@@ -293,7 +233,7 @@ interface FaultSequenceSpec {
   readonly families: WeightedFaultFamilies;
   readonly calm: readonly RangeNs[];
   /** The prefix of the seeds of the lane's faults. */
-  readonly lane: number | string;
+  readonly lane: string;
 }
 
 /** Draws a sequence of non-overlapping faults. Different lanes overlap each other. */

@@ -11,18 +11,16 @@ export interface LeaseSettings {
   readonly load: (load: ScenarioLoad) => ScenarioLoad;
   readonly on: (profile: SimProfile) => SimProfile;
   /** The required workload, or undefined to let the seed choose. */
-  readonly workload: string | undefined;
+  readonly workload?: string;
   readonly clocks: FaultContext['clocks'];
   /** The initial drift of all clocks, or undefined to let the seed choose. */
-  readonly drift: { readonly driftPpmMax: number } | undefined;
+  readonly drift?: { readonly driftPpmMax: number };
 }
 
 const NO_LEASE_READS: LeaseSettings = {
   load: (load) => load,
   on: (profile) => profile,
   clocks: 'any',
-  workload: undefined,
-  drift: undefined,
 };
 
 /** Enables lease reads in some seeds. Drift stays within the bound unless constrained not to. */
@@ -48,8 +46,6 @@ export function drawLeaseSettings(
       return { ...profile, driftPpmMax, clockBoundPpm: leaseDriftPpm, node };
     },
     clocks: 'bounded',
-    workload: undefined,
-    drift: undefined,
   };
 }
 

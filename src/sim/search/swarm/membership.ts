@@ -1,7 +1,8 @@
 import type { Random } from '../../../lib/prng.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
-import type { MembershipGoal, MembershipFault, MuteLeaderFault } from '../../faults/faults.ts';
+import type { MembershipGoal } from '../../faults/membership.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
+import type { SimFaultFamily } from './sim-faults.ts';
 
 /** The fraction of seeds with membership changes. */
 const MEMBERSHIP_SEED_FRACTION = 0.4;
@@ -23,15 +24,17 @@ export function drawSpareNodeCount(
   return Math.min(wished, NODES_MAX - nodes);
 }
 
-/** The duration range in election timeouts. Some faults end while their change is in progress. */
-export const MEMBERSHIP_FAULT_DURATION: { readonly min: number; readonly max: number } = {
-  min: 0.5,
-  max: 15,
+export const MEMBERSHIP_CHANGE_FAMILY: SimFaultFamily = {
+  name: 'membership',
+  nodesMin: 1,
+  // Some faults end while their change is in progress.
+  lasts: { min: 0.5, max: 15 },
+  draw: (_, random) => ({
+    type: 'membership',
+    aim: drawMembershipGoal(random),
+    isUndone: chance(random, 0.4),
+  }),
 };
-
-export function drawMembershipFault(random: Random): MembershipFault {
-  return { type: 'membership', aim: drawMembershipGoal(random), isUndone: chance(random, 0.4) };
-}
 
 function drawMembershipGoal(random: Random): MembershipGoal {
   const of = random.pick(['leader', 'follower', 'any'] as const);
@@ -48,18 +51,16 @@ function drawMembershipGoal(random: Random): MembershipGoal {
   ]);
 }
 
-/** The duration range in election timeouts, long enough to span several membership changes. */
-export const LEADER_MUTE_DURATION: { readonly min: number; readonly max: number } = {
-  min: 8,
-  max: 40,
-};
-
 /** Mutes a leader long enough for others to lead, change the membership and compact their logs. */
-export function drawMuteLeaderFault(electionNs: number, random: Random): MuteLeaderFault {
-  return {
+export const MUTE_DURING_CHANGE_FAMILY: SimFaultFamily = {
+  name: 'silence',
+  nodesMin: 1,
+  // The fault spans several membership changes.
+  lasts: { min: 8, max: 40 },
+  draw: ({ electionNs }, random) => ({
     type: 'mute-leader',
     once: 'changing-members',
     afterNsMax: logUniform(random, MILLISECOND, 50 * MILLISECOND),
     lastsNsMax: logUniform(random, 3 * electionNs, 20 * electionNs),
-  };
-}
+  }),
+};

@@ -2,24 +2,12 @@ import { MICROSECOND, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { NodeProfile, RangeNs, SimProfile } from '../../profile.ts';
 import { chance, logUniform, drawRangeNs, weighted } from '../draws.ts';
+import type { Constraints } from './swarm.ts';
 
 const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;
 
-/** The parts of a profile that the caller fixes. */
-interface ProfileConstraints {
-  readonly driftPpmMax?: number;
-  /** Whether restarted nodes use a much shorter election timeout. */
-  readonly changesTimeout?: boolean | undefined;
-  /** Whether the network is slow and the disks are fast. */
-  readonly isFar?: boolean | undefined;
-  /** Whether logs retain almost no entries after a snapshot. */
-  readonly compactsOften?: boolean | undefined;
-  /** Whether logs are limited by bytes. */
-  readonly boundsLog?: boolean | undefined;
-  /** Whether `raft.fsync` is `interval` or `never`. */
-  readonly syncsLazily?: boolean | undefined;
-}
+type ProfileConstraints = Constraints & { readonly driftPpmMax?: number };
 
 /**
  * Draws the machines, network and node settings of a seed. The timing always meets Raft's
@@ -41,6 +29,7 @@ export function drawProfile(random: Random, constraints: ProfileConstraints = {}
   });
   const read = drawRangeNs(disks, { minNs: 10 * MICROSECOND, maxNs: MILLISECOND, spread: 4 });
   const driftPpmMax = constraints.driftPpmMax ?? drawClockDrift(random.fork('drift'));
+  const elections = random.fork('elections');
   // The broadcast time is a round trip plus one fsync.
   const broadcastNs = 2 * latency.maxNs + sync.maxNs;
   return {
@@ -60,10 +49,12 @@ export function drawProfile(random: Random, constraints: ProfileConstraints = {}
       spread: 3,
     }),
     node: {
-      ...drawNodeSettings(random.fork('tunables'), { ...constraints, broadcastNs, driftPpmMax }),
+      ...drawNodeSettings(random.fork('tunables'), broadcastNs, driftPpmMax, constraints),
       ...withFewEntries(drawLogSettings(random.fork('snapshots')), constraints.compactsOften),
       ...drawLogBytes(random.fork('log bytes'), constraints.boundsLog),
-      ...drawElectionSettings(random.fork('elections')),
+      // Safety must not depend on PreVote or CheckQuorum.
+      preVote: chance(elections, 0.85),
+      checkQuorum: chance(elections, 0.85),
       ...drawBatchDelay(random.fork('batch delay')),
       ...drawFsync(random.fork('syncs'), constraints.syncsLazily),
     },
@@ -72,15 +63,9 @@ export function drawProfile(random: Random, constraints: ProfileConstraints = {}
 
 function drawNodeSettings(
   random: Random,
-  {
-    broadcastNs,
-    driftPpmMax,
-    changesTimeout,
-  }: {
-    readonly broadcastNs: number;
-    readonly driftPpmMax: number;
-    readonly changesTimeout?: boolean | undefined;
-  },
+  broadcastNs: number,
+  driftPpmMax: number,
+  { changesTimeout }: Constraints,
 ): Omit<NodeProfile, 'segmentBytesMax'> {
   const heartbeatIntervalNs = logUniform(random, 30 * MILLISECOND, 200 * MILLISECOND);
   // The fastest clock must tolerate a slightly late heartbeat from the slowest clock.
@@ -164,11 +149,6 @@ function drawLogBytes(random: Random, isRequired: boolean = false): Pick<NodePro
   const bytes = (): number => logUniform(random, 64 * KIBIBYTE, 160 * KIBIBYTE);
   const entries = { threshold: 100_000, trailing: 100_000 };
   return { snapshots: { ...entries, thresholdBytes: bytes(), trailingBytes: bytes() } };
-}
-
-/** Occasionally disables PreVote or CheckQuorum, since safety must not depend on them. */
-function drawElectionSettings(random: Random): Pick<NodeProfile, 'preVote' | 'checkQuorum'> {
-  return { preVote: chance(random, 0.85), checkQuorum: chance(random, 0.85) };
 }
 
 /** Most seeds use the default of no delay. Any delay stays far below the request timeout. */

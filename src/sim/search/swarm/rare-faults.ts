@@ -1,16 +1,17 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
-import type { Random } from '../../../lib/prng.ts';
-import { chance, logUniform, weighted } from '../draws.ts';
-import type { FaultFamily, FaultContext } from './faults.ts';
+import { logUniform } from '../draws.ts';
+import type { FaultContext } from './faults.ts';
+import { makeVictimsOnlyDraw, type SimFaultFamily } from './sim-faults.ts';
 
-/** A fault family that only a few seeds have, in addition to their other faults. */
-export interface RareFaultFamily extends FaultFamily {
+/** Selects the few seeds that have a fault family in addition to their other faults. */
+export interface FaultRarity {
   /** The fraction of eligible seeds that have this family. */
   readonly share: number;
-  readonly isEligible: (setting: FaultContext) => boolean;
+  /** By default every seed is eligible. */
+  readonly isEligible?: (setting: FaultContext) => boolean;
 }
 
-export const RARE_FAULTS: readonly RareFaultFamily[] = [
+export const RARE_FAULTS: readonly (SimFaultFamily & FaultRarity)[] = [
   {
     name: 'lost-directory',
     nodesMin: 3,
@@ -18,23 +19,16 @@ export const RARE_FAULTS: readonly RareFaultFamily[] = [
     share: 0.15,
     // An empty directory would not know about membership changes.
     isEligible: ({ changesMembers }) => !changesMembers,
-    draw: ({ faultBias }, random) => ({
-      type: 'sim',
-      fault: { type: 'lost-directory', victims: weighted(random, faultBias.victims) },
-    }),
+    draw: makeVictimsOnlyDraw('lost-directory'),
   },
   {
     name: 'forged-values',
     nodesMin: 1,
     lasts: { min: 0.5, max: 20 },
     share: 0.1,
-    isEligible: () => true,
     draw: (_, random) => ({
-      type: 'sim',
-      fault: {
-        type: 'forged-values',
-        everyNs: logUniform(random, 5 * MILLISECOND, 200 * MILLISECOND),
-      },
+      type: 'forged-values',
+      everyNs: logUniform(random, 5 * MILLISECOND, 200 * MILLISECOND),
     }),
   },
   {
@@ -44,13 +38,10 @@ export const RARE_FAULTS: readonly RareFaultFamily[] = [
     share: 1,
     isEligible: ({ writesLongValues }) => writesLongValues,
     draw: (_, random) => ({
-      type: 'sim',
-      fault: {
-        type: 'forged-values',
-        // The rate is low because a simulation keeps every entry in memory.
-        everyNs: logUniform(random, 200 * MILLISECOND, SECOND),
-        bytesMin: logUniform(random, 16 * 1024, 64 * 1024),
-      },
+      type: 'forged-values',
+      // The rate is low because a simulation keeps every entry in memory.
+      everyNs: logUniform(random, 200 * MILLISECOND, SECOND),
+      bytesMin: logUniform(random, 16 * 1024, 64 * 1024),
     }),
   },
   {
@@ -58,33 +49,13 @@ export const RARE_FAULTS: readonly RareFaultFamily[] = [
     nodesMin: 2,
     lasts: { min: 0.1, max: 3 },
     share: 0.05,
-    isEligible: () => true,
-    draw: ({ faultBias }, random) => ({
-      type: 'sim',
-      fault: { type: 'copied-directory', victims: weighted(random, faultBias.victims) },
-    }),
+    draw: makeVictimsOnlyDraw('copied-directory'),
   },
   {
     name: 'absurd-term',
     nodesMin: 2,
     lasts: { min: 0.01, max: 1 },
     share: 0.1,
-    isEligible: () => true,
-    draw: ({ faultBias }, random) => ({
-      type: 'sim',
-      fault: { type: 'absurd-term', victims: weighted(random, faultBias.victims) },
-    }),
+    draw: makeVictimsOnlyDraw('absurd-term'),
   },
 ];
-
-/** Draws which of the rare families a seed has. */
-export function drawRareFaults(
-  families: readonly RareFaultFamily[],
-  setting: FaultContext,
-  random: Random,
-): readonly RareFaultFamily[] {
-  return families.filter(({ name, share, nodesMin, isEligible }) => {
-    if (setting.nodes < nodesMin || !isEligible(setting)) return false;
-    return setting.requiredFamilies?.includes(name) === true || chance(random.fork(name), share);
-  });
-}

@@ -1,14 +1,10 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
+import type { CrashFault } from '../../faults/crash.ts';
 import type { DiskFaultMode } from '../../faults/disk.ts';
-import type {
-  CrashFault,
-  LinkSelector,
-  SimFault,
-  SnapshotSenderFault,
-  Victims,
-  YoungLeaderFault,
-} from '../../faults/faults.ts';
+import type { SimFault } from '../../faults/faults.ts';
+import type { LinkSelector } from '../../faults/network.ts';
+import type { Victims } from '../../faults/victims.ts';
 import { PORT_CALLS } from '../../node-ports.ts';
 import { chance, logUniform, weighted } from '../draws.ts';
 
@@ -32,17 +28,9 @@ export interface FaultBias {
   readonly nthMax: number;
 }
 
-type LinkDirection = 'sent' | 'received' | 'both' | 'random';
-
-const VICTIM_SELECTORS: readonly Victims[] = [
-  'one',
-  'leader',
-  'follower',
-  'minority',
-  'majority',
-  'all',
-];
-const LINK_DIRECTIONS: readonly LinkDirection[] = ['sent', 'received', 'both', 'random'];
+const VICTIM_SELECTORS = ['one', 'leader', 'follower', 'minority', 'majority', 'all'] as const;
+const LINK_DIRECTIONS = ['sent', 'received', 'both', 'random'] as const;
+type LinkDirection = (typeof LINK_DIRECTIONS)[number];
 
 export function drawFaultBias(random: Random): FaultBias {
   const bias = <T>(choices: readonly T[]): readonly (readonly [number, T])[] =>
@@ -163,10 +151,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     name: 'power-failure',
     nodesMin: 1,
     lasts: SHORT_FAULT_DURATION,
-    draw: ({ faultBias }, random) => ({
-      type: 'power-failure',
-      victims: weighted(random, faultBias.victims),
-    }),
+    draw: makeVictimsOnlyDraw('power-failure'),
   },
   {
     name: 'crash',
@@ -191,20 +176,14 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     nodesMin: 1,
     isBackground: true,
     lasts: { min: 2, max: 12 },
-    draw: ({ faultBias }, random) => ({
-      type: 'young-leader',
-      ...drawTriggeredCrash(faultBias, random),
-    }),
+    draw: makeTriggeredCrashDraw('young-leader'),
   },
   {
     name: 'young-voter',
     nodesMin: 2,
     isBackground: true,
     lasts: { min: 2, max: 12 },
-    draw: ({ faultBias }, random) => ({
-      type: 'young-voter',
-      ...drawTriggeredCrash(faultBias, random),
-    }),
+    draw: makeTriggeredCrashDraw('young-voter'),
   },
   {
     name: 'mute-leader',
@@ -246,19 +225,19 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     name: 'full-disk',
     nodesMin: 1,
     lasts: LONG_FAULT_DURATION,
-    draw: onDisks((random) => ({ type: 'full', freeBytes: random.integer(0, 4096) })),
+    draw: makeDiskFaultDraw((random) => ({ type: 'full', freeBytes: random.integer(0, 4096) })),
   },
   {
     name: 'failed-sync',
     nodesMin: 1,
     lasts: SHORT_FAULT_DURATION,
-    draw: onDisks(() => ({ type: 'failed-sync' })),
+    draw: makeDiskFaultDraw(() => ({ type: 'failed-sync' })),
   },
   {
     name: 'read-errors',
     nodesMin: 1,
     lasts: LONG_FAULT_DURATION,
-    draw: onDisks((random) => ({
+    draw: makeDiskFaultDraw((random) => ({
       type: 'read-errors',
       probability: logUniform(random, 10, 1000) / 1000,
     })),
@@ -268,13 +247,16 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     // Only a minority of disks may be damaged, which needs three nodes.
     nodesMin: 3,
     lasts: SHORT_FAULT_DURATION,
-    draw: onDisks((random) => ({ type: 'bit-flips', count: logUniform(random, 1, 16) })),
+    draw: makeDiskFaultDraw((random) => ({ type: 'bit-flips', count: logUniform(random, 1, 16) })),
   },
   {
     name: 'snapshot-flip',
     nodesMin: 3,
     lasts: SHORT_FAULT_DURATION,
-    draw: onDisks((random) => ({ type: 'snapshot-flip', when: random.pick(['now', 'restart']) })),
+    draw: makeDiskFaultDraw((random) => ({
+      type: 'snapshot-flip',
+      when: random.pick(['now', 'restart']),
+    })),
   },
   {
     name: 'snapshot-flip-when-read',
@@ -291,7 +273,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
 ];
 
 /** Returns the `draw` of a disk fault family. The victims are drawn before the trouble. */
-function onDisks(drawTrouble: (random: Random) => DiskFaultMode): SimFaultFamily['draw'] {
+function makeDiskFaultDraw(drawTrouble: (random: Random) => DiskFaultMode): SimFaultFamily['draw'] {
   return ({ faultBias }, random) => ({
     type: 'disk',
     victims: weighted(random, faultBias.victims),
@@ -299,24 +281,35 @@ function onDisks(drawTrouble: (random: Random) => DiskFaultMode): SimFaultFamily
   });
 }
 
-/** Draws a crash at some point during a snapshot transfer. */
-export function drawSenderCrash(random: Random): SnapshotSenderFault {
-  return {
+/** Crashes a node at some point while it sends a snapshot. */
+export const SNAPSHOT_SENDER_CRASH_FAMILY: SimFaultFamily = {
+  name: 'snapshot-sender',
+  nodesMin: 3,
+  lasts: { min: 4, max: 24 },
+  draw: (_, random) => ({
     type: 'snapshot-sender',
     how: random.pick(['kill', 'power-failure']),
     call: 'any',
     nthMax: logUniform(random, 4, 100),
     moment: random.pick(['before', 'after']),
-  };
-}
+  }),
+};
 
-function drawTriggeredCrash(faultBias: FaultBias, random: Random): Omit<YoungLeaderFault, 'type'> {
-  return {
+function makeTriggeredCrashDraw(type: 'young-leader' | 'young-voter'): SimFaultFamily['draw'] {
+  return ({ faultBias }, random) => ({
+    type,
     how: random.pick(['kill', 'power-failure']),
     call: random.pick(faultBias.calls),
     nthMax: logUniform(random, 1, faultBias.nthMax),
     moment: random.pick(['before', 'after']),
-  };
+  });
+}
+
+/** Returns the `draw` of a family whose only parameter is its victims. */
+export function makeVictimsOnlyDraw(
+  type: 'power-failure' | 'lost-directory' | 'copied-directory' | 'absurd-term',
+): SimFaultFamily['draw'] {
+  return ({ faultBias }, random) => ({ type, victims: weighted(random, faultBias.victims) });
 }
 
 function drawLinks({ faultBias }: SimFaultContext, random: Random): LinkSelector {

@@ -9,7 +9,6 @@ export interface LivenessStats {
   readonly requests: number;
   /** The number of requests that were rejected, timed out or were lost with their node. */
   readonly failedRequests: number;
-  /** The number of elections started. */
   readonly elections: number;
   /** The number of elections that disrupted a leader with a quorum (thesis §9.6). */
   readonly needlessElections: number;
@@ -30,6 +29,8 @@ interface TrackedNode {
   /** The active configuration in the node's log. */
   configuration: Configuration;
   isUp: boolean;
+  /** The ids of the requests that await a response. */
+  readonly pending: Set<number>;
 }
 
 /** The activity window and the sampling interval, as fractions of the election timeout. */
@@ -50,24 +51,22 @@ export function watchLiveness(options: {
   readonly isQuorumConnected: () => boolean;
 }): LivenessObserver {
   const { sim, nodes, electionTimeoutNsMin, isQuorumConnected } = options;
-  const seenNodes = new Map(
-    nodes.map((node): [NodeId, TrackedNode] => [
+  const seenNodes = new Map<NodeId, TrackedNode>();
+  for (const node of nodes) {
+    seenNodes.set(node, {
       node,
-      {
-        node,
-        role: 'follower',
-        term: 0,
-        heardNs: new Map(),
-        configuration: NO_CONFIGURATION,
-        isUp: false,
-      },
-    ]),
-  );
+      role: 'follower',
+      term: 0,
+      heardNs: new Map(),
+      configuration: NO_CONFIGURATION,
+      isUp: false,
+      pending: new Set(),
+    });
+  }
   const of = (node: NodeId): TrackedNode =>
     defined(seenNodes.get(node), 'the node is in the cluster');
   const sampleEveryNs = Math.max(1, Math.floor(electionTimeoutNsMin * SAMPLE_INTERVAL_FRACTION));
   const heardNsMax = electionTimeoutNsMin * ACTIVITY_WINDOW_FRACTION;
-  const open = new Map<NodeId, Set<number>>(nodes.map((node) => [node, new Set()]));
   const figures = {
     requests: 0,
     failedRequests: 0,
@@ -131,9 +130,8 @@ export function watchLiveness(options: {
       const seen = of(node);
       seen.isUp = false;
       if (leader === seen) leader = undefined;
-      const lost = defined(open.get(node), 'the node is in the cluster');
-      figures.failedRequests += lost.size;
-      lost.clear();
+      figures.failedRequests += seen.pending.size;
+      seen.pending.clear();
     },
     stepped({ node }, inputs, ready) {
       const seen = of(node);
@@ -145,10 +143,10 @@ export function watchLiveness(options: {
     },
     submitted({ node }, request) {
       figures.requests += 1;
-      open.get(node)?.add(request);
+      of(node).pending.add(request);
     },
     answered({ node }, request, { type }) {
-      open.get(node)?.delete(request);
+      of(node).pending.delete(request);
       if (type !== 'ok') figures.failedRequests += 1;
     },
   };
