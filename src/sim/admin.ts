@@ -8,10 +8,10 @@ import type { MembershipChangeReply } from './node.ts';
 import type { Simulation } from './simulation.ts';
 
 /** The limit in election timeouts. A change may wait for an election and for catch-up. */
-const DEADLINE_ELECTION_TIMEOUTS = 15;
+const ADMIN_DEADLINE_ELECTION_TIMEOUTS = 15;
 const RETRY_DELAY_NS = 100 * MILLISECOND;
-const NO_LEADER: AdminOutcome = { type: 'refused', error: 'no leader was available' };
-const TIMED_OUT: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
+const NO_LEADER_OUTCOME: AdminOutcome = { type: 'refused', error: 'the cluster had no leader' };
+const TIMEOUT_OUTCOME: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
 
 /** Creates a membership control that retries at the current leader, like an operator. */
 export function makeMembershipControl(
@@ -44,11 +44,11 @@ async function requestMembershipChange(
   voters: readonly NodeId[],
   changeNumber: number,
 ): Promise<AdminRequest> {
-  const random = sim.random(`membership/${changeNumber}`);
+  const random = sim.forkRandom(`membership/${changeNumber}`);
   const { electionTimeout, requestTimeoutNs } = cluster.profile.node;
   const startedNs = sim.now();
-  const endNs = startedNs + DEADLINE_ELECTION_TIMEOUTS * electionTimeout.maxNs;
-  let outcome = NO_LEADER;
+  const endNs = startedNs + ADMIN_DEADLINE_ELECTION_TIMEOUTS * electionTimeout.maxNs;
+  let outcome = NO_LEADER_OUTCOME;
   let attempts = 0;
   // Never request a configuration whose quorum depends on damaged disks.
   while (hasHealthyMajority(cluster, voters) && sim.now() < endNs) {
@@ -73,7 +73,7 @@ function toAdminOutcome(reply: MembershipChangeReply): AdminOutcome {
     case 'unknown':
       return { type: reply.type, error: reply.error };
     case 'lost':
-      return TIMED_OUT;
+      return TIMEOUT_OUTCOME;
     default:
       return assertNever(reply);
   }
@@ -86,21 +86,22 @@ export async function requestLeaderTransfer(
   to: NodeId,
 ): Promise<AdminRequest> {
   const startedNs = sim.now();
-  const endNs = startedNs + DEADLINE_ELECTION_TIMEOUTS * cluster.profile.node.electionTimeout.maxNs;
-  let outcome = NO_LEADER;
+  const endNs =
+    startedNs + ADMIN_DEADLINE_ELECTION_TIMEOUTS * cluster.profile.node.electionTimeout.maxNs;
+  let outcome = NO_LEADER_OUTCOME;
   let attempts = 0;
   let termBefore: number | undefined;
   const ended = (last: AdminOutcome): AdminRequest => {
     return { asked: to, outcome: last, attempts, startedNs, endedNs: sim.now() };
   };
   for (;;) {
-    const status = cluster.statuses().find(({ id }) => id === cluster.leader);
+    const status = cluster.nodeStatuses().find(({ id }) => id === cluster.leader);
     if (status !== undefined) {
       termBefore ??= status.term;
       const led = { term: status.term, termBefore };
       if (status.id === to) return { ...ended({ type: 'done' }), led };
       attempts++;
-      const answer = await submitTransfer(sim, cluster, status.id, to);
+      const answer = await sendTransferRequest(sim, cluster, status.id, to);
       if (answer.type !== 'done') outcome = answer;
       else if (cluster.leader === to) continue;
     }
@@ -110,7 +111,7 @@ export async function requestLeaderTransfer(
 }
 
 /** Sends one transfer request, with a timeout since a machine without power never responds. */
-function submitTransfer(
+function sendTransferRequest(
   sim: Simulation,
   cluster: SimCluster,
   leader: NodeId,
@@ -118,13 +119,13 @@ function submitTransfer(
 ): Promise<AdminOutcome> {
   return new Promise((resolve) => {
     const end = (outcome: AdminOutcome): void => {
-      sim.settles();
+      sim.requestMicrotaskDrain();
       resolve(outcome);
     };
-    sim.after(8 * cluster.profile.node.requestTimeoutNs, () => end(TIMED_OUT));
-    cluster.node(leader).submit({ type: 'transfer', to }, (reply) => {
+    sim.scheduleAfter(8 * cluster.profile.node.requestTimeoutNs, () => end(TIMEOUT_OUTCOME));
+    cluster.node(leader).submitRequest({ type: 'transfer', to }, (reply) => {
       if (reply.type === 'ok') end({ type: 'done' });
-      else end(reply.type === 'lost' ? TIMED_OUT : { type: reply.type, error: reply.error });
+      else end(reply.type === 'lost' ? TIMEOUT_OUTCOME : { type: reply.type, error: reply.error });
     });
   });
 }

@@ -15,14 +15,14 @@ import type { RangeNs } from './profile.ts';
 import type { Simulation } from './simulation.ts';
 
 /** The options of a simulated client. See `ConnectOptions`. */
-export interface ClientBehaviour {
+export interface ClientRequestOptions {
   readonly model: string;
   readonly inSessions: boolean;
   /** The fraction of reads that request lease consistency, from 0 (the default) to 1. */
   readonly leaseShare?: number;
 }
 
-export const REGISTER_CLIENT_OPTIONS: ClientBehaviour = {
+export const REGISTER_CLIENT_OPTIONS: ClientRequestOptions = {
   model: 'cas-register',
   inSessions: false,
 };
@@ -40,7 +40,7 @@ export interface SimClientOptions {
 
 export function connectSimClient(
   options: SimClientOptions,
-  { model, inSessions, leaseShare = 0 }: ClientBehaviour,
+  { model, inSessions, leaseShare = 0 }: ClientRequestOptions,
 ): Client {
   const { sim, sessionExpiryMs: expiryMs } = options;
   const choice = options.random.fork('read modes');
@@ -49,7 +49,7 @@ export function connectSimClient(
   const toCall = (invocation: Invocation): Call =>
     defined(
       toStoreCall(model, invocation),
-      `the simulated store supports ${invocation.f} for the ${model} model`,
+      `the simulated store does not support ${invocation.f} for the ${model} model`,
     );
   const close = async (): Promise<void> => {};
   if (inSessions) {
@@ -58,7 +58,7 @@ export function connectSimClient(
   }
   return {
     async invoke(invocation, deadlineNs): Promise<Completion> {
-      const request = makeRequest(toCall(invocation), undefined, consistency);
+      const request = makeStoreRequest(toCall(invocation), undefined, consistency);
       const ended = await sendRequest(options, request, deadlineNs);
       return outcomeToCompletion(model, invocation, ended);
     },
@@ -79,12 +79,19 @@ function makeRoundRobinSender(
       stamp !== undefined && last?.id === stamp.id && last.sequence === stamp.sequence;
     tries = isRetry ? tries + 1 : 0;
     last = stamp;
-    const node = defined(nodes[tries % nodes.length], 'the index selects a node');
-    return sendRequest({ ...options, node }, makeRequest(call, stamp, consistency), deadlineNs);
+    const node = defined(
+      nodes[tries % nodes.length],
+      'the client has no node to send its request to',
+    );
+    return sendRequest(
+      { ...options, node },
+      makeStoreRequest(call, stamp, consistency),
+      deadlineNs,
+    );
   };
 }
 
-function makeRequest(
+function makeStoreRequest(
   call: Call,
   stamp: SessionWriteId | undefined,
   consistency: () => Consistency,
@@ -108,14 +115,14 @@ function sendRequest(
     const complete = (attempted: AttemptOutcome): void => {
       if (!isOpen) return;
       isOpen = false;
-      sim.settles();
+      sim.requestMicrotaskDrain();
       resolve(attempted);
     };
-    sim.after(deadlineNs, () => complete({ type: 'unknown', error: 'no answer in time' }));
-    sim.after(travelNs(), () => {
+    sim.scheduleAfter(deadlineNs, () => complete({ type: 'unknown', error: 'no answer in time' }));
+    sim.scheduleAfter(travelNs(), () => {
       if (!isOpen) return;
-      node.submit(request, (reply) => {
-        sim.after(travelNs(), () => {
+      node.submitRequest(request, (reply) => {
+        sim.scheduleAfter(travelNs(), () => {
           if (reply.type === 'lost')
             complete({ type: 'unknown', error: 'the connection was lost' });
           else complete(toAttemptOutcome(reply));

@@ -21,7 +21,7 @@ import type { Rules } from '../raft/core/rules.ts';
 import { type Entry, type Envelope, nodeId, type NodeId } from '../raft/core/types.ts';
 import { parseSnapshotName } from '../raft/driver/snapshot-format.ts';
 import type { DriverStatus } from '../raft/driver/driver.ts';
-import { type ClientBehaviour, connectSimClient, REGISTER_CLIENT_OPTIONS } from './client.ts';
+import { type ClientRequestOptions, connectSimClient, REGISTER_CLIENT_OPTIONS } from './client.ts';
 import { SimDisk } from './disk/disk.ts';
 import { describeDiskEvent, type DiskEvent } from './disk/events.ts';
 import { SimNetwork } from './network/network.ts';
@@ -93,11 +93,11 @@ export class SimCluster implements Cluster {
     this.spares = this.nodes.slice(size);
     this.membership = makeMembershipControl(sim, this, size);
     this.leadership = { transfer: (to) => requestLeaderTransfer(sim, this, to) };
-    const restarts = sim.random('restarts');
+    const restarts = sim.forkRandom('restarts');
     const observer = combineObservers([
       ...options.observers,
       {
-        stepped: ({ node }, _, { role, term, configuration, entries, messagesAfterSync }) => {
+        onRaftStep: ({ node }, _, { role, term, configuration, entries, messagesAfterSync }) => {
           const { elected, voted, 'changing-members': changing } = this.#listeners;
           if (voted.size > 0 && messagesAfterSync.some(isGrantedVote)) {
             for (const listener of voted) listener(node);
@@ -118,7 +118,7 @@ export class SimCluster implements Cluster {
           this.#ledTerms.set(node, term);
           for (const listener of elected) listener(node);
         },
-        stopped: ({ node }, { type }) => {
+        onNodeStopped: ({ node }, { type }) => {
           if (type === 'killed' || type === 'power-failure') return;
           for (const listener of this.#exits) {
             listener({ node, code: type === 'refused' ? 65 : 74, signal: null });
@@ -133,18 +133,18 @@ export class SimCluster implements Cluster {
       sim,
       latency: profile.latency,
       bufferBytes: profile.bufferBytes,
-      happened: (what) => observer.happened(what),
+      happened: (what) => observer.onEnvironmentEvent(what),
     });
     this.links = this.network.control;
-    const origins = sim.random('clocks');
-    const drifts = sim.random('drifts');
+    const origins = sim.forkRandom('clocks');
+    const drifts = sim.forkRandom('drifts');
     const driftMax = profile.driftPpmMax ?? 0;
     for (const id of ids) {
-      const disk = new SimDisk(sim, sim.random(`disk/${id}`), profile.disk, (event) =>
+      const disk = new SimDisk(sim, sim.forkRandom(`disk/${id}`), profile.disk, (event) =>
         this.#onDiskEvent(observer, id, event),
       );
       const clock = new NodeClock(sim, origins.integer(0, 1e12), profile.clockBoundPpm);
-      clock.drift(drifts.integer(-driftMax, driftMax));
+      clock.addDrift(drifts.integer(-driftMax, driftMax));
       const node = new SimNode({
         sim,
         node: id,
@@ -171,15 +171,15 @@ export class SimCluster implements Cluster {
     };
   }
 
-  startAll(): void {
+  startAllNodes(): void {
     for (const node of this.#nodes.values()) node.start();
   }
 
   node(id: string): SimNode {
-    return defined(this.#nodes.get(id), () => `node ${id} exists`);
+    return defined(this.#nodes.get(id), () => `there is no node ${id}`);
   }
 
-  statuses(): readonly DriverStatus[] {
+  nodeStatuses(): readonly DriverStatus[] {
     return this.nodes.flatMap((id) => this.node(id).status() ?? []);
   }
 
@@ -188,13 +188,13 @@ export class SimCluster implements Cluster {
    * lost data, so only a minority is ever damaged. After a membership change no new disk is
    * damaged, since the damaged nodes could form a majority of the new members.
    */
-  mayDamage(node: NodeId): boolean {
+  mayCorruptDisk(node: NodeId): boolean {
     if (this.damaged.has(node)) return true;
-    return !this.#wasChangeRequested && this.hasQuorumWithout([...this.impairedNodes, node]);
+    return !this.#wasChangeRequested && this.hasQuorumWithout([...this.nodesUnableToVote, node]);
   }
 
   /** The nodes that cannot vote because their disk is damaged, or lost and not caught up. */
-  get impairedNodes(): readonly NodeId[] {
+  get nodesUnableToVote(): readonly NodeId[] {
     const lastErased = this.#lastErased;
     const isBack = lastErased === undefined || canVoteFromDisk(this.node(lastErased).disk);
     return isBack ? [...this.damaged] : [...this.damaged, lastErased];
@@ -206,16 +206,16 @@ export class SimCluster implements Cluster {
    * unchanged, since an empty directory does not record it. All nodes must know the newest leader's
    * term, or the vote for that leader would be forgotten.
    */
-  mayErase(node: NodeId): boolean {
+  mayEraseDirectory(node: NodeId): boolean {
     if (this.#wasChangeRequested || !this.hasQuorumWithout([...this.damaged, node])) return false;
-    const isHeard = this.statuses().every(({ term }) => term === this.#newestTerm);
+    const isHeard = this.nodeStatuses().every(({ term }) => term === this.#newestTerm);
     return isHeard && this.nodes.every((one) => canVoteFromDisk(this.node(one).disk));
   }
 
   /** Erases the data directory of a stopped node. */
   eraseDirectory(node: NodeId): void {
     this.#lastErased = node;
-    this.node(node).disk.erase();
+    this.node(node).disk.eraseAllFiles();
   }
 
   /** Returns whether the current voters have a quorum without the `lost` nodes. */
@@ -248,14 +248,14 @@ export class SimCluster implements Cluster {
     this.#wasChangeRequested = true;
     return new Promise((resolve) => {
       const end = (reply: MembershipChangeReply): void => {
-        this.#sim.settles();
+        this.#sim.requestMicrotaskDrain();
         resolve(reply);
       };
       const travelNs = (): number => random.integer(minNs, maxNs);
-      this.#sim.after(deadlineNs, () => end({ type: 'lost' }));
-      this.#sim.after(travelNs(), () =>
+      this.#sim.scheduleAfter(deadlineNs, () => end({ type: 'lost' }));
+      this.#sim.scheduleAfter(travelNs(), () =>
         this.node(via).changeMembers(change, (reply) => {
-          this.#sim.after(travelNs(), () => end(reply));
+          this.#sim.scheduleAfter(travelNs(), () => end(reply));
         }),
       );
     });
@@ -264,7 +264,7 @@ export class SimCluster implements Cluster {
   /** The node that reports itself as leader in the highest term. */
   get leader(): NodeId | undefined {
     let leader: DriverStatus | undefined;
-    for (const status of this.statuses()) {
+    for (const status of this.nodeStatuses()) {
       if (status.role !== 'leader') continue;
       if (leader === undefined || status.term > leader.term) leader = status;
     }
@@ -278,7 +278,7 @@ export class SimCluster implements Cluster {
   }
 
   #onDiskEvent(observer: Required<SimObserver>, node: NodeId, event: DiskEvent): void {
-    if (event.type === 'synced') return observer.synced(node, event.name, event.bytes);
+    if (event.type === 'synced') return observer.onFileSynced(node, event.name, event.bytes);
     if (event.type === 'call' && event.operation === 'read') {
       const listeners = this.#listeners['snapshot-read'];
       if (listeners.size === 0 || parseSnapshotName(event.name) === undefined) return;
@@ -286,7 +286,7 @@ export class SimCluster implements Cluster {
     }
     const described = describeDiskEvent(event);
     if (described !== undefined)
-      observer.happened({ kind: described.kind, node, detail: described.detail });
+      observer.onEnvironmentEvent({ kind: described.kind, node, detail: described.detail });
   }
 
   url(node: NodeId): string {
@@ -300,9 +300,9 @@ export class SimCluster implements Cluster {
   connect(
     node: NodeId,
     stream: string = String(this.#clients++),
-    kind: ClientBehaviour = REGISTER_CLIENT_OPTIONS,
+    kind: ClientRequestOptions = REGISTER_CLIENT_OPTIONS,
   ): Client {
-    const random = this.#sim.random(`client/${stream}`);
+    const random = this.#sim.forkRandom(`client/${stream}`);
     const latency = this.profile.clientLatency;
     const at = this.nodes.indexOf(node);
     const others = [...this.nodes.slice(at + 1), ...this.nodes.slice(0, at)];

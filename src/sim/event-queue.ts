@@ -13,7 +13,7 @@ export class EventQueue {
   }
 
   /** The time of the next event, or Infinity if the queue is empty. */
-  get nextNs(): number {
+  get nextEventTimeNs(): number {
     return this.#times[0] ?? Infinity;
   }
 
@@ -34,7 +34,7 @@ export class EventQueue {
   }
 
   /** Removes and returns the earliest action. The queue must not be empty. */
-  take(): ScheduledCallback {
+  popEarliest(): ScheduledCallback {
     const first = this.#actions[0] as ScheduledCallback;
     const time = this.#times.pop() as number;
     const order = this.#orders.pop() as number;
@@ -50,7 +50,7 @@ export class EventQueue {
     for (;;) {
       let child = 2 * at + 1;
       if (child >= size) break;
-      if (child + 1 < size && this.#isBefore(child + 1, child)) child += 1;
+      if (child + 1 < size && this.#isEarlierEvent(child + 1, child)) child += 1;
       const childTime = this.#times[child] as number;
       if (time < childTime) break;
       if (time === childTime && order < (this.#orders[child] as number)) break;
@@ -60,7 +60,7 @@ export class EventQueue {
     this.#setHeapEntry(at, time, order, action);
   }
 
-  #isBefore(a: number, b: number): boolean {
+  #isEarlierEvent(a: number, b: number): boolean {
     const [timeA, timeB] = [this.#times[a] as number, this.#times[b] as number];
     if (timeA !== timeB) return timeA < timeB;
     return (this.#orders[a] as number) < (this.#orders[b] as number);

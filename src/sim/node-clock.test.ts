@@ -7,11 +7,11 @@ import { Simulation } from './simulation.ts';
 test('the drifts of a node clock add up until each one is removed', async () => {
   const sim = new Simulation('drift');
   const clock = new NodeClock(sim, 5 * SECOND);
-  const pass = (ns: number) => sim.drive(sim.sleep(ns));
+  const pass = (ns: number) => sim.runUntilSettled(sim.sleep(ns));
   await pass(SECOND);
   expect(clock.now()).toBe(6 * SECOND);
-  const first = clock.drift(1000);
-  const second = clock.drift(-400);
+  const first = clock.addDrift(1000);
+  const second = clock.addDrift(-400);
   await pass(10 * SECOND);
   expect(clock.now()).toBe(16 * SECOND + 6_000_000);
   first();
@@ -31,11 +31,11 @@ test('a node clock stays monotonic and reaches the predicted time under any drif
     let shownNs = clock.now();
     for (let step = 0; step < 100; step++) {
       const what = random.integer(0, 3);
-      if (what === 0) clock.jump(random.integer(0, SECOND));
-      if (what === 1) clock.drift(random.integer(-600_000, 600_000));
+      if (what === 0) clock.jumpAhead(random.integer(0, SECOND));
+      if (what === 1) clock.addDrift(random.integer(-600_000, 600_000));
       const dueNs = clock.now() + random.integer(0, SECOND);
       const atNs = clock.toSimulationTime(dueNs);
-      await sim.drive(sim.sleep(atNs - sim.now()));
+      await sim.runUntilSettled(sim.sleep(atNs - sim.now()));
       expect(sim.now(), `seed ${seed}`).toBe(atNs);
       expect(clock.now(), `seed ${seed}`).toBeGreaterThanOrEqual(Math.max(dueNs, shownNs));
       shownNs = clock.now();
@@ -45,15 +45,15 @@ test('a node clock stays monotonic and reaches the predicted time under any drif
 
 test('a node clock rejects a backward jump', () => {
   const clock = new NodeClock(new Simulation('back'), 0);
-  expect(() => clock.jump(-1)).toThrow('does not jump back');
+  expect(() => clock.jumpAhead(-1)).toThrow('cannot jump backwards');
 });
 
 test('a bounded node clock limits its total drift and rejects jumps', async () => {
   const sim = new Simulation('bound');
   const clock = new NodeClock(sim, 0, 1000);
-  clock.drift(-700);
-  clock.drift(-700);
-  await sim.drive(sim.sleep(SECOND));
+  clock.addDrift(-700);
+  clock.addDrift(-700);
+  await sim.runUntilSettled(sim.sleep(SECOND));
   expect(clock.now()).toBe(SECOND - SECOND / 1000);
-  expect(() => clock.jump(1)).toThrow('does not jump');
+  expect(() => clock.jumpAhead(1)).toThrow('cannot jump');
 });

@@ -43,7 +43,7 @@ export class NodeClock {
    *
    * @param partsPerMillion - positive for a fast clock
    */
-  drift(partsPerMillion: number): () => void {
+  addDrift(partsPerMillion: number): () => void {
     const drift = { partsPerMillion };
     this.#drifts.add(drift);
     this.#updateDriftRate();
@@ -52,9 +52,9 @@ export class NodeClock {
     };
   }
 
-  jump(aheadNs: number): void {
-    assert(aheadNs >= 0, 'a monotonic clock does not jump back');
-    assert(this.#boundPpm === Infinity, 'a clock with a drift bound does not jump');
+  jumpAhead(aheadNs: number): void {
+    assert(aheadNs >= 0, 'a monotonic clock cannot jump backwards');
+    assert(this.#boundPpm === Infinity, 'a clock with a drift bound cannot jump');
     this.#localNs += aheadNs;
   }
 

@@ -35,7 +35,7 @@ export class ProcessDied extends Error {
 }
 
 /** The hooks through which the ports of one incarnation consult the simulated node. */
-export interface IncarnationHooks {
+export interface ProcessLifecycleHooks {
   readonly isAlive: () => boolean;
   /**
    * Called when a port call starts. Returns a function to call after the effect if the process must
@@ -48,7 +48,7 @@ export interface IncarnationHooks {
 
 /** Wraps an incarnation's ports. After it dies, calls throw and pending calls never settle. */
 export function makeCrashablePorts(ports: {
-  readonly incarnation: IncarnationHooks;
+  readonly incarnation: ProcessLifecycleHooks;
   readonly disk: Disk;
   readonly network: Network;
   readonly scheduler: Scheduler;

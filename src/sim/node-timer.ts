@@ -22,7 +22,7 @@ export class NodeTimer {
   }
 
   /** @param dueNs - the deadline on the node's clock, or Infinity for none */
-  set(dueNs: number, run: () => void): void {
+  setDeadline(dueNs: number, run: () => void): void {
     this.#dueNs = dueNs;
     this.#run = run;
     this.reschedule();
@@ -37,7 +37,7 @@ export class NodeTimer {
     const atNs = this.#options.clock.toSimulationTime(this.#dueNs);
     if (this.#nextCheckNs <= atNs) return;
     this.#nextCheckNs = atNs;
-    this.#options.sim.at(atNs, () => {
+    this.#options.sim.scheduleAt(atNs, () => {
       if (this.#nextCheckNs === atNs) this.#nextCheckNs = Infinity;
       if (this.#dueNs === Infinity || !this.#options.mayFire()) return;
       if (this.#options.clock.now() < this.#dueNs) return this.reschedule();

@@ -4,28 +4,32 @@ import { InvariantError } from '../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { makeRandom } from '../lib/prng.ts';
 import { PAPER_RULES } from '../raft/core/rules.ts';
-import { flipBits } from './disk/flip.ts';
+import { flipWalBits } from './disk/flip.ts';
 import type { CrashPoint } from './faults/crash-points.ts';
 import type { PortCall } from './node-ports.ts';
 import { makeStopRecorder } from './testing/stop-recorder.ts';
-import { SMALL_SEGMENT_PROFILE, smallCluster, type SmallCluster } from './testing/small-cluster.ts';
+import {
+  SMALL_SEGMENT_PROFILE,
+  startTestCluster,
+  type TestCluster,
+} from './testing/small-cluster.ts';
 
 const n1 = name('n1');
 
 /** Writes a value through the given node and returns the completion. */
-async function write({ cluster, play }: SmallCluster, value: number, node = n1) {
+async function write({ cluster, play }: TestCluster, value: number, node = n1) {
   const client = cluster.connect(node);
   return play(() => client.invoke({ f: 'write', key: 'k', value }, 3 * SECOND));
 }
 
-async function read({ cluster, play }: SmallCluster, node = n1) {
+async function read({ cluster, play }: TestCluster, node = n1) {
   const client = cluster.connect(node);
   return play(() => client.invoke({ f: 'read', key: 'k', value: null }, 3 * SECOND));
 }
 
-function armCrash(small: SmallCluster, point: Partial<CrashPoint>): { count: number } {
+function armCrash(small: TestCluster, point: Partial<CrashPoint>): { count: number } {
   const deaths = { count: 0 };
-  small.cluster.node('n1').crashAt({
+  small.cluster.node('n1').armCrashPoint({
     call: 'any',
     nth: 1,
     moment: 'before',
@@ -55,7 +59,7 @@ describe('a node that crashes at a port call', () => {
     'stops immediately on $how $moment $call and works after a restart',
     async (one) => {
       const stopRecorder = makeStopRecorder();
-      const small = smallCluster({ seed: 'crash', observers: [stopRecorder] });
+      const small = startTestCluster({ seed: 'crash', observers: [stopRecorder] });
       await small.pass(SECOND);
       expect(await write(small, 1)).toMatchObject({ type: 'ok' });
       const deaths = armCrash(small, { ...one, nth: 3 });
@@ -88,7 +92,7 @@ describe('a node that crashes at a port call', () => {
     'keeps its data after crashing repeatedly at $call during recovery',
     async ({ call, nth }) => {
       for (const moment of ['before', 'after'] as const) {
-        const small = smallCluster({ seed: 'recovery' });
+        const small = startTestCluster({ seed: 'recovery' });
         await small.pass(SECOND);
         await write(small, 1);
         small.cluster.node('n1').stop({ type: 'killed' });
@@ -115,7 +119,7 @@ describe('a node that crashes at a port call', () => {
     async ({ call }) => {
       for (const moment of ['before', 'after'] as const) {
         for (const how of ['kill', 'power-failure'] as const) {
-          const small = smallCluster({ seed: 'first', size: 1 });
+          const small = startTestCluster({ seed: 'first', size: 1 });
           const deaths = armCrash(small, { call, moment, how });
           await small.pass(SECOND);
           expect(deaths.count).toBe(1);
@@ -135,7 +139,7 @@ describe('a node that crashes at a port call', () => {
 
   test('keeps its data after crashing while it removes the files of an interrupted recovery', async () => {
     for (const moment of ['before', 'after'] as const) {
-      const small = smallCluster({ seed: 'leftover' });
+      const small = startTestCluster({ seed: 'leftover' });
       await small.pass(SECOND);
       await write(small, 1);
       small.cluster.node('n1').stop({ type: 'killed' });
@@ -156,7 +160,7 @@ describe('a node that crashes at a port call', () => {
 
   test('sends a message only if it crashed after the send call', async () => {
     const sentAfterDeath = async (moment: 'before' | 'after'): Promise<number> => {
-      const small = smallCluster({ seed: 'sends', size: 2 });
+      const small = startTestCluster({ seed: 'sends', size: 2 });
       await small.pass(SECOND);
       const { control } = small.cluster.network;
       const link = { from: name('n1'), to: name('n2') };
@@ -175,11 +179,11 @@ describe('a node that crashes at a port call', () => {
 
   test('stores the appended bytes only if it crashed after the append call', async () => {
     const bytesOf = async (moment: 'before' | 'after'): Promise<number[]> => {
-      const small = smallCluster({ seed: 'bytes', size: 1 });
+      const small = startTestCluster({ seed: 'bytes', size: 1 });
       await small.pass(SECOND);
       await write(small, 1);
       const sizes = async (): Promise<number> => {
-        const handle = small.cluster.node('n1').disk.attach();
+        const handle = small.cluster.node('n1').disk.openHandle();
         return small.play(async () => {
           let sum = 0;
           for (const file of await handle.list()) sum += (await handle.read(file)).length;
@@ -198,7 +202,7 @@ describe('a node that crashes at a port call', () => {
 });
 
 test('a request is indeterminate if its node dies, and fails if the node is already down', async () => {
-  const small = smallCluster({ seed: 'clients' });
+  const small = startTestCluster({ seed: 'clients' });
   await small.pass(SECOND);
   const client = small.cluster.connect(n1);
   armCrash(small, { call: 'Disk.append' });
@@ -213,7 +217,7 @@ test('a request is indeterminate if its node dies, and fails if the node is alre
 });
 
 test("a request to a machine without power times out at the client's deadline", async () => {
-  const small = smallCluster({ seed: 'dark' });
+  const small = startTestCluster({ seed: 'dark' });
   await small.pass(SECOND);
   small.cluster.node('n1').stop({ type: 'power-failure' });
   const sentAtNs = small.sim.now();
@@ -222,7 +226,7 @@ test("a request to a machine without power times out at the client's deadline", 
 });
 
 test('clients reach every node during a partition', async () => {
-  const small = smallCluster({ seed: 'reach' });
+  const small = startTestCluster({ seed: 'reach' });
   await small.pass(SECOND);
   const { nodes, links } = small.cluster;
   const all = nodes.flatMap((from) =>
@@ -234,8 +238,8 @@ test('clients reach every node during a partition', async () => {
       () =>
         new Promise((resolve) => {
           const request = { type: 'read', key: 'k', consistency: 'stale' } as const;
-          small.cluster.node(node).submit(request, (reply) => {
-            small.sim.settles();
+          small.cluster.node(node).submitRequest(request, (reply) => {
+            small.sim.requestMicrotaskDrain();
             resolve(reply);
           });
         }),
@@ -246,11 +250,11 @@ test('clients reach every node during a partition', async () => {
 
 test('a paused node takes no steps, and on resume handles queued messages before its timers', async () => {
   const steps: { node: string; inputs: string[] }[] = [];
-  const small = smallCluster({
+  const small = startTestCluster({
     seed: 'pause',
     observers: [
       {
-        stepped: ({ node }, inputs) =>
+        onRaftStep: ({ node }, inputs) =>
           void steps.push({ node, inputs: inputs.map(({ type }) => type) }),
       },
     ],
@@ -274,10 +278,10 @@ test('a paused node takes no steps, and on resume handles queued messages before
 });
 
 test('a paused node acknowledges a write only after it resumes and sees the fsync complete', async () => {
-  const small = smallCluster({ seed: 'stopped disk', size: 1 });
+  const small = startTestCluster({ seed: 'stopped disk', size: 1 });
   await small.pass(SECOND);
   const slowly = { minNs: 100 * MILLISECOND, maxNs: 100 * MILLISECOND };
-  small.cluster.node(n1).disk.slow(slowly);
+  small.cluster.node(n1).disk.addLatency(slowly);
   const client = small.cluster.connect(n1);
   const writing = client.invoke({ f: 'write', key: 'k', value: 1 }, 10 * SECOND);
   let isDone = false;
@@ -292,7 +296,7 @@ test('a paused node acknowledges a write only after it resumes and sees the fsyn
 });
 
 test('a request to a paused node times out but still takes effect after the node resumes', async () => {
-  const small = smallCluster({ seed: 'waits', size: 1 });
+  const small = startTestCluster({ seed: 'waits', size: 1 });
   await small.pass(SECOND);
   small.cluster.node(n1).pause();
   expect(await write(small, 1)).toEqual({ type: 'info', error: 'no answer in time' });
@@ -305,7 +309,7 @@ test('a request to a paused node times out but still takes effect after the node
 });
 
 test('a node that is killed while paused restarts unpaused', async () => {
-  const small = smallCluster({ seed: 'kill paused' });
+  const small = startTestCluster({ seed: 'kill paused' });
   await small.pass(SECOND);
   const node = small.cluster.node(n1);
   node.pause();
@@ -318,7 +322,7 @@ test('a node that is killed while paused restarts unpaused', async () => {
 test('a node whose fsync fails exits and is restarted automatically', async () => {
   const stopRecorder = makeStopRecorder();
   const exits: unknown[] = [];
-  const small = smallCluster({ seed: 'failing', observers: [stopRecorder] });
+  const small = startTestCluster({ seed: 'failing', observers: [stopRecorder] });
   small.cluster.onUnexpectedExit((exit) => exits.push(exit));
   await small.pass(SECOND);
   small.cluster.node(n1).disk.failNextSync();
@@ -332,7 +336,7 @@ test('a node whose fsync fails exits and is restarted automatically', async () =
 });
 
 test('killing a failed node cancels its automatic restart', async () => {
-  const small = smallCluster({ seed: 'kill failed' });
+  const small = startTestCluster({ seed: 'kill failed' });
   await small.pass(SECOND);
   small.cluster.node(n1).disk.failNextSync();
   await write(small, 1);
@@ -348,7 +352,7 @@ test('killing a failed node cancels its automatic restart', async () => {
 test('a node that throws an invariant error is reported as failed with that error', async () => {
   const stopRecorder = makeStopRecorder();
   let isBroken = false;
-  const small = smallCluster({
+  const small = startTestCluster({
     seed: 'bug',
     size: 1,
     observers: [stopRecorder],
@@ -368,10 +372,10 @@ test('a node that throws an invariant error is reported as failed with that erro
 
 test('a node with a corrupted log refuses to start on every attempt', async () => {
   const stopRecorder = makeStopRecorder();
-  const small = smallCluster({ seed: 'refusing', observers: [stopRecorder] });
+  const small = startTestCluster({ seed: 'refusing', observers: [stopRecorder] });
   await small.pass(SECOND);
   for (let value = 1; value <= 20; value++) await write(small, value);
-  expect(flipBits(small.cluster.node(n1).disk, makeRandom('flip'), 1)).toHaveLength(1);
+  expect(flipWalBits(small.cluster.node(n1).disk, makeRandom('flip'), 1)).toHaveLength(1);
   small.cluster.node(n1).stop({ type: 'killed' });
   small.cluster.node(n1).start();
   await small.pass(5 * SECOND);
@@ -384,7 +388,7 @@ test('a node with a corrupted log refuses to start on every attempt', async () =
 
 test('a single node without fsync acknowledges a write immediately', async () => {
   const profile = { node: { ...SMALL_SEGMENT_PROFILE.node, fsync: { mode: 'never' } as const } };
-  const small = smallCluster({ size: 1, profile });
+  const small = startTestCluster({ size: 1, profile });
   await small.pass(SECOND);
   const sentNs = small.sim.now();
   expect(await write(small, 1)).toMatchObject({ type: 'ok' });

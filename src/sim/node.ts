@@ -26,7 +26,7 @@ export type NodeReply = StoreResponse | { readonly type: 'lost' };
 export type MembershipChangeReply = ChangeResponse | { readonly type: 'lost' };
 
 /** The default timeout of a membership change, in election timeouts. */
-const CHANGE_ELECTION_TIMEOUTS = 40;
+const MEMBERSHIP_DEADLINE_ELECTION_TIMEOUTS = 40;
 
 export interface SimNodeOptions {
   readonly sim: Simulation;
@@ -86,8 +86,8 @@ export class SimNode implements Endpoint {
     this.node = options.node;
     this.clock = options.clock;
     this.disk = options.disk;
-    this.#random = options.sim.random(`node/${options.node}`);
-    options.network.join(this);
+    this.#random = options.sim.forkRandom(`node/${options.node}`);
+    options.network.addEndpoint(this);
   }
 
   get state(): 'up' | 'down' | 'off' {
@@ -133,15 +133,15 @@ export class SimNode implements Endpoint {
         sim: this.#options.sim,
         clock: this.clock,
         mayFire: () => this.#running === running && !this.#isPaused,
-        fire: (run) => this.#runInProcess(running, run),
+        fire: (run) => this.#runAsProcessEvent(running, run),
       }),
       inbox: [],
     };
     this.#running = running;
     this.#isPaused = false;
     this.#hasPower = true;
-    this.#options.network.listens(this.node);
-    void this.#boot(running);
+    this.#options.network.onNodeListening(this.node);
+    void this.#startDriver(running);
   }
 
   /**
@@ -154,7 +154,7 @@ export class SimNode implements Endpoint {
     const start = (): void => {
       if (generation === this.#startGeneration) this.start();
     };
-    this.#options.sim.after(ns, start);
+    this.#options.sim.scheduleAfter(ns, start);
     return start;
   }
 
@@ -168,13 +168,13 @@ export class SimNode implements Endpoint {
     this.#isPaused = false;
     if (isPowerFailure) this.#hasPower = false;
     running?.driver?.stop();
-    if (isPowerFailure) this.disk.powerFailure();
-    else this.disk.kill();
+    if (isPowerFailure) this.disk.losePower();
+    else this.disk.onProcessKilled();
     const { observer, network } = this.#options;
     if (running === undefined)
-      observer.happened({ kind: 'power-failure-while-down', node: this.node });
-    else observer.stopped(running.incarnation, stop);
-    network.left(this.node);
+      observer.onEnvironmentEvent({ kind: 'power-failure-while-down', node: this.node });
+    else observer.onNodeStopped(running.incarnation, stop);
+    network.onNodeStopped(this.node);
     this.#failPendingRequests(running, isPowerFailure);
   }
 
@@ -182,7 +182,7 @@ export class SimNode implements Endpoint {
   pause(): void {
     if (this.#running === undefined || this.#isPaused) return;
     this.#isPaused = true;
-    this.#options.observer.happened({ kind: 'node-paused', node: this.node });
+    this.#options.observer.onEnvironmentEvent({ kind: 'node-paused', node: this.node });
   }
 
   /** Simulates SIGCONT: delivers the queued input first, then checks the timer. */
@@ -190,26 +190,26 @@ export class SimNode implements Endpoint {
     const running = this.#running;
     if (running === undefined || !this.#isPaused) return;
     this.#isPaused = false;
-    this.#options.observer.happened({ kind: 'node-resumed', node: this.node });
+    this.#options.observer.onEnvironmentEvent({ kind: 'node-resumed', node: this.node });
     // Queued disk results settle promises.
-    this.#options.sim.settles();
-    for (const act of running.inbox.splice(0)) this.#runInProcess(running, act);
+    this.#options.sim.requestMicrotaskDrain();
+    for (const act of running.inbox.splice(0)) this.#runAsProcessEvent(running, act);
     running.timer.reschedule();
   }
 
   /** Arms a crash point and returns a function that disarms it. */
-  crashAt(point: CrashPoint): () => void {
-    return this.#crashPoints.add(point);
+  armCrashPoint(point: CrashPoint): () => void {
+    return this.#crashPoints.armCrashPoint(point);
   }
 
   jumpClock(aheadNs: number): void {
-    this.clock.jump(aheadNs);
+    this.clock.jumpAhead(aheadNs);
     this.#emitClockEvent('clock-jumped', `${aheadNs} ns ahead`);
   }
 
   /** Adds a clock drift and returns a function that removes it. */
   driftClock(partsPerMillion: number): () => void {
-    const end = this.clock.drift(partsPerMillion);
+    const end = this.clock.addDrift(partsPerMillion);
     this.#emitClockEvent('clock-drifted', `${partsPerMillion} ppm`);
     return () => {
       end();
@@ -218,7 +218,7 @@ export class SimNode implements Endpoint {
   }
 
   receive(from: NodeId, bytes: Uint8Array): void {
-    this.whenRunning((running) => {
+    this.runWhenUnpaused((running) => {
       try {
         running.driver?.receive(from, bytes);
       } catch (error) {
@@ -229,54 +229,54 @@ export class SimNode implements Endpoint {
     });
   }
 
-  disconnected(peer: NodeId): void {
-    this.whenRunning((running) => running.driver?.disconnected(peer));
+  onPeerDisconnected(peer: NodeId): void {
+    this.runWhenUnpaused((running) => running.driver?.disconnected(peer));
   }
 
   /**
    * @param done - called at most once, without the return latency, which the client adds. It is
    *   never called if the machine has no power or loses it.
    */
-  submit(request: Request, done: (reply: NodeReply) => void): void {
+  submitRequest(request: Request, done: (reply: NodeReply) => void): void {
     if (!this.#hasPower) return;
     const running = this.#running;
     if (running?.driver === undefined) return done({ type: 'refused', error: 'nobody listens' });
     const id = ++this.#requests;
     running.waiting.set(id, done);
-    this.#runInProcess(running, () => {
-      this.#options.observer.submitted(running.incarnation, id, request);
+    this.#runAsProcessEvent(running, () => {
+      this.#options.observer.onClientRequest(running.incarnation, id, request);
       running.driver?.submit(request, (answer) => {
         if (!running.waiting.delete(id)) return;
-        this.#options.observer.answered(running.incarnation, id, answer);
+        this.#options.observer.onClientResponse(running.incarnation, id, answer);
         done(answer);
       });
     });
   }
 
-  /** Submits a membership change. `done` behaves as in `submit`. */
+  /** Submits a membership change. `done` behaves as in `submitRequest`. */
   changeMembers(change: MembershipChange, done: (reply: MembershipChangeReply) => void): void {
     if (!this.#hasPower) return;
     const running = this.#running;
     if (running?.driver === undefined) return done({ type: 'refused', error: 'nobody listens' });
     const id = ++this.#requests;
     running.waitingChanges.add(done);
-    this.#runInProcess(running, () => {
-      this.#options.observer.changeSubmitted(running.incarnation, id, change);
+    this.#runAsProcessEvent(running, () => {
+      this.#options.observer.onMembershipRequest(running.incarnation, id, change);
       running.driver?.changeMembers(change, (answer) => {
         if (!running.waitingChanges.delete(done)) return;
-        this.#options.observer.changeAnswered(running.incarnation, id, answer);
+        this.#options.observer.onMembershipResponse(running.incarnation, id, answer);
         done(answer);
       });
     });
   }
 
-  whenRunning(act: (running: RunningProcess) => void): void {
+  runWhenUnpaused(act: (running: RunningProcess) => void): void {
     const running = this.#running;
-    if (running !== undefined) this.#runInProcess(running, () => act(running));
+    if (running !== undefined) this.#runAsProcessEvent(running, () => act(running));
   }
 
   /** Runs `act` as an event of the given incarnation's process. */
-  #runInProcess(running: RunningProcess, act: () => void): void {
+  #runAsProcessEvent(running: RunningProcess, act: () => void): void {
     if (this.#running !== running) return;
     if (this.#isPaused) return void running.inbox.push(act);
     try {
@@ -299,12 +299,12 @@ export class SimNode implements Endpoint {
     for (const done of waitingChanges) done({ type: 'lost' });
   }
 
-  async #boot(running: RunningProcess): Promise<void> {
+  async #startDriver(running: RunningProcess): Promise<void> {
     try {
       const { driver } = await Driver.start(this.#driverOptions(running));
       if (this.#running !== running) return driver.stop();
       running.driver = driver;
-      this.#options.network.joined(this.node);
+      this.#options.network.onNodeRecovered(this.node);
     } catch (error) {
       if (this.#running !== running) return;
       this.stop({ type: error instanceof WalDamage ? 'refused' : 'failed', error });
@@ -314,15 +314,16 @@ export class SimNode implements Endpoint {
   #driverOptions(running: RunningProcess): DriverOptions {
     const { configuration, rules, profile, network, planted = {} } = this.#options;
     const { fsync, electionTimeout, nextElectionTimeout = electionTimeout } = profile;
-    const { changeTimeoutNs = CHANGE_ELECTION_TIMEOUTS * electionTimeout.maxNs } = profile;
+    const { changeTimeoutNs = MEMBERSHIP_DEADLINE_ELECTION_TIMEOUTS * electionTimeout.maxNs } =
+      profile;
     const { stateRules, wrapDisk, wrapNetwork } = planted;
-    const disk = this.disk.attach();
+    const disk = this.disk.openHandle();
     const peers: Network = { send: (to, bytes) => network.send(this.node, to, bytes) };
     const ports = makeCrashablePorts({
       incarnation: {
         isAlive: () => this.#running === running,
-        enterCall: (call) => this.#beforeIoCall(running, call),
-        whenRunning: (act) => this.#runInProcess(running, act),
+        enterCall: (call) => this.#checkCrashPoints(running, call),
+        whenRunning: (act) => this.#runAsProcessEvent(running, act),
       },
       disk: wrapDisk?.(disk) ?? disk,
       network: wrapNetwork?.(peers) ?? peers,
@@ -357,7 +358,7 @@ export class SimNode implements Endpoint {
       onFatal: (error) => {
         if (this.#running === running) this.stop({ type: 'failed', error });
       },
-      observer: this.#makeObserver(running),
+      observer: this.#makeDriverObserver(running),
       // With lazy fsync, peers may contradict each other after losing writes. Otherwise that is a
       // bug.
       ...(fsync === undefined
@@ -369,12 +370,12 @@ export class SimNode implements Endpoint {
   /** Resets the connection, as the real transport does when a peer sends an invalid message. */
   #resetPeerConnection(from: NodeId, why: string): void {
     const detail = `from ${from}: ${why}`;
-    this.#options.observer.happened({ kind: 'message-refused', node: this.node, detail });
-    this.#options.network.link(from, this.node).reset();
+    this.#options.observer.onEnvironmentEvent({ kind: 'message-refused', node: this.node, detail });
+    this.#options.network.link(from, this.node).resetConnections();
   }
 
   /** Creates a driver observer that reports nothing after the incarnation has died. */
-  #makeObserver(running: RunningProcess): DriverObserver {
+  #makeDriverObserver(running: RunningProcess): DriverObserver {
     const { observer } = this.#options;
     const { incarnation } = running;
     const alive = (notify: () => void): void => {
@@ -382,23 +383,25 @@ export class SimNode implements Endpoint {
       notify();
     };
     return {
-      restored: (restored, torn) => alive(() => observer.started(incarnation, restored, torn)),
-      stepped: (inputs, ready) => alive(() => observer.stepped(incarnation, inputs, ready)),
+      restored: (restored, torn) =>
+        alive(() => observer.onNodeStarted(incarnation, restored, torn)),
+      stepped: (inputs, ready) => alive(() => observer.onRaftStep(incarnation, inputs, ready)),
       written: (file, end, records) =>
         alive(() => {
           // With lazy fsync the node continues in a promise that no disk event settles.
-          if (this.#options.profile.fsync !== undefined) this.#options.sim.settles();
-          observer.written(incarnation, file, end, records);
+          if (this.#options.profile.fsync !== undefined) this.#options.sim.requestMicrotaskDrain();
+          observer.onWalWritten(incarnation, file, end, records);
         }),
-      snapshot: (event) => alive(() => observer.snapshot(incarnation, event)),
-      applied: (entry, applied) => alive(() => observer.applied(incarnation, entry, applied)),
+      snapshot: (event) => alive(() => observer.onSnapshotEvent(incarnation, event)),
+      applied: (entry, applied) =>
+        alive(() => observer.onEntryApplied(incarnation, entry, applied)),
     };
   }
 
   /** @throws ProcessDied if the process is dead or dies before the call */
-  #beforeIoCall(running: RunningProcess, call: PortCall): (() => void) | undefined {
+  #checkCrashPoints(running: RunningProcess, call: PortCall): (() => void) | undefined {
     if (this.#running !== running) throw new ProcessDied();
-    const point = this.#crashPoints.count(call);
+    const point = this.#crashPoints.countPortCall(call);
     if (point === undefined) return undefined;
     if (point.moment === 'after') return () => this.#crash(running, point, call);
     this.#crash(running, point, call);
@@ -408,7 +411,12 @@ export class SimNode implements Endpoint {
   #crash(running: RunningProcess, { moment, how, onCrash }: CrashPoint, call: PortCall): void {
     if (this.#running !== running) return;
     const detail = `${how} ${moment} ${call}`;
-    this.#options.observer.happened({ kind: 'crashed-at-port', node: this.node, detail, call });
+    this.#options.observer.onEnvironmentEvent({
+      kind: 'crashed-at-port',
+      node: this.node,
+      detail,
+      call,
+    });
     this.stop({ type: how === 'kill' ? 'killed' : 'power-failure' });
     onCrash();
   }
@@ -417,13 +425,13 @@ export class SimNode implements Endpoint {
     const { sim, turnNs } = this.#options;
     return {
       now: () => this.clock.now(),
-      wakeAt: (atNs, run) => running.timer.set(atNs, run),
-      soon: (run) => sim.after(turnNs, () => this.#runInProcess(running, run)),
+      wakeAt: (atNs, run) => running.timer.setDeadline(atNs, run),
+      soon: (run) => sim.scheduleAfter(turnNs, () => this.#runAsProcessEvent(running, run)),
     };
   }
 
   #emitClockEvent(kind: EnvironmentEventKind, detail: string): void {
-    this.#options.observer.happened({ kind, node: this.node, detail });
+    this.#options.observer.onEnvironmentEvent({ kind, node: this.node, detail });
     this.#running?.timer.reschedule();
   }
 }

@@ -32,30 +32,30 @@ export type StopReason =
  */
 export interface SimObserver {
   /** Called when a node has finished recovery and joins the cluster. */
-  started?(incarnation: Incarnation, restored: RestoredState, tornBytes: number): void;
-  stopped?(incarnation: Incarnation, stop: StopReason): void;
+  onNodeStarted?(incarnation: Incarnation, restored: RestoredState, tornBytes: number): void;
+  onNodeStopped?(incarnation: Incarnation, stop: StopReason): void;
   /** Called with the inputs and the output of each step of the Raft core. */
-  stepped?(incarnation: Incarnation, inputs: readonly Input[], ready: Ready): void;
+  onRaftStep?(incarnation: Incarnation, inputs: readonly Input[], ready: Ready): void;
   /** Called when records are written. They are durable once the file is synced to `end`. */
-  written?(
+  onWalWritten?(
     incarnation: Incarnation,
     file: string,
     end: number,
     records: readonly WalRecords[],
   ): void;
   /** Called when the first `bytes` of a file have become durable. */
-  synced?(node: NodeId, file: string, bytes: number): void;
+  onFileSynced?(node: NodeId, file: string, bytes: number): void;
   /** @param applied - the result of a command; undefined for other entries */
-  applied?(incarnation: Incarnation, entry: Entry, applied: ApplyOutcome | undefined): void;
-  snapshot?(incarnation: Incarnation, event: SnapshotEvent): void;
+  onEntryApplied?(incarnation: Incarnation, entry: Entry, applied: ApplyOutcome | undefined): void;
+  onSnapshotEvent?(incarnation: Incarnation, event: SnapshotEvent): void;
   /** Called when a client request reaches a node. */
-  submitted?(incarnation: Incarnation, request: number, what: Request): void;
+  onClientRequest?(incarnation: Incarnation, request: number, what: Request): void;
   /** Called when a node sends a response. From then on the client may know the outcome. */
-  answered?(incarnation: Incarnation, request: number, answer: StoreResponse): void;
+  onClientResponse?(incarnation: Incarnation, request: number, answer: StoreResponse): void;
   /** Called when a membership change reaches a node. Changes and requests share one id sequence. */
-  changeSubmitted?(incarnation: Incarnation, request: number, change: MembershipChange): void;
-  changeAnswered?(incarnation: Incarnation, request: number, answer: ChangeResponse): void;
-  happened?(what: EnvironmentEvent): void;
+  onMembershipRequest?(incarnation: Incarnation, request: number, change: MembershipChange): void;
+  onMembershipResponse?(incarnation: Incarnation, request: number, answer: ChangeResponse): void;
+  onEnvironmentEvent?(what: EnvironmentEvent): void;
 }
 
 /** An event of the simulated network, disks, clocks or processes. */
@@ -74,41 +74,41 @@ export interface EnvironmentEvent {
 /** Combines several observers into one. The methods are written out for speed. */
 export function combineObservers(observers: readonly SimObserver[]): Required<SimObserver> {
   return {
-    started(incarnation, restored, tornBytes) {
-      for (const one of observers) one.started?.(incarnation, restored, tornBytes);
+    onNodeStarted(incarnation, restored, tornBytes) {
+      for (const one of observers) one.onNodeStarted?.(incarnation, restored, tornBytes);
     },
-    stopped(incarnation, stop) {
-      for (const one of observers) one.stopped?.(incarnation, stop);
+    onNodeStopped(incarnation, stop) {
+      for (const one of observers) one.onNodeStopped?.(incarnation, stop);
     },
-    stepped(incarnation, inputs, ready) {
-      for (const one of observers) one.stepped?.(incarnation, inputs, ready);
+    onRaftStep(incarnation, inputs, ready) {
+      for (const one of observers) one.onRaftStep?.(incarnation, inputs, ready);
     },
-    written(incarnation, file, end, records) {
-      for (const one of observers) one.written?.(incarnation, file, end, records);
+    onWalWritten(incarnation, file, end, records) {
+      for (const one of observers) one.onWalWritten?.(incarnation, file, end, records);
     },
-    synced(node, file, bytes) {
-      for (const one of observers) one.synced?.(node, file, bytes);
+    onFileSynced(node, file, bytes) {
+      for (const one of observers) one.onFileSynced?.(node, file, bytes);
     },
-    applied(incarnation, entry, applied) {
-      for (const one of observers) one.applied?.(incarnation, entry, applied);
+    onEntryApplied(incarnation, entry, applied) {
+      for (const one of observers) one.onEntryApplied?.(incarnation, entry, applied);
     },
-    snapshot(incarnation, event) {
-      for (const one of observers) one.snapshot?.(incarnation, event);
+    onSnapshotEvent(incarnation, event) {
+      for (const one of observers) one.onSnapshotEvent?.(incarnation, event);
     },
-    submitted(incarnation, request, what) {
-      for (const one of observers) one.submitted?.(incarnation, request, what);
+    onClientRequest(incarnation, request, what) {
+      for (const one of observers) one.onClientRequest?.(incarnation, request, what);
     },
-    answered(incarnation, request, answer) {
-      for (const one of observers) one.answered?.(incarnation, request, answer);
+    onClientResponse(incarnation, request, answer) {
+      for (const one of observers) one.onClientResponse?.(incarnation, request, answer);
     },
-    changeSubmitted(incarnation, request, change) {
-      for (const one of observers) one.changeSubmitted?.(incarnation, request, change);
+    onMembershipRequest(incarnation, request, change) {
+      for (const one of observers) one.onMembershipRequest?.(incarnation, request, change);
     },
-    changeAnswered(incarnation, request, answer) {
-      for (const one of observers) one.changeAnswered?.(incarnation, request, answer);
+    onMembershipResponse(incarnation, request, answer) {
+      for (const one of observers) one.onMembershipResponse?.(incarnation, request, answer);
     },
-    happened(what) {
-      for (const one of observers) one.happened?.(what);
+    onEnvironmentEvent(what) {
+      for (const one of observers) one.onEnvironmentEvent?.(what);
     },
   };
 }

@@ -9,10 +9,10 @@ import { type ScheduledCallback, EventQueue } from './event-queue.ts';
  */
 const MICROTASK_TURNS_PER_EVENT = 32;
 /** The number of microtask turns to run before an empty event queue counts as a deadlock. */
-const DEADLOCK_MICROTASK_TURNS = 2000;
+const MICROTASK_TURNS_BEFORE_DEADLOCK = 2000;
 const RESOLVED_PROMISE = Promise.resolve();
 /** The number of events between yields to the event loop: tens of milliseconds of work. */
-const EVENTS_PER_YIELD = 8192;
+const EVENTS_PER_EVENT_LOOP_YIELD = 8192;
 
 export interface SimulationRunOptions {
   /** The event limit that stops a run which never ends. */
@@ -31,8 +31,8 @@ export interface SimulationRunOptions {
  * therefore never
  *
  * - read a real clock, start a timer, or draw from anything but a stream of the simulation;
- * - settle a promise in an event without calling `settles()`, or await a promise that no event
- *   settles;
+ * - settle a promise in an event without calling `requestMicrotaskDrain()`, or await a promise that
+ *   no event settles;
  * - use one stream for two purposes, or let an observer influence how many numbers are drawn;
  * - iterate in an order that is not deterministic, or sort by locale;
  * - let an observer modify what it observes: tracing must not change a run.
@@ -57,7 +57,7 @@ export class Simulation implements Clock {
   }
 
   /** The number of events processed so far. */
-  get events(): number {
+  get eventCount(): number {
     return this.#events;
   }
 
@@ -66,25 +66,25 @@ export class Simulation implements Clock {
    *
    * @param label - unique per purpose: `network/n1>n2`, `disk/n3`, `client/4`
    */
-  random(label: string): Random {
+  forkRandom(label: string): Random {
     return this.#random.fork(label);
   }
 
-  at(atNs: number, action: ScheduledCallback): void {
+  scheduleAt(atNs: number, action: ScheduledCallback): void {
     assert(atNs >= this.#nowNs, 'an event cannot be scheduled in the past');
     this.#queue.add(atNs, action);
   }
 
-  after(ns: number, action: ScheduledCallback): void {
+  scheduleAfter(ns: number, action: ScheduledCallback): void {
     this.#queue.add(this.#nowNs + ns, action);
   }
 
   /** Declares that this event settles a promise, whose continuations must run next. */
-  settles(): void {
+  requestMicrotaskDrain(): void {
     this.#hasSettled = true;
   }
 
-  /** Ends the run after the current event by making `drive` throw. Only the first error is kept. */
+  /** Ends the run after the current event with this error, unless it already has one. */
   fail(error: Error): void {
     this.#failure ??= error;
   }
@@ -94,21 +94,21 @@ export class Simulation implements Clock {
     await new Promise<void>((resolve) => {
       const wake = (): void => {
         signal?.removeEventListener('abort', wake);
-        this.settles();
+        this.requestMicrotaskDrain();
         resolve();
       };
       signal?.addEventListener('abort', wake, { once: true });
-      this.after(ns, wake);
+      this.scheduleAfter(ns, wake);
     });
   }
 
   /**
    * Processes events until `work` settles.
    *
-   * @throws the error of `work`, `fail` or `yieldToEventLoop`; InvariantError on deadlock or when
-   *   the event limit is reached
+   * @throws the error that ended the run, `work` or `yieldToEventLoop`; InvariantError on deadlock
+   *   or when the event limit is reached
    */
-  async drive<T>(
+  async runUntilSettled<T>(
     work: Promise<T>,
     { eventsMax = Infinity, yieldToEventLoop }: SimulationRunOptions = {},
   ): Promise<T> {
@@ -123,25 +123,25 @@ export class Simulation implements Clock {
         this.#hasSettled = false;
         for (let turn = 0; turn < MICROTASK_TURNS_PER_EVENT; turn++) await RESOLVED_PROMISE;
       }
-      if (this.#events % EVENTS_PER_YIELD === EVENTS_PER_YIELD - 1) {
+      if (this.#events % EVENTS_PER_EVENT_LOOP_YIELD === EVENTS_PER_EVENT_LOOP_YIELD - 1) {
         // Yielding to the real event loop drains all microtasks. Drain them in every run, so that
         // the event order is the same whether or not the caller yields.
-        for (let turn = 0; turn < DEADLOCK_MICROTASK_TURNS; turn++) await RESOLVED_PROMISE;
+        for (let turn = 0; turn < MICROTASK_TURNS_BEFORE_DEADLOCK; turn++) await RESOLVED_PROMISE;
         await yieldToEventLoop?.();
       }
       if (this.#failure !== undefined) throw this.#failure;
       if (state.isDone) return work;
       if (this.#queue.size === 0) {
-        for (let turn = 0; turn < DEADLOCK_MICROTASK_TURNS; turn++) await RESOLVED_PROMISE;
+        for (let turn = 0; turn < MICROTASK_TURNS_BEFORE_DEADLOCK; turn++) await RESOLVED_PROMISE;
         if (state.isDone) return work;
         if (this.#queue.size === 0)
           throw new InvariantError('the simulation is deadlocked: no events are pending');
       }
       if (this.#events >= eventsMax)
         throw new InvariantError(`the simulation did not finish within ${eventsMax} events`);
-      this.#nowNs = this.#queue.nextNs;
+      this.#nowNs = this.#queue.nextEventTimeNs;
       this.#events += 1;
-      this.#queue.take()();
+      this.#queue.popEarliest()();
     }
   }
 }

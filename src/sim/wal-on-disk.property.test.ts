@@ -60,7 +60,7 @@ test('after any crash the WAL holds exactly the durable or previously recovered 
     const tester = new WalCrashTester(seed);
     try {
       await tester.run(8);
-      await tester.reopen();
+      await tester.recoverAndCheck();
     } catch (cause) {
       throw new Error(`seed ${seed}`, { cause });
     }
@@ -75,7 +75,7 @@ test('WAL recovery rejects a bit flip in a non-final batch unless the batch is n
   for (let seed = 1; seed <= 500; seed++) {
     const tester = new WalCrashTester(seed);
     await tester.run(4);
-    if (!(await tester.flip())) continue;
+    if (!(await tester.runWithBitFlip())) continue;
     const wasRefused = await isRecoveryRejected(tester);
     counts[wasRefused ? 'refused' : 'whole'] += 1;
     // A second recovery must reach the same result.
@@ -91,8 +91,8 @@ test('WAL recovery rejects a log with a missing segment unless no entry was lost
   for (let seed = 1; seed <= 500; seed++) {
     const tester = new WalCrashTester(seed);
     await tester.run(5);
-    await tester.reopen();
-    if (!(await tester.loseSegment())) continue;
+    await tester.recoverAndCheck();
+    if (!(await tester.removeRandomSegment())) continue;
     counts[(await isRecoveryRejected(tester)) ? 'refused' : 'whole'] += 1;
   }
   expect(counts.refused).toBeGreaterThan(200);

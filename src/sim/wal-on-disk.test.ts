@@ -17,7 +17,7 @@ async function open(
 ): Promise<{ found: number; persist: (index: number) => Promise<void> }> {
   const failed = Promise.withResolvers<never>();
   failed.promise.catch(() => {});
-  const { wal, restored } = await Wal.open(lone.disk.attach(), {
+  const { wal, restored } = await Wal.open(lone.disk.openHandle(), {
     identity: { clusterId: 'c', node: nodeId(node) },
     fsync: 'always',
     salt: 7,
@@ -41,15 +41,15 @@ test('WAL recovery rewrites a batch that is only in the page cache after a faile
   let relied = 0;
   for (const seed of SEEDS) {
     const lone = new DiskFixture(seed);
-    await lone.drive(async () => {
+    await lone.runUntilDone(async () => {
       const { persist } = await open(lone);
       await persist(1);
       lone.disk.failNextSync();
       await expect(persist(2)).rejects.toThrow(/EIO/);
-      lone.disk.kill();
+      lone.disk.onProcessKilled();
       const { found } = await open(lone);
       if (found === 2) relied += 1;
-      lone.disk.powerFailure();
+      lone.disk.losePower();
       expect((await open(lone)).found, `seed ${seed}`).toBe(found);
     });
   }
@@ -59,7 +59,7 @@ test('WAL recovery rewrites a batch that is only in the page cache after a faile
 test("WAL recovery recreates a segment's directory entry after a failed directory sync", async () => {
   for (const seed of SEEDS) {
     const lone = new DiskFixture(seed);
-    await lone.drive(async () => {
+    await lone.runUntilDone(async () => {
       const { persist } = await open(lone);
       lone.tap = (event) => {
         if (event.type === 'call' && event.operation === 'sync-directory') lone.disk.failNextSync();
@@ -72,11 +72,11 @@ test("WAL recovery recreates a segment's directory entry after a failed director
       await expect(persistAll()).rejects.toThrow(/sync-directory/);
       expect(last).toBeGreaterThan(1);
       lone.tap = () => {};
-      lone.disk.kill();
+      lone.disk.onProcessKilled();
       const again = await open(lone);
       expect(again.found).toBe(last);
       await again.persist(last + 1);
-      lone.disk.powerFailure();
+      lone.disk.losePower();
       expect((await open(lone)).found, `seed ${seed}`).toBe(last + 1);
     });
   }
@@ -84,11 +84,11 @@ test("WAL recovery recreates a segment's directory entry after a failed director
 
 test('WAL recovery ignores a leftover segment that reappears after its removal', async () => {
   const lone = new DiskFixture(1);
-  await lone.drive(async () => {
+  await lone.runUntilDone(async () => {
     const { persist } = await open(lone);
     for (let i = 1; i <= 6; i++) await persist(i);
-    lone.disk.kill();
-    const handle = lone.disk.attach();
+    lone.disk.onProcessKilled();
+    const handle = lone.disk.openHandle();
     const numbers = (await handle.list()).flatMap((name) => parseSegmentName(name) ?? []);
     const last = Math.max(...numbers);
     const between = defined(
@@ -106,10 +106,10 @@ test('WAL recovery ignores a leftover segment that reappears after its removal',
 
 test('WAL recovery rejects an empty segment beyond the end of the log as evidence of lost data', async () => {
   const lone = new DiskFixture(1);
-  await lone.drive(async () => {
+  await lone.runUntilDone(async () => {
     const { persist } = await open(lone);
     await persist(1);
-    const handle = lone.disk.attach();
+    const handle = lone.disk.openHandle();
     handle.append(segmentName(9), new Uint8Array(0));
     await handle.syncDirectory();
     await expect(open(lone)).rejects.toThrow(WalDamage);
@@ -118,27 +118,27 @@ test('WAL recovery rejects an empty segment beyond the end of the log as evidenc
 
 test('WAL recovery fails on a full disk or a read error without losing entries', async () => {
   const lone = new DiskFixture(1);
-  await lone.drive(async () => {
+  await lone.runUntilDone(async () => {
     const { persist } = await open(lone);
     for (let i = 1; i <= 5; i++) await persist(i);
     // Recovery frees the preallocated segment.
     await open(lone);
     for (const free of [0, 50, 100]) {
-      const heal = lone.disk.full(free);
+      const heal = lone.disk.limitFreeSpace(free);
       await expect(open(lone), `${free} bytes free`).rejects.toThrow(/ENOSPC/);
       heal();
     }
-    const heal = lone.disk.readErrors(1);
+    const heal = lone.disk.injectReadErrors(1);
     await expect(open(lone)).rejects.toThrow(/EIO/);
     heal();
-    lone.disk.powerFailure();
+    lone.disk.losePower();
     expect((await open(lone)).found).toBe(5);
   });
 });
 
 test("WAL recovery rejects another node's directory and leaves it unchanged", async () => {
   const lone = new DiskFixture(1);
-  await lone.drive(async () => {
+  await lone.runUntilDone(async () => {
     const { persist } = await open(lone);
     await persist(1);
     const before = lone.disk.durableFiles();

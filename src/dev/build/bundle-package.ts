@@ -70,9 +70,9 @@ async function bundleEntries(
     write: false,
     logLevel: 'warning',
     plugins: [
-      revisionPlugin(revision),
-      pageScriptPlugin(),
-      fileUrlPlugin(options, entries),
+      inlineRevisionPlugin(revision),
+      inlineReportScriptPlugin(),
+      rewriteFileUrlsPlugin(options, entries),
       bundledPackagesPlugin(builtIn),
     ],
   });
@@ -82,7 +82,10 @@ async function bundleEntries(
 /**
  * Rewrites `new URL(…, import.meta.url)` to the bundled file, and registers that file as an entry.
  */
-function fileUrlPlugin({ root, outdir }: PackageOptions, entries: Map<string, string>): Plugin {
+function rewriteFileUrlsPlugin(
+  { root, outdir }: PackageOptions,
+  entries: Map<string, string>,
+): Plugin {
   return {
     name: 'named-files',
     setup(esbuild) {
@@ -118,7 +121,7 @@ function fileUrlPlugin({ root, outdir }: PackageOptions, entries: Map<string, st
 }
 
 /** Inlines the revision, because an installed package has no git checkout. */
-function revisionPlugin(revision: string | null): Plugin {
+function inlineRevisionPlugin(revision: string | null): Plugin {
   return {
     name: 'known-revision',
     setup(esbuild) {
@@ -130,7 +133,7 @@ function revisionPlugin(revision: string | null): Plugin {
 }
 
 /** Inlines the report page's script, because an installed package lacks its sources. */
-function pageScriptPlugin(): Plugin {
+function inlineReportScriptPlugin(): Plugin {
   return {
     name: 'ready-page',
     setup(esbuild) {

@@ -55,7 +55,7 @@ export function collectErrors(sources: readonly SourceFile[]): ReadonlyMap<strin
     for (const code of codes) messages.set(code, messages.get(code) ?? []);
     if (codes.length === 0) continue;
     walkSource(text, (node) => {
-      const [code = '', message] = readError(node) ?? [];
+      const [code = '', message] = readErrorCodeAndMessage(node) ?? [];
       const list = messages.get(code);
       const isInformative = message !== undefined && /[a-z]{3}/.test(message);
       if (isInformative && !(code in ERROR_TEXT_OVERRIDES) && list?.includes(message) === false) {
@@ -68,7 +68,7 @@ export function collectErrors(sources: readonly SourceFile[]): ReadonlyMap<strin
 }
 
 /** Recognizes `{ code, what }` and `call(code, { what })`. */
-function readError(node: SyntaxNode): readonly (string | undefined)[] | undefined {
+function readErrorCodeAndMessage(node: SyntaxNode): readonly (string | undefined)[] | undefined {
   if (node.type === 'ObjectExpression') return [readField(node, 'code'), readField(node, 'what')];
   const [code, fields] = childrenIn(node, 'arguments');
   return fields && [readString(code), readField(fields, 'what')];

@@ -31,23 +31,23 @@ export interface InProcessOptions {
 
 const NODE_IDS = ['n1', 'n2', 'n3'].map(nodeId);
 /** The probability that the flaw shows at each opportunity. */
-const FLAW_RATE = 1 / 15;
-const LOSS_RATE = 0.02;
+const FLAW_PROBABILITY = 1 / 15;
+const RESPONSE_LOSS_PROBABILITY = 0.02;
 
 /** Records the history of a workload on an in-process store, in simulated time. */
 export async function recordInProcess(options: InProcessOptions): Promise<readonly HistoryEvent[]> {
   const { workload, flaw, settings = {}, durationNs = 10 * SECOND, keyOps = 150 } = options;
   const sim = new Simulation(options.seed);
-  const flaws = sim.random('flaws');
+  const flaws = sim.forkRandom('flaws');
   const objects = new InMemoryStore({
     now: () => sim.now(),
-    isDue: (name) => name === flaw && flaws.float() < FLAW_RATE,
+    isDue: (name) => name === flaw && flaws.float() < FLAW_PROBABILITY,
   });
   const store = new LossyStore(sim, objects, options);
   const history = new MemoryHistory(sim);
   const generator = workload.generator(
     { keyOps, concurrency: 8, values: undefined, settings },
-    sim.random('workload'),
+    sim.forkRandom('workload'),
   );
   const ports = {
     clock: sim,
@@ -77,7 +77,7 @@ export async function recordInProcess(options: InProcessOptions): Promise<readon
       signal: new AbortController().signal,
     });
   };
-  await sim.drive(play());
+  await sim.runUntilSettled(play());
   return history.events;
 }
 
@@ -95,7 +95,7 @@ class LossyStore {
     this.#sim = sim;
     this.#objects = objects;
     this.#options = options;
-    this.#random = sim.random('network');
+    this.#random = sim.forkRandom('network');
   }
 
   connect(): Client {
@@ -123,7 +123,7 @@ class LossyStore {
       model,
       toCall: (invocation) => {
         current = invocation;
-        const key = defined(invocation.key, 'it names a key');
+        const key = defined(invocation.key, 'the operation has no key');
         return invocation.f === 'read'
           ? { type: 'read', of: 'value', key }
           : { type: 'command', command: { type: 'delete', key } };
@@ -150,12 +150,15 @@ class LossyStore {
   async #sendOverLossyNetwork(perform: () => OperationResult): Promise<AttemptOutcome> {
     const { inSessions = false } = this.#options.workload;
     // Clients with sessions retry lost requests, so they tolerate more losses.
-    const lossRate = this.#options.lossRate ?? (inSessions ? 10 * LOSS_RATE : LOSS_RATE);
+    const lossRate =
+      this.#options.lossRate ??
+      (inSessions ? 10 * RESPONSE_LOSS_PROBABILITY : RESPONSE_LOSS_PROBABILITY);
     await this.#simulateNetworkDelay();
     const isLost = this.#random.float() < lossRate;
     if (isLost && this.#random.float() < 0.5) {
       // The request arrives later, or never.
-      if (this.#random.float() < 0.7) this.#sim.after(this.#random.integer(0, SECOND), perform);
+      if (this.#random.float() < 0.7)
+        this.#sim.scheduleAfter(this.#random.integer(0, SECOND), perform);
       return { type: 'unknown', error: 'no answer' };
     }
     const { value, applied = true, error } = perform();

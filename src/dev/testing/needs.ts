@@ -49,18 +49,18 @@ const DEPENDENCY_PROBES: Readonly<
     spawnSync('etcd', ['--version']).status === 0
       ? undefined
       : 'etcd is not installed (Debian: etcd-server)',
-  consul: () => whyNoProgram('consul'),
-  zookeeper: () => whyNoProgram('zookeeper'),
-  nats: () => whyNoProgram('nats'),
-  redis: () => whyNoProgram('redis'),
-  valkey: () => whyNoProgram('valkey'),
-  postgres: () => whyNoProgram('postgres'),
-  mariadb: () => whyNoProgram('mariadb'),
+  consul: () => whyProgramMissing('consul'),
+  zookeeper: () => whyProgramMissing('zookeeper'),
+  nats: () => whyProgramMissing('nats'),
+  redis: () => whyProgramMissing('redis'),
+  valkey: () => whyProgramMissing('valkey'),
+  postgres: () => whyProgramMissing('postgres'),
+  mariadb: () => whyProgramMissing('mariadb'),
   python: () =>
     spawnSync('python3', ['-c', 'import ssl']).status === 0
       ? undefined
       : 'Python is not installed (Debian: python3)',
-  docker: whyNoEngine,
+  docker: whyDockerMissing,
   chromium: () =>
     chromiumPath() === undefined ? 'chromium is not installed (Debian: chromium)' : undefined,
 };
@@ -105,13 +105,13 @@ export async function isPresent(
   return false;
 }
 
-function whyNoProgram(target: string): string | undefined {
+function whyProgramMissing(target: string): string | undefined {
   const program = DEFAULT_PROGRAMS.get(target);
   const isThere = program !== undefined && findProgram(program) !== undefined;
   return isThere ? undefined : `${target} is not installed (gong target fetch ${target})`;
 }
 
-async function whyNoEngine(): Promise<string | undefined> {
+async function whyDockerMissing(): Promise<string | undefined> {
   try {
     await connectEngine();
     return undefined;

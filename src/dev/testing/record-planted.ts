@@ -17,8 +17,8 @@ export async function recordPlantedBugHistory(run: {
   readonly seed?: string;
 }): Promise<readonly HistoryEvent[]> {
   const random = makeRandom(run.seed ?? '1');
-  const workload = defined(workloads.get(run.workload), 'a workload');
-  const { rules } = defined(PLANTED_STORES.get(run.store), 'a planted store');
+  const workload = defined(workloads.get(run.workload), 'the workload is unknown');
+  const { rules } = defined(PLANTED_STORES.get(run.store), 'the planted store is unknown');
   const store = new TransactionalStore(rules, random, async () => {
     for (let turns = random.integer(1, 20); turns > 0; turns--) await Promise.resolve();
   });
@@ -34,7 +34,10 @@ export async function recordPlantedBugHistory(run: {
   ): Promise<void> => {
     const stamped = () => ({ index: events.length, time: events.length, process, ...invocation });
     const call = toStoreCall(workload.model, invocation);
-    assert(call?.type === 'command' && call.command.type === 'txn', 'it is a transaction');
+    assert(
+      call?.type === 'command' && call.command.type === 'txn',
+      'the operation is not a transaction',
+    );
     events.push({ ...stamped(), type: 'invoke' });
     const result = await store.transact(call.command, session);
     const completion =

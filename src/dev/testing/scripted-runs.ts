@@ -62,7 +62,7 @@ export class ScriptedRuns implements Disposable {
     }
     const startedAt = new Date();
     const paths = await createRunDir({ resultsDir, suite: 'run', seed, startedAt });
-    cpSync(await this.#templateRunDirectory(name, script), paths.root, { recursive: true });
+    cpSync(await this.#getOrCreateRunTemplate(name, script), paths.root, { recursive: true });
     const promises = script.isWeaker === true ? 'weaker' : 'linearizable';
     const manifest = { ...MANIFEST, startedAt, config: { ...MANIFEST.config, promises } };
     writeFileSync(paths.manifest, JSON.stringify(manifest));
@@ -71,7 +71,7 @@ export class ScriptedRuns implements Disposable {
     return { exit: exitOfProcess(script.exit), directory: paths.root };
   };
 
-  async #templateRunDirectory(name: string, script: ScriptedOutcome): Promise<string> {
+  async #getOrCreateRunTemplate(name: string, script: ScriptedOutcome): Promise<string> {
     const known = this.#templates.get(name);
     if (known !== undefined) return known;
     const outcome = { exit: script.exit, interrupted: script.interrupts === true };

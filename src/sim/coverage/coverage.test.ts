@@ -16,16 +16,20 @@ import type { Command } from '../../raft/kv/commands.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { encodeStamped } from '../../raft/kv/stamped-command.ts';
 import type { StoreResponse } from '../../raft/driver/requests.ts';
-import { makeCoverage, findUncovered, zeroCounts } from './coverage.ts';
+import { makeCoverageObserver, findUncovered, zeroCounts } from './coverage.ts';
 import { COVERAGE_NAMES, type CoverageName } from './names.ts';
-import { entry, hard, logOf } from '../invariants/testing/scripted-cluster.ts';
+import {
+  commandEntry,
+  makeHardState,
+  logFromTerms,
+} from '../invariants/testing/scripted-cluster.ts';
 
 const nodes = ['n1', 'n2', 'n3'].map(nodeId);
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 
 /** Feeds synthetic steps of three nodes to a coverage observer. */
 class CoverageFixture {
-  readonly coverage = makeCoverage({ nodes });
+  readonly coverage = makeCoverageObserver({ nodes });
   readonly #last = new Map<NodeId, Ready>();
 
   constructor() {
@@ -39,8 +43,8 @@ class CoverageFixture {
     tornBytes: number = 0,
   ): this {
     const configuration = makeConfiguration(nodes);
-    const restored = { hardState: hard(0), base: LOG_START, configuration, entries };
-    this.coverage.started?.({ node, number: incarnation }, restored, tornBytes);
+    const restored = { hardState: makeHardState(0), base: LOG_START, configuration, entries };
+    this.coverage.onNodeStarted?.({ node, number: incarnation }, restored, tornBytes);
     return this;
   }
 
@@ -51,12 +55,12 @@ class CoverageFixture {
     const { role, term: at, leader, commitIndex, lastIndex } = this.#last.get(node) ?? READY;
     const ready = { ...READY, role, term: at, leader, commitIndex, lastIndex, ...overrides };
     this.#last.set(node, ready);
-    this.coverage.stepped?.({ node, number: 1 }, inputs, ready);
+    this.coverage.onRaftStep?.({ node, number: 1 }, inputs, ready);
     return this;
   }
 
   lead(node: NodeId, at: number): this {
-    this.step(node, { role: 'candidate', term: term(at), hardState: hard(at, node) });
+    this.step(node, { role: 'candidate', term: term(at), hardState: makeHardState(at, node) });
     return this.step(node, { role: 'leader', leader: node, messages: [append(n2, { at })] });
   }
 
@@ -157,7 +161,7 @@ test('coverage counts lost and won elections and leader step-downs (§5.2, thesi
 test('coverage counts a split vote when two candidates fail, and a candidate that yields (§5.2)', () => {
   const seen = new CoverageFixture();
   for (const node of nodes) {
-    seen.step(node, { role: 'candidate', term: term(4), hardState: hard(4, node) });
+    seen.step(node, { role: 'candidate', term: term(4), hardState: makeHardState(4, node) });
   }
   seen.step(n1, { role: 'pre-candidate' }).step(n2, { role: 'pre-candidate' });
   seen.step(nodeId('n3'), { role: 'follower', leader: n1 });
@@ -175,8 +179,8 @@ test.each([
   ['vote-refused-disturbance', voteRequest(false, 3, { index: 9, term: 2 })],
   ['vote-refused-given-already', voteRequest(false, 2, { index: 9, term: 2 })],
 ] as const)('coverage counts a rejected vote as %s (§5.4.1, §6, thesis §9.6)', (name, message) => {
-  const seen = new CoverageFixture().start(n1, 1, logOf(1, 2));
-  seen.step(n1, { term: term(2), hardState: hard(2, 'n3') });
+  const seen = new CoverageFixture().start(n1, 1, logFromTerms(1, 2));
+  seen.step(n1, { term: term(2), hardState: makeHardState(2, 'n3') });
   const { preVote } = message as { preVote: boolean };
   const answer = { to: n2, message: refusal(preVote, 2) };
   seen.step(n1, { messagesAfterSync: [answer] }, [from(n2, message)]);
@@ -185,7 +189,7 @@ test.each([
 });
 
 test('coverage attributes a rejected vote to an outdated log if the voter has not voted (§5.4.1)', () => {
-  const seen = new CoverageFixture().start(n1, 1, logOf(1, 2)).step(n1, { term: term(3) });
+  const seen = new CoverageFixture().start(n1, 1, logFromTerms(1, 2)).step(n1, { term: term(3) });
   const answer = { to: n2, message: refusal(false, 3) };
   const voteInput = from(n2, voteRequest(false, 3, { index: 9, term: 1 }));
   seen.step(n1, { messagesAfterSync: [answer] }, [voteInput]);
@@ -193,14 +197,16 @@ test('coverage attributes a rejected vote to an outdated log if the voter has no
 });
 
 test('coverage counts truncating, rejected, repeated and stale appends at a follower (§5.3)', () => {
-  const seen = new CoverageFixture().start(n1, 1, logOf(1, 1, 1)).step(n1, { term: term(2) });
-  const repeated = append(n1, { at: 2, entries: logOf(1, 1, 1) }).message;
+  const seen = new CoverageFixture()
+    .start(n1, 1, logFromTerms(1, 1, 1))
+    .step(n1, { term: term(2) });
+  const repeated = append(n1, { at: 2, entries: logFromTerms(1, 1, 1) }).message;
   seen.step(n1, {}, [from(n2, repeated)]);
-  seen.step(n1, {}, [from(n2, append(n1, { at: 2, entries: logOf(1) }).message)]);
+  seen.step(n1, {}, [from(n2, append(n1, { at: 2, entries: logFromTerms(1) }).message)]);
   seen.step(n1, {}, [from(n2, append(n1, { at: 1 }).message)]);
   const rejected = { to: n2, message: response(false, 2) };
   seen.step(n1, { messages: [rejected] }, [from(n2, append(n1, { at: 2, prev: 7 }).message)]);
-  seen.step(n1, { entries: [entry(2, 2)] });
+  seen.step(n1, { entries: [commandEntry(2, 2)] });
   expect(seen.counted()).toEqual({
     'append-repeated': 1,
     'append-older': 1,
@@ -213,10 +219,10 @@ test('coverage counts truncating, rejected, repeated and stale appends at a foll
 
 test("coverage counts a leader's batched, pipelined and probing appends (§5.3, thesis §10.2.1)", () => {
   const seen = new CoverageFixture().lead(n1, 1);
-  seen.step(n1, { messages: [append(n2, { at: 1, entries: logOf(1, 1) })] });
-  seen.step(n1, { messages: [append(n2, { at: 1, entries: [entry(3, 1)] })] });
+  seen.step(n1, { messages: [append(n2, { at: 1, entries: logFromTerms(1, 1) })] });
+  seen.step(n1, { messages: [append(n2, { at: 1, entries: [commandEntry(3, 1)] })] });
   seen.step(n1, {}, [from(n2, response(true, 1))]);
-  seen.step(n1, { messages: [append(n2, { at: 1, entries: [entry(4, 1)] })] });
+  seen.step(n1, { messages: [append(n2, { at: 1, entries: [commandEntry(4, 1)] })] });
   seen.step(n1, {}, [from(n2, response(false, 1)), { type: 'disconnected', peer: n2 }]);
   expect(seen.counted(...ELECTED)).toEqual({
     'append-batched': 1,
@@ -228,14 +234,14 @@ test("coverage counts a leader's batched, pipelined and probing appends (§5.3, 
 
 test('coverage counts the commit of an older-term entry only once across leaders (§5.4.2)', () => {
   const seen = new CoverageFixture().lead(n1, 2);
-  seen.step(n1, { committed: logOf(1, 2), commitIndex: logIndex(2) });
-  seen.lead(n2, 3).step(n2, { committed: logOf(1, 2, 3), commitIndex: logIndex(3) });
+  seen.step(n1, { committed: logFromTerms(1, 2), commitIndex: logIndex(2) });
+  seen.lead(n2, 3).step(n2, { committed: logFromTerms(1, 2, 3), commitIndex: logIndex(3) });
   expect(seen.counted(...ELECTED)).toEqual({ 'older-term-committed-with-newer': 1 });
 });
 
 test('coverage counts Figure 8 when a later leader replicates older entries to a majority (§5.4.2)', () => {
-  const seen = new CoverageFixture().start(n1, 1, logOf(1, 2)).lead(n1, 4);
-  seen.step(n2, { term: term(4), entries: logOf(1, 2) });
+  const seen = new CoverageFixture().start(n1, 1, logFromTerms(1, 2)).lead(n1, 4);
+  seen.step(n2, { term: term(4), entries: logFromTerms(1, 2) });
   expect(seen.counted(...ELECTED)).toEqual({ 'figure-8': 2 });
 });
 
@@ -273,7 +279,7 @@ test('coverage counts the read index requests of followers and their outcomes (t
   const seen = new CoverageFixture().step(n2, { leader: n1 });
   seen.step(n2, { messages: [{ to: n1, message: readIndexRequest(false) }] });
   const confirmed = [1, 2].map((id) => ({ id, readIndex: logIndex(1) }));
-  seen.step(n2, { reads: confirmed, commitIndex: logIndex(1), committed: [entry(1, 1)] }, [
+  seen.step(n2, { reads: confirmed, commitIndex: logIndex(1), committed: [commandEntry(1, 1)] }, [
     from(n1, readIndexResponse(false, 1)),
   ]);
   seen.step(n2, { messages: [{ to: n1, message: readIndexResponse(false) }] }, [
@@ -330,10 +336,10 @@ test('coverage counts completed, aborted and rejected leadership transfers (thes
   const request = { ...voteRequest, transfer: true } as const;
   const stands = { role: 'candidate', term: term(2), leader: undefined } as const;
   const messagesAfterSync = [{ to: n1, message: request }];
-  seen.step(n2, { ...stands, hardState: hard(2, n2), messagesAfterSync }, [wish]);
+  seen.step(n2, { ...stands, hardState: makeHardState(2, n2), messagesAfterSync }, [wish]);
   seen.step(nodeId('n3'), { leader: n1, term: term(1) });
   const granted = { ...refusal(false, 2), granted: true } as Message;
-  const voted = { term: term(2), hardState: hard(2, n2), leader: undefined };
+  const voted = { term: term(2), hardState: makeHardState(2, n2), leader: undefined };
   const yes = { ...voted, messagesAfterSync: [{ to: n2, message: granted }] };
   seen.step(nodeId('n3'), yes, [from(n2, request)]);
   seen.step(n2, { role: 'leader', leader: n2 });
@@ -355,7 +361,7 @@ test('coverage counts completed, aborted and rejected leadership transfers (thes
 test('coverage counts proposals that are rejected or replaced by another leader (§5.3)', () => {
   const seen = new CoverageFixture().lead(n1, 1);
   seen.step(n1, { accepted: [{ id: 1, index: logIndex(1), term: term(1) }], refused: [2] });
-  seen.coverage.applied?.({ node: n1, number: 1 }, entry(1, 2), undefined);
+  seen.coverage.onEntryApplied?.({ node: n1, number: 1 }, commandEntry(1, 2), undefined);
   expect(seen.counted(...ELECTED)).toEqual({ 'proposal-refused': 1, 'proposal-replaced': 1 });
 });
 
@@ -369,15 +375,15 @@ test('coverage counts forwarded, timed-out and lost client requests', () => {
     command: { type: 'put', key: 'k', value: 'v' },
   } as const;
   const late: StoreResponse = { type: 'refused', error: TIMEOUT_MESSAGE };
-  coverage.submitted?.(incarnation, 1, write);
-  coverage.answered?.(incarnation, 1, late);
-  coverage.submitted?.({ node: n1, number: 1 }, 2, read);
-  coverage.answered?.({ node: n1, number: 1 }, 2, late);
-  coverage.submitted?.(incarnation, 3, { ...read, consistency: 'stale' });
+  coverage.onClientRequest?.(incarnation, 1, write);
+  coverage.onClientResponse?.(incarnation, 1, late);
+  coverage.onClientRequest?.({ node: n1, number: 1 }, 2, read);
+  coverage.onClientResponse?.({ node: n1, number: 1 }, 2, late);
+  coverage.onClientRequest?.(incarnation, 3, { ...read, consistency: 'stale' });
   const ok = { type: 'ok', value: null, applied: false } as const;
-  coverage.answered?.(incarnation, 3, { ...ok, servedBy: n2, term: 1, appliedIndex: 1 });
-  coverage.submitted?.(incarnation, 4, write);
-  coverage.stopped?.(incarnation, { type: 'killed' });
+  coverage.onClientResponse?.(incarnation, 3, { ...ok, servedBy: n2, term: 1, appliedIndex: 1 });
+  coverage.onClientRequest?.(incarnation, 4, write);
+  coverage.onNodeStopped?.(incarnation, { type: 'killed' });
   expect(seen.counted()).toEqual({
     'request-forwarded': 2,
     'forwarded-answer-lost': 1,
@@ -396,7 +402,7 @@ test('coverage counts the effect of an entry once, even if several nodes apply i
     const result = { type: 'done', applied: true, value: null } as const;
     const whole = { result, isRepeated: false, expired: { sessions: 0, locks: 0 }, ...applied };
     for (const node of [n1, n2]) {
-      coverage.applied?.({ node, number: 1 }, { ...entry(index, 1), data }, whole);
+      coverage.onEntryApplied?.({ node, number: 1 }, { ...commandEntry(index, 1), data }, whole);
     }
   };
   const no = { result: { type: 'done', applied: false, value: null } } as const;
@@ -431,11 +437,11 @@ test('coverage counts a session retry that succeeds at another node (thesis §6.
   const session = { id: 7, sequence: 1, acknowledged: 0 };
   const what = { type: 'command', command: { type: 'delete', key: 'k' }, session } as const;
   const ok = { type: 'ok', value: null, applied: true, term: 1, appliedIndex: 9 } as const;
-  coverage.submitted?.({ node: n1, number: 1 }, 1, what);
-  coverage.submitted?.({ node: n2, number: 1 }, 1, what);
-  coverage.answered?.({ node: n1, number: 1 }, 1, { ...ok, servedBy: n1 });
+  coverage.onClientRequest?.({ node: n1, number: 1 }, 1, what);
+  coverage.onClientRequest?.({ node: n2, number: 1 }, 1, what);
+  coverage.onClientResponse?.({ node: n1, number: 1 }, 1, { ...ok, servedBy: n1 });
   expect(seen.counted()).toEqual({});
-  coverage.answered?.({ node: n2, number: 1 }, 1, { ...ok, servedBy: n1 });
+  coverage.onClientResponse?.({ node: n2, number: 1 }, 1, { ...ok, servedBy: n1 });
   expect(seen.counted()).toEqual({ 'session-retry-answered': 1 });
 });
 
@@ -443,14 +449,14 @@ test('coverage counts stops, restarts, group commits and segment rotations', () 
   const seen = new CoverageFixture();
   const { coverage } = seen;
   const incarnation = { node: n1, number: 1 };
-  coverage.written?.(incarnation, 'wal-1', 10, [{}, {}]);
-  coverage.written?.(incarnation, 'wal-2', 10, [{}]);
-  coverage.stopped?.(incarnation, { type: 'failed', error: new Error() });
-  coverage.stopped?.({ node: n1, number: 2 }, { type: 'power-failure' });
-  coverage.stopped?.({ node: n1, number: 3 }, { type: 'failed', error: new Error() });
+  coverage.onWalWritten?.(incarnation, 'wal-1', 10, [{}, {}]);
+  coverage.onWalWritten?.(incarnation, 'wal-2', 10, [{}]);
+  coverage.onNodeStopped?.(incarnation, { type: 'failed', error: new Error() });
+  coverage.onNodeStopped?.({ node: n1, number: 2 }, { type: 'power-failure' });
+  coverage.onNodeStopped?.({ node: n1, number: 3 }, { type: 'failed', error: new Error() });
   seen.start(n1, 4, [], 17);
-  coverage.stopped?.({ node: n1, number: 4 }, { type: 'killed' });
-  coverage.stopped?.({ node: n1, number: 5 }, { type: 'refused', error: new Error() });
+  coverage.onNodeStopped?.({ node: n1, number: 4 }, { type: 'killed' });
+  coverage.onNodeStopped?.({ node: n1, number: 5 }, { type: 'refused', error: new Error() });
   expect(seen.counted()).toEqual({
     'group-commit': 1,
     'segment-rotated': 1,
@@ -467,8 +473,8 @@ test('coverage counts stops, restarts, group commits and segment rotations', () 
 
 test('coverage counts environment events by kind, and crashes also by port call', () => {
   const seen = new CoverageFixture();
-  seen.coverage.happened?.({ kind: 'message-lost', node: n1 });
-  seen.coverage.happened?.({ kind: 'crashed-at-port', node: n1, call: 'Disk.sync' });
+  seen.coverage.onEnvironmentEvent?.({ kind: 'message-lost', node: n1 });
+  seen.coverage.onEnvironmentEvent?.({ kind: 'crashed-at-port', node: n1, call: 'Disk.sync' });
   expect(seen.counted()).toEqual({
     'message-lost': 1,
     'crashed-at-port': 1,

@@ -6,28 +6,28 @@ import { COVERAGE_NAMES, type CoverageName, NODES_MIN_BY_COUNTER } from './names
 import { countStepEvents, type TrackedCluster, type TrackedNode } from './steps.ts';
 import {
   countSnapshotEvent,
-  countSnapshotStep,
-  countSnapshotStop,
-  type TrackedSnapshots,
+  countSnapshotEventsInStep,
+  countInterruptedSnapshots,
+  type SnapshotProgress,
 } from './snapshots.ts';
 import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { Incarnation, SimObserver, StopReason } from '../observer.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { decodeStamped } from '../../raft/kv/stamped-command.ts';
 
-export type Counts = Record<CoverageName, number>;
+export type CoverageCounts = Record<CoverageName, number>;
 
 export interface CoverageObserver extends SimObserver {
   /** Returns a copy of the current counts. */
-  counts(): Counts;
+  counts(): CoverageCounts;
 }
 
-export function zeroCounts(): Counts {
-  return Object.fromEntries(COVERAGE_NAMES.map((name) => [name, 0])) as Counts;
+export function zeroCounts(): CoverageCounts {
+  return Object.fromEntries(COVERAGE_NAMES.map((name) => [name, 0])) as CoverageCounts;
 }
 
 /** Adds the counts of one run to `sum`. */
-export function addCounts(sum: Counts, counts: Counts): void {
+export function addCounts(sum: CoverageCounts, counts: CoverageCounts): void {
   for (const name of COVERAGE_NAMES) sum[name] += counts[name];
 }
 
@@ -36,7 +36,10 @@ export function addCounts(sum: Counts, counts: Counts): void {
  *
  * @param nodes - the fixed cluster size, if any; counters that need more nodes are omitted
  */
-export function findUncovered(counts: Counts, nodes: number = Infinity): readonly CoverageName[] {
+export function findUncovered(
+  counts: CoverageCounts,
+  nodes: number = Infinity,
+): readonly CoverageName[] {
   return COVERAGE_NAMES.filter((name) => counts[name] === 0 && nodes >= NODES_MIN_BY_COUNTER[name]);
 }
 
@@ -49,14 +52,16 @@ interface TrackedIncarnation extends TrackedNode {
   requests: Map<number, boolean>;
   /** The pending requests that repeat a session's sequence number. */
   readonly retries: Set<number>;
-  readonly snapshots: TrackedSnapshots;
+  readonly snapshots: SnapshotProgress;
 }
 
 /** Creates an observer that counts the environment events and Raft situations of a run. */
-export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): CoverageObserver {
+export function makeCoverageObserver(options: {
+  readonly nodes: readonly NodeId[];
+}): CoverageObserver {
   const counts = zeroCounts();
   const incarnations = new Map(
-    options.nodes.map((node): [NodeId, TrackedIncarnation] => [node, trackIncarnation(node)]),
+    options.nodes.map((node): [NodeId, TrackedIncarnation] => [node, newTrackedIncarnation(node)]),
   );
   const cluster: TrackedCluster = {
     nodes: [...incarnations.values()],
@@ -67,13 +72,13 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
   /** The session writes that were submitted so far, as `session/sequence`. */
   const sessionWrites = new Set<string>();
   const of = (node: NodeId): TrackedIncarnation =>
-    defined(incarnations.get(node), 'the node is in the cluster');
+    defined(incarnations.get(node), 'an event names a node that is not in the cluster');
   return {
     counts: () => ({ ...counts }),
-    snapshot({ node }, event) {
+    onSnapshotEvent({ node }, event) {
       countSnapshotEvent(counts, of(node).snapshots, event);
     },
-    started({ node, number }, { hardState, base, configuration, entries }, tornBytes) {
+    onNodeStarted({ node, number }, { hardState, base, configuration, entries }, tornBytes) {
       const seen = of(node);
       seen.isServing = true;
       seen.role = 'follower';
@@ -98,27 +103,27 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       seen.proposals.clear();
       seen.file = undefined;
     },
-    stopped(incarnation, stop) {
+    onNodeStopped(incarnation, stop) {
       const seen = of(incarnation.node);
       countNodeStop(counts, seen, stop);
-      countSnapshotStop(counts, seen.snapshots);
+      countInterruptedSnapshots(counts, seen.snapshots);
       seen.isServing = false;
       counts['request-lost-with-node'] += seen.requests.size;
       seen.requests.clear();
       seen.retries.clear();
     },
-    stepped({ node }, inputs, ready) {
+    onRaftStep({ node }, inputs, ready) {
       const seen = of(node);
-      countSnapshotStep(counts, seen.snapshots, inputs, ready);
+      countSnapshotEventsInStep(counts, seen.snapshots, inputs, ready);
       countStepEvents(counts, cluster, seen, inputs, ready);
     },
-    written({ node }, file, _end, records) {
+    onWalWritten({ node }, file, _end, records) {
       const seen = of(node);
       if (records.length > 1) counts['group-commit'] += 1;
       if (seen.file !== undefined && seen.file !== file) counts['segment-rotated'] += 1;
       seen.file = file;
     },
-    applied({ node }: Incarnation, entry, applied) {
+    onEntryApplied({ node }: Incarnation, entry, applied) {
       const { index, term } = entry;
       if (applied !== undefined && index > lastApplied) {
         lastApplied = index;
@@ -131,7 +136,7 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       proposals.delete(index);
       if (proposed !== term) counts['proposal-replaced'] += 1;
     },
-    submitted({ node }, request, what) {
+    onClientRequest({ node }, request, what) {
       const { leader, requests, retries } = of(node);
       const isStale = what.type === 'read' && what.consistency === 'stale';
       const isForwarded = what.type !== 'read' && leader !== undefined && leader !== node;
@@ -143,7 +148,7 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       if (sessionWrites.has(write)) retries.add(request);
       else sessionWrites.add(write);
     },
-    answered({ node }, request, answer) {
+    onClientResponse({ node }, request, answer) {
       const { requests, retries } = of(node);
       const isForwarded = requests.get(request) === true;
       requests.delete(request);
@@ -152,18 +157,18 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
         counts[isForwarded ? 'forwarded-answer-lost' : 'request-timed-out'] += 1;
       }
     },
-    changeAnswered(_, __, { type }) {
+    onMembershipResponse(_, __, { type }) {
       if (type === 'ok') counts['change-confirmed'] += 1;
       if (type === 'unknown') counts['change-left-unknown'] += 1;
     },
-    happened({ kind, call }) {
+    onEnvironmentEvent({ kind, call }) {
       counts[kind] += 1;
       if (call !== undefined) counts[`crashed-at-${call}`] += 1;
     },
   };
 }
 
-function trackIncarnation(node: NodeId): TrackedIncarnation {
+function newTrackedIncarnation(node: NodeId): TrackedIncarnation {
   return {
     node,
     role: 'follower',
@@ -187,7 +192,11 @@ function trackIncarnation(node: NodeId): TrackedIncarnation {
   };
 }
 
-function countNodeStop(counts: Counts, { isServing }: TrackedIncarnation, stop: StopReason): void {
+function countNodeStop(
+  counts: CoverageCounts,
+  { isServing }: TrackedIncarnation,
+  stop: StopReason,
+): void {
   if (!isServing) counts['crashed-in-recovery'] += 1;
   if (stop.type === 'failed') counts[isServing ? 'stopped-by-disk' : 'start-failed'] += 1;
   else counts[stop.type === 'refused' ? 'start-refused' : stop.type] += 1;
@@ -195,7 +204,7 @@ function countNodeStop(counts: Counts, { isServing }: TrackedIncarnation, stop: 
 
 /** Counts the effects of an entry that is applied for the first time in the cluster. */
 function countAppliedEntry(
-  counts: Counts,
+  counts: CoverageCounts,
   { data }: Entry,
   { result, isRepeated, expired }: ApplyOutcome,
 ): void {

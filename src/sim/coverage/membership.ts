@@ -1,12 +1,12 @@
 import { isJoint, isMember, isVoter, members } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { Input, Ready } from '../../raft/core/types.ts';
-import type { Counts } from './coverage.ts';
+import type { CoverageCounts } from './coverage.ts';
 import type { TrackedNode } from './steps.ts';
 
 /** Counts the membership events of a step. `seen` is the node's state before the step. */
 export function countMembershipEvents(
-  counts: Counts,
+  counts: CoverageCounts,
   seen: TrackedNode,
   inputs: readonly Input[],
   ready: Ready,
@@ -17,8 +17,8 @@ export function countMembershipEvents(
     }
   }
   const first = ready.entries[0];
-  if (first !== undefined) countConfigurations(counts, seen, first.index, ready);
-  if (ready.role === 'leader') countLeaderEvents(counts, seen, ready);
+  if (first !== undefined) countConfigurationEntries(counts, seen, first.index, ready);
+  if (ready.role === 'leader') countLeaderMembershipEvents(counts, seen, ready);
   else if (seen.role === 'leader' && isRemovedFromVoters(seen, ready))
     counts['leader-removed-itself'] += 1;
   for (const change of ready.changes) {
@@ -37,7 +37,7 @@ export function isRemovedFromVoters({ node }: TrackedNode, ready: Ready): boolea
 }
 
 function countNonMemberVote(
-  counts: Counts,
+  counts: CoverageCounts,
   seen: TrackedNode,
   from: TrackedNode['node'],
   ready: Ready,
@@ -53,8 +53,8 @@ function countNonMemberVote(
   if (isGranted && !isMember(seen.configuration, from)) counts['vote-for-unknown-candidate'] += 1;
 }
 
-function countConfigurations(
-  counts: Counts,
+function countConfigurationEntries(
+  counts: CoverageCounts,
   seen: TrackedNode,
   firstIndex: number,
   { entries, role, configuration }: Ready,
@@ -78,7 +78,11 @@ function countConfigurations(
   }
 }
 
-function countLeaderEvents(counts: Counts, seen: TrackedNode, ready: Ready): void {
+function countLeaderMembershipEvents(
+  counts: CoverageCounts,
+  seen: TrackedNode,
+  ready: Ready,
+): void {
   const isElected = seen.role !== 'leader' || seen.term !== ready.term;
   if (isElected && isJoint(ready.configuration)) counts['elected-while-joint'] += 1;
   if (isElected && !isVoter(ready.configuration, seen.node))

@@ -1,5 +1,5 @@
 import type { Input, Ready } from '../../raft/core/types.ts';
-import type { Counts } from './coverage.ts';
+import type { CoverageCounts } from './coverage.ts';
 import type { TrackedNode } from './steps.ts';
 
 /**
@@ -7,7 +7,11 @@ import type { TrackedNode } from './steps.ts';
  *
  * @returns the number of new reads that a leader must confirm with a quorum round
  */
-export function countReadIndex(counts: Counts, inputs: readonly Input[], ready: Ready): number {
+export function countReadIndexEvents(
+  counts: CoverageCounts,
+  inputs: readonly Input[],
+  ready: Ready,
+): number {
   const { role, reads, messages, commitIndex } = ready;
   let taken = 0;
   let wantLease = 0;
@@ -48,7 +52,7 @@ export function countReadIndex(counts: Counts, inputs: readonly Input[], ready: 
 
 /** Counts the outcomes and side effects of leadership transfers. */
 export function countLeaderTransfers(
-  counts: Counts,
+  counts: CoverageCounts,
   seen: TrackedNode,
   inputs: readonly Input[],
   ready: Ready,

@@ -1,10 +1,10 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Input, Ready } from '../../raft/core/types.ts';
 import type { SnapshotEvent } from '../../raft/driver/ports.ts';
-import type { Counts } from './coverage.ts';
+import type { CoverageCounts } from './coverage.ts';
 
 /** The state of a node's snapshots in progress, as tracked by coverage. */
-export interface TrackedSnapshots {
+export interface SnapshotProgress {
   isTaking: boolean;
   /** The progress of an incoming snapshot, until it is aborted or durably installed. */
   receiving: 'nothing' | 'chunks' | 'whole';
@@ -13,8 +13,8 @@ export interface TrackedSnapshots {
 }
 
 export function countSnapshotEvent(
-  counts: Counts,
-  seen: TrackedSnapshots,
+  counts: CoverageCounts,
+  seen: SnapshotProgress,
   event: SnapshotEvent,
 ): void {
   switch (event.type) {
@@ -57,9 +57,9 @@ export function countSnapshotEvent(
   }
 }
 
-export function countSnapshotStep(
-  counts: Counts,
-  seen: TrackedSnapshots,
+export function countSnapshotEventsInStep(
+  counts: CoverageCounts,
+  seen: SnapshotProgress,
   inputs: readonly Input[],
   ready: Ready,
 ): void {
@@ -80,7 +80,7 @@ export function countSnapshotStep(
 }
 
 /** Counts the snapshot operations that a node's stop interrupted. */
-export function countSnapshotStop(counts: Counts, seen: TrackedSnapshots): void {
+export function countInterruptedSnapshots(counts: CoverageCounts, seen: SnapshotProgress): void {
   if (seen.isTaking) counts['crash-while-snapshotting'] += 1;
   if (seen.receiving === 'chunks') counts['crash-while-receiving'] += 1;
   if (seen.receiving === 'whole') counts['crash-while-installing'] += 1;

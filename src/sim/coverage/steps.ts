@@ -9,8 +9,8 @@ import type {
 } from '../../raft/core/types.ts';
 import { type Configuration, hasQuorum } from '../../raft/core/configuration.ts';
 import { countMembershipEvents, isRemovedFromVoters } from './membership.ts';
-import type { Counts } from './coverage.ts';
-import { countReadIndex, countLeaderTransfers } from './reads.ts';
+import type { CoverageCounts } from './coverage.ts';
+import { countReadIndexEvents, countLeaderTransfers } from './reads.ts';
 
 /** The state of a node that coverage tracks between steps. */
 export interface TrackedNode {
@@ -55,7 +55,7 @@ interface ElectionOutcome {
 
 /** Counts the events of a step and updates the tracked state. */
 export function countStepEvents(
-  counts: Counts,
+  counts: CoverageCounts,
   cluster: TrackedCluster,
   seen: TrackedNode,
   inputs: readonly Input[],
@@ -66,7 +66,7 @@ export function countStepEvents(
     if (input.type === 'message') {
       const { message } = input;
       if (message.type === 'append-entries')
-        rejectable += countAppend(counts, seen, message, ready);
+        rejectable += countReceivedAppend(counts, seen, message, ready);
       else if (message.type === 'append-response' && seen.role === 'leader') {
         if (seen.unanswered.size > 0) seen.unanswered.delete(input.from);
         if (!message.result.success && message.term === seen.term) {
@@ -80,16 +80,16 @@ export function countStepEvents(
   countMembershipEvents(counts, seen, inputs, ready);
   if (ready.role !== seen.role || ready.term !== seen.term) {
     countRoleChanges(counts, cluster, seen, ready);
-  } else if (ready.role === 'pre-candidate' && requestsPreVotes(ready)) {
+  } else if (ready.role === 'pre-candidate' && sendsPreVoteRequests(ready)) {
     counts['pre-vote-started'] += 1;
     counts['pre-vote-failed'] += 1;
   }
-  const round = ready.messages.length > 0 ? countMessages(counts, seen, ready, rejectable) : -1;
-  const reads = countReadIndex(counts, inputs, ready);
-  if (ready.role === 'leader') countReads(counts, seen, reads, round);
+  const round = ready.messages.length > 0 ? countSentMessages(counts, seen, ready, rejectable) : -1;
+  const reads = countReadIndexEvents(counts, inputs, ready);
+  if (ready.role === 'leader') countReadRounds(counts, seen, reads, round);
   else seen.waitingReads = 0;
   countLeaderTransfers(counts, seen, inputs, ready);
-  if (ready.messagesAfterSync.length > 0) countVotes(counts, seen, inputs, ready);
+  if (ready.messagesAfterSync.length > 0) countVoteResponses(counts, seen, inputs, ready);
   counts['proposal-refused'] += ready.refused.length;
   if (ready.refusedReads.length > 0) {
     const lost = seen.role === 'leader';
@@ -101,7 +101,7 @@ export function countStepEvents(
     seen.terms = [];
     seen.terms[ready.logChange.base.index] = ready.logChange.base.term;
   }
-  if (ready.entries.length > 0) countEntries(counts, cluster, seen, ready);
+  if (ready.entries.length > 0) countAppendedEntries(counts, cluster, seen, ready);
   if (ready.committed.length > 0) countCommittedEntries(counts, cluster, ready);
   if (ready.hardState !== undefined) seen.votedFor = ready.hardState.votedFor;
   seen.role = ready.role;
@@ -111,8 +111,8 @@ export function countStepEvents(
 }
 
 /** Returns 1 if the append may be rejected for a log mismatch, otherwise 0. */
-function countAppend(
-  counts: Counts,
+function countReceivedAppend(
+  counts: CoverageCounts,
   seen: TrackedNode,
   message: AppendEntries,
   ready: Ready,
@@ -131,7 +131,7 @@ function countAppend(
 }
 
 function countRoleChanges(
-  counts: Counts,
+  counts: CoverageCounts,
   cluster: TrackedCluster,
   seen: TrackedNode,
   ready: Ready,
@@ -163,17 +163,18 @@ function countRoleChanges(
       if (candidacy.failed === 2 && !candidacy.isWon) counts['split-vote'] += 1;
     }
   }
-  if (ready.role === 'pre-candidate' && requestsPreVotes(ready)) counts['pre-vote-started'] += 1;
+  if (ready.role === 'pre-candidate' && sendsPreVoteRequests(ready))
+    counts['pre-vote-started'] += 1;
 }
 
-function requestsPreVotes({ messages }: Ready): boolean {
+function sendsPreVoteRequests({ messages }: Ready): boolean {
   const message = messages.at(-1)?.message;
   return message?.type === 'request-vote' && message.preVote;
 }
 
 /** Returns the latest read round among the appends, or -1 if there are none. */
-function countMessages(
-  counts: Counts,
+function countSentMessages(
+  counts: CoverageCounts,
   seen: TrackedNode,
   ready: Ready,
   rejectable: number,
@@ -196,7 +197,12 @@ function countMessages(
 }
 
 /** All waiting reads join the next round. A leader starts no round before its first commit. */
-function countReads(counts: Counts, seen: TrackedNode, reads: number, round: number): void {
+function countReadRounds(
+  counts: CoverageCounts,
+  seen: TrackedNode,
+  reads: number,
+  round: number,
+): void {
   const waiting = seen.waitingReads + reads;
   const isOpened = round > seen.round && seen.round >= 0;
   if (round > seen.round) seen.round = round;
@@ -212,8 +218,8 @@ function countReads(counts: Counts, seen: TrackedNode, reads: number, round: num
 }
 
 /** Counts granted and rejected votes. The reason for a rejection is derived from the request. */
-function countVotes(
-  counts: Counts,
+function countVoteResponses(
+  counts: CoverageCounts,
   seen: TrackedNode,
   inputs: readonly Input[],
   ready: Ready,
@@ -266,8 +272,8 @@ function isCandidateLogBehind({ lastLog }: RequestVote, { terms }: TrackedNode):
   return lastLog.term === lastTerm ? lastLog.index < terms.length - 1 : lastLog.term < lastTerm;
 }
 
-function countEntries(
-  counts: Counts,
+function countAppendedEntries(
+  counts: CoverageCounts,
   cluster: TrackedCluster,
   seen: TrackedNode,
   { entries, term }: Ready,
@@ -302,7 +308,7 @@ function isRaftFigure8Case(
 }
 
 function countCommittedEntries(
-  counts: Counts,
+  counts: CoverageCounts,
   cluster: TrackedCluster,
   { committed, commitIndex, role, term }: Ready,
 ): void {

@@ -1,11 +1,11 @@
 import { defined } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
-import type { NameChangeOutcome } from './events.ts';
+import type { DirectoryChangeSurvival } from './events.ts';
 import { SimFile } from './file.ts';
 
 interface DirectoryEntryChange {
   readonly sequence: number;
-  readonly change: NameChangeOutcome['change'];
+  readonly change: DirectoryChangeSurvival['change'];
   readonly name: string;
   /** The file that the name now refers to. Undefined for a removal. */
   readonly file: SimFile | undefined;
@@ -21,33 +21,35 @@ export class SimDirectory {
   #sequence = 0;
 
   /** Creates a directory in which the given files are durable. */
-  static of(files: readonly { readonly name: string; readonly bytes: Uint8Array }[]): SimDirectory {
+  static fromDurableFiles(
+    files: readonly { readonly name: string; readonly bytes: Uint8Array }[],
+  ): SimDirectory {
     const directory = new SimDirectory();
     for (const { name, bytes } of files) {
       const file = new SimFile();
       file.append(bytes);
-      file.settle(file.sequence);
+      file.completeSync(file.lastWriteNumber);
       directory.create(name, file);
     }
-    directory.settle(directory.sequence);
+    directory.completeSync(directory.lastChangeNumber);
     return directory;
   }
 
   /** The sequence number of the last change, which a sync that starts now would cover. */
-  get sequence(): number {
+  get lastChangeNumber(): number {
     return this.#sequence;
   }
 
-  get names(): ReadonlyMap<string, SimFile> {
+  get visibleFiles(): ReadonlyMap<string, SimFile> {
     return this.#names;
   }
 
   /** The names that survive a power failure, ignoring unsynced changes. */
-  get durable(): ReadonlyMap<string, SimFile> {
+  get durableFiles(): ReadonlyMap<string, SimFile> {
     return this.#durable;
   }
 
-  get(name: string): SimFile | undefined {
+  findFile(name: string): SimFile | undefined {
     return this.#names.get(name);
   }
 
@@ -57,7 +59,7 @@ export class SimDirectory {
 
   /** Renames a file, replacing any file named `to`. */
   rename(from: string, to: string): void {
-    const file = defined(this.#names.get(from), `file ${from} exists`);
+    const file = defined(this.#names.get(from), `there is no file ${from}`);
     this.#recordNameChange({ change: 'rename', name: to, file, from });
   }
 
@@ -66,7 +68,7 @@ export class SimDirectory {
   }
 
   /** Returns every file that is visible or could reappear after a crash, with one of its names. */
-  files(): ReadonlyMap<SimFile, string> {
+  recoverableFiles(): ReadonlyMap<SimFile, string> {
     const files = new Map<SimFile, string>();
     for (const { name, file } of this.#dirty) if (file !== undefined) files.set(file, name);
     for (const [name, file] of this.#durable) files.set(file, name);
@@ -75,14 +77,14 @@ export class SimDirectory {
   }
 
   /** Completes a sync of all changes up to `sequence`, and returns the affected names. */
-  settle(sequence: number): readonly string[] {
+  completeSync(sequence: number): readonly string[] {
     const changes = this.#takeUnsyncedChanges(sequence);
     for (const change of changes) applyNameChange(this.#durable, change);
     return changes.map(({ name }) => name);
   }
 
   /** Fails a sync: each change up to `sequence` randomly becomes durable or never does. */
-  drop(sequence: number, random: Random): NameChangeOutcome[] {
+  failSync(sequence: number, random: Random): DirectoryChangeSurvival[] {
     return this.#takeUnsyncedChanges(sequence).map((change) => {
       const survived = random.integer(0, 1) === 1;
       if (survived) applyNameChange(this.#durable, change);
@@ -91,8 +93,8 @@ export class SimDirectory {
   }
 
   /** Simulates a power failure, which each unsynced change survives independently. */
-  powerFailure(random: Random): NameChangeOutcome[] {
-    const fates = this.drop(Infinity, random);
+  losePower(random: Random): DirectoryChangeSurvival[] {
+    const fates = this.failSync(Infinity, random);
     this.#names = new Map(this.#durable);
     return fates;
   }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { assert, defined } from '../../lib/assert.ts';
 import { makeRandom, type Random } from '../../lib/prng.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
-import type { PowerLossReport, WriteOutcome } from './events.ts';
+import type { PowerLossReport, TornWriteOutcome } from './events.ts';
 import { DiskFixture } from '../testing/disk-fixture.ts';
 
 /**
@@ -86,7 +86,7 @@ function settle(file: ModelFile): void {
 }
 
 /** Returns every content that a write with this fate may leave. */
-function torn(text: string, written: Write, fate: WriteOutcome): string[] {
+function torn(text: string, written: Write, fate: TornWriteOutcome): string[] {
   const { at, text: added } = written;
   if (fate.shape === 'none') return [text];
   if (fate.shape === 'whole') return [done(text, written)];
@@ -167,8 +167,8 @@ test('the simulated disk matches a reference model in names, sizes and sectors a
     const model = new Model();
     let named = 0;
     for (let incarnation = 0; incarnation < 4; incarnation++) {
-      const handle = lone.disk.attach();
-      await lone.drive(async () => {
+      const handle = lone.disk.openHandle();
+      await lone.runUntilDone(async () => {
         expect((await handle.list()).toSorted(), `seed ${seed}`).toEqual(
           [...model.names.keys()].toSorted(),
         );
@@ -190,14 +190,14 @@ test('the simulated disk matches a reference model in names, sizes and sectors a
         }
       });
       if (random.integer(0, 2) === 0) {
-        lone.disk.kill();
+        lone.disk.onProcessKilled();
         continue;
       }
       const synced = [...model.durable.keys()].map((name) => {
         const text = model.names.get(name)?.cache.slice(0, lone.disk.syncedBytes(name)) ?? '';
         return [name, text] as const;
       });
-      const report = lone.disk.powerFailure();
+      const report = lone.disk.losePower();
       for (const fate of report.writes) {
         shapes.set(fate.shape, (shapes.get(fate.shape) ?? 0) + 1);
       }

@@ -8,8 +8,8 @@ function bytes(random: Random, size: number): Uint8Array {
 }
 
 async function contents(lone: DiskFixture): Promise<Map<string, Uint8Array>> {
-  const handle = lone.disk.attach();
-  return lone.drive(async () => {
+  const handle = lone.disk.openHandle();
+  return lone.runUntilDone(async () => {
     const found = new Map<string, Uint8Array>();
     for (const name of await handle.list()) found.set(name, await handle.read(name));
     return found;
@@ -20,10 +20,10 @@ test('synced data with a synced name survives a power failure, while unsynced da
   const sizes = new Set<number>();
   for (let seed = 1; seed <= 60; seed++) {
     const lone = new DiskFixture(seed);
-    const handle = lone.disk.attach();
+    const handle = lone.disk.openHandle();
     const random = makeRandom(seed);
     const [first, second] = [bytes(random, 700), bytes(random, 1500)];
-    await lone.drive(async () => {
+    await lone.runUntilDone(async () => {
       handle.append('a', first);
       await handle.sync('a');
       expect(lone.disk.syncedBytes('a'), 'the name is not durable yet').toBe(0);
@@ -34,7 +34,7 @@ test('synced data with a synced name survives a power failure, while unsynced da
       await handle.sync('b');
     });
     expect(lone.disk.syncedBytes('a')).toBe(700);
-    lone.disk.powerFailure();
+    lone.disk.losePower();
     const after = await contents(lone);
     const a = defined(after.get('a'), 'its name was synced');
     expect(a.subarray(0, 700)).toEqual(first);
@@ -47,22 +47,22 @@ test('synced data with a synced name survives a power failure, while unsynced da
 
 test("a kill keeps the page cache, and the old handle's calls are ignored and never settle", async () => {
   const lone = new DiskFixture(1);
-  const old = lone.disk.attach();
+  const old = lone.disk.openHandle();
   old.append('a', Uint8Array.of(1, 2, 3));
   let hasSettled = false;
   const settled = (): void => void (hasSettled = true);
   old.sync('a').then(settled, settled);
-  lone.disk.kill();
+  lone.disk.onProcessKilled();
   old.append('a', Uint8Array.of(4));
   old.remove('a').then(settled, settled);
   expect(await contents(lone)).toEqual(new Map([['a', Uint8Array.of(1, 2, 3)]]));
-  await lone.drive(() => lone.sim.sleep(1e9));
+  await lone.runUntilDone(() => lone.sim.sleep(1e9));
   expect(hasSettled).toBe(false);
 });
 
 test('a disk call has no effect if an observer detaches the handle during the call', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.attach();
+  const handle = lone.disk.openHandle();
   lone.tap = (event) => {
     if (event.type === 'call') handle.detach();
   };
@@ -73,12 +73,12 @@ test('a disk call has no effect if an observer detaches the handle during the ca
 
 test('a full disk writes a prefix and throws ENOSPC, and freed space can be reused', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.attach();
-  const heal = lone.disk.full(5);
+  const handle = lone.disk.openHandle();
+  const heal = lone.disk.limitFreeSpace(5);
   handle.append('a', Uint8Array.of(1, 2, 3));
   expect(() => handle.append('a', Uint8Array.of(4, 5, 6))).toThrow(/ENOSPC/);
   expect(() => handle.append('b', Uint8Array.of(7))).toThrow(/ENOSPC/);
-  await lone.drive(async () => {
+  await lone.runUntilDone(async () => {
     expect(await handle.read('a')).toEqual(Uint8Array.of(1, 2, 3, 4, 5));
     expect(await handle.read('b'), 'the failed append created the file').toEqual(new Uint8Array(0));
     await handle.remove('a');
@@ -93,9 +93,9 @@ test('after a failed sync the next sync succeeds, but the data may still be lost
   let lost = 0;
   for (let seed = 1; seed <= 40; seed++) {
     const lone = new DiskFixture(seed);
-    const handle = lone.disk.attach();
+    const handle = lone.disk.openHandle();
     const written = bytes(makeRandom(seed), 2000);
-    await lone.drive(async () => {
+    await lone.runUntilDone(async () => {
       handle.append('a', new Uint8Array(0));
       await handle.syncDirectory();
       handle.append('a', written);
@@ -104,7 +104,7 @@ test('after a failed sync the next sync succeeds, but the data may still be lost
       await handle.sync('a');
       expect(await handle.read('a'), 'the page cache still has the data').toEqual(written);
     });
-    lone.disk.powerFailure();
+    lone.disk.losePower();
     const after = defined((await contents(lone)).get('a'), 'its name was synced');
     if (Buffer.compare(after, written) !== 0) lost += 1;
   }
@@ -114,11 +114,11 @@ test('after a failed sync the next sync succeeds, but the data may still be lost
 
 test('a cancelled sync fault has no effect, and reads succeed again after a read fault ends', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.attach();
+  const handle = lone.disk.openHandle();
   handle.append('a', Uint8Array.of(1));
   lone.disk.failNextSync()();
-  const heal = lone.disk.readErrors(1);
-  await lone.drive(async () => {
+  const heal = lone.disk.injectReadErrors(1);
+  await lone.runUntilDone(async () => {
     await handle.sync('a');
     await expect(handle.read('a')).rejects.toThrow(/EIO/);
     heal();
@@ -128,14 +128,14 @@ test('a cancelled sync fault has no effect, and reads succeed again after a read
 
 test('a slow disk adds latency until it is healed', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.attach();
+  const handle = lone.disk.openHandle();
   const time = async (): Promise<number> => {
     const before = lone.sim.now();
-    await lone.drive(() => handle.list());
+    await lone.runUntilDone(() => handle.list());
     return lone.sim.now() - before;
   };
   expect(await time()).toBeLessThanOrEqual(100);
-  const heal = lone.disk.slow({ minNs: 5000, maxNs: 6000 });
+  const heal = lone.disk.addLatency({ minNs: 5000, maxNs: 6000 });
   expect(await time()).toBeGreaterThanOrEqual(5010);
   heal();
   expect(await time()).toBeLessThanOrEqual(100);
@@ -143,14 +143,14 @@ test('a slow disk adds latency until it is healed', async () => {
 
 test('a flipped bit is visible to the next reader and survives a power failure', async () => {
   const lone = new DiskFixture(1);
-  const handle = lone.disk.attach();
+  const handle = lone.disk.openHandle();
   handle.append('a', Uint8Array.of(1, 2, 3));
-  await lone.drive(async () => {
+  await lone.runUntilDone(async () => {
     await handle.sync('a');
     await handle.syncDirectory();
   });
-  lone.disk.flip('a', 1, 0x40);
+  lone.disk.flipBits('a', 1, 0x40);
   expect((await contents(lone)).get('a')).toEqual(Uint8Array.of(1, 0x42, 3));
-  lone.disk.powerFailure();
+  lone.disk.losePower();
   expect((await contents(lone)).get('a')).toEqual(Uint8Array.of(1, 0x42, 3));
 });

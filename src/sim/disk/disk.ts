@@ -17,7 +17,7 @@ export interface DiskLatencyProfile {
 }
 
 /** The operations that have the latency of a sync. */
-const SYNC_OPERATIONS: readonly DiskOperation[] = ['sync', 'sync-directory', 'allocate'];
+const SYNC_LATENCY_OPERATIONS: readonly DiskOperation[] = ['sync', 'sync-directory', 'allocate'];
 
 /** A pending disk call. It takes effect at its end or not at all. */
 interface PendingDiskCall {
@@ -73,13 +73,13 @@ export class SimDisk {
 
   /**
    * Returns the disk handle for a new process. The previous handle is dead from now on: its calls
-   * are ignored and never settle. `detach`, `kill` and `powerFailure` also invalidate the handle.
+   * are ignored and never settle. `detach`, a kill and a power failure also invalidate the handle.
    */
-  attach(): Disk & { detach(): void } {
-    this.kill();
+  openHandle(): Disk & { detach(): void } {
+    this.onProcessKilled();
     this.#incarnation += 1;
     this.#isAttached = true;
-    for (const file of this.#directory.names.values()) file.reopen();
+    for (const file of this.#directory.visibleFiles.values()) file.seekToEnd();
     const incarnation = this.#incarnation;
     const isAlive = (): boolean => this.#isAttached && this.#incarnation === incarnation;
     const isCalled = (operation: DiskOperation, name: string): boolean => {
@@ -92,7 +92,7 @@ export class SimDisk {
         ? this.#startDiskCall(operation, name, effect, isAlive)
         : new Promise(() => {});
     return {
-      list: () => begin('list', '', () => [...this.#directory.names.keys()]),
+      list: () => begin('list', '', () => [...this.#directory.visibleFiles.keys()]),
       read: (name) => begin('read', name, () => this.#read(name)),
       readAt: (name, offset, length) =>
         begin('read', name, () => this.#read(name, offset, offset + length)),
@@ -120,29 +120,30 @@ export class SimDisk {
   }
 
   /** Simulates a kill. The page cache survives, and each pending call may take effect. */
-  kill(): void {
+  onProcessKilled(): void {
     if (!this.#isAttached && this.#calls.size === 0) return;
     this.#isAttached = false;
     const random = this.#forkRandomForEvent('kill');
-    this.#resolvePendingCalls(random);
-    for (const [name, file] of this.#directory.names) {
+    this.#applyOrDropPendingCalls(random);
+    for (const [name, file] of this.#directory.visibleFiles) {
       const bytes = file.dirtyBytes;
       if (bytes > 0) this.#emit({ type: 'cache-kept', name, bytes });
       // After a failed sync the cached pages count as clean, so the kernel may evict them.
-      const isEvicted = file.hasDroppedData && random.integer(0, 1) === 1 && file.evict();
+      const isEvicted =
+        file.hasDataLostBySync && random.integer(0, 1) === 1 && file.evictCleanCache();
       if (isEvicted) this.#emit({ type: 'evicted', name });
     }
   }
 
   /** Simulates a power failure, whether or not a process is running. */
-  powerFailure(): PowerLossReport {
+  losePower(): PowerLossReport {
     this.#isAttached = false;
     const random = this.#forkRandomForEvent('power failure');
-    this.#resolvePendingCalls(random);
-    const writes = [...this.#directory.files()].flatMap(([file, name]) =>
-      file.powerFailure(name, random),
+    this.#applyOrDropPendingCalls(random);
+    const writes = [...this.#directory.recoverableFiles()].flatMap(([file, name]) =>
+      file.losePower(name, random),
     );
-    const names = this.#directory.powerFailure(random);
+    const names = this.#directory.losePower(random);
     for (const fate of writes) this.#emit({ type: 'write-fate', fate });
     for (const fate of names) this.#emit({ type: 'name-fate', fate });
     return { writes, names };
@@ -150,8 +151,8 @@ export class SimDisk {
 
   /** Returns how many bytes of a file survive any crash intact, or 0 if its name is not durable. */
   syncedBytes(name: string): number {
-    const file = this.#directory.durable.get(name);
-    return file === undefined || file !== this.#directory.get(name) ? 0 : file.syncedBytes;
+    const file = this.#directory.durableFiles.get(name);
+    return file === undefined || file !== this.#directory.findFile(name) ? 0 : file.syncedBytes;
   }
 
   /**
@@ -163,24 +164,24 @@ export class SimDisk {
   durableFiles(
     isSelected: (name: string) => boolean = () => true,
   ): readonly { readonly name: string; readonly bytes: Uint8Array }[] | undefined {
-    const { names, durable } = this.#directory;
-    for (const name of new Set([...names.keys(), ...durable.keys()])) {
-      if (isSelected(name) && durable.get(name) !== names.get(name)) return undefined;
+    const { visibleFiles, durableFiles } = this.#directory;
+    for (const name of new Set([...visibleFiles.keys(), ...durableFiles.keys()])) {
+      if (isSelected(name) && durableFiles.get(name) !== visibleFiles.get(name)) return undefined;
     }
-    return [...durable]
+    return [...durableFiles]
       .filter(([name]) => isSelected(name))
-      .map(([name, file]) => ({ name, bytes: file.durable() }));
+      .map(([name, file]) => ({ name, bytes: file.durableContent() }));
   }
 
   /** Adds latency to every call. Returns a function that ends the fault. */
-  slow(addNs: RangeNs): () => void {
+  addLatency(addNs: RangeNs): () => void {
     const fault = { addNs };
     this.#slow.add(fault);
     return () => void this.#slow.delete(fault);
   }
 
   /** Limits the free space. An append that does not fit writes a prefix and throws ENOSPC. */
-  full(freeBytes: number): () => void {
+  limitFreeSpace(freeBytes: number): () => void {
     const fault = {};
     this.#spaceLimits.add(fault);
     this.#freeBytes = Math.min(this.#freeBytes, freeBytes);
@@ -200,16 +201,16 @@ export class SimDisk {
   }
 
   /** Makes each read fail with the given probability. Returns a function that ends the fault. */
-  readErrors(probability: number): () => void {
+  injectReadErrors(probability: number): () => void {
     const fault = { probability };
     this.#readErrors.add(fault);
     return () => void this.#readErrors.delete(fault);
   }
 
   /** Replaces the directory, including all synced data, with an empty one. */
-  erase(): void {
-    this.kill();
-    for (const { size } of this.#directory.names.values()) this.#freeBytes += size;
+  eraseAllFiles(): void {
+    this.onProcessKilled();
+    for (const { size } of this.#directory.visibleFiles.values()) this.#freeBytes += size;
     this.#directory = new SimDirectory();
     this.#writeDebtNs.clear();
     this.#emit({ type: 'erased' });
@@ -221,15 +222,15 @@ export class SimDisk {
    * @returns a function that restores the original; undefined if there is nothing to copy or the
    *   directory is already a copy
    */
-  replaceWithCopy(from: SimDisk): (() => void) | undefined {
+  replaceWithCopyOf(from: SimDisk): (() => void) | undefined {
     const files = from.durableFiles() ?? [];
     if (files.length === 0 || this.isCopy) return undefined;
     const own = this.#directory;
-    this.#directory = SimDirectory.of(files);
+    this.#directory = SimDirectory.fromDurableFiles(files);
     this.isCopy = true;
     this.#emit({ type: 'borrowed' });
     return () => {
-      this.kill();
+      this.onProcessKilled();
       this.#directory = own;
       this.isCopy = false;
       this.#emit({ type: 'given-back' });
@@ -237,8 +238,8 @@ export class SimDisk {
   }
 
   /** Flips the bits in `mask` of one byte, both in the cache and in the durable data. */
-  flip(name: string, at: number, mask: number): void {
-    defined(this.#directory.durable.get(name), `file ${name} exists`).flip(at, mask);
+  flipBits(name: string, at: number, mask: number): void {
+    defined(this.#directory.durableFiles.get(name), `there is no file ${name}`).flipBits(at, mask);
     this.#emit({ type: 'flipped', name, at });
   }
 
@@ -251,7 +252,7 @@ export class SimDisk {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const call: PendingDiskCall = { effect };
     this.#calls.add(call);
-    this.#sim.after(this.#latencyNs(operation, name), () => {
+    this.#sim.scheduleAfter(this.#drawLatencyNs(operation, name), () => {
       // A crash has already decided the outcome of this call.
       if (!this.#calls.delete(call)) return;
       try {
@@ -267,14 +268,14 @@ export class SimDisk {
         if (!isAlive()) return;
         reject(error);
       }
-      this.#sim.settles();
+      this.#sim.requestMicrotaskDrain();
     });
     return promise;
   }
 
-  #latencyNs(operation: DiskOperation, name: string): number {
+  #drawLatencyNs(operation: DiskOperation, name: string): number {
     const { read, sync } = this.#profile;
-    const isSync = SYNC_OPERATIONS.includes(operation);
+    const isSync = SYNC_LATENCY_OPERATIONS.includes(operation);
     const range = isSync ? sync : read;
     let ns = this.#latency.integer(range.minNs, range.maxNs);
     for (const { addNs } of this.#slow) ns += this.#slowness.integer(addNs.minNs, addNs.maxNs);
@@ -289,7 +290,7 @@ export class SimDisk {
     return this.#random.fork(`${event} at ${this.#sim.now()}`);
   }
 
-  #resolvePendingCalls(random: Random): void {
+  #applyOrDropPendingCalls(random: Random): void {
     const calls = [...this.#calls];
     this.#calls.clear();
     for (const { effect } of calls) {
@@ -307,14 +308,14 @@ export class SimDisk {
     for (const { probability } of this.#readErrors) {
       if (this.#readErrorRandom.float() < probability) throw new DiskError('EIO', 'read', name);
     }
-    if (file.hasDroppedData) this.#emit({ type: 'ghost-read', name });
+    if (file.hasDataLostBySync) this.#emit({ type: 'ghost-read', name });
     return file.read(from, to);
   }
 
   #append(name: string, bytes: Uint8Array): void {
     const file = this.#openOrCreateFile(name);
     // Overwriting preallocated zeros needs no free space.
-    const overwritten = file.size - file.end;
+    const overwritten = file.size - file.appendOffset;
     const fits = Math.min(bytes.length, this.#freeBytes + overwritten);
     this.#freeBytes -= Math.max(0, fits - overwritten);
     file.append(fits === bytes.length ? bytes : bytes.subarray(0, fits));
@@ -329,7 +330,7 @@ export class SimDisk {
   }
 
   #openOrCreateFile(name: string): SimFile {
-    let file = this.#directory.get(name);
+    let file = this.#directory.findFile(name);
     if (file === undefined) {
       file = new SimFile();
       this.#directory.create(name, file);
@@ -342,7 +343,7 @@ export class SimDisk {
     const file = this.#openOrCreateFile(name);
     const fits = Math.min(bytes, this.#freeBytes);
     this.#freeBytes -= fits;
-    file.allocate(fits);
+    file.preallocateZeros(fits);
     const sync = this.#startFileSync(name);
     return () => {
       sync();
@@ -352,57 +353,57 @@ export class SimDisk {
 
   /** Returns the effect of a sync, which covers only the data written before this call. */
   #startFileSync(name: string): () => void {
-    const file = this.#directory.get(name);
-    const sequence = file?.sequence ?? 0;
+    const file = this.#directory.findFile(name);
+    const sequence = file?.lastWriteNumber ?? 0;
     const fails = file !== undefined && this.#failingSyncs.shift() !== undefined;
     return () => {
       if (file === undefined) throw new DiskError('ENOENT', 'sync', name);
       if (!fails) {
-        file.settle(sequence);
-        return this.#emitSynced(name);
+        file.completeSync(sequence);
+        return this.#emitSyncedEvent(name);
       }
       const random = this.#forkRandomForEvent('failed sync');
-      for (const fate of file.drop(sequence, name, random))
+      for (const fate of file.failSync(sequence, name, random))
         this.#emit({ type: 'write-fate', fate });
       throw new DiskError('EIO', 'sync', name);
     };
   }
 
   #startDirectorySync(): () => void {
-    const { sequence } = this.#directory;
+    const sequence = this.#directory.lastChangeNumber;
     const fails = this.#failingSyncs.shift() !== undefined;
     return () => {
       if (fails) {
-        const fates = this.#directory.drop(sequence, this.#forkRandomForEvent('failed sync'));
+        const fates = this.#directory.failSync(sequence, this.#forkRandomForEvent('failed sync'));
         for (const fate of fates) this.#emit({ type: 'name-fate', fate });
         throw new DiskError('EIO', 'sync-directory', '');
       }
-      const changed = this.#directory.settle(sequence);
+      const changed = this.#directory.completeSync(sequence);
       this.#emit({ type: 'directory-synced' });
-      for (const name of changed) this.#emitSynced(name);
+      for (const name of changed) this.#emitSyncedEvent(name);
     };
   }
 
-  #emitSynced(name: string): void {
+  #emitSyncedEvent(name: string): void {
     this.#emit({ type: 'synced', name, bytes: this.syncedBytes(name) });
   }
 
   #rename(from: string, to: string): void {
     this.#requireFile('rename', from);
-    this.#freeBytes += this.#directory.get(to)?.size ?? 0;
+    this.#freeBytes += this.#directory.findFile(to)?.size ?? 0;
     this.#directory.rename(from, to);
-    this.#emitSynced(from);
-    this.#emitSynced(to);
+    this.#emitSyncedEvent(from);
+    this.#emitSyncedEvent(to);
   }
 
   #remove(name: string): void {
     this.#freeBytes += this.#requireFile('remove', name).size;
     this.#directory.remove(name);
-    this.#emitSynced(name);
+    this.#emitSyncedEvent(name);
   }
 
   #requireFile(operation: DiskOperation, name: string): SimFile {
-    const file = this.#directory.get(name);
+    const file = this.#directory.findFile(name);
     if (file === undefined) throw new DiskError('ENOENT', operation, name);
     return file;
   }

@@ -12,7 +12,7 @@ export type DiskOperation =
 export type TornWriteShape = 'none' | 'prefix' | 'whole' | 'holes';
 
 /** Whether an unsynced directory change survived a power failure. */
-export interface NameChangeOutcome {
+export interface DirectoryChangeSurvival {
   readonly change: 'create' | 'rename' | 'remove';
   /** The name that was added or removed. */
   readonly name: string;
@@ -20,7 +20,7 @@ export interface NameChangeOutcome {
 }
 
 /** What survived of one unsynced append or preallocation. */
-export interface WriteOutcome {
+export interface TornWriteOutcome {
   readonly name: string;
   /** The size of the write. */
   readonly bytes: number;
@@ -29,8 +29,8 @@ export interface WriteOutcome {
 
 /** The effect of a power failure. Both lists are empty if everything was synced. */
 export interface PowerLossReport {
-  readonly writes: readonly WriteOutcome[];
-  readonly names: readonly NameChangeOutcome[];
+  readonly writes: readonly TornWriteOutcome[];
+  readonly names: readonly DirectoryChangeSurvival[];
 }
 
 /**
@@ -50,8 +50,8 @@ export type DiskEvent =
       readonly code: 'EIO' | 'ENOSPC';
     }
   /** Emitted after a power failure or a failed sync. */
-  | { readonly type: 'write-fate'; readonly fate: WriteOutcome }
-  | { readonly type: 'name-fate'; readonly fate: NameChangeOutcome }
+  | { readonly type: 'write-fate'; readonly fate: TornWriteOutcome }
+  | { readonly type: 'name-fate'; readonly fate: DirectoryChangeSurvival }
   /** The process died, and its unsynced bytes stay in the page cache. */
   | { readonly type: 'cache-kept'; readonly name: string; readonly bytes: number }
   /** A read returned cached bytes that a failed sync had dropped. */

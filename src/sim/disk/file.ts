@@ -1,5 +1,5 @@
 import type { Random } from '../../lib/prng.ts';
-import type { TornWriteShape, WriteOutcome } from './events.ts';
+import type { TornWriteShape, TornWriteOutcome } from './events.ts';
 
 /** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
@@ -40,7 +40,7 @@ export class SimFile {
     return sum;
   }
 
-  get hasDroppedData(): boolean {
+  get hasDataLostBySync(): boolean {
     return this.#hasDroppedData;
   }
 
@@ -49,12 +49,12 @@ export class SimFile {
   }
 
   /** The offset of the next append. Only zeros follow it. */
-  get end(): number {
+  get appendOffset(): number {
     return this.#end;
   }
 
   /** The sequence number of the last write, which a sync that starts now would cover. */
-  get sequence(): number {
+  get lastWriteNumber(): number {
     return this.#sequence;
   }
 
@@ -67,12 +67,12 @@ export class SimFile {
   }
 
   /** Extends the file with zeros. */
-  allocate(bytes: number): void {
+  preallocateZeros(bytes: number): void {
     this.#writeToCache(this.#cache.size, new Uint8Array(bytes));
   }
 
   /** Moves the append offset to the end of the file, as when a new process opens it. */
-  reopen(): void {
+  seekToEnd(): void {
     this.#end = this.#cache.size;
   }
 
@@ -91,12 +91,12 @@ export class SimFile {
   }
 
   /** Returns a copy of the durable content. */
-  durable(): Uint8Array {
+  durableContent(): Uint8Array {
     return this.#durable.view().slice();
   }
 
   /** Completes a sync of all writes up to `sequence`. */
-  settle(sequence: number): void {
+  completeSync(sequence: number): void {
     for (const { at, bytes } of this.#takeUnsyncedWrites(sequence)) this.#writeDurably(at, bytes);
   }
 
@@ -104,7 +104,7 @@ export class SimFile {
    * Fails a sync of all writes up to `sequence`. The kernel marks the pages clean whether or not
    * they were written, so no later sync writes them.
    */
-  drop(sequence: number, name: string, random: Random): WriteOutcome[] {
+  failSync(sequence: number, name: string, random: Random): TornWriteOutcome[] {
     const fates = this.#takeUnsyncedWrites(sequence).map(({ at, bytes }) => {
       return { name, bytes: bytes.length, shape: this.#tearWrite(at, bytes, random) };
     });
@@ -113,25 +113,25 @@ export class SimFile {
   }
 
   /** Discards the cache and tears each unsynced write at random. */
-  powerFailure(name: string, random: Random): WriteOutcome[] {
-    const fates = this.drop(Infinity, name, random);
-    this.#dropCache();
+  losePower(name: string, random: Random): TornWriteOutcome[] {
+    const fates = this.failSync(Infinity, name, random);
+    this.#dropPageCache();
     return fates;
   }
 
   /** Drops the cached pages. Returns false if some are dirty. */
-  evict(): boolean {
+  evictCleanCache(): boolean {
     if (this.#dirty.length > 0) return false;
-    this.#dropCache();
+    this.#dropPageCache();
     return true;
   }
 
-  flip(at: number, mask: number): void {
-    this.#cache.flip(at, mask);
-    this.#durable.flip(at, mask);
+  flipBits(at: number, mask: number): void {
+    this.#cache.flipBits(at, mask);
+    this.#durable.flipBits(at, mask);
   }
 
-  #dropCache(): void {
+  #dropPageCache(): void {
     this.#cache.clear();
     this.#cache.writeAt(0, this.#durable.view());
     this.#hasDroppedData = false;
@@ -167,7 +167,7 @@ export class SimFile {
     const first = Math.floor(at / SECTOR_BYTES);
     const last = Math.floor((at + bytes.length - 1) / SECTOR_BYTES);
     const missing = random.integer(first, last);
-    this.#durable.extend(at + bytes.length);
+    this.#durable.extendWithZeros(at + bytes.length);
     for (let sector = first; sector <= last; sector++) {
       if (sector === missing || random.integer(0, 3) === 0) continue;
       const from = Math.max(at, sector * SECTOR_BYTES);
@@ -190,21 +190,21 @@ class GrowableByteBuffer {
   writeAt(at: number, bytes: Uint8Array): void {
     const end = at + bytes.length;
     // Zero only the gap, since the rest is overwritten immediately.
-    this.extend(at);
-    this.#reserve(end);
+    this.extendWithZeros(at);
+    this.#ensureCapacity(end);
     this.#buffer.set(bytes, at);
     this.#size = Math.max(this.#size, end);
   }
 
   /** Grows the buffer to `size` with zeros. It never shrinks. */
-  extend(size: number): void {
+  extendWithZeros(size: number): void {
     if (size <= this.#size) return;
-    this.#reserve(size);
+    this.#ensureCapacity(size);
     this.#buffer.fill(0, this.#size, size);
     this.#size = size;
   }
 
-  #reserve(size: number): void {
+  #ensureCapacity(size: number): void {
     if (size <= this.#buffer.length) return;
     // The old buffer is not modified, so existing views keep their content.
     const grown = new Uint8Array(Math.max(size, this.#buffer.length * 2, 1024));
@@ -222,7 +222,7 @@ class GrowableByteBuffer {
   }
 
   /** Flips the bits in `mask` of the byte at `at`. Has no effect beyond the end. */
-  flip(at: number, mask: number): void {
+  flipBits(at: number, mask: number): void {
     if (at < this.#size) this.#buffer[at] = (this.#buffer[at] ?? 0) ^ mask;
   }
 }

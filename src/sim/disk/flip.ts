@@ -22,13 +22,13 @@ export interface FlippedBit {
  *
  * @returns fewer than `count` flips if too few batches qualify or the log is already damaged
  */
-export function flipBits(disk: SimDisk, random: Random, count: number): readonly FlippedBit[] {
+export function flipWalBits(disk: SimDisk, random: Random, count: number): readonly FlippedBit[] {
   const batches = random
     .shuffle(findDamageableBatches(disk.durableFiles(isWalSegment) ?? []))
     .slice(0, count);
   return batches.map(({ file, at, end }) => {
     const offset = random.integer(at, end - 1);
-    disk.flip(file.name, offset, 1 << random.integer(0, 7));
+    disk.flipBits(file.name, offset, 1 << random.integer(0, 7));
     return { file: file.name, offset };
   });
 }
@@ -50,7 +50,7 @@ export function flipSnapshotBit(disk: SimDisk, random: Random, which?: string): 
   );
   if (snapshots.length === 0) return false;
   const { name, bytes } = random.pick(snapshots);
-  disk.flip(name, random.integer(0, bytes.length - 1), 1 << random.integer(0, 7));
+  disk.flipBits(name, random.integer(0, bytes.length - 1), 1 << random.integer(0, 7));
   return true;
 }
 

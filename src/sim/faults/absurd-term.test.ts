@@ -4,7 +4,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { injectFault } from './faults.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 const fault = { type: 'absurd-term', victims: 'leader' } as const;
 
@@ -16,7 +16,7 @@ test.each([
     false,
   ],
 ])('%s', async (_, rules, isElected) => {
-  const { cluster, play, pass, count } = smallCluster({ rules });
+  const { cluster, play, pass, count } = startTestCluster({ rules });
   for (let seed = 0; seed < 10; seed++) {
     await pass(2 * SECOND);
     await play(() => injectFault(cluster, fault, makeRandom(seed)));
@@ -32,7 +32,7 @@ test.each([
 });
 
 test('an undecodable message stops a node as a bug unless a fault has injected invalid messages', async () => {
-  const { cluster, pass } = smallCluster();
+  const { cluster, pass } = startTestCluster();
   await pass(2 * SECOND);
   const [first, second] = [nodeId('n1'), nodeId('n2')];
   cluster.node(first).receive(second, Uint8Array.of(99));

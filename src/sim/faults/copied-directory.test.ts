@@ -2,18 +2,18 @@ import { expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { injectFault } from './faults.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 const fault = { type: 'copied-directory', victims: ['n2'] } as const;
 
 test("a node rejects a copy of another node's directory and starts again on its own directory", async () => {
   const events: string[] = [];
-  const { cluster, play, pass } = smallCluster({
+  const { cluster, play, pass } = startTestCluster({
     observers: [
       {
-        started: ({ node }, { entries }) =>
+        onNodeStarted: ({ node }, { entries }) =>
           void events.push(`${node} started on ${entries.length}`),
-        stopped: ({ node }, { type }) => void events.push(`${node} ${type}`),
+        onNodeStopped: ({ node }, { type }) => void events.push(`${node} ${type}`),
       },
     ],
   });
@@ -29,9 +29,9 @@ test("a node rejects a copy of another node's directory and starts again on its 
 
 test("a node that skips the ownership check starts with the other node's log", async () => {
   const logs: number[] = [];
-  const { cluster, play, pass } = smallCluster({
+  const { cluster, play, pass } = startTestCluster({
     rules: { isOwnDirectory: () => true },
-    observers: [{ started: (_, { entries }) => void logs.push(entries.length) }],
+    observers: [{ onNodeStarted: (_, { entries }) => void logs.push(entries.length) }],
   });
   await pass(2 * SECOND);
   await play(() => injectFault(cluster, fault, makeRandom('copied')));

@@ -16,13 +16,13 @@ export class CrashPointTracker {
   readonly #left = new Map<CrashPoint, number>();
 
   /** Arms a crash point and returns a function that disarms it. */
-  add(point: CrashPoint): () => void {
+  armCrashPoint(point: CrashPoint): () => void {
     this.#left.set(point, point.nth);
     return () => void this.#left.delete(point);
   }
 
   /** Counts a call, and removes and returns the crash point that it triggers, if any. */
-  count(call: PortCall): CrashPoint | undefined {
+  countPortCall(call: PortCall): CrashPoint | undefined {
     if (this.#left.size === 0) return undefined;
     let due: CrashPoint | undefined;
     for (const [point, left] of this.#left) {

@@ -2,7 +2,7 @@ import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { type CrashMoment, type PortCall, RECOVERY_IO_CALLS } from '../node-ports.ts';
 import type { SimNode } from '../node.ts';
-import { type Victims, chooseVictims, toDisposable } from './victims.ts';
+import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
 
 /**
  * Crashes processes inside a port call, rather than between two events, and restarts them after the
@@ -11,7 +11,7 @@ import { type Victims, chooseVictims, toDisposable } from './victims.ts';
  */
 export interface CrashFault {
   readonly type: 'crash';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
   readonly how: 'kill' | 'power-failure';
   readonly call: PortCall | 'any';
   /** The number of the matching call that crashes, counted from 1 at the start of the fault. */
@@ -30,7 +30,7 @@ export async function injectCrashFault(
   const ends = chooseVictims(cluster, fault.victims, random).map((victim) =>
     armNodeCrashes(cluster, cluster.node(victim), fault, random.fork(victim)),
   );
-  return toDisposable(ends);
+  return toFaultHandle(ends);
 }
 
 /** Arms the crashes of one node and returns a function that ends the fault. */
@@ -45,7 +45,7 @@ function armNodeCrashes(
   let disarm: (() => void) | undefined;
   let start: (() => void) | undefined;
   const arm = (at: number): void => {
-    disarm = node.crashAt({
+    disarm = node.armCrashPoint({
       call,
       nth: at,
       moment,

@@ -1,15 +1,15 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import { flipBits, flipSnapshotBit } from '../disk/flip.ts';
+import { flipWalBits, flipSnapshotBit } from '../disk/flip.ts';
 import type { SimNode } from '../node.ts';
 import type { RangeNs } from '../profile.ts';
-import { type Victims, chooseVictims, toDisposable } from './victims.ts';
+import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
 
 /** Makes disks misbehave until the fault ends. */
 export interface DiskFault {
   readonly type: 'disk';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
   readonly trouble: DiskFaultMode;
 }
 
@@ -46,13 +46,13 @@ export async function injectDiskFault(
   random: Random,
 ): Promise<AsyncDisposable> {
   const ends = chooseVictims(cluster, victims, random).map((victim) =>
-    startDiskFault(cluster, cluster.node(victim), trouble, random.fork(victim)),
+    startNodeDiskFault(cluster, cluster.node(victim), trouble, random.fork(victim)),
   );
-  return toDisposable(ends);
+  return toFaultHandle(ends);
 }
 
 /** Starts the fault on one node and returns a function that ends it. */
-function startDiskFault(
+function startNodeDiskFault(
   cluster: SimCluster,
   node: SimNode,
   trouble: DiskFaultMode,
@@ -61,15 +61,18 @@ function startDiskFault(
   const { disk } = node;
   switch (trouble.type) {
     case 'slow':
-      return disk.slow(trouble.addNs);
+      return disk.addLatency(trouble.addNs);
     case 'full':
-      return disk.full(trouble.freeBytes);
+      return disk.limitFreeSpace(trouble.freeBytes);
     case 'failed-sync':
       return disk.failNextSync();
     case 'read-errors':
-      return disk.readErrors(trouble.probability);
+      return disk.injectReadErrors(trouble.probability);
     case 'bit-flips':
-      if (cluster.mayDamage(node.node) && flipBits(disk, random, trouble.count).length > 0) {
+      if (
+        cluster.mayCorruptDisk(node.node) &&
+        flipWalBits(disk, random, trouble.count).length > 0
+      ) {
         cluster.damaged.add(node.node);
       }
       return () => {};
@@ -99,7 +102,7 @@ function corruptSnapshot(
   random: Random,
   file?: string,
 ): boolean {
-  if (!cluster.mayDamage(node.node) || !flipSnapshotBit(node.disk, random, file)) return false;
+  if (!cluster.mayCorruptDisk(node.node) || !flipSnapshotBit(node.disk, random, file)) return false;
   cluster.damaged.add(node.node);
   return true;
 }
@@ -112,7 +115,7 @@ function corruptSnapshot(
 export interface CopiedDirectoryFault {
   readonly type: 'copied-directory';
   /** The first victim gets the copy. */
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
 }
 
 export function injectCopiedDirectoryFault(
@@ -122,10 +125,10 @@ export function injectCopiedDirectoryFault(
 ): AsyncDisposable {
   const [victim] = chooseVictims(cluster, victims, random);
   const others = cluster.nodes.filter((one) => one !== victim);
-  if (victim === undefined || others.length === 0) return toDisposable([]);
+  if (victim === undefined || others.length === 0) return toFaultHandle([]);
   const node = cluster.node(victim);
   node.stop({ type: 'power-failure' });
-  const giveBack = node.disk.replaceWithCopy(cluster.node(random.pick(others)).disk);
+  const giveBack = node.disk.replaceWithCopyOf(cluster.node(random.pick(others)).disk);
   node.start();
   return {
     [Symbol.asyncDispose]: async () => {
@@ -142,7 +145,7 @@ export function injectCopiedDirectoryFault(
  */
 export interface LostDirectoryFault {
   readonly type: 'lost-directory';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
 }
 
 export function injectLostDirectoryFault(
@@ -150,7 +153,9 @@ export function injectLostDirectoryFault(
   { victims }: LostDirectoryFault,
   random: Random,
 ): AsyncDisposable {
-  const victim = chooseVictims(cluster, victims, random).find((one) => cluster.mayErase(one));
+  const victim = chooseVictims(cluster, victims, random).find((one) =>
+    cluster.mayEraseDirectory(one),
+  );
   const node = victim === undefined ? undefined : cluster.node(victim);
   if (node !== undefined) {
     node.stop({ type: 'killed' });

@@ -11,19 +11,19 @@ import type { SimObserver } from '../observer.ts';
 import { injectFault, type SimFault } from './faults.ts';
 import { PORT_CALLS } from '../node-ports.ts';
 import { makeStopRecorder } from '../testing/stop-recorder.ts';
-import { smallCluster, type SmallCluster } from '../testing/small-cluster.ts';
+import { startTestCluster, type TestCluster } from '../testing/small-cluster.ts';
 
 const random = makeRandom('faults');
 
 /** Keeps a fault active for `ns` of simulated time. */
-async function during(small: SmallCluster, fault: SimFault, ns: number): Promise<void> {
+async function during(small: TestCluster, fault: SimFault, ns: number): Promise<void> {
   const { cluster, play, pass } = small;
   const inForce = await play(() => injectFault(cluster, fault, random));
   await pass(ns);
   await play(async () => inForce[Symbol.asyncDispose]());
 }
 
-async function put({ cluster, play }: SmallCluster, node: string, value: number) {
+async function put({ cluster, play }: TestCluster, node: string, value: number) {
   const client = cluster.connect(name(node));
   return play(() => client.invoke({ f: 'write', key: 'k', value }, SECOND));
 }
@@ -34,11 +34,11 @@ const fits =
   (fault: SimFault): boolean =>
     !('victims' in fault) || typeof fault.victims === 'string' || fault.victims.length <= size - 1;
 
-const votersOf = ({ nodes, configuration }: SmallCluster['cluster']): readonly Name[] =>
+const votersOf = ({ nodes, configuration }: TestCluster['cluster']): readonly Name[] =>
   nodes.filter((node) => configuration.voters.some((id) => String(id) === String(node)));
 
 /** Asserts that all voters follow one leader and accept writes. */
-async function expectHealthy(small: SmallCluster): Promise<void> {
+async function expectHealthy(small: TestCluster): Promise<void> {
   const { cluster } = small;
   await small.pass(3 * SECOND);
   const voters = votersOf(cluster);
@@ -48,7 +48,7 @@ async function expectHealthy(small: SmallCluster): Promise<void> {
 }
 
 describe('each nemesis shape has the same effect in the simulator as on real processes', () => {
-  const { cluster: simulated } = smallCluster({ seed: 'capabilities', size: 5 });
+  const { cluster: simulated } = startTestCluster({ seed: 'capabilities', size: 5 });
   const capable: Cluster = simulated;
   const all = [...nemeses.values()]
     .filter(({ requires }) => hasCapability(capable, requires))
@@ -56,7 +56,7 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
 
   /** The context for checking the evidence of one fault. */
   interface FaultObservation {
-    readonly small: SmallCluster;
+    readonly small: TestCluster;
     readonly links: readonly Link[];
     readonly victims: readonly string[];
     readonly value: Json;
@@ -67,7 +67,7 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
   const sum = (traffic: readonly LinkTraffic[], what: keyof LinkTraffic): number =>
     traffic.reduce((total, one) => total + (one[what] ?? 0), 0);
 
-  async function trafficOf({ cluster }: SmallCluster, links: readonly Link[]) {
+  async function trafficOf({ cluster }: TestCluster, links: readonly Link[]) {
     return Promise.all(links.map((link) => cluster.links.traffic(link)));
   }
 
@@ -142,7 +142,7 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
   };
 
   async function checkShape(
-    small: SmallCluster,
+    small: TestCluster,
     nemesis: Nemesis,
     shape: NemesisShape,
   ): Promise<void> {
@@ -191,7 +191,7 @@ describe('each nemesis shape has the same effect in the simulator as on real pro
     '$nemesis.kind:$shape.shape produces its evidence and heals',
     async ({ nemesis, shape }) => {
       const spares = nemesis.requires === 'membership' ? 2 : 0;
-      const small = smallCluster({ seed: `${nemesis.kind}:${shape.shape}`, size: 5, spares });
+      const small = startTestCluster({ seed: `${nemesis.kind}:${shape.shape}`, size: 5, spares });
       await small.pass(SECOND);
       await checkShape(small, nemesis, shape);
     },
@@ -245,7 +245,7 @@ test.for(FAULTS.map((fault) => ({ fault, text: JSON.stringify(fault) })))(
   'the cluster recovers after the fault $text',
   async ({ fault, text }) => {
     expect(JSON.parse(text), 'the fault is plain JSON').toEqual(fault);
-    const small = smallCluster({ seed: 'well', size: 5 });
+    const small = startTestCluster({ seed: 'well', size: 5 });
     await small.pass(SECOND);
     const inForce = await small.play(() => injectFault(small.cluster, fault, random));
     for (let value = 1; value <= 20; value++) {
@@ -264,16 +264,16 @@ test('the same seed produces the same events with all faults active at once', as
       (...args: readonly unknown[]): void =>
         void events.push(`${what} ${JSON.stringify(args)}`);
     const observer: SimObserver = {
-      started: record('started'),
-      stopped: ({ node, number }, { type }) =>
+      onNodeStarted: record('started'),
+      onNodeStopped: ({ node, number }, { type }) =>
         void events.push(`stopped ${node}/${number} ${type}`),
-      stepped: record('stepped'),
-      synced: record('synced'),
-      applied: record('applied'),
-      answered: record('answered'),
-      happened: record('happened'),
+      onRaftStep: record('stepped'),
+      onFileSynced: record('synced'),
+      onEntryApplied: record('applied'),
+      onClientResponse: record('answered'),
+      onEnvironmentEvent: record('happened'),
     };
-    const small = smallCluster({
+    const small = startTestCluster({
       seed,
       size: 5,
       observers: [observer],
@@ -302,7 +302,7 @@ test('under random fault mixes, dead incarnations emit no events and no node fai
   for (let seed = 1; seed <= 15; seed++) {
     const stopRecorder = makeStopRecorder();
     const size = 1 + (seed % 5);
-    const small = smallCluster({ seed: `mix ${seed}`, size, observers: [stopRecorder] });
+    const small = startTestCluster({ seed: `mix ${seed}`, size, observers: [stopRecorder] });
     const own = makeRandom(`mix ${seed}`);
     await small.pass(SECOND);
     for (let step = 0; step < 12; step++) {
@@ -325,14 +325,14 @@ test('under random fault mixes, dead incarnations emit no events and no node fai
       ({ stop }) => stop.type === 'failed' && stop.error instanceof InvariantError,
     );
     expect(bugs, `seed ${seed}`).toEqual([]);
-    small.cluster.startAll();
+    small.cluster.startAllNodes();
     await expectHealthy(small);
   }
   expect(deaths).toBeGreaterThan(50);
 });
 
 test('a fault that targets the leader hits the node that leads at injection time', async () => {
-  const small = smallCluster({ seed: 'victims', size: 5 });
+  const small = startTestCluster({ seed: 'victims', size: 5 });
   await small.pass(SECOND);
   const first = defined(small.cluster.leader, 'there is a leader');
   small.cluster.node(first).stop({ type: 'killed' });
@@ -348,7 +348,7 @@ test('a fault that targets the leader hits the node that leads at injection time
 });
 
 test("a forward clock jump fires a follower's election timer", async () => {
-  const small = smallCluster({ seed: 'jump' });
+  const small = startTestCluster({ seed: 'jump' });
   await small.pass(SECOND);
   const follower = defined(
     small.cluster.nodes.find((node) => String(node) !== small.cluster.leader),
@@ -369,7 +369,7 @@ test("a forward clock jump fires a follower's election timer", async () => {
 });
 
 test('a clock stops drifting when the fault ends but keeps its offset', async () => {
-  const small = smallCluster({ seed: 'drift', size: 1 });
+  const small = startTestCluster({ seed: 'drift', size: 1 });
   const { clock } = small.cluster.node('n1');
   const fault: SimFault = {
     type: 'clock',
@@ -384,7 +384,7 @@ test('a clock stops drifting when the fault ends but keeps its offset', async ()
 });
 
 test("node clocks drift apart within the profile's driftPpmMax", async () => {
-  const small = smallCluster({ seed: 'apart', size: 5, profile: { driftPpmMax: 500 } });
+  const small = startTestCluster({ seed: 'apart', size: 5, profile: { driftPpmMax: 500 } });
   const before = small.cluster.nodes.map((node) => small.cluster.node(node).clock.now());
   await small.pass(10 * SECOND);
   const gained = small.cluster.nodes.map(
@@ -396,9 +396,9 @@ test("node clocks drift apart within the profile's driftPpmMax", async () => {
 
 test('a crash fault kills the specified number of incarnations, and the next one survives', async () => {
   const incarnations: number[] = [];
-  const small = smallCluster({
+  const small = startTestCluster({
     seed: 'lives',
-    observers: [{ stopped: ({ number }) => void incarnations.push(number) }],
+    observers: [{ onNodeStopped: ({ number }) => void incarnations.push(number) }],
   });
   await small.pass(SECOND);
   const fault: SimFault = {
@@ -420,9 +420,9 @@ test.for([{ call: 'Disk.list' }, { call: 'Disk.read' }, { call: 'Disk.rename' }]
   'a crash fault at the recovery-only call $call restarts the node to reach that call',
   async ({ call }) => {
     const incarnations: number[] = [];
-    const small = smallCluster({
+    const small = startTestCluster({
       seed: 'recovery',
-      observers: [{ stopped: ({ number }) => void incarnations.push(number) }],
+      observers: [{ onNodeStopped: ({ number }) => void incarnations.push(number) }],
     });
     await small.pass(SECOND);
     const crash: SimFault = {
@@ -443,7 +443,7 @@ test.for([{ call: 'Disk.list' }, { call: 'Disk.read' }, { call: 'Disk.rename' }]
 
 test('ending a crash fault disarms a crash that has not happened yet', async () => {
   const deathsBy = async (endsAfterNs: number): Promise<number> => {
-    const small = smallCluster({ seed: 'spared' });
+    const small = startTestCluster({ seed: 'spared' });
     await small.pass(SECOND);
     const fault: SimFault = {
       type: 'crash',
@@ -464,10 +464,10 @@ test('ending a crash fault disarms a crash that has not happened yet', async () 
 
 test('bit flips damage only a minority of disks, and the damaged nodes refuse to start', async () => {
   const stops: string[] = [];
-  const small = smallCluster({
+  const small = startTestCluster({
     seed: 'flips',
     size: 5,
-    observers: [{ stopped: ({ node }, { type }) => void stops.push(`${node} ${type}`) }],
+    observers: [{ onNodeStopped: ({ node }, { type }) => void stops.push(`${node} ${type}`) }],
   });
   await small.pass(SECOND);
   for (let value = 1; value <= 30; value++) await put(small, 'n1', value);
@@ -481,7 +481,7 @@ test('bit flips damage only a minority of disks, and the damaged nodes refuse to
   expect(damaged).toHaveLength(2);
   expect(small.count('bit-flipped')).toBe(2);
   for (const node of small.cluster.nodes) small.cluster.node(node).stop({ type: 'power-failure' });
-  small.cluster.startAll();
+  small.cluster.startAllNodes();
   await small.pass(3 * SECOND);
   const refused = damaged.map((node) => `${node} refused`);
   expect(stops.filter((stop) => stop.endsWith('refused')).toSorted()).toEqual(refused.toSorted());
@@ -496,7 +496,7 @@ test('bit flips damage only a minority of disks, and the damaged nodes refuse to
 
 test('recovery never mistakes an injected bit flip for a torn tail', async () => {
   for (let seed = 1; seed <= 40; seed++) {
-    const small = smallCluster({ seed: `flip ${seed}`, size: 3 });
+    const small = startTestCluster({ seed: `flip ${seed}`, size: 3 });
     const own = makeRandom(`flip ${seed}`);
     await small.pass(SECOND);
     for (let value = 1; value <= own.integer(1, 20); value++) await put(small, 'n1', value);

@@ -19,7 +19,7 @@ import { type CrashFault, injectCrashFault } from './crash.ts';
 import { type ForgedValuesFault, injectForgedValuesFault } from './forged-values.ts';
 import { injectMembershipFault, type MembershipFault } from './membership.ts';
 import { injectMuteLeaderFault, type MuteLeaderFault } from './mute-leader.ts';
-import { type Victims, chooseVictims, toDisposable } from './victims.ts';
+import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
 import { injectTriggeredCrash, type TriggeredCrashFault } from './triggered-crash.ts';
 
 /**
@@ -30,7 +30,7 @@ export type SimFault =
   | NetworkFault
   | ClockFault
   | CrashFault
-  | PowerFault
+  | PowerFailureFault
   | DiskFault
   | LostDirectoryFault
   | ForgedValuesFault
@@ -44,7 +44,7 @@ export type SimFault =
 /** Makes node clocks drift or jump. The clocks stay monotonic. */
 export interface ClockFault {
   readonly type: 'clock';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
   readonly change:
     /** The clock runs fast by `partsPerMillion` until the fault ends. Drifts add up. */
     | { readonly type: 'drift'; readonly partsPerMillion: number }
@@ -53,9 +53,9 @@ export interface ClockFault {
 }
 
 /** Cuts the power of all victims at once. They lose unsynced data and restart at the heal. */
-export interface PowerFault {
+export interface PowerFailureFault {
   readonly type: 'power-failure';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
 }
 
 /**
@@ -77,7 +77,7 @@ export async function injectFault(
     case 'clock':
       return injectClockFault(cluster, fault, random);
     case 'power-failure':
-      return injectPowerFault(cluster, fault, random);
+      return injectPowerFailure(cluster, fault, random);
     case 'disk':
       return injectDiskFault(cluster, fault, random);
     case 'copied-directory':
@@ -96,10 +96,10 @@ export async function injectFault(
       return injectMuteLeaderFault(cluster, fault, random);
     case 'absurd-term':
       injectAbsurdTermFault(cluster, fault, random);
-      return toDisposable([]);
+      return toFaultHandle([]);
     case 'transfer':
-      injectTransferFault(cluster, fault, random);
-      return toDisposable([]);
+      injectLeaderTransfer(cluster, fault, random);
+      return toFaultHandle([]);
     default:
       return assertNever(fault);
   }
@@ -112,33 +112,35 @@ function injectClockFault(
 ): AsyncDisposable {
   const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
   if (change.type === 'drift')
-    return toDisposable(nodes.map((node) => node.driftClock(change.partsPerMillion)));
+    return toFaultHandle(nodes.map((node) => node.driftClock(change.partsPerMillion)));
   for (const node of nodes) node.jumpClock(change.aheadNs);
-  return toDisposable([]);
+  return toFaultHandle([]);
 }
 
-function injectPowerFault(
+function injectPowerFailure(
   cluster: SimCluster,
-  { victims }: PowerFault,
+  { victims }: PowerFailureFault,
   random: Random,
 ): AsyncDisposable {
   const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
   for (const node of nodes) node.stop({ type: 'power-failure' });
-  return toDisposable(nodes.map((node) => () => node.start()));
+  return toFaultHandle(nodes.map((node) => () => node.start()));
 }
 
 /** Sends a leadership transfer request to a random node (thesis §3.10). */
 export interface LeaderTransferFault {
   readonly type: 'transfer';
   /** The first of these nodes is the target. If omitted, the leader chooses. */
-  readonly to?: Victims;
+  readonly to?: VictimSelector;
 }
 
-function injectTransferFault(
+function injectLeaderTransfer(
   cluster: SimCluster,
   { to }: LeaderTransferFault,
   random: Random,
 ): void {
   const [target] = to === undefined ? [] : chooseVictims(cluster, to, random);
-  cluster.node(random.pick(cluster.nodes)).submit({ type: 'transfer', to: target }, () => {});
+  cluster
+    .node(random.pick(cluster.nodes))
+    .submitRequest({ type: 'transfer', to: target }, () => {});
 }

@@ -4,7 +4,7 @@ import { makeRandom } from '../../lib/prng.ts';
 import { batchAt } from '../../raft/driver/wal-segments.ts';
 import { injectFault } from './faults.ts';
 import { WalPayloadForger } from './forged-values.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 /** Returns the salts of the valid WAL batches embedded in an encoded value. */
 function saltsIn(value: string): readonly number[] {
@@ -14,17 +14,19 @@ function saltsIn(value: string): readonly number[] {
 
 test('forged values contain valid WAL batches, both unsalted and with a guessable salt', () => {
   const forger = new WalPayloadForger();
-  const salts = Array.from({ length: 20 }, (_, i) => saltsIn(forger.value(makeRandom(i))));
+  const salts = Array.from({ length: 20 }, (_, i) =>
+    saltsIn(forger.drawForgedValue(makeRandom(i))),
+  );
   expect(salts.every((found) => found.length > 0)).toBe(true);
   expect(new Set(salts.flat())).toEqual(new Set([0, 1]));
 });
 
 test('the forged-values fault writes forged values until it ends', async () => {
   const written: string[] = [];
-  const { cluster, play, pass } = smallCluster({
+  const { cluster, play, pass } = startTestCluster({
     observers: [
       {
-        submitted: (_life, _request, what) => {
+        onClientRequest: (_life, _request, what) => {
           if (what.type !== 'command' || what.command.type !== 'put') return;
           written.push(what.command.value);
         },

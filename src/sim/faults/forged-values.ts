@@ -3,7 +3,7 @@ import { encodeBatch, type BatchMetadata } from '../../raft/driver/wal-segments.
 import type { SimCluster } from '../cluster.ts';
 
 /** The salt that an attacker would guess first. */
-const GUESSED_SALT = 1;
+const GUESSED_WAL_SALT = 1;
 
 /**
  * Generates adversarial values that contain valid WAL batches with high batch numbers. If the write
@@ -12,11 +12,11 @@ const GUESSED_SALT = 1;
 export class WalPayloadForger {
   readonly #batches: readonly string[] = [
     forgeWalBatch(() => undefined),
-    forgeWalBatch((number) => ({ salt: GUESSED_SALT, synced: number })),
+    forgeWalBatch((number) => ({ salt: GUESSED_WAL_SALT, synced: number })),
   ];
 
   /** Returns a value with a batch in each of several sectors, so some survive a torn write. */
-  value(random: Random, bytesMin: number = 0): string {
+  drawForgedValue(random: Random, bytesMin: number = 0): string {
     const batch = random.pick(this.#batches);
     const filler = 'x'.repeat(random.integer(0, 400));
     const chunk = `${filler}${batch}`;
@@ -60,7 +60,7 @@ export function injectForgedValuesFault(
         `forger/${random.float()}`,
         KV_CLIENT_OPTIONS,
       );
-      const put = { f: 'put', key: 'forged', value: forger.value(random, bytesMin) };
+      const put = { f: 'put', key: 'forged', value: forger.drawForgedValue(random, bytesMin) };
       await client.invoke(put, cluster.profile.node.requestTimeoutNs);
       await cluster.sleep(random.integer(1, 2 * everyNs));
     }

@@ -3,18 +3,18 @@ import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { isJoint, isSameSet } from '../../raft/core/configuration.ts';
 import { nodeId } from '../../raft/core/types.ts';
-import { makeCoverage } from '../coverage/coverage.ts';
+import { makeCoverageObserver } from '../coverage/coverage.ts';
 import { injectFault } from './faults.ts';
 import type { MembershipFault, MembershipGoal } from './membership.ts';
 import { checkLiveness } from '../liveness/liveness.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6'];
 
 /** Creates a cluster of three voters and three empty spare nodes. */
 async function threeAndThree(seed: string) {
-  const coverage = makeCoverage({ nodes: NODES.map(nodeId) });
-  const small = smallCluster({ seed, size: 3, spares: 3, observers: [coverage] });
+  const coverage = makeCoverageObserver({ nodes: NODES.map(nodeId) });
+  const small = startTestCluster({ seed, size: 3, spares: 3, observers: [coverage] });
   const { cluster, pass } = small;
   while (cluster.leader === undefined) await pass(SECOND / 10);
   const voters = (): string => cluster.configuration.voters.toSorted().join(' ');
@@ -104,9 +104,9 @@ test('a restarted node takes its configuration from its disk, not from its initi
 
 test('a membership change never gives damaged disks a majority, and no disk is damaged after a change', async () => {
   const { cluster, pass, play, voters, inject } = await threeAndThree('damage');
-  expect(cluster.mayDamage(nodeId('n1'))).toBe(true);
+  expect(cluster.mayCorruptDisk(nodeId('n1'))).toBe(true);
   cluster.damaged.add(nodeId('n1'));
-  expect(cluster.mayDamage(nodeId('n2')), 'two of three').toBe(false);
+  expect(cluster.mayCorruptDisk(nodeId('n2')), 'two of three').toBe(false);
   for (const voters of [['n1'], ['n1', 'n2']]) {
     await play(() => inject({ type: 'membership', aim: { type: 'set', voters }, isUndone: false }));
   }
@@ -115,5 +115,5 @@ test('a membership change never gives damaged disks a majority, and no disk is d
   cluster.damaged.clear();
   const aim: MembershipGoal = { type: 'set', voters: ['n2', 'n3', 'n4'] };
   await play(() => inject({ type: 'membership', aim, isUndone: false }));
-  expect(cluster.mayDamage(nodeId('n3'))).toBe(false);
+  expect(cluster.mayCorruptDisk(nodeId('n3'))).toBe(false);
 });

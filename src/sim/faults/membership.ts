@@ -29,27 +29,28 @@ export interface MembershipFault {
 
 const RETRY_DELAY_RANGE_NS = { minNs: 20 * MILLISECOND, maxNs: 400 * MILLISECOND };
 /** The undo continues after the fault has ended, so its attempts need a limit. */
-const CHANGE_ATTEMPTS_MAX = 200;
+const CHANGE_REQUEST_ATTEMPTS_MAX = 200;
 
 export function injectMembershipFault(
   cluster: SimCluster,
   { aim, isUndone }: MembershipFault,
   random: Random,
 ): AsyncDisposable {
-  const before = votersOf(cluster);
-  const voters = chooseVoters(cluster, aim, random.fork('aim'));
+  const before = currentVoters(cluster);
+  const voters = chooseNewVoters(cluster, aim, random.fork('aim'));
   let isOver = false;
-  if (voters !== undefined) void requestChange(cluster, voters, random.fork('ask'), () => isOver);
+  if (voters !== undefined)
+    void requestChangeWithRetries(cluster, voters, random.fork('ask'), () => isOver);
   return {
     [Symbol.asyncDispose]: async () => {
       isOver = true;
       const isBack = isUndone && voters !== undefined && hasHealthyMajority(cluster, before);
-      if (isBack) void requestChange(cluster, before, random.fork('undo'), () => false);
+      if (isBack) void requestChangeWithRetries(cluster, before, random.fork('undo'), () => false);
     },
   };
 }
 
-function votersOf({ nodes, configuration }: SimCluster): readonly NodeId[] {
+function currentVoters({ nodes, configuration }: SimCluster): readonly NodeId[] {
   return nodes.filter((node) => configuration.voters.includes(node));
 }
 
@@ -60,13 +61,13 @@ export function hasHealthyMajority({ damaged }: SimCluster, voters: readonly Nod
 }
 
 /** Returns the new voters, or undefined if they are unchanged or mostly damaged. */
-function chooseVoters(
+function chooseNewVoters(
   cluster: SimCluster,
   aim: MembershipGoal,
   random: Random,
 ): readonly NodeId[] | undefined {
   const { nodes, damaged } = cluster;
-  const current = votersOf(cluster);
+  const current = currentVoters(cluster);
   const others = random.shuffle(
     nodes.filter((node) => !current.includes(node) && !damaged.has(node)),
   );
@@ -105,14 +106,14 @@ function pickLeavingVoters(
   }
 }
 
-async function requestChange(
+async function requestChangeWithRetries(
   cluster: SimCluster,
   voters: readonly NodeId[],
   random: Random,
   isOver: () => boolean,
 ): Promise<void> {
   const { requestTimeoutNs } = cluster.profile.node;
-  for (let attempt = 0; attempt < CHANGE_ATTEMPTS_MAX && !isOver(); attempt++) {
+  for (let attempt = 0; attempt < CHANGE_REQUEST_ATTEMPTS_MAX && !isOver(); attempt++) {
     const via = random.pick(cluster.nodes);
     const deadlineNs = random.integer(requestTimeoutNs, 8 * requestTimeoutNs);
     const reply = await cluster.changeMembers(via, voters, { deadlineNs, random });

@@ -6,11 +6,11 @@ import { makeRandom } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import { injectFault } from './faults.ts';
 import type { MuteLeaderFault } from './mute-leader.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 /** Returns the highest term in the cluster. */
 function termOf(cluster: SimCluster): number {
-  return Math.max(...cluster.statuses().map(({ term }) => term));
+  return Math.max(...cluster.nodeStatuses().map(({ term }) => term));
 }
 
 const fault: MuteLeaderFault = {
@@ -20,7 +20,7 @@ const fault: MuteLeaderFault = {
 };
 
 test('muting each new leader causes repeated elections until the fault ends', async () => {
-  const { cluster, play, pass } = smallCluster();
+  const { cluster, play, pass } = startTestCluster();
   const inForce = await play(() => injectFault(cluster, fault, makeRandom('mute')));
   await pass(10 * SECOND);
   expect(termOf(cluster)).toBeGreaterThan(4);
@@ -36,7 +36,7 @@ test('muting each new leader causes repeated elections until the fault ends', as
 });
 
 test('the mute-leader fault does not affect a leader that was elected earlier', async () => {
-  const { cluster, play, pass } = smallCluster();
+  const { cluster, play, pass } = startTestCluster();
   await pass(2 * SECOND);
   const { leader } = cluster;
   const before = termOf(cluster);
@@ -48,7 +48,7 @@ test('the mute-leader fault does not affect a leader that was elected earlier', 
 });
 
 test('muting a leader during a membership change causes a new election', async () => {
-  const { sim, cluster, play, pass } = smallCluster();
+  const { sim, cluster, play, pass } = startTestCluster();
   await pass(2 * SECOND);
   const old = defined(cluster.leader, 'elected');
   const silence = { ...fault, once: 'changing-members', lastsNsMax: 1000 * SECOND } as const;
@@ -57,7 +57,7 @@ test('muting a leader during a membership change causes a new election', async (
   expect(cluster.leader, 'the leader is not muted before it starts a change').toBe(old);
   const gone = cluster.nodes.find((node) => String(node) !== old);
   const voters = cluster.nodes.filter((node) => node !== gone);
-  const request = { deadlineNs: SECOND, random: sim.random('ask') };
+  const request = { deadlineNs: SECOND, random: sim.forkRandom('ask') };
   await play(() => cluster.changeMembers(name(old), voters, request));
   await pass(5 * SECOND);
   expect(cluster.leader).toBeDefined();

@@ -3,7 +3,7 @@ import { assertNever } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
 import type { MessageFault } from '../network/message-faults.ts';
-import { type Victims, chooseVictims, toDisposable } from './victims.ts';
+import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import { type Message, type Term, term } from '../../raft/core/types.ts';
 import { TERM_OR_INDEX_MAX } from '../../raft/driver/peer-check.ts';
@@ -19,7 +19,7 @@ export interface NetworkFault {
 /** A selection of directed links. */
 export type LinkSelector =
   /** The outgoing links, incoming links or both of the given nodes. */
-  | { readonly of: Victims; readonly direction: 'sent' | 'received' | 'both' }
+  | { readonly of: VictimSelector; readonly direction: 'sent' | 'received' | 'both' }
   /** Up to `count` random links. */
   | { readonly count: number };
 
@@ -49,9 +49,9 @@ export async function injectNetworkFault(
       return cluster.links.resetEvery(links, trouble.everyNs);
     case 'messages': {
       const ends = links.map(({ from, to }) =>
-        cluster.network.link(from, to).troubles.add(trouble, random.fork(`${from}>${to}`)),
+        cluster.network.link(from, to).troubles.addFault(trouble, random.fork(`${from}>${to}`)),
       );
-      return toDisposable(ends);
+      return toFaultHandle(ends);
     }
     default:
       return assertNever(trouble);
@@ -84,7 +84,7 @@ function selectLinks(cluster: SimCluster, choice: LinkSelector, random: Random):
 export interface AbsurdTermFault {
   readonly type: 'absurd-term';
   /** The first victim receives the message from a random other node. */
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
 }
 
 /** Terms around the largest one that a node accepts, and up to the largest safe integer. */
@@ -104,13 +104,13 @@ export function injectAbsurdTermFault(
   const [victim] = chooseVictims(cluster, victims, random);
   const others = cluster.nodes.filter((node) => node !== victim);
   if (victim === undefined || others.length === 0) return;
-  const message = random.pick(rejectionMessages(term(random.pick(EXTREME_RAFT_TERMS))));
+  const message = random.pick(makeRejectionMessages(term(random.pick(EXTREME_RAFT_TERMS))));
   const from = random.pick(others);
   cluster.network.hasInvalidMessages = true;
   cluster.node(victim).receive(from, encodePeerMessage({ type: 'raft', message }));
 }
 
-function rejectionMessages(at: Term): readonly Message[] {
+function makeRejectionMessages(at: Term): readonly Message[] {
   const result = { success: false, prevIndex: LOG_START.index, hint: LOG_START } as const;
   return [
     { type: 'vote-response', term: at, preVote: false, granted: false },

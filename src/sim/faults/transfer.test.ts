@@ -3,10 +3,10 @@ import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { injectFault } from './faults.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 test('a transfer fault moves leadership to the named node, or to any other node by default', async () => {
-  const { cluster, play, pass } = smallCluster();
+  const { cluster, play, pass } = startTestCluster();
   await pass(2 * SECOND);
   const random = makeRandom('transfer');
   for (const to of ['n1', 'n3', 'n2']) {

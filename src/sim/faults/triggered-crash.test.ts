@@ -4,7 +4,7 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeRandom } from '../../lib/prng.ts';
 import { injectFault } from './faults.ts';
-import { SMALL_SEGMENT_PROFILE, smallCluster } from '../testing/small-cluster.ts';
+import { SMALL_SEGMENT_PROFILE, startTestCluster } from '../testing/small-cluster.ts';
 
 const fault = {
   type: 'young-leader',
@@ -16,7 +16,7 @@ const fault = {
 
 test('the young-leader fault crashes each new leader before its first message until the fault ends', async () => {
   const restartNs = { minNs: 10 * MILLISECOND, maxNs: 20 * MILLISECOND };
-  const small = smallCluster({ profile: { restartNs } });
+  const small = startTestCluster({ profile: { restartNs } });
   const { cluster, play, pass, count } = small;
   const inForce = await play(() => injectFault(cluster, fault, makeRandom('young')));
   let longest = 0;
@@ -34,7 +34,7 @@ test('the young-leader fault crashes each new leader before its first message un
 });
 
 test('the young-leader fault spares a leader that was elected earlier', async () => {
-  const { cluster, play, pass, count } = smallCluster();
+  const { cluster, play, pass, count } = startTestCluster();
   await pass(2 * SECOND);
   const { leader } = cluster;
   const inForce = await play(() => injectFault(cluster, fault, makeRandom('young')));
@@ -45,7 +45,7 @@ test('the young-leader fault spares a leader that was elected earlier', async ()
 });
 
 test('the young-voter fault crashes voters after they send a vote and restarts them quickly', async () => {
-  const { cluster, play, pass, count } = smallCluster();
+  const { cluster, play, pass, count } = startTestCluster();
   const voters = { ...fault, type: 'young-voter', moment: 'after' } as const;
   const inForce = await play(() => injectFault(cluster, voters, makeRandom('young')));
   await pass(2 * SECOND);
@@ -53,13 +53,13 @@ test('the young-voter fault crashes voters after they send a vote and restarts t
   await play(async () => inForce[Symbol.asyncDispose]());
   await pass(SECOND);
   expect(cluster.leader).toBeDefined();
-  expect(cluster.statuses().length).toBe(3);
+  expect(cluster.nodeStatuses().length).toBe(3);
 });
 
 test('the snapshot-sender fault crashes a node while it sends snapshot chunks', async () => {
   const snapshots = { threshold: 10, trailing: 0, chunkBytes: 64, windowBytes: 64 };
   const node = { ...SMALL_SEGMENT_PROFILE.node, snapshots };
-  const { cluster, play, pass, count } = smallCluster({ profile: { node } });
+  const { cluster, play, pass, count } = startTestCluster({ profile: { node } });
   await pass(2 * SECOND);
   const leader = defined(cluster.leader, 'elected');
   const behind = defined(

@@ -40,7 +40,7 @@ export function injectTriggeredCrash(
   const ends: (() => void)[] = [];
   const stopListening = cluster.addTriggerListener(TRIGGER_BY_FAULT_TYPE[type], (id) => {
     const node = cluster.node(id);
-    const disarm = node.crashAt({
+    const disarm = node.armCrashPoint({
       call,
       nth: random.integer(1, nthMax),
       moment,

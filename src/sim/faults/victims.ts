@@ -8,13 +8,13 @@ import type { SimCluster } from '../cluster.ts';
  * highest term, or a random node if there is none. `follower` is a random non-leader. `minority`
  * and `majority` are the largest random minority and the smallest random majority.
  */
-export type Victims =
+export type VictimSelector =
   'one' | 'leader' | 'follower' | 'minority' | 'majority' | 'all' | readonly string[];
 
 /** Returns at least one victim, in node order. */
 export function chooseVictims(
   cluster: SimCluster,
-  victims: Victims,
+  victims: VictimSelector,
   random: Random,
 ): readonly NodeId[] {
   const { nodes } = cluster;
@@ -24,7 +24,11 @@ export function chooseVictims(
   return nodes.filter((node) => chosen.includes(node));
 }
 
-function drawVictims(cluster: SimCluster, victims: Victims, random: Random): readonly string[] {
+function drawVictims(
+  cluster: SimCluster,
+  victims: VictimSelector,
+  random: Random,
+): readonly string[] {
   const { nodes, leader } = cluster;
   const some = (count: number): readonly NodeId[] => random.shuffle(nodes).slice(0, count);
   switch (victims) {
@@ -48,7 +52,7 @@ function drawVictims(cluster: SimCluster, victims: Victims, random: Random): rea
 }
 
 /** Returns the handle of a fault. Disposal ends the fault on each victim, in order. */
-export function toDisposable(ends: readonly (() => void)[]): AsyncDisposable {
+export function toFaultHandle(ends: readonly (() => void)[]): AsyncDisposable {
   return {
     [Symbol.asyncDispose]: async () => {
       for (const end of ends) end();

@@ -7,7 +7,7 @@ import {
 import type { LogPosition, NodeId, AppendResponse } from '../../raft/core/types.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
 import { formatPosition } from './log-view.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 /**
@@ -17,9 +17,9 @@ import type { ReportViolation } from './report.ts';
  * its node never starts again and such nodes are a minority. A lost disk counts until its node may
  * vote again.
  */
-export function makeAcknowledgedOnMajority(
+export function makeMajorityDurabilityCheck(
   report: ReportViolation,
-  views: readonly NodeView[],
+  views: readonly ObservedNode[],
   committed: CommittedEntries,
   first: Configuration,
 ): {
@@ -29,13 +29,13 @@ export function makeAcknowledgedOnMajority(
    * @param configuration - the configuration before the step; one appended in the step either
    *   applies later or is stricter
    */
-  committed(view: NodeView, configuration: Configuration): void;
+  onLeaderCommit(view: ObservedNode, configuration: Configuration): void;
   /** Called when a response to a client reflects all entries up to `index`. */
-  acknowledged(node: NodeId, index: number): void;
+  onClientAcknowledged(node: NodeId, index: number): void;
   /** Called when a disk's log was replaced or truncated from index `from`. */
-  replaced(view: NodeView, from: number): void;
+  onDurableLogReplaced(view: ObservedNode, from: number): void;
   /** Called when a node that lost its directory may vote again. */
-  votesAgain(view: NodeView): void;
+  onErasedNodeRejoined(view: ObservedNode): void;
 } {
   let acknowledgedIndex = 0;
   /**
@@ -46,7 +46,7 @@ export function makeAcknowledgedOnMajority(
   let basisIndex = 0;
   const byNode = new Map(views.map((view) => [view.node, view]));
   const holdsAt = (node: NodeId, position: LogPosition): boolean =>
-    byNode.get(node)?.holds(position) === true;
+    byNode.get(node)?.hasDurableEntry(position) === true;
   const isOnMajority = (position: LogPosition, by: Configuration = basis): boolean =>
     hasQuorum(by, (voter) => holdsAt(voter, position));
   const describeHolders = (position: LogPosition, by: Configuration = basis): string => {
@@ -57,32 +57,32 @@ export function makeAcknowledgedOnMajority(
     return `${names} (of ${isJoint(by) ? `${outgoing.length} and ${voters.length}` : voters.length} voters)`;
   };
   return {
-    committed({ node, term, log, commitIndex }, configuration) {
+    onLeaderCommit({ node, term, log, commitIndex }, configuration) {
       if (commitIndex >= basisIndex) {
         basis = configuration;
         basisIndex = commitIndex;
       }
-      const entry = log.at(commitIndex);
+      const entry = log.entryAt(commitIndex);
       if (entry === undefined || isOnMajority(entry, configuration)) return;
       const explanation =
         `${node} committed ${formatPosition(entry)} as leader of term ${term}, ` +
-        `but it is ${describeHolders(entry, configuration)}`;
+        `but the entry is ${describeHolders(entry, configuration)}`;
       report('acknowledged-on-majority-of-disks', [node], explanation);
     },
-    acknowledged(node, index) {
+    onClientAcknowledged(node, index) {
       if (index <= acknowledgedIndex) return;
       acknowledgedIndex = index;
-      const entry = committed.at(index);
+      const entry = committed.entryAt(index);
       if (entry !== undefined && isOnMajority(entry)) return;
       const explanation =
         entry === undefined
           ? `${node} acknowledged index ${index} to a client, but no node has committed it`
-          : `${node} acknowledged ${formatPosition(entry)} to a client, but it is ${describeHolders(entry)}`;
+          : `${node} acknowledged ${formatPosition(entry)} to a client, but the entry is ${describeHolders(entry)}`;
       report('acknowledged-on-majority-of-disks', [node], explanation);
     },
-    replaced({ node }, from) {
+    onDurableLogReplaced({ node }, from) {
       // A disk that holds the newest acknowledged entry also holds the earlier ones.
-      const newest = committed.at(acknowledgedIndex);
+      const newest = committed.entryAt(acknowledgedIndex);
       if (from > acknowledgedIndex || newest === undefined || isOnMajority(newest)) return;
       const lost = findFirstLostEntry(committed, from, isOnMajority) ?? newest;
       const explanation =
@@ -90,8 +90,8 @@ export function makeAcknowledgedOnMajority(
         `now ${describeHolders(lost)}`;
       report('acknowledged-on-majority-of-disks', [node], explanation);
     },
-    votesAgain({ node }) {
-      const newest = committed.at(acknowledgedIndex);
+    onErasedNodeRejoined({ node }) {
+      const newest = committed.entryAt(acknowledgedIndex);
       if (newest === undefined || isOnMajority(newest)) return;
       const explanation =
         `${node} lost its directory and votes again, but the acknowledged ${formatPosition(newest)} is ` +
@@ -107,7 +107,7 @@ function findFirstLostEntry(
   isOnMajority: (position: LogPosition) => boolean,
 ): LogPosition | undefined {
   for (let index = from; index <= committed.lastIndex; index++) {
-    const entry = committed.at(index);
+    const entry = committed.entryAt(index);
     if (entry !== undefined && !isOnMajority(entry)) return entry;
   }
   return undefined;
@@ -125,8 +125,8 @@ function findFirstLostEntry(
  */
 export function checkAcknowledgementOnDisk(
   report: ReportViolation,
-  leader: NodeView,
-  follower: NodeView | undefined,
+  leader: ObservedNode,
+  follower: ObservedNode | undefined,
   { term, result }: AppendResponse,
 ): void {
   if (!result.success || leader.role !== 'leader' || leader.term !== term) return;
@@ -137,7 +137,8 @@ export function checkAcknowledgementOnDisk(
   if (matchIndex < leader.log.base.index) return;
   const onDisk = follower.disk.log.termAt(matchIndex);
   const atLeader = leader.log.termAt(matchIndex);
-  if (atLeader !== undefined && follower.holds({ index: matchIndex, term: atLeader })) return;
+  if (atLeader !== undefined && follower.hasDurableEntry({ index: matchIndex, term: atLeader }))
+    return;
   const describeEntry = (found: number | undefined): string =>
     found === undefined
       ? 'nothing'

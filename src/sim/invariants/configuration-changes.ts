@@ -8,8 +8,8 @@ import {
 } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { Ready, NodeId } from '../../raft/core/types.ts';
-import type { NodeView } from './node-view.ts';
-import * as format from '../trace/format.ts';
+import type { ObservedNode } from './node-view.ts';
+import { formatConfiguration } from '../trace/format.ts';
 import type { ReportViolation } from './report.ts';
 import type { ChangeResponse, MembershipChange } from '../../raft/driver/membership.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
@@ -23,7 +23,11 @@ import type { CommittedEntries } from './state-machine-safety.ts';
  *
  * @param view - the state before the step
  */
-export function checkOneChangeAtATime(report: ReportViolation, view: NodeView, ready: Ready): void {
+export function checkOneChangeAtATime(
+  report: ReportViolation,
+  view: ObservedNode,
+  ready: Ready,
+): void {
   if (ready.role !== 'leader') return;
   const { node, log } = view;
   let { index, configuration: before } = log.configurationAt(Infinity);
@@ -32,14 +36,18 @@ export function checkOneChangeAtATime(report: ReportViolation, view: NodeView, r
     const after = decodeConfiguration(entry.data);
     const inStep = ready.entries.find((one) => one.index === ready.commitIndex)?.term;
     const committedTerm = inStep ?? log.termAt(ready.commitIndex);
-    const change = `${node}, leader of term ${ready.term}, changed the configuration from ${format.configuration(before)} to ${format.configuration(after)}`;
-    if (!isValidSuccessor(before, after)) {
-      report('one-change-at-a-time', [node], `${change}, whose quorums need not overlap`);
+    const change = `${node}, leader of term ${ready.term}, changed the configuration from ${formatConfiguration(before)} to ${formatConfiguration(after)}`;
+    if (!isValidNextConfiguration(before, after)) {
+      report(
+        'one-change-at-a-time',
+        [node],
+        `${change}, but the quorums of the two configurations need not overlap`,
+      );
     } else if (index > ready.commitIndex) {
       const explanation = `${change}, though the previous configuration at index ${index} is not committed`;
       report('one-change-at-a-time', [node], explanation);
     } else if (!isJoint(before) && committedTerm !== ready.term) {
-      const explanation = `${change}, though it has committed nothing in its term`;
+      const explanation = `${change}, though the leader has committed no entry in its term`;
       report('one-change-at-a-time', [node], explanation);
     }
     before = after;
@@ -47,7 +55,7 @@ export function checkOneChangeAtATime(report: ReportViolation, view: NodeView, r
   }
 }
 
-function isValidSuccessor(before: Configuration, after: Configuration): boolean {
+function isValidNextConfiguration(before: Configuration, after: Configuration): boolean {
   if (isJoint(before)) return !isJoint(after) && isSameSet(before.voters, after.voters);
   return isSameSet(before.voters, isJoint(after) ? after.outgoing : after.voters);
 }
@@ -60,8 +68,8 @@ function isValidSuccessor(before: Configuration, after: Configuration): boolean 
  */
 export function checkElectedByQuorum(
   report: ReportViolation,
-  view: NodeView,
-  views: readonly NodeView[],
+  view: ObservedNode,
+  views: readonly ObservedNode[],
 ): void {
   const { node, term, log } = view;
   const { configuration } = log;
@@ -71,7 +79,7 @@ export function checkElectedByQuorum(
   };
   if (hasQuorum(configuration, mayHaveVoted)) return;
   const explanation =
-    `${node} leads in term ${term} without the votes of a quorum of ${format.configuration(configuration)}, ` +
+    `${node} leads in term ${term} without the votes of a quorum of ${formatConfiguration(configuration)}, ` +
     `the configuration in its log`;
   report('elected-by-quorum', [node], explanation);
 }
@@ -83,7 +91,7 @@ export function checkElectedByQuorum(
  */
 export function checkRemovedLeaderStepsDown(
   report: ReportViolation,
-  view: NodeView,
+  view: ObservedNode,
   ready: Ready,
 ): void {
   const { node, role, term, log, commitIndex } = view;
@@ -92,11 +100,11 @@ export function checkRemovedLeaderStepsDown(
   if (index > commitIndex || isVoter(configuration, node)) return;
   const explanation =
     `${node} still leads in term ${term}, though the configuration ` +
-    `${format.configuration(configuration)} that it committed at index ${index} excludes it`;
+    `${formatConfiguration(configuration)} that it committed at index ${index} excludes it`;
   report('who-left-leads-no-more', [node], explanation);
 }
 
-interface PendingChange {
+interface PendingMembershipChange {
   readonly voters: readonly NodeId[];
   /** The highest committed index at the time of the request. */
   readonly committedIndex: number;
@@ -106,37 +114,37 @@ interface PendingChange {
  * Checks that a confirmed membership change was committed, by any leader, after it was requested
  * (Raft §6). Operators decommission machines based on that confirmation.
  */
-export function makeConfirmedChanges(
+export function makeConfirmedChangeCheck(
   report: ReportViolation,
   committed: CommittedEntries,
 ): {
-  submitted(node: NodeId, request: number, change: MembershipChange): void;
-  answered(node: NodeId, request: number, answer: ChangeResponse): void;
-  stopped(node: NodeId): void;
+  onChangeRequest(node: NodeId, request: number, change: MembershipChange): void;
+  onChangeResponse(node: NodeId, request: number, answer: ChangeResponse): void;
+  onNodeStopped(node: NodeId): void;
 } {
-  const open = new Map<NodeId, Map<number, PendingChange>>();
+  const open = new Map<NodeId, Map<number, PendingMembershipChange>>();
   return {
-    submitted(node, request, { voters }) {
-      const pending = open.get(node) ?? new Map<number, PendingChange>();
+    onChangeRequest(node, request, { voters }) {
+      const pending = open.get(node) ?? new Map<number, PendingMembershipChange>();
       open.set(node, pending.set(request, { voters, committedIndex: committed.lastIndex }));
     },
-    answered(node, request, answer) {
+    onChangeResponse(node, request, answer) {
       const pending = open.get(node)?.get(request);
       open.get(node)?.delete(request);
       if (pending === undefined || answer.type !== 'ok') return;
       const { voters, committedIndex } = pending;
       const { index } = answer;
-      const entry = committed.at(index);
+      const entry = committed.entryAt(index);
       const made = entry?.kind === 'configuration' ? decodeConfiguration(entry.data) : undefined;
       const isMade = made !== undefined && !isJoint(made) && isSameSet(voters, allVoters(made));
       if (isMade && index > committedIndex) return;
-      const there = made === undefined ? 'no configuration' : format.configuration(made);
+      const there = made === undefined ? 'no configuration' : formatConfiguration(made);
       const explanation =
         `${node} confirmed the voters ${voters.join(' ')} at index ${index}, ` +
         (isMade ? 'which was committed before the request' : `where ${there} is committed`);
       report('confirmed-change-was-made', [node], explanation);
     },
-    stopped(node) {
+    onNodeStopped(node) {
       open.delete(node);
     },
   };

@@ -2,7 +2,7 @@ import type { RestoredState } from '../../raft/core/core.ts';
 import { type HardState, type LogPosition, type Ready, term } from '../../raft/core/types.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
-import { LogView } from './log-view.ts';
+import { LogMirror } from './log-view.ts';
 
 /** A WAL batch that has been written but not synced. */
 interface UnsyncedWalBatch {
@@ -20,7 +20,7 @@ export const INITIAL_HARD_STATE: HardState = { term: term(0), votedFor: undefine
  */
 export class DurableDiskState {
   hard: HardState = INITIAL_HARD_STATE;
-  readonly log: LogView;
+  readonly log: LogMirror;
   /** Whether the disk records that its node is no longer a newcomer and may vote. */
   isSettled = false;
   /** The last position of each durable snapshot, intact or damaged, by file name. */
@@ -42,11 +42,11 @@ export class DurableDiskState {
 
   /** @param first - the node's initial configuration */
   constructor(first?: Configuration) {
-    this.log = new LogView(first);
+    this.log = new LogMirror(first);
   }
 
   /** Tracks the records that a step passes to the WAL, if any. */
-  addPending(step: Pick<Ready, 'write' | 'hardState' | 'logChange' | 'entries'>): void {
+  addPendingWalRecords(step: Pick<Ready, 'write' | 'hardState' | 'logChange' | 'entries'>): void {
     const { write, hardState, logChange, entries } = step;
     if (logChange !== undefined) {
       const { type, base, configuration } = logChange;
@@ -62,7 +62,7 @@ export class DurableDiskState {
     }
   }
 
-  written(file: string, end: number, records: readonly WalRecords[]): void {
+  onWalWritten(file: string, end: number, records: readonly WalRecords[]): void {
     if (this.#handed.length > 0) this.#handed.splice(0, records.filter(isRaftStepRecord).length);
     this.#written.add(file);
     this.#last = { file, end };
@@ -71,7 +71,7 @@ export class DurableDiskState {
   }
 
   /** Records a sync. Returns the first replaced index, or Infinity if the log only grew. */
-  synced(file: string, bytes: number): number {
+  onFileSynced(file: string, bytes: number): number {
     let replaced = Infinity;
     if (!this.#written.has(file)) {
       if (bytes > 0) this.#renewed.add(file);
@@ -90,7 +90,7 @@ export class DurableDiskState {
   }
 
   /** The last position of the newest durable snapshot. */
-  get snapshot(): LogPosition | undefined {
+  get newestSnapshot(): LogPosition | undefined {
     let newest: LogPosition | undefined;
     for (const last of this.#snapshots.values()) {
       if (newest === undefined || last.index > newest.index) newest = last;
@@ -99,12 +99,17 @@ export class DurableDiskState {
   }
 
   /** Records the time at which a partial snapshot file was removed or renamed. */
-  partGone(atNs: number): void {
+  onPartialSnapshotRemoved(atNs: number): void {
     this.#partGoneNs = atNs;
   }
 
   /** Records that a snapshot file is durable (gone if `bytes` is 0). Returns true if new. */
-  snapshotSynced(file: string, last: LogPosition, bytes: number, atNs: number = Infinity): boolean {
+  onSnapshotSynced(
+    file: string,
+    last: LogPosition,
+    bytes: number,
+    atNs: number = Infinity,
+  ): boolean {
     // A snapshot of the same position is replacing this one, which counts until the rename is
     // durable.
     if (bytes === 0 && atNs === this.#partGoneNs) return false;
@@ -115,16 +120,16 @@ export class DurableDiskState {
   }
 
   /** The last position that survives any crash, in the log or else in the newest snapshot. */
-  get last(): LogPosition {
-    const { snapshot, log } = this;
-    if (snapshot === undefined || log.holds(snapshot)) return log.last;
+  get lastDurablePosition(): LogPosition {
+    const { newestSnapshot: snapshot, log } = this;
+    if (snapshot === undefined || log.containsPosition(snapshot)) return log.lastPosition;
     return snapshot;
   }
 
-  /** The configuration at `last`, or undefined if the log does not reach that position. */
+  /** The configuration at `lastDurablePosition`, or undefined if the log does not reach it. */
   get configuration(): Configuration | undefined {
-    const { snapshot, log } = this;
-    return snapshot === undefined || log.holds(snapshot) ? log.configuration : undefined;
+    const { newestSnapshot: snapshot, log } = this;
+    return snapshot === undefined || log.containsPosition(snapshot) ? log.configuration : undefined;
   }
 
   /**
@@ -132,7 +137,7 @@ export class DurableDiskState {
    * of the unsynced ones. The prefix may include an unreported batch, written by the call in which
    * the node died. On success, all other writes are discarded.
    */
-  explains(restored: RestoredState): boolean {
+  tryMatchRecoveredState(restored: RestoredState): boolean {
     // The node may have died while writing a batch with only some of the pending records.
     const unreported = this.#handed.map((records) => ({ file: '', end: 0, records: [records] }));
     const candidates = [...this.#unsynced, ...unreported];
@@ -140,12 +145,12 @@ export class DurableDiskState {
       const expected = { hard: this.hard, log: kept === 0 ? this.log : this.log.copy() };
       for (const batch of candidates.slice(0, kept)) replayWalBatch(expected, batch);
       const isJoined = !matchesRestoredState(expected, restored);
-      if (isJoined && !matchesRestoredState(alignWithSnapshot(expected, restored), restored))
+      if (isJoined && !matchesRestoredState(resetLogToSnapshot(expected, restored), restored))
         continue;
       const isUnreportedSynced = this.#isMoreSynced && kept > this.#unsynced.length;
       this.#unsynced = candidates.slice(0, kept);
       this.#handed = [];
-      if (isUnreportedSynced || this.#renewed.size > 0) this.#markRecoveredDurable();
+      if (isUnreportedSynced || this.#renewed.size > 0) this.#markRecoveredBatchesDurable();
       // The node is about to record that its log starts after the snapshot.
       const { base, configuration } = restored;
       if (isJoined) this.#handed = [{ base, isReplaced: true, configuration }];
@@ -155,7 +160,7 @@ export class DurableDiskState {
   }
 
   /** Marks the recovered batches as durable, since recovery synced or copied them. */
-  #markRecoveredDurable(): void {
+  #markRecoveredBatchesDurable(): void {
     for (const batch of this.#unsynced) replayWalBatch(this, batch);
     this.#unsynced = [];
     for (const file of this.#renewed) this.#written.add(file);
@@ -167,9 +172,9 @@ export class DurableDiskState {
    *
    * @param position - must be committed, since snapshots cover only committed entries
    */
-  holds(position: LogPosition): boolean {
-    if (this.log.holds(position)) return true;
-    return position.index <= (this.snapshot?.index ?? 0);
+  hasDurableEntry(position: LogPosition): boolean {
+    if (this.log.containsPosition(position)) return true;
+    return position.index <= (this.newestSnapshot?.index ?? 0);
   }
 }
 
@@ -179,7 +184,7 @@ function isRaftStepRecord({ hardState, base, entries = [] }: WalRecords): boolea
 }
 
 function replayWalBatch(
-  contents: { hard: HardState; readonly log: LogView; isSettled?: boolean },
+  contents: { hard: HardState; readonly log: LogMirror; isSettled?: boolean },
   batch: UnsyncedWalBatch,
 ): number {
   let replaced = Infinity;
@@ -190,29 +195,29 @@ function replayWalBatch(
     if (base !== undefined && isReplaced === true) {
       replaced = Math.min(replaced, base.index + 1);
       contents.log.reset(base, [], configuration ?? NO_CONFIGURATION);
-    } else if (base !== undefined) contents.log.compact(base);
+    } else if (base !== undefined) contents.log.compactUpTo(base);
     const first = entries?.[0];
     if (entries === undefined || first === undefined) continue;
     if (first.index <= contents.log.lastIndex) replaced = Math.min(replaced, first.index);
-    for (const entry of entries) contents.log.put(entry);
+    for (const entry of entries) contents.log.putEntry(entry);
   }
   return replaced;
 }
 
 /** Restarts the log after the snapshot if it lacks the snapshot's last entry (Raft §7). */
-function alignWithSnapshot(
-  { hard, log }: { readonly hard: HardState; readonly log: LogView },
+function resetLogToSnapshot(
+  { hard, log }: { readonly hard: HardState; readonly log: LogMirror },
   { snapshot, configuration }: RestoredState,
-): { readonly hard: HardState; readonly log: LogView } {
-  if (snapshot === undefined || log.holds(snapshot)) return { hard, log };
-  const behind = new LogView();
+): { readonly hard: HardState; readonly log: LogMirror } {
+  if (snapshot === undefined || log.containsPosition(snapshot)) return { hard, log };
+  const behind = new LogMirror();
   behind.reset(snapshot, [], configuration ?? NO_CONFIGURATION);
   const isLater = snapshot.term > hard.term;
   return { hard: isLater ? { term: snapshot.term, votedFor: undefined } : hard, log: behind };
 }
 
 function matchesRestoredState(
-  { hard, log }: { readonly hard: HardState; readonly log: LogView },
+  { hard, log }: { readonly hard: HardState; readonly log: LogMirror },
   { hardState, base, entries }: RestoredState,
 ): boolean {
   return (

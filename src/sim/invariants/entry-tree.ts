@@ -15,18 +15,18 @@ interface AppendedLogEntry {
  * predecessor, all logs are branches of one tree and a position identifies the entire log up to it.
  * By induction, that is the log matching property (§5.3).
  */
-export class AppendedEntryIndex {
+export class AppendedEntryTree {
   #known: (AppendedLogEntry | undefined)[] = [];
 
-  at({ index, term }: LogPosition): AppendedLogEntry | undefined {
+  findEntry({ index, term }: LogPosition): AppendedLogEntry | undefined {
     let known = this.#known[index];
     while (known !== undefined && known.entry.term !== term) known = known.next;
     return known;
   }
 
   /** Records an entry. Returns the entry previously recorded at its position, if any. */
-  learn(node: NodeId, entry: Entry, previousTerm: number): AppendedLogEntry | undefined {
-    const known = this.at(entry);
+  recordEntry(node: NodeId, entry: Entry, previousTerm: number): AppendedLogEntry | undefined {
+    const known = this.findEntry(entry);
     if (known === undefined) {
       this.#known[entry.index] = { entry, previousTerm, node, next: this.#known[entry.index] };
     }
@@ -34,7 +34,7 @@ export class AppendedEntryIndex {
   }
 
   /** Forgets the node's own entries after `aboveTerm`, which no node has any more. */
-  forget(node: NodeId, aboveTerm: number): void {
+  forgetEntriesAfterTerm(node: NodeId, aboveTerm: number): void {
     const prune = (known: AppendedLogEntry | undefined): AppendedLogEntry | undefined => {
       if (known === undefined) return undefined;
       const next = prune(known.next);
@@ -45,7 +45,7 @@ export class AppendedEntryIndex {
   }
 
   /** Returns whether a log that ends at `last` contains `position`. */
-  leadsTo(last: LogPosition, position: LogPosition): boolean {
+  logContainsPosition(last: LogPosition, position: LogPosition): boolean {
     let { index, term }: { index: number; term: number } = last;
     while (index > position.index) {
       let known = this.#known[index];

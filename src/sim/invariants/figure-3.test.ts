@@ -1,6 +1,6 @@
 import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { expect, test } from 'vitest';
-import { entry, logOf, ScriptedCluster } from './testing/scripted-cluster.ts';
+import { commandEntry, logFromTerms, ScriptedCluster } from './testing/scripted-cluster.ts';
 
 const all = ['n1', 'n2', 'n3'];
 
@@ -20,7 +20,7 @@ test('two leaders in one term violate election safety (§5.2)', () => {
 test('a node that leads the same term in two incarnations violates election safety (§5.2)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 4).stop('n1').start('n1');
   cluster.step('n1', { role: 'candidate' }).step('n1', { role: 'leader' });
-  expect(cluster.broken).toBe(
+  expect(cluster.firstViolation).toBe(
     'election-safety: incarnation 2 of n1 leads in term 4, which its incarnation 1 already led',
   );
 });
@@ -29,97 +29,99 @@ test('a leader of an older term may keep leading a minority (§5.2)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1);
   cluster
     .elect('n3', 2)
-    .step('n1', { entries: [entry(2, 1)] })
+    .step('n1', { entries: [commandEntry(2, 1)] })
     .step('n1', {})
     .step('n3', {});
-  expect(cluster.broken).toBeUndefined();
+  expect(cluster.firstViolation).toBeUndefined();
 });
 
 test('a sole voter may lead again in a term that never reached its disk (§5.2)', () => {
   const cluster = new ScriptedCluster(1);
-  cluster.step('n1', { role: 'leader', term: 1, entries: [entry(1, 1, 'lost')] });
+  cluster.step('n1', { role: 'leader', term: 1, entries: [commandEntry(1, 1, 'lost')] });
   cluster
     .stop('n1')
     .start('n1', { hardState: { term: 0 as never, votedFor: undefined }, entries: [] });
-  cluster.elect('n1', 1, [entry(1, 1, 'another')]);
-  expect(cluster.broken).toBeUndefined();
+  cluster.elect('n1', 1, [commandEntry(1, 1, 'another')]);
+  expect(cluster.firstViolation).toBeUndefined();
 });
 
 test('a leader that replaces one of its entries violates leader append-only (§5.3)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 2).step('n1', { entries: [entry(2, 2)] });
-  cluster.step('n1', { entries: [entry(2, 2, 'another')] });
-  expect(cluster.broken).toBe(
+  const cluster = new ScriptedCluster(3)
+    .elect('n1', 2)
+    .step('n1', { entries: [commandEntry(2, 2)] });
+  cluster.step('n1', { entries: [commandEntry(2, 2, 'another')] });
+  expect(cluster.firstViolation).toBe(
     'leader-append-only: n1, leader of term 2 with a log up to index 2, replaced its entries from index 2',
   );
 });
 
 test('a leader that shortens its log violates leader append-only (§5.3)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 2).step('n1', { last: 0 });
-  expect(cluster.broken).toBe(
+  expect(cluster.firstViolation).toBe(
     'leader-append-only: n1, leader of term 2, shortened its log from index 1 to 0',
   );
 });
 
 test('a leader that steps down in the same step may have its log replaced (§5.3)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 2).elect('n2', 3);
-  cluster.step('n1', { role: 'follower', term: 3, entries: [entry(1, 3)] });
-  expect(cluster.broken).toBeUndefined();
+  cluster.step('n1', { role: 'follower', term: 3, entries: [commandEntry(1, 3)] });
+  expect(cluster.firstViolation).toBeUndefined();
 });
 
 test('different content at the same index and term violates log matching (§5.3)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1, [entry(1, 1, 'a')]);
-  cluster.step('n2', { term: 1, entries: [entry(1, 1, 'b')] });
-  expect(cluster.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 1, [commandEntry(1, 1, 'a')]);
+  cluster.step('n2', { term: 1, entries: [commandEntry(1, 1, 'b')] });
+  expect(cluster.firstViolation).toBe(
     'log-matching: entry 1 of term 1 has different content at n2 and at n1',
   );
 });
 
 test('different predecessors of the same entry violate log matching (§5.3)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1).elect('n1', 2);
-  cluster.step('n2', { term: 2, entries: [entry(1, 2)] });
-  cluster.step('n2', { entries: [entry(2, 2)] });
-  expect(cluster.broken).toBe(
+  cluster.step('n2', { term: 2, entries: [commandEntry(1, 2)] });
+  cluster.step('n2', { entries: [commandEntry(2, 2)] });
+  expect(cluster.firstViolation).toBe(
     'log-matching: entry 2 of term 2 follows an entry of term 2 at n2, but one of term 1 at n1',
   );
 });
 
 test('a gap in a log violates log matching (§5.3)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1);
-  cluster.observer.stepped(cluster.incarnationOf('n2'), [], {
+  cluster.observer.onRaftStep(cluster.incarnationOf('n2'), [], {
     ...readyOf(1),
-    entries: [entry(3, 1)],
+    entries: [commandEntry(3, 1)],
     lastIndex: 3 as never,
   });
-  expect(cluster.broken).toBe(
+  expect(cluster.firstViolation).toBe(
     'log-matching: n2 appended entry 3 of term 1, but its log ends at index 0',
   );
 });
 
 test('a log recovered with different content violates log matching (§5.3)', () => {
-  const cluster = new ScriptedCluster(3).elect('n1', 1, [entry(1, 1, 'a')]).stop('n1');
-  cluster.start('n1', { entries: [entry(1, 1, 'b')] });
-  expect(cluster.broken).toBe(
+  const cluster = new ScriptedCluster(3).elect('n1', 1, [commandEntry(1, 1, 'a')]).stop('n1');
+  cluster.start('n1', { entries: [commandEntry(1, 1, 'b')] });
+  expect(cluster.firstViolation).toBe(
     'log-matching: entry 1 of term 1 has different content at n1 and at n1',
   );
 });
 
 test('uncommitted entries may be replaced, and appended again after a truncation (§5.3)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1);
-  cluster.replicate(['n2'], { term: 1, entries: logOf(1) });
+  cluster.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) });
   cluster.elect('n3', 2);
   // Leader n3 overwrites the entry at n2, and n1 restores it in a later term.
-  cluster.replicate(['n2'], { term: 2, entries: [entry(1, 2)] });
+  cluster.stepAndSyncAll(['n2'], { term: 2, entries: [commandEntry(1, 2)] });
   cluster.elect('n1', 3);
-  cluster.replicate(['n2', 'n3'], { term: 3, role: 'follower', entries: logOf(1, 3) });
+  cluster.stepAndSyncAll(['n2', 'n3'], { term: 3, role: 'follower', entries: logFromTerms(1, 3) });
   cluster.step('n1', { commit: 2 }).step('n2', { commit: 2 }).step('n3', { commit: 2 });
-  expect(cluster.broken).toBeUndefined();
+  expect(cluster.firstViolation).toBeUndefined();
 });
 
 test('a leader that lacks an entry committed in an earlier term violates leader completeness (§5.4)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1);
-  cluster.replicate(['n2'], { term: 1, entries: logOf(1) }).step('n1', { commit: 1 });
+  cluster.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) }).step('n1', { commit: 1 });
   cluster.elect('n3', 2);
-  expect(cluster.broken).toBe(
+  expect(cluster.firstViolation).toBe(
     'leader-completeness: n3 was elected in term 2 without entry 1 of term 1, ' +
       'which n1 committed in term 1',
   );
@@ -127,10 +129,10 @@ test('a leader that lacks an entry committed in an earlier term violates leader 
 
 test('a late commit of an entry that a newer leader lacks violates leader completeness (§5.4)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1);
-  cluster.replicate(['n2'], { term: 1, entries: logOf(1) });
-  cluster.elect('n3', 2).step('n3', { entries: [entry(2, 2), entry(3, 2)] });
+  cluster.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) });
+  cluster.elect('n3', 2).step('n3', { entries: [commandEntry(2, 2), commandEntry(3, 2)] });
   cluster.step('n1', { commit: 1 });
-  expect(cluster.broken).toBe(
+  expect(cluster.firstViolation).toBe(
     'leader-completeness: n3 was elected in term 2 without entry 1 of term 1, ' +
       'which n1 committed in term 1',
   );
@@ -138,39 +140,39 @@ test('a late commit of an entry that a newer leader lacks violates leader comple
 
 test('an old leader may commit late an entry that the new leader already has (§5.4)', () => {
   const cluster = new ScriptedCluster(3).elect('n1', 1);
-  cluster.replicate(['n2'], { term: 1, entries: logOf(1) });
-  cluster.elect('n2', 2).step('n2', { entries: [entry(3, 2), entry(4, 2)] });
+  cluster.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) });
+  cluster.elect('n2', 2).step('n2', { entries: [commandEntry(3, 2), commandEntry(4, 2)] });
   cluster.step('n1', { commit: 1 });
-  expect(cluster.broken).toBeUndefined();
+  expect(cluster.firstViolation).toBeUndefined();
 });
 
 /** Builds Figure 8 (b): n1 led term 2 and replicated its entry only to n2. */
 function figure8(): ScriptedCluster {
   const five = new ScriptedCluster(5).elect('n1', 1);
-  five.replicate(['n2', 'n3', 'n4', 'n5'], { term: 1, entries: logOf(1) });
-  five.elect('n1', 2).replicate(['n2'], { term: 2, entries: [entry(2, 2)] });
+  five.stepAndSyncAll(['n2', 'n3', 'n4', 'n5'], { term: 1, entries: logFromTerms(1) });
+  five.elect('n1', 2).stepAndSyncAll(['n2'], { term: 2, entries: [commandEntry(2, 2)] });
   return five;
 }
 
 test('committing an older-term entry by counting replicas violates leader completeness (§5.4.2, Figure 8)', () => {
   const five = figure8()
     .elect('n5', 3)
-    .elect('n1', 4, [entry(3, 4)]);
-  five.replicate(['n3'], { term: 4, entries: [entry(2, 2)] });
-  expect(five.broken, 'the replicas alone are no violation').toBeUndefined();
+    .elect('n1', 4, [commandEntry(3, 4)]);
+  five.stepAndSyncAll(['n3'], { term: 4, entries: [commandEntry(2, 2)] });
+  expect(five.firstViolation, 'the replicas alone are no violation').toBeUndefined();
   five.step('n1', { commit: 2 });
-  expect(five.broken).toBe(
+  expect(five.firstViolation).toBe(
     'leader-completeness: n1, leader of term 4, committed entry 2 of term 2, but n5, which lacks ' +
       'it and whose log ends with entry 2 of term 3, could be elected by n2, n3, n4, n5',
   );
 });
 
 test('an unsafe older-term commit is detected when a node without the entry is elected (§5.4.2)', () => {
-  const five = figure8().elect('n1', 4, [entry(3, 4)]);
-  five.replicate(['n3'], { term: 4, entries: [entry(2, 2)] }).step('n1', { commit: 2 });
-  expect(five.broken, 'n5 has no newer entry yet').toBeUndefined();
+  const five = figure8().elect('n1', 4, [commandEntry(3, 4)]);
+  five.stepAndSyncAll(['n3'], { term: 4, entries: [commandEntry(2, 2)] }).step('n1', { commit: 2 });
+  expect(five.firstViolation, 'n5 has no newer entry yet').toBeUndefined();
   five.elect('n5', 5);
-  expect(five.broken).toBe(
+  expect(five.firstViolation).toBe(
     'leader-completeness: n5 was elected in term 5 without entry 2 of term 2, ' +
       'which n1 committed in term 4',
   );
@@ -179,27 +181,27 @@ test('an unsafe older-term commit is detected when a node without the entry is e
 test('an older-term entry is safe once a current-term entry is on a majority (§5.4.2, Figure 8e)', () => {
   const five = figure8()
     .elect('n5', 3)
-    .elect('n1', 4, [entry(3, 4)]);
-  five.replicate(['n2'], { term: 4, entries: [entry(3, 4)] });
-  five.replicate(['n3'], { term: 4, entries: [entry(2, 2), entry(3, 4)] });
-  five.step('n1', { commit: 3 }).apply('n1', 1, 2, 3);
-  expect(five.broken).toBeUndefined();
+    .elect('n1', 4, [commandEntry(3, 4)]);
+  five.stepAndSyncAll(['n2'], { term: 4, entries: [commandEntry(3, 4)] });
+  five.stepAndSyncAll(['n3'], { term: 4, entries: [commandEntry(2, 2), commandEntry(3, 4)] });
+  five.step('n1', { commit: 3 }).applyEntries('n1', 1, 2, 3);
+  expect(five.firstViolation).toBeUndefined();
 });
 
 /** Creates three nodes that all hold two entries, which leader n1 has committed. */
 function settled(): ScriptedCluster {
   const cluster = new ScriptedCluster(3)
     .elect('n1', 1)
-    .step('n1', { entries: [entry(2, 1)] })
-    .sync('n1');
-  cluster.replicate(['n2', 'n3'], { term: 1, entries: logOf(1, 1) });
+    .step('n1', { entries: [commandEntry(2, 1)] })
+    .syncWal('n1');
+  cluster.stepAndSyncAll(['n2', 'n3'], { term: 1, entries: logFromTerms(1, 1) });
   return cluster.step('n1', { commit: 2 }).step('n2', { commit: 2 });
 }
 
 test('committing a different entry at a committed index violates state machine safety (§5.4.3)', () => {
   const cluster = settled().elect('n2', 2);
-  cluster.step('n3', { term: 2, entries: [entry(2, 2)] }).step('n3', { commit: 2 });
-  expect(cluster.broken).toBe(
+  cluster.step('n3', { term: 2, entries: [commandEntry(2, 2)] }).step('n3', { commit: 2 });
+  expect(cluster.firstViolation).toBe(
     'state-machine-safety: n3 committed entry 2 of term 2 in term 2, ' +
       'where n1 had committed entry 2 of term 1',
   );
@@ -207,53 +209,62 @@ test('committing a different entry at a committed index violates state machine s
 
 test('a follower that commits before any leader violates committed-by-leader (§5.3)', () => {
   const cluster = settled()
-    .step('n1', { entries: [entry(3, 1)] })
-    .step('n2', { entries: [entry(3, 1)] });
-  expect(cluster.step('n2', { commit: 3 }).broken).toBe(
+    .step('n1', { entries: [commandEntry(3, 1)] })
+    .step('n2', { entries: [commandEntry(3, 1)] });
+  expect(cluster.step('n2', { commit: 3 }).firstViolation).toBe(
     'committed-by-leader: n2 committed entry 3 of term 1 in term 1, which no leader has committed',
   );
 });
 
 test('committing beyond the end of the log violates state machine safety (§5.4.3)', () => {
   const cluster = settled().step('n3', { commit: 3 });
-  expect(cluster.broken).toBe(
+  expect(cluster.firstViolation).toBe(
     'state-machine-safety: n3 committed up to index 3 in term 1, but its log ends at index 2',
   );
 });
 
 test("applying an entry that differs from the node's log violates state machine safety (§5.4.3)", () => {
-  const cluster = settled().apply('n1', 1, 2).apply('n2', 1).apply('n2', entry(2, 2));
-  expect(cluster.broken).toBe(
+  const cluster = settled()
+    .applyEntries('n1', 1, 2)
+    .applyEntries('n2', 1)
+    .applyEntries('n2', commandEntry(2, 2));
+  expect(cluster.firstViolation).toBe(
     'state-machine-safety: n2 applied entry 2 of term 2, but its log has an entry of term 1 at that index',
   );
 });
 
 test('applying an entry that replaced a committed one violates state machine safety (§5.4.3)', () => {
-  const cluster = settled().step('n2', { term: 2, entries: [entry(2, 2)] });
-  expect(cluster.apply('n2', 1, 2).broken).toBe(
+  const cluster = settled().step('n2', { term: 2, entries: [commandEntry(2, 2)] });
+  expect(cluster.applyEntries('n2', 1, 2).firstViolation).toBe(
     'state-machine-safety: n2 applied entry 2 of term 2, where n1 had committed entry 2 of term 1',
   );
 });
 
 test.each([
-  ['twice', [1, 1], 'n1 applied entry 1 of term 1 after index 1, repeated or out of order'],
+  [
+    'twice',
+    [1, 1],
+    'n1 applied entry 1 of term 1 after index 1, so the entry is repeated or out of order',
+  ],
   [
     'with a gap',
     [2],
-    'n1 applied entry 2 of term 1 after index 0, skipping the entries in between',
+    'n1 applied entry 2 of term 1 after index 0, so it skipped the entries in between',
   ],
 ])('applying entries %s violates applied-never-back (Figure 2)', (_name, indexes, explanation) => {
-  expect(settled().apply('n1', ...indexes).broken).toBe(`applied-never-back: ${explanation}`);
+  expect(settled().applyEntries('n1', ...indexes).firstViolation).toBe(
+    `applied-never-back: ${explanation}`,
+  );
 });
 
 test('applying an uncommitted entry violates applied-never-back (Figure 2)', () => {
-  expect(settled().apply('n3', 1).broken).toBe(
+  expect(settled().applyEntries('n3', 1).firstViolation).toBe(
     'applied-never-back: n3 applied entry 1 of term 1, but its commit index is 0',
   );
 });
 
 test('a commit index that decreases within an incarnation violates commit-never-back (Figure 2)', () => {
-  expect(settled().step('n2', { commit: 1 }).broken).toBe(
+  expect(settled().step('n2', { commit: 1 }).firstViolation).toBe(
     'commit-never-back: n2 lowered its commit index from 2 to 1 in term 1',
   );
 });
@@ -261,18 +272,24 @@ test('a commit index that decreases within an incarnation violates commit-never-
 test('a restarted node may commit and apply again from index 1 (Figure 2: volatile state)', () => {
   const cluster = settled();
   for (const node of all) cluster.stop(node).start(node);
-  cluster.elect('n3', 2, [entry(3, 2)]).replicate(['n1'], { term: 2, entries: [entry(3, 2)] });
-  cluster.step('n3', { commit: 3 }).apply('n3', 1, 2, 3);
-  cluster.step('n1', { commit: 1 }).apply('n1', 1).step('n1', { commit: 3 }).apply('n1', 2, 3);
-  expect(cluster.broken).toBeUndefined();
+  cluster
+    .elect('n3', 2, [commandEntry(3, 2)])
+    .stepAndSyncAll(['n1'], { term: 2, entries: [commandEntry(3, 2)] });
+  cluster.step('n3', { commit: 3 }).applyEntries('n3', 1, 2, 3);
+  cluster
+    .step('n1', { commit: 1 })
+    .applyEntries('n1', 1)
+    .step('n1', { commit: 3 })
+    .applyEntries('n1', 2, 3);
+  expect(cluster.firstViolation).toBeUndefined();
 });
 
 test('a leader may commit older-term entries along with an entry of its own term (§5.4.2)', () => {
   const five = new ScriptedCluster(5).elect('n1', 1);
-  five.replicate(['n2'], { term: 1, entries: logOf(1) });
-  five.elect('n2', 2).replicate(['n3', 'n4'], { term: 2, entries: logOf(1, 2) });
-  five.step('n2', { commit: 2 }).apply('n2', 1, 2);
-  expect(five.broken).toBeUndefined();
+  five.stepAndSyncAll(['n2'], { term: 1, entries: logFromTerms(1) });
+  five.elect('n2', 2).stepAndSyncAll(['n3', 'n4'], { term: 2, entries: logFromTerms(1, 2) });
+  five.step('n2', { commit: 2 }).applyEntries('n2', 1, 2);
+  expect(five.firstViolation).toBeUndefined();
 });
 
 test('only the first violation of a run is reported', () => {

@@ -30,7 +30,7 @@ function withPendingRead(): ScriptedCluster {
 
 test('granting a read index before reaching a majority violates read-confirmed (thesis §6.4)', () => {
   const cluster = withPendingRead().step('n3', { term: 1 }, [heartbeatInput('n1', 1)]);
-  expect(cluster.step('n1', { messages: [to('n2', readIndexResponse(1))] }).broken).toBe(
+  expect(cluster.step('n1', { messages: [to('n2', readIndexResponse(1))] }).firstViolation).toBe(
     'read-confirmed: n1 confirmed a linearizable read of n2 as leader of term 1, but only n1, ' +
       'n3 (of 5 voters) heard from it after the read arrived',
   );
@@ -41,13 +41,15 @@ test('heartbeats that reach a majority after a read index request confirm the re
   for (const node of ['n3', 'n4']) cluster.step(node, { term: 1 }, [heartbeatInput('n1', 1)]);
   cluster.step('n1', { messages: [to('n2', readIndexResponse(1))] });
   cluster.step('n2', { reads: [5] }, [from('n1', readIndexResponse(1))]);
-  expect(cluster.broken).toBeUndefined();
+  expect(cluster.firstViolation).toBeUndefined();
 });
 
 test('using a read index requested before the read arrived violates read-confirmed (thesis §6.4)', () => {
   const cluster = withPendingRead();
   cluster.step('n2', {}, [{ type: 'read', id: 6 }]);
-  expect(cluster.step('n2', { reads: [5, 6] }, [from('n1', readIndexResponse(1))]).broken).toBe(
+  expect(
+    cluster.step('n2', { reads: [5, 6] }, [from('n1', readIndexResponse(1))]).firstViolation,
+  ).toBe(
     'read-confirmed: n2 served a read with a read index that it had requested before the read arrived',
   );
 });
@@ -58,11 +60,11 @@ test('a lease read after a newer election violates lease-exclusive, for local an
   const own = withPendingRead()
     .elect('n3', 2)
     .step('n1', { leaseReads: [7] });
-  expect(own.broken).toBe(broken);
+  expect(own.firstViolation).toBe(broken);
   const others = withPendingRead().elect('n3', 2);
-  expect(others.step('n1', { messages: [to('n2', readIndexResponse(1, true))] }).broken).toBe(
-    broken,
-  );
+  expect(
+    others.step('n1', { messages: [to('n2', readIndexResponse(1, true))] }).firstViolation,
+  ).toBe(broken);
 });
 
 test('a lease read needs no quorum round while no newer leader exists (thesis §6.4.1)', () => {
@@ -72,5 +74,5 @@ test('a lease read needs no quorum round while no newer leader exists (thesis §
   });
   cluster.step('n2', { reads: [5] }, [from('n1', readIndexResponse(1, true))]).elect('n3', 2);
   cluster.step('n3', { leaseReads: [8] }).step('n1', {});
-  expect(cluster.broken).toBeUndefined();
+  expect(cluster.firstViolation).toBeUndefined();
 });

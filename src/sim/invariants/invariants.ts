@@ -2,7 +2,7 @@ import { defined } from '../../lib/assert.ts';
 import type { HardState, Input, LogChange, NodeId, Ready } from '../../raft/core/types.ts';
 import type { Incarnation, SimObserver } from '../observer.ts';
 import {
-  makeAcknowledgedOnMajority,
+  makeMajorityDurabilityCheck,
   checkAcknowledgementOnDisk,
 } from './acknowledged-on-majority.ts';
 import {
@@ -15,28 +15,36 @@ import {
   checkElectedByQuorum,
   checkOneChangeAtATime,
   checkRemovedLeaderStepsDown,
-  makeConfirmedChanges,
+  makeConfirmedChangeCheck,
 } from './configuration-changes.ts';
-import { CommittedEntries, checkApply, checkCommit } from './state-machine-safety.ts';
-import { makeElectionSafety, checkLeaderAppendOnly, makeLeaseExclusive } from './leadership.ts';
+import {
+  CommittedEntries,
+  checkAppliedEntry,
+  checkCommittedEntries,
+} from './state-machine-safety.ts';
+import {
+  makeElectionSafetyCheck,
+  checkLeaderAppendOnly,
+  makeExclusiveLeaseCheck,
+} from './leadership.ts';
 import { INITIAL_HARD_STATE } from './disk-view.ts';
-import { AppendedEntryIndex } from './entry-tree.ts';
-import { makeLeaderCompleteness } from './leader-completeness.ts';
-import { checkLogBounded } from './log-bounded.ts';
+import { AppendedEntryTree } from './entry-tree.ts';
+import { makeLeaderCompletenessCheck } from './leader-completeness.ts';
+import { checkLogSizeLimit } from './log-bounded.ts';
 import { checkLogMatching, checkRestoredLogMatching } from './log-matching.ts';
 import { checkRecovery, DiskFaultTracker } from './recovery.ts';
-import { NodeView } from './node-view.ts';
-import { makeReadConfirmed } from './read-confirmed.ts';
-import { makeReadReflectsAcknowledged } from './reads.ts';
+import { ObservedNode } from './node-view.ts';
+import { makeReadQuorumCheck } from './read-confirmed.ts';
+import { makeReadFreshnessCheck } from './reads.ts';
 import {
   makeViolationReporter,
   type InvariantDependencies,
   type ReportViolation,
 } from './report.ts';
 import { makeStateMachineInvariants } from './state-machine.ts';
-import { makeSnapshotSafety } from './snapshots.ts';
+import { makeSnapshotSafetyCheck } from './snapshots.ts';
 import {
-  checkHardState,
+  checkHardStateWrites,
   checkOwnVoteOnDisk,
   checkVoteForUpToDateLog,
   checkVoteOnDisk,
@@ -56,27 +64,28 @@ export interface InvariantOptions {
  * Creates an observer that checks all `INVARIANTS` after every event and ends the run at the first
  * violation. The checks are incremental and never scan entire logs.
  */
-export function makeInvariants(options: InvariantOptions): SimObserver {
+export function makeInvariantChecker(options: InvariantOptions): SimObserver {
   const { initial = makeConfiguration(options.nodes), logBytesMax = Infinity } = options;
   const report = makeViolationReporter(options.sim);
-  const views = options.nodes.map((node) => new NodeView(node, initial));
+  const views = options.nodes.map((node) => new ObservedNode(node, initial));
   const byNode = new Map(views.map((view) => [view.node, view]));
-  const of = (node: NodeId): NodeView => defined(byNode.get(node), 'the node is in the cluster');
-  const tree = new AppendedEntryIndex();
+  const of = (node: NodeId): ObservedNode =>
+    defined(byNode.get(node), 'an event names a node that is not in the cluster');
+  const tree = new AppendedEntryTree();
   const committed = new CommittedEntries();
-  const elections = makeElectionSafety(report);
-  const completeness = makeLeaderCompleteness(report, tree, views);
-  const majorities = makeAcknowledgedOnMajority(report, views, committed, initial);
-  const reads = makeReadReflectsAcknowledged(report);
-  const rounds = makeReadConfirmed(report, views);
+  const elections = makeElectionSafetyCheck(report);
+  const completeness = makeLeaderCompletenessCheck(report, tree, views);
+  const majorities = makeMajorityDurabilityCheck(report, views, committed, initial);
+  const reads = makeReadFreshnessCheck(report);
+  const rounds = makeReadQuorumCheck(report, views);
   const machines = makeStateMachineInvariants(report);
-  const snapshots = makeSnapshotSafety(report, committed, initial);
-  const leases = makeLeaseExclusive(report);
-  const changes = makeConfirmedChanges(report, committed);
+  const snapshots = makeSnapshotSafetyCheck(report, committed, initial);
+  const leases = makeExclusiveLeaseCheck(report);
+  const changes = makeConfirmedChangeCheck(report, committed);
   const lastHard = new Map<NodeId, HardState>();
   const diskFaults = new DiskFaultTracker();
 
-  const received = (view: NodeView, inputs: readonly Input[]): void => {
+  const received = (view: ObservedNode, inputs: readonly Input[]): void => {
     for (const input of inputs) {
       if (input.type !== 'message') continue;
       const { message } = input;
@@ -89,22 +98,22 @@ export function makeInvariants(options: InvariantOptions): SimObserver {
       }
     }
   };
-  const isSoleVoter = ({ node, disk }: NodeView): boolean =>
+  const isSoleVoter = ({ node, disk }: ObservedNode): boolean =>
     isSameSet(allVoters(disk.log.configuration), [node]);
-  const stepped = ({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void => {
+  const onRaftStep = ({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void => {
     const view = of(node);
     received(view, inputs);
-    rounds.received(view, inputs);
+    rounds.onStepInputs(view, inputs);
     checkLeaderAppendOnly(report, view, ready);
     checkOneChangeAtATime(report, view, ready);
     checkRemovedLeaderStepsDown(report, view, ready);
-    const { last, configuration } = view.log;
+    const { lastPosition: last, configuration } = view.log;
     if (ready.logChange !== undefined) applyLogChange(view, ready.logChange);
     if (ready.entries.length > 0) checkLogMatching(report, tree, view, ready.entries);
-    checkLogBounded(report, view, logBytesMax);
-    view.disk.addPending(ready);
+    checkLogSizeLimit(report, view, logBytesMax);
+    view.disk.addPendingWalRecords(ready);
     if (ready.installed !== undefined) {
-      snapshots.installed(view, ready.installed, ready.logChange?.configuration);
+      snapshots.onSnapshotInstalled(view, ready.installed, ready.logChange?.configuration);
       view.commitIndex = ready.installed.index;
       view.applied = ready.installed.index;
     }
@@ -117,84 +126,86 @@ export function makeInvariants(options: InvariantOptions): SimObserver {
     }
     view.role = ready.role;
     if (isElected) {
-      elections.elected(view);
-      completeness.elected(view);
+      elections.onLeaderElected(view);
+      completeness.onLeaderElected(view);
       checkElectedByQuorum(report, view, views);
-      reads.elected(view);
-      leases.elected(view);
+      reads.onLeaderElected(view);
+      leases.onLeaderElected(view);
     }
-    rounds.stepped(view, ready);
-    leases.stepped(view, ready);
+    rounds.onStepOutput(view, ready);
+    leases.onRaftStep(view, ready);
     if (ready.commitIndex === view.commitIndex) return;
     checkCommitMonotonic(report, view, ready);
     const from = view.commitIndex;
     view.commitIndex = ready.commitIndex;
-    checkCommit(report, committed, view, from);
+    checkCommittedEntries(report, committed, view, from);
     if (ready.role !== 'leader') return;
-    completeness.committed(view);
-    majorities.committed(view, configuration);
+    completeness.onLeaderCommit(view);
+    majorities.onLeaderCommit(view, configuration);
   };
 
   return {
-    started(incarnation, restored) {
+    onNodeStarted(incarnation, restored) {
       const view = of(incarnation.node);
       diskFaults.checkStartOnOwnDirectory(report, incarnation.node);
       checkRecovery(report, view, restored);
       if (isSoleVoter(view)) {
         // A sole voter leads before its term is durable, so a crash may erase that term everywhere.
-        tree.forget(view.node, restored.hardState.term);
-        elections.forget(view.node, restored.hardState.term);
+        tree.forgetEntriesAfterTerm(view.node, restored.hardState.term);
+        elections.forgetUnsyncedTerms(view.node, restored.hardState.term);
       }
       checkRestoredLogMatching(report, tree, view, restored);
       lastHard.set(incarnation.node, restored.hardState);
-      view.begin(incarnation, restored);
+      view.onNodeStarted(incarnation, restored);
     },
-    stopped(incarnation, stop) {
+    onNodeStopped(incarnation, stop) {
       of(incarnation.node).disk.isCacheLost = stop.type === 'power-failure';
-      reads.stopped(incarnation.node);
-      rounds.stopped(incarnation.node);
-      machines.stopped(incarnation.node);
-      changes.stopped(incarnation.node);
+      reads.onNodeStopped(incarnation.node);
+      rounds.onNodeStopped(incarnation.node);
+      machines.onNodeStopped(incarnation.node);
+      changes.onNodeStopped(incarnation.node);
       diskFaults.checkStopReason(report, incarnation, stop);
     },
-    stepped,
-    written({ node }, file, end, records) {
-      snapshots.written(of(node), records);
-      of(node).disk.written(file, end, records);
+    onRaftStep,
+    onWalWritten({ node }, file, end, records) {
+      snapshots.onWalWritten(of(node), records);
+      of(node).disk.onWalWritten(file, end, records);
       const last = lastHard.get(node) ?? INITIAL_HARD_STATE;
-      lastHard.set(node, checkHardState(report, node, last, records));
+      lastHard.set(node, checkHardStateWrites(report, node, last, records));
     },
-    synced(node, file, bytes) {
+    onFileSynced(node, file, bytes) {
       const view = of(node);
-      snapshots.synced(view, file, bytes, options.sim.now());
-      const replaced = view.disk.synced(file, bytes);
-      if (replaced < Infinity) majorities.replaced(view, replaced);
-      if (view.tryRejoin()) majorities.votesAgain(view);
+      snapshots.onFileSynced(view, file, bytes, options.sim.now());
+      const replaced = view.disk.onFileSynced(file, bytes);
+      if (replaced < Infinity) majorities.onDurableLogReplaced(view, replaced);
+      if (view.dropLostDisksIfCaughtUp()) majorities.onErasedNodeRejoined(view);
     },
-    applied({ node }, entry, applied) {
-      checkApply(report, committed, of(node), entry);
-      if (applied !== undefined) machines.applied(node, entry, applied);
+    onEntryApplied({ node }, entry, applied) {
+      checkAppliedEntry(report, committed, of(node), entry);
+      if (applied !== undefined) machines.onEntryApplied(node, entry, applied);
     },
-    snapshot({ node }, event) {
-      snapshots.happened(of(node), event, diskFaults.damaged);
+    onSnapshotEvent({ node }, event) {
+      snapshots.onSnapshotEvent(of(node), event, diskFaults.damaged);
     },
-    submitted({ node }, request, what) {
-      reads.submitted(node, request, what);
-      machines.submitted(node, request, what);
+    onClientRequest({ node }, request, what) {
+      reads.onClientRequest(node, request, what);
+      machines.onClientRequest(node, request, what);
     },
-    answered({ node }, request, answer) {
-      const index = reads.answered(node, request, answer);
-      if (index > 0) majorities.acknowledged(node, index);
-      machines.answered(node, request, answer);
+    onClientResponse({ node }, request, answer) {
+      const index = reads.onClientResponse(node, request, answer);
+      if (index > 0) majorities.onClientAcknowledged(node, index);
+      machines.onClientResponse(node, request, answer);
     },
-    changeSubmitted: ({ node }, request, change) => changes.submitted(node, request, change),
-    changeAnswered: ({ node }, request, answer) => changes.answered(node, request, answer),
-    happened(what) {
+    onMembershipRequest: ({ node }, request, change) =>
+      changes.onChangeRequest(node, request, change),
+    onMembershipResponse: ({ node }, request, answer) =>
+      changes.onChangeResponse(node, request, answer),
+    onEnvironmentEvent(what) {
       const { kind, node } = what;
       diskFaults.onEnvironmentEvent(what);
       if (node === undefined) return;
       if (kind === 'directory-lost') {
-        of(node).loseDirectory();
+        of(node).onDirectoryLost();
         lastHard.delete(node);
       }
       if (kind === 'power-failure-while-down') of(node).disk.isCacheLost = true;
@@ -202,13 +213,13 @@ export function makeInvariants(options: InvariantOptions): SimObserver {
   };
 }
 
-function applyLogChange({ log }: NodeView, { type, base, configuration }: LogChange): void {
+function applyLogChange({ log }: ObservedNode, { type, base, configuration }: LogChange): void {
   if (type === 'replaced') log.reset(base, [], configuration);
-  else log.compact(base);
+  else log.compactUpTo(base);
 }
 
 /** Checks that the commit index never decreases within an incarnation (Raft, Figure 2). */
-function checkCommitMonotonic(report: ReportViolation, view: NodeView, ready: Ready): void {
+function checkCommitMonotonic(report: ReportViolation, view: ObservedNode, ready: Ready): void {
   if (ready.commitIndex >= view.commitIndex) return;
   const explanation =
     `${view.node} lowered its commit index from ${view.commitIndex} to ${ready.commitIndex} ` +
@@ -217,7 +228,7 @@ function checkCommitMonotonic(report: ReportViolation, view: NodeView, ready: Re
 }
 
 /** Checks that the term never decreases, starting from the recovered term (Raft §5.1, Figure 2). */
-function checkTermMonotonic(report: ReportViolation, view: NodeView, ready: Ready): void {
+function checkTermMonotonic(report: ReportViolation, view: ObservedNode, ready: Ready): void {
   if (ready.term >= view.term) return;
   const explanation = `${view.node} went back from term ${view.term} to term ${ready.term}`;
   report('disk-term-never-back', [view.node], explanation);

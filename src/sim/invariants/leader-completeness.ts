@@ -1,12 +1,12 @@
 import { hasQuorum, isVoter } from '../../raft/core/configuration.ts';
 import type { LogPosition, NodeId } from '../../raft/core/types.ts';
-import { wouldVoteFor } from './votes.ts';
-import type { AppendedEntryIndex } from './entry-tree.ts';
+import { isCandidateLogUpToDate } from './votes.ts';
+import type { AppendedEntryTree } from './entry-tree.ts';
 import { formatPosition } from './log-view.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
-interface Leadership {
+interface ElectedLeader {
   readonly node: NodeId;
   readonly term: number;
   /** The end of the leader's log at its election, including its first own entry. */
@@ -18,43 +18,44 @@ interface Leadership {
  * 3). The check runs at each election, when an older leader commits late, and for all electable
  * nodes when a leader commits an older-term entry (§5.4.2, Figure 8).
  */
-export function makeLeaderCompleteness(
+export function makeLeaderCompletenessCheck(
   report: ReportViolation,
-  tree: AppendedEntryIndex,
-  views: readonly NodeView[],
+  tree: AppendedEntryTree,
+  views: readonly ObservedNode[],
 ): {
-  elected(view: NodeView): void;
+  onLeaderElected(view: ObservedNode): void;
   /** Called when a leader has advanced its commit index. */
-  committed(view: NodeView): void;
+  onLeaderCommit(view: ObservedNode): void;
 } {
   /** The leaders by term, in the order observed. */
-  const leaderships = new Map<number, Leadership>();
+  const leaderships = new Map<number, ElectedLeader>();
   /** The last position that each term's leader committed. */
   const commits = new Map<number, LogPosition & { readonly node: NodeId }>();
   let newestTerm = 0;
-  const lacks = (leader: Leadership, term: number, lost: LogPosition, by: NodeId): void => {
+  const lacks = (leader: ElectedLeader, term: number, lost: LogPosition, by: NodeId): void => {
     const explanation =
       `${leader.node} was elected in term ${leader.term} without ${formatPosition(lost)}, ` +
       `which ${by} committed in term ${term}`;
     report('leader-completeness', by === leader.node ? [by] : [by, leader.node], explanation);
   };
   return {
-    elected({ node, term, log }) {
-      const leader: Leadership = { node, term, last: log.last };
+    onLeaderElected({ node, term, log }) {
+      const leader: ElectedLeader = { node, term, last: log.lastPosition };
       leaderships.set(term, leader);
       newestTerm = Math.max(newestTerm, term);
       for (const [earlier, commit] of commits) {
-        if (earlier < term && !log.holds(commit)) lacks(leader, earlier, commit, commit.node);
+        if (earlier < term && !log.containsPosition(commit))
+          lacks(leader, earlier, commit, commit.node);
       }
     },
-    committed({ node, term, log, commitIndex }) {
-      const entry = log.at(commitIndex);
+    onLeaderCommit({ node, term, log, commitIndex }) {
+      const entry = log.entryAt(commitIndex);
       if (entry === undefined) return;
       commits.set(term, { index: entry.index, term: entry.term, node });
-      if (entry.term < term) checkElectableNodesHold(report, views, { node, term }, entry);
+      if (entry.term < term) checkElectableNodesHaveEntry(report, views, { node, term }, entry);
       if (newestTerm === term) return;
       for (const leader of leaderships.values()) {
-        if (leader.term <= term || tree.leadsTo(leader.last, entry)) continue;
+        if (leader.term <= term || tree.logContainsPosition(leader.last, entry)) continue;
         lacks(leader, term, entry, node);
       }
     },
@@ -66,18 +67,21 @@ export function makeLeaderCompleteness(
  * the leader's own term, this follows from the majority that holds it. An older-term entry can be
  * on a majority and still be overwritten (Raft §5.4.2, Figure 8).
  */
-function checkElectableNodesHold(
+function checkElectableNodesHaveEntry(
   report: ReportViolation,
-  views: readonly NodeView[],
+  views: readonly ObservedNode[],
   leader: { readonly node: NodeId; readonly term: number },
   committed: LogPosition,
 ): void {
   for (const { node, disk, hasLostDirectory } of views) {
-    if (hasLostDirectory || disk.holds(committed)) continue;
+    if (hasLostDirectory || disk.hasDurableEntry(committed)) continue;
     // The node would campaign with the log and the configuration on its disk (§6).
-    const { last, configuration } = disk;
+    const { lastDurablePosition: last, configuration } = disk;
     const voters = views
-      .filter((voter) => !voter.hasLostDirectory && wouldVoteFor(last, voter.disk.last))
+      .filter(
+        (voter) =>
+          !voter.hasLostDirectory && isCandidateLogUpToDate(last, voter.disk.lastDurablePosition),
+      )
       .map((voter) => voter.node);
     if (configuration === undefined || !isVoter(configuration, node)) continue;
     if (!hasQuorum(configuration, (voter) => voters.includes(voter))) continue;

@@ -1,5 +1,5 @@
 import type { NodeId, Ready } from '../../raft/core/types.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 /**
@@ -7,14 +7,14 @@ import type { ReportViolation } from './report.ts';
  * the same node counts as a different leader, because it has forgotten its leadership and its
  * messages.
  */
-export function makeElectionSafety(report: ReportViolation): {
-  elected(view: NodeView): void;
+export function makeElectionSafetyCheck(report: ReportViolation): {
+  onLeaderElected(view: ObservedNode): void;
   /** Forgets the terms after `above` that a sole voter led but never made durable. */
-  forget(node: NodeId, above: number): void;
+  forgetUnsyncedTerms(node: NodeId, above: number): void;
 } {
-  const leaders = new Map<number, Pick<NodeView, 'node' | 'incarnation'>>();
+  const leaders = new Map<number, Pick<ObservedNode, 'node' | 'incarnation'>>();
   return {
-    elected({ node, incarnation, term }) {
+    onLeaderElected({ node, incarnation, term }) {
       const other = leaders.get(term);
       if (other === undefined) leaders.set(term, { node, incarnation });
       else if (other.node !== node) {
@@ -27,7 +27,7 @@ export function makeElectionSafety(report: ReportViolation): {
         report('election-safety', [node], explanation);
       }
     },
-    forget(node, above) {
+    forgetUnsyncedTerms(node, above) {
       for (const [term, leader] of leaders) {
         if (term > above && leader.node === node) leaders.delete(term);
       }
@@ -40,7 +40,11 @@ export function makeElectionSafety(report: ReportViolation): {
  *
  * @param view - the state before the step
  */
-export function checkLeaderAppendOnly(report: ReportViolation, view: NodeView, ready: Ready): void {
+export function checkLeaderAppendOnly(
+  report: ReportViolation,
+  view: ObservedNode,
+  ready: Ready,
+): void {
   if (view.role !== 'leader' || ready.role !== 'leader' || ready.term !== view.term) return;
   const { node, term } = view;
   const { lastIndex } = view.log;
@@ -62,20 +66,20 @@ export function checkLeaderAppendOnly(report: ReportViolation, view: NodeView, r
  * Checks that no other leader is elected while a lease is held (thesis §6.4.1). The check runs
  * whenever a lease serves a read, whether or not that read happens to miss a write.
  */
-export function makeLeaseExclusive(report: ReportViolation): {
-  elected(view: Pick<NodeView, 'node' | 'term'>): void;
+export function makeExclusiveLeaseCheck(report: ReportViolation): {
+  onLeaderElected(view: Pick<ObservedNode, 'node' | 'term'>): void;
   /** Called with the output of a step and the view after it. */
-  stepped(view: Pick<NodeView, 'node' | 'term' | 'role'>, ready: Ready): void;
+  onRaftStep(view: Pick<ObservedNode, 'node' | 'term' | 'role'>, ready: Ready): void;
 } {
   let electedTerm = 0;
   let elected: NodeId | undefined;
   return {
-    elected({ node, term }) {
+    onLeaderElected({ node, term }) {
       if (term <= electedTerm) return;
       electedTerm = term;
       elected = node;
     },
-    stepped({ node, term, role }, { reads, messages }) {
+    onRaftStep({ node, term, role }, { reads, messages }) {
       if (role !== 'leader' || term >= electedTerm) return;
       const isServing =
         reads.some(({ leaseEndNs }) => leaseEndNs !== undefined) ||

@@ -1,24 +1,25 @@
 import { expect, test } from 'vitest';
-import { makeInvariants } from './invariants.ts';
+import { makeInvariantChecker } from './invariants.ts';
 import { logBytesMax } from './log-bounded.ts';
-import { LogView } from './log-view.ts';
-import { entry, logOf, ScriptedCluster } from './testing/scripted-cluster.ts';
+import { LogMirror } from './log-view.ts';
+import { commandEntry, logFromTerms, ScriptedCluster } from './testing/scripted-cluster.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { logIndex, term } from '../../raft/core/types.ts';
 
-const long = (index: number): ReturnType<typeof entry> => entry(index, 1, 'x'.repeat(50));
+const long = (index: number): ReturnType<typeof commandEntry> =>
+  commandEntry(index, 1, 'x'.repeat(50));
 
 test('committed entries beyond the in-memory limit violate log-bounded (§7)', () => {
   const cluster = new ScriptedCluster(1, (options) =>
-    makeInvariants({ ...options, logBytesMax: 120 }),
+    makeInvariantChecker({ ...options, logBytesMax: 120 }),
   );
   cluster
     .elect('n1', 1, [long(1)])
     .step('n1', { entries: [long(2), long(3)] })
-    .sync('n1');
-  expect(cluster.step('n1', { commit: 2 }).broken).toBeUndefined();
-  expect(cluster.step('n1', { commit: 3 }).step('n1', {}).broken).toBe(
+    .syncWal('n1');
+  expect(cluster.step('n1', { commit: 2 }).firstViolation).toBeUndefined();
+  expect(cluster.step('n1', { commit: 3 }).step('n1', {}).firstViolation).toBe(
     'log-bounded: n1 has 150 bytes of its log in memory, committed entries 1 to 3, but the limit is 120',
   );
 });
@@ -29,13 +30,13 @@ test('the log has no byte limit if snapshots are triggered by entry count only',
 });
 
 test('a log view tracks its size across truncation, compaction and reset', () => {
-  const view = new LogView();
-  for (const one of logOf(1, 1, 1, 1)) view.put(one);
-  expect(view.bytes).toBe(12);
-  view.put(entry(3, 2, '12345'));
-  expect([view.bytes, view.bytesUpTo(2), view.copy().bytes]).toEqual([11, 6, 11]);
-  view.compact({ index: logIndex(2), term: term(1) });
-  expect([view.bytes, view.bytesUpTo(2), view.bytesUpTo(3)]).toEqual([5, 0, 5]);
-  view.reset(LOG_START, logOf(1), NO_CONFIGURATION);
-  expect(view.bytes).toBe(3);
+  const view = new LogMirror();
+  for (const one of logFromTerms(1, 1, 1, 1)) view.putEntry(one);
+  expect(view.entryBytes).toBe(12);
+  view.putEntry(commandEntry(3, 2, '12345'));
+  expect([view.entryBytes, view.bytesUpTo(2), view.copy().entryBytes]).toEqual([11, 6, 11]);
+  view.compactUpTo({ index: logIndex(2), term: term(1) });
+  expect([view.entryBytes, view.bytesUpTo(2), view.bytesUpTo(3)]).toEqual([5, 0, 5]);
+  view.reset(LOG_START, logFromTerms(1), NO_CONFIGURATION);
+  expect(view.entryBytes).toBe(3);
 });

@@ -1,19 +1,19 @@
 import type { SnapshotSettings } from '../../raft/driver/snapshots.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 /**
  * The allowed multiple of the configured log size: four times while a snapshot is sent, so that the
  * receiver can continue after it, plus the growth until the next snapshot.
  */
-const LOG_SIZE_FACTOR_MAX = 6;
+const LOG_SIZE_TOLERANCE_FACTOR = 6;
 /** The allowance for entries that arrive while a snapshot is written. */
 const LOG_SLACK_BYTES = 1024 * 1024;
 
 /** Returns the byte limit of an in-memory log, or Infinity if only entries are limited. */
 export function logBytesMax(settings: SnapshotSettings | undefined): number {
   const { thresholdBytes = Infinity, trailingBytes = Infinity } = settings ?? {};
-  return LOG_SIZE_FACTOR_MAX * (thresholdBytes + trailingBytes) + LOG_SLACK_BYTES;
+  return LOG_SIZE_TOLERANCE_FACTOR * (thresholdBytes + trailingBytes) + LOG_SLACK_BYTES;
 }
 
 /**
@@ -21,12 +21,12 @@ export function logBytesMax(settings: SnapshotSettings | undefined): number {
  * §7). Uncommitted entries do not count, since they cannot be compacted and their clients are
  * waiting.
  */
-export function checkLogBounded(
+export function checkLogSizeLimit(
   report: ReportViolation,
-  { node, log, commitIndex }: NodeView,
+  { node, log, commitIndex }: ObservedNode,
   bytesMax: number,
 ): void {
-  if (log.bytes <= bytesMax) return;
+  if (log.entryBytes <= bytesMax) return;
   const bytes = log.bytesUpTo(commitIndex);
   if (bytes <= bytesMax) return;
   const explanation =

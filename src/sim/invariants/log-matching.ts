@@ -1,8 +1,8 @@
 import type { RestoredState } from '../../raft/core/core.ts';
 import type { Entry } from '../../raft/core/types.ts';
-import type { AppendedEntryIndex } from './entry-tree.ts';
+import type { AppendedEntryTree } from './entry-tree.ts';
 import { formatPosition } from './log-view.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 /**
@@ -14,8 +14,8 @@ import type { ReportViolation } from './report.ts';
  */
 export function checkLogMatching(
   report: ReportViolation,
-  tree: AppendedEntryIndex,
-  view: NodeView,
+  tree: AppendedEntryTree,
+  view: ObservedNode,
   entries: readonly Entry[],
 ): void {
   const { node, log } = view;
@@ -27,15 +27,15 @@ export function checkLogMatching(
       return;
     }
     checkSameEntry(report, tree, view, entry, previousTerm);
-    log.put(entry);
+    log.putEntry(entry);
   }
 }
 
 /** Checks log matching for a log that a node recovered from disk. */
 export function checkRestoredLogMatching(
   report: ReportViolation,
-  tree: AppendedEntryIndex,
-  view: NodeView,
+  tree: AppendedEntryTree,
+  view: ObservedNode,
   { base, entries }: RestoredState,
 ): void {
   let previousTerm: number = base.term;
@@ -48,12 +48,12 @@ export function checkRestoredLogMatching(
 /** Records an entry, or compares it with the one recorded at its position. */
 function checkSameEntry(
   report: ReportViolation,
-  tree: AppendedEntryIndex,
-  { node }: NodeView,
+  tree: AppendedEntryTree,
+  { node }: ObservedNode,
   entry: Entry,
   previousTerm: number,
 ): void {
-  const known = tree.learn(node, entry, previousTerm);
+  const known = tree.recordEntry(node, entry, previousTerm);
   if (known === undefined) return;
   const nodes = node === known.node ? [node] : [known.node, node];
   if (previousTerm !== known.previousTerm) {

@@ -11,7 +11,7 @@ export interface IndexedConfiguration {
 }
 
 /** An observer's mirror of a node's log, either in memory or on disk. */
-export class LogView {
+export class LogMirror {
   #base: LogPosition = LOG_START;
   /** The entries, starting at index `base.index + 1`. */
   #entries: Entry[] = [];
@@ -36,12 +36,12 @@ export class LogView {
   }
 
   /** The last entry's position, or the base of an empty log. */
-  get last(): LogPosition {
+  get lastPosition(): LogPosition {
     return this.#entries.at(-1) ?? this.#base;
   }
 
   /** The total size of the entries' data. */
-  get bytes(): number {
+  get entryBytes(): number {
     return this.#bytes;
   }
 
@@ -50,20 +50,20 @@ export class LogView {
     return totalEntryBytes(this.#entries.slice(0, Math.max(0, index - this.#base.index)));
   }
 
-  at(index: number): Entry | undefined {
+  entryAt(index: number): Entry | undefined {
     return this.#entries[index - this.#base.index - 1];
   }
 
   /** Returns the term at `index`, or undefined if the entry is missing or compacted. */
   termAt(index: number): Term | undefined {
-    return index === this.#base.index ? this.#base.term : this.at(index)?.term;
+    return index === this.#base.index ? this.#base.term : this.entryAt(index)?.term;
   }
 
   /**
    * @param position - must be committed, since positions before the base are assumed to be in a
    *   snapshot
    */
-  holds(position: LogPosition): boolean {
+  containsPosition(position: LogPosition): boolean {
     if (position.index < this.#base.index) return true;
     return this.termAt(position.index) === position.term;
   }
@@ -76,7 +76,7 @@ export class LogView {
   /** Returns the last configuration at or before `index`. */
   configurationAt(index: number): IndexedConfiguration {
     const found = this.#configurations.findLast((one) => one.index <= index);
-    return defined(found ?? this.#configurations[0], 'a log always has a configuration');
+    return defined(found ?? this.#configurations[0], 'the log has no cluster configuration');
   }
 
   /** @param configuration - the configuration at the base */
@@ -85,11 +85,11 @@ export class LogView {
     this.#entries = [];
     this.#bytes = 0;
     this.#configurations = [{ index: base.index, configuration }];
-    for (const entry of entries) this.put(entry);
+    for (const entry of entries) this.putEntry(entry);
   }
 
   /** Discards the entries up to and including `base`. */
-  compact(base: LogPosition): void {
+  compactUpTo(base: LogPosition): void {
     if (base.index <= this.#base.index) return;
     const { configuration } = this.configurationAt(base.index);
     this.#configurations = [
@@ -103,7 +103,7 @@ export class LogView {
   }
 
   /** Stores an entry at its index, truncating the log from there, unless that would leave a gap. */
-  put(entry: Entry): void {
+  putEntry(entry: Entry): void {
     const at = entry.index - this.#base.index - 1;
     // Entries before the base are in a snapshot.
     if (at < 0 || at > this.#entries.length) return;
@@ -120,8 +120,8 @@ export class LogView {
     }
   }
 
-  copy(): LogView {
-    const copy = new LogView();
+  copy(): LogMirror {
+    const copy = new LogMirror();
     copy.#base = this.#base;
     copy.#entries = [...this.#entries];
     copy.#bytes = this.#bytes;

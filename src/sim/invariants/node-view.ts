@@ -3,10 +3,10 @@ import type { LogPosition, NodeId, Role } from '../../raft/core/types.ts';
 import type { Incarnation } from '../observer.ts';
 import { type Configuration, NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { DurableDiskState } from './disk-view.ts';
-import { LogView } from './log-view.ts';
+import { LogMirror } from './log-view.ts';
 
 /** An observer's model of one node: its current incarnation and its disk. */
-export class NodeView {
+export class ObservedNode {
   readonly node: NodeId;
   disk: DurableDiskState;
   /**
@@ -15,7 +15,7 @@ export class NodeView {
    */
   #lost: readonly DurableDiskState[] = [];
   /** The log as the Raft core holds it in memory. */
-  readonly log: LogView;
+  readonly log: LogMirror;
   incarnation = 0;
   role: Role = 'follower';
   term = 0;
@@ -30,10 +30,10 @@ export class NodeView {
     this.node = node;
     this.#first = first;
     this.disk = new DurableDiskState(first);
-    this.log = new LogView(first);
+    this.log = new LogMirror(first);
   }
 
-  loseDirectory(): void {
+  onDirectoryLost(): void {
     this.#lost = [...this.#lost, this.disk];
     this.disk = new DurableDiskState(this.#first);
   }
@@ -43,15 +43,18 @@ export class NodeView {
   }
 
   /** Drops the lost disks once the node may vote again, and returns whether it just did. */
-  tryRejoin(): boolean {
+  dropLostDisksIfCaughtUp(): boolean {
     if (!this.hasLostDirectory || !this.disk.isSettled) return false;
     this.#lost = [];
     return true;
   }
 
-  /** See `DurableDiskState.holds`. */
-  holds(position: LogPosition): boolean {
-    return this.disk.holds(position) || this.#lost.some((disk) => disk.holds(position));
+  /** See `DurableDiskState.hasDurableEntry`. */
+  hasDurableEntry(position: LogPosition): boolean {
+    return (
+      this.disk.hasDurableEntry(position) ||
+      this.#lost.some((disk) => disk.hasDurableEntry(position))
+    );
   }
 
   /** A voter that has moved to a later term may have granted the vote earlier. */
@@ -61,7 +64,7 @@ export class NodeView {
     );
   }
 
-  begin(
+  onNodeStarted(
     incarnation: Incarnation,
     { hardState, base, configuration, entries, snapshot = base }: RestoredState,
   ): void {

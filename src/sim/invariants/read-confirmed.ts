@@ -1,6 +1,6 @@
 import { allVoters, hasQuorum } from '../../raft/core/configuration.ts';
 import type { Input, NodeId, Ready, RequestId } from '../../raft/core/types.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 /**
@@ -10,15 +10,15 @@ import type { ReportViolation } from './report.ts';
  * when the read index request was sent, which must be after the read arrived. Lease reads are
  * covered by `lease-exclusive`.
  */
-export function makeReadConfirmed(
+export function makeReadQuorumCheck(
   report: ReportViolation,
-  views: readonly NodeView[],
+  views: readonly ObservedNode[],
 ): {
   /** Called with the inputs of a step. */
-  received(view: NodeView, inputs: readonly Input[]): void;
+  onStepInputs(view: ObservedNode, inputs: readonly Input[]): void;
   /** Called with the output of a step and the view after it. */
-  stepped(view: NodeView, ready: Ready): void;
-  stopped(node: NodeId): void;
+  onStepOutput(view: ObservedNode, ready: Ready): void;
+  onNodeStopped(node: NodeId): void;
 } {
   /** A logical clock that counts the steps of all nodes. */
   let steps = 0;
@@ -30,7 +30,7 @@ export function makeReadConfirmed(
   /** The step that sent the newest read index request answered in the current step. */
   let answeredAt = 0;
   const checkHeardByQuorum = (
-    { node, term, log }: NodeView,
+    { node, term, log }: ObservedNode,
     since: number,
     reader: NodeId,
   ): void => {
@@ -46,7 +46,7 @@ export function makeReadConfirmed(
       `${names} (of ${all.length} voters) heard from it after the read arrived`;
     report('read-confirmed', [node], explanation);
   };
-  const leaderStepped = (view: NodeView, { reads, messages }: Ready): void => {
+  const leaderStepped = (view: ObservedNode, { reads, messages }: Ready): void => {
     for (const { id, leaseEndNs } of reads) {
       if (leaseEndNs !== undefined) continue;
       checkHeardByQuorum(view, arrivalSteps.get(view.node)?.get(id) ?? Infinity, view.node);
@@ -60,7 +60,7 @@ export function makeReadConfirmed(
       if (since !== undefined) checkHeardByQuorum(view, since, to);
     }
   };
-  const followerStepped = ({ node }: NodeView, { reads, messages }: Ready): void => {
+  const followerStepped = ({ node }: ObservedNode, { reads, messages }: Ready): void => {
     for (const { id } of reads) {
       if ((arrivalSteps.get(node)?.get(id) ?? Infinity) <= answeredAt) continue;
       const explanation = `${node} served a read with a read index that it had requested before the read arrived`;
@@ -71,7 +71,7 @@ export function makeReadConfirmed(
     }
   };
   return {
-    received({ node, term }, inputs) {
+    onStepInputs({ node, term }, inputs) {
       steps += 1;
       answeredAt = 0;
       for (const input of inputs) {
@@ -87,14 +87,14 @@ export function makeReadConfirmed(
         if (message.term >= term) heard.get(node)?.set(message.term, steps);
       }
     },
-    stepped(view, ready) {
+    onStepOutput(view, ready) {
       if (view.role === 'leader') leaderStepped(view, ready);
       else followerStepped(view, ready);
       const reads = arrivalSteps.get(view.node);
       for (const id of ready.refusedReads) reads?.delete(id);
       for (const { id } of ready.reads) reads?.delete(id);
     },
-    stopped(node) {
+    onNodeStopped(node) {
       arrivalSteps.get(node)?.clear();
       requestSteps.get(node)?.clear();
     },

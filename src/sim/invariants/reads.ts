@@ -1,12 +1,12 @@
 import type { NodeId } from '../../raft/core/types.ts';
 import type { StoreResponse, Request, ServingNodeInfo } from '../../raft/driver/requests.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 /** A pending request. For a linearizable read, it records what the read must reflect. */
-type PendingRequest = 'command' | 'something else' | LinearizableRead;
+type PendingRequest = 'command' | 'something else' | ReadFreshnessBound;
 
-interface LinearizableRead {
+interface ReadFreshnessBound {
   readonly acknowledgedIndex: number;
   readonly acknowledgedBy: NodeId | undefined;
   readonly electedTerm: number;
@@ -25,13 +25,13 @@ interface LinearizableRead {
  * A leader must also not serve a read in a term that ended before the read arrived: a quorum has
  * voted in a later term, so no round can confirm the read.
  */
-export function makeReadReflectsAcknowledged(report: ReportViolation): {
-  elected(view: Pick<NodeView, 'node' | 'term'>): void;
-  submitted(node: NodeId, request: number, what: Request): void;
+export function makeReadFreshnessCheck(report: ReportViolation): {
+  onLeaderElected(view: Pick<ObservedNode, 'node' | 'term'>): void;
+  onClientRequest(node: NodeId, request: number, what: Request): void;
   /** Returns the index that the response reveals to the client, or 0 if none. */
-  answered(node: NodeId, request: number, answer: StoreResponse): number;
+  onClientResponse(node: NodeId, request: number, answer: StoreResponse): number;
   /** Discards the pending requests of a stopped node. */
-  stopped(node: NodeId): void;
+  onNodeStopped(node: NodeId): void;
 } {
   let [acknowledgedIndex, electedTerm] = [0, 0];
   let acknowledgedBy: NodeId | undefined;
@@ -43,18 +43,18 @@ export function makeReadReflectsAcknowledged(report: ReportViolation): {
     return pending;
   };
   return {
-    elected({ node, term }) {
+    onLeaderElected({ node, term }) {
       if (term < electedTerm) return;
       electedTerm = term;
       elected = node;
     },
-    submitted(node, request, what) {
+    onClientRequest(node, request, what) {
       if (what.type === 'command') openAt(node).set(request, 'command');
       else if (what.type === 'transfer' || what.consistency === 'stale') {
         openAt(node).set(request, 'something else');
       } else openAt(node).set(request, { acknowledgedIndex, acknowledgedBy, electedTerm, elected });
     },
-    answered(node, request, answer) {
+    onClientResponse(node, request, answer) {
       const pending = open.get(node);
       const one = pending?.get(request);
       if (pending === undefined || one === undefined) return 0;
@@ -68,7 +68,7 @@ export function makeReadReflectsAcknowledged(report: ReportViolation): {
       }
       return appliedIndex;
     },
-    stopped(node) {
+    onNodeStopped(node) {
       open.delete(node);
     },
   };
@@ -77,7 +77,7 @@ export function makeReadReflectsAcknowledged(report: ReportViolation): {
 function checkReadIsFresh(
   report: ReportViolation,
   node: NodeId,
-  { acknowledgedIndex, acknowledgedBy, electedTerm, elected }: LinearizableRead,
+  { acknowledgedIndex, acknowledgedBy, electedTerm, elected }: ReadFreshnessBound,
   { appliedIndex, servedBy, term }: ServingNodeInfo,
 ): void {
   const nodes = node === servedBy ? [node] : [servedBy, node];

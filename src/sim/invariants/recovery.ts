@@ -1,6 +1,6 @@
 import type { RestoredState } from '../../raft/core/core.ts';
 import { formatPosition } from './log-view.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 import type { Incarnation, StopReason, EnvironmentEvent } from '../observer.ts';
 import { DiskError } from '../disk/disk.ts';
@@ -12,11 +12,11 @@ import type { NodeId } from '../../raft/core/types.ts';
  */
 export function checkRecovery(
   report: ReportViolation,
-  view: NodeView,
+  view: ObservedNode,
   restored: RestoredState,
 ): void {
   const { node, disk } = view;
-  if (disk.explains(restored)) return;
+  if (disk.tryMatchRecoveredState(restored)) return;
   const { hardState, base, entries } = restored;
   const { hard, log } = disk;
   if (hardState.term < hard.term) {
@@ -31,7 +31,7 @@ export function checkRecovery(
     return report('vote-kept', [node], explanation);
   }
   for (let index = Math.max(log.base.index, base.index) + 1; index <= log.lastIndex; index++) {
-    const synced = log.at(index);
+    const synced = log.entryAt(index);
     const found = entries[index - base.index - 1];
     if (synced === undefined || found?.term === synced.term) continue;
     const instead = found === undefined ? 'nothing' : formatPosition(found);

@@ -136,7 +136,7 @@ export const INVARIANTS = {
     description: 'no leader serves a lease read after another leader was elected in a later term',
   },
   'node-failed': {
-    section: "the node's own assertions",
+    section: 'assertions in the Raft node',
     description: 'a node exits only if its disk failed or was damaged',
   },
 } as const;

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { nodeId } from '../../raft/core/types.ts';
-import { logOf, ScriptedCluster } from './testing/scripted-cluster.ts';
+import { logFromTerms, ScriptedCluster } from './testing/scripted-cluster.ts';
 
 /** Reports that n2 received a damaged snapshot. */
 function damaged(cluster: ScriptedCluster): void {
-  const [last] = logOf(1);
+  const [last] = logFromTerms(1);
   if (last === undefined) throw new Error('the log has an entry');
-  cluster.observer.snapshot(cluster.incarnationOf('n2'), {
+  cluster.observer.onSnapshotEvent(cluster.incarnationOf('n2'), {
     type: 'damaged',
     last,
     why: 'wrong checksum',
@@ -16,7 +16,7 @@ function damaged(cluster: ScriptedCluster): void {
 test('receiving a damaged snapshot without any disk damage violates sent-snapshot-is-whole (§7)', () => {
   const cluster = new ScriptedCluster(3);
   damaged(cluster);
-  expect(cluster.broken).toBe(
+  expect(cluster.firstViolation).toBe(
     'sent-snapshot-is-whole: n2 received a damaged snapshot up to entry 1 of term 1, though ' +
       'no disk was damaged (wrong checksum)',
   );
@@ -24,7 +24,7 @@ test('receiving a damaged snapshot without any disk damage violates sent-snapsho
 
 test("receiving a damaged snapshot is no violation if any node's disk was damaged", () => {
   const cluster = new ScriptedCluster(3);
-  cluster.observer.happened({ kind: 'bit-flipped', node: nodeId('n1') });
+  cluster.observer.onEnvironmentEvent({ kind: 'bit-flipped', node: nodeId('n1') });
   damaged(cluster);
-  expect(cluster.broken).toBeUndefined();
+  expect(cluster.firstViolation).toBeUndefined();
 });

@@ -14,7 +14,7 @@ import type { StateMachine } from '../../raft/kv/state-machine.ts';
 import { hasSameMembers } from '../same-members.ts';
 import type { CommittedEntries } from './state-machine-safety.ts';
 import { formatPosition } from './log-view.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 /**
@@ -22,47 +22,55 @@ import type { ReportViolation } from './report.ts';
  * state that they produce, a log is compacted only up to a durable snapshot, and a node starts from
  * its newest snapshot.
  */
-export function makeSnapshotSafety(
+export function makeSnapshotSafetyCheck(
   report: ReportViolation,
   committed: CommittedEntries,
   initial: Configuration,
 ): {
   /** Called when the first `bytes` of a file are durable under its name. */
-  synced(view: NodeView, file: string, bytes: number, atNs: number): void;
-  written(view: NodeView, records: readonly WalRecords[]): void;
-  happened(view: NodeView, event: SnapshotEvent, damagedDisks: ReadonlySet<NodeId>): void;
+  onFileSynced(view: ObservedNode, file: string, bytes: number, atNs: number): void;
+  onWalWritten(view: ObservedNode, records: readonly WalRecords[]): void;
+  onSnapshotEvent(
+    view: ObservedNode,
+    event: SnapshotEvent,
+    damagedDisks: ReadonlySet<NodeId>,
+  ): void;
   /** Called when the core replaces its log with a received snapshot. */
-  installed(view: NodeView, last: LogPosition, configuration: Configuration | undefined): void;
+  onSnapshotInstalled(
+    view: ObservedNode,
+    last: LogPosition,
+    configuration: Configuration | undefined,
+  ): void;
 } {
   /** The digest of the state at each index, from the first node that reported it. */
   const states = new Map<number, { readonly node: NodeId; readonly digest: string }>();
-  const checkCommitted = ({ node }: NodeView, last: LogPosition, does: string): void => {
-    const known = committed.at(last.index);
+  const checkCommitted = ({ node }: ObservedNode, last: LogPosition, does: string): void => {
+    const known = committed.entryAt(last.index);
     if (last.index === 0 || known?.term === last.term) return;
     const there = known === undefined ? 'no entry' : formatPosition(known);
-    const explanation = `${node} ${does} a snapshot up to ${formatPosition(last)}, where ${there} is committed`;
+    const explanation = `${node} ${does} a snapshot up to ${formatPosition(last)}, but ${there} is committed at that index`;
     report('snapshot-of-committed', [node], explanation);
   };
-  const checkState = ({ node }: NodeView, last: LogPosition, machine: StateMachine): void => {
-    const digest = digestState(machine);
+  const checkState = ({ node }: ObservedNode, last: LogPosition, machine: StateMachine): void => {
+    const digest = checksumStateMachine(machine);
     const known = states.get(last.index);
     if (known === undefined) states.set(last.index, { node, digest });
     if (known === undefined || known.digest === digest) return;
     const explanation =
-      `the state of ${node} up to ${formatPosition(last)} is ${digest}, ` +
+      `the state machine of ${node} up to ${formatPosition(last)} is ${digest}, ` +
       `but that of ${known.node} was ${known.digest}`;
     report('snapshot-is-the-state', node === known.node ? [node] : [known.node, node], explanation);
   };
   return {
-    synced(view, file, bytes, atNs) {
-      if (bytes === 0 && isPartialSnapshotName(file)) view.disk.partGone(atNs);
+    onFileSynced(view, file, bytes, atNs) {
+      if (bytes === 0 && isPartialSnapshotName(file)) view.disk.onPartialSnapshotRemoved(atNs);
       const last = parseSnapshotName(file);
       if (last === undefined) return;
-      if (view.disk.snapshotSynced(file, last, bytes, atNs)) checkCommitted(view, last, 'has');
+      if (view.disk.onSnapshotSynced(file, last, bytes, atNs)) checkCommitted(view, last, 'has');
     },
-    written({ node, disk }, records) {
+    onWalWritten({ node, disk }, records) {
       for (const { base } of records) {
-        const held = disk.snapshot?.index ?? 0;
+        const held = disk.newestSnapshot?.index ?? 0;
         if (base === undefined || base.index <= held) continue;
         const explanation =
           `${node} compacts its log up to ${formatPosition(base)}, but its disk has ` +
@@ -70,16 +78,16 @@ export function makeSnapshotSafety(
         report('compacted-behind-snapshot', [node], explanation);
       }
     },
-    happened(view, event, damagedDisks) {
+    onSnapshotEvent(view, event, damagedDisks) {
       switch (event.type) {
         case 'restored': {
-          const newest = view.disk.snapshot;
+          const newest = view.disk.newestSnapshot;
           const { last, machine } = event;
           if (last !== undefined) {
             checkState(view, last, machine);
             // A snapshot that survived a power failure is durable, even if no sync was reported for
             // its name.
-            if (view.disk.isCacheLost && view.disk.snapshotSynced(snapshotName(last), last, 1)) {
+            if (view.disk.isCacheLost && view.disk.onSnapshotSynced(snapshotName(last), last, 1)) {
               checkCommitted(view, last, 'starts from');
             }
           }
@@ -87,7 +95,7 @@ export function makeSnapshotSafety(
           if ((last?.index ?? 0) >= newest.index) return;
           const found =
             last === undefined ? 'no snapshot' : `a snapshot up to ${formatPosition(last)}`;
-          const explanation = `${view.node} started from ${found}, but its disk has one up to ${formatPosition(newest)}`;
+          const explanation = `${view.node} started from ${found}, but its disk has a newer snapshot up to ${formatPosition(newest)}`;
           return report('snapshot-found-again', [view.node], explanation);
         }
         case 'damaged': {
@@ -110,7 +118,7 @@ export function makeSnapshotSafety(
           return assertNever(event);
       }
     },
-    installed(view, last, configuration) {
+    onSnapshotInstalled(view, last, configuration) {
       checkCommitted(view, last, 'installs');
       // A snapshot with an outdated membership yields a different quorum (openraft#1808).
       const inForce = configurationAt(committed, last.index, initial);
@@ -130,14 +138,14 @@ function configurationAt(
   initial: Configuration,
 ): Configuration {
   for (let at = index; at > 0; at--) {
-    const entry = committed.at(at);
+    const entry = committed.entryAt(at);
     if (entry?.kind === 'configuration') return decodeConfiguration(entry.data);
   }
   return initial;
 }
 
 /** Equal states serialize to equal bytes, so a checksum identifies the state. */
-function digestState(machine: StateMachine): string {
+function checksumStateMachine(machine: StateMachine): string {
   using frozen = machine.freeze();
   let [checksum, bytes] = [0, 0];
   for (;;) {

@@ -1,6 +1,6 @@
 import type { Entry, LogPosition, NodeId } from '../../raft/core/types.ts';
 import { formatPosition } from './log-view.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 /** The committed entries by index, as seen at the node that committed each one first. */
@@ -12,17 +12,17 @@ export class CommittedEntries {
     return this.#entries.length - 1;
   }
 
-  at(index: number): Entry | undefined {
+  entryAt(index: number): Entry | undefined {
     return this.#entries[index];
   }
 
   /** Returns the node that first committed the entry. */
-  by(index: number): NodeId | undefined {
+  firstCommitterOf(index: number): NodeId | undefined {
     return this.#nodes[index];
   }
 
   /** Records a commit. Returns the entry previously committed at this index, if any. */
-  add(node: NodeId, entry: Entry): LogPosition | undefined {
+  recordCommit(node: NodeId, entry: Entry): LogPosition | undefined {
     const before = this.#entries[entry.index];
     if (before !== undefined) return before;
     // This leaves a gap after a snapshot that was not taken in this run.
@@ -38,14 +38,14 @@ export class CommittedEntries {
  *
  * @param from - the node's previous commit index
  */
-export function checkCommit(
+export function checkCommittedEntries(
   report: ReportViolation,
   committed: CommittedEntries,
-  { node, role, term, log, commitIndex }: NodeView,
+  { node, role, term, log, commitIndex }: ObservedNode,
   from: number,
 ): void {
   for (let index = from + 1; index <= commitIndex; index++) {
-    const entry = log.at(index);
+    const entry = log.entryAt(index);
     if (entry === undefined) {
       const explanation =
         `${node} committed up to index ${commitIndex} in term ${term}, ` +
@@ -53,14 +53,14 @@ export function checkCommit(
       report('state-machine-safety', [node], explanation);
       return;
     }
-    const before = committed.add(node, entry);
+    const before = committed.recordCommit(node, entry);
     if (before === undefined && role !== 'leader') {
       const explanation = `${node} committed ${formatPosition(entry)} in term ${term}, which no leader has committed`;
       report('committed-by-leader', [node], explanation);
       return;
     }
     if (before === undefined || before.term === entry.term) continue;
-    const other = committed.by(index) ?? node;
+    const other = committed.firstCommitterOf(index) ?? node;
     const explanation =
       `${node} committed ${formatPosition(entry)} in term ${term}, ` +
       `where ${other} had committed ${formatPosition(before)}`;
@@ -74,32 +74,34 @@ export function checkCommit(
  * Within an incarnation, it must apply entries in order, once each, and only after they are
  * committed.
  */
-export function checkApply(
+export function checkAppliedEntry(
   report: ReportViolation,
   committed: CommittedEntries,
-  view: NodeView,
+  view: ObservedNode,
   entry: Entry,
 ): void {
   const { node, log, applied, commitIndex } = view;
   view.applied = entry.index;
   if (entry.index !== applied + 1) {
     const order =
-      entry.index <= applied ? 'repeated or out of order' : 'skipping the entries in between';
+      entry.index <= applied
+        ? 'so the entry is repeated or out of order'
+        : 'so it skipped the entries in between';
     const explanation = `${node} applied ${formatPosition(entry)} after index ${applied}, ${order}`;
     report('applied-never-back', [node], explanation);
   } else if (entry.index > commitIndex) {
     const explanation = `${node} applied ${formatPosition(entry)}, but its commit index is ${commitIndex}`;
     report('applied-never-back', [node], explanation);
-  } else if (log.at(entry.index) !== entry) {
+  } else if (log.entryAt(entry.index) !== entry) {
     const there = log.termAt(entry.index);
     const explanation =
       `${node} applied ${formatPosition(entry)}, but its log has ` +
       `${there === undefined ? 'nothing' : `an entry of term ${there}`} at that index`;
     report('state-machine-safety', [node], explanation);
   } else {
-    const before = committed.at(entry.index);
+    const before = committed.entryAt(entry.index);
     if (before === undefined || before.term === entry.term) return;
-    const other = committed.by(entry.index) ?? node;
+    const other = committed.firstCommitterOf(entry.index) ?? node;
     const explanation = `${node} applied ${formatPosition(entry)}, where ${other} had committed ${formatPosition(before)}`;
     report('state-machine-safety', other === node ? [node] : [other, node], explanation);
   }

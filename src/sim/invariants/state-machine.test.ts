@@ -5,7 +5,7 @@ import type { Command } from '../../raft/kv/commands.ts';
 import type { Result } from '../../raft/kv/result.ts';
 import { encodeStamped } from '../../raft/kv/stamped-command.ts';
 import { makeStateMachineInvariants } from './state-machine.ts';
-import { entry } from './testing/scripted-cluster.ts';
+import { commandEntry } from './testing/scripted-cluster.ts';
 
 const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 const PUT: Command = { type: 'put', key: 'k', value: 'v' };
@@ -38,15 +38,19 @@ class ScriptedStateMachines {
     const data = encodeStamped({ timeMs, acknowledged: 0, command });
     const client = sequence === undefined ? {} : { client: { id: 1, sequence } };
     const applied = { result, isRepeated, expired: { sessions: 0, locks: 0 } };
-    this.invariants.applied(node, { ...entry(index, 1), data, ...client }, applied);
+    this.invariants.onEntryApplied(node, { ...commandEntry(index, 1), data, ...client }, applied);
     return this;
   }
 
   answer(node: typeof n1, sequence: number, answer: StoreResponse): this {
     const session = { id: 1, sequence, acknowledged: 0 };
     this.#requests += 1;
-    this.invariants.submitted(node, this.#requests, { type: 'command', command: PUT, session });
-    this.invariants.answered(node, this.#requests, answer);
+    this.invariants.onClientRequest(node, this.#requests, {
+      type: 'command',
+      command: PUT,
+      session,
+    });
+    this.invariants.onClientResponse(node, this.#requests, answer);
     return this;
   }
 }

@@ -24,31 +24,31 @@ interface AppliedSessionWrite {
  * on an entry's first application, since the first check covers the other nodes.
  */
 export function makeStateMachineInvariants(report: ReportViolation): {
-  applied(node: NodeId, entry: Entry, applied: ApplyOutcome): void;
-  submitted(node: NodeId, request: number, what: Request): void;
-  answered(node: NodeId, request: number, answer: StoreResponse): void;
+  onEntryApplied(node: NodeId, entry: Entry, applied: ApplyOutcome): void;
+  onClientRequest(node: NodeId, request: number, what: Request): void;
+  onClientResponse(node: NodeId, request: number, answer: StoreResponse): void;
   /** Discards the pending requests of a stopped node. */
-  stopped(node: NodeId): void;
+  onNodeStopped(node: NodeId): void;
 } {
   const firsts = new Map<number, FirstApplyRecord>();
   const effects = new Map<string, AppliedSessionWrite>();
   const checkLocks = makeLockChecker(report);
   const pending = new Map<NodeId, Map<number, SessionSequenceNumber>>();
   return {
-    applied(node, entry, applied) {
+    onEntryApplied(node, entry, applied) {
       const first = firsts.get(entry.index);
       if (first !== undefined)
-        return checkSameResult(report, entry.index, first, { node, applied });
+        return checkSameApplyResult(report, entry.index, first, { node, applied });
       firsts.set(entry.index, { node, applied });
       if (entry.client !== undefined) checkAppliedOnce(report, effects, entry, { node, applied });
       checkLocks(node, applied, decodeStamped(entry.data));
     },
-    submitted(node, request, what) {
+    onClientRequest(node, request, what) {
       if (what.type !== 'command' || what.session === undefined) return;
       const open = pending.get(node) ?? new Map<number, SessionSequenceNumber>();
       pending.set(node, open.set(request, what.session));
     },
-    answered(node, request, answer) {
+    onClientResponse(node, request, answer) {
       const session = pending.get(node)?.get(request);
       pending.get(node)?.delete(request);
       if (session === undefined || answer.type === 'unknown') return;
@@ -56,7 +56,7 @@ export function makeStateMachineInvariants(report: ReportViolation): {
       // number.
       if (answer.type === 'refused' && answer.reason !== 'conflict') return;
       const effect = effects.get(formatSessionWrite(session));
-      const reported = resultOfResponse(answer);
+      const reported = responseToResult(answer);
       if (effect !== undefined && formatResult(effect.result) === formatResult(reported)) return;
       const explanation =
         `${node} responded ${formatResult(reported)} to ${formatSessionWrite(session)}, which ` +
@@ -65,13 +65,13 @@ export function makeStateMachineInvariants(report: ReportViolation): {
           : `took effect at index ${effect.index}: ${formatResult(effect.result)}`);
       report('session-once', [node], explanation);
     },
-    stopped(node) {
+    onNodeStopped(node) {
       pending.delete(node);
     },
   };
 }
 
-function checkSameResult(
+function checkSameApplyResult(
   report: ReportViolation,
   index: number,
   first: FirstApplyRecord,
@@ -101,10 +101,10 @@ function checkAppliedOnce(
   if (!isRepeated && effect === undefined) {
     effects.set(name, { index, node, result });
   } else if (!isRepeated && effect !== undefined) {
-    const explanation = `${name} took effect at index ${effect.index}, and at ${index} again`;
+    const explanation = `${name} took effect at index ${effect.index}, and again at index ${index}`;
     report('session-once', [node], explanation);
   } else if (effect === undefined) {
-    const explanation = `entry ${index} was treated as a duplicate, but has no original`;
+    const explanation = `entry ${index} was treated as a duplicate, but its session write never took effect`;
     report('session-once', [node], explanation);
   } else if (formatResult(effect.result) !== formatResult(result)) {
     const explanation =
@@ -127,7 +127,7 @@ function makeLockChecker(
       const token = Number(result.value);
       const before = held.get(command.key);
       if (token <= greatest) {
-        const explanation = `${node} granted token ${token}, though ${greatest} had been granted`;
+        const explanation = `${node} granted fencing token ${token}, though token ${greatest} had already been granted`;
         report('lock-fenced', [node], explanation);
       } else if (before !== undefined && before.untilMs > nowMs) {
         const explanation =
@@ -140,7 +140,7 @@ function makeLockChecker(
     } else if (command.type === 'renew' || command.type === 'release') {
       const { key, token } = command;
       if (held.get(key)?.token !== token) {
-        const explanation = `${node} let token ${token} ${command.type} lock ${key}, which is not the lock's current token`;
+        const explanation = `${node} accepted a ${command.type} of lock ${key} with token ${token}, which is not the current token`;
         report('lock-fenced', [node], explanation);
       }
       if (command.type === 'release') held.delete(key);
@@ -154,7 +154,7 @@ function formatSessionWrite(write: Pick<SessionSequenceNumber, 'id' | 'sequence'
 }
 
 /** Converts a response into the state machine result that it reports. */
-function resultOfResponse(answer: Exclude<StoreResponse, { readonly type: 'unknown' }>): Result {
+function responseToResult(answer: Exclude<StoreResponse, { readonly type: 'unknown' }>): Result {
   if (answer.type === 'ok') return { type: 'done', applied: answer.applied, value: answer.value };
   const { error, reason = 'conflict' } = answer;
   return { type: 'refused', reason, error };

@@ -3,9 +3,9 @@ import type { NodeId } from '../../raft/core/types.ts';
 import type { Configuration } from '../../raft/core/configuration.ts';
 import type { EnvironmentEventKind } from '../coverage/names.ts';
 import { type SimObserver, combineObservers } from '../observer.ts';
-import { type InvariantOptions, makeInvariants } from './invariants.ts';
+import { type InvariantOptions, makeInvariantChecker } from './invariants.ts';
 import { checkRecovery, DiskFaultTracker } from './recovery.ts';
-import { NodeView } from './node-view.ts';
+import { ObservedNode } from './node-view.ts';
 import { makeViolationReporter } from './report.ts';
 
 const DATA_LOSS_EVENT_KINDS: ReadonlySet<EnvironmentEventKind> = new Set<EnvironmentEventKind>([
@@ -17,17 +17,17 @@ const DATA_LOSS_EVENT_KINDS: ReadonlySet<EnvironmentEventKind> = new Set<Environ
   'bit-flipped',
 ]);
 
-type UntilLossOptions = InvariantOptions & { readonly initial: Configuration };
+type LazyFsyncInvariantOptions = InvariantOptions & { readonly initial: Configuration };
 
 /**
  * Creates the invariants for the `interval` and `never` modes of `raft.fsync`. Written data counts
  * as stored, since it survives a kill in the page cache. After the first data loss only one check
  * remains: every node restarts and recovers what was synced.
  */
-export function makeInvariantsUntilLoss(
-  options: UntilLossOptions,
+export function makeLazyFsyncInvariants(
+  options: LazyFsyncInvariantOptions,
 ): SimObserver & { readonly hasLost: boolean } {
-  const untilLoss: SimObserver[] = [makeInvariants(options)];
+  const untilLoss: SimObserver[] = [makeInvariantChecker(options)];
   const conditional = combineObservers(untilLoss);
   const always = makeRecoveryInvariants(options);
   let hasLost = false;
@@ -36,41 +36,42 @@ export function makeInvariantsUntilLoss(
     get hasLost() {
       return hasLost;
     },
-    written(incarnation, file, end, records) {
-      always.written?.(incarnation, file, end, records);
-      conditional.written(incarnation, file, end, records);
-      conditional.synced(incarnation.node, file, end);
+    onWalWritten(incarnation, file, end, records) {
+      always.onWalWritten?.(incarnation, file, end, records);
+      conditional.onWalWritten(incarnation, file, end, records);
+      conditional.onFileSynced(incarnation.node, file, end);
     },
-    happened(what) {
+    onEnvironmentEvent(what) {
       if (DATA_LOSS_EVENT_KINDS.has(what.kind)) {
         hasLost = true;
         untilLoss.length = 0;
       }
-      always.happened?.(what);
-      conditional.happened(what);
+      always.onEnvironmentEvent?.(what);
+      conditional.onEnvironmentEvent(what);
     },
   };
 }
 
 /** Checks that every node restarts and recovers what was synced, even after data loss. */
-function makeRecoveryInvariants({ sim, nodes, initial }: UntilLossOptions): SimObserver {
+function makeRecoveryInvariants({ sim, nodes, initial }: LazyFsyncInvariantOptions): SimObserver {
   const report = makeViolationReporter(sim);
   const diskFaults = new DiskFaultTracker();
-  const views = new Map(nodes.map((node) => [node, new NodeView(node, initial)]));
-  const of = (node: NodeId): NodeView => defined(views.get(node), 'the node is in the cluster');
+  const views = new Map(nodes.map((node) => [node, new ObservedNode(node, initial)]));
+  const of = (node: NodeId): ObservedNode =>
+    defined(views.get(node), 'an event names a node that is not in the cluster');
   return {
-    started({ node }, restored) {
+    onNodeStarted({ node }, restored) {
       diskFaults.checkStartOnOwnDirectory(report, node);
       if (!diskFaults.damaged.has(node)) checkRecovery(report, of(node), restored);
     },
-    stopped: (incarnation, stop) => diskFaults.checkStopReason(report, incarnation, stop),
-    stepped: ({ node }, _, ready) => of(node).disk.addPending(ready),
-    written: ({ node }, file, end, records) => of(node).disk.written(file, end, records),
-    synced: (node, file, bytes) => void of(node).disk.synced(file, bytes),
-    happened(what) {
+    onNodeStopped: (incarnation, stop) => diskFaults.checkStopReason(report, incarnation, stop),
+    onRaftStep: ({ node }, _, ready) => of(node).disk.addPendingWalRecords(ready),
+    onWalWritten: ({ node }, file, end, records) => of(node).disk.onWalWritten(file, end, records),
+    onFileSynced: (node, file, bytes) => void of(node).disk.onFileSynced(file, bytes),
+    onEnvironmentEvent(what) {
       const { kind, node } = what;
       diskFaults.onEnvironmentEvent(what);
-      if (node !== undefined && kind === 'directory-lost') of(node).loseDirectory();
+      if (node !== undefined && kind === 'directory-lost') of(node).onDirectoryLost();
     },
   };
 }

@@ -9,7 +9,7 @@ import type {
 } from '../../raft/core/types.ts';
 import type { WalRecords } from '../../raft/driver/wal.ts';
 import { formatPosition } from './log-view.ts';
-import type { NodeView } from './node-view.ts';
+import type { ObservedNode } from './node-view.ts';
 import type { ReportViolation } from './report.ts';
 
 const nobody = 'nobody';
@@ -21,7 +21,7 @@ const nobody = 'nobody';
  * @param last - the hard state that was last written or recovered
  * @returns the new last hard state
  */
-export function checkHardState(
+export function checkHardStateWrites(
   report: ReportViolation,
   node: NodeId,
   last: HardState,
@@ -56,7 +56,7 @@ export function checkHardState(
 export function checkVoteOnDisk(
   report: ReportViolation,
   candidate: NodeId,
-  voter: NodeView | undefined,
+  voter: ObservedNode | undefined,
   message: VoteResponse,
 ): void {
   if (message.preVote || !message.granted) return;
@@ -74,7 +74,7 @@ export function checkVoteOnDisk(
  */
 export function checkOwnVoteOnDisk(
   report: ReportViolation,
-  candidate: NodeView | undefined,
+  candidate: ObservedNode | undefined,
   message: RequestVote,
 ): void {
   if (message.preVote || candidate === undefined) return;
@@ -88,7 +88,7 @@ export function checkOwnVoteOnDisk(
 }
 
 /** Implements the up-to-date rule of §5.4.1 independently, as the node's rule may be buggy. */
-export function wouldVoteFor(candidate: LogPosition, voter: LogPosition): boolean {
+export function isCandidateLogUpToDate(candidate: LogPosition, voter: LogPosition): boolean {
   if (candidate.term !== voter.term) return candidate.term > voter.term;
   return candidate.index >= voter.index;
 }
@@ -102,14 +102,19 @@ export function wouldVoteFor(candidate: LogPosition, voter: LogPosition): boolea
 export function checkVoteForUpToDateLog(
   report: ReportViolation,
   before: LogPosition,
-  { node, log }: NodeView,
+  { node, log }: ObservedNode,
   inputs: readonly Input[],
   ready: Ready,
 ): void {
   for (const input of inputs) {
     if (input.type !== 'message' || input.message.type !== 'request-vote') continue;
     const { preVote, term, lastLog } = input.message;
-    if (preVote || wouldVoteFor(lastLog, before) || wouldVoteFor(lastLog, log.last)) continue;
+    if (
+      preVote ||
+      isCandidateLogUpToDate(lastLog, before) ||
+      isCandidateLogUpToDate(lastLog, log.lastPosition)
+    )
+      continue;
     const isGranted = [...ready.messagesAfterSync, ...ready.messages].some(
       ({ to, message }) =>
         to === input.from &&

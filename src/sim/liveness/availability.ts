@@ -17,7 +17,7 @@ export interface LivenessStats {
 }
 
 export interface LivenessObserver extends SimObserver {
-  figures(): LivenessStats;
+  livenessStats(): LivenessStats;
 }
 
 interface TrackedNode {
@@ -34,8 +34,8 @@ interface TrackedNode {
 }
 
 /** The activity window and the sampling interval, as fractions of the election timeout. */
-const ACTIVITY_WINDOW_FRACTION = 1 / 2;
-const SAMPLE_INTERVAL_FRACTION = 1 / 8;
+const QUORUM_CONTACT_ELECTION_TIMEOUTS = 1 / 2;
+const SAMPLE_INTERVAL_ELECTION_TIMEOUTS = 1 / 8;
 
 /**
  * Collects availability statistics. A leader is active while a quorum, including itself, has
@@ -44,7 +44,7 @@ const SAMPLE_INTERVAL_FRACTION = 1 / 8;
  *
  * @param options.isQuorumConnected - called only while no leader is active
  */
-export function watchLiveness(options: {
+export function makeLivenessObserver(options: {
   readonly sim: { now(): number };
   readonly nodes: readonly NodeId[];
   readonly electionTimeoutNsMin: number;
@@ -64,9 +64,12 @@ export function watchLiveness(options: {
     });
   }
   const of = (node: NodeId): TrackedNode =>
-    defined(seenNodes.get(node), 'the node is in the cluster');
-  const sampleEveryNs = Math.max(1, Math.floor(electionTimeoutNsMin * SAMPLE_INTERVAL_FRACTION));
-  const heardNsMax = electionTimeoutNsMin * ACTIVITY_WINDOW_FRACTION;
+    defined(seenNodes.get(node), 'an event names a node that is not in the cluster');
+  const sampleEveryNs = Math.max(
+    1,
+    Math.floor(electionTimeoutNsMin * SAMPLE_INTERVAL_ELECTION_TIMEOUTS),
+  );
+  const heardNsMax = electionTimeoutNsMin * QUORUM_CONTACT_ELECTION_TIMEOUTS;
   const figures = {
     requests: 0,
     failedRequests: 0,
@@ -119,21 +122,21 @@ export function watchLiveness(options: {
   };
 
   return {
-    figures: () => ({ ...figures }),
-    started({ node }: Incarnation, { hardState }) {
+    livenessStats: () => ({ ...figures }),
+    onNodeStarted({ node }: Incarnation, { hardState }) {
       const seen = of(node);
       seen.isUp = true;
       seen.role = 'follower';
       seen.term = hardState.term;
     },
-    stopped({ node }) {
+    onNodeStopped({ node }) {
       const seen = of(node);
       seen.isUp = false;
       if (leader === seen) leader = undefined;
       figures.failedRequests += seen.pending.size;
       seen.pending.clear();
     },
-    stepped({ node }, inputs, ready) {
+    onRaftStep({ node }, inputs, ready) {
       const seen = of(node);
       const nowNs = sim.now();
       seen.configuration = ready.configuration;
@@ -141,11 +144,11 @@ export function watchLiveness(options: {
       else if (seen === leader) hear(seen, inputs, nowNs);
       if (nowNs >= nextSampleNs) sample(nowNs);
     },
-    submitted({ node }, request) {
+    onClientRequest({ node }, request) {
       figures.requests += 1;
       of(node).pending.add(request);
     },
-    answered({ node }, request, { type }) {
+    onClientResponse({ node }, request, { type }) {
       of(node).pending.delete(request);
       if (type !== 'ok') figures.failedRequests += 1;
     },

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { needsSnapshot, type Rules } from '../../raft/core/rules.ts';
-import { checkCatchUp } from './catch-up.ts';
+import { checkSnapshotCatchUp } from './catch-up.ts';
 import type { SimProfile } from '../profile.ts';
 import { TEST_PROFILE } from '../testing/test-profile.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 const FAR = { minNs: 20 * MILLISECOND, maxNs: 22 * MILLISECOND };
 const QUICK = { minNs: 10_000, maxNs: 100_000 };
@@ -27,13 +27,13 @@ async function runCheck(
   rules: Partial<Rules> = {},
   profile: SimProfile = PROFILE,
 ): Promise<number> {
-  const { sim, cluster, play } = smallCluster({ profile, rules });
+  const { sim, cluster, play } = startTestCluster({ profile, rules });
   return play(async () => {
     await sim.sleep(3 * SECOND);
-    await checkCatchUp(sim, cluster);
+    await checkSnapshotCatchUp(sim, cluster);
     // Let one more event pass, so that a reported violation ends the run.
     await sim.sleep(1);
-    return Math.max(...cluster.statuses().map(({ snapshot }) => snapshot.installed));
+    return Math.max(...cluster.nodeStatuses().map(({ snapshot }) => snapshot.installed));
   });
 }
 

@@ -13,8 +13,8 @@ import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
 /** Under the writers' load, a log of at most this many entries is compacted every round trip. */
-const RETAINED_ENTRIES_MAX = 30;
-const WRITER_CLIENT_COUNT = 2 * RETAINED_ENTRIES_MAX;
+const CATCH_UP_CHECK_LOG_ENTRIES_MAX = 30;
+const WRITER_CLIENT_COUNT = 2 * CATCH_UP_CHECK_LOG_ENTRIES_MAX;
 
 /**
  * Checks that a restarted follower receives a snapshot even while the log is compacted faster than
@@ -22,10 +22,10 @@ const WRITER_CLIENT_COUNT = 2 * RETAINED_ENTRIES_MAX;
  * try other nodes. A missed bound ends the run with `liveness-catch-up` or `liveness-refusal`. The
  * check is skipped if logs retain many entries.
  */
-export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promise<void> {
+export async function checkSnapshotCatchUp(sim: Simulation, cluster: SimCluster): Promise<void> {
   const { profile, configuration, damaged, nodes } = cluster;
   const { threshold, trailing } = profile.node.snapshots ?? { threshold: Infinity, trailing: 0 };
-  if (threshold + trailing > RETAINED_ENTRIES_MAX) return;
+  if (threshold + trailing > CATCH_UP_CHECK_LOG_ENTRIES_MAX) return;
   await checkLiveness(sim, cluster);
   const leader = findQuorumLeader(cluster);
   const behind = nodes.find(
@@ -49,7 +49,7 @@ export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promis
   cluster.node(behind).start();
   if (isGone()) {
     const reading = readFromLaggingNode(sim, cluster, behind, work);
-    await watchFollowerCatchUp(sim, cluster, { leader, behind });
+    await awaitFollowerCatchUp(sim, cluster, { leader, behind });
     work.isOver = true;
     await reading;
   }
@@ -64,7 +64,7 @@ async function runWriterClient(
   work: { readonly isOver: boolean },
 ): Promise<void> {
   const { profile } = cluster;
-  const pauses = sim.random(`catch up/${writer}`);
+  const pauses = sim.forkRandom(`catch up/${writer}`);
   const deadlineNs = 2 * profile.clientLatency.maxNs + profile.node.requestTimeoutNs;
   for (let value = 0; !work.isOver; value++) {
     await sim.sleep(pauses.integer(1, profile.latency.maxNs));
@@ -84,7 +84,7 @@ function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): numb
   return livenessBounds({ profile, nodes, entries: 0 }).leaderNs + 3 * chunks * chunkNs;
 }
 
-async function watchFollowerCatchUp(
+async function awaitFollowerCatchUp(
   sim: Simulation,
   cluster: SimCluster,
   { leader, behind }: { readonly leader: NodeId; readonly behind: NodeId },
@@ -133,7 +133,7 @@ async function readFromLaggingNode(
     const sentNs = sim.now();
     const pending = { isAnswered: false };
     const request = { type: 'read', key: 'liveness', consistency: 'linearizable' } as const;
-    cluster.node(at).submit(request, (reply) => {
+    cluster.node(at).submitRequest(request, (reply) => {
       pending.isAnswered = reply.type !== 'refused' || reply.error !== TIMEOUT_MESSAGE;
     });
     while (!pending.isAnswered && isReceiving() && sim.now() - sentNs <= boundNs) {

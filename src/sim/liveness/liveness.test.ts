@@ -5,17 +5,17 @@ import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { LOG_START } from '../../raft/core/log.ts';
 import { type Input, nodeId, term } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
-import { hard } from '../invariants/testing/scripted-cluster.ts';
+import { makeHardState } from '../invariants/testing/scripted-cluster.ts';
 import {
   isQuorumConnected,
   livenessBounds,
   type LivenessResult,
   checkLiveness,
 } from './liveness.ts';
-import { watchLiveness } from './availability.ts';
+import { makeLivenessObserver } from './availability.ts';
 import type { SimProfile } from '../profile.ts';
-import { QUICK_RESTARTS } from '../testing/test-profile.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { QUICK_RESTART_PROFILE } from '../testing/test-profile.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 const ms = (min: number, max: number) => ({ minNs: min * MILLISECOND, maxNs: max * MILLISECOND });
 
@@ -23,9 +23,9 @@ async function prove(
   rules: Partial<Rules>,
   before: (cluster: SimCluster) => Promise<unknown> = async () => {},
 ): Promise<LivenessResult | undefined> {
-  const { sim, cluster, play } = smallCluster({
+  const { sim, cluster, play } = startTestCluster({
     seed: 'liveness',
-    profile: QUICK_RESTARTS,
+    profile: QUICK_RESTART_PROFILE,
     rules,
   });
   return play(async () => {
@@ -82,16 +82,16 @@ test('a quorum does not count as connected if its nodes are down, paused or cut 
     seen.push(isQuorumConnected(cluster));
     n1?.resume();
     n2?.start();
-    cluster.startAll();
+    cluster.startAllNodes();
   });
   expect(seen).toEqual([true, true, false, false]);
 });
 
 test('liveness bounds grow with narrow election timeouts, clock drift, restart time and log length (§5.6)', () => {
-  const bounds = livenessBounds({ profile: QUICK_RESTARTS, nodes: 3, entries: 100 });
+  const bounds = livenessBounds({ profile: QUICK_RESTART_PROFILE, nodes: 3, entries: 100 });
   const grown = (change: Partial<SimProfile>, entries = 100) =>
-    livenessBounds({ profile: { ...QUICK_RESTARTS, ...change }, nodes: 3, entries });
-  const narrow = { ...QUICK_RESTARTS.node, electionTimeout: ms(150, 160) };
+    livenessBounds({ profile: { ...QUICK_RESTART_PROFILE, ...change }, nodes: 3, entries });
+  const narrow = { ...QUICK_RESTART_PROFILE.node, electionTimeout: ms(150, 160) };
   expect(grown({ node: narrow }).leaderNs, 'more split votes').toBeGreaterThan(bounds.leaderNs);
   expect(grown({ driftPpmMax: 100_000 }).leaderNs).toBeGreaterThan(bounds.leaderNs);
   expect(grown({ restartNs: ms(1, 5000) }).leaderNs).toBeGreaterThan(bounds.leaderNs);
@@ -108,14 +108,14 @@ const [n1, n2] = [nodeId('n1'), nodeId('n2')];
 /** Creates a liveness observer of three nodes whose steps the test scripts. */
 function watched(isConnected: () => boolean = () => true) {
   const clock = { ns: 0 };
-  const watch = watchLiveness({
+  const watch = makeLivenessObserver({
     sim: { now: () => clock.ns },
     nodes,
     electionTimeoutNsMin: 160,
     isQuorumConnected: isConnected,
   });
-  const restored = { hardState: hard(0), base: LOG_START, entries: [] };
-  for (const node of nodes) watch.started?.({ node, number: 1 }, restored, 0);
+  const restored = { hardState: makeHardState(0), base: LOG_START, entries: [] };
+  for (const node of nodes) watch.onNodeStarted?.({ node, number: 1 }, restored, 0);
   const step = (
     atNs: number,
     node: typeof n1,
@@ -124,7 +124,7 @@ function watched(isConnected: () => boolean = () => true) {
   ): void => {
     clock.ns = atNs;
     const { role, at } = what;
-    const hardState = role === 'candidate' ? hard(at, node) : undefined;
+    const hardState = role === 'candidate' ? makeHardState(at, node) : undefined;
     const none = { entries: [], messages: [], messagesAfterSync: [], committed: [], accepted: [] };
     const zero = { commitIndex: 0, firstIndex: 1, lastIndex: 0 } as never;
     const rest = { ...none, refused: [], reads: [], refusedReads: [], ...(zero as object) };
@@ -137,7 +137,7 @@ function watched(isConnected: () => boolean = () => true) {
       term: term(at),
       leader: undefined,
     };
-    watch.stepped?.({ node, number: 1 }, inputs, { ...rest, ...ready, deadlineNs: 0 } as never);
+    watch.onRaftStep?.({ node, number: 1 }, inputs, { ...rest, ...ready, deadlineNs: 0 } as never);
   };
   return { watch, step };
 }
@@ -165,7 +165,7 @@ function led(isConnected?: () => boolean) {
 test('an election counts as needless while the leader has an active quorum (thesis §9.6)', () => {
   const { watch, step } = led();
   step(1010, n2, { role: 'candidate', at: 2 });
-  expect(watch.figures()).toMatchObject({ elections: 2, needlessElections: 1 });
+  expect(watch.livenessStats()).toMatchObject({ elections: 2, needlessElections: 1 });
 });
 
 test.each([
@@ -173,35 +173,35 @@ test.each([
   [
     'stopped',
     ({ watch }: ReturnType<typeof led>) =>
-      watch.stopped?.({ node: n1, number: 1 }, { type: 'killed' }),
+      watch.onNodeStopped?.({ node: n1, number: 1 }, { type: 'killed' }),
   ],
 ])('an election is not needless when the leader %s (thesis §9.6)', (why, before) => {
   const run = led();
   before(run);
   run.step(why === 'stopped' ? 1010 : 1200, n2, { role: 'candidate', at: 2 });
-  expect(run.watch.figures()).toMatchObject({ elections: 2, needlessElections: 0 });
+  expect(run.watch.livenessStats()).toMatchObject({ elections: 2, needlessElections: 0 });
 });
 
 test('leaderless time is counted only while a quorum is connected (§5.2)', () => {
   const connected = { is: true };
   const { watch, step } = led(() => connected.is);
   for (let atNs = 1020; atNs <= 1500; atNs += 20) step(atNs, n2, { role: 'follower', at: 1 });
-  const { leaderlessNsMax } = watch.figures();
+  const { leaderlessNsMax } = watch.livenessStats();
   expect(leaderlessNsMax).toBeGreaterThan(300);
   expect(leaderlessNsMax).toBeLessThanOrEqual(500);
   connected.is = false;
   for (let atNs = 1520; atNs <= 9000; atNs += 20) step(atNs, n2, { role: 'follower', at: 1 });
-  expect(watch.figures().leaderlessNsMax, 'without a quorum').toBe(leaderlessNsMax);
+  expect(watch.livenessStats().leaderlessNsMax, 'without a quorum').toBe(leaderlessNsMax);
 });
 
 test('requests that are rejected or lost with their node count as failed', () => {
   const { watch } = watched();
   const incarnation = { node: n1, number: 1 };
   const read = { type: 'read', key: 'k', consistency: 'linearizable' } as const;
-  for (const request of [1, 2, 3]) watch.submitted?.(incarnation, request, read);
+  for (const request of [1, 2, 3]) watch.onClientRequest?.(incarnation, request, read);
   const served = { servedBy: n1, term: 1, appliedIndex: 1 };
-  watch.answered?.(incarnation, 1, { type: 'ok', value: null, applied: true, ...served });
-  watch.answered?.(incarnation, 2, { type: 'refused', error: 'no leader is known here' });
-  watch.stopped?.(incarnation, { type: 'killed' });
-  expect(watch.figures()).toMatchObject({ requests: 3, failedRequests: 2 });
+  watch.onClientResponse?.(incarnation, 1, { type: 'ok', value: null, applied: true, ...served });
+  watch.onClientResponse?.(incarnation, 2, { type: 'refused', error: 'no leader is known here' });
+  watch.onNodeStopped?.(incarnation, { type: 'killed' });
+  expect(watch.livenessStats()).toMatchObject({ requests: 3, failedRequests: 2 });
 });

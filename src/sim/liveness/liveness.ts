@@ -17,14 +17,14 @@ export interface LivenessBounds {
 }
 
 /** The accepted probability that a correct cluster misses a bound by chance. */
-const MISSED_BY_CHANCE = 1e-9;
+const FALSE_ALARM_PROBABILITY = 1e-9;
 /**
  * The minimum probability that an election round succeeds. Even if timers differ by less than the
  * message latency, the arrival order of messages breaks ties.
  */
-const ELECTION_SUCCESS_ODDS_MIN = 0.05;
+const ELECTION_SUCCESS_PROBABILITY_MIN = 0.05;
 /** The most WAL batches per log entry, including those of elections. */
-const BATCHES_PER_ENTRY = 3;
+const WAL_BATCHES_PER_ENTRY_MAX = 3;
 
 /**
  * Derives the bounds from the profile (Raft §5.2, §5.6; thesis §9.6). They add up restart and
@@ -44,7 +44,7 @@ export function livenessBounds(options: {
   const writeNs = disk.write?.maxNs ?? 0;
   const tripNs = 2 * (latency.maxNs + turnNs);
   const syncNs = 2 * disk.sync.maxNs + writeNs;
-  const batches = BATCHES_PER_ENTRY * (entries + 100);
+  const batches = WAL_BATCHES_PER_ENTRY_MAX * (entries + 100);
   const recoveryNs = restartNs.maxNs + batches * (disk.read.maxNs + writeNs) + 20 * syncNs;
   const { electionTimeout, nextElectionTimeout = electionTimeout } = node;
   const { maxNs } = electionTimeout;
@@ -54,8 +54,11 @@ export function livenessBounds(options: {
     Math.min(rangeWidthNs(electionTimeout), rangeWidthNs(nextElectionTimeout)),
   );
   const beaten = Math.max(0, 1 - (tripNs + syncNs) / spreadNs) ** Math.max(0, nodes - 1);
-  const chance = Math.min(1 - MISSED_BY_CHANCE, Math.max(ELECTION_SUCCESS_ODDS_MIN, beaten));
-  const rounds = Math.ceil(Math.log(MISSED_BY_CHANCE) / Math.log(1 - chance));
+  const chance = Math.min(
+    1 - FALSE_ALARM_PROBABILITY,
+    Math.max(ELECTION_SUCCESS_PROBABILITY_MIN, beaten),
+  );
+  const rounds = Math.ceil(Math.log(FALSE_ALARM_PROBABILITY) / Math.log(1 - chance));
   const catchUpNs = (entries + 100) * (tripNs + syncNs);
   const requestNs = 2 * clientLatency.maxNs + node.requestTimeoutNs / slowest + tripNs;
   const leaderNs = recoveryNs + RECONNECT_NS_MAX + rounds * roundNs;
@@ -89,8 +92,8 @@ export async function checkLiveness(
   cluster: SimCluster,
 ): Promise<LivenessResult | undefined> {
   const { nodes, profile } = cluster;
-  if (!cluster.hasQuorumWithout(cluster.impairedNodes)) return undefined;
-  const entries = Math.max(0, ...cluster.statuses().map(({ log }) => log.lastIndex));
+  if (!cluster.hasQuorumWithout(cluster.nodesUnableToVote)) return undefined;
+  const entries = Math.max(0, ...cluster.nodeStatuses().map(({ log }) => log.lastIndex));
   const bounds = livenessBounds({ profile, nodes: nodes.length, entries });
   const healedNs = sim.now();
   const leaderNs = await pollUntil(
@@ -112,7 +115,7 @@ export async function checkLiveness(
   const deadlineNs = 2 * profile.clientLatency.maxNs + 2 * profile.node.requestTimeoutNs;
   let attempts = 0;
   const progressNs = await pollUntil(sim, bounds.progressNs, async () => {
-    const node = defined(nodes[attempts % nodes.length], 'a cluster has a node');
+    const node = defined(nodes[attempts % nodes.length], 'the cluster has no nodes');
     attempts += 1;
     await using client = cluster.connect(node, `liveness/${attempts}`);
     const write = { f: 'write', key: 'liveness', value: attempts };
@@ -151,7 +154,7 @@ async function pollUntil(
 export function isQuorumConnected(cluster: SimCluster): boolean {
   const { configuration, network } = cluster;
   const voters = allVoters(configuration).filter((node) => cluster.node(node).isServing);
-  const reach = (a: NodeId, b: NodeId): boolean => a === b || network.link(a, b).gate.isOpen;
+  const reach = (a: NodeId, b: NodeId): boolean => a === b || network.link(a, b).gate.isUncut;
   return voters.some((one) =>
     hasQuorum(
       configuration,
@@ -162,7 +165,7 @@ export function isQuorumConnected(cluster: SimCluster): boolean {
 
 /** Returns the leader of the highest term if a quorum of its configuration follows it. */
 export function findQuorumLeader(cluster: SimCluster): NodeId | undefined {
-  const statuses = cluster.statuses();
+  const statuses = cluster.nodeStatuses();
   const { leader } = cluster;
   const led = statuses.find(({ id }) => id === leader);
   if (led === undefined) return undefined;

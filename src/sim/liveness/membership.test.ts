@@ -3,18 +3,18 @@ import { SECOND } from '../../lib/duration.ts';
 import type { Rules } from '../../raft/core/rules.ts';
 import type { SimCluster } from '../cluster.ts';
 import { transferBoundNs, checkLeadershipTransfer } from './transfer.ts';
-import { checkLivenessDuringChange } from './membership.ts';
+import { checkLivenessDuringReconfiguration } from './membership.ts';
 import type { Simulation } from '../simulation.ts';
-import { QUICK_RESTARTS } from '../testing/test-profile.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { QUICK_RESTART_PROFILE } from '../testing/test-profile.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 /** Runs a liveness check and returns the cluster if it passes. */
 async function runCheck(
   what: (sim: Simulation, cluster: SimCluster) => Promise<void>,
   { size, rules }: { readonly size: number; readonly rules?: Partial<Rules> },
 ): Promise<SimCluster> {
-  const profile = QUICK_RESTARTS;
-  const { sim, cluster, play } = smallCluster({ size, profile, rules: rules ?? {} });
+  const profile = QUICK_RESTART_PROFILE;
+  const { sim, cluster, play } = startTestCluster({ size, profile, rules: rules ?? {} });
   return play(async () => {
     await sim.sleep(2 * SECOND);
     await what(sim, cluster);
@@ -27,14 +27,14 @@ async function runCheck(
 test.each([3, 5])(
   'a quorum of %i nodes keeps serving when a change without a live majority is requested (§6)',
   async (size) => {
-    const cluster = await runCheck(checkLivenessDuringChange, { size });
+    const cluster = await runCheck(checkLivenessDuringReconfiguration, { size });
     expect(cluster.configuration.voters).toHaveLength(size);
     expect(cluster.nodes.every((node) => cluster.node(node).isUp())).toBe(true);
   },
 );
 
 test('starting a change without a live majority violates liveness-leader (§6)', async () => {
-  const checking = runCheck(checkLivenessDuringChange, {
+  const checking = runCheck(checkLivenessDuringReconfiguration, {
     size: 3,
     rules: { newVotersRespond: () => true },
   });
@@ -57,7 +57,7 @@ test('a leader that keeps appending while it leaves violates liveness-hand-over'
 
 test('there is no transfer bound if network and disk latency exceed the election timeout', () => {
   const sync = { minNs: 0, maxNs: SECOND };
-  expect(transferBoundNs(QUICK_RESTARTS)).toBeGreaterThan(0);
-  const slow = { ...QUICK_RESTARTS, disk: { ...QUICK_RESTARTS.disk, sync } };
+  expect(transferBoundNs(QUICK_RESTART_PROFILE)).toBeGreaterThan(0);
+  const slow = { ...QUICK_RESTART_PROFILE, disk: { ...QUICK_RESTART_PROFILE.disk, sync } };
   expect(transferBoundNs(slow)).toBeUndefined();
 });

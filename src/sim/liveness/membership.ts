@@ -9,7 +9,7 @@ import type { Simulation } from '../simulation.ts';
  * live majority. The running quorum must keep serving (Raft §6; etcd has the same check). The
  * stopped nodes are restarted afterwards.
  */
-export async function checkLivenessDuringChange(
+export async function checkLivenessDuringReconfiguration(
   sim: Simulation,
   cluster: SimCluster,
 ): Promise<void> {
@@ -28,7 +28,7 @@ export async function checkLivenessDuringChange(
   const wished = [...down, ...living.slice(0, down.length)];
   // By this deadline the change is answered or has had time to start.
   const deadlineNs = 2 * cluster.profile.node.electionTimeout.maxNs;
-  const random = sim.random(`changes/${sim.now()}`);
+  const random = sim.forkRandom(`changes/${sim.now()}`);
   await cluster.changeMembers(leader, wished, { deadlineNs, random });
   await checkLiveness(sim, cluster);
   for (const node of down) cluster.node(node).start();

@@ -8,19 +8,19 @@ import { findQuorumLeader } from './liveness.ts';
 import type { Simulation } from '../simulation.ts';
 import {
   guaranteesStableLeader,
-  checkLivenessWithoutLeader,
+  checkLivenessAfterLeaderKill,
   checkStableLeader,
 } from './stable-leader.ts';
-import { QUICK_RESTARTS } from '../testing/test-profile.ts';
-import { smallCluster } from '../testing/small-cluster.ts';
+import { QUICK_RESTART_PROFILE } from '../testing/test-profile.ts';
+import { startTestCluster } from '../testing/small-cluster.ts';
 
 async function runCheck(
   rules: Partial<Rules>,
   what: (sim: Simulation, cluster: SimCluster) => Promise<unknown>,
 ): Promise<SimCluster> {
-  const { sim, cluster, play } = smallCluster({
+  const { sim, cluster, play } = startTestCluster({
     seed: 'steadiness',
-    profile: QUICK_RESTARTS,
+    profile: QUICK_RESTART_PROFILE,
     rules,
   });
   return play(async () => {
@@ -51,19 +51,22 @@ test('a leader that steps down without cause violates liveness-steady', async ()
 });
 
 test('a profile with late heartbeats, no PreVote or no CheckQuorum does not guarantee a stable leader', () => {
-  expect(guaranteesStableLeader(QUICK_RESTARTS)).toBe(true);
+  expect(guaranteesStableLeader(QUICK_RESTART_PROFILE)).toBe(true);
   const slow = { minNs: SECOND, maxNs: SECOND };
-  expect(guaranteesStableLeader({ ...QUICK_RESTARTS, latency: slow })).toBe(false);
-  expect(guaranteesStableLeader({ ...QUICK_RESTARTS, driftPpmMax: 900_000 })).toBe(false);
+  expect(guaranteesStableLeader({ ...QUICK_RESTART_PROFILE, latency: slow })).toBe(false);
+  expect(guaranteesStableLeader({ ...QUICK_RESTART_PROFILE, driftPpmMax: 900_000 })).toBe(false);
   for (const off of [{ preVote: false }, { checkQuorum: false }]) {
     expect(
-      guaranteesStableLeader({ ...QUICK_RESTARTS, node: { ...QUICK_RESTARTS.node, ...off } }),
+      guaranteesStableLeader({
+        ...QUICK_RESTART_PROFILE,
+        node: { ...QUICK_RESTART_PROFILE.node, ...off },
+      }),
     ).toBe(false);
   }
 });
 
 test('the remaining quorum serves while the leader is down, and the leader is restarted afterwards', async () => {
-  const cluster = await runCheck({}, checkLivenessWithoutLeader);
+  const cluster = await runCheck({}, checkLivenessAfterLeaderKill);
   expect(cluster.nodes.filter((node) => !cluster.node(node).isUp())).toEqual([]);
 });
 
@@ -73,12 +76,14 @@ test('a commit or read rule that needs all nodes violates liveness-progress whil
     matchIndex,
     commitIndex,
   }) => logIndex(Math.max(commitIndex, Math.min(...allVoters(configuration).map(matchIndex))));
-  await expect(runCheck({ leaderCommitIndex }, checkLivenessWithoutLeader)).rejects.toMatchObject({
-    violation: { invariant: 'liveness-progress' },
-  });
+  await expect(runCheck({ leaderCommitIndex }, checkLivenessAfterLeaderKill)).rejects.toMatchObject(
+    {
+      violation: { invariant: 'liveness-progress' },
+    },
+  );
   const isReadConfirmed: Rules['isReadConfirmed'] = ({ configuration, round, acknowledgedRound }) =>
     allVoters(configuration).every((voter) => acknowledgedRound(voter) >= round);
-  await expect(runCheck({ isReadConfirmed }, checkLivenessWithoutLeader)).rejects.toMatchObject({
+  await expect(runCheck({ isReadConfirmed }, checkLivenessAfterLeaderKill)).rejects.toMatchObject({
     violation: { invariant: 'liveness-progress' },
   });
 });

@@ -41,8 +41,8 @@ export async function checkStableLeader(
     invariant: 'liveness-steady',
     section: 'thesis §4.2.3, §6.2, §9.6',
     sentence:
-      `${before.id} led term ${before.term}, but after ${(forNs / 1e9).toFixed(1)} s ` +
-      `without faults ${now} (${describeNodes(cluster)})`,
+      `${before.id} led term ${before.term}, but lost its leadership during ` +
+      `${(forNs / 1e9).toFixed(1)} s without faults: ${now} (${describeNodes(cluster)})`,
     atNs: sim.now(),
     nodes: [before.id],
   });
@@ -54,12 +54,13 @@ function quorumLeaderStatus(cluster: SimCluster): DriverStatus | undefined {
 }
 
 /** Stops the leader if a quorum remains, checks liveness, and restarts the leader. */
-export async function checkLivenessWithoutLeader(
+export async function checkLivenessAfterLeaderKill(
   sim: Simulation,
   cluster: SimCluster,
 ): Promise<void> {
   const leader = findQuorumLeader(cluster);
-  if (leader === undefined || !cluster.hasQuorumWithout([...cluster.impairedNodes, leader])) return;
+  if (leader === undefined || !cluster.hasQuorumWithout([...cluster.nodesUnableToVote, leader]))
+    return;
   cluster.node(leader).stop({ type: 'killed' });
   await checkLiveness(sim, cluster);
   cluster.node(leader).start();

@@ -12,7 +12,7 @@ import { guaranteesStableLeader } from './stable-leader.ts';
 /** Enough writers that some entry is always unreplicated. */
 const WRITER_CLIENT_COUNT = 12;
 /** A transfer that has not started within this many election timeouts counts as rejected. */
-const START_ELECTION_TIMEOUTS = 4;
+const TRANSFER_START_ELECTION_TIMEOUTS = 4;
 
 /**
  * Returns how long the cluster may be leaderless when a leader leaves: one election timeout. A
@@ -46,7 +46,7 @@ export async function checkLeadershipTransfer(sim: Simulation, cluster: SimClust
     await sim.sleep(profile.node.electionTimeout.maxNs);
     const leader = findQuorumLeader(cluster);
     if (leader === undefined || !handOver(sim, cluster, leader)) continue;
-    await watchLeaderTransfer(sim, cluster, leader, boundNs);
+    await awaitLeaderTransfer(sim, cluster, leader, boundNs);
   }
   work.isOver = true;
   await Promise.all(writers);
@@ -56,7 +56,7 @@ export async function checkLeadershipTransfer(sim: Simulation, cluster: SimClust
 type LeaderStepDownAction = (sim: Simulation, cluster: SimCluster, leader: NodeId) => boolean;
 
 const transfer: LeaderStepDownAction = (_, cluster, leader) => {
-  cluster.node(leader).submit({ type: 'transfer', to: undefined }, () => {});
+  cluster.node(leader).submitRequest({ type: 'transfer', to: undefined }, () => {});
   return true;
 };
 
@@ -65,8 +65,8 @@ const leave: LeaderStepDownAction = (sim, cluster, leader) => {
   const staying = nodes.filter((node) => configuration.voters.includes(node) && node !== leader);
   const areUp = staying.every((node) => cluster.node(node).isServing);
   if (isJoint(configuration) || !areUp || !hasHealthyMajority(cluster, staying)) return false;
-  const deadlineNs = START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
-  const random = sim.random('hand over');
+  const deadlineNs = TRANSFER_START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
+  const random = sim.forkRandom('hand over');
   void cluster.changeMembers(leader, staying, { deadlineNs, random });
   return true;
 };
@@ -79,25 +79,25 @@ async function runWriterClient(
 ): Promise<void> {
   const { nodes, profile } = cluster;
   const deadlineNs = 2 * profile.clientLatency.maxNs + profile.node.requestTimeoutNs;
-  const pauses = sim.random(`hand over/${writer}`);
+  const pauses = sim.forkRandom(`hand over/${writer}`);
   for (let written = 0; !work.isOver; written++) {
     // A random pause keeps the writers from running in lockstep.
     await sim.sleep(pauses.integer(1, profile.latency.maxNs));
     // Write directly to the leader, since forwarding would delay the write.
-    const via = defined(cluster.leader ?? nodes[0], 'a cluster has a node');
+    const via = defined(cluster.leader ?? nodes[0], 'the cluster has no nodes');
     await using client = cluster.connect(via, `hand over/${writer}/${written}`);
     await client.invoke({ f: 'write', key: 'liveness', value: written }, deadlineNs);
   }
 }
 
-async function watchLeaderTransfer(
+async function awaitLeaderTransfer(
   sim: Simulation,
   cluster: SimCluster,
   leader: NodeId,
   boundNs: number,
 ): Promise<void> {
   const { maxNs } = cluster.profile.node.electionTimeout;
-  const untilNs = sim.now() + START_ELECTION_TIMEOUTS * maxNs;
+  const untilNs = sim.now() + TRANSFER_START_ELECTION_TIMEOUTS * maxNs;
   const stepNs = Math.ceil(boundNs / 100);
   while (cluster.leader === leader) {
     // The request was rejected.

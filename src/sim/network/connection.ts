@@ -42,12 +42,12 @@ export class SimConnection {
   }
 
   /** Whether some sent bytes have not been acknowledged. */
-  get isUnacknowledged(): boolean {
+  get hasUnacknowledgedBytes(): boolean {
     return this.#unacknowledgedBytes > 0;
   }
 
   /** Returns how long the send buffer has been full, or 0 if it has space. */
-  stalledForNs(nowNs: number, bufferBytes: number): number {
+  bufferFullDurationNs(nowNs: number, bufferBytes: number): number {
     if (this.#unacknowledgedBytes <= bufferBytes) return 0;
     if (this.#fullSinceNs === Infinity) this.#fullSinceNs = nowNs;
     return nowNs - this.#fullSinceNs;
@@ -60,29 +60,29 @@ export class SimConnection {
   }
 
   /** Sends a duplicate of the last message. */
-  sendCopy(bytes: Uint8Array, lateNs: number): void {
+  sendDuplicate(bytes: Uint8Array, lateNs: number): void {
     this.#transmitMessage(new InFlightMessage(this, bytes, this.#sent, lateNs));
   }
 
   /**
    * @param isOff - whether the machine lost power, so that held messages are never retransmitted
    */
-  senderLeft(isOff: boolean): void {
+  onSenderStopped(isOff: boolean): void {
     this.#sender = isOff ? 'off' : 'down';
     if (this.#underWay === 0) this.#options.isOver(this);
   }
 
   /** Draws the arrival time of a message. See `Packet`. */
-  arrivalNs(lateNs: number | undefined): number {
+  drawArrivalTimeNs(lateNs: number | undefined): number {
     const flightNs = this.#options.flightNs();
     if (lateNs !== undefined) return flightNs + lateNs;
     this.#lastNs = Math.max(this.#lastNs, flightNs);
     return this.#lastNs;
   }
 
-  arrive(message: InFlightMessage): boolean {
+  deliverMessage(message: InFlightMessage): boolean {
     const { bytes, number } = message;
-    const isTaken = this.isReceiving && !message.isAbandoned;
+    const isTaken = this.isReceiving && !message.isLostWithSender;
     if (isTaken) {
       this.#unacknowledgedBytes -= bytes.length;
       this.#fullSinceNs = Infinity;
@@ -93,23 +93,23 @@ export class SimConnection {
       this.#options.happened('message-dropped', bytes);
       if (!this.isBroken) this.#options.refused(message);
     }
-    this.#onMessageFinished();
+    this.#onMessageDeliveredOrDropped();
     return isTaken;
   }
 
   /** Holds a message at a cut link. It is dropped if the sender has no power to retransmit it. */
-  hold(message: InFlightMessage): boolean {
+  holdAtCutLink(message: InFlightMessage): boolean {
     const { bytes } = message;
     if (this.#sender !== 'off') {
       this.#options.happened('message-held', bytes);
       return true;
     }
     this.#options.happened('message-dropped', bytes);
-    this.#onMessageFinished();
+    this.#onMessageDeliveredOrDropped();
     return false;
   }
 
-  get isSenderOff(): boolean {
+  get isSenderPoweredOff(): boolean {
     return this.#sender === 'off';
   }
 
@@ -119,7 +119,7 @@ export class SimConnection {
     this.#options.enter(message);
   }
 
-  #onMessageFinished(): void {
+  #onMessageDeliveredOrDropped(): void {
     this.#underWay -= 1;
     if (this.#underWay === 0 && this.#sender !== 'up') this.#options.isOver(this);
   }
@@ -150,21 +150,21 @@ export class InFlightMessage implements Packet {
   }
 
   /** Whether the message was held and its sender lost power before it could retransmit. */
-  get isAbandoned(): boolean {
-    return this.#isHeld && this.connection.isSenderOff;
+  get isLostWithSender(): boolean {
+    return this.#isHeld && this.connection.isSenderPoweredOff;
   }
 
-  arrivalNs(): number {
-    return this.connection.arrivalNs(this.#lateNs);
+  drawArrivalTimeNs(): number {
+    return this.connection.drawArrivalTimeNs(this.#lateNs);
   }
 
-  arrive(): boolean {
-    return this.connection.arrive(this);
+  deliver(): boolean {
+    return this.connection.deliverMessage(this);
   }
 
-  hold(): boolean {
+  holdAtCutLink(): boolean {
     this.#isHeld = true;
-    return this.connection.hold(this);
+    return this.connection.holdAtCutLink(this);
   }
 }
 
@@ -179,16 +179,16 @@ export class ControlPacket implements Packet {
     this.#arrive = arrive;
   }
 
-  arrivalNs(): number {
+  drawArrivalTimeNs(): number {
     return this.#flightNs();
   }
 
-  arrive(): boolean {
+  deliver(): boolean {
     this.#arrive();
     return true;
   }
 
-  hold(): boolean {
+  holdAtCutLink(): boolean {
     return true;
   }
 }

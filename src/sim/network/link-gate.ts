@@ -8,11 +8,11 @@ export interface Packet {
   /** The payload size, which is 0 for control packets. */
   readonly size: number;
   /** Draws the arrival time for a packet that is sent now. */
-  arrivalNs(): number;
+  drawArrivalTimeNs(): number;
   /** Delivers the packet and returns whether it was accepted. */
-  arrive(): boolean;
+  deliver(): boolean;
   /** Called when a cut holds the packet. Returns false if the packet is dropped instead. */
-  hold(): boolean;
+  holdAtCutLink(): boolean;
 }
 
 interface DelayedPacket {
@@ -53,32 +53,32 @@ export class LinkTrafficShaper {
     this.#random = random;
   }
 
-  get isOpen(): boolean {
+  get isUncut(): boolean {
     return this.#cuts === 0;
   }
 
-  get traffic(): LinkTraffic {
+  get trafficCounters(): LinkTraffic {
     return { ...this.#counters };
   }
 
-  count(what: 'connections' | 'resets'): void {
+  incrementCounter(what: 'connections' | 'resets'): void {
     this.#counters[what] += 1;
   }
 
-  enter(packet: Packet): void {
+  sendPacket(packet: Packet): void {
     if (this.#delay === undefined && this.#waiting.length === 0)
       this.#scheduleArrival(packet, false);
     else {
       this.#waiting.push({
         packet,
-        dueNs: this.#releaseTimeNs(),
+        dueNs: this.#drawReleaseTimeNs(),
         isDelayed: this.#delay !== undefined,
       });
       this.#releaseDuePackets();
     }
   }
 
-  cut(): void {
+  addCut(): void {
     this.#cuts += 1;
   }
 
@@ -87,10 +87,10 @@ export class LinkTrafficShaper {
    *
    * @param beforeRelease - called after the link opens and before any packet is released
    */
-  heal(beforeRelease: () => void): void {
-    assert(this.#cuts > 0, 'only a cut link can be healed');
+  removeCut(beforeRelease: () => void): void {
+    assert(this.#cuts > 0, 'cannot heal a link that is not cut');
     this.#cuts -= 1;
-    if (!this.isOpen) return;
+    if (!this.isUncut) return;
     beforeRelease();
     const held = this.#held;
     this.#held = [];
@@ -98,7 +98,7 @@ export class LinkTrafficShaper {
   }
 
   /** @param delay - identified by object identity */
-  slow(delay: LinkDelay): void {
+  addDelay(delay: LinkDelay): void {
     this.#delays.add(delay);
     this.#delay = longestDelay(this.#delays);
   }
@@ -117,7 +117,7 @@ export class LinkTrafficShaper {
     this.#releaseDuePackets();
   }
 
-  #releaseTimeNs(): number {
+  #drawReleaseTimeNs(): number {
     const nowNs = this.#sim.now();
     if (this.#delay === undefined) return nowNs;
     const { delayNs, jitterNs } = this.#delay;
@@ -138,23 +138,23 @@ export class LinkTrafficShaper {
     if (next === undefined || this.#pumpsAtNs <= next.dueNs) return;
     const atNs = next.dueNs;
     this.#pumpsAtNs = atNs;
-    this.#sim.at(atNs, () => {
+    this.#sim.scheduleAt(atNs, () => {
       if (this.#pumpsAtNs === atNs) this.#pumpsAtNs = Infinity;
       this.#releaseDuePackets();
     });
   }
 
   #scheduleArrival(packet: Packet, isDelayed: boolean): void {
-    this.#sim.at(packet.arrivalNs(), () => {
-      if (this.isOpen) return this.#deliverPacket(packet, isDelayed);
-      if (!packet.hold()) return;
+    this.#sim.scheduleAt(packet.drawArrivalTimeNs(), () => {
+      if (this.isUncut) return this.#deliverPacket(packet, isDelayed);
+      if (!packet.holdAtCutLink()) return;
       this.#counters.heldBytes += packet.size;
       this.#held.push({ packet, isDelayed });
     });
   }
 
   #deliverPacket(packet: Packet, isDelayed: boolean): void {
-    if (!packet.arrive()) return;
+    if (!packet.deliver()) return;
     this.#counters.forwardedBytes += packet.size;
     if (isDelayed) this.#counters.delayedBytes += packet.size;
   }

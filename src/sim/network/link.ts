@@ -11,7 +11,7 @@ import type { Simulation } from '../simulation.ts';
 
 /** These timings match the real transport. */
 const RECONNECT_BACKOFF_NS = { first: 20 * MILLISECOND, max: 500 * MILLISECOND };
-const STABLE_CONNECTION_NS = SECOND;
+const BACKOFF_RESET_UPTIME_NS = SECOND;
 const DIAL_TIMEOUT_NS = SECOND;
 const STALL_TIMEOUT_NS = 5 * SECOND;
 /** The longest time until a TCP retransmission discovers a half-open connection. */
@@ -27,9 +27,9 @@ export interface Endpoint {
   readonly state: 'up' | 'down' | 'off';
   receive(from: NodeId, bytes: Uint8Array): void;
   /** Called when the connection to `peer` is lost, possibly along with recent messages. */
-  disconnected(peer: NodeId): void;
+  onPeerDisconnected(peer: NodeId): void;
   /** Runs `act` in the node's process: deferred while it is paused, dropped if it dies. */
-  whenRunning(act: () => void): void;
+  runWhenUnpaused(act: () => void): void;
 }
 
 export interface LinkOptions {
@@ -70,29 +70,29 @@ export class Link {
     this.gate = new LinkTrafficShaper(options.sim, options.random.fork('jitter'));
   }
 
-  get from(): NodeId {
+  get sender(): NodeId {
     return this.#options.from.node;
   }
 
-  get to(): NodeId {
+  get receiver(): NodeId {
     return this.#options.to.node;
   }
 
-  open(): void {
+  startDialling(): void {
     this.#backoffNs = RECONNECT_BACKOFF_NS.first;
     this.#dialNow();
   }
 
   /** Handles the sender's death. Its kernel still sends buffered data if it has power. */
-  senderLeft(): void {
+  onSenderStopped(): void {
     this.#dial += 1;
     this.#outgoing = undefined;
     const isOff = this.#options.from.state === 'off';
-    for (const connection of this.#connections) connection.senderLeft(isOff);
+    for (const connection of this.#connections) connection.onSenderStopped(isOff);
   }
 
   /** Handles the receiver's death. Its kernel resets the connections if it has power. */
-  receiverLeft(): void {
+  onReceiverStopped(): void {
     const isOff = this.#options.to.state === 'off';
     for (const connection of this.#connections) {
       if (!connection.isReceiving) continue;
@@ -103,11 +103,11 @@ export class Link {
   }
 
   /** Handles the restart of the receiver's machine, which no longer knows its old connections. */
-  receiverIsBack(): void {
+  onReceiverRestarted(): void {
     for (const connection of this.#connections) {
-      if (connection.isReceiving || !connection.isUnacknowledged) continue;
+      if (connection.isReceiving || !connection.hasUnacknowledgedBytes) continue;
       const waitNs = this.#dials.integer(0, RETRANSMIT_NS_MAX);
-      this.#options.sim.after(waitNs, () => this.#sendReset(connection));
+      this.#options.sim.scheduleAfter(waitNs, () => this.#sendReset(connection));
     }
   }
 
@@ -116,16 +116,16 @@ export class Link {
     const connection = this.#outgoing;
     if (connection === undefined) return false;
     const { sim, bufferBytes } = this.#options;
-    if (connection.stalledForNs(sim.now(), bufferBytes) >= STALL_TIMEOUT_NS) {
+    if (connection.bufferFullDurationNs(sim.now(), bufferBytes) >= STALL_TIMEOUT_NS) {
       this.#closeStalledConnection(connection);
       return false;
     }
-    const fate = this.troubles.drawOutcome(bytes[0] === 0);
+    const fate = this.troubles.drawMessageOutcome(bytes[0] === 0);
     if (fate.isLost) this.#emitMessageEvent('message-lost', bytes);
     else connection.send(bytes, fate.lateNs);
     if (fate.copyLateNs === undefined) return true;
     this.#emitMessageEvent('message-duplicated', bytes);
-    connection.sendCopy(bytes, fate.copyLateNs);
+    connection.sendDuplicate(bytes, fate.copyLateNs);
     return true;
   }
 
@@ -134,10 +134,10 @@ export class Link {
    *
    * @returns the number of connections reset immediately
    */
-  reset(): number {
+  resetConnections(): number {
     let count = 0;
     for (const connection of this.#connections) {
-      if (this.gate.isOpen) {
+      if (this.gate.isUncut) {
         this.#resetConnection(connection);
         count += 1;
       } else connection.endsAtHeal = true;
@@ -146,8 +146,8 @@ export class Link {
   }
 
   /** Removes one cut. */
-  heal(): void {
-    this.gate.heal(() => {
+  removeCut(): void {
+    this.gate.removeCut(() => {
       for (const one of this.#connections) if (one.endsAtHeal) this.#resetConnection(one);
     });
   }
@@ -162,7 +162,7 @@ export class Link {
     const { sim, to } = this.#options;
     this.#dial += 1;
     const dial = this.#dial;
-    sim.after(DIAL_TIMEOUT_NS, () => {
+    sim.scheduleAfter(DIAL_TIMEOUT_NS, () => {
       if (dial !== this.#dial || this.#outgoing !== undefined) return;
       this.#emitConnectionEvent('dial-timed-out');
       this.#onDialFailed(dial);
@@ -180,7 +180,7 @@ export class Link {
     const { from, to } = this.#options;
     const connection = new SimConnection({
       flightNs: () => this.#drawArrivalTimeNs(),
-      enter: (message) => this.gate.enter(message),
+      enter: (message) => this.gate.sendPacket(message),
       deliver: (bytes) => to.receive(from.node, bytes),
       refused: (message) => {
         if (to.state !== 'off') this.#sendReset(message.connection);
@@ -202,7 +202,7 @@ export class Link {
     if (connection.isBroken) return this.#onDialFailed(dial);
     this.#outgoing = connection;
     this.#connectedAtNs = this.#options.sim.now();
-    this.gate.count('connections');
+    this.gate.incrementCounter('connections');
     this.#emitConnectionEvent('connection-made');
   }
 
@@ -218,8 +218,8 @@ export class Link {
     const dial = this.#dial;
     const waitNs = this.#dials.integer(Math.floor(this.#backoffNs / 2), this.#backoffNs);
     this.#backoffNs = Math.min(2 * this.#backoffNs, RECONNECT_BACKOFF_NS.max);
-    sim.after(waitNs, () =>
-      from.whenRunning(() => {
+    sim.scheduleAfter(waitNs, () =>
+      from.runWhenUnpaused(() => {
         if (dial === this.#dial && this.#outgoing === undefined) this.#dialNow();
       }),
     );
@@ -239,12 +239,12 @@ export class Link {
     connection.isReceiving = false;
     this.#emitConnectionEvent('connection-stalled');
     // A socket reports the error in a separate event, not within the send call.
-    this.#options.sim.after(0, () => this.#onConnectionLost(connection));
+    this.#options.sim.scheduleAfter(0, () => this.#onConnectionLost(connection));
   }
 
   #resetConnection(connection: SimConnection): void {
     connection.isReceiving = false;
-    this.gate.count('resets');
+    this.gate.incrementCounter('resets');
     this.#emitConnectionEvent('connection-reset');
     this.#onConnectionLost(connection);
   }
@@ -260,22 +260,22 @@ export class Link {
     this.#dial += 1;
     const dial = this.#dial;
     const lastedNs = sim.now() - this.#connectedAtNs;
-    from.whenRunning(() => {
-      from.disconnected(this.to);
-      if (lastedNs >= STABLE_CONNECTION_NS) this.#backoffNs = RECONNECT_BACKOFF_NS.first;
+    from.runWhenUnpaused(() => {
+      from.onPeerDisconnected(this.receiver);
+      if (lastedNs >= BACKOFF_RESET_UPTIME_NS) this.#backoffNs = RECONNECT_BACKOFF_NS.first;
       if (dial === this.#dial) this.#scheduleRedial();
     });
   }
 
   #sendControlPacket(arrive: () => void): void {
-    this.gate.enter(new ControlPacket(() => this.#drawArrivalTimeNs(), arrive));
+    this.gate.sendPacket(new ControlPacket(() => this.#drawArrivalTimeNs(), arrive));
   }
 
   #emitMessageEvent(kind: EnvironmentEventKind, message: Uint8Array): void {
-    this.#options.happened({ kind, node: this.to, detail: `from ${this.from}`, message });
+    this.#options.happened({ kind, node: this.receiver, detail: `from ${this.sender}`, message });
   }
 
   #emitConnectionEvent(kind: EnvironmentEventKind): void {
-    this.#options.happened({ kind, node: this.from, detail: `to ${this.to}` });
+    this.#options.happened({ kind, node: this.sender, detail: `to ${this.receiver}` });
   }
 }

@@ -30,13 +30,13 @@ export class ActiveMessageFaults {
   readonly #troubles = new Map<MessageFault, Random>();
 
   /** Returns a function that removes the fault. `random` must serve only this fault and link. */
-  add(trouble: MessageFault, random: Random): () => void {
+  addFault(trouble: MessageFault, random: Random): () => void {
     const own = { ...trouble };
     this.#troubles.set(own, random);
     return () => void this.#troubles.delete(own);
   }
 
-  drawOutcome(mayArriveTwice: boolean): MessageOutcome {
+  drawMessageOutcome(mayArriveTwice: boolean): MessageOutcome {
     if (this.#troubles.size === 0) return NORMAL_DELIVERY;
     let fate = NORMAL_DELIVERY;
     for (const [{ lossRate, duplicateRate, reorderRate, lateNsMax }, random] of this.#troubles) {

@@ -33,7 +33,7 @@ export class SimNetwork {
   }
 
   /** Adds a node and creates its links to all existing nodes. */
-  join(endpoint: Endpoint): void {
+  addEndpoint(endpoint: Endpoint): void {
     this.#links.set(endpoint.node, new Map());
     for (const other of this.#endpoints) {
       this.#addLink(endpoint, other);
@@ -43,20 +43,20 @@ export class SimNetwork {
   }
 
   /** Called when a node has finished recovery and starts dialling its peers. */
-  joined(node: NodeId): void {
-    for (const link of this.#outgoingLinks(node).values()) link.open();
+  onNodeRecovered(node: NodeId): void {
+    for (const link of this.#outgoingLinks(node).values()) link.startDialling();
   }
 
   /** Called when a node's process starts listening. */
-  listens(node: NodeId): void {
-    for (const link of this.links()) if (link.to === node) link.receiverIsBack();
+  onNodeListening(node: NodeId): void {
+    for (const link of this.links()) if (link.receiver === node) link.onReceiverRestarted();
   }
 
   /** Called when a node's process dies or its machine loses power. */
-  left(node: NodeId): void {
+  onNodeStopped(node: NodeId): void {
     for (const link of this.links()) {
-      if (link.from === node) link.senderLeft();
-      if (link.to === node) link.receiverLeft();
+      if (link.sender === node) link.onSenderStopped();
+      if (link.receiver === node) link.onReceiverStopped();
     }
   }
 
@@ -66,7 +66,10 @@ export class SimNetwork {
   }
 
   link(from: string, to: string): Link {
-    return defined(this.#outgoingLinks(from).get(to), () => `link ${from} > ${to} exists`);
+    return defined(
+      this.#outgoingLinks(from).get(to),
+      () => `there is no link from ${from} to ${to}`,
+    );
   }
 
   links(): readonly Link[] {
@@ -75,13 +78,13 @@ export class SimNetwork {
 
   #addLink(from: Endpoint, to: Endpoint): void {
     const { sim, latency, bufferBytes = SEND_BUFFER_BYTES, happened } = this.#options;
-    const random = sim.random(`network/${from.node}>${to.node}`);
+    const random = sim.forkRandom(`network/${from.node}>${to.node}`);
     const link = new Link({ sim, latency, bufferBytes, random, from, to, happened });
     this.#outgoingLinks(from.node).set(to.node, link);
   }
 
   #outgoingLinks(node: string): Map<string, Link> {
-    return defined(this.#links.get(node), () => `node ${node} exists`);
+    return defined(this.#links.get(node), () => `there is no node ${node}`);
   }
 }
 
@@ -105,18 +108,18 @@ function makeLinkControl(sim: Simulation, link: (from: string, to: string) => Li
     };
   };
   const reset = (some: readonly Link[]): number =>
-    some.reduce((count, one) => count + one.reset(), 0);
+    some.reduce((count, one) => count + one.resetConnections(), 0);
   return {
     async cut(names) {
       const some = named(names);
-      for (const one of some) one.gate.cut();
-      return registerHeal(() => some.forEach((one) => one.heal()));
+      for (const one of some) one.gate.addCut();
+      return registerHeal(() => some.forEach((one) => one.removeCut()));
     },
     async slow(names, delay) {
       const some = named(names);
       // Delays are identified by object identity, so each fault needs its own copy.
       const own = { ...delay };
-      for (const one of some) one.gate.slow(own);
+      for (const one of some) one.gate.addDelay(own);
       return registerHeal(() => some.forEach((one) => one.gate.removeDelay(own)));
     },
     reset: async (names) => reset(named(names)),
@@ -126,7 +129,7 @@ function makeLinkControl(sim: Simulation, link: (from: string, to: string) => Li
       const again = (): void => {
         if (!isOn) return;
         reset(some);
-        sim.after(everyNs, again);
+        sim.scheduleAfter(everyNs, again);
       };
       again();
       return registerHeal(() => {
@@ -139,6 +142,6 @@ function makeLinkControl(sim: Simulation, link: (from: string, to: string) => Li
         end();
       }
     },
-    traffic: async ({ from, to }) => link(from, to).gate.traffic,
+    traffic: async ({ from, to }) => link(from, to).gate.trafficCounters,
   };
 }

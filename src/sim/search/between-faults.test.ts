@@ -36,7 +36,7 @@ test('a cluster that is stuck between faults is detected long before the run end
   // After the power failure, no node grants a pre-vote.
   let starts = 0;
   const rules = { ...PAPER_RULES, mayGrantPreVote: () => starts <= 3 };
-  const observers = [{ started: () => void (starts += 1) }];
+  const observers = [{ onNodeStarted: () => void (starts += 1) }];
   const long = scenario([fault(1, 1)], 3600 * SECOND);
   const { violation } = await runScenario(long, { rules, observers });
   expect(violation?.invariant).toBe('liveness-leader');

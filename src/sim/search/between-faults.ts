@@ -35,7 +35,7 @@ export async function checkLivenessBetweenFaults(
     // Faults heal exactly at `minNs`, so wait one more nanosecond.
     await sim.sleep(beganNs + minNs + 1 - sim.now(), ended);
     if (ended.aborted || !isRequired()) return;
-    const entries = Math.max(0, ...cluster.statuses().map(({ log }) => log.lastIndex));
+    const entries = Math.max(0, ...cluster.nodeStatuses().map(({ log }) => log.lastIndex));
     const { leaderNs, progressNs } = livenessBounds({ profile, nodes, entries });
     if (beganNs + maxNs - sim.now() >= leaderNs + progressNs) await checkLiveness(sim, cluster);
   }

@@ -6,7 +6,7 @@ import { interpret } from '../../harness/interpreter/interpreter.ts';
 import { closedLoop, openLoop, type Pace } from '../../harness/interpreter/pace.ts';
 import type { ClientPorts } from '../../harness/interpreter/ports.ts';
 import { defined } from '../../lib/assert.ts';
-import type { ClientBehaviour } from '../client.ts';
+import type { ClientRequestOptions } from '../client.ts';
 import type { SimCluster } from '../cluster.ts';
 import type { Simulation } from '../simulation.ts';
 import type { ScenarioLoad, ScheduledOperation } from './scenario.ts';
@@ -18,14 +18,14 @@ export interface RunningClients {
   readonly finalReads: () => readonly Invocation[];
 }
 
-export function clientOptionsFor(load: ScenarioLoad): ClientBehaviour {
-  const { model, inSessions = false } = workloadOf(load);
+export function clientOptionsFor(load: ScenarioLoad): ClientRequestOptions {
+  const { model, inSessions = false } = requireWorkload(load);
   const { leaseShare = 0 } = load;
   return { model, inSessions, leaseShare };
 }
 
-function workloadOf({ workload }: ScenarioLoad): Workload {
-  return defined(workloads.get(workload), `workload ${workload} exists`);
+function requireWorkload({ workload }: ScenarioLoad): Workload {
+  return defined(workloads.get(workload), `there is no workload ${workload}`);
 }
 
 interface ClientsOptions {
@@ -38,7 +38,7 @@ interface ClientsOptions {
 
 export function startClients(load: ScenarioLoad, options: ClientsOptions): RunningClients {
   const { sim, cluster, ports, ended } = options;
-  const workload = workloadOf(load);
+  const workload = requireWorkload(load);
   const { operations } = load;
   if (operations !== undefined) {
     const kind = clientOptionsFor(load);
@@ -58,7 +58,7 @@ export function startClients(load: ScenarioLoad, options: ClientsOptions): Runni
       values: load.values ?? undefined,
       settings: load.settings,
     },
-    sim.random('workload'),
+    sim.forkRandom('workload'),
   );
   const working = interpret({
     ...ports,
@@ -74,7 +74,7 @@ export function startClients(load: ScenarioLoad, options: ClientsOptions): Runni
 function makeRequestPacer(sim: Simulation, { ratePerSecond, thinkNs = 0 }: ScenarioLoad): Pace {
   if (ratePerSecond !== null) return openLoop(sim, ratePerSecond);
   if (thinkNs === 0) return closedLoop();
-  const random = sim.random('thinking');
+  const random = sim.forkRandom('thinking');
   return {
     ...closedLoop(),
     async turn(signal) {
@@ -88,7 +88,7 @@ function makeRequestPacer(sim: Simulation, { ratePerSecond, thinkNs = 0 }: Scena
 async function runScriptedOperation(
   { atNs, node, f, key, value }: ScheduledOperation,
   process: number,
-  kind: ClientBehaviour,
+  kind: ClientRequestOptions,
   { cluster, ports, ended }: ClientsOptions,
 ): Promise<void> {
   await ports.clock.sleep(atNs, ended);

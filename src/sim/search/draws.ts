@@ -2,7 +2,7 @@ import type { Random } from '../../lib/prng.ts';
 import type { RangeNs } from '../profile.ts';
 
 /** Returns true with the given probability. */
-export function chance(random: Random, probability: number): boolean {
+export function drawChance(random: Random, probability: number): boolean {
   return random.float() < probability;
 }
 
@@ -12,7 +12,7 @@ export function logUniform(random: Random, min: number, max: number): number {
 }
 
 /** Picks a choice with a probability proportional to its weight. */
-export function weighted<T>(random: Random, choices: readonly (readonly [number, T])[]): T {
+export function pickWeighted<T>(random: Random, choices: readonly (readonly [number, T])[]): T {
   const total = choices.reduce((sum, [weight]) => sum + weight, 0);
   let left = random.float() * total;
   for (const [weight, choice] of choices) {

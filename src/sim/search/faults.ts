@@ -7,10 +7,10 @@ import { UserError } from '../../lib/user-error.ts';
 import { nemeses } from '../../../nemesis/index.ts';
 import type { SimCluster } from '../cluster.ts';
 import { injectFault } from '../faults/faults.ts';
-import type { Victims } from '../faults/victims.ts';
+import type { VictimSelector } from '../faults/victims.ts';
 import type { SimObserver } from '../observer.ts';
 import type { Simulation } from '../simulation.ts';
-import type { FaultKind, FaultWithFixedVictims, ScheduledFault } from './scenario.ts';
+import type { NemesisOrSimFault, FaultWithFixedVictims, ScheduledFault } from './scenario.ts';
 
 interface FaultRunOptions {
   readonly ended: AbortSignal;
@@ -26,7 +26,7 @@ interface FaultRunOptions {
  * A fault whose victims cannot be resolved, for example without a leader, is skipped rather than
  * delayed, so that one fault never shifts another.
  */
-export async function runFault(
+export async function injectAndHealFault(
   sim: Simulation,
   cluster: SimCluster,
   fault: ScheduledFault,
@@ -37,8 +37,8 @@ export async function runFault(
   await using inForce = new AsyncDisposableStack();
   const reportStart = (resolved?: ResolvedFault): void => {
     const detail = describeFault(fault.what, resolved);
-    observer.happened({ kind: 'fault-began', detail });
-    inForce.defer(() => observer.happened({ kind: 'fault-ended', detail }));
+    observer.onEnvironmentEvent({ kind: 'fault-began', detail });
+    inForce.defer(() => observer.onEnvironmentEvent({ kind: 'fault-ended', detail }));
   };
   if (fault.what.type !== 'nemesis') reportStart();
   const onResolved = (resolved: ResolvedFault): void => {
@@ -52,9 +52,9 @@ export async function runFault(
 }
 
 /** Describes a fault for traces, for example as `disk slow, leader`. */
-export function describeFault(what: FaultKind, resolved?: ResolvedFault): string {
+export function describeFault(what: NemesisOrSimFault, resolved?: ResolvedFault): string {
   if (what.type === 'nemesis') {
-    const how = resolved === undefined ? '' : ` ${formatValue(resolved.value)}`;
+    const how = resolved === undefined ? '' : ` ${formatFaultValue(resolved.value)}`;
     return `${what.kind}:${what.shape}${how}`;
   }
   const { fault } = what;
@@ -103,24 +103,24 @@ export function describeFault(what: FaultKind, resolved?: ResolvedFault): string
 }
 
 /** Formats a fault value for traces as an S-expression, such as `(groups ((n1) (n2 n3)))`. */
-function formatValue(json: Json): string {
+function formatFaultValue(json: Json): string {
   if (json === null || typeof json !== 'object') return String(json);
-  if (Array.isArray(json)) return `(${json.map((item: Json) => formatValue(item)).join(' ')})`;
+  if (Array.isArray(json)) return `(${json.map((item: Json) => formatFaultValue(item)).join(' ')})`;
   const fields = Object.entries(json).map(([name, value = null]: [string, Json | undefined]) => {
-    return `${name} ${formatValue(value)}`;
+    return `${name} ${formatFaultValue(value)}`;
   });
   return `(${fields.join(' ')})`;
 }
 
-function formatVictims(victims: Victims): string {
+function formatVictims(victims: VictimSelector): string {
   return typeof victims === 'string' ? victims : victims.join(' ');
 }
 
 /** Heals all links, resumes all paused nodes and starts all stopped nodes. */
-export async function healAll(cluster: SimCluster): Promise<void> {
+export async function healAllFaults(cluster: SimCluster): Promise<void> {
   await cluster.links.healAll();
   for (const node of cluster.nodes) await cluster.processes.resume(node);
-  cluster.startAll();
+  cluster.startAllNodes();
 }
 
 interface InjectionContext {
@@ -132,7 +132,7 @@ interface InjectionContext {
 
 async function injectScheduledFault(
   { sim, cluster, random, onResolved }: InjectionContext,
-  what: FaultKind,
+  what: NemesisOrSimFault,
 ): Promise<AsyncDisposable | undefined> {
   if (what.type === 'sim') return injectFault(cluster, what.fault, random);
   const nemesis = defined(nemeses.get(what.kind), `there is no nemesis ${what.kind}`);
@@ -140,7 +140,7 @@ async function injectScheduledFault(
     what.pinned === undefined
       ? resolveFaultVictims(cluster, what, random)
       : resolvePinnedFault(what.pinned);
-  if (resolved === undefined || !namesExistingNodes(cluster.nodes, what.kind, resolved)) {
+  if (resolved === undefined || !namesOnlyExistingNodes(cluster.nodes, what.kind, resolved)) {
     return undefined;
   }
   onResolved(resolved);
@@ -151,7 +151,7 @@ async function injectScheduledFault(
  * Returns whether a fault's value is valid and names only existing nodes. Shrinking may have
  * removed a node, and faults on that node are then skipped.
  */
-export function namesExistingNodes(
+export function namesOnlyExistingNodes(
   nodes: readonly string[],
   kind: string,
   resolved: ResolvedFault,

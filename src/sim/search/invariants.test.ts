@@ -5,7 +5,7 @@ import type { SimFault } from '../faults/faults.ts';
 import { plantDefect } from './planted.ts';
 import { runScenario } from './run-scenario.ts';
 import type { Scenario, ScheduledFault } from './scenario.ts';
-import { QUICK_RESTARTS } from '../testing/test-profile.ts';
+import { QUICK_RESTART_PROFILE } from '../testing/test-profile.ts';
 
 const ms = (min: number, max: number) => ({ minNs: min * MILLISECOND, maxNs: max * MILLISECOND });
 
@@ -15,7 +15,7 @@ function scenario(seed: string, faults: readonly ScheduledFault[]): Scenario {
     seed,
     nodes: 5,
     durationNs: 10 * SECOND,
-    profile: QUICK_RESTARTS,
+    profile: QUICK_RESTART_PROFILE,
     load: {
       workload: 'register',
       concurrency: 5,

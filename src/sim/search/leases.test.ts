@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { SimFault } from '../faults/faults.ts';
-import { QUICK_RESTARTS } from '../testing/test-profile.ts';
+import { QUICK_RESTART_PROFILE } from '../testing/test-profile.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario, ScheduledFault } from './scenario.ts';
 import { drawScenario } from './swarm/swarm.ts';
@@ -34,9 +34,9 @@ function scenario(seed: string, leaseDriftPpm: number): Scenario {
     nodes: 3,
     durationNs: 20 * SECOND,
     profile: {
-      ...QUICK_RESTARTS,
+      ...QUICK_RESTART_PROFILE,
       clockBoundPpm: DRIFT_PPM,
-      node: { ...QUICK_RESTARTS.node, leaseDriftPpm },
+      node: { ...QUICK_RESTART_PROFILE.node, leaseDriftPpm },
     },
     load: {
       workload: 'register',

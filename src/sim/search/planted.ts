@@ -35,5 +35,5 @@ export function constrainForDefect(
 }
 
 function requireDefect(name: string): Defect {
-  return defined(DEFECTS.get(name), `defect ${name} exists`);
+  return defined(DEFECTS.get(name), `there is no defect ${name}`);
 }

@@ -22,7 +22,7 @@ const WORKER_SCRIPT_URL = new URL('./pool-thread.ts', import.meta.url);
 /** The heap limit of a worker. A run holds its history, logs and disks in memory. */
 const HEAP_MEBIBYTES_MAX = 1024;
 /** The silence after which a worker counts as stuck. It should report every 200 ms. */
-const STUCK_TIMEOUT_NS = 120 * SECOND;
+const WORKER_SILENCE_TIMEOUT_NS = 120 * SECOND;
 
 export interface SeedWorkerOptions {
   readonly constraints?: Constraints | undefined;
@@ -43,7 +43,7 @@ export class SeedWorker implements AsyncDisposable {
   /** @param onProgress - called with the simulated time of the current run */
   constructor(options: SeedWorkerOptions, onProgress: (simulatedNs: number) => void) {
     this.#options = options;
-    this.#patienceNs = options.patienceNs ?? STUCK_TIMEOUT_NS;
+    this.#patienceNs = options.patienceNs ?? WORKER_SILENCE_TIMEOUT_NS;
     this.#thread = new Thread(options.program ?? WORKER_SCRIPT_URL, {
       name: 'simulate',
       heapMebibytesMax: HEAP_MEBIBYTES_MAX,

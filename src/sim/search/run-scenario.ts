@@ -7,22 +7,22 @@ import { PAPER_RULES, type Rules } from '../../raft/core/rules.ts';
 import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
 import type { PlantedBugs } from '../node.ts';
-import { checkLivenessWithoutLeader, checkStableLeader } from '../liveness/stable-leader.ts';
-import { type Counts, makeCoverage } from '../coverage/coverage.ts';
-import { makeInvariants } from '../invariants/invariants.ts';
+import { checkLivenessAfterLeaderKill, checkStableLeader } from '../liveness/stable-leader.ts';
+import { type CoverageCounts, makeCoverageObserver } from '../coverage/coverage.ts';
+import { makeInvariantChecker } from '../invariants/invariants.ts';
 import { logBytesMax } from '../invariants/log-bounded.ts';
-import { makeInvariantsUntilLoss } from '../invariants/until-loss.ts';
-import { type LivenessStats, watchLiveness } from '../liveness/availability.ts';
+import { makeLazyFsyncInvariants } from '../invariants/until-loss.ts';
+import { type LivenessStats, makeLivenessObserver } from '../liveness/availability.ts';
 import { checkLiveness, isQuorumConnected } from '../liveness/liveness.ts';
-import { checkCatchUp } from '../liveness/catch-up.ts';
+import { checkSnapshotCatchUp } from '../liveness/catch-up.ts';
 import { checkLeadershipTransfer } from '../liveness/transfer.ts';
-import { checkLivenessDuringChange } from '../liveness/membership.ts';
+import { checkLivenessDuringReconfiguration } from '../liveness/membership.ts';
 import { type SimObserver, combineObservers } from '../observer.ts';
 import { Simulation } from '../simulation.ts';
 import { type Violation, ViolationError } from '../violation.ts';
 import { checkLivenessBetweenFaults } from './between-faults.ts';
 import { startClients, clientOptionsFor } from './clients.ts';
-import { healAll, runFault } from './faults.ts';
+import { healAllFaults, injectAndHealFault } from './faults.ts';
 import { MemoryHistory } from './memory-history.ts';
 import { nodesOf, type Scenario, type ScheduledFault } from './scenario.ts';
 import { decideHistory, type HistoryVerdict } from './verdict.ts';
@@ -31,9 +31,9 @@ import { decideHistory, type HistoryVerdict } from './verdict.ts';
 export const LINEARIZABILITY_INVARIANT = 'linearizability';
 
 /** How long a cluster may take to elect its first leader, in maximum election timeouts. */
-const FIRST_ELECTION_TIMEOUTS = 20;
+const FIRST_LEADER_WAIT_ELECTION_TIMEOUTS = 20;
 /** A run with more events per simulated second is considered to be in a livelock. */
-const EVENTS_PER_SECOND_MAX = 200_000;
+const EVENTS_PER_SIMULATED_SECOND_MAX = 200_000;
 
 export interface ScenarioOptions {
   readonly rules?: Rules;
@@ -68,7 +68,7 @@ export interface ScenarioResult {
   readonly simulatedNs: number;
   /** The number of simulation events, not of history events. */
   readonly events: number;
-  readonly coverage: Counts;
+  readonly coverage: CoverageCounts;
   readonly liveness: LivenessStats;
   /** The injected nemesis faults, in injection order. */
   readonly injected: readonly InjectedFault[];
@@ -89,8 +89,8 @@ export async function runScenario(
   const sim = new Simulation(scenario.seed);
   const nodes = nodesOf(scenario).map(nodeId);
   const initial = makeConfiguration(nodes.slice(0, scenario.nodes));
-  const coverage = makeCoverage({ nodes });
-  const liveness = watchLiveness({
+  const coverage = makeCoverageObserver({ nodes });
+  const liveness = makeLivenessObserver({
     sim,
     nodes,
     electionTimeoutNsMin: scenario.profile.node.electionTimeout.minNs,
@@ -98,10 +98,10 @@ export async function runScenario(
   });
   const { fsync, snapshots } = scenario.profile.node;
   const watched = { sim, nodes, initial, logBytesMax: logBytesMax(snapshots) };
-  const lazy = fsync === undefined ? undefined : makeInvariantsUntilLoss(watched);
+  const lazy = fsync === undefined ? undefined : makeLazyFsyncInvariants(watched);
   const hasLost = (): boolean => lazy?.hasLost === true;
   const observers = [
-    ...(options.checksHistoryOnly === true ? [] : [lazy ?? makeInvariants(watched)]),
+    ...(options.checksHistoryOnly === true ? [] : [lazy ?? makeInvariantChecker(watched)]),
     coverage,
     liveness,
     ...(options.observers ?? []),
@@ -126,11 +126,17 @@ export async function runScenario(
     clientsBeganNs: 0,
   };
   const seconds = Math.ceil(scenario.durationNs / SECOND) + 60;
-  const eventsMax = Math.min(options.eventsMax ?? Infinity, seconds * EVENTS_PER_SECOND_MAX);
+  const eventsMax = Math.min(
+    options.eventsMax ?? Infinity,
+    seconds * EVENTS_PER_SIMULATED_SECOND_MAX,
+  );
   let broken: Violation | undefined;
   try {
     const { yieldToEventLoop } = options;
-    await sim.drive(driveScenario(scenario, context), { eventsMax, yieldToEventLoop });
+    await sim.runUntilSettled(runClientsAndFaults(scenario, context), {
+      eventsMax,
+      yieldToEventLoop,
+    });
   } catch (error) {
     if (!(error instanceof ViolationError)) throw error;
     broken = error.violation;
@@ -143,9 +149,9 @@ export async function runScenario(
     history: history.events,
     verdict,
     simulatedNs: sim.now(),
-    events: sim.events,
+    events: sim.eventCount,
     coverage: coverage.counts(),
-    liveness: liveness.figures(),
+    liveness: liveness.livenessStats(),
     injected,
     clientsBeganNs,
   };
@@ -173,12 +179,12 @@ function progressObservers(
 ): readonly SimObserver[] {
   if (listener === undefined) return [];
   let nextNs = SECOND;
-  const stepped = (): void => {
+  const onRaftStep = (): void => {
     if (sim.now() < nextNs) return;
     nextNs = sim.now() + SECOND;
     listener(sim.now());
   };
-  return [{ stepped }];
+  return [{ onRaftStep }];
 }
 
 interface RunContext {
@@ -192,11 +198,11 @@ interface RunContext {
   clientsBeganNs: number;
 }
 
-async function driveScenario(scenario: Scenario, context: RunContext): Promise<void> {
+async function runClientsAndFaults(scenario: Scenario, context: RunContext): Promise<void> {
   const { sim, cluster, observer, history, injected, isLivenessRequired } = context;
   const { load, profile, durationNs } = scenario;
-  cluster.startAll();
-  const limitNs = FIRST_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
+  cluster.startAllNodes();
+  const limitNs = FIRST_LEADER_WAIT_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
   while (cluster.leader === undefined && sim.now() < limitNs) await sim.sleep(50 * MILLISECOND);
   context.clientsBeganNs = sim.now();
   const kind = clientOptionsFor(load);
@@ -211,7 +217,7 @@ async function driveScenario(scenario: Scenario, context: RunContext): Promise<v
   const clients = startClients(load, { sim, cluster, ports, ended: ended.signal });
   const faulting = Promise.all(
     scenario.faults.map((fault) =>
-      runFault(sim, cluster, fault, {
+      injectAndHealFault(sim, cluster, fault, {
         ended: ended.signal,
         observer,
         onInjected: (one, resolved) => injected.push({ fault: one, resolved }),
@@ -225,18 +231,18 @@ async function driveScenario(scenario: Scenario, context: RunContext): Promise<v
   const ending = sim.sleep(durationNs).then(() => ended.abort());
   // Await all together, so that an early error fails the run immediately.
   const [firstProcess] = await Promise.all([clients.working, faulting, proving, ending]);
-  await healAll(cluster);
+  await healAllFaults(cluster);
   const calmNs = Math.max(SECOND, 5 * profile.node.electionTimeout.maxNs);
   if (isLivenessRequired()) {
     await checkLiveness(sim, cluster);
     // Let a pending request, such as a leadership transfer, finish.
     await sim.sleep(profile.node.electionTimeout.maxNs);
     await checkStableLeader(sim, cluster, calmNs);
-    await checkLivenessWithoutLeader(sim, cluster);
-    await checkCatchUp(sim, cluster);
+    await checkLivenessAfterLeaderKill(sim, cluster);
+    await checkSnapshotCatchUp(sim, cluster);
     if (scenario.spares !== undefined) {
       await checkLiveness(sim, cluster);
-      await checkLivenessDuringChange(sim, cluster);
+      await checkLivenessDuringReconfiguration(sim, cluster);
       await checkLiveness(sim, cluster);
       await checkLeadershipTransfer(sim, cluster);
     }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { HistoryEvent } from '../../../checker/index.ts';
-import type { Counts } from '../coverage/coverage.ts';
+import type { CoverageCounts } from '../coverage/coverage.ts';
 import type { LivenessStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { countInvocations } from './memory-history.ts';
@@ -32,7 +32,7 @@ export interface SeedOutcome {
   readonly cpuNs: number;
   readonly events: number;
   readonly operations: number;
-  readonly coverage: Counts;
+  readonly coverage: CoverageCounts;
   readonly liveness: LivenessStats;
   /** The number of keys whose history check gave up. */
   readonly undecided: number;

@@ -63,7 +63,7 @@ test.each<[string, string, string, RegExp]>([
   ['a list instead of an object', '[]', '', /expected object/],
   ['another version', editedJson((one) => (one['schema'] = 2)), 'schema', /schema 1.*2/],
   ['a missing field', editedJson((one) => delete one['nodes']), 'nodes', /missing/],
-  ['a mistyped field', editedJson((one) => (one['node'] = 3)), 'node', /no such field/],
+  ['a mistyped field', editedJson((one) => (one['node'] = 3)), 'node', /field name is unknown/],
   ['too many nodes', editedJson((one) => (one['nodes'] = 1e15)), 'nodes', /7.*1000000000000000/],
   [
     'a reversed range',
@@ -153,7 +153,7 @@ test('a missing scenario file is a usage error', () => {
 test('the error for a directory suggests the schedule files in it', () => {
   expect(() => readScenarioFile(directory)).toThrow(
     expect.objectContaining({
-      why: 'it is a directory',
+      why: 'the path is a directory, not a file',
       fix: expect.stringMatching(/shrunk\.json/) as unknown,
     }),
   );

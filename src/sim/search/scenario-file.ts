@@ -29,7 +29,7 @@ export function readJsonFile<T>(file: string, schema: z.ZodType<T>): T {
     throw cause instanceof Error && 'code' in cause && cause.code === 'EISDIR'
       ? invalidScenarioError(
           file,
-          'it is a directory',
+          'the path is a directory, not a file',
           cause,
           'pass its shrunk.json or schedule.json',
         )
@@ -58,7 +58,7 @@ function firstSchemaIssue([issue]: readonly z.core.$ZodIssue[]): {
 } {
   const { path = [], message = '' } = issue ?? {};
   if (issue?.code === 'unrecognized_keys') {
-    return { path: [...path, ...issue.keys.slice(0, 1)], message: 'there is no such field' };
+    return { path: [...path, ...issue.keys.slice(0, 1)], message: 'the field name is unknown' };
   }
   // Of the alternatives of a union, report the one that came closest to matching.
   const depth = ([first]: readonly z.core.$ZodIssue[]): number => first?.path.length ?? 0;
@@ -73,7 +73,7 @@ function invalidScenarioError(
   location: string,
   why: string,
   cause: unknown,
-  fix = 'correct the file, or pass one that gong sim wrote',
+  fix = 'correct the file, or pass a scenario file that gong sim wrote',
 ): UserError {
   const what = `invalid scenario: ${location}`;
   return new UserError({ kind: 'usage', code: 'GONG-E157', what, why, fix, cause });

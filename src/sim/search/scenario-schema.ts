@@ -5,8 +5,8 @@ import { plural } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { SimFault } from '../faults/faults.ts';
 import { PORT_CALLS } from '../node-ports.ts';
-import { namesExistingNodes, resolvePinnedFault } from './faults.ts';
-import { type FaultKind, nodesOf, type Scenario } from './scenario.ts';
+import { namesOnlyExistingNodes, resolvePinnedFault } from './faults.ts';
+import { type NemesisOrSimFault, nodesOf, type Scenario } from './scenario.ts';
 import { SIMULATED_WORKLOADS } from './workloads.ts';
 
 /** The version of the scenario file format. */
@@ -217,7 +217,7 @@ export const scenarioSchema: z.ZodType<Scenario> = object({
 type ValidationProblem = readonly [message: string, ...path: string[]] | undefined;
 
 /** Checks a well-formed fault against the rest of its scenario. */
-function findFaultProblem(scenario: Scenario, what: FaultKind): ValidationProblem {
+function findFaultProblem(scenario: Scenario, what: NemesisOrSimFault): ValidationProblem {
   if (what.type === 'sim') {
     const isJump = what.fault.type === 'clock' && what.fault.change.type === 'jump';
     return isJump && scenario.profile.clockBoundPpm !== undefined
@@ -232,9 +232,11 @@ function findFaultProblem(scenario: Scenario, what: FaultKind): ValidationProble
   }
   const nodes = nodesOf(scenario);
   const { nodesMin, sparesMin = 0 } = shape;
-  const needs = `${kind}:${what.shape} needs`;
-  if (nodes.length < nodesMin) return [`${needs} ${nodesMin} nodes, but there are ${nodes.length}`];
-  if ((scenario.spares ?? 0) < sparesMin) return [`${needs} ${plural(sparesMin, 'spare node')}`];
+  const name = `${kind}:${what.shape}`;
+  if (nodes.length < nodesMin)
+    return [`${name} needs ${nodesMin} nodes, but there are ${nodes.length}`];
+  if ((scenario.spares ?? 0) < sparesMin)
+    return [`${name} needs ${plural(sparesMin, 'spare node')}`];
   if (pinned === undefined) return undefined;
   const resolved = resolvePinnedFault(pinned);
   try {
@@ -244,7 +246,7 @@ function findFaultProblem(scenario: Scenario, what: FaultKind): ValidationProble
     if (!(error instanceof UserError)) throw error;
     return [error.why, 'pinned', 'value'];
   }
-  return namesExistingNodes(nodes, kind, resolved)
+  return namesOnlyExistingNodes(nodes, kind, resolved)
     ? findUnknownNode(scenario, pinned.victims, 'pinned')
     : ['the value names a node that is not in the scenario', 'pinned', 'value'];
 }

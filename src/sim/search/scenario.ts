@@ -8,10 +8,10 @@ export interface ScheduledFault {
   readonly atNs: number;
   readonly durationNs: number;
   readonly seed: string;
-  readonly what: FaultKind;
+  readonly what: NemesisOrSimFault;
 }
 
-export type FaultKind =
+export type NemesisOrSimFault =
   /** A fault from `nemesis/`, as in a real run. */
   | {
       readonly type: 'nemesis';

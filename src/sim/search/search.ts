@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { addCounts, type Counts, zeroCounts } from '../coverage/coverage.ts';
+import { addCounts, type CoverageCounts, zeroCounts } from '../coverage/coverage.ts';
 import type { LivenessStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
 import { SeedWorker, type SeedWorkerOptions } from './pool.ts';
@@ -46,7 +46,7 @@ export interface SearchResult {
   readonly events: number;
   readonly operations: number;
   /** The sums over all seeds. */
-  readonly coverage: Counts;
+  readonly coverage: CoverageCounts;
   /** The sums over all seeds, and the longest leaderless time. */
   readonly liveness: LivenessStats;
   /** The number of keys whose history check gave up. */
@@ -72,11 +72,13 @@ export async function searchSeeds(options: SearchOptions): Promise<SearchResult>
   await using workers = new AsyncDisposableStack();
   const threads = Math.max(1, options.threads ?? availableParallelism());
   const working = Array.from({ length: threads }, async (_, number) => {
-    const worker = new SeedWorker(options, (simulatedNs) => search.progressed(number, simulatedNs));
-    await search.work(number, workers.use(worker));
+    const worker = new SeedWorker(options, (simulatedNs) =>
+      search.onWorkerProgress(number, simulatedNs),
+    );
+    await search.runSeedsOnWorker(number, workers.use(worker));
   });
-  await Promise.race([Promise.all(working), search.ended]);
-  return search.result();
+  await Promise.race([Promise.all(working), search.whenFinished]);
+  return search.buildResult();
 }
 
 interface FinishedSeed {
@@ -109,11 +111,11 @@ class SeedSearch {
   }
 
   /** Resolves when the running seeds can no longer affect the result, or the search is aborted. */
-  get ended(): Promise<void> {
+  get whenFinished(): Promise<void> {
     return this.#over.promise;
   }
 
-  async work(number: number, worker: SeedWorker): Promise<void> {
+  async runSeedsOnWorker(number: number, worker: SeedWorker): Promise<void> {
     for (;;) {
       const seed = this.#nextSeed();
       if (seed === undefined) return;
@@ -135,14 +137,14 @@ class SeedSearch {
     }
   }
 
-  progressed(number: number, simulatedNs: number): void {
+  onWorkerProgress(number: number, simulatedNs: number): void {
     const running = this.#running.get(number);
     if (running === undefined) return;
     running.simulatedNs = simulatedNs;
     this.#reportProgress();
   }
 
-  result(): SearchResult {
+  buildResult(): SearchResult {
     if (this.#error?.index === this.#failed) throw this.#error.error;
     const counted = this.#ended
       .filter(({ index }) => index <= this.#failed)
@@ -224,7 +226,7 @@ export interface DefectSearchResult {
   readonly isInterrupted: boolean;
 }
 
-const DEFECT_BUDGET_NS = 60 * SECOND;
+const DEFECT_SEARCH_BUDGET_NS = 60 * SECOND;
 
 /**
  * Searches seeds 1, 2, 3, … for a planted bug until one fails.
@@ -237,15 +239,15 @@ export async function searchForDefect(
   options: Omit<SearchOptions, 'seeds' | 'defect'> = {},
 ): Promise<DefectSearchResult> {
   const { ran, firstFailure, simulatedNs, cpuNs, wallNs, isInterrupted } = await searchSeeds({
-    budgetNs: DEFECT_BUDGET_NS,
+    budgetNs: DEFECT_SEARCH_BUDGET_NS,
     ...options,
     constraints: constrainForDefect(defect, options.constraints),
-    seeds: allSeeds(),
+    seeds: generateSeedSequence(),
     defect,
   });
   return { defect, found: firstFailure, seeds: ran, simulatedNs, cpuNs, wallNs, isInterrupted };
 }
 
-function* allSeeds(): Generator<string> {
+function* generateSeedSequence(): Generator<string> {
   for (let seed = 1; ; seed++) yield String(seed);
 }

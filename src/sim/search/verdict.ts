@@ -22,7 +22,7 @@ export interface HistoryVerdict {
 }
 
 /** The work budget per key, in deadline checks of a few thousand search steps each. */
-const DEADLINE_CHECKS_MAX = 400;
+const WORK_BUDGET_PER_KEY = 400;
 const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 
 /**
@@ -35,12 +35,12 @@ const MEMORY_BYTES_MAX = 256 * 1024 * 1024;
 export function decideHistory(
   workload: string,
   events: readonly HistoryEvent[],
-  deadlineChecksMax: number = DEADLINE_CHECKS_MAX,
+  deadlineChecksMax: number = WORK_BUDGET_PER_KEY,
 ): HistoryVerdict {
   const paired = pair(events);
   if (!paired.ok) throw new InvariantError(`the history is malformed: ${paired.error.message}`);
   const { operations } = paired.history;
-  const { model } = defined(workloads.get(workload), `workload ${workload} exists`);
+  const { model } = defined(workloads.get(workload), `there is no workload ${workload}`);
   const partitions = [...partition(operations).values()];
   const undecided: string[] = [];
   let illegal: HistoryVerdict['illegal'];
@@ -65,7 +65,7 @@ function checkKeyWithinBudget(
   name: string,
   deadlineChecksMax: number,
 ): KeyVerdict {
-  const model = defined(MODELS.get(name), `model ${name} exists`);
+  const model = defined(MODELS.get(name), `there is no model ${name}`);
   let deadlineChecks = 0;
   let isRefuted = false;
   const decision = decideKey(history, model, {

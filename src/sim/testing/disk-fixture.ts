@@ -18,14 +18,14 @@ export class DiskFixture {
 
   constructor(seed: string | number) {
     this.sim = new Simulation(String(seed));
-    this.disk = new SimDisk(this.sim, this.sim.random('disk'), TEST_DISK_LATENCIES, (event) => {
+    this.disk = new SimDisk(this.sim, this.sim.forkRandom('disk'), TEST_DISK_LATENCIES, (event) => {
       this.events.push(event);
       this.tap(event);
     });
   }
 
   /** Runs the simulation until `work` is done. */
-  drive<T>(work: () => Promise<T>): Promise<T> {
-    return this.sim.drive(work());
+  runUntilDone<T>(work: () => Promise<T>): Promise<T> {
+    return this.sim.runUntilSettled(work());
   }
 }

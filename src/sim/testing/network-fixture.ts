@@ -34,20 +34,20 @@ export class NetworkFixture {
       bufferBytes: options.bufferBytes,
       happened: (what) => void this.happened.push(what),
     });
-    for (let i = 1; i <= size; i++) this.network.join(this.#makeEndpoint(nodeId(`n${i}`)));
+    for (let i = 1; i <= size; i++) this.network.addEndpoint(this.#makeEndpoint(nodeId(`n${i}`)));
     for (let i = 1; i <= size; i++) this.start(`n${i}`);
   }
 
   start(name: string): void {
     const node = nodeId(name);
     this.#states.set(node, 'up');
-    this.network.listens(node);
-    this.network.joined(node);
+    this.network.onNodeListening(node);
+    this.network.onNodeRecovered(node);
   }
 
   stop(name: string, state: 'down' | 'off'): void {
     this.#states.set(nodeId(name), state);
-    this.network.left(nodeId(name));
+    this.network.onNodeStopped(nodeId(name));
   }
 
   /** @param type - the frame type: 0 for a Raft message, 1 for a forwarded request */
@@ -56,18 +56,18 @@ export class NetworkFixture {
     return this.network.send(nodeId(from), nodeId(to), bytes);
   }
 
-  pass(ns: number): Promise<void> {
-    return this.sim.drive(this.sim.sleep(ns));
+  advanceTime(ns: number): Promise<void> {
+    return this.sim.runUntilSettled(this.sim.sleep(ns));
   }
 
   /** Returns the payloads received on one link, in order. */
-  numbers(from: string, to: string): number[] {
+  receivedPayloads(from: string, to: string): number[] {
     return this.received
       .filter((one) => one.from === nodeId(from) && one.to === nodeId(to))
       .map(({ number }) => number);
   }
 
-  count(kind: string): number {
+  countEvents(kind: string): number {
     return this.happened.filter((what) => what.kind === kind).length;
   }
 
@@ -82,8 +82,9 @@ export class NetworkFixture {
         const number = ((bytes[1] ?? 0) << 8) | (bytes[2] ?? 0);
         this.received.push({ from, to: node, number, atNs: this.sim.now() });
       },
-      disconnected: (peer) => void this.disconnected.push({ node, peer, atNs: this.sim.now() }),
-      whenRunning: (act) => {
+      onPeerDisconnected: (peer) =>
+        void this.disconnected.push({ node, peer, atNs: this.sim.now() }),
+      runWhenUnpaused: (act) => {
         if (stateOf() === 'up') act();
       },
     };

@@ -12,7 +12,7 @@ export const SMALL_SEGMENT_PROFILE: SimProfile = {
   node: { ...TEST_PROFILE.node, segmentBytesMax: 4096 },
 };
 
-export interface SmallCluster {
+export interface TestCluster {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
   /** All environment events so far, in order. */
@@ -26,7 +26,7 @@ export interface SmallCluster {
 }
 
 /** Creates a simulated cluster and starts all its nodes. */
-export function smallCluster(
+export function startTestCluster(
   options: {
     readonly seed?: string;
     readonly size?: number;
@@ -36,7 +36,7 @@ export function smallCluster(
     readonly wrapDisk?: (disk: Disk) => Disk;
     readonly observers?: readonly SimObserver[];
   } = {},
-): SmallCluster {
+): TestCluster {
   const { seed = 'small', size = 3, spares, profile, rules, wrapDisk, observers = [] } = options;
   const sim = new Simulation(seed);
   const happened: EnvironmentEvent[] = [];
@@ -46,15 +46,15 @@ export function smallCluster(
     profile: { ...SMALL_SEGMENT_PROFILE, ...profile },
     rules: { ...PAPER_RULES, ...rules },
     planted: { wrapDisk },
-    observers: [...observers, { happened: (what) => void happened.push(what) }],
+    observers: [...observers, { onEnvironmentEvent: (what) => void happened.push(what) }],
   });
-  cluster.startAll();
+  cluster.startAllNodes();
   return {
     sim,
     cluster,
     happened,
     count: (kind) => happened.filter((what) => what.kind === kind).length,
-    pass: (ns) => sim.drive(sim.sleep(ns)),
-    play: (work) => sim.drive(work()),
+    pass: (ns) => sim.runUntilSettled(sim.sleep(ns)),
+    play: (work) => sim.runUntilSettled(work()),
   };
 }

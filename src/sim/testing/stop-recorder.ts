@@ -20,14 +20,14 @@ export function makeStopRecorder(): StopRecorder {
   return {
     stops,
     strayEvents,
-    started: (incarnation) => void living.add(textOf(incarnation)),
-    stopped(incarnation, stop) {
+    onNodeStarted: (incarnation) => void living.add(textOf(incarnation)),
+    onNodeStopped(incarnation, stop) {
       living.delete(textOf(incarnation));
       stops.push({ incarnation, stop });
     },
-    stepped: doing('stepped'),
-    applied: doing('applied'),
-    submitted: doing('submitted'),
-    answered: doing('answered'),
+    onRaftStep: doing('stepped'),
+    onEntryApplied: doing('applied'),
+    onClientRequest: doing('submitted'),
+    onClientResponse: doing('answered'),
   };
 }

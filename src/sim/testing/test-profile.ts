@@ -24,4 +24,7 @@ export const TEST_PROFILE: SimProfile = {
 };
 
 /** The default test profile with faster restarts. */
-export const QUICK_RESTARTS: SimProfile = { ...TEST_PROFILE, restartNs: rangeFromMs(100, 300) };
+export const QUICK_RESTART_PROFILE: SimProfile = {
+  ...TEST_PROFILE,
+  restartNs: rangeFromMs(100, 300),
+};

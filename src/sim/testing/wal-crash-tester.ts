@@ -6,7 +6,7 @@ import { type Entry, logIndex, nodeId, term } from '../../raft/core/types.ts';
 import { Wal, WalDamage, type WalRecords } from '../../raft/driver/wal.ts';
 import { parseSegmentName } from '../../raft/driver/wal-segments.ts';
 import { describeDiskEvent, type DiskEvent } from '../disk/events.ts';
-import { flipBits } from '../disk/flip.ts';
+import { flipWalBits } from '../disk/flip.ts';
 import { DiskError } from '../disk/disk.ts';
 import { DiskFixture } from './disk-fixture.ts';
 
@@ -63,10 +63,10 @@ export class WalCrashTester {
   }
 
   /** Recovers without faults and checks that the result includes everything durable. */
-  async reopen(): Promise<RestoredState> {
+  async recoverAndCheck(): Promise<RestoredState> {
     this.#incarnation += 1;
     this.#crash = { at: 'end' };
-    const { restored } = await this.fixture.drive(() => this.#openWal());
+    const { restored } = await this.fixture.runUntilDone(() => this.#openWal());
     this.#checkRestoredState(restored);
     this.#crashProcess('power failure');
     return restored;
@@ -77,21 +77,21 @@ export class WalCrashTester {
    *
    * @returns false if no batch qualifies for a flip
    */
-  async flip(): Promise<boolean> {
+  async runWithBitFlip(): Promise<boolean> {
     this.#incarnation += 1;
     this.#crash = { at: 'end' };
-    const isFlipped = await this.fixture.drive(async () => {
+    const isFlipped = await this.fixture.runUntilDone(async () => {
       const { wal, restored } = await this.#openWal();
       this.#checkRestoredState(restored);
       this.#stage = 'work';
       const persistSome = async (): Promise<void> => {
         for (let i = this.#random.integer(0, 4); i > 0; i--) {
-          this.#persist(wal);
+          this.#persistRandomRecords(wal);
           await this.fixture.sim.sleep(this.#random.integer(0, 20_000));
         }
       };
       await persistSome();
-      const flipped = flipBits(this.fixture.disk, this.#random, 1);
+      const flipped = flipWalBits(this.fixture.disk, this.#random, 1);
       await persistSome();
       return flipped.length > 0;
     });
@@ -100,10 +100,10 @@ export class WalCrashTester {
   }
 
   /** Removes a random segment other than the last. Returns false if there is only one. */
-  async loseSegment(): Promise<boolean> {
+  async removeRandomSegment(): Promise<boolean> {
     this.#crash = { at: 'end' };
-    const handle = this.fixture.disk.attach();
-    return this.fixture.drive(async () => {
+    const handle = this.fixture.disk.openHandle();
+    return this.fixture.runUntilDone(async () => {
       const names = (await handle.list()).filter((name) => parseSegmentName(name) !== undefined);
       if (names.length < 2) return false;
       await handle.remove(this.#random.pick(names.toSorted().slice(0, -1)));
@@ -114,7 +114,7 @@ export class WalCrashTester {
 
   #openWal(onFailure: (error: unknown) => void = () => {}): ReturnType<typeof Wal.open> {
     this.#isDown = false;
-    return Wal.open(this.fixture.disk.attach(), {
+    return Wal.open(this.fixture.disk.openHandle(), {
       identity: WAL_NODE_IDENTITY,
       fsync: 'always',
       salt: 7,
@@ -128,7 +128,7 @@ export class WalCrashTester {
     const random = this.#random;
     this.#incarnation += 1;
     this.#stage = 'recovery';
-    this.#crash = this.#drawCrash();
+    this.#crash = this.#drawCrashTrigger();
     this.#crashed = Promise.withResolvers();
     const faults = this.#drawFaults();
     for (const { name, bytes } of this.fixture.disk.durableFiles() ?? []) {
@@ -139,7 +139,7 @@ export class WalCrashTester {
     const crashed = this.#crashed.promise;
     if (this.#crash.at === 'time') {
       const incarnation = this.#incarnation;
-      this.fixture.sim.after(this.#crash.ns, () => {
+      this.fixture.sim.scheduleAfter(this.#crash.ns, () => {
         if (incarnation === this.#incarnation && !this.#isDown) this.#crashProcess();
       });
     }
@@ -158,23 +158,23 @@ export class WalCrashTester {
       const incarnation = this.#incarnation;
       const isAlive = (): boolean => this.#incarnation === incarnation && !this.#isDown;
       for (let i = random.integer(0, 12); i > 0 && isAlive(); i--) {
-        this.#persist(wal);
+        this.#persistRandomRecords(wal);
         if (random.integer(0, 2) === 0) await this.fixture.sim.sleep(random.integer(0, 8000));
       }
       while (wal.isBusy && isAlive()) await this.fixture.sim.sleep(2000);
       ended.resolve();
     };
     work().catch(fail);
-    await this.fixture.drive(() => Promise.race([ended.promise, crashed]));
+    await this.fixture.runUntilDone(() => Promise.race([ended.promise, crashed]));
     if (!this.#isDown) this.#crashProcess();
     for (const heal of faults) heal();
     if (random.integer(0, 3) === 0) {
       this.#incrementCounter('power failure while down');
-      this.fixture.disk.powerFailure();
+      this.fixture.disk.losePower();
     }
   }
 
-  #drawCrash(): CrashTrigger {
+  #drawCrashTrigger(): CrashTrigger {
     const integer = (from: number, to: number): number => this.#random.integer(from, to);
     const crashes: CrashTrigger[] = [
       { at: 'call', count: integer(1, 14) },
@@ -191,13 +191,15 @@ export class WalCrashTester {
     const { disk } = this.fixture;
     const heals: (() => void)[] = [];
     const kind = random.integer(0, 5);
-    if (kind === 0) heals.push(disk.readErrors(random.pick([0.05, 0.3])));
+    if (kind === 0) heals.push(disk.injectReadErrors(random.pick([0.05, 0.3])));
     if (kind === 1)
-      heals.push(disk.full(random.pick([0, random.integer(0, 100), random.integer(0, 2000)])));
+      heals.push(
+        disk.limitFreeSpace(random.pick([0, random.integer(0, 100), random.integer(0, 2000)])),
+      );
     if (kind === 2) {
       let isOver = false;
       let undo = (): void => {};
-      this.fixture.sim.after(random.integer(0, 50_000), () => {
+      this.fixture.sim.scheduleAfter(random.integer(0, 50_000), () => {
         if (!isOver) undo = disk.failNextSync();
       });
       heals.push(() => {
@@ -208,7 +210,7 @@ export class WalCrashTester {
     return heals;
   }
 
-  #persist(wal: Wal): void {
+  #persistRandomRecords(wal: Wal): void {
     const state = defined(this.#states.at(-1), 'the list of WAL states is empty');
     const records = this.#drawRecords(state);
     this.#states.push(stateAfterRecords(state, records));
@@ -234,7 +236,7 @@ export class WalCrashTester {
       index: logIndex(at + i),
       term: term(this.#incarnation),
       kind: 'command',
-      data: this.#drawData(),
+      data: this.#drawEntryData(),
     }));
     const isVote = added.length === 0 || random.integer(0, 3) === 0;
     const votedFor = random.integer(0, 1) === 0 ? undefined : nodeId('n2');
@@ -254,7 +256,7 @@ export class WalCrashTester {
   }
 
   /** Draws random bytes, so that no two states are equal. */
-  #drawData(): Uint8Array {
+  #drawEntryData(): Uint8Array {
     const size = this.#random.pick([8, 20, 60, 60, 700, 1500]);
     return Uint8Array.from({ length: size }, () => this.#random.integer(0, 255));
   }
@@ -305,10 +307,10 @@ export class WalCrashTester {
     this.#incrementCounter(`ended at ${this.#lastCall}`);
     if (this.fixture.disk.durableFiles() === undefined)
       this.#incrementCounter(`unsynced names at ${how}`);
-    if (how === 'kill') this.fixture.disk.kill();
-    else this.fixture.disk.powerFailure();
+    if (how === 'kill') this.fixture.disk.onProcessKilled();
+    else this.fixture.disk.losePower();
     this.#crashed.resolve();
-    this.fixture.sim.settles();
+    this.fixture.sim.requestMicrotaskDrain();
   }
 
   #incrementCounter(what: string): void {
@@ -335,7 +337,7 @@ function stateAfterRecords(
 /** Returns whether recovery rejects the disk as damaged. */
 export async function isRecoveryRejected(tester: WalCrashTester): Promise<boolean> {
   try {
-    await tester.reopen();
+    await tester.recoverAndCheck();
     return false;
   } catch (error) {
     if (error instanceof WalDamage) return true;

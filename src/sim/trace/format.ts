@@ -21,41 +21,41 @@ import type { SnapshotEvent } from '../../raft/driver/ports.ts';
 import type { StopReason } from '../observer.ts';
 
 /** The most entries that are listed with their content. */
-const LISTED_MAX = 3;
+const ENTRIES_LISTED_MAX = 3;
 
 /** Formats index 12 of term 4 as `12@4`. */
-export function position({ index, term }: LogPosition): string {
+export function formatPosition({ index, term }: LogPosition): string {
   return `${index}@${term}`;
 }
 
 /** Formats an index range as `5..7`, or `5` for a single index. */
-export function range(from: number, to: number): string {
+export function formatIndexRange(from: number, to: number): string {
   return from === to ? `${from}` : `${from}..${to}`;
 }
 
 /** Formats entry positions, grouped by term: `5@2 6..7@3`. */
-export function positions(entries: readonly Entry[]): string {
+export function formatPositions(entries: readonly Entry[]): string {
   const runs: { from: number; to: number; term: number }[] = [];
   for (const { index, term } of entries) {
     const last = runs.at(-1);
     if (last?.term === term && last.to === index - 1) last.to = index;
     else runs.push({ from: index, to: index, term });
   }
-  return runs.map((run) => `${range(run.from, run.to)}@${run.term}`).join(' ');
+  return runs.map((run) => `${formatIndexRange(run.from, run.to)}@${run.term}`).join(' ');
 }
 
 /** Formats entries as `5@3 put r0=1, 6@3 noop`, or only their positions if there are many. */
-export function contents(entries: readonly Entry[]): string {
-  if (entries.length > LISTED_MAX) return positions(entries);
-  return entries.map((entry) => `${position(entry)} ${content(entry)}`).join(', ');
+export function formatEntries(entries: readonly Entry[]): string {
+  if (entries.length > ENTRIES_LISTED_MAX) return formatPositions(entries);
+  return entries.map((entry) => `${formatPosition(entry)} ${formatEntryContent(entry)}`).join(', ');
 }
 
-function content({ kind, data, client }: Entry): string {
+function formatEntryContent({ kind, data, client }: Entry): string {
   switch (kind) {
     case 'command':
-      return sessionPrefix(client) + command(decodeStamped(data).command);
+      return formatSessionPrefix(client) + formatCommand(decodeStamped(data).command);
     case 'configuration':
-      return `members ${configuration(decodeConfiguration(data))}`;
+      return `members ${formatConfiguration(decodeConfiguration(data))}`;
     case 'noop':
       return kind;
     default:
@@ -64,13 +64,13 @@ function content({ kind, data, client }: Entry): string {
 }
 
 /** Formats voters as `n1 n2 n3`, or `n1 n2 -> n2 n3` while joint. Learners follow a `+`. */
-export function configuration({ voters, outgoing, learners }: Configuration): string {
+export function formatConfiguration({ voters, outgoing, learners }: Configuration): string {
   const old = outgoing.length === 0 ? '' : `${outgoing.join(' ')} -> `;
   const learning = learners.length === 0 ? '' : ` + ${learners.join(' ')}`;
   return `${old}${voters.join(' ')}${learning}`;
 }
 
-export function command(what: Command): string {
+export function formatCommand(what: Command): string {
   switch (what.type) {
     case 'put':
       return `put ${what.key}=${what.value}`;
@@ -83,7 +83,7 @@ export function command(what: Command): string {
     case 'append':
       return `append ${what.key} ${what.value}`;
     case 'txn':
-      return `txn if ${what.compares.length} then ${what.success.length} else ${what.failure.length}`;
+      return `txn (${what.compares.length} conditions, ${what.success.length} success ops, ${what.failure.length} failure ops)`;
     case 'set-add':
     case 'set-remove':
     case 'enqueue':
@@ -91,11 +91,11 @@ export function command(what: Command): string {
     case 'dequeue':
       return `dequeue ${what.key}`;
     case 'acquire':
-      return `acquire ${what.key} for ${what.ttlMs} ms`;
+      return `acquire lock ${what.key} for ${what.ttlMs} ms`;
     case 'renew':
-      return `renew ${what.key} of ${what.token} for ${what.ttlMs} ms`;
+      return `renew lock ${what.key} with token ${what.token} for ${what.ttlMs} ms`;
     case 'release':
-      return `release ${what.key} of ${what.token}`;
+      return `release lock ${what.key} with token ${what.token}`;
     case 'open-session':
       return `open-session for ${what.expiryMs} ms`;
     case 'keep-session':
@@ -107,14 +107,14 @@ export function command(what: Command): string {
 }
 
 /** Formats sequence number 3 of session 7 as `s7/3 `. */
-function sessionPrefix(session: Entry['client']): string {
+function formatSessionPrefix(session: Entry['client']): string {
   return session === undefined ? '' : `s${session.id}/${session.sequence} `;
 }
 
-export function request(what: Request): string {
+export function formatRequest(what: Request): string {
   switch (what.type) {
     case 'command':
-      return sessionPrefix(what.session) + command(what.command);
+      return formatSessionPrefix(what.session) + formatCommand(what.command);
     case 'read': {
       const of = what.of === undefined || what.of === 'value' ? '' : ` ${what.of}`;
       const mode = what.consistency === 'linearizable' ? '' : `${what.consistency} `;
@@ -127,12 +127,12 @@ export function request(what: Request): string {
   }
 }
 
-export function answer(what: StoreResponse, isRead: boolean): string {
+export function formatResponse(what: StoreResponse, isRead: boolean): string {
   switch (what.type) {
     case 'ok': {
       const at = `(served by ${what.servedBy}, t${what.term}, applied ${what.appliedIndex})`;
-      if (isRead) return `ok ${datum(what.value)} ${at}`;
-      const value = what.value === null ? '' : ` ${datum(what.value)}`;
+      if (isRead) return `ok ${formatValue(what.value)} ${at}`;
+      const value = what.value === null ? '' : ` ${formatValue(what.value)}`;
       return `${what.applied ? 'ok' : 'ok, not applied'}${value} ${at}`;
     }
     case 'refused':
@@ -143,50 +143,50 @@ export function answer(what: StoreResponse, isRead: boolean): string {
   }
 }
 
-function datum(value: Datum): string {
+function formatValue(value: Datum): string {
   if (value === null) return 'absent';
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-export function hardState({ term, votedFor }: HardState): string {
+export function formatHardState({ term, votedFor }: HardState): string {
   return votedFor === undefined ? `t${term} no vote` : `t${term} vote ${votedFor}`;
 }
 
-export function message(what: Message): string {
+export function formatRaftMessage(what: Message): string {
   switch (what.type) {
     case 'request-vote':
-      return `${what.preVote ? 'pre-vote' : 'vote'}? t${what.term} log ${position(what.lastLog)}`;
+      return `${what.preVote ? 'pre-vote' : 'vote'}? t${what.term} log ${formatPosition(what.lastLog)}`;
     case 'vote-response': {
       const kind = what.preVote ? 'pre-vote' : 'vote';
       return `${kind} ${what.granted ? 'granted' : 'refused'} t${what.term}`;
     }
     case 'append-entries': {
       const kind = what.entries.length === 0 ? 'heartbeat' : 'append';
-      const entries = what.entries.length === 0 ? '' : ` [${contents(what.entries)}]`;
+      const entries = what.entries.length === 0 ? '' : ` [${formatEntries(what.entries)}]`;
       const round = what.round === 0 ? '' : ` round ${what.round}`;
-      return `${kind} t${what.term} prev ${position(what.prev)}${entries} commit ${what.leaderCommit}${round}`;
+      return `${kind} t${what.term} prev ${formatPosition(what.prev)}${entries} commit ${what.leaderCommit}${round}`;
     }
     case 'append-response': {
       const round = what.round === 0 ? '' : ` round ${what.round}`;
       const { result } = what;
       if (result.success) return `ack t${what.term} match ${result.matchIndex}${round}`;
       const { prevIndex, hint } = result;
-      return `reject t${what.term} prev ${prevIndex}, perhaps ${position(hint)}${round}`;
+      return `reject t${what.term} prev ${prevIndex}, perhaps ${formatPosition(hint)}${round}`;
     }
     case 'timeout-now':
       return `take over t${what.term}`;
     case 'install-snapshot': {
-      const end = what.done ? ', the last piece' : '';
+      const end = what.done ? ', last chunk' : '';
       const bytes = `${what.data.length} bytes from ${what.offset}`;
-      return `snapshot t${what.term} of ${position(what.last)}: ${bytes}${end}`;
+      return `snapshot t${what.term} of ${formatPosition(what.last)}: ${bytes}${end}`;
     }
     case 'snapshot-response':
-      return `snapshot ack t${what.term} of ${position(what.last)}: next ${what.nextOffset}${what.isDamaged ? ', it was damaged' : ''}`;
+      return `snapshot ack t${what.term} of ${formatPosition(what.last)}: next ${what.nextOffset}${what.isDamaged ? ', damaged' : ''}`;
     case 'read-index':
-      return `read index? t${what.term} ${requestId(what)}${what.lease ? ', a lease will do' : ''}`;
+      return `read index? t${what.term} ${formatReadRequestId(what)}${what.lease ? ', lease allowed' : ''}`;
     case 'read-index-response': {
       const found = what.readIndex === undefined ? 'none' : String(what.readIndex);
-      return `read index ${found} t${what.term} ${requestId(what)}${what.lease ? ' by lease' : ''}`;
+      return `read index ${found} t${what.term} ${formatReadRequestId(what)}${what.lease ? ' by lease' : ''}`;
     }
     default:
       return assertNever(what);
@@ -194,20 +194,23 @@ export function message(what: Message): string {
 }
 
 /** Formats the last digits of a read index request id, which suffice to find the response. */
-function requestId({ ask }: { readonly ask: number }): string {
+function formatReadRequestId({ ask }: { readonly ask: number }): string {
   return `#${ask % 10_000}`;
 }
 
 /** Describes a leader's response to a read index request. */
-export function readIndexFor(to: NodeId, { readIndex, lease }: ReadIndexResponse): string {
-  if (readIndex === undefined) return `refuses ${to} a read index`;
+export function formatReadIndexResponse(
+  to: NodeId,
+  { readIndex, lease }: ReadIndexResponse,
+): string {
+  if (readIndex === undefined) return `rejects the read index request of ${to}`;
   return `lets ${to} read at ${readIndex}${lease ? ' by its lease' : ''}`;
 }
 
-export function transferEnd(end: TransferOutcome): string {
+export function formatTransferOutcome(end: TransferOutcome): string {
   switch (end.type) {
     case 'done':
-      return `has handed over to ${end.leader}`;
+      return `transferred leadership to ${end.leader}`;
     case 'refused':
     case 'unknown':
       return `transfer ${end.type}: ${end.why}`;
@@ -217,43 +220,43 @@ export function transferEnd(end: TransferOutcome): string {
 }
 
 /** Describes an encoded peer message. */
-export function peerMessage(bytes: Uint8Array): string {
+export function formatPeerMessage(bytes: Uint8Array): string {
   const what = decodePeerMessage(bytes);
   switch (what.type) {
     case 'raft':
-      return message(what.message);
+      return formatRaftMessage(what.message);
     case 'forward':
-      return `forwarded ${request(what.request)}`;
+      return `forwarded ${formatRequest(what.request)}`;
     case 'answer':
       return `answer ${what.answer.type}`;
     case 'forward-change':
-      return `forwarded change to ${names(what.change.voters)}`;
+      return `forwarded membership change to ${formatNodeNames(what.change.voters)}`;
     case 'change-answer':
-      return `answer to a change: ${what.answer.type}`;
+      return `membership change response: ${what.answer.type}`;
     default:
       return assertNever(what);
   }
 }
 
 /** Describes an input of the Raft core, omitting the ids of proposals and reads. */
-export function input(what: Input): string {
+export function formatRaftInput(what: Input): string {
   switch (what.type) {
     case 'tick':
       return 'timer';
     case 'message':
-      return `<${what.from} ${message(what.message)}`;
+      return `<${what.from} ${formatRaftMessage(what.message)}`;
     case 'propose':
-      return `proposal ${sessionPrefix(what.client)}${command(decodeStamped(what.data).command)}`;
+      return `proposal ${formatSessionPrefix(what.client)}${formatCommand(decodeStamped(what.data).command)}`;
     case 'read':
       return what.lease === true ? 'lease read' : 'read';
     case 'change-configuration':
-      return `a change to ${names(what.voters)} is asked for`;
+      return `request to change the voters to ${formatNodeNames(what.voters)}`;
     case 'transfer':
-      return `leadership is asked for ${what.to ?? 'another node'}`;
+      return `request to transfer leadership to ${what.to ?? 'another node'}`;
     case 'compact':
-      return `the log may go up to ${what.upTo}`;
+      return `request to compact the log up to index ${what.upTo}`;
     case 'snapshot-received':
-      return `a snapshot of ${position(what.last)} was received`;
+      return `a snapshot up to ${formatPosition(what.last)} was received`;
     case 'synced':
       return `write ${what.write} synced`;
     case 'disconnected':
@@ -263,27 +266,27 @@ export function input(what: Input): string {
   }
 }
 
-export function snapshot(what: SnapshotEvent): string | undefined {
+export function formatSnapshotEvent(what: SnapshotEvent): string | undefined {
   switch (what.type) {
     case 'restored': {
       if (what.last === undefined) return undefined;
       const damages = what.damages.map((damage) => `; damaged: ${damage}`).join('');
-      return `begins with a snapshot of ${position(what.last)}${damages}`;
+      return `restores its state from the snapshot up to ${formatPosition(what.last)}${damages}`;
     }
     case 'begun':
-      return `begins a snapshot of ${position(what.last)}`;
+      return `starts writing a snapshot up to ${formatPosition(what.last)}`;
     case 'taken':
-      return `has a snapshot of ${position(what.last)}, ${what.bytes} bytes`;
+      return `finished writing a snapshot up to ${formatPosition(what.last)}, ${what.bytes} bytes`;
     case 'abandoned':
-      return `gives up the snapshot of ${position(what.last)} that was ${what.was}: ${what.why}`;
+      return `aborts the partly ${what.was} snapshot up to ${formatPosition(what.last)}: ${what.why}`;
     case 'sent':
-      return `sends ${what.to} the snapshot of ${position(what.last)} from byte ${what.offset}`;
+      return `sends the snapshot up to ${formatPosition(what.last)} to ${what.to}, starting at byte ${what.offset}`;
     case 'damaged':
-      return `received a damaged snapshot of ${position(what.last)}: ${what.why}`;
+      return `received a damaged snapshot up to ${formatPosition(what.last)}: ${what.why}`;
     case 'received':
-      return `has received the snapshot of ${position(what.last)}`;
+      return `received the complete snapshot up to ${formatPosition(what.last)}`;
     case 'installed':
-      return `INSTALLS the snapshot of ${position(what.last)}`;
+      return `INSTALLS the snapshot up to ${formatPosition(what.last)}`;
     case 'segment-removed':
       return `removes ${what.name}`;
     default:
@@ -291,7 +294,7 @@ export function snapshot(what: SnapshotEvent): string | undefined {
   }
 }
 
-export function stop(what: StopReason): string {
+export function formatStopReason(what: StopReason): string {
   switch (what.type) {
     case 'killed':
       return 'KILLED';
@@ -307,6 +310,6 @@ export function stop(what: StopReason): string {
 }
 
 /** Formats distinct node names as `n1 n2`, in the given order. */
-export function names(nodes: readonly NodeId[]): string {
+export function formatNodeNames(nodes: readonly NodeId[]): string {
   return [...new Set(nodes)].join(' ');
 }

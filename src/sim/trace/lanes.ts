@@ -30,11 +30,11 @@ export class TraceLaneLayout {
   }
 
   /** Returns the line with the column names. */
-  header(): string {
+  formatHeader(): string {
     return this.#formatLine('# seconds', [...this.#nodes], 'what happens');
   }
 
-  set(node: NodeId, lifeLine: NodeUpDownState): void {
+  setNodeState(node: NodeId, lifeLine: NodeUpDownState): void {
     this.#lifeLines[this.#nodes.indexOf(node)] = lifeLine;
   }
 
@@ -42,7 +42,7 @@ export class TraceLaneLayout {
    * @param at - the node that the line is about, if any, and the content of its lane
    * @param parts - the text, wrapped between parts unless a single part is too long
    */
-  lines(
+  formatLines(
     atNs: number,
     at: { node: NodeId | undefined; cell: string | undefined },
     parts: readonly string[],

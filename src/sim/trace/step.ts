@@ -8,7 +8,16 @@ import type {
   Role,
   VoteResponse,
 } from '../../raft/core/types.ts';
-import * as format from './format.ts';
+import {
+  formatEntries,
+  formatIndexRange,
+  formatNodeNames,
+  formatPosition,
+  formatPositions,
+  formatRaftMessage,
+  formatReadIndexResponse,
+  formatTransferOutcome,
+} from './format.ts';
 
 /** The state of a node that a trace tracks in order to report what each step changed. */
 export interface TracedNodeState {
@@ -36,7 +45,7 @@ export function formatLane({ role, term, commitIndex, lastIndex }: TracedNodeSta
 }
 
 /** Describes the effects of a step, except for heartbeat traffic, and updates `known`. */
-export function describeEffects(node: NodeId, known: TracedNodeState, ready: Ready): string[] {
+export function describeStepEffects(node: NodeId, known: TracedNodeState, ready: Ready): string[] {
   const descriptions = [
     ...describeRoleChanges(node, known, ready),
     ...describeLogChanges(known, ready),
@@ -89,20 +98,20 @@ function describeLogChanges(
   const descriptions: string[] = [];
   if (logChange?.type === 'compacted') descriptions.push(`compacts up to ${logChange.base.index}`);
   if (logChange?.type === 'replaced') {
-    descriptions.push(`begins its log behind ${format.position(logChange.base)}`);
+    descriptions.push(`resets its log to start after ${formatPosition(logChange.base)}`);
     known.lastIndex = logChange.base.index;
   }
   const first = entries[0];
   if (first !== undefined) {
     if (first.index <= known.lastIndex) {
-      descriptions.push(`TRUNCATES ${format.range(first.index, known.lastIndex)}`);
+      descriptions.push(`TRUNCATES ${formatIndexRange(first.index, known.lastIndex)}`);
     }
     // A follower's entries are already shown in the message that delivered them.
     descriptions.push(
-      `appends ${role === 'leader' ? format.contents(entries) : format.positions(entries)}`,
+      `appends ${role === 'leader' ? formatEntries(entries) : formatPositions(entries)}`,
     );
   }
-  if (committed.length > 0) descriptions.push(`commits ${format.positions(committed)}`);
+  if (committed.length > 0) descriptions.push(`commits ${formatPositions(committed)}`);
   return descriptions;
 }
 
@@ -133,18 +142,18 @@ function describeMessageEffects(known: TracedNodeState, ready: Ready): string[] 
         }
         break;
       case 'timeout-now':
-        descriptions.push(`asks ${to} to take over`);
+        descriptions.push(`asks ${to} to take over the leadership`);
         break;
       case 'install-snapshot':
         descriptions.push(
-          `sends ${to} a snapshot of ${format.position(message.last)} from ${message.offset}`,
+          `sends ${to} a chunk of the snapshot up to ${formatPosition(message.last)} at byte ${message.offset}`,
         );
         break;
       case 'read-index':
         descriptions.push(`asks ${to} for a read index`);
         break;
       case 'read-index-response':
-        descriptions.push(format.readIndexFor(to, message));
+        descriptions.push(formatReadIndexResponse(to, message));
         break;
       case 'snapshot-response':
         break;
@@ -153,9 +162,9 @@ function describeMessageEffects(known: TracedNodeState, ready: Ready): string[] 
     }
   }
   if (requested.preVote.length > 0)
-    descriptions.push(`asks ${format.names(requested.preVote)} for pre-votes`);
+    descriptions.push(`asks ${formatNodeNames(requested.preVote)} for pre-votes`);
   if (requested.vote.length > 0)
-    descriptions.push(`asks ${format.names(requested.vote)} for votes`);
+    descriptions.push(`asks ${formatNodeNames(requested.vote)} for votes`);
   if (round > known.round) descriptions.push(`opens round ${round}`);
   known.round = round;
   return descriptions;
@@ -166,11 +175,11 @@ function describeClientEffects(ready: Ready): string[] {
   const descriptions = reads.map(({ readIndex, leaseEndNs }) => {
     return `may read at ${readIndex}${leaseEndNs === undefined ? '' : ' by its lease'}`;
   });
-  for (const end of transfers) descriptions.push(format.transferEnd(end));
+  for (const end of transfers) descriptions.push(formatTransferOutcome(end));
   if (refused.length > 0) descriptions.push(`refuses ${refused.length} proposals`);
   if (refusedReads.length > 0) descriptions.push(`refuses ${refusedReads.length} reads`);
   for (const change of changes) {
-    if (change.type === 'refused') descriptions.push(`refuses a change of members: ${change.why}`);
+    if (change.type === 'refused') descriptions.push(`rejects a membership change: ${change.why}`);
   }
   return [...new Set(descriptions)];
 }
@@ -183,7 +192,7 @@ export function isShownInBriefTrace(input: Input, known: TracedNodeState): boole
     case 'request-vote':
       return true;
     case 'vote-response':
-      return message.term > known.term || isForCurrentElection(message, known);
+      return message.term > known.term || isVoteForCurrentElection(message, known);
     case 'append-entries':
       return message.entries.length > 0 || message.term !== known.term;
     case 'append-response':
@@ -200,7 +209,7 @@ export function isShownInBriefTrace(input: Input, known: TracedNodeState): boole
   }
 }
 
-function isForCurrentElection({ preVote }: VoteResponse, { role }: TracedNodeState): boolean {
+function isVoteForCurrentElection({ preVote }: VoteResponse, { role }: TracedNodeState): boolean {
   return role === (preVote ? 'pre-candidate' : 'candidate');
 }
 
@@ -218,12 +227,12 @@ export function didInputCauseEffects(input: Input, known: TracedNodeState, ready
 
 /** Describes the messages that a step sends, grouping equal messages to several nodes. */
 export function describeSentMessages(envelopes: readonly Envelope[]): string[] {
-  const groups = Map.groupBy(envelopes, ({ message }) => format.message(message));
+  const groups = Map.groupBy(envelopes, ({ message }) => formatRaftMessage(message));
   return Array.from(groups, ([text, group]) => `>${group.map(({ to }) => to).join(' ')} ${text}`);
 }
 
 /** Merges the entries of several writes. Later entries replace earlier ones at the same index. */
-export function mergeWrites(lists: readonly (readonly Entry[])[]): readonly Entry[] {
+export function mergeWrittenEntries(lists: readonly (readonly Entry[])[]): readonly Entry[] {
   const all: Entry[] = [];
   for (const entries of lists) {
     const first = entries[0];

@@ -40,7 +40,7 @@ async function runTraced(
     }
   };
   const play = async (): Promise<void> => {
-    cluster.startAll();
+    cluster.startAllNodes();
     const leader = await untilLed();
     const others = cluster.nodes.filter((node) => node !== leader);
     const [first] = others;
@@ -55,9 +55,9 @@ async function runTraced(
     await sim.sleep(200 * MILLISECOND);
     await client.invoke({ f: 'read', key: 'k', value: null }, SECOND);
   };
-  await sim.drive(play());
+  await sim.runUntilSettled(play());
   for (const trace of traces) trace.ended(undefined);
-  return { lines, events: sim.events, endNs: sim.now() };
+  return { lines, events: sim.eventCount, endNs: sim.now() };
 }
 
 test.each(['story', 'full'] as const)(
@@ -122,8 +122,8 @@ test('each trace line is written at the simulated time of its event', async () =
     rules: PAPER_RULES,
     observers: [trace],
   });
-  cluster.startAll();
-  await sim.drive(sim.sleep(SECOND));
+  cluster.startAllNodes();
+  await sim.runUntilSettled(sim.sleep(SECOND));
   expect(times.length).toBeGreaterThan(5);
   for (const { writtenNs, line } of times.slice(2)) {
     expect(line.slice(0, 10).trim()).toBe((writtenNs / SECOND).toFixed(6));

@@ -10,14 +10,25 @@ import type { EnvironmentEvent, Incarnation, SimObserver, StopReason } from '../
 import { TraceLaneLayout } from './lanes.ts';
 import {
   formatLane,
-  describeEffects,
+  describeStepEffects,
   didInputCauseEffects,
   isShownInBriefTrace,
   type TracedNodeState,
   describeSentMessages,
-  mergeWrites,
+  mergeWrittenEntries,
 } from './step.ts';
-import * as format from './format.ts';
+import {
+  formatEntries,
+  formatHardState,
+  formatPeerMessage,
+  formatPosition,
+  formatPositions,
+  formatRaftInput,
+  formatRequest,
+  formatResponse,
+  formatSnapshotEvent,
+  formatStopReason,
+} from './format.ts';
 import type { Violation } from '../violation.ts';
 
 /** The trace format version. Increment it when the layout or meaning of a line changes. */
@@ -95,10 +106,10 @@ export class Trace implements SimObserver {
     this.#isFull = level === 'full';
     this.#lanes = new TraceLaneLayout(nodes);
     sink(`gong-trace ${TRACE_VERSION} ${level} ${nodes.join(' ')}`);
-    sink(this.#lanes.header());
+    sink(this.#lanes.formatHeader());
   }
 
-  started({ node, number }: Incarnation, restored: RestoredState, tornBytes: number): void {
+  onNodeStarted({ node, number }: Incarnation, restored: RestoredState, tornBytes: number): void {
     const { hardState, base, entries, snapshot = base } = restored;
     const lastIndex = entries.at(-1)?.index ?? base.index;
     this.#nodes.set(node, {
@@ -114,25 +125,25 @@ export class Trace implements SimObserver {
       unsynced: [],
       isRead: new Map(),
     });
-    this.#lanes.set(node, 'up');
-    const log = entries.length === 0 ? 'empty log' : `log ${format.positions(entries)}`;
-    const torn = tornBytes === 0 ? [] : [`cuts a torn tail of ${tornBytes} bytes`];
-    this.#write(node, [
-      number === 1 ? 'STARTS:' : `STARTS again (life ${number}):`,
-      ...formatList([format.hardState(hardState), log, ...torn]),
+    this.#lanes.setNodeState(node, 'up');
+    const log = entries.length === 0 ? 'empty log' : `log ${formatPositions(entries)}`;
+    const torn = tornBytes === 0 ? [] : [`truncates a torn WAL tail of ${tornBytes} bytes`];
+    this.#writeLine(node, [
+      number === 1 ? 'STARTS:' : `RESTARTS (incarnation ${number}):`,
+      ...formatList([formatHardState(hardState), log, ...torn]),
     ]);
   }
 
-  stopped({ node }: Incarnation, what: StopReason): void {
+  onNodeStopped({ node }: Incarnation, what: StopReason): void {
     const unsynced = this.#nodes.get(node)?.unsynced ?? [];
     const lost = summarizeRecords(unsynced.flatMap(({ records }) => records));
     this.#nodes.delete(node);
-    this.#lanes.set(node, 'down');
+    this.#lanes.setNodeState(node, 'down');
     const notes = lost.length === 0 ? [] : [`(not synced: ${lost.join(', ')})`];
-    this.#write(node, [format.stop(what), ...notes], 'X');
+    this.#writeLine(node, [formatStopReason(what), ...notes], 'X');
   }
 
-  stepped({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void {
+  onRaftStep({ node }: Incarnation, inputs: readonly Input[], ready: Ready): void {
     const lane = this.#nodes.get(node);
     if (lane === undefined) return;
     const { known } = lane;
@@ -140,7 +151,7 @@ export class Trace implements SimObserver {
     const causes = this.#isFull
       ? came
       : inputs.filter((one) => didInputCauseEffects(one, known, ready));
-    const did = describeEffects(node, known, ready);
+    const did = describeStepEffects(node, known, ready);
     if (came.length === 0 && did.length === 0) return;
     if (this.#isFull)
       did.push(
@@ -148,68 +159,78 @@ export class Trace implements SimObserver {
         ...describeSentMessages(ready.messagesAfterSync),
       );
     const arrow = causes.length > 0 && did.length > 0 ? ['=>'] : [];
-    this.#write(node, [...formatList(causes.map(format.input)), ...arrow, ...formatList(did)]);
+    this.#writeLine(node, [
+      ...formatList(causes.map(formatRaftInput)),
+      ...arrow,
+      ...formatList(did),
+    ]);
   }
 
-  written({ node }: Incarnation, file: string, end: number, records: readonly WalRecords[]): void {
+  onWalWritten(
+    { node }: Incarnation,
+    file: string,
+    end: number,
+    records: readonly WalRecords[],
+  ): void {
     const lane = this.#nodes.get(node);
     if (lane === undefined) return;
     lane.unsynced.push({ file, end, records });
     if (this.#isFull)
-      this.#write(node, [`writes ${summarizeRecords(records).join(', ')} to ${file}:${end}`]);
+      this.#writeLine(node, [`writes ${summarizeRecords(records).join(', ')} to ${file}:${end}`]);
   }
 
-  synced(node: NodeId, file: string, bytes: number): void {
+  onFileSynced(node: NodeId, file: string, bytes: number): void {
     const lane = this.#nodes.get(node);
     if (lane === undefined) return;
     const done = lane.unsynced.filter((one) => one.file === file && one.end <= bytes);
     lane.unsynced = lane.unsynced.filter((one) => !done.includes(one));
     const what = summarizeRecords(done.flatMap(({ records }) => records));
-    if (what.length > 0) this.#write(node, [`disk has ${what.join(', ')}`]);
-    else if (this.#isFull) this.#write(node, [`disk has ${file}:${bytes}`]);
+    if (what.length > 0) this.#writeLine(node, [`disk has ${what.join(', ')}`]);
+    else if (this.#isFull) this.#writeLine(node, [`disk has ${file}:${bytes}`]);
   }
 
-  applied({ node }: Incarnation, entry: Entry, applied: ApplyOutcome | undefined): void {
+  onEntryApplied({ node }: Incarnation, entry: Entry, applied: ApplyOutcome | undefined): void {
     if (!this.#isFull) return;
-    const again = applied?.isRepeated === true ? ', which was before: without effect' : '';
-    this.#write(node, [`applies ${format.contents([entry])}${again}`]);
+    const again =
+      applied?.isRepeated === true ? ' (a duplicate session write, which has no effect)' : '';
+    this.#writeLine(node, [`applies ${formatEntries([entry])}${again}`]);
   }
 
-  snapshot({ node }: Incarnation, event: SnapshotEvent): void {
-    const text = format.snapshot(event);
-    if (text !== undefined) this.#write(node, [text]);
+  onSnapshotEvent({ node }: Incarnation, event: SnapshotEvent): void {
+    const text = formatSnapshotEvent(event);
+    if (text !== undefined) this.#writeLine(node, [text]);
   }
 
-  submitted({ node }: Incarnation, number: number, what: Request): void {
+  onClientRequest({ node }: Incarnation, number: number, what: Request): void {
     this.#nodes.get(node)?.isRead.set(number, what.type === 'read');
-    this.#write(node, [`client asks #${number} ${format.request(what)}`]);
+    this.#writeLine(node, [`client asks #${number} ${formatRequest(what)}`]);
   }
 
-  answered({ node }: Incarnation, number: number, what: StoreResponse): void {
+  onClientResponse({ node }: Incarnation, number: number, what: StoreResponse): void {
     const isRead = this.#nodes.get(node)?.isRead;
-    const text = format.answer(what, isRead?.get(number) ?? false);
+    const text = formatResponse(what, isRead?.get(number) ?? false);
     isRead?.delete(number);
-    this.#write(node, [`answers #${number} ${text}`]);
+    this.#writeLine(node, [`answers #${number} ${text}`]);
   }
 
-  changeSubmitted({ node }: Incarnation, number: number, { voters }: MembershipChange): void {
-    this.#write(node, [`client asks #${number} members ${voters.join(' ')}`]);
+  onMembershipRequest({ node }: Incarnation, number: number, { voters }: MembershipChange): void {
+    this.#writeLine(node, [`client asks #${number} members ${voters.join(' ')}`]);
   }
 
-  changeAnswered({ node }: Incarnation, number: number, answer: ChangeResponse): void {
+  onMembershipResponse({ node }: Incarnation, number: number, answer: ChangeResponse): void {
     const text =
       answer.type === 'ok' ? `ok (index ${answer.index})` : `${answer.type}: ${answer.error}`;
-    this.#write(node, [`answers #${number} ${text}`]);
+    this.#writeLine(node, [`answers #${number} ${text}`]);
   }
 
-  happened({ kind, node, detail, message }: EnvironmentEvent): void {
+  onEnvironmentEvent({ kind, node, detail, message }: EnvironmentEvent): void {
     if (!this.#isFull && (FULL_TRACE_ONLY_EVENTS.has(kind) || isHeartbeatTraffic(message))) return;
     const text = kind.replaceAll('-', ' ');
     const label = kind.startsWith('fault-') ? text.toUpperCase() : text;
-    const details = [detail, message && format.peerMessage(message)].filter(
+    const details = [detail, message && formatPeerMessage(message)].filter(
       (one) => one !== undefined,
     );
-    this.#write(node, [
+    this.#writeLine(node, [
       details.length === 0 ? `* ${label}` : `* ${label}:`,
       ...formatList(details),
     ]);
@@ -217,16 +238,16 @@ export class Trace implements SimObserver {
 
   /** Writes the last line of the trace. */
   ended(violation: Violation | undefined): void {
-    if (violation === undefined) return this.#write(undefined, ['END']);
+    if (violation === undefined) return this.#writeLine(undefined, ['END']);
     const { invariant, section, sentence } = violation;
-    this.#write(undefined, [`VIOLATION of ${invariant} (${section}):`, sentence]);
+    this.#writeLine(undefined, [`VIOLATION of ${invariant} (${section}):`, sentence]);
   }
 
-  #write(node: NodeId | undefined, parts: readonly string[], mark?: string): void {
+  #writeLine(node: NodeId | undefined, parts: readonly string[], mark?: string): void {
     const { now, sink } = this.#options;
     const known = node === undefined ? undefined : this.#nodes.get(node)?.known;
     const shown = mark ?? (known === undefined ? undefined : formatLane(known));
-    for (const line of this.#lanes.lines(now(), { node, cell: shown }, parts)) sink(line);
+    for (const line of this.#lanes.formatLines(now(), { node, cell: shown }, parts)) sink(line);
   }
 }
 
@@ -234,12 +255,12 @@ export class Trace implements SimObserver {
 function summarizeRecords(records: readonly WalRecords[]): string[] {
   let hard: HardState | undefined;
   for (const { hardState } of records) hard = hardState ?? hard;
-  const entries = mergeWrites(records.map((one) => one.entries ?? []));
+  const entries = mergeWrittenEntries(records.map((one) => one.entries ?? []));
   const bases = records.flatMap(({ base }) => base ?? []);
   return [
-    ...(hard === undefined ? [] : [format.hardState(hard)]),
-    ...bases.map((base) => `log behind ${format.position(base)}`),
-    ...(entries.length === 0 ? [] : [format.positions(entries)]),
+    ...(hard === undefined ? [] : [formatHardState(hard)]),
+    ...bases.map((base) => `log starting after ${formatPosition(base)}`),
+    ...(entries.length === 0 ? [] : [formatPositions(entries)]),
   ];
 }
 

@@ -38,7 +38,7 @@ export function simulateComparisons(
   options: CalibrationOptions,
 ): CalibrationResult | undefined {
   const { condition, metric, series, random } = options;
-  const pairs = collectPairs(runs, condition, metric);
+  const pairs = collectRunPairs(runs, condition, metric);
   if (pairs.length === 0) return undefined;
   const logs = pairs.map(({ base, other }) => Math.log(other / base));
   const middle = median(logs);
@@ -59,7 +59,7 @@ export function simulateComparisons(
   };
 }
 
-export interface Goal {
+export interface CalibrationGoal {
   readonly text: string;
   readonly isMet: boolean;
 }
@@ -68,7 +68,7 @@ export interface Goal {
  * Checks the false-positive rate of every metric, and the detection rate of the CPU metric. The
  * planted slowdown affects latency only indirectly, so latency has no detection goal.
  */
-export function evaluateGoals(judged: readonly CalibrationResult[]): Goal[] {
+export function evaluateGoals(judged: readonly CalibrationResult[]): CalibrationGoal[] {
   return judged.flatMap(({ condition: { planted, machine }, metric, pairs, outcomes }) => {
     const wrong = outcomes.greater + outcomes.less;
     const where = `${metric}, ${machine}`;
@@ -86,7 +86,7 @@ export function evaluateGoals(judged: readonly CalibrationResult[]): Goal[] {
   });
 }
 
-function collectPairs(
+function collectRunPairs(
   runs: readonly RecordedRun[],
   { planted, machine }: CalibrationCondition,
   metric: Metric,

@@ -2,12 +2,12 @@
 import { writeFileSync } from 'node:fs';
 import { makeRandom } from '../../../lib/prng.ts';
 import { INTERIM_ANALYSES_MAX } from '../../../analysis/statistics/sequential-testing.ts';
-import { simulateLevels } from './level-table.ts';
+import { simulateSignificanceLevels } from './level-table.ts';
 
 const OUTPUT_FILE_URL = new URL('../../../analysis/statistics/repeated-levels.ts', import.meta.url);
 const SIMULATED_SERIES_COUNT = Number(process.argv[2] ?? 1_000_000);
 
-const rows = simulateLevels({
+const rows = simulateSignificanceLevels({
   testCount: INTERIM_ANALYSES_MAX,
   series: SIMULATED_SERIES_COUNT,
   random: makeRandom('levels'),

@@ -5,10 +5,14 @@ import {
   firstSignificanceLevel,
 } from '../../../analysis/statistics/sequential-testing.ts';
 import { signedRankPValue } from '../../../analysis/statistics/signed-ranks.ts';
-import { simulateLevels } from './level-table.ts';
+import { simulateSignificanceLevels } from './level-table.ts';
 
 test('a shorter simulation reproduces the table of significance levels, slightly looser because it has fewer interim tests', () => {
-  const rows = simulateLevels({ testCount: 300, series: 20_000, random: makeRandom(1) });
+  const rows = simulateSignificanceLevels({
+    testCount: 300,
+    series: 20_000,
+    random: makeRandom(1),
+  });
   for (const { chance, level } of rows.filter((row) => row.chance >= 0.01)) {
     expect(level / firstSignificanceLevel(chance), `${chance}`).toBeGreaterThan(0.9);
     expect(level / firstSignificanceLevel(chance), `${chance}`).toBeLessThan(1.3);

@@ -10,9 +10,12 @@ const ERROR_RATES: readonly number[] = [
 ];
 
 /** The candidate levels, each 1 % stricter than the previous one. */
-const CANDIDATE_LEVELS: readonly number[] = Array.from({ length: 800 }, (_, i) => 0.1 * 0.99 ** i);
+const CANDIDATE_SIGNIFICANCE_LEVELS: readonly number[] = Array.from(
+  { length: 800 },
+  (_, i) => 0.1 * 0.99 ** i,
+);
 
-export interface LevelSimulation {
+export interface LevelSimulationOptions {
   /** The number of interim tests in a series: one after every value. */
   readonly testCount: number;
   readonly series: number;
@@ -23,11 +26,11 @@ export interface LevelSimulation {
  * Finds, for each error rate, the loosest level of the first interim test that maintains it. It
  * simulates series under the null hypothesis, where all rank orders and signs are equally likely.
  */
-export function simulateLevels(
-  simulation: LevelSimulation,
+export function simulateSignificanceLevels(
+  simulation: LevelSimulationOptions,
 ): readonly { readonly chance: number; readonly level: number }[] {
   const { testCount, series } = simulation;
-  const bounds = CANDIDATE_LEVELS.map((strictness) =>
+  const bounds = CANDIDATE_SIGNIFICANCE_LEVELS.map((strictness) =>
     Int32Array.from({ length: testCount + 1 }, (_, testIndex) =>
       testIndex === 0
         ? -1
@@ -35,10 +38,10 @@ export function simulateLevels(
     ),
   );
   /** Counts the series by the strictest level that they reached. Index 0 means none. */
-  const reached = new Uint32Array(CANDIDATE_LEVELS.length + 1);
+  const reached = new Uint32Array(CANDIDATE_SIGNIFICANCE_LEVELS.length + 1);
   for (let i = 0; i < series; i++) {
-    const strictest = countLevelsReached(simulation, bounds);
-    reached[strictest] = defined(reached[strictest], 'one for each level') + 1;
+    const strictest = countSignificanceLevelsReached(simulation, bounds);
+    reached[strictest] = defined(reached[strictest], 'a level has no counter') + 1;
   }
   let wrong = 0;
   const chances = reached.toReversed().map((count) => (wrong += count));
@@ -48,20 +51,20 @@ export function simulateLevels(
     return {
       chance,
       level: defined(
-        CANDIDATE_LEVELS[CANDIDATE_LEVELS.length - 1 - strictest],
-        'levels reach so far',
+        CANDIDATE_SIGNIFICANCE_LEVELS[CANDIDATE_SIGNIFICANCE_LEVELS.length - 1 - strictest],
+        'no level is strict enough',
       ),
     };
   });
 }
 
 /** Draws a series, and returns how many levels it reaches at any interim test. */
-function countLevelsReached(
-  { testCount, random }: LevelSimulation,
+function countSignificanceLevelsReached(
+  { testCount, random }: LevelSimulationOptions,
   bounds: readonly Int32Array[],
 ): number {
   // These ranks are among all values; Fenwick trees give the ranks among the values so far.
-  const ranks = random.shuffle(RANKS.slice(0, testCount));
+  const ranks = random.shuffle(ASCENDING_RANKS.slice(0, testCount));
   const all = new Uint16Array(testCount + 1);
   const positive = new Uint16Array(testCount + 1);
   let positives = 0;
@@ -84,7 +87,7 @@ function countLevelsReached(
   return strictest;
 }
 
-const RANKS: readonly number[] = Array.from({ length: 2 ** 15 }, (_, i) => i + 1);
+const ASCENDING_RANKS: readonly number[] = Array.from({ length: 2 ** 15 }, (_, i) => i + 1);
 
 /** Returns a prefix sum of a Fenwick tree (Fenwick 1994). */
 function fenwickPrefixSum(tree: Uint16Array, rank: number): number {

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { makeRandom } from '../../../lib/prng.ts';
-import { endOnSignals, createDataDirectory, RESULTS_DIR } from '../raft/bring-up.ts';
+import { exitOnSignals, createDataDirectory, RESULTS_DIR } from '../raft/bring-up.ts';
 import { startProcess } from '../../../experiments/bench/load/server-process.ts';
 import { evaluateGoals, simulateComparisons, type CalibrationResult } from './goals.ts';
 import { measureRun } from './measured-run.ts';
@@ -104,7 +104,7 @@ function formatRow(result: CalibrationResult): string[] {
   ];
 }
 
-endOnSignals();
+exitOnSignals();
 if (!values.replay) await recordCalibrationRuns();
 if (!existsSync(values.csv)) {
   process.stderr.write(`${values.csv} does not exist: record without --replay first\n`);

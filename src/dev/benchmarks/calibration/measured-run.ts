@@ -7,9 +7,9 @@ import type { Metric } from './recorded-run.ts';
 import { startRaftSystem } from '../raft/system.ts';
 
 /** The number of writes that are sent in a closed loop to warm up the JIT compiler. */
-const LEAD_IN_WRITES = 1000;
+const WARM_UP_WRITE_COUNT = 1000;
 const WARM_UP_CONNECTIONS = 16;
-const COUNTED_WRITES = 300;
+const MEASURED_WRITE_COUNT = 300;
 const WRITES_PER_SECOND = 150;
 /** Elections are short, because every run starts with one. */
 const FAST_ELECTION_SETTINGS = { 'raft.electionTimeout': '600..1200ms' };
@@ -45,10 +45,12 @@ export async function measureRun(
     rmSync(directory, { recursive: true, force: true });
   }
   const sorted = latencies.toSorted((a, b) => a - b);
-  const quantile = (q: number): number => defined(sorted[Math.floor(q * sorted.length)], 'answers');
+  const quantile = (q: number): number =>
+    defined(sorted[Math.floor(q * sorted.length)], 'no latencies');
   const [before, after] = cpu;
   return {
-    cpuMicroseconds: (defined(after, 'read') - defined(before, 'read')) / sorted.length,
+    cpuMicroseconds:
+      (defined(after, 'no CPU sample') - defined(before, 'no CPU sample')) / sorted.length,
     p50Ms: quantile(0.5),
     p10Ms: quantile(0.1),
     seconds: (performance.now() - beganMs) / 1000,
@@ -70,16 +72,17 @@ async function sendAtFixedRate(
 ): Promise<readonly number[]> {
   const agent = new http.Agent({ keepAlive: true });
   const sendRequest = (i: number): Promise<void> =>
-    send(url, defined(requests[i % requests.length], 'not empty'), agent);
+    sendHttpRequest(url, defined(requests[i % requests.length], 'no requests'), agent);
   try {
     const leadInOf = async (connection: number): Promise<void> => {
-      for (let i = connection; i < LEAD_IN_WRITES; i += WARM_UP_CONNECTIONS) await sendRequest(i);
+      for (let i = connection; i < WARM_UP_WRITE_COUNT; i += WARM_UP_CONNECTIONS)
+        await sendRequest(i);
     };
     await Promise.all(Array.from({ length: WARM_UP_CONNECTIONS }, (_, i) => leadInOf(i)));
     const latencies: number[] = [];
     onMeasuring();
     const beginMs = performance.now();
-    for (let i = 0; i < COUNTED_WRITES; i++) {
+    for (let i = 0; i < MEASURED_WRITE_COUNT; i++) {
       const dueMs = beginMs + (1000 * i) / WRITES_PER_SECOND;
       const waitMs = dueMs - performance.now();
       if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs));
@@ -93,7 +96,7 @@ async function sendAtFixedRate(
   }
 }
 
-function send(url: string, request: HttpRequest, agent: http.Agent): Promise<void> {
+function sendHttpRequest(url: string, request: HttpRequest, agent: http.Agent): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const headers = {
     'content-type': 'application/json',

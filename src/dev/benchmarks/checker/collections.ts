@@ -1,5 +1,5 @@
 import type { Random } from '../../../lib/prng.ts';
-import type { PendingCall, Invocation, SimulatedObject } from './history.ts';
+import type { PendingCall, InvocationContext, SimulatedObject } from './history.ts';
 
 /** A FIFO queue of unique values. Its planted violation is a lost element. */
 export class SimulatedQueue implements SimulatedObject {
@@ -16,7 +16,7 @@ export class SimulatedQueue implements SimulatedObject {
     this.#random = random;
   }
 
-  invoke({ position, isCrashed, isPlanting }: Invocation): PendingCall {
+  startCall({ position, isCrashed, isPlanting }: InvocationContext): PendingCall {
     this.#isPlanting ||= isPlanting;
     // The probabilities hold the backlog at about 50 elements.
     const isEnqueue = this.#random.float() < (this.#elements.length - this.#head < 50 ? 0.6 : 0.4);
@@ -25,7 +25,7 @@ export class SimulatedQueue implements SimulatedObject {
     return newCall(f, input, position, isCrashed);
   }
 
-  apply(call: PendingCall): boolean {
+  tryTakeEffect(call: PendingCall): boolean {
     if (call.f === 'enqueue') {
       call.output = call.input;
       this.#elements.push({ value: Number(call.input), call });
@@ -39,7 +39,7 @@ export class SimulatedQueue implements SimulatedObject {
     return true;
   }
 
-  end(call: PendingCall, position: number): void {
+  onCallEnded(call: PendingCall, position: number): void {
     if (call.f === 'enqueue' && !call.isCrashed) this.#returned.set(call, position);
   }
 
@@ -69,7 +69,7 @@ export class SimulatedSet implements SimulatedObject {
     this.#readShare = readShare;
   }
 
-  invoke({ position, isCrashed, isPlanting }: Invocation): PendingCall {
+  startCall({ position, isCrashed, isPlanting }: InvocationContext): PendingCall {
     this.#isPlanting ||= isPlanting;
     const mustRead = this.#isPlanting && !this.#isPlanted && !isCrashed;
     const isRead = mustRead || this.#random.float() < this.#readShare;
@@ -78,7 +78,7 @@ export class SimulatedSet implements SimulatedObject {
       : newCall('add', String(this.#next++), position, isCrashed);
   }
 
-  apply(call: PendingCall): boolean {
+  tryTakeEffect(call: PendingCall): boolean {
     if (call.f === 'add') {
       call.output = call.input;
       this.#elements.push(Number(call.input));
@@ -90,7 +90,7 @@ export class SimulatedSet implements SimulatedObject {
     return true;
   }
 
-  end(call: PendingCall, position: number): void {
+  onCallEnded(call: PendingCall, position: number): void {
     if (call.f === 'add' && !call.isCrashed) {
       this.#acknowledged = { value: Number(call.input), returnedAt: position };
     }
@@ -118,7 +118,12 @@ export class SimulatedLock implements SimulatedObject {
   #isPlanted = false;
   readonly #holding = new Set<number>();
 
-  invoke({ client, position, isCrashed, isPlanting }: Invocation): PendingCall | undefined {
+  startCall({
+    client,
+    position,
+    isCrashed,
+    isPlanting,
+  }: InvocationContext): PendingCall | undefined {
     this.#isPlanting ||= isPlanting;
     const isHolding = this.#holding.has(client);
     const waitsForPlant = this.#isPlanting && !this.#isPlanted;
@@ -130,7 +135,7 @@ export class SimulatedLock implements SimulatedObject {
     return call;
   }
 
-  apply(call: PendingCall): boolean {
+  tryTakeEffect(call: PendingCall): boolean {
     const client = this.#clientOf.get(call);
     if (call.f === 'release') this.#holder = undefined;
     else if (this.#holder === undefined) this.#holder = client;
@@ -143,7 +148,7 @@ export class SimulatedLock implements SimulatedObject {
     return true;
   }
 
-  end(call: PendingCall): void {
+  onCallEnded(call: PendingCall): void {
     const client = this.#clientOf.get(call);
     this.#clientOf.delete(call);
     if (client === undefined) return;

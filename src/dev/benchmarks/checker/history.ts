@@ -39,15 +39,15 @@ export interface HistoryOptions {
 /** JSON Lines as other tools write them: with spaces, and with two unknown fields. */
 export interface JsonFieldLayout {
   /** The order of the fields. Fields that are not listed are omitted. */
-  readonly order: readonly (keyof typeof UNKNOWN_FIELDS | EventFieldName)[];
+  readonly order: readonly (keyof typeof UNRECOGNIZED_JSON_FIELDS | EventFieldName)[];
 }
 
 type EventFieldName = 'index' | 'time' | 'type' | 'process' | 'f' | 'key' | 'value' | 'applied';
-const UNKNOWN_FIELDS = {
+const UNRECOGNIZED_JSON_FIELDS = {
   host: '"db-1.example"',
   request: '{"attempt": 1, "tags": ["a", null]}',
 } as const;
-export const LAYOUT_FIELDS: JsonFieldLayout['order'] = [
+export const FOREIGN_JSON_FIELDS: JsonFieldLayout['order'] = [
   'index',
   'time',
   'type',
@@ -79,14 +79,14 @@ export interface PendingCall {
 /** A simulated object that clients operate on. */
 export interface SimulatedObject {
   /** Starts an operation. Returns undefined if the client has none to start now. */
-  invoke(call: Invocation): PendingCall | undefined;
+  startCall(call: InvocationContext): PendingCall | undefined;
   /** Lets the operation take effect. Returns false if it must wait. */
-  apply(call: PendingCall): boolean;
+  tryTakeEffect(call: PendingCall): boolean;
   /** Records that the operation has completed or timed out. */
-  end(call: PendingCall, position: number): void;
+  onCallEnded(call: PendingCall, position: number): void;
 }
 
-export interface Invocation {
+export interface InvocationContext {
   readonly client: number;
   readonly position: number;
   readonly isCrashed: boolean;
@@ -98,7 +98,7 @@ export interface Invocation {
 export function* generateHistory(options: HistoryOptions): Generator<string, void> {
   const { object } = options;
   if (object === 'transactions') yield* generateTransactions(options);
-  else yield* new HistoryGenerator({ ...options, object }).run();
+  else yield* new HistoryGenerator({ ...options, object }).generateChunks();
 }
 
 /** The options of a history in which each operation accesses one object. */
@@ -158,7 +158,7 @@ class HistoryGenerator {
     if (layout === 'table of events') this.#text = 'time,process,type,f,key,value\n';
   }
 
-  *run(): Generator<string, void> {
+  *generateChunks(): Generator<string, void> {
     const { operations, clients } = this.#options;
     let underWay = 0;
     let idle = 0;
@@ -177,10 +177,10 @@ class HistoryGenerator {
           continue;
         underWay++;
       } else if (call.output === undefined && !this.#isCallLost(call)) {
-        if (!simulated.apply(call)) continue;
+        if (!simulated.tryTakeEffect(call)) continue;
       } else {
         this.#completeOperation(client, call, key);
-        simulated.end(call, this.#position - 1);
+        simulated.onCallEnded(call, this.#position - 1);
         client.call = undefined;
         underWay--;
         // Clients are saturated: the next operation starts at once.
@@ -188,7 +188,7 @@ class HistoryGenerator {
           underWay++;
       }
       idle = 0;
-      this.#applyLateEffect();
+      this.#applyDelayedCrashedCall();
       if (this.#text.length >= OUTPUT_CHUNK_CHARS) yield this.#takeBufferedText();
     }
     yield this.#takeBufferedText();
@@ -197,7 +197,7 @@ class HistoryGenerator {
   #invokeOperation(client: Client, object: KeyedObject, number: number): boolean {
     const { simulated, key, isChosen } = object;
     const { crashRate = 0, violationAt = Infinity, operations } = this.#options;
-    const call = simulated.invoke({
+    const call = simulated.startCall({
       client: number,
       position: this.#position,
       isCrashed: crashRate > 0 && this.#random.float() < crashRate,
@@ -233,10 +233,10 @@ class HistoryGenerator {
   }
 
   /** Occasionally lets a crashed operation take effect late. */
-  #applyLateEffect(): void {
+  #applyDelayedCrashedCall(): void {
     if (this.#lateCalls.length === 0 || this.#random.float() > 0.01) return;
     const [late] = this.#lateCalls.splice(this.#random.integer(0, this.#lateCalls.length - 1), 1);
-    if (late !== undefined) late.simulated.apply(late.call);
+    if (late !== undefined) late.simulated.tryTakeEffect(late.call);
   }
 
   #appendEventLine(
@@ -255,7 +255,7 @@ class HistoryGenerator {
     const applied = isObservation ? 'false' : '';
     if (typeof layout === 'object') {
       const fields = {
-        ...UNKNOWN_FIELDS,
+        ...UNRECOGNIZED_JSON_FIELDS,
         index: position,
         time,
         type: `"${type}"`,

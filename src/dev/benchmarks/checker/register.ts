@@ -1,5 +1,5 @@
 import type { Random } from '../../../lib/prng.ts';
-import type { PendingCall, HistoryOptions, Invocation, SimulatedObject } from './history.ts';
+import type { PendingCall, HistoryOptions, InvocationContext, SimulatedObject } from './history.ts';
 
 interface RegisterCall extends PendingCall {
   /** The value that the operation writes; 0 for a read. */
@@ -43,7 +43,7 @@ export class SimulatedRegister implements SimulatedObject {
     this.#lastReturn = new Int32Array(values).fill(-1);
   }
 
-  invoke({ position, isCrashed, isPlanting }: Invocation): RegisterCall {
+  startCall({ position, isCrashed, isPlanting }: InvocationContext): RegisterCall {
     const { casShare = 0 } = this.#options;
     const drawn = this.#random.float();
     const common = { invokedAt: position, output: undefined, isFailed: false, isCrashed };
@@ -63,7 +63,7 @@ export class SimulatedRegister implements SimulatedObject {
     return { ...base, f: 'cas', input, produces, expects };
   }
 
-  apply(call: RegisterCall): boolean {
+  tryTakeEffect(call: RegisterCall): boolean {
     if (call.f === 'read') {
       const value = call.planted ?? this.#state;
       call.output = value === 0 ? 'null' : String(value);
@@ -79,7 +79,7 @@ export class SimulatedRegister implements SimulatedObject {
     return true;
   }
 
-  end(call: RegisterCall, position: number): void {
+  onCallEnded(call: RegisterCall, position: number): void {
     if (call.planted !== undefined) {
       this.#plantsLeft--;
       this.#isPlantPending = false;

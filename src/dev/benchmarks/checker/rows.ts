@@ -1,5 +1,5 @@
 import { makeRandom } from '../../../lib/prng.ts';
-import { LAYOUT_FIELDS, type HistoryOptions } from './history.ts';
+import { FOREIGN_JSON_FIELDS, type HistoryOptions } from './history.ts';
 
 /** One history of the checker benchmark. */
 export interface BenchmarkRow {
@@ -40,7 +40,7 @@ const cas5 = { ...register, values: 5, casShare: 1 / 3 } as const;
 const ends = [undefined, 0.99] as const;
 
 /** Builds the templates that differ in their numbers of clients and operations. */
-function bySize(
+function buildTemplatesBySize(
   label: string,
   options: Omit<RowTemplate['options'], 'clients' | 'operations'>,
   sizes: readonly (Omit<RowTemplate, 'name' | 'options'> & {
@@ -55,7 +55,7 @@ function bySize(
   }));
 }
 
-function within(
+function resourceLimits(
   seconds: number,
   mebibytes = MEMORY_MEBIBYTES_MAX,
 ): NonNullable<RowTemplate['limit']> {
@@ -67,10 +67,10 @@ const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
     name: `unique ${clients} clients 1M`,
     options: { ...register, operations: 1000 * K, clients },
     violations: [undefined, 0.1, 0.5, 0.99],
-    limit: within(1.5),
+    limit: resourceLimits(1.5),
     porcupine: [Infinity, Infinity, Infinity, Infinity],
   })),
-  ...bySize('unique', register, [
+  ...buildTemplatesBySize('unique', register, [
     { clients: 10, thousands: 100, violations: ends, porcupine: [Infinity, Infinity] },
     { clients: 10, thousands: 10, violations: ends, porcupine: [1.4, 17.5] },
     { clients: 10, thousands: 1, violations: ends, porcupine: [0.06, 0.25] },
@@ -80,51 +80,55 @@ const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
   ...[0.01, 0.05].map((crashRate): RowTemplate => ({
     name: `unique ${100 * crashRate}% crashed 10k`,
     options: { ...register, operations: 10 * K, clients: 10, crashRate },
-    limit: within(0.5),
+    limit: resourceLimits(0.5),
     porcupine: crashRate === 0.01 ? [29, Infinity] : [Infinity, Infinity],
   })),
-  ...bySize('cas', cas5, [
+  ...buildTemplatesBySize('cas', cas5, [
     { clients: 10, thousands: 10, porcupine: [0.09, 0.85] },
-    { clients: 10, thousands: 100, limit: within(1, 400), porcupine: [12.5, Infinity] },
+    { clients: 10, thousands: 100, limit: resourceLimits(1, 400), porcupine: [12.5, Infinity] },
   ]),
-  ...bySize('cas observed', { ...cas5, isCasObserved: true }, [
-    { clients: 10, thousands: 100, limit: within(1, 400) },
+  ...buildTemplatesBySize('cas observed', { ...cas5, isCasObserved: true }, [
+    { clients: 10, thousands: 100, limit: resourceLimits(1, 400) },
   ]),
-  ...bySize('cas', cas5, [
+  ...buildTemplatesBySize('cas', cas5, [
     { clients: 20, thousands: 1, porcupine: [NaN, 1.2] },
     { clients: 25, thousands: 1, porcupine: [NaN, 2.9] },
-    { clients: 30, thousands: 1, limit: within(1.5), porcupine: [NaN, Infinity] },
+    { clients: 30, thousands: 1, limit: resourceLimits(1.5), porcupine: [NaN, Infinity] },
   ]),
   ...[0.01, 0.05].map((crashRate): RowTemplate => ({
     name: `cas ${100 * crashRate}% crashed 1k`,
     options: { ...cas5, operations: K, clients: 10, crashRate },
-    limit: within(1),
+    limit: resourceLimits(1),
     porcupine: crashRate === 0.01 ? [0.003, 14] : [NaN, NaN],
   })),
   {
     name: 'cas 100 keys x 10k',
     options: { ...cas5, operations: 1000 * K, clients: 10, keys: 100 },
-    limit: within(3),
+    limit: resourceLimits(3),
     porcupine: [9.5, NaN],
   },
   ...(['table', 'table of events'] as const).map((layout): RowTemplate => ({
     name: `${layout} 10M`,
     options: { ...register, operations: 10_000 * K, clients: 10, keys: 100, layout },
     violations: [undefined],
-    limit: within(120, 4 * MEMORY_MEBIBYTES_MAX),
+    limit: resourceLimits(120, 4 * MEMORY_MEBIBYTES_MAX),
   })),
-  ...bySize('queue', { object: 'queue' }, [
+  ...buildTemplatesBySize('queue', { object: 'queue' }, [
     { clients: 2, thousands: 1, porcupine: [0.01, 7] },
     { clients: 10, thousands: 1, porcupine: [Infinity, Infinity] },
-    { clients: 10, thousands: 100, limit: within(1), porcupine: [Infinity, Infinity] },
+    { clients: 10, thousands: 100, limit: resourceLimits(1), porcupine: [Infinity, Infinity] },
   ]),
-  ...bySize('set', { object: 'set' }, [{ clients: 10, thousands: 100, limit: within(1) }]),
-  ...bySize('lock', { object: 'lock' }, [{ clients: 10, thousands: 100, limit: within(1) }]),
-  ...bySize('transactions', { object: 'transactions' }, [
-    { clients: 30, thousands: 1000, limit: within(10, 2 * MEMORY_MEBIBYTES_MAX) },
-    { clients: 30, thousands: 10, limit: within(0.5) },
+  ...buildTemplatesBySize('set', { object: 'set' }, [
+    { clients: 10, thousands: 100, limit: resourceLimits(1) },
   ]),
-  ...bySize('open: cas', cas5, [
+  ...buildTemplatesBySize('lock', { object: 'lock' }, [
+    { clients: 10, thousands: 100, limit: resourceLimits(1) },
+  ]),
+  ...buildTemplatesBySize('transactions', { object: 'transactions' }, [
+    { clients: 30, thousands: 1000, limit: resourceLimits(10, 2 * MEMORY_MEBIBYTES_MAX) },
+    { clients: 30, thousands: 10, limit: resourceLimits(0.5) },
+  ]),
+  ...buildTemplatesBySize('open: cas', cas5, [
     { clients: 30, thousands: 10, porcupine: [Infinity, Infinity], isOpen: true },
   ]),
   ...[0.01, 0.05].map((crashRate): RowTemplate => ({
@@ -153,7 +157,7 @@ export function buildMatrix(seed: number): readonly BenchmarkRow[] {
   );
 }
 
-const FIELD_ORDER_COUNT = 20;
+const RANDOM_FIELD_ORDER_COUNT = 20;
 
 /**
  * Builds rows for one history in foreign JSON layouts: random field orders, with and without an
@@ -161,17 +165,18 @@ const FIELD_ORDER_COUNT = 20;
  */
 export function buildLayoutRows(seed: number): readonly BenchmarkRow[] {
   const random = makeRandom(seed).fork('layouts');
-  return Array.from({ length: FIELD_ORDER_COUNT }, () => random.shuffle(LAYOUT_FIELDS)).flatMap(
-    (order, i) =>
-      [true, false].map((hasIndex): BenchmarkRow => {
-        const layout = { order: order.filter((name) => hasIndex || name !== 'index') };
-        return {
-          name: `layouts: order ${i + 1} ${hasIndex ? 'with' : 'without'} index`,
-          options: { ...register, seed, operations: 1000 * K, clients: 10, layout },
-          valid: true,
-          isOpen: false,
-          ratioMax: 1.5,
-        };
-      }),
+  return Array.from({ length: RANDOM_FIELD_ORDER_COUNT }, () =>
+    random.shuffle(FOREIGN_JSON_FIELDS),
+  ).flatMap((order, i) =>
+    [true, false].map((hasIndex): BenchmarkRow => {
+      const layout = { order: order.filter((name) => hasIndex || name !== 'index') };
+      return {
+        name: `layouts: order ${i + 1} ${hasIndex ? 'with' : 'without'} index`,
+        options: { ...register, seed, operations: 1000 * K, clients: 10, layout },
+        valid: true,
+        isOpen: false,
+        ratioMax: 1.5,
+      };
+    }),
   );
 }

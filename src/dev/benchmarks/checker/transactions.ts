@@ -5,7 +5,7 @@ import type { HistoryOptions } from './history.ts';
 /** The number of keys in use. A key is replaced after `APPENDS_PER_KEY_MAX` appends. */
 const ACTIVE_KEY_COUNT = 100;
 const APPENDS_PER_KEY_MAX = 32;
-const STEPS_PER_TRANSACTION = 4;
+const MICRO_OPS_PER_TRANSACTION = 4;
 const OUTPUT_CHUNK_CHARS = 1 << 16;
 
 interface AppendListState {
@@ -49,7 +49,7 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
   };
   const draw = (): TransactionStep => {
     const slot = random.integer(0, ACTIVE_KEY_COUNT - 1);
-    const list = defined(lists[slot], 'a list at each place');
+    const list = defined(lists[slot], 'a slot has no list');
     if (random.float() < 0.5) return { list, value: undefined };
     list.invoked++;
     if (list.invoked === APPENDS_PER_KEY_MAX) lists[slot] = { key: keys++, values: [], invoked: 0 };
@@ -63,7 +63,7 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
     const isStale =
       !isPlanted &&
       ended >= (violationAt ?? 0) * transactions &&
-      values.length > 2 * STEPS_PER_TRANSACTION;
+      values.length > 2 * MICRO_OPS_PER_TRANSACTION;
     isPlanted ||= isStale;
     return `["r",${key},[${(isStale ? values.slice(0, 1) : values).join()}]]`;
   };
@@ -75,7 +75,7 @@ export function* generateTransactions(options: HistoryOptions): Generator<string
       calls[process] = undefined;
       ended++;
     } else if (invoked < transactions) {
-      const steps = Array.from({ length: STEPS_PER_TRANSACTION }, draw);
+      const steps = Array.from({ length: MICRO_OPS_PER_TRANSACTION }, draw);
       const invocation = steps.map(({ list: { key }, value }) =>
         value === undefined ? `["r",${key},null]` : `["append",${key},${value}]`,
       );

@@ -61,33 +61,33 @@ export class BenchDrivers {
       // Recovery makes several sequential disk calls; each needs an event and some microtasks.
       for (let i = 0; i < 20; i++) {
         await drainMicrotasks();
-        await this.run(5 * MILLISECOND);
+        await this.runEventsFor(5 * MILLISECOND);
       }
       this.#drivers.set(id, await starting);
     }
-    await this.run(2000 * MILLISECOND);
+    await this.runEventsFor(2000 * MILLISECOND);
   }
 
   /** Starts evenly spaced operations for `seconds` of simulated time. */
-  async work(seconds: number): Promise<void> {
+  async runClientLoad(seconds: number): Promise<void> {
     const random = this.#random.fork('clients');
     const interval = 1e9 / this.#options.operationsPerSecond;
     const untilNs = this.#nowNs + seconds * 1e9;
     const count = (answer: StoreResponse): void => void (this.responses[answer.type] += 1);
     const next = (): void => {
-      const driver = defined(this.#drivers.get(random.pick(this.#ids)), 'all are up');
+      const driver = defined(this.#drivers.get(random.pick(this.#ids)), 'a driver has not started');
       driver.submit(generateRandomRequest(random), count);
       if (this.#nowNs + interval < untilNs) this.#events.add(this.#nowNs + interval, next);
     };
     next();
-    await this.run(seconds * 1e9);
+    await this.runEventsFor(seconds * 1e9);
   }
 
-  async run(forNs: number): Promise<void> {
+  async runEventsFor(forNs: number): Promise<void> {
     const untilNs = this.#nowNs + forNs;
-    while (this.#events.nextNs <= untilNs) {
-      this.#nowNs = this.#events.nextNs;
-      this.#events.take()();
+    while (this.#events.nextEventTimeNs <= untilNs) {
+      this.#nowNs = this.#events.nextEventTimeNs;
+      this.#events.popEarliest()();
       if (!this.#hasMicrotasks) continue;
       this.#hasMicrotasks = false;
       await drainMicrotasks();

@@ -45,7 +45,7 @@ async function measureEndToEndCpu(): Promise<{
   const drivers = new BenchDrivers(given);
   await drivers.start();
   const before = cpuNs();
-  await drivers.work(given.seconds);
+  await drivers.runClientLoad(given.seconds);
   return { ns: cpuNs() - before, drivers };
 }
 
@@ -93,7 +93,7 @@ addRow('a turn', ns / last.turns, 'ns');
 const traffic: RecordedTraffic = { messages: [], batches: [] };
 const recorded = new BenchDrivers({ ...given, traffic });
 await recorded.start();
-await recorded.work(Math.min(given.seconds, 60));
+await recorded.runClientLoad(Math.min(given.seconds, 60));
 const decoded = traffic.messages.map(decodePeerMessage);
 const payloads = traffic.batches.map((bytes) => bytes.subarray(BATCH_HEADER_BYTES));
 const commands = decoded.flatMap(extractCommands);

@@ -7,7 +7,7 @@ import { type ClusterSystem, startEtcdSystem, startRaftSystem } from './system.t
 export const RESULTS_DIR: string = path.resolve(import.meta.dirname, '../../../../results');
 
 /** The clusters of one benchmark, on one disk. Disposal removes their data. */
-export interface Clusters extends AsyncDisposable {
+export interface BenchmarkClusters extends AsyncDisposable {
   readonly gong: ClusterSystem;
   /** Undefined if etcd is not installed. */
   readonly etcd: ClusterSystem | undefined;
@@ -31,7 +31,7 @@ export function createDataDirectory(prefix: string): { readonly path: string } &
 }
 
 /** Exits on Ctrl-C. The supervisor of each cluster then stops its nodes. */
-export function endOnSignals(): void {
+export function exitOnSignals(): void {
   process.on('SIGINT', () => process.exit(130));
   process.on('SIGTERM', () => process.exit(143));
 }
@@ -42,7 +42,7 @@ export async function startBenchClusters(options: {
   readonly against?: string | undefined;
   readonly execArgv?: readonly string[];
   readonly log: (line: string) => void;
-}): Promise<Clusters> {
+}): Promise<BenchmarkClusters> {
   const { against, execArgv, log } = options;
   await using stack = new AsyncDisposableStack();
   const directory = stack.use(createDataDirectory('bench-raft-')).path;

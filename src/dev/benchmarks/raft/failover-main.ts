@@ -4,8 +4,8 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { formatTable } from '../../../report/text/table.ts';
 import { mannWhitneyGreater } from '../rank-test.ts';
-import { startBenchClusters, endOnSignals, RESULTS_DIR } from './bring-up.ts';
-import { killLeader, transferLeader } from './failover.ts';
+import { startBenchClusters, exitOnSignals, RESULTS_DIR } from './bring-up.ts';
+import { measureLeaderKill, measureLeaderTransfer } from './failover.ts';
 import type { ClusterSystem } from './system.ts';
 
 const HELP = `npm run bench:failover -- [options]
@@ -71,13 +71,13 @@ async function measureFailoverTimes(
     }
   };
   await inTurn(kills, async (nodes, to) => {
-    const ms = await killLeader(nodes);
+    const ms = await measureLeaderKill(nodes);
     to.kills.push(ms);
     process.stderr.write(`${nodes.name} without a leader for ${ms.toFixed(0)} ms\n`);
   });
   await inTurn(transfers, async (nodes, to) => {
     try {
-      const { gapMs, calmGapMs } = await transferLeader(nodes);
+      const { gapMs, calmGapMs } = await measureLeaderTransfer(nodes);
       to.transfers.push(gapMs);
       to.calm.push(calmGapMs);
       process.stderr.write(`${nodes.name} transferred leadership in ${gapMs.toFixed(1)} ms\n`);
@@ -96,12 +96,12 @@ function formatQuantileRow(name: string, measured: readonly number[]): string[] 
   return [name, String(sorted.length), at(0), at(0.5), at(0.9), at(1)];
 }
 
-endOnSignals();
+exitOnSignals();
 await using clusters = await startBenchClusters({ log: print });
 const { gong, etcd } = clusters;
 const taken = await measureFailoverTimes(etcd === undefined ? [gong] : [gong, etcd]);
 const [ours, theirs] = [...taken.values()];
-if (ours === undefined) throw new Error('our nodes were measured');
+if (ours === undefined) throw new Error('the reference nodes were not measured');
 
 print('heartbeat 100 ms; election timeout 1000..2000 ms, as etcd draws it from 1000 ms\n');
 const rows = [['', 'n', 'min', 'median', 'p90', 'max']];

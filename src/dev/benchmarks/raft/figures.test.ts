@@ -3,7 +3,7 @@ import {
   aggregateRepetitions,
   isBackgroundLoadLow,
   type BenchmarkRepetition,
-  computeSpread,
+  computeMedianAndRange,
 } from './figures.ts';
 import { evaluateGoals } from './goals.ts';
 import type { Measurement } from './load.ts';
@@ -120,6 +120,6 @@ test('without etcd, the Raft benchmark has no ratios to etcd and still evaluates
 });
 
 test('the median of an even count is the mean of the middle two, and an empty list has no median', () => {
-  expect(computeSpread([1, 4, 2, 3])).toEqual({ median: 2.5, min: 1, max: 4 });
-  expect(computeSpread([])).toBeUndefined();
+  expect(computeMedianAndRange([1, 4, 2, 3])).toEqual({ median: 2.5, min: 1, max: 4 });
+  expect(computeMedianAndRange([])).toBeUndefined();
 });

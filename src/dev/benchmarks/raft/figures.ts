@@ -34,13 +34,13 @@ export interface MedianAndRange {
 }
 
 /** Returns the median and the extremes, or undefined for an empty list. */
-export function computeSpread(numbers: readonly number[]): MedianAndRange | undefined {
+export function computeMedianAndRange(numbers: readonly number[]): MedianAndRange | undefined {
   if (numbers.length === 0) return undefined;
   return { median: median(numbers), min: Math.min(...numbers), max: Math.max(...numbers) };
 }
 
 /** The aggregated repetitions of one combination. */
-export interface CombinationFigures {
+export interface AggregatedMeasurements {
   readonly combination: LoadCombination;
   /** The number of repetitions used: the undisturbed ones, or all if there are none. */
   readonly counted: number;
@@ -60,14 +60,16 @@ export interface CombinationFigures {
 export function aggregateRepetitions(
   combination: LoadCombination,
   repetitions: readonly BenchmarkRepetition[],
-): CombinationFigures {
+): AggregatedMeasurements {
   const quiet = repetitions.filter(isBackgroundLoadLow);
   const counted = quiet.length > 0 ? quiet : repetitions;
   const ratio = (
     to: keyof BenchmarkRepetition,
     field: 'requestsPerSecond' | 'p99Ms',
   ): MedianAndRange | undefined =>
-    computeSpread(counted.flatMap((one) => (one[to] ? one.gong[field] / one[to][field] : [])));
+    computeMedianAndRange(
+      counted.flatMap((one) => (one[to] ? one.gong[field] / one[to][field] : [])),
+    );
   const etcds = counted.flatMap(({ etcd }) => etcd ?? []);
   const others = counted.flatMap(({ other }) => other ?? []);
   return {

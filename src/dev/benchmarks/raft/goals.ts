@@ -1,8 +1,8 @@
 import { assertNever } from '../../../lib/assert.ts';
-import type { LoadCombination, CombinationFigures } from './figures.ts';
+import type { LoadCombination, AggregatedMeasurements } from './figures.ts';
 import { formatPercent } from '../../../lib/text.ts';
 
-export interface Goal {
+export interface BenchmarkGoal {
   readonly text: string;
   /** Whether missing the goal fails the benchmark. */
   readonly isRequired: boolean;
@@ -33,12 +33,12 @@ const LINEARIZABLE_READ_GOALS: Readonly<Record<number, TargetRatios>> = {
 const STALE_READ_GOALS = { throughput: 4, ofCeiling: 0.7 };
 const WRITE_BATCHING_GOAL = { connections: 64, writesPerSync: 25 };
 /** The required throughput of linearizable reads, as a share of the bare server's throughput. */
-const READ_RATIO_TO_BARE_MIN = 0.75;
+const READ_RATIO_TO_BARE_SERVER_MIN = 0.75;
 /** Two checkouts of the same commit may differ by this ratio. */
-const SAME_COMMIT_RATIO = 0.95;
+const BASELINE_THROUGHPUT_RATIO_MIN = 0.95;
 
 /** Evaluates the goals that apply to this combination. */
-export function evaluateGoals(figures: CombinationFigures): readonly Goal[] {
+export function evaluateGoals(figures: AggregatedMeasurements): readonly BenchmarkGoal[] {
   const { operation, connections } = figures.combination;
   return [...evaluateOperationGoals(figures), ...evaluateBaselineGoal(figures)].map((goal) => ({
     ...goal,
@@ -46,13 +46,13 @@ export function evaluateGoals(figures: CombinationFigures): readonly Goal[] {
   }));
 }
 
-function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
+function evaluateOperationGoals(figures: AggregatedMeasurements): readonly BenchmarkGoal[] {
   const { operation, connections } = figures.combination;
   switch (operation) {
     case 'write':
       return [
         ...evaluateEtcdGoals(figures, WRITE_GOALS_VS_ETCD[connections]),
-        ...evaluateBatching(figures),
+        ...evaluateBatchingGoal(figures),
       ];
     case 'linearizable read':
       return [
@@ -60,13 +60,16 @@ function evaluateOperationGoals(figures: CombinationFigures): readonly Goal[] {
         ...evaluateBareServerGoal(figures),
       ];
     case 'stale read':
-      return evaluateStaleReads(figures);
+      return evaluateStaleReadGoal(figures);
     default:
       return assertNever(operation);
   }
 }
 
-function evaluateEtcdGoals(figures: CombinationFigures, wanted: TargetRatios | undefined): Goal[] {
+function evaluateEtcdGoals(
+  figures: AggregatedMeasurements,
+  wanted: TargetRatios | undefined,
+): BenchmarkGoal[] {
   const { throughputToEtcd, p99ToEtcd } = figures;
   if (wanted === undefined || throughputToEtcd === undefined || p99ToEtcd === undefined) return [];
   const throughput = `${throughputToEtcd.median.toFixed(2)} of ${wanted.throughput} × etcd's throughput`;
@@ -81,8 +84,8 @@ export function hasRequiredGoal({ operation, connections }: LoadCombination): bo
   return operation === 'write' && connections === WRITE_BATCHING_GOAL.connections;
 }
 
-function evaluateBareServerGoal(figures: CombinationFigures): Goal[] {
-  const wanted = READ_RATIO_TO_BARE_MIN;
+function evaluateBareServerGoal(figures: AggregatedMeasurements): BenchmarkGoal[] {
+  const wanted = READ_RATIO_TO_BARE_SERVER_MIN;
   const { throughputToBare, combination } = figures;
   if (throughputToBare === undefined || combination.connections !== WRITE_BATCHING_GOAL.connections)
     return [];
@@ -91,21 +94,21 @@ function evaluateBareServerGoal(figures: CombinationFigures): Goal[] {
   return [{ text, isRequired: true, isMet: share >= wanted }];
 }
 
-function evaluateBaselineGoal(figures: CombinationFigures): Goal[] {
+function evaluateBaselineGoal(figures: AggregatedMeasurements): BenchmarkGoal[] {
   const ratio = figures.throughputToOther?.median;
   if (ratio === undefined) return [];
-  const text = `${ratio.toFixed(2)} of the other Gong's throughput, at least ${SAME_COMMIT_RATIO}`;
-  return [{ text, isRequired: true, isMet: ratio >= SAME_COMMIT_RATIO }];
+  const text = `${ratio.toFixed(2)} of the other Gong's throughput, at least ${BASELINE_THROUGHPUT_RATIO_MIN}`;
+  return [{ text, isRequired: true, isMet: ratio >= BASELINE_THROUGHPUT_RATIO_MIN }];
 }
 
-function evaluateBatching(figures: CombinationFigures): Goal[] {
+function evaluateBatchingGoal(figures: AggregatedMeasurements): BenchmarkGoal[] {
   if (!hasRequiredGoal(figures.combination)) return [];
   const { requestsPerSync = 0 } = figures.gong;
   const text = `${requestsPerSync.toFixed(1)} writes per fsync, at least ${WRITE_BATCHING_GOAL.writesPerSync}`;
   return [{ text, isRequired: true, isMet: requestsPerSync >= WRITE_BATCHING_GOAL.writesPerSync }];
 }
 
-function evaluateStaleReads(figures: CombinationFigures): Goal[] {
+function evaluateStaleReadGoal(figures: AggregatedMeasurements): BenchmarkGoal[] {
   const { throughputToEtcd, throughputToBare } = figures;
   if (throughputToBare === undefined) return [];
   const ceiling = `${formatPercent(throughputToBare.median, 0)} of the ceiling`;

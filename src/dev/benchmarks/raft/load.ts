@@ -39,7 +39,7 @@ export async function measureLoad(
   const { operation, connections, leadInMs, measuredMs, isDivided = false } = options;
   const requests = system.requestsFor(operation);
   const syncs = (): Promise<number | undefined> | undefined =>
-    operation === 'write' ? system.syncs() : undefined;
+    operation === 'write' ? system.readFsyncCount() : undefined;
   let syncsBefore: number | undefined;
   let syncsAfter: number | undefined;
   let before = readCpuAndWallTimes(system);

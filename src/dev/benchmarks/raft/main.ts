@@ -4,10 +4,10 @@ import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { startCeiling } from '../../../experiments/bench/load/ceiling.ts';
-import { startBenchClusters, endOnSignals, etcdVersion, RESULTS_DIR } from './bring-up.ts';
+import { startBenchClusters, exitOnSignals, etcdVersion, RESULTS_DIR } from './bring-up.ts';
 import {
   type LoadCombination,
-  type CombinationFigures,
+  type AggregatedMeasurements,
   aggregateRepetitions,
   isBackgroundLoadLow,
   BACKGROUND_CORES_MAX,
@@ -113,7 +113,7 @@ async function warmUp({ gong, etcd, other, bare }: ComparedSystems): Promise<voi
   }
 }
 
-async function runBenchmark(): Promise<readonly CombinationFigures[]> {
+async function runBenchmark(): Promise<readonly AggregatedMeasurements[]> {
   await using clusters = await startBenchClusters({
     log: print,
     against: values.against,
@@ -124,7 +124,7 @@ async function runBenchmark(): Promise<readonly CombinationFigures[]> {
   // A bare server that returns a node's responses is the upper bound for this machine.
   await using server = await startCeiling({
     directory: clusters.directory,
-    port: defined(claimed.ports[0], 'one port was claimed'),
+    port: defined(claimed.ports[0], 'no port was claimed'),
     answers: await populateKeys(gong),
   });
   const bare: BenchmarkedStore = {
@@ -132,7 +132,7 @@ async function runBenchmark(): Promise<readonly CombinationFigures[]> {
     leaderUrl: async () => server.url,
     requestsFor: (operation) => gong.requestsFor(operation),
     pids: [server.pid],
-    syncs: async () => undefined,
+    readFsyncCount: async () => undefined,
   };
   const systems = { gong, etcd, other, bare };
   await warmUp(systems);
@@ -171,7 +171,7 @@ function saveResultsJson(found: Awaited<ReturnType<typeof measureRounds>>): void
   writeFileSync(values.json, `${JSON.stringify(result, null, 1)}\n`);
 }
 
-endOnSignals();
+exitOnSignals();
 const all = await runBenchmark();
 print(formatTableRows(...all));
 print(`\n${ETCD_GATEWAY_NOTE}`);

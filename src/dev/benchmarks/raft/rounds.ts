@@ -34,7 +34,7 @@ export async function measureRounds(
     combinations.map((combination) => [combination, []]),
   );
   const listOf = (combination: LoadCombination): BenchmarkRepetition[] =>
-    defined(found.get(combination), 'one for each');
+    defined(found.get(combination), 'the combination is unknown');
   const repeat = async (combination: LoadCombination, turn: number): Promise<void> => {
     const repetition = await measureCombination(systems, combination, turn, options);
     listOf(combination).push(repetition);
@@ -71,9 +71,9 @@ async function measureCombination(
     measured.set(system, await measureLoad(system, load));
   }
   return {
-    gong: defined(measured.get(gong), 'measured above'),
+    gong: defined(measured.get(gong), 'a system was not measured'),
     etcd: etcd === undefined ? undefined : measured.get(etcd),
     other: other === undefined ? undefined : measured.get(other),
-    bare: defined(measured.get(bare), 'measured above'),
+    bare: defined(measured.get(bare), 'a system was not measured'),
   };
 }

@@ -19,7 +19,7 @@ export interface BenchmarkedStore {
   /** Returns one request for each key. */
   requestsFor(operation: Operation): readonly HttpRequest[];
   /** Returns the fsync count of the leader's log, or undefined if the system stores nothing. */
-  syncs(): Promise<number | undefined>;
+  readFsyncCount(): Promise<number | undefined>;
 }
 
 export interface ClusterSystem extends BenchmarkedStore, AsyncDisposable {
@@ -88,10 +88,10 @@ async function startSystem(
           { ...call, key },
           { readMode, model: 'register' },
         );
-        return defined(request, `${name} has prepared requests`);
+        return defined(request, `${name} has no prepared requests`);
       });
     },
-    syncs: async () => target.logSyncs?.(await nodes.leaderUrl(), 2 * SECOND),
+    readFsyncCount: async () => target.logSyncs?.(await nodes.leaderUrl(), 2 * SECOND),
     async [Symbol.asyncDispose]() {
       await using _nodes = nodes;
       // A node writes its CPU profile only when it exits normally.

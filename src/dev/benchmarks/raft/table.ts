@@ -1,26 +1,26 @@
 import { formatTable } from '../../../report/text/table.ts';
-import type { CombinationFigures, MedianAndRange } from './figures.ts';
+import type { AggregatedMeasurements, MedianAndRange } from './figures.ts';
 import type { Measurement } from './load.ts';
 
 /** This note accompanies every ratio to etcd. */
 export const ETCD_GATEWAY_NOTE =
   "Ratios are to etcd's JSON gateway: etcd's own gRPC clients are up to 2.2 × faster than it.";
 
-const FIGURES = ['req/s', 'p50 ms', 'p99 ms', 'server µs', 'client µs', 'per fsync'];
-const COLUMNS = ['operation', 'conns', 'system', ...FIGURES];
-const HEAD = [
+const METRIC_COLUMNS = ['req/s', 'p50 ms', 'p99 ms', 'server µs', 'client µs', 'per fsync'];
+const COLUMNS = ['operation', 'conns', 'system', ...METRIC_COLUMNS];
+const HEADER_ROWS = [
   [...COLUMNS.map(() => ''), "of etcd's", "of etcd's"],
   [...COLUMNS, 'throughput', 'p99'],
 ];
 
 /** Formats the head and the rows of these combinations. */
-export function formatTableRows(...all: readonly CombinationFigures[]): string {
-  const rows = [...HEAD, ...all.flatMap(buildRows)];
+export function formatTableRows(...all: readonly AggregatedMeasurements[]): string {
+  const rows = [...HEADER_ROWS, ...all.flatMap(buildRows)];
   return formatTable(rows, { alignRight: (column) => column > 2 }).join('\n');
 }
 
 /** Builds one row for each system, and marks a disturbed combination with `*`. */
-function buildRows(figures: CombinationFigures): string[][] {
+function buildRows(figures: AggregatedMeasurements): string[][] {
   const { combination, gong, etcd, other, bare, throughputToEtcd, p99ToEtcd } = figures;
   const { throughputToBare, throughputToOther } = figures;
   const mark = figures.quiet === 0 ? ' *' : '';
@@ -31,13 +31,13 @@ function buildRows(figures: CombinationFigures): string[][] {
       combination.operation,
       String(combination.connections) + mark,
       ...formatColumns('gong', gong),
-      formatSpread(throughputToEtcd),
-      formatSpread(p99ToEtcd),
+      formatMedianAndRange(throughputToEtcd),
+      formatMedianAndRange(p99ToEtcd),
     ],
   ];
   if (etcd !== undefined) rows.push(['', '', ...formatColumns('etcd', etcd)]);
   if (other !== undefined) {
-    const ratio = `${formatSpread(throughputToOther)} of it`;
+    const ratio = `${formatMedianAndRange(throughputToOther)} of it`;
     rows.push(['', '', ...formatColumns('other gong', other), ratio]);
   }
   return [...rows, ['', '', ...formatColumns('bare node:http', bare), share]];
@@ -56,7 +56,7 @@ function formatColumns(name: string, measured: Measurement): string[] {
   ];
 }
 
-function formatSpread(found: MedianAndRange | undefined): string {
+function formatMedianAndRange(found: MedianAndRange | undefined): string {
   if (found === undefined) return '';
   const { median, min, max } = found;
   return `${median.toFixed(2)} (${min.toFixed(2)}..${max.toFixed(2)})`;

@@ -16,7 +16,7 @@ const WRITE_TIMEOUT_MS = 1000;
  * Sends writes at a fixed interval to the nodes in rotation, without waiting for responses.
  * Unacknowledged writes are ignored.
  */
-export class SteadyWriter implements Disposable {
+export class FixedRateWriter implements Disposable {
   readonly acknowledged: AcknowledgedWrite[] = [];
   readonly #requests: readonly HttpRequest[];
   readonly #agent = new http.Agent({ keepAlive: true });
@@ -41,7 +41,7 @@ export class SteadyWriter implements Disposable {
   }
 
   /** Waits for the acknowledgement of a write that was sent at `sinceMs` or later. */
-  nextAcknowledged(sinceMs: number): Promise<AcknowledgedWrite> {
+  awaitAcknowledgement(sinceMs: number): Promise<AcknowledgedWrite> {
     const found = this.acknowledged.find(({ sentMs }) => sentMs >= sinceMs);
     if (found !== undefined) return Promise.resolve(found);
     return new Promise((done) => {

@@ -2,7 +2,7 @@
 // --json]
 import { parseArgs } from 'node:util';
 import { SECOND } from '../../../lib/duration.ts';
-import { measureSimulationSpeed, measureThreadSpeedup, type ClusterSizeCost } from './measure.ts';
+import { measureSimulationSpeed, measureThreadSpeedup, type SimulationSpeed } from './measure.ts';
 
 const { values } = parseArgs({
   options: {
@@ -18,7 +18,7 @@ const seedCount = Number(values.seeds ?? (values.short ? 2 : 20));
 const simTimeNs = Number(values.seconds ?? (values.short ? 20 : 120)) * SECOND;
 const seeds = Array.from({ length: seedCount }, (_, i) => String(i + 1));
 /** With five nodes, a run is long enough that thread startup is negligible. */
-const THREAD_TEST_NODE_COUNT = 5;
+const SPEEDUP_TEST_NODE_COUNT = 5;
 
 const print = (text: string): void => {
   if (!values.json) process.stdout.write(`${text}\n`);
@@ -37,7 +37,7 @@ print(
 line(['nodes', 'sim s / CPU s', 'events / CPU s', 'events / sim s', 'ops / sim s', 'ns / event']);
 // This run warms up the JIT compiler.
 await measureSimulationSpeed(5, { seeds: ['warm', 'up'], simTimeNs });
-const rows: ClusterSizeCost[] = [];
+const rows: SimulationSpeed[] = [];
 for (const nodes of sizes) {
   const row = await measureSimulationSpeed(nodes, { seeds, simTimeNs });
   rows.push(row);
@@ -51,14 +51,14 @@ for (const nodes of sizes) {
   ]);
 }
 const threads = await measureThreadSpeedup({
-  nodes: THREAD_TEST_NODE_COUNT,
+  nodes: SPEEDUP_TEST_NODE_COUNT,
   // Twice as many seeds keep both threads busy until near the end.
   seeds: Array.from({ length: 2 * seedCount }, (_, i) => String(i + 1)),
   simTimeNs,
   rounds: values.short ? 1 : 3,
 });
 print(
-  `${THREAD_TEST_NODE_COUNT} nodes, as seeds draw their rates: ${Math.round(threads.one)} simulated seconds per ` +
+  `${SPEEDUP_TEST_NODE_COUNT} nodes, as seeds draw their rates: ${Math.round(threads.one)} simulated seconds per ` +
     `second of wall time on one core, ${Math.round(threads.two)} on two: ${threads.gain.toFixed(2)} times`,
 );
 if (!threads.isRestricted)

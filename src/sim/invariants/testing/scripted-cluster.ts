@@ -23,15 +23,15 @@ import {
   combineObservers,
 } from '../../observer.ts';
 import { ViolationError, type Violation } from '../../violation.ts';
-import { type InvariantOptions, makeInvariants } from '../invariants.ts';
+import { type InvariantOptions, makeInvariantChecker } from '../invariants.ts';
 
 /** Creates a command entry whose content defaults to its index and term. */
-export function entry(index: number, at: number, text: string = `${index}/${at}`): Entry {
+export function commandEntry(index: number, at: number, text: string = `${index}/${at}`): Entry {
   const data = new TextEncoder().encode(text);
   return { index: logIndex(index), term: term(at), kind: 'command', data };
 }
 
-export function members(
+export function configurationEntry(
   index: number,
   at: number,
   voters: readonly string[],
@@ -47,11 +47,11 @@ export function members(
 }
 
 /** Creates a log from the terms of its entries, starting at index 1. */
-export function logOf(...terms: readonly number[]): readonly Entry[] {
-  return terms.map((at, position) => entry(position + 1, at));
+export function logFromTerms(...terms: readonly number[]): readonly Entry[] {
+  return terms.map((at, position) => commandEntry(position + 1, at));
 }
 
-export function hard(at: number, votedFor?: string): HardState {
+export function makeHardState(at: number, votedFor?: string): HardState {
   return { term: term(at), votedFor: votedFor === undefined ? undefined : nodeId(votedFor) };
 }
 
@@ -97,7 +97,7 @@ export class ScriptedCluster {
   #requests = 0;
 
   /** @param make - creates the observer under test */
-  constructor(size: number, make: ObserverFactory = makeInvariants) {
+  constructor(size: number, make: ObserverFactory = makeInvariantChecker) {
     const nodes = Array.from({ length: size }, (_, i) => nodeId(`n${i + 1}`));
     this.#initial = makeConfiguration(nodes);
     const sim = {
@@ -109,11 +109,11 @@ export class ScriptedCluster {
     };
     this.observer = combineObservers([make({ sim, nodes, initial: this.#initial })]);
     for (const node of nodes)
-      this.start(node, { hardState: hard(0), base: LOG_START, entries: [] });
+      this.start(node, { hardState: makeHardState(0), base: LOG_START, entries: [] });
   }
 
   /** The first violation as `invariant: explanation`, or undefined if there is none. */
-  get broken(): string | undefined {
+  get firstViolation(): string | undefined {
     const [first] = this.violations;
     return first === undefined ? undefined : `${first.invariant}: ${first.sentence}`;
   }
@@ -122,7 +122,7 @@ export class ScriptedCluster {
   start(id: string, found?: Partial<RestoredState>): this {
     const before = this.#nodes.get(id);
     const restored: RestoredState = {
-      hardState: found?.hardState ?? before?.hard ?? hard(0),
+      hardState: found?.hardState ?? before?.hard ?? makeHardState(0),
       base: found?.base ?? LOG_START,
       entries: found?.entries ?? before?.log ?? [],
     };
@@ -139,16 +139,16 @@ export class ScriptedCluster {
       hard: restored.hardState,
       end: before?.end ?? 100,
     });
-    this.observer.started(incarnation, restored, 0);
+    this.observer.onNodeStarted(incarnation, restored, 0);
     return this;
   }
 
   stop(id: string, stop: StopReason = { type: 'power-failure' }): this {
-    this.observer.stopped(this.#requireNode(id).incarnation, stop);
+    this.observer.onNodeStopped(this.#requireNode(id).incarnation, stop);
     return this;
   }
 
-  /** Performs one step and writes its records. `sync` makes them durable. */
+  /** Performs one step and writes its records. `syncWal` makes them durable. */
   step(id: string, fields: ScriptedStep, inputs: readonly Input[] = []): this {
     const scripted = this.#requireNode(id);
     const { entries = [], hard: hardState } = fields;
@@ -161,7 +161,7 @@ export class ScriptedCluster {
       scripted.log.push(one);
     }
     const committed = scripted.log.slice(0, scripted.commit);
-    this.observer.stepped(scripted.incarnation, inputs, {
+    this.observer.onRaftStep(scripted.incarnation, inputs, {
       hardState,
       entries,
       write: entries.length > 0 ? 1 : undefined,
@@ -195,25 +195,25 @@ export class ScriptedCluster {
       deadlineNs: 0,
     } satisfies Ready);
     if (hardState === undefined && entries.length === 0) return this;
-    return this.write(id, { hardState, entries });
+    return this.writeWal(id, { hardState, entries });
   }
 
-  write(id: string, ...records: readonly WalRecords[]): this {
+  writeWal(id: string, ...records: readonly WalRecords[]): this {
     const scripted = this.#requireNode(id);
     scripted.end += 100;
-    this.observer.written(scripted.incarnation, 'wal', scripted.end, records);
+    this.observer.onWalWritten(scripted.incarnation, 'wal', scripted.end, records);
     return this;
   }
 
   /** Syncs the node's WAL, entirely or up to `bytes`. */
-  sync(id: string, bytes?: number): this {
-    this.observer.synced(nodeId(id), 'wal', bytes ?? this.#requireNode(id).end);
+  syncWal(id: string, bytes?: number): this {
+    this.observer.onFileSynced(nodeId(id), 'wal', bytes ?? this.#requireNode(id).end);
     return this;
   }
 
   /** Performs and syncs the same step on several nodes. */
-  replicate(ids: readonly string[], fields: ScriptedStep): this {
-    for (const id of ids) this.step(id, fields).sync(id);
+  stepAndSyncAll(ids: readonly string[], fields: ScriptedStep): this {
+    for (const id of ids) this.step(id, fields).syncWal(id);
     return this;
   }
 
@@ -221,46 +221,46 @@ export class ScriptedCluster {
   elect(
     id: string,
     at: number,
-    own: readonly Entry[] = [entry(this.#requireNode(id).log.length + 1, at)],
+    own: readonly Entry[] = [commandEntry(this.#requireNode(id).log.length + 1, at)],
   ): this {
-    this.step(id, { role: 'candidate', term: at, hard: hard(at, id) }).sync(id);
+    this.step(id, { role: 'candidate', term: at, hard: makeHardState(at, id) }).syncWal(id);
     const voters = [...this.#nodes].filter(
       ([name, scripted]) => name !== id && scripted.hard.term < at,
     );
     for (const [name, scripted] of voters.slice(0, Math.floor(this.#nodes.size / 2))) {
-      scripted.hard = hard(at, id);
-      this.write(name, { hardState: scripted.hard }).sync(name);
+      scripted.hard = makeHardState(at, id);
+      this.writeWal(name, { hardState: scripted.hard }).syncWal(name);
     }
-    return this.step(id, { role: 'leader', entries: own }).sync(id);
+    return this.step(id, { role: 'leader', entries: own }).syncWal(id);
   }
 
-  apply(id: string, ...entries: readonly (Entry | number)[]): this {
+  applyEntries(id: string, ...entries: readonly (Entry | number)[]): this {
     const { incarnation, log } = this.#requireNode(id);
     for (const one of entries) {
       const applied = typeof one === 'number' ? defined(log[one - 1], `entry ${one}`) : one;
-      this.observer.applied(incarnation, applied, undefined);
+      this.observer.onEntryApplied(incarnation, applied, undefined);
     }
     return this;
   }
 
-  submit(id: string, what: 'command' | 'read' | 'stale'): number {
+  submitRequest(id: string, what: 'command' | 'read' | 'stale'): number {
     const request: Request =
       what === 'command'
         ? { type: 'command', command: { type: 'put', key: 'k', value: '1' } }
         : { type: 'read', key: 'k', consistency: what === 'read' ? 'linearizable' : 'stale' };
     this.#requests += 1;
-    this.observer.submitted(this.#requireNode(id).incarnation, this.#requests, request);
+    this.observer.onClientRequest(this.#requireNode(id).incarnation, this.#requests, request);
     return this.#requests;
   }
 
-  answer(id: string, request: number, appliedIndex: number, servedBy: string = id): this {
+  sendResponse(id: string, request: number, appliedIndex: number, servedBy: string = id): this {
     const served = {
       servedBy: nodeId(servedBy),
       term: this.#requireNode(servedBy).term,
       appliedIndex,
     };
     const answer: StoreResponse = { type: 'ok', value: null, applied: true, ...served };
-    this.observer.answered(this.#requireNode(id).incarnation, request, answer);
+    this.observer.onClientResponse(this.#requireNode(id).incarnation, request, answer);
     return this;
   }
 
@@ -269,7 +269,7 @@ export class ScriptedCluster {
   }
 
   #requireNode(id: string): ScriptedNode {
-    return defined(this.#nodes.get(id), `node ${id} exists`);
+    return defined(this.#nodes.get(id), `there is no node ${id}`);
   }
 }
 

@@ -8,7 +8,7 @@ export interface FailingRun {
 }
 
 /** A smaller scenario that may still fail. */
-export interface Candidate {
+export interface ShrinkCandidate {
   /** A description of the reduction, such as `remove 3 faults`. */
   readonly what: string;
   readonly scenario: Scenario;
@@ -21,10 +21,10 @@ export interface Candidate {
 }
 
 /** Yields candidates and learns whether each was accepted. */
-export type Candidates = Generator<Candidate, void, boolean>;
+export type ShrinkCandidates = Generator<ShrinkCandidate, void, boolean>;
 
 /**
  * A shrinking strategy. `best` returns the last accepted candidate. A pass terminates because every
  * accepted candidate leaves less to propose.
  */
-export type ShrinkPass = (best: () => FailingRun) => Candidates;
+export type ShrinkPass = (best: () => FailingRun) => ShrinkCandidates;

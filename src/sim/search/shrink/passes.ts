@@ -1,6 +1,6 @@
 import { formatDuration, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Scenario, ScheduledFault, ScheduledOperation } from '../scenario.ts';
-import type { Candidates, FailingRun, ShrinkPass } from './candidate.ts';
+import type { ShrinkCandidates, FailingRun, ShrinkPass } from './candidate.ts';
 import { variantsWithFewerNodes, withoutLastSpareNode } from './nodes.ts';
 import { simplifyProfile } from './profile.ts';
 import { editOperations, removeTimeInterval, scheduleBoundaries, roundSchedule } from './time.ts';
@@ -8,16 +8,16 @@ import { pinVictimsToOneNode } from './victims.ts';
 
 /** The passes that remove the most come first, which makes later runs cheap. */
 export const SHRINK_PASSES: readonly ShrinkPass[] = [
-  stopAtViolation,
+  truncateAtViolation,
   keepScheduleSuffix,
-  fewerFaults,
+  removeFaults,
   removeTimeIntervals,
-  scriptOperations,
-  fewerOperations,
-  fewerNodesPass,
+  convertLoadToScript,
+  removeOperations,
+  removeNodes,
   removeIdleGaps,
-  shorterFaults,
-  fewerClients,
+  shortenFaults,
+  reduceClientLoad,
   simplifyProfile,
   simplifyLoad,
   pinVictimsToOneNode,
@@ -27,7 +27,7 @@ export const SHRINK_PASSES: readonly ShrinkPass[] = [
 export const FINAL_SHRINK_PASSES: readonly ShrinkPass[] = [roundTimes];
 
 /** Removes everything that is scheduled after the violation. */
-function* stopAtViolation(best: () => FailingRun): Candidates {
+function* truncateAtViolation(best: () => FailingRun): ShrinkCandidates {
   const { scenario, result } = best();
   const { violation, verdict, clientsBeganNs } = result;
   if (violation === undefined || verdict !== undefined) {
@@ -44,29 +44,29 @@ function* stopAtViolation(best: () => FailingRun): Candidates {
 }
 
 /** The budget for the seeds of one suffix, in units of a full run. */
-const SUFFIX_BUDGET_FULL_RUNS = 12;
+const SUFFIX_RESEED_BUDGET_FULL_RUNS = 12;
 /** The fixed overhead of every run: the first election and the time after the last heal. */
-const RUN_OVERHEAD_MS = 1500;
-const SUFFIX_SEEDS_MAX = 300;
+const RUN_SETUP_AND_RECOVERY_MS = 1500;
+const SEEDS_PER_SUFFIX_MAX = 300;
 
 /**
  * Keeps only a suffix of the schedule, since early events rarely matter. The suffix is effectively
  * a new run, so many seeds are tried.
  */
-function* keepScheduleSuffix(best: () => FailingRun): Candidates {
+function* keepScheduleSuffix(best: () => FailingRun): ShrinkCandidates {
   for (const ms of [250, 500, 1000, 2000, 4000, 8000, 16_000]) {
     const { scenario, result } = best();
     if (result.violation === undefined) return;
     const endNs = Math.min(scenario.durationNs, result.violation.atNs - result.clientsBeganNs);
     const fromNs = Math.max(0, endNs - ms * MILLISECOND);
     if (fromNs < scenario.durationNs / 4) return;
-    const wholeMs = RUN_OVERHEAD_MS + scenario.durationNs / MILLISECOND;
+    const wholeMs = RUN_SETUP_AND_RECOVERY_MS + scenario.durationNs / MILLISECOND;
     const isTaken = yield {
       what: `keep only the last ${ms} ms of the schedule`,
       scenario: removeTimeInterval(scenario, { fromNs: 0, toNs: fromNs }),
       seeds: Math.min(
-        SUFFIX_SEEDS_MAX,
-        Math.ceil((SUFFIX_BUDGET_FULL_RUNS * wholeMs) / (RUN_OVERHEAD_MS + ms)),
+        SEEDS_PER_SUFFIX_MAX,
+        Math.ceil((SUFFIX_RESEED_BUDGET_FULL_RUNS * wholeMs) / (RUN_SETUP_AND_RECOVERY_MS + ms)),
       ),
     };
     if (isTaken) return;
@@ -74,7 +74,7 @@ function* keepScheduleSuffix(best: () => FailingRun): Candidates {
 }
 
 /** Shortens a run whose violation is found only by the history check at the end. */
-function* shortenRun(best: () => FailingRun): Candidates {
+function* shortenRun(best: () => FailingRun): ShrinkCandidates {
   for (const share of [1 / 16, 1 / 8, 1 / 4, 1 / 2, 3 / 4, 7 / 8, 15 / 16]) {
     const { scenario } = best();
     const durationNs = Math.ceil(scenario.durationNs * share);
@@ -98,15 +98,15 @@ function truncateScenario(scenario: Scenario, durationNs: number): Scenario {
   };
 }
 
-function* fewerFaults(best: () => FailingRun): Candidates {
-  yield* removeItems<ScheduledFault>('faults', {
+function* removeFaults(best: () => FailingRun): ShrinkCandidates {
+  yield* removeItemsByBisection<ScheduledFault>('faults', {
     list: () => best().scenario.faults,
     having: (faults) => ({ ...best().scenario, faults }),
   });
 }
 
 /** Replaces the workload with its recorded operations, so that single ones can be removed. */
-function* scriptOperations(best: () => FailingRun): Candidates {
+function* convertLoadToScript(best: () => FailingRun): ShrinkCandidates {
   const { scenario, result } = best();
   if (scenario.load.operations !== undefined) return;
   const operations = result.history.flatMap(
@@ -127,8 +127,8 @@ function* scriptOperations(best: () => FailingRun): Candidates {
   };
 }
 
-function* fewerOperations(best: () => FailingRun): Candidates {
-  yield* removeItems<ScheduledOperation>('operations', {
+function* removeOperations(best: () => FailingRun): ShrinkCandidates {
+  yield* removeItemsByBisection<ScheduledOperation>('operations', {
     list: () => best().scenario.load.operations ?? [],
     having: (operations) => ({ ...best().scenario, load: { ...best().scenario.load, operations } }),
   });
@@ -138,10 +138,10 @@ function* fewerOperations(best: () => FailingRun): Candidates {
  * Removes list items by the complement step of ddmin (Zeller & Hildebrandt 2002): all items, then
  * halves, down to single items.
  */
-function* removeItems<T>(
+function* removeItemsByBisection<T>(
   what: string,
   of: { readonly list: () => readonly T[]; readonly having: (list: readonly T[]) => Scenario },
-): Candidates {
+): ShrinkCandidates {
   for (let size = of.list().length; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
     // Start from the end, where a removal changes the least.
     let end = of.list().length;
@@ -161,7 +161,7 @@ function* removeItems<T>(
 }
 
 /** Removes equal time intervals from the schedule, from halves down to 1/32. */
-function* removeTimeIntervals(best: () => FailingRun): Candidates {
+function* removeTimeIntervals(best: () => FailingRun): ShrinkCandidates {
   for (let parts = 2; parts <= 32; parts *= 2) {
     const lengthNs = Math.ceil(best().scenario.durationNs / parts);
     if (lengthNs < 10 * MILLISECOND) return;
@@ -172,7 +172,7 @@ function* removeTimeIntervals(best: () => FailingRun): Candidates {
       const isTaken = yield {
         what: `remove ${formatDuration(toNs - fromNs)} from the schedule`,
         scenario: removeTimeInterval(scenario, { fromNs, toNs }),
-        share: savedRunFraction(toNs - fromNs, scenario),
+        share: fractionOfRunRemoved(toNs - fromNs, scenario),
       };
       if (!isTaken) fromNs += lengthNs;
     }
@@ -180,29 +180,29 @@ function* removeTimeIntervals(best: () => FailingRun): Candidates {
 }
 
 /** Gaps are not shrunk while the schedule has more boundaries than this. */
-const SCHEDULE_BOUNDARIES_MAX = 60;
+const GAP_REMOVAL_BOUNDARIES_MAX = 60;
 
 /** Removes all, most or half of each gap between two scheduled events. */
-function* removeIdleGaps(best: () => FailingRun): Candidates {
+function* removeIdleGaps(best: () => FailingRun): ShrinkCandidates {
   for (let at = scheduleBoundaries(best().scenario).length - 1; at > 0; at--) {
     for (const kept of [0, 0.1, 0.5]) {
       const { scenario } = best();
       const times = scheduleBoundaries(scenario);
-      if (times.length > SCHEDULE_BOUNDARIES_MAX) return;
+      if (times.length > GAP_REMOVAL_BOUNDARIES_MAX) return;
       const [fromNs, toNs] = [times[at - 1], times[at]];
       if (fromNs === undefined || toNs === undefined || toNs - fromNs < MILLISECOND) break;
       const keptNs = Math.ceil((toNs - fromNs) * kept);
       const isTaken = yield {
         what: `shorten an idle gap of ${formatDuration(toNs - fromNs)}`,
         scenario: removeTimeInterval(scenario, { fromNs: fromNs + keptNs, toNs }),
-        share: savedRunFraction(toNs - fromNs - keptNs, scenario),
+        share: fractionOfRunRemoved(toNs - fromNs - keptNs, scenario),
       };
       if (isTaken) break;
     }
   }
 }
 
-function* shorterFaults(best: () => FailingRun): Candidates {
+function* shortenFaults(best: () => FailingRun): ShrinkCandidates {
   for (let at = best().scenario.faults.length - 1; at >= 0; at--) {
     for (const share of [0.1, 0.5, 0.8]) {
       const { scenario } = best();
@@ -216,7 +216,7 @@ function* shorterFaults(best: () => FailingRun): Candidates {
 }
 
 /** Reduces the concurrency and rate of a load that could not be scripted. */
-function* fewerClients(best: () => FailingRun): Candidates {
+function* reduceClientLoad(best: () => FailingRun): ShrinkCandidates {
   const { load } = best().scenario;
   if (load.operations !== undefined) return;
   for (const concurrency of [1, 2, Math.ceil(load.concurrency / 2)]) {
@@ -234,7 +234,7 @@ function* fewerClients(best: () => FailingRun): Candidates {
   }
 }
 
-function* fewerNodesPass(best: () => FailingRun): Candidates {
+function* removeNodes(best: () => FailingRun): ShrinkCandidates {
   while ((best().scenario.spares ?? 0) > 0) {
     const scenario = withoutLastSpareNode(best().scenario);
     if (!(yield { what: 'remove a spare node', scenario })) break;
@@ -251,7 +251,7 @@ function* fewerNodesPass(best: () => FailingRun): Candidates {
 }
 
 /** Resets the load settings that scripted operations make irrelevant. */
-function* simplifyLoad(best: () => FailingRun): Candidates {
+function* simplifyLoad(best: () => FailingRun): ShrinkCandidates {
   const { scenario } = best();
   const { workload, operations } = scenario.load;
   if (operations === undefined) return;
@@ -262,7 +262,7 @@ function* simplifyLoad(best: () => FailingRun): Candidates {
 }
 
 /** Rounds the scheduled times for readability. */
-function* roundTimes(best: () => FailingRun): Candidates {
+function* roundTimes(best: () => FailingRun): ShrinkCandidates {
   for (const unitNs of [10 * MILLISECOND, MILLISECOND]) {
     const { scenario } = best();
     const isRound = (ns: number): boolean => ns % unitNs === 0;
@@ -273,6 +273,6 @@ function* roundTimes(best: () => FailingRun): Candidates {
 }
 
 /** Returns the fraction of a run that removing `cutNs` of its schedule saves. */
-function savedRunFraction(cutNs: number, { durationNs }: Scenario): number {
-  return cutNs / (durationNs + RUN_OVERHEAD_MS * MILLISECOND);
+function fractionOfRunRemoved(cutNs: number, { durationNs }: Scenario): number {
+  return cutNs / (durationNs + RUN_SETUP_AND_RECOVERY_MS * MILLISECOND);
 }

@@ -4,7 +4,7 @@ import { countInvocations } from '../memory-history.ts';
 import { plantDefect } from '../planted.ts';
 import { LINEARIZABILITY_INVARIANT, runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Candidate, FailingRun, ShrinkPass } from './candidate.ts';
+import type { ShrinkCandidate, FailingRun, ShrinkPass } from './candidate.ts';
 import { FINAL_SHRINK_PASSES, SHRINK_PASSES } from './passes.ts';
 
 /** The size of a failing run. */
@@ -93,7 +93,7 @@ export async function shrink(
     ((one, eventsMax) =>
       runScenario(one, { ...plantDefect(defect), isHistoryDecided, eventsMax, yieldToEventLoop }));
   const result = await run(scenario, Infinity);
-  assert(result.violation?.invariant === invariant, `the scenario violates ${invariant}`);
+  assert(result.violation?.invariant === invariant, `the scenario does not violate ${invariant}`);
   const search = new Shrinker({ scenario, result }, invariant, { ...options, run });
   let isFixedPoint = true;
   for (const otherSeeds of RESEED_LIMITS_BY_ROUND) {
@@ -101,7 +101,7 @@ export async function shrink(
     if (!isFixedPoint) break;
   }
   if (isFixedPoint)
-    isFixedPoint = await search.once(FINAL_SHRINK_PASSES, RESEED_LIMITS_BY_ROUND[0]);
+    isFixedPoint = await search.runPassesOnce(FINAL_SHRINK_PASSES, RESEED_LIMITS_BY_ROUND[0]);
   const { best, tried, events, steps } = search;
   return {
     ...best,
@@ -131,9 +131,9 @@ function failureComplexity({ scenario, result }: FailingRun): number {
 }
 
 /** A simpler scenario may cost this factor more. */
-const COMPLEXITY_GROWTH_MAX = 1.1;
+const COMPLEXITY_GROWTH_FACTOR_MAX = 1.1;
 /** The extra events that a candidate may run beyond the tolerance. */
-const EXTRA_EVENTS_ALLOWED = 200;
+const CANDIDATE_EXTRA_EVENTS_MAX = 200;
 
 type ReseedLimits = (typeof RESEED_LIMITS_BY_ROUND)[number];
 type ScenarioRunner = NonNullable<ShrinkOptions['run']>;
@@ -160,36 +160,37 @@ class Shrinker {
   async runToFixedPoint(otherSeeds: ReseedLimits): Promise<boolean> {
     for (;;) {
       const before = this.best;
-      if (!(await this.once(SHRINK_PASSES, otherSeeds))) return false;
+      if (!(await this.runPassesOnce(SHRINK_PASSES, otherSeeds))) return false;
       if (this.best === before) return true;
     }
   }
 
   /** Runs each pass once. Returns false if the budget or the signal stopped it. */
-  async once(passes: readonly ShrinkPass[], otherSeeds: ReseedLimits): Promise<boolean> {
+  async runPassesOnce(passes: readonly ShrinkPass[], otherSeeds: ReseedLimits): Promise<boolean> {
     for (const pass of passes) {
       const candidates = pass(() => this.best);
       let next = candidates.next(false);
       while (next.done !== true) {
-        if (this.#isOver) return false;
+        if (this.#isBudgetSpentOrAborted) return false;
         next = candidates.next(await this.#tryCandidate(next.value, otherSeeds));
       }
     }
     return true;
   }
 
-  get #isOver(): boolean {
+  get #isBudgetSpentOrAborted(): boolean {
     const { signal, budget = SHRINK_BUDGET } = this.#options;
     if (signal?.aborted === true) return true;
     return this.tried >= budget.tries || this.events >= budget.events;
   }
 
-  async #tryCandidate(candidate: Candidate, { least, most }: ReseedLimits): Promise<boolean> {
+  async #tryCandidate(candidate: ShrinkCandidate, { least, most }: ReseedLimits): Promise<boolean> {
     const { what, scenario, isSimpler, share = 0, seeds = 0 } = candidate;
-    const costMax = failureComplexity(this.best) * (isSimpler === true ? COMPLEXITY_GROWTH_MAX : 1);
+    const costMax =
+      failureComplexity(this.best) * (isSimpler === true ? COMPLEXITY_GROWTH_FACTOR_MAX : 1);
     const otherSeeds = Math.max(seeds, least, Math.round(share * most));
     for (const seed of this.#seedsToTry(scenario.seed, otherSeeds)) {
-      if (this.#isOver) return false;
+      if (this.#isBudgetSpentOrAborted) return false;
       const found = await this.#reproduceFailure({ ...scenario, seed });
       if (found === undefined) continue;
       const cost = failureComplexity(found);
@@ -210,7 +211,8 @@ class Shrinker {
   async #reproduceFailure(scenario: Scenario): Promise<FailingRun | undefined> {
     const { onProgress, yieldToEventLoop } = this.#options;
     const eventsMax =
-      EXTRA_EVENTS_ALLOWED + Math.ceil(this.best.result.events * COMPLEXITY_GROWTH_MAX);
+      CANDIDATE_EXTRA_EVENTS_MAX +
+      Math.ceil(this.best.result.events * COMPLEXITY_GROWTH_FACTOR_MAX);
     this.tried += 1;
     let result: ScenarioResult;
     try {

@@ -5,8 +5,8 @@ import { assertNever } from '../../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { RangeNs } from '../../profile.ts';
-import { chance, logUniform, weighted } from '../draws.ts';
-import type { FaultKind, ScheduledFault } from '../scenario.ts';
+import { drawChance, logUniform, pickWeighted } from '../draws.ts';
+import type { NemesisOrSimFault, ScheduledFault } from '../scenario.ts';
 import { MEMBERSHIP_CHANGE_FAMILY, MUTE_DURING_CHANGE_FAMILY } from './membership.ts';
 import { type FaultRarity, RARE_FAULTS } from './rare-faults.ts';
 import {
@@ -55,14 +55,14 @@ const SIMULATED_NEMESES = [...nemeses.values()].filter(({ requires }) =>
  * The nemesis kinds that share one PRNG stream. Any other kind is a rare fault with its own stream,
  * so that adding a kind does not change the seeds that do not draw it.
  */
-const SHARED_STREAM_KINDS: ReadonlySet<string> = new Set([
+const NEMESES_SHARING_PRNG_STREAM: ReadonlySet<string> = new Set([
   'partition',
   'kill',
   'pause',
   'slow',
   'reset',
 ]);
-const drawnTogether = SIMULATED_NEMESES.filter(({ kind }) => SHARED_STREAM_KINDS.has(kind));
+const drawnTogether = SIMULATED_NEMESES.filter(({ kind }) => NEMESES_SHARING_PRNG_STREAM.has(kind));
 
 function eligibleFaultShapes(kind: string): readonly NemesisShape[] {
   return (nemeses.get(kind)?.shapes ?? []).filter(({ isOnlyByName }) => isOnlyByName !== true);
@@ -75,7 +75,7 @@ function drawFaultShapeWeights(random: Random): ReadonlyMap<NemesisShape, number
 
 /** A group of faults that a seed enables or disables as a whole. */
 interface FaultFamily extends Omit<SimFaultFamily, 'draw'> {
-  readonly draw: (setting: FaultDrawContext, random: Random) => FaultKind;
+  readonly draw: (setting: FaultDrawContext, random: Random) => NemesisOrSimFault;
 }
 
 const FAULT_FAMILIES: readonly FaultFamily[] = [
@@ -85,10 +85,12 @@ const FAULT_FAMILIES: readonly FaultFamily[] = [
 
 const RARE_FAULT_FAMILIES: readonly (FaultFamily & FaultRarity)[] = [
   ...RARE_FAULTS.map((family) => ({ ...family, draw: toFaultFamily(family).draw })),
-  ...SIMULATED_NEMESES.filter(({ kind }) => !SHARED_STREAM_KINDS.has(kind)).map(({ kind }) => ({
-    ...nemesisFamily(kind),
-    share: 0.1,
-  })),
+  ...SIMULATED_NEMESES.filter(({ kind }) => !NEMESES_SHARING_PRNG_STREAM.has(kind)).map(
+    ({ kind }) => ({
+      ...nemesisFamily(kind),
+      share: 0.1,
+    }),
+  ),
 ];
 
 function toFaultFamily({ draw, ...family }: SimFaultFamily): FaultFamily {
@@ -98,7 +100,9 @@ function toFaultFamily({ draw, ...family }: SimFaultFamily): FaultFamily {
 function drawRareFamilies(setting: FaultContext, random: Random): readonly FaultFamily[] {
   return RARE_FAULT_FAMILIES.filter(({ name, share, nodesMin, isEligible }) => {
     if (setting.nodes < nodesMin || isEligible?.(setting) === false) return false;
-    return setting.requiredFamilies?.includes(name) === true || chance(random.fork(name), share);
+    return (
+      setting.requiredFamilies?.includes(name) === true || drawChance(random.fork(name), share)
+    );
   });
 }
 
@@ -112,13 +116,13 @@ function nemesisFamily(kind: string): FaultFamily {
       const compatible = shapes
         .filter(({ nodesMin }) => nodesMin <= setting.nodes)
         .map((one): [number, NemesisShape] => [setting.shapes.get(one) ?? 1, one]);
-      return { type: 'nemesis', kind, shape: weighted(random, compatible).shape };
+      return { type: 'nemesis', kind, shape: pickWeighted(random, compatible).shape };
     },
   };
 }
 
 /** More faults in one lane would make a schedule unreadable without finding more bugs. */
-const FAULTS_PER_LANE_MAX = 80;
+const FAULTS_PER_SEQUENCE_MAX = 80;
 
 /**
  * Draws the faults of a seed over its entire duration. The enabled families are drawn first,
@@ -132,7 +136,7 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
   };
   const families = drawFaultFamilies(setting, random.fork('families'));
   const calm = drawFaultFreeIntervals(setting, random.fork('calm'));
-  const lanes = weighted(random.fork('lanes'), [
+  const lanes = pickWeighted(random.fork('lanes'), [
     [2, 1],
     [3, 2],
     [3, 3],
@@ -148,12 +152,12 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
     addLane('membership', [[1, toFaultFamily(MEMBERSHIP_CHANGE_FAMILY)]]);
     const silences = random.fork('lane/silence');
     // This draw is always true, but removing it would change the faults of existing seeds.
-    if (chance(silences, 1))
+    if (drawChance(silences, 1))
       addLane('silence', [[1, toFaultFamily(MUTE_DURING_CHANGE_FAMILY)]], silences);
   }
   const senders = random.fork('lane/senders');
   const mayCrashSenders = given.nodes > 2 && given.clocks !== 'drifting';
-  if (mayCrashSenders && chance(senders, given.compactsOften ? 1 : 0.1)) {
+  if (mayCrashSenders && drawChance(senders, given.compactsOften ? 1 : 0.1)) {
     addLane('senders', [[1, toFaultFamily(SNAPSHOT_SENDER_CRASH_FAMILY)]], senders);
   }
   const required = FAULT_FAMILIES.filter(({ name }) => given.requiredFamilies?.includes(name));
@@ -181,7 +185,7 @@ function drawFaultFamilies(
     const names = ['transfer', 'partition', ...(changesTimeout ? ['kill'] : [])];
     return possible.filter(({ name }) => names.includes(name)).map((family) => [1, family]);
   }
-  const kind = weighted(random, [
+  const kind = pickWeighted(random, [
     [1, 'none'],
     [3, 'one'],
     [2, 'all'],
@@ -195,7 +199,7 @@ function drawFaultFamilies(
     case 'all':
       return possible.map((family) => [1, family]);
     case 'some': {
-      const some = possible.filter(() => chance(random, 0.4));
+      const some = possible.filter(() => drawChance(random, 0.4));
       return some.map((family) => [logUniform(random, 1, 10), family]);
     }
     default:
@@ -209,9 +213,9 @@ function drawBackgroundFault(
   random: Random,
 ): WeightedFaultFamilies | undefined {
   const possible = families.filter(([, { isBackground }]) => isBackground === true);
-  if (possible.length === 0 || chance(random, 0.3)) return undefined;
+  if (possible.length === 0 || drawChance(random, 0.3)) return undefined;
   const lasts = { min: 8, max: 60 };
-  return [[1, { ...weighted(random, possible), lasts }]];
+  return [[1, { ...pickWeighted(random, possible), lasts }]];
 }
 
 /** Draws the fault-free intervals. A short run has none. */
@@ -242,7 +246,7 @@ function drawFaultSequence(
   random: Random,
 ): ScheduledFault[] {
   const { durationNs, electionNs } = setting;
-  const least = Math.max(100 * MILLISECOND, durationNs / FAULTS_PER_LANE_MAX);
+  const least = Math.max(100 * MILLISECOND, durationNs / FAULTS_PER_SEQUENCE_MAX);
   const gapNs = logUniform(
     random,
     least,
@@ -253,7 +257,7 @@ function drawFaultSequence(
   for (;;) {
     atNs += Math.round(2 * gapNs * random.float());
     if (atNs >= durationNs) return faults;
-    const family = weighted(random, families);
+    const family = pickWeighted(random, families);
     const { lasts } = family;
     const seed = `${lane}/${faults.length}`;
     const wishedNs = logUniform(random, lasts.min * electionNs, lasts.max * electionNs);

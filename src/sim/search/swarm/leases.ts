@@ -1,7 +1,7 @@
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { SimProfile } from '../../profile.ts';
-import { chance, logUniform } from '../draws.ts';
+import { drawChance, logUniform } from '../draws.ts';
 import type { ScenarioLoad } from '../scenario.ts';
 import type { FaultContext } from './faults.ts';
 import type { Constraints } from './swarm.ts';
@@ -28,15 +28,15 @@ export function drawLeaseSettings(
   random: Random,
   { readsByLease, driftsBeyondBound }: Pick<Constraints, 'readsByLease' | 'driftsBeyondBound'>,
 ): LeaseSettings {
-  if (driftsBeyondBound === true) return leasesBeyondDriftBound(random);
-  if (readsByLease === true) return leasesAtDriftBound(random);
-  if (!chance(random, 0.4)) return NO_LEASE_READS;
+  if (driftsBeyondBound === true) return drawLeasesBeyondDriftBound(random);
+  if (readsByLease === true) return drawLeasesAtDriftBound(random);
+  if (!drawChance(random, 0.4)) return NO_LEASE_READS;
   // Draw either a realistic or an extreme drift bound.
-  const leaseDriftPpm = chance(random, 0.5)
+  const leaseDriftPpm = drawChance(random, 0.5)
     ? logUniform(random, 10, 1000)
     : logUniform(random, 1000, 300_000);
   const leaseShare = random.pick([0.2, 0.5, 1]);
-  const isReadHeavy = chance(random, 0.5);
+  const isReadHeavy = drawChance(random, 0.5);
   const keen = random.fork('keen');
   return {
     load: (load) => ({ ...(isReadHeavy ? readHeavyLoad(load, keen) : load), leaseShare }),
@@ -50,16 +50,16 @@ export function drawLeaseSettings(
 }
 
 /** Lets clocks drift up to the configured bound, which exposes a lease that is too long. */
-function leasesAtDriftBound(random: Random): LeaseSettings {
+function drawLeasesAtDriftBound(random: Random): LeaseSettings {
   const leaseDriftPpm = logUniform(random, 10_000, 300_000);
-  const leases = leaseOnlyReads(random, leaseDriftPpm, leaseDriftPpm);
+  const leases = drawLeaseOnlySettings(random, leaseDriftPpm, leaseDriftPpm);
   return { ...leases, on: (profile) => ({ ...leases.on(profile), clockBoundPpm: leaseDriftPpm }) };
 }
 
 /** Lets clocks drift until a slow leader's lease outlasts a fast follower's election timeout. */
-function leasesBeyondDriftBound(random: Random): LeaseSettings {
+function drawLeasesBeyondDriftBound(random: Random): LeaseSettings {
   const leaseDriftPpm = logUniform(random, 10, 1000);
-  return leaseOnlyReads(random, leaseDriftPpm, logUniform(random, 200_000, 500_000));
+  return drawLeaseOnlySettings(random, leaseDriftPpm, logUniform(random, 200_000, 500_000));
 }
 
 /**
@@ -68,7 +68,11 @@ function leasesBeyondDriftBound(random: Random): LeaseSettings {
  * @param leaseDriftPpm - the drift bound that nodes assume
  * @param driftPpmMax - the real drift bound
  */
-function leaseOnlyReads(random: Random, leaseDriftPpm: number, driftPpmMax: number): LeaseSettings {
+function drawLeaseOnlySettings(
+  random: Random,
+  leaseDriftPpm: number,
+  driftPpmMax: number,
+): LeaseSettings {
   const keen = random.fork('keen');
   return {
     load: (load) => ({ ...readHeavyLoad(load, keen), leaseShare: 1 }),

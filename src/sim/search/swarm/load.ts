@@ -1,6 +1,6 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
-import { chance, logUniform, weighted } from '../draws.ts';
+import { drawChance, logUniform, pickWeighted } from '../draws.ts';
 import type { ScenarioLoad } from '../scenario.ts';
 import { SIMULATED_WORKLOADS } from '../workloads.ts';
 
@@ -13,14 +13,14 @@ const OPERATIONS_PER_SECOND = 50;
  * @param fixedWorkload - overrides the drawn workload
  */
 export function drawLoad(random: Random, fixedWorkload?: string): ScenarioLoad {
-  const concurrency = weighted(random, [
+  const concurrency = pickWeighted(random, [
     [1, 1],
     [3, random.integer(2, 5)],
     [3, random.integer(6, 12)],
     [1, random.integer(13, 30)],
   ]);
-  const isOpen = chance(random, 0.5);
-  const hasFewValues = chance(random, 0.3);
+  const isOpen = drawChance(random, 0.5);
+  const hasFewValues = drawChance(random, 0.3);
   const registers = random.pick(['register', 'rw-register']);
   const workload = fixedWorkload ?? drawWorkload(registers, random.fork('workload'));
   return {
@@ -33,7 +33,7 @@ export function drawLoad(random: Random, fixedWorkload?: string): ScenarioLoad {
     settings: {
       readShare: random.pick([0.1, 0.3, 0.5, 0.7, 0.9]),
       keys: logUniform(random, 1, 16),
-      ...drawSettings(workload, random.fork(`settings of ${workload}`)),
+      ...drawWorkloadSettings(workload, random.fork(`settings of ${workload}`)),
     },
     ratePerSecond: isOpen ? logUniform(random, 25, 2 * OPERATIONS_PER_SECOND) : null,
     thinkNs: isOpen ? 0 : Math.round((concurrency / OPERATIONS_PER_SECOND) * SECOND),
@@ -43,13 +43,13 @@ export function drawLoad(random: Random, fixedWorkload?: string): ScenarioLoad {
 
 /** Half of the seeds use registers, which are cheapest to check. The rest use other workloads. */
 function drawWorkload(registers: string, random: Random): string {
-  if (chance(random, 0.5)) return registers;
+  if (drawChance(random, 0.5)) return registers;
   const others = [...SIMULATED_WORKLOADS.keys()].filter(
     (name) => !REGISTER_WORKLOADS.includes(name),
   );
   const drawn = random.pick(others.filter((name) => !SEPARATELY_DRAWN_WORKLOADS.includes(name)));
   const later = random.fork('later');
-  return chance(later, SEPARATELY_DRAWN_WORKLOADS.length / others.length)
+  return drawChance(later, SEPARATELY_DRAWN_WORKLOADS.length / others.length)
     ? later.pick(SEPARATELY_DRAWN_WORKLOADS)
     : drawn;
 }
@@ -58,7 +58,7 @@ const REGISTER_WORKLOADS = ['register', 'rw-register'];
 /** These newer workloads are drawn separately so that most seeds kept their scenario. */
 const SEPARATELY_DRAWN_WORKLOADS = ['bank', 'staleness', 'churn'];
 
-function drawSettings(workload: string, random: Random): Readonly<Record<string, number>> {
+function drawWorkloadSettings(workload: string, random: Random): Readonly<Record<string, number>> {
   switch (workload) {
     case 'append':
     case 'set':

@@ -1,11 +1,11 @@
 import type { Random } from '../../../lib/prng.ts';
 import { MILLISECOND } from '../../../lib/duration.ts';
 import type { MembershipGoal } from '../../faults/membership.ts';
-import { chance, logUniform, weighted } from '../draws.ts';
+import { drawChance, logUniform, pickWeighted } from '../draws.ts';
 import type { SimFaultFamily } from './sim-faults.ts';
 
 /** The fraction of seeds with membership changes. */
-const MEMBERSHIP_SEED_FRACTION = 0.4;
+const MEMBERSHIP_CHANGE_PROBABILITY = 0.4;
 const NODES_MAX = 7;
 
 /** Draws the number of spare nodes, or undefined if the seed has no membership changes. */
@@ -14,8 +14,8 @@ export function drawSpareNodeCount(
   nodes: number,
   isRequired: boolean = false,
 ): number | undefined {
-  if (!chance(random, MEMBERSHIP_SEED_FRACTION) && !isRequired) return undefined;
-  const wished = weighted(random, [
+  if (!drawChance(random, MEMBERSHIP_CHANGE_PROBABILITY) && !isRequired) return undefined;
+  const wished = pickWeighted(random, [
     [1, 0],
     [3, 1],
     [3, 2],
@@ -32,19 +32,19 @@ export const MEMBERSHIP_CHANGE_FAMILY: SimFaultFamily = {
   draw: (_, random) => ({
     type: 'membership',
     aim: drawMembershipGoal(random),
-    isUndone: chance(random, 0.4),
+    isUndone: drawChance(random, 0.4),
   }),
 };
 
 function drawMembershipGoal(random: Random): MembershipGoal {
   const of = random.pick(['leader', 'follower', 'any'] as const);
   // Change one node, a few, or as many as possible.
-  const count = weighted(random, [
+  const count = pickWeighted(random, [
     [4, 1],
     [3, random.integer(2, 3)],
     [2, NODES_MAX],
   ]);
-  return weighted<MembershipGoal>(random, [
+  return pickWeighted<MembershipGoal>(random, [
     [3, { type: 'add', count }],
     [3, { type: 'remove', count, of }],
     [4, { type: 'replace', count, of }],

@@ -1,7 +1,7 @@
 import { MICROSECOND, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { NodeProfile, RangeNs, SimProfile } from '../../profile.ts';
-import { chance, logUniform, drawRangeNs, weighted } from '../draws.ts';
+import { drawChance, logUniform, drawRangeNs, pickWeighted } from '../draws.ts';
 import type { Constraints } from './swarm.ts';
 
 const KIBIBYTE = 1024;
@@ -50,13 +50,16 @@ export function drawProfile(random: Random, constraints: ProfileConstraints = {}
     }),
     node: {
       ...drawNodeSettings(random.fork('tunables'), broadcastNs, driftPpmMax, constraints),
-      ...withFewEntries(drawLogSettings(random.fork('snapshots')), constraints.compactsOften),
-      ...drawLogBytes(random.fork('log bytes'), constraints.boundsLog),
+      ...withFrequentCompaction(
+        drawLogSettings(random.fork('snapshots')),
+        constraints.compactsOften,
+      ),
+      ...drawLogByteLimits(random.fork('log bytes'), constraints.boundsLog),
       // Safety must not depend on PreVote or CheckQuorum.
-      preVote: chance(elections, 0.85),
-      checkQuorum: chance(elections, 0.85),
+      preVote: drawChance(elections, 0.85),
+      checkQuorum: drawChance(elections, 0.85),
       ...drawBatchDelay(random.fork('batch delay')),
-      ...drawFsync(random.fork('syncs'), constraints.syncsLazily),
+      ...drawFsyncMode(random.fork('syncs'), constraints.syncsLazily),
     },
   };
 }
@@ -73,7 +76,7 @@ function drawNodeSettings(
   const least = Math.ceil(apart * (heartbeatIntervalNs * 1.5 + 2 * broadcastNs));
   const minNs = logUniform(random, least, 5 * least);
   // A narrow timeout range provokes split votes.
-  const spread = chance(random, 0.3) ? 1.02 + 0.2 * random.float() : 1.3 + 1.7 * random.float();
+  const spread = drawChance(random, 0.3) ? 1.02 + 0.2 * random.float() : 1.3 + 1.7 * random.float();
   const timeoutOf = (ns: number): RangeNs => ({ minNs: ns, maxNs: Math.ceil(ns * spread) });
   return {
     ...(changesTimeout === true
@@ -98,7 +101,7 @@ function drawElectionTimeoutChange(
   least: number,
   minNs: number,
 ): Pick<NodeProfile, 'nextElectionTimeout'> {
-  if (!chance(random, 0.3)) return {};
+  if (!drawChance(random, 0.3)) return {};
   const nextNs = logUniform(random, least, minNs);
   return { nextElectionTimeout: { minNs: nextNs, maxNs: 2 * nextNs } };
 }
@@ -111,10 +114,10 @@ function drawLogSettings(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 
   const segments = random.fork('segments');
   // Without snapshots no segment is removed, so small segments would make every start read
   // thousands of files.
-  if (chance(random, 0.1)) return { segmentBytesMax: segments.pick([65_536, 64 * MEBIBYTE]) };
+  if (drawChance(random, 0.1)) return { segmentBytesMax: segments.pick([65_536, 64 * MEBIBYTE]) };
   const threshold = logUniform(random, 20, 500);
   return {
-    segmentBytesMax: weighted(segments, [
+    segmentBytesMax: pickWeighted(segments, [
       [1, 1],
       [2, 512],
       [3, 4096],
@@ -124,7 +127,7 @@ function drawLogSettings(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 
     snapshots: {
       threshold,
       // Retain from no entries to enough that the previous snapshot is still usable.
-      trailing: chance(random, 0.2) ? 0 : logUniform(random, 1, 2 * threshold),
+      trailing: drawChance(random, 0.2) ? 0 : logUniform(random, 1, 2 * threshold),
       sliceBytes: random.pick([256, 1024, 65_536]),
       chunkBytes: random.pick([64, 512, 4096, 65_536]),
       windowBytes: random.pick([64, 1024, 16_384, 262_144]),
@@ -133,7 +136,7 @@ function drawLogSettings(random: Random): Pick<NodeProfile, 'segmentBytesMax' | 
 }
 
 /** Compacts so aggressively that a follower which misses a few entries needs a snapshot. */
-function withFewEntries(
+function withFrequentCompaction(
   log: Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'>,
   isRequired: boolean = false,
 ): Pick<NodeProfile, 'segmentBytesMax' | 'snapshots'> {
@@ -144,8 +147,11 @@ function withFewEntries(
 }
 
 /** In some seeds, logs are limited by bytes and clients write large values. */
-function drawLogBytes(random: Random, isRequired: boolean = false): Pick<NodeProfile, 'snapshots'> {
-  if (!chance(random, 0.05) && !isRequired) return {};
+function drawLogByteLimits(
+  random: Random,
+  isRequired: boolean = false,
+): Pick<NodeProfile, 'snapshots'> {
+  if (!drawChance(random, 0.05) && !isRequired) return {};
   const bytes = (): number => logUniform(random, 64 * KIBIBYTE, 160 * KIBIBYTE);
   const entries = { threshold: 100_000, trailing: 100_000 };
   return { snapshots: { ...entries, thresholdBytes: bytes(), trailingBytes: bytes() } };
@@ -153,20 +159,20 @@ function drawLogBytes(random: Random, isRequired: boolean = false): Pick<NodePro
 
 /** Most seeds use the default of no delay. Any delay stays far below the request timeout. */
 function drawBatchDelay(random: Random): Pick<NodeProfile, 'batchDelayNs'> {
-  if (chance(random, 0.85)) return {};
+  if (drawChance(random, 0.85)) return {};
   return { batchDelayNs: logUniform(random, 100 * MICROSECOND, 20 * MILLISECOND) };
 }
 
 /** Most seeds sync every write, since little can be checked after a power failure otherwise. */
-function drawFsync(random: Random, isLazy: boolean = false): Pick<NodeProfile, 'fsync'> {
-  if (!chance(random, 0.15) && !isLazy) return {};
-  if (chance(random, 0.4)) return { fsync: { mode: 'never' } };
+function drawFsyncMode(random: Random, isLazy: boolean = false): Pick<NodeProfile, 'fsync'> {
+  if (!drawChance(random, 0.15) && !isLazy) return {};
+  if (drawChance(random, 0.4)) return { fsync: { mode: 'never' } };
   return { fsync: { mode: 'interval', everyNs: logUniform(random, MILLISECOND, 2 * SECOND) } };
 }
 
 /** Draws no drift, a realistic drift, or one large enough to expose any reliance on clocks. */
 function drawClockDrift(random: Random): number {
-  return weighted(random, [
+  return pickWeighted(random, [
     [2, 0],
     [3, logUniform(random, 10, 500)],
     [3, logUniform(random, 1000, 300_000)],

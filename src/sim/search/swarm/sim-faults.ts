@@ -4,9 +4,9 @@ import type { CrashFault } from '../../faults/crash.ts';
 import type { DiskFaultMode } from '../../faults/disk.ts';
 import type { SimFault } from '../../faults/faults.ts';
 import type { LinkSelector } from '../../faults/network.ts';
-import type { Victims } from '../../faults/victims.ts';
+import type { VictimSelector } from '../../faults/victims.ts';
 import { PORT_CALLS } from '../../node-ports.ts';
-import { chance, logUniform, weighted } from '../draws.ts';
+import { drawChance, logUniform, pickWeighted } from '../draws.ts';
 
 /** The properties of a scenario that influence its simulator-only faults. */
 export interface SimFaultContext {
@@ -21,7 +21,7 @@ export interface SimFaultContext {
  * repeatedly, since scattered faults rarely combine into a bug.
  */
 export interface FaultBias {
-  readonly victims: readonly (readonly [number, Victims])[];
+  readonly victims: readonly (readonly [number, VictimSelector])[];
   readonly links: readonly (readonly [number, LinkDirection])[];
   readonly calls: readonly CrashFault['call'][];
   /** The upper limit for the number of the port call at which a process crashes. */
@@ -38,7 +38,7 @@ export function drawFaultBias(random: Random): FaultBias {
   return {
     victims: bias(VICTIM_SELECTORS),
     links: bias(LINK_DIRECTIONS),
-    calls: chance(random, 0.5)
+    calls: drawChance(random, 0.5)
       ? ['any', ...PORT_CALLS]
       : random.shuffle<CrashFault['call']>(PORT_CALLS).slice(0, random.integer(1, 3)),
     nthMax: logUniform(random, 1, 100),
@@ -68,7 +68,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: LONG_FAULT_DURATION,
     draw: (setting, random) => {
       const { electionNs } = setting;
-      const rate = (): number => (chance(random, 0.4) ? 0 : logUniform(random, 1, 400) / 1000);
+      const rate = (): number => (drawChance(random, 0.4) ? 0 : logUniform(random, 1, 400) / 1000);
       return {
         type: 'network',
         links: drawLinks(setting, random),
@@ -126,13 +126,13 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: { min: 2, max: 60 },
     draw: ({ faultBias }, random) => {
       // Draw a realistic drift, or one large enough to expose any reliance on clocks.
-      const ppm = chance(random, 0.3)
+      const ppm = drawChance(random, 0.3)
         ? logUniform(random, 100, 50_000)
         : random.integer(50_000, 700_000);
-      const partsPerMillion = chance(random, 0.6) ? -ppm : ppm;
+      const partsPerMillion = drawChance(random, 0.6) ? -ppm : ppm;
       return {
         type: 'clock',
-        victims: weighted(random, faultBias.victims),
+        victims: pickWeighted(random, faultBias.victims),
         change: { type: 'drift', partsPerMillion },
       };
     },
@@ -143,7 +143,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: SHORT_FAULT_DURATION,
     draw: ({ faultBias }, random) => ({
       type: 'clock',
-      victims: weighted(random, faultBias.victims),
+      victims: pickWeighted(random, faultBias.victims),
       change: { type: 'jump', aheadNs: logUniform(random, MILLISECOND, 60 * SECOND) },
     }),
   },
@@ -159,12 +159,12 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: { min: 0.2, max: 5 },
     draw: ({ faultBias }, random) => ({
       type: 'crash',
-      victims: weighted(random, faultBias.victims),
+      victims: pickWeighted(random, faultBias.victims),
       how: random.pick(['kill', 'power-failure']),
       call: random.pick(faultBias.calls),
       nth: logUniform(random, 1, faultBias.nthMax),
       moment: random.pick(['before', 'after']),
-      again: weighted(random, [
+      again: pickWeighted(random, [
         [4, 0],
         [2, 1],
         [1, 3],
@@ -203,7 +203,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: SHORT_FAULT_DURATION,
     draw: ({ faultBias }, random) => ({
       type: 'transfer',
-      ...(chance(random, 0.2) ? {} : { to: weighted(random, faultBias.victims) }),
+      ...(drawChance(random, 0.2) ? {} : { to: pickWeighted(random, faultBias.victims) }),
     }),
   },
   {
@@ -216,7 +216,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
       const addNs = { minNs, maxNs: logUniform(random, minNs, 2 * minNs) };
       return {
         type: 'disk',
-        victims: weighted(random, faultBias.victims),
+        victims: pickWeighted(random, faultBias.victims),
         trouble: { type: 'slow', addNs },
       };
     },
@@ -276,7 +276,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
 function makeDiskFaultDraw(drawTrouble: (random: Random) => DiskFaultMode): SimFaultFamily['draw'] {
   return ({ faultBias }, random) => ({
     type: 'disk',
-    victims: weighted(random, faultBias.victims),
+    victims: pickWeighted(random, faultBias.victims),
     trouble: drawTrouble(random),
   });
 }
@@ -309,11 +309,11 @@ function makeTriggeredCrashDraw(type: 'young-leader' | 'young-voter'): SimFaultF
 export function makeVictimsOnlyDraw(
   type: 'power-failure' | 'lost-directory' | 'copied-directory' | 'absurd-term',
 ): SimFaultFamily['draw'] {
-  return ({ faultBias }, random) => ({ type, victims: weighted(random, faultBias.victims) });
+  return ({ faultBias }, random) => ({ type, victims: pickWeighted(random, faultBias.victims) });
 }
 
 function drawLinks({ faultBias }: SimFaultContext, random: Random): LinkSelector {
-  const direction = weighted(random, faultBias.links);
+  const direction = pickWeighted(random, faultBias.links);
   if (direction === 'random') return { count: logUniform(random, 1, 12) };
-  return { of: weighted(random, faultBias.victims), direction };
+  return { of: pickWeighted(random, faultBias.victims), direction };
 }

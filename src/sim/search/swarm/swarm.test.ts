@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nemeses } from '../../../../nemesis/index.ts';
 import { SIMULATED_WORKLOADS } from '../workloads.ts';
 import { SECOND } from '../../../lib/duration.ts';
-import type { FaultKind, Scenario } from '../scenario.ts';
+import type { NemesisOrSimFault, Scenario } from '../scenario.ts';
 import { drawScenario } from './swarm.ts';
 import { RARE_FAULTS } from './rare-faults.ts';
 import { SIM_FAULT_FAMILIES } from './sim-faults.ts';
@@ -11,7 +11,7 @@ const drawn = (seeds: number, constraints = {}): Scenario[] =>
   Array.from({ length: seeds }, (_, seed) => drawScenario(String(seed), constraints));
 
 /** Returns a label such as `kill:leader`, `disk:slow` or `crash`. */
-function sort(what: FaultKind): string {
+function sort(what: NemesisOrSimFault): string {
   if (what.type === 'nemesis') return `${what.kind}:${what.shape}`;
   const { fault } = what;
   if (fault.type === 'disk' && fault.trouble.type === 'snapshot-flip') {
@@ -25,7 +25,8 @@ function sort(what: FaultKind): string {
 }
 
 /** Returns the family that a fault belongs to. */
-const family = (what: FaultKind): string => (what.type === 'nemesis' ? what.kind : sort(what));
+const family = (what: NemesisOrSimFault): string =>
+  what.type === 'nemesis' ? what.kind : sort(what);
 
 test('a scenario depends only on its seed and respects the constraints', () => {
   expect(drawScenario('7')).toEqual(drawScenario('7'));

@@ -1,7 +1,7 @@
 import { SECOND } from '../../../lib/duration.ts';
 import { makeRandom, type Random } from '../../../lib/prng.ts';
 import { livenessBounds } from '../../liveness/liveness.ts';
-import { chance, weighted } from '../draws.ts';
+import { drawChance, pickWeighted } from '../draws.ts';
 import type { Scenario } from '../scenario.ts';
 import { drawFaults } from './faults.ts';
 import { drawLeaseSettings } from './leases.ts';
@@ -40,7 +40,7 @@ const DEFAULT_SIM_DURATION_NS = 60 * SECOND;
 /** The typical fault-free interval in election timeouts, allowing for split votes. */
 const FAULT_FREE_ELECTION_TIMEOUTS = 12;
 /** A rough upper estimate of the log growth. */
-const ENTRIES_PER_SECOND = 50;
+const ESTIMATED_LOG_ENTRIES_PER_SECOND = 50;
 
 /**
  * Draws a scenario. Each seed has its own mix of cluster size, machines, settings, workload and
@@ -50,7 +50,7 @@ const ENTRIES_PER_SECOND = 50;
 export function drawScenario(seed: string, constraints: Constraints = {}): Scenario {
   const random = makeRandom(seed).fork('swarm');
   const durationNs = constraints.simTimeNs ?? DEFAULT_SIM_DURATION_NS;
-  const drawn = weighted(random.fork('nodes'), [
+  const drawn = pickWeighted(random.fork('nodes'), [
     [1, 1],
     [1, 2],
     [9, 3],
@@ -67,7 +67,7 @@ export function drawScenario(seed: string, constraints: Constraints = {}): Scena
   );
   const spares = drawSpareNodeCount(random.fork('membership'), nodes, constraints.changesMembers);
   const electionNs = profile.node.electionTimeout.maxNs;
-  const calmNs = drawFaultFreeNs(random.fork('calm'), { profile, nodes, durationNs });
+  const calmNs = drawFaultFreeDurationNs(random.fork('calm'), { profile, nodes, durationNs });
   return {
     seed,
     nodes,
@@ -97,13 +97,13 @@ export function drawScenario(seed: string, constraints: Constraints = {}): Scena
  * Draws the length of fault-free intervals: usually enough for progress, and in a third of the
  * seeds enough for a liveness check.
  */
-function drawFaultFreeNs(
+function drawFaultFreeDurationNs(
   random: Random,
   { profile, nodes, durationNs }: Pick<Scenario, 'profile' | 'nodes' | 'durationNs'>,
 ): number {
-  const entries = Math.ceil((durationNs / SECOND) * ENTRIES_PER_SECOND);
+  const entries = Math.ceil((durationNs / SECOND) * ESTIMATED_LOG_ENTRIES_PER_SECOND);
   const { leaderNs, progressNs } = livenessBounds({ profile, nodes, entries });
-  if (chance(random, 1 / 3)) return leaderNs + progressNs;
+  if (drawChance(random, 1 / 3)) return leaderNs + progressNs;
   return (
     FAULT_FREE_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs +
     profile.restartNs.maxNs +

@@ -6,7 +6,7 @@ import { Host } from '../../../lib/threads/host.ts';
 import type { SeedWorkerProtocol } from '../pool.ts';
 import type { SeedOutcome } from '../run-seed.ts';
 
-function outcome(seed: string, isFailure: boolean): SeedOutcome {
+function makeSeedOutcome(seed: string, isFailure: boolean): SeedOutcome {
   const violation = { invariant: 'planted', section: '', sentence: seed, atNs: 1, nodes: [] };
   return {
     seed,
@@ -35,5 +35,5 @@ new Host<SeedWorkerProtocol>().serve(async ({ seed }) => {
   if (what === 'die') process.exit(3);
   if (what === 'throw') throw new Error('planted');
   if (what === 'slow-fail') await setTimeout(300);
-  return outcome(seed, what.endsWith('fail'));
+  return makeSeedOutcome(seed, what.endsWith('fail'));
 });

@@ -6,7 +6,7 @@ import { DEFECTS } from '../../../raft/defects/index.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { searchForDefect, scenarioJson, shrink } from '../index.ts';
 
-const VERSION = '0.1.0';
+const FOUND_IN_GONG_VERSION = '0.1.0';
 const names = process.argv.slice(2);
 
 for (const defect of names.length > 0 ? names : DEFECTS.keys()) {
@@ -18,7 +18,7 @@ for (const defect of names.length > 0 ? names : DEFECTS.keys()) {
   const entry = {
     schema: 1,
     about,
-    foundIn: VERSION,
+    foundIn: FOUND_IN_GONG_VERSION,
     defect,
     finds,
     scenario: scenarioJson(scenario),
