@@ -10,7 +10,7 @@ import type { Simulation } from './simulation.ts';
 /** The limit in election timeouts. A change may wait for an election and for catch-up. */
 const ADMIN_DEADLINE_ELECTION_TIMEOUTS = 15;
 const RETRY_DELAY_NS = 100 * MILLISECOND;
-const NO_LEADER_OUTCOME: AdminOutcome = { type: 'refused', error: 'the cluster had no leader' };
+const NO_LEADER_OUTCOME: AdminOutcome = { type: 'refused', error: 'no leader was available' };
 const TIMEOUT_OUTCOME: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
 
 /** Creates a membership control that retries at the current leader, like an operator. */

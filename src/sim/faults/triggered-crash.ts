@@ -11,7 +11,7 @@ import type { CrashMoment, PortCall } from '../node-ports.ts';
  *   committed (Raft §5.4.2, Figure 8).
  * - `young-voter`: a voter crashes and restarts immediately, so that another candidate of the same
  *   term may request its vote (§5.2, Figure 2: `votedFor` is durable before the response).
- * - `snapshot-sender`: the sender crashes, so that the next leader continues from its own file (§7).
+ * - `snapshot-sender`: the sender crashes, and the next leader continues from its own file (§7).
  */
 export interface TriggeredCrashFault {
   readonly type: 'young-leader' | 'young-voter' | 'snapshot-sender';

@@ -77,11 +77,8 @@ export class DiskFaultTracker {
       const explanation = `${node} refused to start although no fault damaged its disk (incarnation ${number}): ${cause}`;
       report('node-failed', [node], explanation);
     } else if (!(error instanceof DiskError) || error.code === 'ENOENT') {
-      report(
-        'node-failed',
-        [node],
-        `${node} exited unexpectedly in incarnation ${number}: ${cause}`,
-      );
+      const explanation = `${node} exited unexpectedly in incarnation ${number}: ${cause}`;
+      report('node-failed', [node], explanation);
     }
   }
 }
