@@ -100,7 +100,7 @@ export class ScriptedCluster {
   constructor(size: number, make: ObserverFactory = makeInvariantChecker) {
     const nodes = Array.from({ length: size }, (_, i) => nodeId(`n${i + 1}`));
     this.#initial = makeConfiguration(nodes);
-    const sim = {
+    const sim: InvariantOptions['sim'] = {
       now: () => 7,
       fail: (error: Error) => {
         if (!(error instanceof ViolationError)) throw error;
