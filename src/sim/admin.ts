@@ -1,21 +1,17 @@
-import type {
-  AdminOutcome,
-  AdminRequest,
-  LeadershipControl,
-  MembershipControl,
-} from '../contracts/cluster.ts';
-import type { NodeId as Name } from '../contracts/names.ts';
+import type { AdminOutcome, AdminRequest, MembershipControl } from '../contracts/cluster.ts';
 import { assertNever } from '../lib/assert.ts';
 import { MILLISECOND } from '../lib/duration.ts';
-import { nodeId, type NodeId } from '../raft/core/types.ts';
+import type { NodeId } from '../raft/core/types.ts';
 import type { SimCluster } from './cluster.ts';
 import { hasHealthyMajority } from './faults/membership.ts';
 import type { MembershipChangeReply } from './node.ts';
 import type { Simulation } from './simulation.ts';
 
 /** The limit in election timeouts. A change may wait for an election and for catch-up. */
-const DEADLINE_ELECTION_TIMEOUTS = 15;
+const ADMIN_DEADLINE_ELECTION_TIMEOUTS = 15;
 const RETRY_DELAY_NS = 100 * MILLISECOND;
+const NO_LEADER_OUTCOME: AdminOutcome = { type: 'refused', error: 'no leader was available' };
+const TIMEOUT_OUTCOME: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
 
 /** Creates a membership control that retries at the current leader, like an operator. */
 export function makeMembershipControl(
@@ -29,7 +25,7 @@ export function makeMembershipControl(
     members: async (node) => {
       const reported = cluster.node(node).status()?.members;
       if (reported === undefined) return undefined;
-      const named = (names: readonly string[]): readonly Name[] =>
+      const named = (names: readonly string[]): readonly NodeId[] =>
         cluster.nodes.filter((one) => names.includes(one));
       return {
         voters: named(reported.voters),
@@ -38,24 +34,25 @@ export function makeMembershipControl(
         isCommitted: reported.committed,
       };
     },
-    change: (voters) => requestMembershipChange(sim, cluster, { voters, number: changes++ }),
+    change: (voters) => requestMembershipChange(sim, cluster, voters, changes++),
   };
 }
 
 async function requestMembershipChange(
   sim: Simulation,
   cluster: SimCluster,
-  { voters, number }: { readonly voters: readonly Name[]; readonly number: number },
+  voters: readonly NodeId[],
+  changeNumber: number,
 ): Promise<AdminRequest> {
-  const random = sim.random(`membership/${number}`);
+  const random = sim.forkRandom(`membership/${changeNumber}`);
   const { electionTimeout, requestTimeoutNs } = cluster.profile.node;
   const startedNs = sim.now();
-  const endNs = startedNs + DEADLINE_ELECTION_TIMEOUTS * electionTimeout.maxNs;
-  let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
+  const endNs = startedNs + ADMIN_DEADLINE_ELECTION_TIMEOUTS * electionTimeout.maxNs;
+  let outcome = NO_LEADER_OUTCOME;
   let attempts = 0;
   // Never request a configuration whose quorum depends on damaged disks.
   while (hasHealthyMajority(cluster, voters) && sim.now() < endNs) {
-    const leader = cluster.nodes.find((node) => String(node) === cluster.leader);
+    const { leader } = cluster;
     if (leader !== undefined) {
       attempts++;
       const deadlineNs = 8 * requestTimeoutNs;
@@ -76,40 +73,37 @@ function toAdminOutcome(reply: MembershipChangeReply): AdminOutcome {
     case 'unknown':
       return { type: reply.type, error: reply.error };
     case 'lost':
-      return { type: 'unknown', error: 'no answer in time' };
+      return TIMEOUT_OUTCOME;
     default:
       return assertNever(reply);
   }
 }
 
-/** Creates a leadership control that retries at the current leader, like an operator. */
-export function makeLeadershipControl(sim: Simulation, cluster: SimCluster): LeadershipControl {
-  return { transfer: (to) => requestLeaderTransfer(sim, cluster, to) };
-}
-
-async function requestLeaderTransfer(
+/** Transfers leadership, retrying at the current leader like an operator. */
+export async function requestLeaderTransfer(
   sim: Simulation,
   cluster: SimCluster,
-  to: Name,
+  to: NodeId,
 ): Promise<AdminRequest> {
   const startedNs = sim.now();
-  const endNs = startedNs + DEADLINE_ELECTION_TIMEOUTS * cluster.profile.node.electionTimeout.maxNs;
-  let outcome: AdminOutcome = { type: 'refused', error: 'no leader was available' };
+  const endNs =
+    startedNs + ADMIN_DEADLINE_ELECTION_TIMEOUTS * cluster.profile.node.electionTimeout.maxNs;
+  let outcome = NO_LEADER_OUTCOME;
   let attempts = 0;
   let termBefore: number | undefined;
   const ended = (last: AdminOutcome): AdminRequest => {
     return { asked: to, outcome: last, attempts, startedNs, endedNs: sim.now() };
   };
   for (;;) {
-    const status = cluster.statuses().find(({ id }) => id === cluster.leader);
+    const status = cluster.nodeStatuses().find(({ id }) => id === cluster.leader);
     if (status !== undefined) {
       termBefore ??= status.term;
       const led = { term: status.term, termBefore };
-      if (String(status.id) === String(to)) return { ...ended({ type: 'done' }), led };
+      if (status.id === to) return { ...ended({ type: 'done' }), led };
       attempts++;
-      const answer = await submitTransfer(sim, cluster, { leader: status.id, to });
+      const answer = await sendTransferRequest(sim, cluster, status.id, to);
       if (answer.type !== 'done') outcome = answer;
-      else if (cluster.leader === nodeId(to)) continue;
+      else if (cluster.leader === to) continue;
     }
     if (sim.now() >= endNs) return ended(outcome);
     await sim.sleep(RETRY_DELAY_NS);
@@ -117,21 +111,21 @@ async function requestLeaderTransfer(
 }
 
 /** Sends one transfer request, with a timeout since a machine without power never responds. */
-function submitTransfer(
+function sendTransferRequest(
   sim: Simulation,
   cluster: SimCluster,
-  { leader, to }: { readonly leader: NodeId; readonly to: Name },
+  leader: NodeId,
+  to: NodeId,
 ): Promise<AdminOutcome> {
   return new Promise((resolve) => {
     const end = (outcome: AdminOutcome): void => {
-      sim.settles();
+      sim.requestMicrotaskDrain();
       resolve(outcome);
     };
-    const lost: AdminOutcome = { type: 'unknown', error: 'no answer in time' };
-    sim.after(8 * cluster.profile.node.requestTimeoutNs, () => end(lost));
-    cluster.node(leader).submit({ type: 'transfer', to: nodeId(to) }, (reply) => {
+    sim.scheduleAfter(8 * cluster.profile.node.requestTimeoutNs, () => end(TIMEOUT_OUTCOME));
+    cluster.node(leader).submitRequest({ type: 'transfer', to }, (reply) => {
       if (reply.type === 'ok') end({ type: 'done' });
-      else end(reply.type === 'lost' ? lost : { type: reply.type, error: reply.error });
+      else end(reply.type === 'lost' ? TIMEOUT_OUTCOME : { type: reply.type, error: reply.error });
     });
   });
 }

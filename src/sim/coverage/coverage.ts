@@ -1,42 +1,33 @@
-import { assertNever, defined } from '../../lib/assert.ts';
+import { defined } from '../../lib/assert.ts';
 import { NO_CONFIGURATION } from '../../raft/core/configuration.ts';
 import { decodeConfiguration } from '../../raft/core/configuration-codec.ts';
 import type { NodeId, Entry } from '../../raft/core/types.ts';
-import { COVERAGE_COUNTERS, COVERAGE_NAMES, type CoverageName } from './names.ts';
+import { COVERAGE_NAMES, type CoverageName, NODES_MIN_BY_COUNTER } from './names.ts';
 import { countStepEvents, type TrackedCluster, type TrackedNode } from './steps.ts';
 import {
   countSnapshotEvent,
-  countSnapshotStep,
-  countSnapshotStop,
-  type TrackedSnapshots,
+  countSnapshotEventsInStep,
+  countInterruptedSnapshots,
+  type SnapshotProgress,
 } from './snapshots.ts';
 import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { Incarnation, SimObserver, StopReason } from '../observer.ts';
-import type { StoreResponse, Request } from '../../raft/driver/requests.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { decodeStamped } from '../../raft/kv/stamped-command.ts';
 
-export {
-  COVERAGE_COUNTERS,
-  COVERAGE_NAMES,
-  type CounterDefinition,
-  type CoverageName,
-} from './names.ts';
-
-/** The value of each `COVERAGE_COUNTERS` counter. */
-export type Counts = Record<CoverageName, number>;
+export type CoverageCounts = Record<CoverageName, number>;
 
 export interface CoverageObserver extends SimObserver {
   /** Returns a copy of the current counts. */
-  counts(): Counts;
+  counts(): CoverageCounts;
 }
 
-export function zeroCounts(): Counts {
-  return Object.fromEntries(COVERAGE_NAMES.map((name) => [name, 0])) as Counts;
+export function zeroCounts(): CoverageCounts {
+  return Object.fromEntries(COVERAGE_NAMES.map((name) => [name, 0])) as CoverageCounts;
 }
 
 /** Adds the counts of one run to `sum`. */
-export function addCounts(sum: Counts, counts: Counts): void {
+export function addCounts(sum: CoverageCounts, counts: CoverageCounts): void {
   for (const name of COVERAGE_NAMES) sum[name] += counts[name];
 }
 
@@ -45,11 +36,11 @@ export function addCounts(sum: Counts, counts: Counts): void {
  *
  * @param nodes - the fixed cluster size, if any; counters that need more nodes are omitted
  */
-export function findUncovered(counts: Counts, nodes: number = Infinity): readonly CoverageName[] {
-  return COVERAGE_NAMES.filter((name) => {
-    const { nodes: nodesMin = 1 } = COVERAGE_COUNTERS[name];
-    return counts[name] === 0 && nodes >= nodesMin;
-  });
+export function findUncovered(
+  counts: CoverageCounts,
+  nodes: number = Infinity,
+): readonly CoverageName[] {
+  return COVERAGE_NAMES.filter((name) => counts[name] === 0 && nodes >= NODES_MIN_BY_COUNTER[name]);
 }
 
 interface TrackedIncarnation extends TrackedNode {
@@ -59,14 +50,18 @@ interface TrackedIncarnation extends TrackedNode {
   isServing: boolean;
   /** The pending requests by id. The value is true if the request was forwarded to the leader. */
   requests: Map<number, boolean>;
-  readonly snapshots: TrackedSnapshots;
+  /** The pending requests that repeat a session's sequence number. */
+  readonly retries: Set<number>;
+  readonly snapshots: SnapshotProgress;
 }
 
 /** Creates an observer that counts the environment events and Raft situations of a run. */
-export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): CoverageObserver {
+export function makeCoverageObserver(options: {
+  readonly nodes: readonly NodeId[];
+}): CoverageObserver {
   const counts = zeroCounts();
   const incarnations = new Map(
-    options.nodes.map((node): [NodeId, TrackedIncarnation] => [node, trackIncarnation(node)]),
+    options.nodes.map((node): [NodeId, TrackedIncarnation] => [node, newTrackedIncarnation(node)]),
   );
   const cluster: TrackedCluster = {
     nodes: [...incarnations.values()],
@@ -74,15 +69,16 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
     candidacies: new Map(),
   };
   let lastApplied = 0;
-  const sessions = new SessionTracker(counts);
+  /** The session writes that were submitted so far, as `session/sequence`. */
+  const sessionWrites = new Set<string>();
   const of = (node: NodeId): TrackedIncarnation =>
-    defined(incarnations.get(node), 'the node is in the cluster');
+    defined(incarnations.get(node), 'an event names a node that is not in the cluster');
   return {
     counts: () => ({ ...counts }),
-    snapshot({ node }, event) {
+    onSnapshotEvent({ node }, event) {
       countSnapshotEvent(counts, of(node).snapshots, event);
     },
-    started({ node, number }, { hardState, base, configuration, entries }, tornBytes) {
+    onNodeStarted({ node, number }, { hardState, base, configuration, entries }, tornBytes) {
       const seen = of(node);
       seen.isServing = true;
       seen.role = 'follower';
@@ -107,27 +103,27 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       seen.proposals.clear();
       seen.file = undefined;
     },
-    stopped(incarnation, stop) {
+    onNodeStopped(incarnation, stop) {
       const seen = of(incarnation.node);
       countNodeStop(counts, seen, stop);
-      countSnapshotStop(counts, seen.snapshots);
+      countInterruptedSnapshots(counts, seen.snapshots);
       seen.isServing = false;
       counts['request-lost-with-node'] += seen.requests.size;
       seen.requests.clear();
-      sessions.stopped(incarnation.node);
+      seen.retries.clear();
     },
-    stepped({ node }, inputs, ready) {
+    onRaftStep({ node }, inputs, ready) {
       const seen = of(node);
-      countSnapshotStep(counts, seen.snapshots, inputs, ready);
+      countSnapshotEventsInStep(counts, seen.snapshots, inputs, ready);
       countStepEvents(counts, cluster, seen, inputs, ready);
     },
-    written({ node }, file, _end, records) {
+    onWalWritten({ node }, file, _end, records) {
       const seen = of(node);
       if (records.length > 1) counts['group-commit'] += 1;
       if (seen.file !== undefined && seen.file !== file) counts['segment-rotated'] += 1;
       seen.file = file;
     },
-    applied({ node }: Incarnation, entry, applied) {
+    onEntryApplied({ node }: Incarnation, entry, applied) {
       const { index, term } = entry;
       if (applied !== undefined && index > lastApplied) {
         lastApplied = index;
@@ -140,36 +136,39 @@ export function makeCoverage(options: { readonly nodes: readonly NodeId[] }): Co
       proposals.delete(index);
       if (proposed !== term) counts['proposal-replaced'] += 1;
     },
-    submitted({ node }, request, what) {
-      const { leader, requests } = of(node);
+    onClientRequest({ node }, request, what) {
+      const { leader, requests, retries } = of(node);
       const isStale = what.type === 'read' && what.consistency === 'stale';
       const isForwarded = what.type !== 'read' && leader !== undefined && leader !== node;
       if (isForwarded) counts['request-forwarded'] += 1;
       if (!isStale && leader === undefined) counts['request-without-leader'] += 1;
       requests.set(request, isForwarded);
-      sessions.submitted(node, request, what);
+      if (what.type !== 'command' || what.session === undefined) return;
+      const write = `${what.session.id}/${what.session.sequence}`;
+      if (sessionWrites.has(write)) retries.add(request);
+      else sessionWrites.add(write);
     },
-    answered({ node }, request, answer) {
-      const { requests } = of(node);
+    onClientResponse({ node }, request, answer) {
+      const { requests, retries } = of(node);
       const isForwarded = requests.get(request) === true;
       requests.delete(request);
-      sessions.answered(node, request, answer);
+      if (retries.delete(request) && answer.type === 'ok') counts['session-retry-answered'] += 1;
       if (answer.type !== 'ok' && answer.error === TIMEOUT_MESSAGE) {
         counts[isForwarded ? 'forwarded-answer-lost' : 'request-timed-out'] += 1;
       }
     },
-    changeAnswered(_, __, { type }) {
+    onMembershipResponse(_, __, { type }) {
       if (type === 'ok') counts['change-confirmed'] += 1;
       if (type === 'unknown') counts['change-left-unknown'] += 1;
     },
-    happened({ kind, call }) {
+    onEnvironmentEvent({ kind, call }) {
       counts[kind] += 1;
       if (call !== undefined) counts[`crashed-at-${call}`] += 1;
     },
   };
 }
 
-function trackIncarnation(node: NodeId): TrackedIncarnation {
+function newTrackedIncarnation(node: NodeId): TrackedIncarnation {
   return {
     node,
     role: 'follower',
@@ -188,33 +187,24 @@ function trackIncarnation(node: NodeId): TrackedIncarnation {
     file: undefined,
     isServing: false,
     requests: new Map(),
+    retries: new Set(),
     snapshots: { isTaking: false, receiving: 'nothing', installing: Infinity },
   };
 }
 
-function countNodeStop(counts: Counts, { isServing }: TrackedIncarnation, stop: StopReason): void {
+function countNodeStop(
+  counts: CoverageCounts,
+  { isServing }: TrackedIncarnation,
+  stop: StopReason,
+): void {
   if (!isServing) counts['crashed-in-recovery'] += 1;
-  switch (stop.type) {
-    case 'killed':
-      counts.killed += 1;
-      return;
-    case 'power-failure':
-      counts['power-failure'] += 1;
-      return;
-    case 'failed':
-      counts[isServing ? 'stopped-by-disk' : 'start-failed'] += 1;
-      return;
-    case 'refused':
-      counts['start-refused'] += 1;
-      return;
-    default:
-      assertNever(stop);
-  }
+  if (stop.type === 'failed') counts[isServing ? 'stopped-by-disk' : 'start-failed'] += 1;
+  else counts[stop.type === 'refused' ? 'start-refused' : stop.type] += 1;
 }
 
 /** Counts the effects of an entry that is applied for the first time in the cluster. */
 function countAppliedEntry(
-  counts: Counts,
+  counts: CoverageCounts,
   { data }: Entry,
   { result, isRepeated, expired }: ApplyOutcome,
 ): void {
@@ -233,33 +223,4 @@ function countAppliedEntry(
   if (type === 'open-session') counts['session-opened'] += 1;
   if (type === 'acquire') counts[result.applied ? 'lock-granted' : 'lock-refused'] += 1;
   if (type === 'txn') counts[result.applied ? 'txn-succeeded' : 'txn-failed-branch'] += 1;
-}
-
-/** Tracks session sequence numbers in order to count retries that succeed. */
-class SessionTracker {
-  readonly #counts: Counts;
-  readonly #sequences = new Set<string>();
-  /** The pending requests that repeat a sequence number, by node. */
-  readonly #retries = new Map<NodeId, Set<number>>();
-
-  constructor(counts: Counts) {
-    this.#counts = counts;
-  }
-
-  submitted(node: NodeId, request: number, what: Request): void {
-    if (what.type !== 'command' || what.session === undefined) return;
-    const number = `${what.session.id}/${what.session.sequence}`;
-    if (!this.#sequences.has(number)) return void this.#sequences.add(number);
-    const retries = this.#retries.get(node) ?? new Set();
-    this.#retries.set(node, retries.add(request));
-  }
-
-  answered(node: NodeId, request: number, answer: StoreResponse): void {
-    const isRetry = this.#retries.get(node)?.delete(request) === true;
-    if (isRetry && answer.type === 'ok') this.#counts['session-retry-answered'] += 1;
-  }
-
-  stopped(node: NodeId): void {
-    this.#retries.delete(node);
-  }
 }

@@ -2,9 +2,10 @@ import { defined } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { Disk } from '../../raft/driver/ports.ts';
 import { SimDirectory } from './directory.ts';
-import type { DiskEvent, DiskObserver, DiskOperation, PowerLossReport } from './events.ts';
+import type { DiskObserver, DiskOperation, PowerLossReport } from './events.ts';
 import { SimFile } from './file.ts';
 import type { RangeNs } from '../profile.ts';
+import type { Simulation } from '../simulation.ts';
 
 /** The latencies of a healthy disk. */
 export interface DiskLatencyProfile {
@@ -15,19 +16,8 @@ export interface DiskLatencyProfile {
   readonly write?: RangeNs;
 }
 
-/** The simulation services that a disk uses. */
-export interface DiskDependencies {
-  /** Returns the simulated time, which also labels the PRNG stream of a crash. */
-  readonly now: () => number;
-  readonly after: (ns: number, run: () => void) => void;
-  /** Called in an event that settles a promise. */
-  readonly settles: () => void;
-  readonly random: Random;
-  readonly observer?: DiskObserver;
-}
-
 /** The operations that have the latency of a sync. */
-const SYNC_OPERATIONS: readonly DiskOperation[] = ['sync', 'sync-directory', 'allocate'];
+const SYNC_LATENCY_OPERATIONS: readonly DiskOperation[] = ['sync', 'sync-directory', 'allocate'];
 
 /** A pending disk call. It takes effect at its end or not at all. */
 interface PendingDiskCall {
@@ -44,7 +34,9 @@ interface PendingDiskCall {
  * the data and the next sync succeeds, as on Linux ("fsyncgate", Rebello et al., ATC 2020).
  */
 export class SimDisk {
-  readonly #ports: DiskDependencies;
+  readonly #sim: Simulation;
+  readonly #random: Random;
+  readonly #emit: DiskObserver;
   readonly #profile: DiskLatencyProfile;
   readonly #latency: Random;
   readonly #slowness: Random;
@@ -61,26 +53,33 @@ export class SimDisk {
   readonly #slow = new Set<{ readonly addNs: RangeNs }>();
   readonly #readErrors = new Set<{ readonly probability: number }>();
   #failingSyncs: object[] = [];
-  #fulls = 0;
+  readonly #spaceLimits = new Set<object>();
   #freeBytes = Infinity;
 
-  constructor(ports: DiskDependencies, profile: DiskLatencyProfile) {
-    this.#ports = ports;
+  constructor(
+    sim: Simulation,
+    random: Random,
+    profile: DiskLatencyProfile,
+    observer: DiskObserver,
+  ) {
+    this.#sim = sim;
+    this.#random = random;
+    this.#emit = observer;
     this.#profile = profile;
-    this.#latency = ports.random.fork('latency');
-    this.#slowness = ports.random.fork('slow');
-    this.#readErrorRandom = ports.random.fork('read-errors');
+    this.#latency = random.fork('latency');
+    this.#slowness = random.fork('slow');
+    this.#readErrorRandom = random.fork('read-errors');
   }
 
   /**
    * Returns the disk handle for a new process. The previous handle is dead from now on: its calls
-   * are ignored and never settle. `detach`, `kill` and `powerFailure` also invalidate the handle.
+   * are ignored and never settle. `detach`, a kill and a power failure also invalidate the handle.
    */
-  attach(): Disk & { detach(): void } {
-    this.kill();
+  openHandle(): Disk & { detach(): void } {
+    this.onProcessKilled();
     this.#incarnation += 1;
     this.#isAttached = true;
-    for (const file of this.#directory.names.values()) file.reopen();
+    for (const file of this.#directory.visibleFiles.values()) file.seekToEnd();
     const incarnation = this.#incarnation;
     const isAlive = (): boolean => this.#isAttached && this.#incarnation === incarnation;
     const isCalled = (operation: DiskOperation, name: string): boolean => {
@@ -93,7 +92,7 @@ export class SimDisk {
         ? this.#startDiskCall(operation, name, effect, isAlive)
         : new Promise(() => {});
     return {
-      list: () => begin('list', '', () => [...this.#directory.names.keys()]),
+      list: () => begin('list', '', () => [...this.#directory.visibleFiles.keys()]),
       read: (name) => begin('read', name, () => this.#read(name)),
       readAt: (name, offset, length) =>
         begin('read', name, () => this.#read(name, offset, offset + length)),
@@ -121,29 +120,30 @@ export class SimDisk {
   }
 
   /** Simulates a kill. The page cache survives, and each pending call may take effect. */
-  kill(): void {
+  onProcessKilled(): void {
     if (!this.#isAttached && this.#calls.size === 0) return;
     this.#isAttached = false;
     const random = this.#forkRandomForEvent('kill');
-    this.#resolvePendingCalls(random);
-    for (const [name, file] of this.#directory.names) {
+    this.#applyOrDropPendingCalls(random);
+    for (const [name, file] of this.#directory.visibleFiles) {
       const bytes = file.dirtyBytes;
       if (bytes > 0) this.#emit({ type: 'cache-kept', name, bytes });
       // After a failed sync the cached pages count as clean, so the kernel may evict them.
-      const isEvicted = file.hasDroppedData && random.integer(0, 1) === 1 && file.evict();
+      const isEvicted =
+        file.hasDataLostBySync && random.integer(0, 1) === 1 && file.evictCleanCache();
       if (isEvicted) this.#emit({ type: 'evicted', name });
     }
   }
 
   /** Simulates a power failure, whether or not a process is running. */
-  powerFailure(): PowerLossReport {
+  losePower(): PowerLossReport {
     this.#isAttached = false;
     const random = this.#forkRandomForEvent('power failure');
-    this.#resolvePendingCalls(random);
-    const writes = [...this.#directory.files()].flatMap(([file, name]) =>
-      file.powerFailure(name, random),
+    this.#applyOrDropPendingCalls(random);
+    const writes = [...this.#directory.recoverableFiles()].flatMap(([file, name]) =>
+      file.losePower(name, random),
     );
-    const names = this.#directory.powerFailure(random);
+    const names = this.#directory.losePower(random);
     for (const fate of writes) this.#emit({ type: 'write-fate', fate });
     for (const fate of names) this.#emit({ type: 'name-fate', fate });
     return { writes, names };
@@ -151,8 +151,8 @@ export class SimDisk {
 
   /** Returns how many bytes of a file survive any crash intact, or 0 if its name is not durable. */
   syncedBytes(name: string): number {
-    const file = this.#directory.durable.get(name);
-    return file === undefined || file !== this.#directory.get(name) ? 0 : file.syncedBytes;
+    const file = this.#directory.durableFiles.get(name);
+    return file === undefined || file !== this.#directory.findFile(name) ? 0 : file.syncedBytes;
   }
 
   /**
@@ -164,30 +164,31 @@ export class SimDisk {
   durableFiles(
     isSelected: (name: string) => boolean = () => true,
   ): readonly { readonly name: string; readonly bytes: Uint8Array }[] | undefined {
-    const { names, durable } = this.#directory;
-    for (const name of new Set([...names.keys(), ...durable.keys()])) {
-      if (isSelected(name) && durable.get(name) !== names.get(name)) return undefined;
+    const { visibleFiles, durableFiles } = this.#directory;
+    for (const name of new Set([...visibleFiles.keys(), ...durableFiles.keys()])) {
+      if (isSelected(name) && durableFiles.get(name) !== visibleFiles.get(name)) return undefined;
     }
-    return [...durable]
+    return [...durableFiles]
       .filter(([name]) => isSelected(name))
-      .map(([name, file]) => ({ name, bytes: file.durable() }));
+      .map(([name, file]) => ({ name, bytes: file.durableContent() }));
   }
 
   /** Adds latency to every call. Returns a function that ends the fault. */
-  slow(addNs: RangeNs): () => void {
+  addLatency(addNs: RangeNs): () => void {
     const fault = { addNs };
     this.#slow.add(fault);
     return () => void this.#slow.delete(fault);
   }
 
   /** Limits the free space. An append that does not fit writes a prefix and throws ENOSPC. */
-  full(freeBytes: number): () => void {
-    this.#fulls += 1;
+  limitFreeSpace(freeBytes: number): () => void {
+    const fault = {};
+    this.#spaceLimits.add(fault);
     this.#freeBytes = Math.min(this.#freeBytes, freeBytes);
-    return once(() => {
-      this.#fulls -= 1;
-      if (this.#fulls === 0) this.#freeBytes = Infinity;
-    });
+    return () => {
+      this.#spaceLimits.delete(fault);
+      if (this.#spaceLimits.size === 0) this.#freeBytes = Infinity;
+    };
   }
 
   /** Makes the next file or directory sync fail. Returns a function that cancels the fault. */
@@ -200,16 +201,16 @@ export class SimDisk {
   }
 
   /** Makes each read fail with the given probability. Returns a function that ends the fault. */
-  readErrors(probability: number): () => void {
+  injectReadErrors(probability: number): () => void {
     const fault = { probability };
     this.#readErrors.add(fault);
     return () => void this.#readErrors.delete(fault);
   }
 
   /** Replaces the directory, including all synced data, with an empty one. */
-  erase(): void {
-    this.kill();
-    for (const { size } of this.#directory.names.values()) this.#freeBytes += size;
+  eraseAllFiles(): void {
+    this.onProcessKilled();
+    for (const { size } of this.#directory.visibleFiles.values()) this.#freeBytes += size;
     this.#directory = new SimDirectory();
     this.#writeDebtNs.clear();
     this.#emit({ type: 'erased' });
@@ -221,15 +222,15 @@ export class SimDisk {
    * @returns a function that restores the original; undefined if there is nothing to copy or the
    *   directory is already a copy
    */
-  replaceWithCopy(from: SimDisk): (() => void) | undefined {
+  replaceWithCopyOf(from: SimDisk): (() => void) | undefined {
     const files = from.durableFiles() ?? [];
     if (files.length === 0 || this.isCopy) return undefined;
     const own = this.#directory;
-    this.#directory = SimDirectory.of(files);
+    this.#directory = SimDirectory.fromDurableFiles(files);
     this.isCopy = true;
     this.#emit({ type: 'borrowed' });
     return () => {
-      this.kill();
+      this.onProcessKilled();
       this.#directory = own;
       this.isCopy = false;
       this.#emit({ type: 'given-back' });
@@ -237,8 +238,8 @@ export class SimDisk {
   }
 
   /** Flips the bits in `mask` of one byte, both in the cache and in the durable data. */
-  flip(name: string, at: number, mask: number): void {
-    defined(this.#directory.durable.get(name), `file ${name} exists`).flip(at, mask);
+  flipBits(name: string, at: number, mask: number): void {
+    defined(this.#directory.durableFiles.get(name), `there is no file ${name}`).flipBits(at, mask);
     this.#emit({ type: 'flipped', name, at });
   }
 
@@ -251,30 +252,30 @@ export class SimDisk {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const call: PendingDiskCall = { effect };
     this.#calls.add(call);
-    this.#ports.after(this.#latencyNs(operation, name), () => {
+    this.#sim.scheduleAfter(this.#drawLatencyNs(operation, name), () => {
       // A crash has already decided the outcome of this call.
       if (!this.#calls.delete(call)) return;
       try {
         const value = effect();
         // The observer may have killed the process during the effect.
-        if (isAlive()) resolve(value);
-        else return;
+        if (!isAlive()) return;
+        resolve(value);
       } catch (error) {
         if (!(error instanceof DiskError)) throw error;
         if (error.code !== 'ENOENT') {
           this.#emit({ type: 'failed', operation, name, code: error.code });
         }
-        if (isAlive()) reject(error);
-        else return;
+        if (!isAlive()) return;
+        reject(error);
       }
-      this.#ports.settles();
+      this.#sim.requestMicrotaskDrain();
     });
     return promise;
   }
 
-  #latencyNs(operation: DiskOperation, name: string): number {
+  #drawLatencyNs(operation: DiskOperation, name: string): number {
     const { read, sync } = this.#profile;
-    const isSync = SYNC_OPERATIONS.includes(operation);
+    const isSync = SYNC_LATENCY_OPERATIONS.includes(operation);
     const range = isSync ? sync : read;
     let ns = this.#latency.integer(range.minNs, range.maxNs);
     for (const { addNs } of this.#slow) ns += this.#slowness.integer(addNs.minNs, addNs.maxNs);
@@ -286,10 +287,10 @@ export class SimDisk {
 
   /** Returns a PRNG stream for one event, which removing other events does not affect. */
   #forkRandomForEvent(event: string): Random {
-    return this.#ports.random.fork(`${event} at ${this.#ports.now()}`);
+    return this.#random.fork(`${event} at ${this.#sim.now()}`);
   }
 
-  #resolvePendingCalls(random: Random): void {
+  #applyOrDropPendingCalls(random: Random): void {
     const calls = [...this.#calls];
     this.#calls.clear();
     for (const { effect } of calls) {
@@ -307,14 +308,14 @@ export class SimDisk {
     for (const { probability } of this.#readErrors) {
       if (this.#readErrorRandom.float() < probability) throw new DiskError('EIO', 'read', name);
     }
-    if (file.hasDroppedData) this.#emit({ type: 'ghost-read', name });
+    if (file.hasDataLostBySync) this.#emit({ type: 'ghost-read', name });
     return file.read(from, to);
   }
 
   #append(name: string, bytes: Uint8Array): void {
     const file = this.#openOrCreateFile(name);
     // Overwriting preallocated zeros needs no free space.
-    const overwritten = file.size - file.end;
+    const overwritten = file.size - file.appendOffset;
     const fits = Math.min(bytes.length, this.#freeBytes + overwritten);
     this.#freeBytes -= Math.max(0, fits - overwritten);
     file.append(fits === bytes.length ? bytes : bytes.subarray(0, fits));
@@ -329,7 +330,7 @@ export class SimDisk {
   }
 
   #openOrCreateFile(name: string): SimFile {
-    let file = this.#directory.get(name);
+    let file = this.#directory.findFile(name);
     if (file === undefined) {
       file = new SimFile();
       this.#directory.create(name, file);
@@ -342,7 +343,7 @@ export class SimDisk {
     const file = this.#openOrCreateFile(name);
     const fits = Math.min(bytes, this.#freeBytes);
     this.#freeBytes -= fits;
-    file.allocate(fits);
+    file.preallocateZeros(fits);
     const sync = this.#startFileSync(name);
     return () => {
       sync();
@@ -352,67 +353,62 @@ export class SimDisk {
 
   /** Returns the effect of a sync, which covers only the data written before this call. */
   #startFileSync(name: string): () => void {
-    const file = this.#directory.get(name);
-    const sequence = file?.sequence ?? 0;
+    const file = this.#directory.findFile(name);
+    const sequence = file?.lastWriteNumber ?? 0;
     const fails = file !== undefined && this.#failingSyncs.shift() !== undefined;
     return () => {
       if (file === undefined) throw new DiskError('ENOENT', 'sync', name);
       if (!fails) {
-        file.settle(sequence);
-        return this.#emitSynced(name);
+        file.completeSync(sequence);
+        return this.#emitSyncedEvent(name);
       }
       const random = this.#forkRandomForEvent('failed sync');
-      for (const fate of file.drop(sequence, name, random))
+      for (const fate of file.failSync(sequence, name, random))
         this.#emit({ type: 'write-fate', fate });
       throw new DiskError('EIO', 'sync', name);
     };
   }
 
   #startDirectorySync(): () => void {
-    const { sequence } = this.#directory;
+    const sequence = this.#directory.lastChangeNumber;
     const fails = this.#failingSyncs.shift() !== undefined;
     return () => {
       if (fails) {
-        const fates = this.#directory.drop(sequence, this.#forkRandomForEvent('failed sync'));
+        const fates = this.#directory.failSync(sequence, this.#forkRandomForEvent('failed sync'));
         for (const fate of fates) this.#emit({ type: 'name-fate', fate });
         throw new DiskError('EIO', 'sync-directory', '');
       }
-      const changed = this.#directory.settle(sequence);
+      const changed = this.#directory.completeSync(sequence);
       this.#emit({ type: 'directory-synced' });
-      for (const name of changed) this.#emitSynced(name);
+      for (const name of changed) this.#emitSyncedEvent(name);
     };
   }
 
-  #emitSynced(name: string): void {
+  #emitSyncedEvent(name: string): void {
     this.#emit({ type: 'synced', name, bytes: this.syncedBytes(name) });
   }
 
   #rename(from: string, to: string): void {
     this.#requireFile('rename', from);
-    this.#freeBytes += this.#directory.get(to)?.size ?? 0;
+    this.#freeBytes += this.#directory.findFile(to)?.size ?? 0;
     this.#directory.rename(from, to);
-    this.#emitSynced(from);
-    this.#emitSynced(to);
+    this.#emitSyncedEvent(from);
+    this.#emitSyncedEvent(to);
   }
 
   #remove(name: string): void {
     this.#freeBytes += this.#requireFile('remove', name).size;
     this.#directory.remove(name);
-    this.#emitSynced(name);
+    this.#emitSyncedEvent(name);
   }
 
   #requireFile(operation: DiskOperation, name: string): SimFile {
-    const file = this.#directory.get(name);
+    const file = this.#directory.findFile(name);
     if (file === undefined) throw new DiskError('ENOENT', operation, name);
     return file;
   }
-
-  #emit(event: DiskEvent): void {
-    this.#ports.observer?.(event);
-  }
 }
 
-/** A simulated I/O error. */
 export class DiskError extends Error {
   override readonly name = 'DiskError';
   readonly code: 'EIO' | 'ENOSPC' | 'ENOENT';
@@ -421,12 +417,4 @@ export class DiskError extends Error {
     super(`${code}: ${operation}${file === '' ? '' : ` of ${file}`}`);
     this.code = code;
   }
-}
-
-function once(act: () => void): () => void {
-  let isDone = false;
-  return () => {
-    if (!isDone) act();
-    isDone = true;
-  };
 }

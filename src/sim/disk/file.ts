@@ -1,8 +1,8 @@
 import type { Random } from '../../lib/prng.ts';
-import type { TornWriteShape, WriteOutcome } from './events.ts';
+import type { TornWriteShape, TornWriteOutcome } from './events.ts';
 
 /** The unit that a disk writes atomically. */
-export const SECTOR_BYTES = 512;
+const SECTOR_BYTES = 512;
 
 const TORN_WRITE_SHAPES: readonly TornWriteShape[] = ['none', 'prefix', 'whole', 'holes'];
 
@@ -40,7 +40,7 @@ export class SimFile {
     return sum;
   }
 
-  get hasDroppedData(): boolean {
+  get hasDataLostBySync(): boolean {
     return this.#hasDroppedData;
   }
 
@@ -49,12 +49,12 @@ export class SimFile {
   }
 
   /** The offset of the next append. Only zeros follow it. */
-  get end(): number {
+  get appendOffset(): number {
     return this.#end;
   }
 
   /** The sequence number of the last write, which a sync that starts now would cover. */
-  get sequence(): number {
+  get lastWriteNumber(): number {
     return this.#sequence;
   }
 
@@ -67,12 +67,12 @@ export class SimFile {
   }
 
   /** Extends the file with zeros. */
-  allocate(bytes: number): void {
+  preallocateZeros(bytes: number): void {
     this.#writeToCache(this.#cache.size, new Uint8Array(bytes));
   }
 
   /** Moves the append offset to the end of the file, as when a new process opens it. */
-  reopen(): void {
+  seekToEnd(): void {
     this.#end = this.#cache.size;
   }
 
@@ -91,12 +91,12 @@ export class SimFile {
   }
 
   /** Returns a copy of the durable content. */
-  durable(): Uint8Array {
-    return this.#durable.copy();
+  durableContent(): Uint8Array {
+    return this.#durable.view().slice();
   }
 
   /** Completes a sync of all writes up to `sequence`. */
-  settle(sequence: number): void {
+  completeSync(sequence: number): void {
     for (const { at, bytes } of this.#takeUnsyncedWrites(sequence)) this.#writeDurably(at, bytes);
   }
 
@@ -104,37 +104,35 @@ export class SimFile {
    * Fails a sync of all writes up to `sequence`. The kernel marks the pages clean whether or not
    * they were written, so no later sync writes them.
    */
-  drop(sequence: number, name: string, random: Random): WriteOutcome[] {
-    const fates = this.#takeUnsyncedWrites(sequence).map((append) =>
-      this.#tearWrite(append, name, random),
-    );
+  failSync(sequence: number, name: string, random: Random): TornWriteOutcome[] {
+    const fates = this.#takeUnsyncedWrites(sequence).map(({ at, bytes }) => {
+      return { name, bytes: bytes.length, shape: this.#tearWrite(at, bytes, random) };
+    });
     this.#hasDroppedData ||= fates.some(({ shape }) => shape !== 'whole');
     return fates;
   }
 
   /** Discards the cache and tears each unsynced write at random. */
-  powerFailure(name: string, random: Random): WriteOutcome[] {
-    const fates = this.#takeUnsyncedWrites(Infinity).map((append) =>
-      this.#tearWrite(append, name, random),
-    );
-    this.#dropCache();
+  losePower(name: string, random: Random): TornWriteOutcome[] {
+    const fates = this.failSync(Infinity, name, random);
+    this.#dropPageCache();
     return fates;
   }
 
   /** Drops the cached pages. Returns false if some are dirty. */
-  evict(): boolean {
+  evictCleanCache(): boolean {
     if (this.#dirty.length > 0) return false;
-    this.#dropCache();
+    this.#dropPageCache();
     return true;
   }
 
-  flip(at: number, mask: number): void {
-    this.#cache.flip(at, mask);
-    this.#durable.flip(at, mask);
+  flipBits(at: number, mask: number): void {
+    this.#cache.flipBits(at, mask);
+    this.#durable.flipBits(at, mask);
   }
 
-  #dropCache(): void {
-    this.#cache.truncate(0);
+  #dropPageCache(): void {
+    this.#cache.clear();
     this.#cache.writeAt(0, this.#durable.view());
     this.#hasDroppedData = false;
   }
@@ -151,20 +149,15 @@ export class SimFile {
     if (this.#intact === at) this.#intact += bytes.length;
   }
 
-  #tearWrite({ at, bytes }: UnsyncedWrite, name: string, random: Random): WriteOutcome {
-    const shape = this.#tearAppend(at, bytes, random);
-    if (shape === 'whole') this.#writeDurably(at, bytes);
-    return { name, bytes: bytes.length, shape };
-  }
-
-  /** Picks how a write tears and stores the surviving part, unless the whole write survives. */
-  #tearAppend(at: number, bytes: Uint8Array, random: Random): TornWriteShape {
+  /** Picks how a write tears and stores the surviving part. */
+  #tearWrite(at: number, bytes: Uint8Array, random: Random): TornWriteShape {
     const shape = random.pick(TORN_WRITE_SHAPES);
     if (shape === 'prefix') {
       const kept = random.integer(0, bytes.length - 1);
       if (kept === 0) return 'none';
       this.#writeDurably(at, bytes.subarray(0, kept));
     }
+    if (shape === 'whole') this.#writeDurably(at, bytes);
     if (shape === 'holes') this.#writePartialSectors(at, bytes, random);
     return shape;
   }
@@ -174,7 +167,7 @@ export class SimFile {
     const first = Math.floor(at / SECTOR_BYTES);
     const last = Math.floor((at + bytes.length - 1) / SECTOR_BYTES);
     const missing = random.integer(first, last);
-    this.#durable.extend(at + bytes.length);
+    this.#durable.extendWithZeros(at + bytes.length);
     for (let sector = first; sector <= last; sector++) {
       if (sector === missing || random.integer(0, 3) === 0) continue;
       const from = Math.max(at, sector * SECTOR_BYTES);
@@ -197,21 +190,21 @@ class GrowableByteBuffer {
   writeAt(at: number, bytes: Uint8Array): void {
     const end = at + bytes.length;
     // Zero only the gap, since the rest is overwritten immediately.
-    this.extend(at);
-    this.#reserve(end);
+    this.extendWithZeros(at);
+    this.#ensureCapacity(end);
     this.#buffer.set(bytes, at);
     this.#size = Math.max(this.#size, end);
   }
 
   /** Grows the buffer to `size` with zeros. It never shrinks. */
-  extend(size: number): void {
+  extendWithZeros(size: number): void {
     if (size <= this.#size) return;
-    this.#reserve(size);
+    this.#ensureCapacity(size);
     this.#buffer.fill(0, this.#size, size);
     this.#size = size;
   }
 
-  #reserve(size: number): void {
+  #ensureCapacity(size: number): void {
     if (size <= this.#buffer.length) return;
     // The old buffer is not modified, so existing views keep their content.
     const grown = new Uint8Array(Math.max(size, this.#buffer.length * 2, 1024));
@@ -219,8 +212,8 @@ class GrowableByteBuffer {
     this.#buffer = grown;
   }
 
-  truncate(size: number): void {
-    this.#size = Math.min(this.#size, size);
+  clear(): void {
+    this.#size = 0;
   }
 
   /** Returns a view, which reflects later overwrites. */
@@ -228,12 +221,8 @@ class GrowableByteBuffer {
     return this.#buffer.subarray(from, Math.min(to, this.#size));
   }
 
-  copy(): Uint8Array {
-    return this.#buffer.slice(0, this.#size);
-  }
-
   /** Flips the bits in `mask` of the byte at `at`. Has no effect beyond the end. */
-  flip(at: number, mask: number): void {
+  flipBits(at: number, mask: number): void {
     if (at < this.#size) this.#buffer[at] = (this.#buffer[at] ?? 0) ^ mask;
   }
 }

@@ -1,16 +1,15 @@
 import { assertNever } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
-import { flipBits, flipSnapshotBit } from '../disk/flip.ts';
+import { flipWalBits, flipSnapshotBit } from '../disk/flip.ts';
 import type { SimNode } from '../node.ts';
 import type { RangeNs } from '../profile.ts';
-import { type Victims, chooseVictims, toDisposable } from './victims.ts';
-import { nodeId } from '../../raft/core/types.ts';
+import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
 
 /** Makes disks misbehave until the fault ends. */
 export interface DiskFault {
   readonly type: 'disk';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
   readonly trouble: DiskFaultMode;
 }
 
@@ -39,10 +38,7 @@ export type DiskFaultMode =
    * Permanently flips a bit in a snapshot, which the next start or a receiving follower must
    * detect. The same minority limit applies.
    */
-  | {
-      readonly type: 'snapshot-flip';
-      readonly when: SnapshotCorruptionTime;
-    };
+  | { readonly type: 'snapshot-flip'; readonly when: SnapshotCorruptionTime };
 
 export async function injectDiskFault(
   cluster: SimCluster,
@@ -50,13 +46,13 @@ export async function injectDiskFault(
   random: Random,
 ): Promise<AsyncDisposable> {
   const ends = chooseVictims(cluster, victims, random).map((victim) =>
-    startDiskFault(cluster, cluster.node(victim), trouble, random.fork(victim)),
+    startNodeDiskFault(cluster, cluster.node(victim), trouble, random.fork(victim)),
   );
-  return toDisposable(ends);
+  return toFaultHandle(ends);
 }
 
 /** Starts the fault on one node and returns a function that ends it. */
-function startDiskFault(
+function startNodeDiskFault(
   cluster: SimCluster,
   node: SimNode,
   trouble: DiskFaultMode,
@@ -65,42 +61,36 @@ function startDiskFault(
   const { disk } = node;
   switch (trouble.type) {
     case 'slow':
-      return disk.slow(trouble.addNs);
+      return disk.addLatency(trouble.addNs);
     case 'full':
-      return disk.full(trouble.freeBytes);
+      return disk.limitFreeSpace(trouble.freeBytes);
     case 'failed-sync':
       return disk.failNextSync();
     case 'read-errors':
-      return disk.readErrors(trouble.probability);
+      return disk.injectReadErrors(trouble.probability);
     case 'bit-flips':
-      flipWalBits(cluster, node, trouble.count, random);
+      if (
+        cluster.mayCorruptDisk(node.node) &&
+        flipWalBits(disk, random, trouble.count).length > 0
+      ) {
+        cluster.damaged.add(node.node);
+      }
       return () => {};
     case 'snapshot-flip':
-      if (trouble.when !== 'read') {
-        corruptSnapshot(cluster, node, { when: trouble.when }, random);
-        return () => {};
+      if (trouble.when === 'read') return corruptNextSnapshotRead(cluster, node, random);
+      if (corruptSnapshot(cluster, node, random) && trouble.when === 'restart' && node.isUp()) {
+        node.stop({ type: 'killed' });
+        node.start();
       }
-      return flipWhenRead(cluster, node, random);
+      return () => {};
     default:
       return assertNever(trouble);
   }
 }
 
-function flipWalBits(
-  cluster: SimCluster,
-  { node, disk }: SimNode,
-  count: number,
-  random: Random,
-): void {
-  if (!cluster.mayDamage(node)) return;
-  if (flipBits(disk, random, count).length > 0) cluster.damaged.add(node);
-}
-
-/** Corrupts the next snapshot that the node reads. */
-function flipWhenRead(cluster: SimCluster, node: SimNode, random: Random): () => void {
-  const stop = cluster.onSnapshotRead((reader, file) => {
-    if (reader !== node.node) return;
-    if (corruptSnapshot(cluster, node, { when: 'read', file }, random)) stop();
+function corruptNextSnapshotRead(cluster: SimCluster, node: SimNode, random: Random): () => void {
+  const stop = cluster.addTriggerListener('snapshot-read', (reader, file) => {
+    if (reader === node.node && corruptSnapshot(cluster, node, random, file)) stop();
   });
   return stop;
 }
@@ -109,14 +99,11 @@ function flipWhenRead(cluster: SimCluster, node: SimNode, random: Random): () =>
 function corruptSnapshot(
   cluster: SimCluster,
   node: SimNode,
-  { when, file }: { readonly when: SnapshotCorruptionTime; readonly file?: string },
   random: Random,
+  file?: string,
 ): boolean {
-  if (!cluster.mayDamage(node.node) || !flipSnapshotBit(node.disk, random, file)) return false;
+  if (!cluster.mayCorruptDisk(node.node) || !flipSnapshotBit(node.disk, random, file)) return false;
   cluster.damaged.add(node.node);
-  if (when !== 'restart' || !node.isUp()) return true;
-  node.stop({ type: 'killed' });
-  node.start();
   return true;
 }
 
@@ -128,7 +115,7 @@ function corruptSnapshot(
 export interface CopiedDirectoryFault {
   readonly type: 'copied-directory';
   /** The first victim gets the copy. */
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
 }
 
 export function injectCopiedDirectoryFault(
@@ -138,10 +125,10 @@ export function injectCopiedDirectoryFault(
 ): AsyncDisposable {
   const [victim] = chooseVictims(cluster, victims, random);
   const others = cluster.nodes.filter((one) => one !== victim);
-  if (victim === undefined || others.length === 0) return toDisposable([]);
+  if (victim === undefined || others.length === 0) return toFaultHandle([]);
   const node = cluster.node(victim);
   node.stop({ type: 'power-failure' });
-  const giveBack = node.disk.replaceWithCopy(cluster.node(random.pick(others)).disk);
+  const giveBack = node.disk.replaceWithCopyOf(cluster.node(random.pick(others)).disk);
   node.start();
   return {
     [Symbol.asyncDispose]: async () => {
@@ -158,7 +145,7 @@ export function injectCopiedDirectoryFault(
  */
 export interface LostDirectoryFault {
   readonly type: 'lost-directory';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
 }
 
 export function injectLostDirectoryFault(
@@ -167,7 +154,7 @@ export function injectLostDirectoryFault(
   random: Random,
 ): AsyncDisposable {
   const victim = chooseVictims(cluster, victims, random).find((one) =>
-    cluster.mayErase(nodeId(one)),
+    cluster.mayEraseDirectory(one),
   );
   const node = victim === undefined ? undefined : cluster.node(victim);
   if (node !== undefined) {

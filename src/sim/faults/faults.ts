@@ -19,21 +19,8 @@ import { type CrashFault, injectCrashFault } from './crash.ts';
 import { type ForgedValuesFault, injectForgedValuesFault } from './forged-values.ts';
 import { injectMembershipFault, type MembershipFault } from './membership.ts';
 import { injectMuteLeaderFault, type MuteLeaderFault } from './mute-leader.ts';
-import { type Victims, chooseVictims, toDisposable } from './victims.ts';
-import {
-  injectTriggeredCrash,
-  type SnapshotSenderFault,
-  type YoungLeaderFault,
-  type YoungVoterFault,
-} from './young-leader.ts';
-import { nodeId } from '../../raft/core/types.ts';
-
-export type { CrashFault } from './crash.ts';
-export type { MembershipGoal, MembershipFault } from './membership.ts';
-export type { MuteLeaderFault } from './mute-leader.ts';
-export type { LinkSelector } from './network.ts';
-export type { Victims } from './victims.ts';
-export type { SnapshotSenderFault, YoungLeaderFault } from './young-leader.ts';
+import { type VictimSelector, chooseVictims, toFaultHandle } from './victims.ts';
+import { injectTriggeredCrash, type TriggeredCrashFault } from './triggered-crash.ts';
 
 /**
  * A fault that only the simulator can inject, in addition to those of `nemesis/`. It is plain JSON
@@ -43,15 +30,13 @@ export type SimFault =
   | NetworkFault
   | ClockFault
   | CrashFault
-  | PowerFault
+  | PowerFailureFault
   | DiskFault
   | LostDirectoryFault
   | ForgedValuesFault
   | AbsurdTermFault
   | CopiedDirectoryFault
-  | YoungLeaderFault
-  | YoungVoterFault
-  | SnapshotSenderFault
+  | TriggeredCrashFault
   | MuteLeaderFault
   | LeaderTransferFault
   | MembershipFault;
@@ -59,7 +44,7 @@ export type SimFault =
 /** Makes node clocks drift or jump. The clocks stay monotonic. */
 export interface ClockFault {
   readonly type: 'clock';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
   readonly change:
     /** The clock runs fast by `partsPerMillion` until the fault ends. Drifts add up. */
     | { readonly type: 'drift'; readonly partsPerMillion: number }
@@ -68,9 +53,9 @@ export interface ClockFault {
 }
 
 /** Cuts the power of all victims at once. They lose unsynced data and restart at the heal. */
-export interface PowerFault {
+export interface PowerFailureFault {
   readonly type: 'power-failure';
-  readonly victims: Victims;
+  readonly victims: VictimSelector;
 }
 
 /**
@@ -92,7 +77,7 @@ export async function injectFault(
     case 'clock':
       return injectClockFault(cluster, fault, random);
     case 'power-failure':
-      return injectPowerFault(cluster, fault, random);
+      return injectPowerFailure(cluster, fault, random);
     case 'disk':
       return injectDiskFault(cluster, fault, random);
     case 'copied-directory':
@@ -111,10 +96,10 @@ export async function injectFault(
       return injectMuteLeaderFault(cluster, fault, random);
     case 'absurd-term':
       injectAbsurdTermFault(cluster, fault, random);
-      return toDisposable([]);
+      return toFaultHandle([]);
     case 'transfer':
-      injectTransferFault(cluster, fault, random);
-      return toDisposable([]);
+      injectLeaderTransfer(cluster, fault, random);
+      return toFaultHandle([]);
     default:
       return assertNever(fault);
   }
@@ -126,43 +111,36 @@ function injectClockFault(
   random: Random,
 ): AsyncDisposable {
   const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
-  switch (change.type) {
-    case 'drift':
-      return toDisposable(nodes.map((node) => node.driftClock(change.partsPerMillion)));
-    case 'jump':
-      for (const node of nodes) node.jumpClock(change.aheadNs);
-      return toDisposable([]);
-    default:
-      return assertNever(change);
-  }
+  if (change.type === 'drift')
+    return toFaultHandle(nodes.map((node) => node.driftClock(change.partsPerMillion)));
+  for (const node of nodes) node.jumpClock(change.aheadNs);
+  return toFaultHandle([]);
 }
 
-function injectPowerFault(
+function injectPowerFailure(
   cluster: SimCluster,
-  { victims }: PowerFault,
+  { victims }: PowerFailureFault,
   random: Random,
 ): AsyncDisposable {
   const nodes = chooseVictims(cluster, victims, random).map((victim) => cluster.node(victim));
   for (const node of nodes) node.stop({ type: 'power-failure' });
-  return toDisposable(nodes.map((node) => () => node.start()));
+  return toFaultHandle(nodes.map((node) => () => node.start()));
 }
 
 /** Sends a leadership transfer request to a random node (thesis §3.10). */
 export interface LeaderTransferFault {
   readonly type: 'transfer';
   /** The first of these nodes is the target. If omitted, the leader chooses. */
-  readonly to?: Victims;
+  readonly to?: VictimSelector;
 }
 
-function injectTransferFault(
+function injectLeaderTransfer(
   cluster: SimCluster,
   { to }: LeaderTransferFault,
   random: Random,
 ): void {
   const [target] = to === undefined ? [] : chooseVictims(cluster, to, random);
-  const request = {
-    type: 'transfer',
-    to: target === undefined ? undefined : nodeId(target),
-  } as const;
-  cluster.node(random.pick(cluster.nodes)).submit(request, () => {});
+  cluster
+    .node(random.pick(cluster.nodes))
+    .submitRequest({ type: 'transfer', to: target }, () => {});
 }

@@ -1,4 +1,4 @@
-import type { NodeId as Name } from '../../contracts/names.ts';
+import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Random } from '../../lib/prng.ts';
 import type { SimCluster } from '../cluster.ts';
@@ -8,29 +8,29 @@ import type { SimCluster } from '../cluster.ts';
  * highest term, or a random node if there is none. `follower` is a random non-leader. `minority`
  * and `majority` are the largest random minority and the smallest random majority.
  */
-export type Victims =
+export type VictimSelector =
   'one' | 'leader' | 'follower' | 'minority' | 'majority' | 'all' | readonly string[];
 
 /** Returns at least one victim, in node order. */
 export function chooseVictims(
   cluster: SimCluster,
-  victims: Victims,
+  victims: VictimSelector,
   random: Random,
-): readonly Name[] {
+): readonly NodeId[] {
   const { nodes } = cluster;
   const chosen = drawVictims(cluster, victims, random);
-  for (const node of chosen)
-    assert(
-      nodes.some((one) => one === node),
-      `node ${node} exists`,
-    );
+  for (const name of chosen)
+    assert(nodes.includes(nodeId(name)), `the cluster has no node ${name}`);
   return nodes.filter((node) => chosen.includes(node));
 }
 
-function drawVictims(cluster: SimCluster, victims: Victims, random: Random): readonly string[] {
-  const { nodes } = cluster;
-  const leader = nodes.find((node) => String(node) === cluster.leader);
-  const some = (count: number): readonly Name[] => random.shuffle(nodes).slice(0, count);
+function drawVictims(
+  cluster: SimCluster,
+  victims: VictimSelector,
+  random: Random,
+): readonly string[] {
+  const { nodes, leader } = cluster;
+  const some = (count: number): readonly NodeId[] => random.shuffle(nodes).slice(0, count);
   switch (victims) {
     case 'one':
       return some(1);
@@ -52,7 +52,7 @@ function drawVictims(cluster: SimCluster, victims: Victims, random: Random): rea
 }
 
 /** Returns the handle of a fault. Disposal ends the fault on each victim, in order. */
-export function toDisposable(ends: readonly (() => void)[]): AsyncDisposable {
+export function toFaultHandle(ends: readonly (() => void)[]): AsyncDisposable {
   return {
     [Symbol.asyncDispose]: async () => {
       for (const end of ends) end();

@@ -1,5 +1,4 @@
-import { nodeId as name, type NodeId as Name } from '../../contracts/names.ts';
-import { nodeId, type NodeId } from '../../raft/core/types.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 import { TIMEOUT_MESSAGE } from '../../raft/driver/pending.ts';
 import type { SimCluster } from '../cluster.ts';
 import {
@@ -13,9 +12,9 @@ import {
 import type { SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 
-/** Under `WRITER_CLIENT_COUNT` clients, a log of at most this many entries is compacted every round trip. */
-const RETAINED_ENTRIES_MAX = 30;
-const WRITER_CLIENT_COUNT = 2 * RETAINED_ENTRIES_MAX;
+/** Under the writers' load, a log of at most this many entries is compacted every round trip. */
+const CATCH_UP_CHECK_LOG_ENTRIES_MAX = 30;
+const WRITER_CLIENT_COUNT = 2 * CATCH_UP_CHECK_LOG_ENTRIES_MAX;
 
 /**
  * Checks that a restarted follower receives a snapshot even while the log is compacted faster than
@@ -23,19 +22,19 @@ const WRITER_CLIENT_COUNT = 2 * RETAINED_ENTRIES_MAX;
  * try other nodes. A missed bound ends the run with `liveness-catch-up` or `liveness-refusal`. The
  * check is skipped if logs retain many entries.
  */
-export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promise<void> {
+export async function checkSnapshotCatchUp(sim: Simulation, cluster: SimCluster): Promise<void> {
   const { profile, configuration, damaged, nodes } = cluster;
   const { threshold, trailing } = profile.node.snapshots ?? { threshold: Infinity, trailing: 0 };
-  if (threshold + trailing > RETAINED_ENTRIES_MAX) return;
+  if (threshold + trailing > CATCH_UP_CHECK_LOG_ENTRIES_MAX) return;
   await checkLiveness(sim, cluster);
   const leader = findQuorumLeader(cluster);
   const behind = nodes.find(
     (node) =>
-      configuration.voters.includes(nodeId(node)) &&
-      String(node) !== leader &&
+      configuration.voters.includes(node) &&
+      node !== leader &&
       cluster.node(node).isServing &&
-      !damaged.has(nodeId(node)) &&
-      cluster.hasQuorumWithout([...damaged, nodeId(node)]),
+      !damaged.has(node) &&
+      cluster.hasQuorumWithout([...damaged, node]),
   );
   if (leader === undefined || behind === undefined) return;
   const had = cluster.node(behind).status()?.log.lastIndex ?? 0;
@@ -50,7 +49,7 @@ export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promis
   cluster.node(behind).start();
   if (isGone()) {
     const reading = readFromLaggingNode(sim, cluster, behind, work);
-    await watchFollowerCatchUp(sim, cluster, { leader, behind });
+    await awaitFollowerCatchUp(sim, cluster, { leader, behind });
     work.isOver = true;
     await reading;
   }
@@ -58,30 +57,26 @@ export async function checkCatchUp(sim: Simulation, cluster: SimCluster): Promis
   await Promise.all(writers);
 }
 
-interface StopFlag {
-  readonly isOver: boolean;
-}
-
 async function runWriterClient(
   sim: Simulation,
   cluster: SimCluster,
   writer: number,
-  work: StopFlag,
+  work: { readonly isOver: boolean },
 ): Promise<void> {
   const { profile } = cluster;
-  const pauses = sim.random(`catch up/${writer}`);
+  const pauses = sim.forkRandom(`catch up/${writer}`);
   const deadlineNs = 2 * profile.clientLatency.maxNs + profile.node.requestTimeoutNs;
   for (let value = 0; !work.isOver; value++) {
     await sim.sleep(pauses.integer(1, profile.latency.maxNs));
     const { leader } = cluster;
     if (leader === undefined) continue;
-    await using client = cluster.connect(name(leader), `catch up/${writer}/${value}`);
+    await using client = cluster.connect(leader, `catch up/${writer}/${value}`);
     await client.invoke({ f: 'write', key: `liveness/${writer}`, value }, deadlineNs);
   }
 }
 
 /** Returns the time bound for a snapshot transfer that sends one chunk at a time. */
-export function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): number {
+function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number): number {
   const { latency, turnNs, disk, node } = profile;
   const { chunkBytes = Infinity, windowBytes = Infinity } = node.snapshots ?? {};
   const chunks = Math.ceil(bytes / Math.min(chunkBytes, windowBytes)) + 10;
@@ -89,10 +84,10 @@ export function catchUpBoundNs(profile: SimProfile, nodes: number, bytes: number
   return livenessBounds({ profile, nodes, entries: 0 }).leaderNs + 3 * chunks * chunkNs;
 }
 
-async function watchFollowerCatchUp(
+async function awaitFollowerCatchUp(
   sim: Simulation,
   cluster: SimCluster,
-  { leader, behind }: { readonly leader: NodeId; readonly behind: Name },
+  { leader, behind }: { readonly leader: NodeId; readonly behind: NodeId },
 ): Promise<void> {
   const { profile, nodes } = cluster;
   const led = cluster.node(leader).status();
@@ -114,7 +109,7 @@ async function watchFollowerCatchUp(
       `${behind} restarted and needs compacted entries, but received no snapshot from ` +
       `${leader} within ${formatSeconds(boundNs)} (${describeNodes(cluster)})`,
     atNs: sim.now(),
-    nodes: [nodeId(behind), leader],
+    nodes: [behind, leader],
   });
 }
 
@@ -125,8 +120,8 @@ async function watchFollowerCatchUp(
 async function readFromLaggingNode(
   sim: Simulation,
   cluster: SimCluster,
-  at: Name,
-  work: StopFlag,
+  at: NodeId,
+  work: { readonly isOver: boolean },
 ): Promise<void> {
   const { latency, node } = cluster.profile;
   const boundNs = 2 * node.heartbeatIntervalNs + 12 * latency.maxNs;
@@ -138,7 +133,7 @@ async function readFromLaggingNode(
     const sentNs = sim.now();
     const pending = { isAnswered: false };
     const request = { type: 'read', key: 'liveness', consistency: 'linearizable' } as const;
-    cluster.node(at).submit(request, (reply) => {
+    cluster.node(at).submitRequest(request, (reply) => {
       pending.isAnswered = reply.type !== 'refused' || reply.error !== TIMEOUT_MESSAGE;
     });
     while (!pending.isAnswered && isReceiving() && sim.now() - sentNs <= boundNs) {
@@ -152,7 +147,7 @@ async function readFromLaggingNode(
         `${at} is receiving a snapshot and blocked a read for ${formatSeconds(boundNs)}, although ` +
         'other nodes could have served it',
       atNs: sim.now(),
-      nodes: [nodeId(at)],
+      nodes: [at],
     });
   }
 }

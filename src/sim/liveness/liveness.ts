@@ -1,15 +1,12 @@
-import type { NodeId as Name } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { allVoters, hasQuorum } from '../../raft/core/configuration.ts';
-import { nodeId, type NodeId } from '../../raft/core/types.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 import { RECONNECT_NS_MAX } from '../network/link.ts';
 import type { RangeNs, SimProfile } from '../profile.ts';
 import type { Simulation } from '../simulation.ts';
 import { type Violation, ViolationError } from '../violation.ts';
-
-export { type LivenessStats, type LivenessObserver, watchLiveness } from './bounds.ts';
 
 /** The time limits for a cluster to recover after the last heal. */
 export interface LivenessBounds {
@@ -20,14 +17,14 @@ export interface LivenessBounds {
 }
 
 /** The accepted probability that a correct cluster misses a bound by chance. */
-const MISSED_BY_CHANCE = 1e-9;
+const FALSE_ALARM_PROBABILITY = 1e-9;
 /**
  * The minimum probability that an election round succeeds. Even if timers differ by less than the
  * message latency, the arrival order of messages breaks ties.
  */
-const ELECTION_SUCCESS_ODDS_MIN = 0.05;
+const ELECTION_SUCCESS_PROBABILITY_MIN = 0.05;
 /** The most WAL batches per log entry, including those of elections. */
-const BATCHES_PER_ENTRY = 3;
+const WAL_BATCHES_PER_ENTRY_MAX = 3;
 
 /**
  * Derives the bounds from the profile (Raft §5.2, §5.6; thesis §9.6). They add up restart and
@@ -47,7 +44,7 @@ export function livenessBounds(options: {
   const writeNs = disk.write?.maxNs ?? 0;
   const tripNs = 2 * (latency.maxNs + turnNs);
   const syncNs = 2 * disk.sync.maxNs + writeNs;
-  const batches = BATCHES_PER_ENTRY * (entries + 100);
+  const batches = WAL_BATCHES_PER_ENTRY_MAX * (entries + 100);
   const recoveryNs = restartNs.maxNs + batches * (disk.read.maxNs + writeNs) + 20 * syncNs;
   const { electionTimeout, nextElectionTimeout = electionTimeout } = node;
   const { maxNs } = electionTimeout;
@@ -57,8 +54,11 @@ export function livenessBounds(options: {
     Math.min(rangeWidthNs(electionTimeout), rangeWidthNs(nextElectionTimeout)),
   );
   const beaten = Math.max(0, 1 - (tripNs + syncNs) / spreadNs) ** Math.max(0, nodes - 1);
-  const chance = Math.min(1 - MISSED_BY_CHANCE, Math.max(ELECTION_SUCCESS_ODDS_MIN, beaten));
-  const rounds = Math.ceil(Math.log(MISSED_BY_CHANCE) / Math.log(1 - chance));
+  const chance = Math.min(
+    1 - FALSE_ALARM_PROBABILITY,
+    Math.max(ELECTION_SUCCESS_PROBABILITY_MIN, beaten),
+  );
+  const rounds = Math.ceil(Math.log(FALSE_ALARM_PROBABILITY) / Math.log(1 - chance));
   const catchUpNs = (entries + 100) * (tripNs + syncNs);
   const requestNs = 2 * clientLatency.maxNs + node.requestTimeoutNs / slowest + tripNs;
   const leaderNs = recoveryNs + RECONNECT_NS_MAX + rounds * roundNs;
@@ -92,8 +92,8 @@ export async function checkLiveness(
   cluster: SimCluster,
 ): Promise<LivenessResult | undefined> {
   const { nodes, profile } = cluster;
-  if (!cluster.hasQuorumWithout(cluster.impairedNodes)) return undefined;
-  const entries = Math.max(0, ...cluster.statuses().map(({ log }) => log.lastIndex));
+  if (!cluster.hasQuorumWithout(cluster.nodesUnableToVote)) return undefined;
+  const entries = Math.max(0, ...cluster.nodeStatuses().map(({ log }) => log.lastIndex));
   const bounds = livenessBounds({ profile, nodes: nodes.length, entries });
   const healedNs = sim.now();
   const leaderNs = await pollUntil(
@@ -101,12 +101,21 @@ export async function checkLiveness(
     bounds.leaderNs,
     async () => findQuorumLeader(cluster) !== undefined,
   );
-  if (leaderNs === undefined)
-    return failWithViolation(sim, noLeaderViolation(cluster, healedNs, bounds.leaderNs));
+  if (leaderNs === undefined) {
+    return failWithViolation(sim, {
+      invariant: 'liveness-leader',
+      section: 'Raft §5.2, §5.6; thesis §9.6',
+      sentence:
+        `no leader had a quorum of followers within ${formatSeconds(bounds.leaderNs)} after the ` +
+        `last heal (${describeNodes(cluster)})`,
+      atNs: healedNs + bounds.leaderNs,
+      nodes,
+    });
+  }
   const deadlineNs = 2 * profile.clientLatency.maxNs + 2 * profile.node.requestTimeoutNs;
   let attempts = 0;
   const progressNs = await pollUntil(sim, bounds.progressNs, async () => {
-    const node = defined(nodes[attempts % nodes.length], 'a cluster has a node');
+    const node = defined(nodes[attempts % nodes.length], 'the cluster has no nodes');
     attempts += 1;
     await using client = cluster.connect(node, `liveness/${attempts}`);
     const write = { f: 'write', key: 'liveness', value: attempts };
@@ -114,13 +123,17 @@ export async function checkLiveness(
     const read = { f: 'read', key: 'liveness', value: null };
     return (await client.invoke(read, deadlineNs)).type === 'ok';
   });
-  if (progressNs === undefined) {
-    return failWithViolation(
-      sim,
-      noProgressViolation(cluster, { attempts, healedNs, atNs: sim.now() }, bounds.progressNs),
-    );
-  }
-  return { bounds, leaderNs, progressNs };
+  if (progressNs !== undefined) return { bounds, leaderNs, progressNs };
+  return failWithViolation(sim, {
+    invariant: 'liveness-progress',
+    section: 'Raft §5.3, §5.4.2, §8',
+    sentence:
+      `${cluster.leader ?? 'no node'} leads, but none of ${attempts} commands was committed and ` +
+      `acknowledged within ${formatSeconds(bounds.progressNs)}, ` +
+      `${formatSeconds(sim.now() - healedNs)} after the last heal (${describeNodes(cluster)})`,
+    atNs: sim.now(),
+    nodes,
+  });
 }
 
 /** Polls a condition. Returns the time until it held, or undefined if the bound was missed. */
@@ -141,7 +154,7 @@ async function pollUntil(
 export function isQuorumConnected(cluster: SimCluster): boolean {
   const { configuration, network } = cluster;
   const voters = allVoters(configuration).filter((node) => cluster.node(node).isServing);
-  const reach = (a: NodeId, b: NodeId): boolean => a === b || network.link(a, b).gate.isOpen;
+  const reach = (a: NodeId, b: NodeId): boolean => a === b || network.link(a, b).gate.isUncut;
   return voters.some((one) =>
     hasQuorum(
       configuration,
@@ -152,7 +165,7 @@ export function isQuorumConnected(cluster: SimCluster): boolean {
 
 /** Returns the leader of the highest term if a quorum of its configuration follows it. */
 export function findQuorumLeader(cluster: SimCluster): NodeId | undefined {
-  const statuses = cluster.statuses();
+  const statuses = cluster.nodeStatuses();
   const { leader } = cluster;
   const led = statuses.find(({ id }) => id === leader);
   if (led === undefined) return undefined;
@@ -165,47 +178,11 @@ export function failWithViolation(sim: Simulation, violation: Violation): undefi
   sim.fail(new ViolationError(violation));
 }
 
-function noLeaderViolation(cluster: SimCluster, healedNs: number, boundNs: number): Violation {
-  return {
-    invariant: 'liveness-leader',
-    section: 'Raft §5.2, §5.6; thesis §9.6',
-    sentence:
-      `no leader had a quorum of followers within ${formatSeconds(boundNs)} after the last heal ` +
-      `(${describeNodes(cluster)})`,
-    atNs: healedNs + boundNs,
-    nodes: toNodeIds(cluster.nodes),
-  };
-}
-
-function noProgressViolation(
-  cluster: SimCluster,
-  when: { readonly attempts: number; readonly healedNs: number; readonly atNs: number },
-  boundNs: number,
-): Violation {
-  const { attempts, healedNs, atNs } = when;
-  const { leader } = cluster;
-  return {
-    invariant: 'liveness-progress',
-    section: 'Raft §5.3, §5.4.2, §8',
-    sentence:
-      `${leader ?? 'no node'} leads, but none of ${attempts} commands was committed and ` +
-      `acknowledged within ${formatSeconds(boundNs)}, ${formatSeconds(atNs - healedNs)} after the last ` +
-      `heal (${describeNodes(cluster)})`,
-    atNs,
-    nodes: toNodeIds(cluster.nodes),
-  };
-}
-
-function toNodeIds(names: readonly Name[]): readonly NodeId[] {
-  return names.map((name) => nodeId(name));
-}
-
 /** Describes each node's role, term and commit index. */
 export function describeNodes(cluster: SimCluster): string {
-  const statuses = new Map(cluster.statuses().map((status) => [String(status.id), status]));
   return cluster.nodes
     .map((node) => {
-      const status = statuses.get(node);
+      const status = cluster.node(node).status();
       if (status === undefined) return `${node} is down`;
       const { role, term, commitIndex, log } = status;
       return `${node} ${role} of term ${term}, committed ${commitIndex} of ${log.lastIndex}`;

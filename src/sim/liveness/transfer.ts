@@ -1,8 +1,7 @@
-import { nodeId as name } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { isJoint } from '../../raft/core/configuration.ts';
-import { nodeId, type NodeId } from '../../raft/core/types.ts';
+import type { NodeId } from '../../raft/core/types.ts';
 import type { SimCluster } from '../cluster.ts';
 import { findQuorumLeader, failWithViolation, describeNodes } from './liveness.ts';
 import { hasHealthyMajority } from '../faults/membership.ts';
@@ -13,7 +12,7 @@ import { guaranteesStableLeader } from './stable-leader.ts';
 /** Enough writers that some entry is always unreplicated. */
 const WRITER_CLIENT_COUNT = 12;
 /** A transfer that has not started within this many election timeouts counts as rejected. */
-const START_ELECTION_TIMEOUTS = 4;
+const TRANSFER_START_ELECTION_TIMEOUTS = 4;
 
 /**
  * Returns how long the cluster may be leaderless when a leader leaves: one election timeout. A
@@ -22,13 +21,8 @@ const START_ELECTION_TIMEOUTS = 4;
  *
  * @returns undefined if a transfer may take as long as an election timeout
  */
-export function transferBoundNs({
-  latency,
-  turnNs,
-  disk,
-  driftPpmMax = 0,
-  node,
-}: SimProfile): number | undefined {
+export function transferBoundNs(profile: SimProfile): number | undefined {
+  const { latency, turnNs, disk, driftPpmMax = 0, node } = profile;
   const { minNs } = node.nextElectionTimeout ?? node.electionTimeout;
   const timeoutNs = minNs / (1 + driftPpmMax / 1e6);
   const syncNs = disk.sync.maxNs + (disk.write?.maxNs ?? 0);
@@ -52,8 +46,7 @@ export async function checkLeadershipTransfer(sim: Simulation, cluster: SimClust
     await sim.sleep(profile.node.electionTimeout.maxNs);
     const leader = findQuorumLeader(cluster);
     if (leader === undefined || !handOver(sim, cluster, leader)) continue;
-    const untilNs = sim.now() + START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
-    await watchLeaderTransfer(sim, cluster, { leader, boundNs, untilNs });
+    await awaitLeaderTransfer(sim, cluster, leader, boundNs);
   }
   work.isOver = true;
   await Promise.all(writers);
@@ -63,20 +56,18 @@ export async function checkLeadershipTransfer(sim: Simulation, cluster: SimClust
 type LeaderStepDownAction = (sim: Simulation, cluster: SimCluster, leader: NodeId) => boolean;
 
 const transfer: LeaderStepDownAction = (_, cluster, leader) => {
-  cluster.node(leader).submit({ type: 'transfer', to: undefined }, () => {});
+  cluster.node(leader).submitRequest({ type: 'transfer', to: undefined }, () => {});
   return true;
 };
 
 const leave: LeaderStepDownAction = (sim, cluster, leader) => {
   const { configuration, nodes, profile } = cluster;
-  const staying = nodes.filter(
-    (node) => configuration.voters.includes(nodeId(node)) && String(node) !== leader,
-  );
+  const staying = nodes.filter((node) => configuration.voters.includes(node) && node !== leader);
   const areUp = staying.every((node) => cluster.node(node).isServing);
   if (isJoint(configuration) || !areUp || !hasHealthyMajority(cluster, staying)) return false;
-  const deadlineNs = START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
-  const random = sim.random('hand over');
-  void cluster.changeMembers(name(leader), staying, { deadlineNs, random });
+  const deadlineNs = TRANSFER_START_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
+  const random = sim.forkRandom('hand over');
+  void cluster.changeMembers(leader, staying, { deadlineNs, random });
   return true;
 };
 
@@ -88,28 +79,25 @@ async function runWriterClient(
 ): Promise<void> {
   const { nodes, profile } = cluster;
   const deadlineNs = 2 * profile.clientLatency.maxNs + profile.node.requestTimeoutNs;
-  const pauses = sim.random(`hand over/${writer}`);
+  const pauses = sim.forkRandom(`hand over/${writer}`);
   for (let written = 0; !work.isOver; written++) {
     // A random pause keeps the writers from running in lockstep.
     await sim.sleep(pauses.integer(1, profile.latency.maxNs));
     // Write directly to the leader, since forwarding would delay the write.
-    const leading = nodes.find((node) => String(node) === cluster.leader);
-    const via = defined(leading ?? nodes[0], 'a cluster has a node');
+    const via = defined(cluster.leader ?? nodes[0], 'the cluster has no nodes');
     await using client = cluster.connect(via, `hand over/${writer}/${written}`);
-    const value = written;
-    await client.invoke({ f: 'write', key: 'liveness', value }, deadlineNs);
+    await client.invoke({ f: 'write', key: 'liveness', value: written }, deadlineNs);
   }
 }
 
-async function watchLeaderTransfer(
+async function awaitLeaderTransfer(
   sim: Simulation,
   cluster: SimCluster,
-  {
-    leader,
-    boundNs,
-    untilNs,
-  }: { readonly leader: NodeId; readonly boundNs: number; readonly untilNs: number },
+  leader: NodeId,
+  boundNs: number,
 ): Promise<void> {
+  const { maxNs } = cluster.profile.node.electionTimeout;
+  const untilNs = sim.now() + TRANSFER_START_ELECTION_TIMEOUTS * maxNs;
   const stepNs = Math.ceil(boundNs / 100);
   while (cluster.leader === leader) {
     // The request was rejected.

@@ -29,14 +29,14 @@ const NORMAL_DELIVERY: MessageOutcome = { isLost: false, copyLateNs: undefined, 
 export class ActiveMessageFaults {
   readonly #troubles = new Map<MessageFault, Random>();
 
-  /** Adds a fault and returns a function that removes it. */
-  add(trouble: MessageFault, random: Random): () => void {
+  /** Returns a function that removes the fault. `random` must serve only this fault and link. */
+  addFault(trouble: MessageFault, random: Random): () => void {
     const own = { ...trouble };
     this.#troubles.set(own, random);
     return () => void this.#troubles.delete(own);
   }
 
-  drawOutcome(mayArriveTwice: boolean): MessageOutcome {
+  drawMessageOutcome(mayArriveTwice: boolean): MessageOutcome {
     if (this.#troubles.size === 0) return NORMAL_DELIVERY;
     let fate = NORMAL_DELIVERY;
     for (const [{ lossRate, duplicateRate, reorderRate, lateNsMax }, random] of this.#troubles) {

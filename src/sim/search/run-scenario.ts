@@ -4,29 +4,25 @@ import { readFromEveryNode } from '../../harness/interpreter/final-reads.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
 import { makeConfiguration } from '../../raft/core/configuration.ts';
 import { PAPER_RULES, type Rules } from '../../raft/core/rules.ts';
-import { nodeId } from '../../raft/core/types.ts';
+import { nodeId, type NodeId } from '../../raft/core/types.ts';
 import { SimCluster } from '../cluster.ts';
 import type { PlantedBugs } from '../node.ts';
-import { checkLivenessWithoutLeader, checkStableLeader } from '../liveness/stable-leader.ts';
-import { type Counts, makeCoverage } from '../coverage/coverage.ts';
-import { makeInvariants } from '../invariants/invariants.ts';
+import { checkLivenessAfterLeaderKill, checkStableLeader } from '../liveness/stable-leader.ts';
+import { type CoverageCounts, makeCoverageObserver } from '../coverage/coverage.ts';
+import { makeInvariantChecker } from '../invariants/invariants.ts';
 import { logBytesMax } from '../invariants/log-bounded.ts';
-import { makeInvariantsUntilLoss } from '../invariants/until-loss.ts';
-import {
-  isQuorumConnected,
-  type LivenessStats,
-  checkLiveness,
-  watchLiveness,
-} from '../liveness/liveness.ts';
-import { checkCatchUp } from '../liveness/catch-up.ts';
+import { makeLazyFsyncInvariants } from '../invariants/until-loss.ts';
+import { type LivenessStats, makeLivenessObserver } from '../liveness/availability.ts';
+import { checkLiveness, isQuorumConnected } from '../liveness/liveness.ts';
+import { checkSnapshotCatchUp } from '../liveness/catch-up.ts';
 import { checkLeadershipTransfer } from '../liveness/transfer.ts';
-import { checkLivenessDuringChange } from '../liveness/membership.ts';
+import { checkLivenessDuringReconfiguration } from '../liveness/membership.ts';
 import { type SimObserver, combineObservers } from '../observer.ts';
 import { Simulation } from '../simulation.ts';
 import { type Violation, ViolationError } from '../violation.ts';
 import { checkLivenessBetweenFaults } from './between-faults.ts';
 import { startClients, clientOptionsFor } from './clients.ts';
-import { healAll, runFault } from './faults.ts';
+import { healAllFaults, injectAndHealFault } from './faults.ts';
 import { MemoryHistory } from './memory-history.ts';
 import { nodesOf, type Scenario, type ScheduledFault } from './scenario.ts';
 import { decideHistory, type HistoryVerdict } from './verdict.ts';
@@ -35,9 +31,9 @@ import { decideHistory, type HistoryVerdict } from './verdict.ts';
 export const LINEARIZABILITY_INVARIANT = 'linearizability';
 
 /** How long a cluster may take to elect its first leader, in maximum election timeouts. */
-const FIRST_ELECTION_TIMEOUTS = 20;
+const FIRST_LEADER_WAIT_ELECTION_TIMEOUTS = 20;
 /** A run with more events per simulated second is considered to be in a livelock. */
-const EVENTS_PER_SECOND_MAX = 200_000;
+const EVENTS_PER_SIMULATED_SECOND_MAX = 200_000;
 
 export interface ScenarioOptions {
   readonly rules?: Rules;
@@ -72,8 +68,7 @@ export interface ScenarioResult {
   readonly simulatedNs: number;
   /** The number of simulation events, not of history events. */
   readonly events: number;
-  /** The value of each `COVERAGE` counter. */
-  readonly coverage: Counts;
+  readonly coverage: CoverageCounts;
   readonly liveness: LivenessStats;
   /** The injected nemesis faults, in injection order. */
   readonly injected: readonly InjectedFault[];
@@ -94,8 +89,8 @@ export async function runScenario(
   const sim = new Simulation(scenario.seed);
   const nodes = nodesOf(scenario).map(nodeId);
   const initial = makeConfiguration(nodes.slice(0, scenario.nodes));
-  const coverage = makeCoverage({ nodes });
-  const liveness = watchLiveness({
+  const coverage = makeCoverageObserver({ nodes });
+  const liveness = makeLivenessObserver({
     sim,
     nodes,
     electionTimeoutNsMin: scenario.profile.node.electionTimeout.minNs,
@@ -103,17 +98,16 @@ export async function runScenario(
   });
   const { fsync, snapshots } = scenario.profile.node;
   const watched = { sim, nodes, initial, logBytesMax: logBytesMax(snapshots) };
-  const lazy = fsync === undefined ? undefined : makeInvariantsUntilLoss(watched);
+  const lazy = fsync === undefined ? undefined : makeLazyFsyncInvariants(watched);
   const hasLost = (): boolean => lazy?.hasLost === true;
   const observers = [
-    ...(options.checksHistoryOnly === true ? [] : [lazy ?? makeInvariants(watched)]),
+    ...(options.checksHistoryOnly === true ? [] : [lazy ?? makeInvariantChecker(watched)]),
     coverage,
     liveness,
     ...(options.observers ?? []),
     ...(options.observe?.(sim) ?? []),
     ...progressObservers(sim, options.onProgress),
   ];
-  const observer = combineObservers(observers);
   const cluster: SimCluster = new SimCluster(sim, {
     size: scenario.nodes,
     spares: scenario.spares,
@@ -122,36 +116,32 @@ export async function runScenario(
     planted: options.planted,
     observers,
   });
-  const history = new MemoryHistory(sim);
-  const injected: InjectedFault[] = [];
-  const began = { atNs: 0 };
+  const context: RunContext = {
+    sim,
+    cluster,
+    observer: combineObservers(observers),
+    isLivenessRequired: () => options.checksHistoryOnly !== true && !hasLost(),
+    history: new MemoryHistory(sim),
+    injected: [],
+    clientsBeganNs: 0,
+  };
   const seconds = Math.ceil(scenario.durationNs / SECOND) + 60;
-  const eventsMax = Math.min(options.eventsMax ?? Infinity, seconds * EVENTS_PER_SECOND_MAX);
-  const broken = await sim
-    .drive(
-      driveScenario({
-        sim,
-        cluster,
-        scenario,
-        observer,
-        history,
-        injected,
-        began,
-        hasLost,
-        options,
-      }),
-      {
-        eventsMax,
-        yieldToEventLoop: options.yieldToEventLoop,
-      },
-    )
-    .then(
-      () => undefined,
-      (error: unknown) => {
-        if (error instanceof ViolationError) return error.violation;
-        throw error;
-      },
-    );
+  const eventsMax = Math.min(
+    options.eventsMax ?? Infinity,
+    seconds * EVENTS_PER_SIMULATED_SECOND_MAX,
+  );
+  let broken: Violation | undefined;
+  try {
+    const { yieldToEventLoop } = options;
+    await sim.runUntilSettled(runClientsAndFaults(scenario, context), {
+      eventsMax,
+      yieldToEventLoop,
+    });
+  } catch (error) {
+    if (!(error instanceof ViolationError)) throw error;
+    broken = error.violation;
+  }
+  const { history, injected, clientsBeganNs } = context;
   const isDecided = broken === undefined && options.isHistoryDecided !== false && !hasLost();
   const verdict = isDecided ? decideHistory(scenario.load.workload, history.events) : undefined;
   return {
@@ -159,11 +149,11 @@ export async function runScenario(
     history: history.events,
     verdict,
     simulatedNs: sim.now(),
-    events: sim.events,
+    events: sim.eventCount,
     coverage: coverage.counts(),
-    liveness: liveness.figures(),
+    liveness: liveness.livenessStats(),
     injected,
-    clientsBeganNs: began.atNs,
+    clientsBeganNs,
   };
 }
 
@@ -189,39 +179,37 @@ function progressObservers(
 ): readonly SimObserver[] {
   if (listener === undefined) return [];
   let nextNs = SECOND;
-  const stepped = (): void => {
+  const onRaftStep = (): void => {
     if (sim.now() < nextNs) return;
     nextNs = sim.now() + SECOND;
     listener(sim.now());
   };
-  return [{ stepped }];
+  return [{ onRaftStep }];
 }
 
 interface RunContext {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
-  readonly scenario: Scenario;
   readonly observer: Required<SimObserver>;
   readonly history: MemoryHistory;
   readonly injected: InjectedFault[];
-  readonly began: { atNs: number };
-  /** Returns whether a disk lost writes as `raft.fsync` allows, which waives liveness. */
-  readonly hasLost: () => boolean;
-  readonly options: ScenarioOptions;
+  /** Liveness is waived once a disk has lost writes, as `raft.fsync` may allow. */
+  readonly isLivenessRequired: () => boolean;
+  clientsBeganNs: number;
 }
 
-async function driveScenario(context: RunContext): Promise<void> {
-  const { sim, cluster, scenario, observer, history, injected, began, hasLost, options } = context;
+async function runClientsAndFaults(scenario: Scenario, context: RunContext): Promise<void> {
+  const { sim, cluster, observer, history, injected, isLivenessRequired } = context;
   const { load, profile, durationNs } = scenario;
-  cluster.startAll();
-  const limitNs = FIRST_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
+  cluster.startAllNodes();
+  const limitNs = FIRST_LEADER_WAIT_ELECTION_TIMEOUTS * profile.node.electionTimeout.maxNs;
   while (cluster.leader === undefined && sim.now() < limitNs) await sim.sleep(50 * MILLISECOND);
-  began.atNs = sim.now();
+  context.clientsBeganNs = sim.now();
   const kind = clientOptionsFor(load);
   const ports = {
     clock: sim,
     recorder: history,
-    connect: (node: (typeof cluster.nodes)[number]) => cluster.connect(node, undefined, kind),
+    connect: (node: NodeId) => cluster.connect(node, undefined, kind),
     deadlineNs: load.deadlineNs,
     pauseAfterFailNs: 20 * MILLISECOND,
   };
@@ -229,35 +217,32 @@ async function driveScenario(context: RunContext): Promise<void> {
   const clients = startClients(load, { sim, cluster, ports, ended: ended.signal });
   const faulting = Promise.all(
     scenario.faults.map((fault) =>
-      runFault(sim, cluster, fault, {
+      injectAndHealFault(sim, cluster, fault, {
         ended: ended.signal,
         observer,
         onInjected: (one, resolved) => injected.push({ fault: one, resolved }),
       }),
     ),
   );
-  const isLivenessRequired = (): boolean => options.checksHistoryOnly !== true && !hasLost();
+  const when = { ended: ended.signal, isRequired: isLivenessRequired };
   const proving = isLivenessRequired()
-    ? checkLivenessBetweenFaults(sim, cluster, scenario, {
-        ended: ended.signal,
-        isRequired: isLivenessRequired,
-      })
+    ? checkLivenessBetweenFaults(sim, cluster, scenario, when)
     : undefined;
   const ending = sim.sleep(durationNs).then(() => ended.abort());
   // Await all together, so that an early error fails the run immediately.
   const [firstProcess] = await Promise.all([clients.working, faulting, proving, ending]);
-  await healAll(cluster);
+  await healAllFaults(cluster);
   const calmNs = Math.max(SECOND, 5 * profile.node.electionTimeout.maxNs);
   if (isLivenessRequired()) {
     await checkLiveness(sim, cluster);
     // Let a pending request, such as a leadership transfer, finish.
     await sim.sleep(profile.node.electionTimeout.maxNs);
     await checkStableLeader(sim, cluster, calmNs);
-    await checkLivenessWithoutLeader(sim, cluster);
-    await checkCatchUp(sim, cluster);
+    await checkLivenessAfterLeaderKill(sim, cluster);
+    await checkSnapshotCatchUp(sim, cluster);
     if (scenario.spares !== undefined) {
       await checkLiveness(sim, cluster);
-      await checkLivenessDuringChange(sim, cluster);
+      await checkLivenessDuringReconfiguration(sim, cluster);
       await checkLiveness(sim, cluster);
       await checkLeadershipTransfer(sim, cluster);
     }

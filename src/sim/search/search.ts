@@ -1,12 +1,12 @@
 import { availableParallelism } from 'node:os';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { addCounts, type Counts, zeroCounts } from '../coverage/coverage.ts';
-import type { LivenessStats } from '../liveness/liveness.ts';
+import { addCounts, type CoverageCounts, zeroCounts } from '../coverage/coverage.ts';
+import type { LivenessStats } from '../liveness/availability.ts';
 import type { Violation } from '../violation.ts';
-import { SeedWorker } from './pool.ts';
+import { SeedWorker, type SeedWorkerOptions } from './pool.ts';
 import { digestRuns, type SeedOutcome } from './run-seed.ts';
 import type { Scenario } from './scenario.ts';
-import { type Constraints, drawScenario } from './swarm/swarm.ts';
+import { drawScenario } from './swarm/swarm.ts';
 import { constrainForDefect } from './planted.ts';
 
 export interface SearchProgress {
@@ -17,12 +17,9 @@ export interface SearchProgress {
   readonly wallNs: number;
 }
 
-export interface SearchOptions {
+export interface SearchOptions extends SeedWorkerOptions {
   /** The seeds in search order. The sequence may be infinite if there is a time budget. */
   readonly seeds: Iterable<string>;
-  readonly constraints?: Constraints | undefined;
-  /** The name of the planted bug to search for, if any. */
-  readonly defect?: string | undefined;
   /** Defaults to one thread per core. */
   readonly threads?: number | undefined;
   /** Stops the search immediately. Finished seeds still count. */
@@ -30,10 +27,6 @@ export interface SearchOptions {
   readonly onProgress?: ((progress: SearchProgress) => void) | undefined;
   /** The wall-clock time after which no further seed starts. */
   readonly budgetNs?: number | undefined;
-  /** Replaces the worker program in tests. */
-  readonly program?: URL | undefined;
-  /** How long a thread may be silent before it counts as stuck. */
-  readonly patienceNs?: number | undefined;
 }
 
 export interface SearchFailure {
@@ -52,8 +45,8 @@ export interface SearchResult {
   readonly wallNs: number;
   readonly events: number;
   readonly operations: number;
-  /** The `COVERAGE` counters, summed over all seeds. */
-  readonly coverage: Counts;
+  /** The sums over all seeds. */
+  readonly coverage: CoverageCounts;
   /** The sums over all seeds, and the longest leaderless time. */
   readonly liveness: LivenessStats;
   /** The number of keys whose history check gave up. */
@@ -79,18 +72,13 @@ export async function searchSeeds(options: SearchOptions): Promise<SearchResult>
   await using workers = new AsyncDisposableStack();
   const threads = Math.max(1, options.threads ?? availableParallelism());
   const working = Array.from({ length: threads }, async (_, number) => {
-    const worker = new SeedWorker({
-      constraints: options.constraints ?? {},
-      defect: options.defect,
-      onProgress: (simulatedNs) => search.progressed(number, simulatedNs),
-      program: options.program,
-      patienceNs: options.patienceNs,
-    });
-    workers.use(worker);
-    await search.work(number, worker);
+    const worker = new SeedWorker(options, (simulatedNs) =>
+      search.onWorkerProgress(number, simulatedNs),
+    );
+    await search.runSeedsOnWorker(number, workers.use(worker));
   });
-  await Promise.race([Promise.all(working), search.ended]);
-  return search.result();
+  await Promise.race([Promise.all(working), search.whenFinished]);
+  return search.buildResult();
 }
 
 interface FinishedSeed {
@@ -123,11 +111,11 @@ class SeedSearch {
   }
 
   /** Resolves when the running seeds can no longer affect the result, or the search is aborted. */
-  get ended(): Promise<void> {
+  get whenFinished(): Promise<void> {
     return this.#over.promise;
   }
 
-  async work(number: number, worker: SeedWorker): Promise<void> {
+  async runSeedsOnWorker(number: number, worker: SeedWorker): Promise<void> {
     for (;;) {
       const seed = this.#nextSeed();
       if (seed === undefined) return;
@@ -149,14 +137,14 @@ class SeedSearch {
     }
   }
 
-  progressed(number: number, simulatedNs: number): void {
+  onWorkerProgress(number: number, simulatedNs: number): void {
     const running = this.#running.get(number);
     if (running === undefined) return;
     running.simulatedNs = simulatedNs;
     this.#reportProgress();
   }
 
-  result(): SearchResult {
+  buildResult(): SearchResult {
     if (this.#error?.index === this.#failed) throw this.#error.error;
     const counted = this.#ended
       .filter(({ index }) => index <= this.#failed)
@@ -238,7 +226,7 @@ export interface DefectSearchResult {
   readonly isInterrupted: boolean;
 }
 
-const DEFECT_BUDGET_NS = 60 * SECOND;
+const DEFECT_SEARCH_BUDGET_NS = 60 * SECOND;
 
 /**
  * Searches seeds 1, 2, 3, … for a planted bug until one fails.
@@ -251,15 +239,15 @@ export async function searchForDefect(
   options: Omit<SearchOptions, 'seeds' | 'defect'> = {},
 ): Promise<DefectSearchResult> {
   const { ran, firstFailure, simulatedNs, cpuNs, wallNs, isInterrupted } = await searchSeeds({
-    budgetNs: DEFECT_BUDGET_NS,
+    budgetNs: DEFECT_SEARCH_BUDGET_NS,
     ...options,
     constraints: constrainForDefect(defect, options.constraints),
-    seeds: allSeeds(),
+    seeds: generateSeedSequence(),
     defect,
   });
   return { defect, found: firstFailure, seeds: ran, simulatedNs, cpuNs, wallNs, isInterrupted };
 }
 
-function* allSeeds(): Generator<string> {
+function* generateSeedSequence(): Generator<string> {
   for (let seed = 1; ; seed++) yield String(seed);
 }

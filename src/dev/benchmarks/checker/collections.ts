@@ -1,5 +1,5 @@
 import type { Random } from '../../../lib/prng.ts';
-import type { PendingCall, Invocation, SimulatedObject } from './history.ts';
+import type { PendingCall, InvocationContext, SimulatedObject } from './history.ts';
 
 /** A FIFO queue of unique values. Its planted violation is a lost element. */
 export class SimulatedQueue implements SimulatedObject {
@@ -16,16 +16,16 @@ export class SimulatedQueue implements SimulatedObject {
     this.#random = random;
   }
 
-  invoke({ position, isCrashed, isPlanting }: Invocation): PendingCall {
+  startCall({ position, isCrashed, isPlanting }: InvocationContext): PendingCall {
     this.#isPlanting ||= isPlanting;
     // The probabilities hold the backlog at about 50 elements.
     const isEnqueue = this.#random.float() < (this.#elements.length - this.#head < 50 ? 0.6 : 0.4);
     const f = isEnqueue ? 'enqueue' : 'dequeue';
     const input = isEnqueue ? String(this.#next++) : 'null';
-    return { ...newCall(f, input, position), isCrashed };
+    return newCall(f, input, position, isCrashed);
   }
 
-  apply(call: PendingCall): boolean {
+  tryTakeEffect(call: PendingCall): boolean {
     if (call.f === 'enqueue') {
       call.output = call.input;
       this.#elements.push({ value: Number(call.input), call });
@@ -39,7 +39,7 @@ export class SimulatedQueue implements SimulatedObject {
     return true;
   }
 
-  end(call: PendingCall, position: number): void {
+  onCallEnded(call: PendingCall, position: number): void {
     if (call.f === 'enqueue' && !call.isCrashed) this.#returned.set(call, position);
   }
 
@@ -69,16 +69,16 @@ export class SimulatedSet implements SimulatedObject {
     this.#readShare = readShare;
   }
 
-  invoke({ position, isCrashed, isPlanting }: Invocation): PendingCall {
+  startCall({ position, isCrashed, isPlanting }: InvocationContext): PendingCall {
     this.#isPlanting ||= isPlanting;
     const mustRead = this.#isPlanting && !this.#isPlanted && !isCrashed;
     const isRead = mustRead || this.#random.float() < this.#readShare;
     return isRead
-      ? { ...newCall('read', 'null', position), isCrashed }
-      : { ...newCall('add', String(this.#next++), position), isCrashed };
+      ? newCall('read', 'null', position, isCrashed)
+      : newCall('add', String(this.#next++), position, isCrashed);
   }
 
-  apply(call: PendingCall): boolean {
+  tryTakeEffect(call: PendingCall): boolean {
     if (call.f === 'add') {
       call.output = call.input;
       this.#elements.push(Number(call.input));
@@ -90,7 +90,7 @@ export class SimulatedSet implements SimulatedObject {
     return true;
   }
 
-  end(call: PendingCall, position: number): void {
+  onCallEnded(call: PendingCall, position: number): void {
     if (call.f === 'add' && !call.isCrashed) {
       this.#acknowledged = { value: Number(call.input), returnedAt: position };
     }
@@ -118,38 +118,37 @@ export class SimulatedLock implements SimulatedObject {
   #isPlanted = false;
   readonly #holding = new Set<number>();
 
-  invoke({ client, position, isCrashed, isPlanting }: Invocation): PendingCall | undefined {
+  startCall({
+    client,
+    position,
+    isCrashed,
+    isPlanting,
+  }: InvocationContext): PendingCall | undefined {
     this.#isPlanting ||= isPlanting;
     const isHolding = this.#holding.has(client);
     const waitsForPlant = this.#isPlanting && !this.#isPlanted;
     // The holder does not release the lock until the violation is planted.
     if (isHolding && waitsForPlant) return undefined;
     if (isHolding) this.#isHeldForCertain = false;
-    const call = { ...newCall(isHolding ? 'release' : 'acquire', 'null', position), isCrashed };
+    const call = newCall(isHolding ? 'release' : 'acquire', 'null', position, isCrashed);
     this.#clientOf.set(call, client);
     return call;
   }
 
-  apply(call: PendingCall): boolean {
+  tryTakeEffect(call: PendingCall): boolean {
     const client = this.#clientOf.get(call);
-    if (call.f === 'release') {
-      this.#holder = undefined;
-      call.output = 'null';
-      return true;
-    }
-    if (this.#holder !== undefined) {
+    if (call.f === 'release') this.#holder = undefined;
+    else if (this.#holder === undefined) this.#holder = client;
+    else {
       const mayPlant = this.#isPlanting && !this.#isPlanted && this.#planted === undefined;
       if (!mayPlant || !this.#isHeldForCertain || call.isCrashed) return false;
       this.#planted = call;
-      call.output = 'null';
-      return true;
     }
-    this.#holder = client;
     call.output = 'null';
     return true;
   }
 
-  end(call: PendingCall): void {
+  onCallEnded(call: PendingCall): void {
     const client = this.#clientOf.get(call);
     this.#clientOf.delete(call);
     if (client === undefined) return;
@@ -165,6 +164,14 @@ export class SimulatedLock implements SimulatedObject {
   }
 }
 
-function newCall(f: string, input: string, invokedAt: number): Omit<PendingCall, 'isCrashed'> {
-  return { f, input, invokedAt, output: undefined, isFailed: false, isObservation: false };
+function newCall(f: string, input: string, invokedAt: number, isCrashed: boolean): PendingCall {
+  return {
+    f,
+    input,
+    invokedAt,
+    isCrashed,
+    output: undefined,
+    isFailed: false,
+    isObservation: false,
+  };
 }

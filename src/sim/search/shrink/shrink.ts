@@ -1,9 +1,10 @@
 import { assert } from '../../../lib/assert.ts';
 import type { Violation } from '../../violation.ts';
+import { countInvocations } from '../memory-history.ts';
 import { plantDefect } from '../planted.ts';
 import { LINEARIZABILITY_INVARIANT, runScenario, type ScenarioResult } from '../run-scenario.ts';
 import type { Scenario } from '../scenario.ts';
-import type { Candidate, FailingRun, ShrinkPass } from './candidate.ts';
+import type { ShrinkCandidate, FailingRun, ShrinkPass } from './candidate.ts';
 import { FINAL_SHRINK_PASSES, SHRINK_PASSES } from './passes.ts';
 
 /** The size of a failing run. */
@@ -92,7 +93,7 @@ export async function shrink(
     ((one, eventsMax) =>
       runScenario(one, { ...plantDefect(defect), isHistoryDecided, eventsMax, yieldToEventLoop }));
   const result = await run(scenario, Infinity);
-  assert(result.violation?.invariant === invariant, `the scenario violates ${invariant}`);
+  assert(result.violation?.invariant === invariant, `the scenario does not violate ${invariant}`);
   const search = new Shrinker({ scenario, result }, invariant, { ...options, run });
   let isFixedPoint = true;
   for (const otherSeeds of RESEED_LIMITS_BY_ROUND) {
@@ -100,7 +101,7 @@ export async function shrink(
     if (!isFixedPoint) break;
   }
   if (isFixedPoint)
-    isFixedPoint = await search.once(FINAL_SHRINK_PASSES, RESEED_LIMITS_BY_ROUND[0]);
+    isFixedPoint = await search.runPassesOnce(FINAL_SHRINK_PASSES, RESEED_LIMITS_BY_ROUND[0]);
   const { best, tried, events, steps } = search;
   return {
     ...best,
@@ -116,7 +117,7 @@ export async function shrink(
 export function measureScheduleSize(scenario: Scenario, result: ScenarioResult): ScheduleSize {
   return {
     faults: scenario.faults.length,
-    operations: result.history.filter(({ type }) => type === 'invoke').length,
+    operations: countInvocations(result.history),
     events: result.events,
     nodes: scenario.nodes,
     simulatedNs: result.simulatedNs,
@@ -130,12 +131,13 @@ function failureComplexity({ scenario, result }: FailingRun): number {
 }
 
 /** A simpler scenario may cost this factor more. */
-const COMPLEXITY_GROWTH_MAX = 1.1;
+const COMPLEXITY_GROWTH_FACTOR_MAX = 1.1;
 /** The extra events that a candidate may run beyond the tolerance. */
-const EXTRA_EVENTS_ALLOWED = 200;
+const CANDIDATE_EXTRA_EVENTS_MAX = 200;
 
 type ReseedLimits = (typeof RESEED_LIMITS_BY_ROUND)[number];
 type ScenarioRunner = NonNullable<ShrinkOptions['run']>;
+type ShrinkerOptions = ShrinkOptions & { readonly run: ScenarioRunner };
 
 class Shrinker {
   best: FailingRun;
@@ -144,66 +146,55 @@ class Shrinker {
   readonly steps: string[] = [];
   readonly #root: string;
   readonly #invariant: string;
-  readonly #options: ShrinkOptions;
-  readonly #run: ScenarioRunner;
+  readonly #options: ShrinkerOptions;
 
-  constructor(
-    first: FailingRun,
-    invariant: string,
-    options: ShrinkOptions & { readonly run: ScenarioRunner },
-  ) {
+  constructor(first: FailingRun, invariant: string, options: ShrinkerOptions) {
     this.best = first;
     this.events = first.result.events;
     this.#root = first.scenario.seed;
     this.#invariant = invariant;
     this.#options = options;
-    this.#run = options.run;
   }
 
   /** Repeats all passes until none helps. Returns false if the budget or the signal stopped it. */
   async runToFixedPoint(otherSeeds: ReseedLimits): Promise<boolean> {
     for (;;) {
       const before = this.best;
-      if (!(await this.once(SHRINK_PASSES, otherSeeds))) return false;
+      if (!(await this.runPassesOnce(SHRINK_PASSES, otherSeeds))) return false;
       if (this.best === before) return true;
     }
   }
 
   /** Runs each pass once. Returns false if the budget or the signal stopped it. */
-  async once(passes: readonly ShrinkPass[], otherSeeds: ReseedLimits): Promise<boolean> {
+  async runPassesOnce(passes: readonly ShrinkPass[], otherSeeds: ReseedLimits): Promise<boolean> {
     for (const pass of passes) {
       const candidates = pass(() => this.best);
       let next = candidates.next(false);
       while (next.done !== true) {
-        if (this.#isOver) return false;
+        if (this.#isBudgetSpentOrAborted) return false;
         next = candidates.next(await this.#tryCandidate(next.value, otherSeeds));
       }
     }
     return true;
   }
 
-  get #isOver(): boolean {
+  get #isBudgetSpentOrAborted(): boolean {
     const { signal, budget = SHRINK_BUDGET } = this.#options;
     if (signal?.aborted === true) return true;
     return this.tried >= budget.tries || this.events >= budget.events;
   }
 
-  async #tryCandidate(candidate: Candidate, { least, most }: ReseedLimits): Promise<boolean> {
+  async #tryCandidate(candidate: ShrinkCandidate, { least, most }: ReseedLimits): Promise<boolean> {
     const { what, scenario, isSimpler, share = 0, seeds = 0 } = candidate;
-    const costMax = failureComplexity(this.best) * (isSimpler === true ? COMPLEXITY_GROWTH_MAX : 1);
-    for (const seed of this.#seedsToTry(
-      scenario.seed,
-      Math.max(seeds, least, Math.round(share * most)),
-    )) {
-      if (this.#isOver) return false;
+    const costMax =
+      failureComplexity(this.best) * (isSimpler === true ? COMPLEXITY_GROWTH_FACTOR_MAX : 1);
+    const otherSeeds = Math.max(seeds, least, Math.round(share * most));
+    for (const seed of this.#seedsToTry(scenario.seed, otherSeeds)) {
+      if (this.#isBudgetSpentOrAborted) return false;
       const found = await this.#reproduceFailure({ ...scenario, seed });
       if (found === undefined) continue;
-      if (
-        isSimpler === true
-          ? failureComplexity(found) > costMax
-          : failureComplexity(found) >= costMax
-      )
-        continue;
+      const cost = failureComplexity(found);
+      if (isSimpler === true ? cost > costMax : cost >= costMax) continue;
       this.best = found;
       this.steps.push(what);
       return true;
@@ -220,12 +211,13 @@ class Shrinker {
   async #reproduceFailure(scenario: Scenario): Promise<FailingRun | undefined> {
     const { onProgress, yieldToEventLoop } = this.#options;
     const eventsMax =
-      EXTRA_EVENTS_ALLOWED + Math.ceil(this.best.result.events * COMPLEXITY_GROWTH_MAX);
+      CANDIDATE_EXTRA_EVENTS_MAX +
+      Math.ceil(this.best.result.events * COMPLEXITY_GROWTH_FACTOR_MAX);
     this.tried += 1;
     let result: ScenarioResult;
     try {
       await yieldToEventLoop?.();
-      result = await this.#run(scenario, eventsMax);
+      result = await this.#options.run(scenario, eventsMax);
     } catch {
       // A candidate that cannot run or exceeds the event limit is rejected.
       this.events += eventsMax;

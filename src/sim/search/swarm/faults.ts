@@ -5,21 +5,17 @@ import { assertNever } from '../../../lib/assert.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { RangeNs } from '../../profile.ts';
-import { chance, logUniform, weighted } from '../draws.ts';
-import type { FaultKind, ScheduledFault } from '../scenario.ts';
+import { drawChance, logUniform, pickWeighted } from '../draws.ts';
+import type { NemesisOrSimFault, ScheduledFault } from '../scenario.ts';
+import { MEMBERSHIP_CHANGE_FAMILY, MUTE_DURING_CHANGE_FAMILY } from './membership.ts';
+import { type FaultRarity, RARE_FAULTS } from './rare-faults.ts';
 import {
-  drawMembershipFault,
-  drawMuteLeaderFault,
-  MEMBERSHIP_FAULT_DURATION,
-  LEADER_MUTE_DURATION,
-} from './membership.ts';
-import {
-  drawSenderCrash,
   drawFaultBias,
   SIM_FAULT_FAMILIES,
   type SimFaultContext,
+  type SimFaultFamily,
+  SNAPSHOT_SENDER_CRASH_FAMILY,
 } from './sim-faults.ts';
-import { drawRareFaults, RARE_FAULTS, type RareFaultFamily } from './rare-faults.ts';
 
 /** The properties of a scenario that influence its faults. */
 export interface FaultContext {
@@ -59,14 +55,14 @@ const SIMULATED_NEMESES = [...nemeses.values()].filter(({ requires }) =>
  * The nemesis kinds that share one PRNG stream. Any other kind is a rare fault with its own stream,
  * so that adding a kind does not change the seeds that do not draw it.
  */
-const SHARED_STREAM_KINDS: ReadonlySet<string> = new Set([
+const NEMESES_SHARING_PRNG_STREAM: ReadonlySet<string> = new Set([
   'partition',
   'kill',
   'pause',
   'slow',
   'reset',
 ]);
-const drawnTogether = SIMULATED_NEMESES.filter(({ kind }) => SHARED_STREAM_KINDS.has(kind));
+const drawnTogether = SIMULATED_NEMESES.filter(({ kind }) => NEMESES_SHARING_PRNG_STREAM.has(kind));
 
 function eligibleFaultShapes(kind: string): readonly NemesisShape[] {
   return (nemeses.get(kind)?.shapes ?? []).filter(({ isOnlyByName }) => isOnlyByName !== true);
@@ -78,31 +74,37 @@ function drawFaultShapeWeights(random: Random): ReadonlyMap<NemesisShape, number
 }
 
 /** A group of faults that a seed enables or disables as a whole. */
-export interface FaultFamily {
-  readonly name: string;
-  readonly nodesMin: number;
-  readonly isBackground?: true;
-  /** The duration range, in election timeouts. */
-  readonly lasts: { readonly min: number; readonly max: number };
-  readonly draw: (setting: FaultDrawContext, random: Random) => FaultKind;
+interface FaultFamily extends Omit<SimFaultFamily, 'draw'> {
+  readonly draw: (setting: FaultDrawContext, random: Random) => NemesisOrSimFault;
 }
 
 const FAULT_FAMILIES: readonly FaultFamily[] = [
   ...drawnTogether.map(({ kind }) => nemesisFamily(kind)),
-  ...SIM_FAULT_FAMILIES.map(({ draw, ...family }): FaultFamily => ({
-    ...family,
-    draw: (setting, random) => ({ type: 'sim', fault: draw(setting, random) }),
-  })),
+  ...SIM_FAULT_FAMILIES.map(toFaultFamily),
 ];
 
-const RARE_FAULT_FAMILIES: readonly RareFaultFamily[] = [
-  ...RARE_FAULTS,
-  ...SIMULATED_NEMESES.filter(({ kind }) => !SHARED_STREAM_KINDS.has(kind)).map(({ kind }) => ({
-    ...nemesisFamily(kind),
-    share: 0.1,
-    isEligible: () => true,
-  })),
+const RARE_FAULT_FAMILIES: readonly (FaultFamily & FaultRarity)[] = [
+  ...RARE_FAULTS.map((family) => ({ ...family, draw: toFaultFamily(family).draw })),
+  ...SIMULATED_NEMESES.filter(({ kind }) => !NEMESES_SHARING_PRNG_STREAM.has(kind)).map(
+    ({ kind }) => ({
+      ...nemesisFamily(kind),
+      share: 0.1,
+    }),
+  ),
 ];
+
+function toFaultFamily({ draw, ...family }: SimFaultFamily): FaultFamily {
+  return { ...family, draw: (setting, random) => ({ type: 'sim', fault: draw(setting, random) }) };
+}
+
+function drawRareFamilies(setting: FaultContext, random: Random): readonly FaultFamily[] {
+  return RARE_FAULT_FAMILIES.filter(({ name, share, nodesMin, isEligible }) => {
+    if (setting.nodes < nodesMin || isEligible?.(setting) === false) return false;
+    return (
+      setting.requiredFamilies?.includes(name) === true || drawChance(random.fork(name), share)
+    );
+  });
+}
 
 function nemesisFamily(kind: string): FaultFamily {
   const shapes = eligibleFaultShapes(kind);
@@ -114,13 +116,13 @@ function nemesisFamily(kind: string): FaultFamily {
       const compatible = shapes
         .filter(({ nodesMin }) => nodesMin <= setting.nodes)
         .map((one): [number, NemesisShape] => [setting.shapes.get(one) ?? 1, one]);
-      return { type: 'nemesis', kind, shape: weighted(random, compatible).shape };
+      return { type: 'nemesis', kind, shape: pickWeighted(random, compatible).shape };
     },
   };
 }
 
 /** More faults in one lane would make a schedule unreadable without finding more bugs. */
-const FAULTS_PER_LANE_MAX = 80;
+const FAULTS_PER_SEQUENCE_MAX = 80;
 
 /**
  * Draws the faults of a seed over its entire duration. The enabled families are drawn first,
@@ -134,97 +136,39 @@ export function drawFaults(given: FaultContext, random: Random): readonly Schedu
   };
   const families = drawFaultFamilies(setting, random.fork('families'));
   const calm = drawFaultFreeIntervals(setting, random.fork('calm'));
-  const lanes = weighted(random.fork('lanes'), [
+  const lanes = pickWeighted(random.fork('lanes'), [
     [2, 1],
     [3, 2],
     [3, 3],
     [2, 5],
   ]);
   const faults: ScheduledFault[] = [];
+  const addLane = (
+    lane: string,
+    choices: WeightedFaultFamilies,
+    stream = random.fork(`lane/${lane}`),
+  ) => faults.push(...drawFaultSequence({ setting, families: choices, calm, lane }, stream));
   if (given.changesMembers) {
-    const lane = { setting, families: MEMBERSHIP_FAULTS, calm, lane: 'membership' };
-    faults.push(...drawFaultSequence(lane, random.fork('lane/membership')));
+    addLane('membership', [[1, toFaultFamily(MEMBERSHIP_CHANGE_FAMILY)]]);
     const silences = random.fork('lane/silence');
-    if (chance(silences, 1)) {
-      faults.push(
-        ...drawFaultSequence({ ...lane, families: LEADER_MUTE_FAULTS, lane: 'silence' }, silences),
-      );
-    }
+    // This draw is always true, but removing it would change the faults of existing seeds.
+    if (drawChance(silences, 1))
+      addLane('silence', [[1, toFaultFamily(MUTE_DURING_CHANGE_FAMILY)]], silences);
   }
   const senders = random.fork('lane/senders');
-  if (
-    given.nodes > 2 &&
-    given.clocks !== 'drifting' &&
-    chance(senders, given.compactsOften ? 1 : 0.1)
-  ) {
-    const lane = { setting, families: SNAPSHOT_SENDER_FAULTS, calm, lane: 'senders' };
-    faults.push(...drawFaultSequence(lane, senders));
+  const mayCrashSenders = given.nodes > 2 && given.clocks !== 'drifting';
+  if (mayCrashSenders && drawChance(senders, given.compactsOften ? 1 : 0.1)) {
+    addLane('senders', [[1, toFaultFamily(SNAPSHOT_SENDER_CRASH_FAMILY)]], senders);
   }
-  const requiredFamilies = FAULT_FAMILIES.filter(({ name }) =>
-    given.requiredFamilies?.includes(name),
-  );
-  for (const family of [
-    ...requiredFamilies,
-    ...drawRareFaults(RARE_FAULT_FAMILIES, given, random.fork('rare')),
-  ]) {
-    const { name } = family;
-    const lane = { setting, families: [[1, family]] as const, calm, lane: name };
-    faults.push(...drawFaultSequence(lane, random.fork(`lane/${name}`)));
+  const required = FAULT_FAMILIES.filter(({ name }) => given.requiredFamilies?.includes(name));
+  for (const family of [...required, ...drawRareFamilies(given, random.fork('rare'))]) {
+    addLane(family.name, [[1, family]]);
   }
   const background = drawBackgroundFault(families, random.fork('background'));
-  if (background !== undefined) {
-    const lane = { setting, families: background, calm, lane: 'background' };
-    faults.push(...drawFaultSequence(lane, random.fork('lane/background')));
-  }
-  for (let lane = 0; lane < lanes && families.length > 0; lane++) {
-    faults.push(
-      ...drawFaultSequence({ setting, families, calm, lane }, random.fork(`lane/${lane}`)),
-    );
-  }
+  if (background !== undefined) addLane('background', background);
+  for (let lane = 0; lane < lanes && families.length > 0; lane++) addLane(String(lane), families);
   return faults.toSorted((a, b) => a.atNs - b.atNs);
 }
-
-/** The lane of membership changes, which runs alongside the other faults. */
-const MEMBERSHIP_FAULTS: WeightedFaultFamilies = [
-  [
-    1,
-    {
-      name: 'membership',
-      nodesMin: 1,
-      lasts: MEMBERSHIP_FAULT_DURATION,
-      draw: (_, random) => ({ type: 'sim', fault: drawMembershipFault(random) }),
-    },
-  ],
-];
-
-/** The lane that mutes leaders during membership changes. */
-const LEADER_MUTE_FAULTS: WeightedFaultFamilies = [
-  [
-    1,
-    {
-      name: 'silence',
-      nodesMin: 1,
-      lasts: LEADER_MUTE_DURATION,
-      draw: ({ electionNs }, random) => ({
-        type: 'sim',
-        fault: drawMuteLeaderFault(electionNs, random),
-      }),
-    },
-  ],
-];
-
-/** The lane that crashes snapshot senders, which only some seeds have. */
-const SNAPSHOT_SENDER_FAULTS: WeightedFaultFamilies = [
-  [
-    1,
-    {
-      name: 'snapshot-sender',
-      nodesMin: 3,
-      lasts: { min: 4, max: 24 },
-      draw: (_, random) => ({ type: 'sim', fault: drawSenderCrash(random) }),
-    },
-  ],
-];
 
 type WeightedFaultFamilies = readonly (readonly [number, FaultFamily])[];
 
@@ -241,7 +185,7 @@ function drawFaultFamilies(
     const names = ['transfer', 'partition', ...(changesTimeout ? ['kill'] : [])];
     return possible.filter(({ name }) => names.includes(name)).map((family) => [1, family]);
   }
-  const kind = weighted(random, [
+  const kind = pickWeighted(random, [
     [1, 'none'],
     [3, 'one'],
     [2, 'all'],
@@ -255,7 +199,7 @@ function drawFaultFamilies(
     case 'all':
       return possible.map((family) => [1, family]);
     case 'some': {
-      const some = possible.filter(() => chance(random, 0.4));
+      const some = possible.filter(() => drawChance(random, 0.4));
       return some.map((family) => [logUniform(random, 1, 10), family]);
     }
     default:
@@ -269,9 +213,9 @@ function drawBackgroundFault(
   random: Random,
 ): WeightedFaultFamilies | undefined {
   const possible = families.filter(([, { isBackground }]) => isBackground === true);
-  if (possible.length === 0 || chance(random, 0.3)) return undefined;
+  if (possible.length === 0 || drawChance(random, 0.3)) return undefined;
   const lasts = { min: 8, max: 60 };
-  return [[1, { ...weighted(random, possible), lasts }]];
+  return [[1, { ...pickWeighted(random, possible), lasts }]];
 }
 
 /** Draws the fault-free intervals. A short run has none. */
@@ -293,7 +237,7 @@ interface FaultSequenceSpec {
   readonly families: WeightedFaultFamilies;
   readonly calm: readonly RangeNs[];
   /** The prefix of the seeds of the lane's faults. */
-  readonly lane: number | string;
+  readonly lane: string;
 }
 
 /** Draws a sequence of non-overlapping faults. Different lanes overlap each other. */
@@ -302,7 +246,7 @@ function drawFaultSequence(
   random: Random,
 ): ScheduledFault[] {
   const { durationNs, electionNs } = setting;
-  const least = Math.max(100 * MILLISECOND, durationNs / FAULTS_PER_LANE_MAX);
+  const least = Math.max(100 * MILLISECOND, durationNs / FAULTS_PER_SEQUENCE_MAX);
   const gapNs = logUniform(
     random,
     least,
@@ -313,7 +257,7 @@ function drawFaultSequence(
   for (;;) {
     atNs += Math.round(2 * gapNs * random.float());
     if (atNs >= durationNs) return faults;
-    const family = weighted(random, families);
+    const family = pickWeighted(random, families);
     const { lasts } = family;
     const seed = `${lane}/${faults.length}`;
     const wishedNs = logUniform(random, lasts.min * electionNs, lasts.max * electionNs);

@@ -1,16 +1,12 @@
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
+import type { CrashFault } from '../../faults/crash.ts';
 import type { DiskFaultMode } from '../../faults/disk.ts';
-import type {
-  CrashFault,
-  LinkSelector,
-  SimFault,
-  SnapshotSenderFault,
-  Victims,
-  YoungLeaderFault,
-} from '../../faults/faults.ts';
+import type { SimFault } from '../../faults/faults.ts';
+import type { LinkSelector } from '../../faults/network.ts';
+import type { VictimSelector } from '../../faults/victims.ts';
 import { PORT_CALLS } from '../../node-ports.ts';
-import { chance, logUniform, weighted } from '../draws.ts';
+import { drawChance, logUniform, pickWeighted } from '../draws.ts';
 
 /** The properties of a scenario that influence its simulator-only faults. */
 export interface SimFaultContext {
@@ -25,24 +21,16 @@ export interface SimFaultContext {
  * repeatedly, since scattered faults rarely combine into a bug.
  */
 export interface FaultBias {
-  readonly victims: readonly (readonly [number, Victims])[];
+  readonly victims: readonly (readonly [number, VictimSelector])[];
   readonly links: readonly (readonly [number, LinkDirection])[];
   readonly calls: readonly CrashFault['call'][];
   /** The upper limit for the number of the port call at which a process crashes. */
   readonly nthMax: number;
 }
 
-type LinkDirection = 'sent' | 'received' | 'both' | 'random';
-
-const VICTIM_SELECTORS: readonly Victims[] = [
-  'one',
-  'leader',
-  'follower',
-  'minority',
-  'majority',
-  'all',
-];
-const LINK_DIRECTIONS: readonly LinkDirection[] = ['sent', 'received', 'both', 'random'];
+const VICTIM_SELECTORS = ['one', 'leader', 'follower', 'minority', 'majority', 'all'] as const;
+const LINK_DIRECTIONS = ['sent', 'received', 'both', 'random'] as const;
+type LinkDirection = (typeof LINK_DIRECTIONS)[number];
 
 export function drawFaultBias(random: Random): FaultBias {
   const bias = <T>(choices: readonly T[]): readonly (readonly [number, T])[] =>
@@ -50,7 +38,7 @@ export function drawFaultBias(random: Random): FaultBias {
   return {
     victims: bias(VICTIM_SELECTORS),
     links: bias(LINK_DIRECTIONS),
-    calls: chance(random, 0.5)
+    calls: drawChance(random, 0.5)
       ? ['any', ...PORT_CALLS]
       : random.shuffle<CrashFault['call']>(PORT_CALLS).slice(0, random.integer(1, 3)),
     nthMax: logUniform(random, 1, 100),
@@ -80,7 +68,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: LONG_FAULT_DURATION,
     draw: (setting, random) => {
       const { electionNs } = setting;
-      const rate = (): number => (chance(random, 0.4) ? 0 : logUniform(random, 1, 400) / 1000);
+      const rate = (): number => (drawChance(random, 0.4) ? 0 : logUniform(random, 1, 400) / 1000);
       return {
         type: 'network',
         links: drawLinks(setting, random),
@@ -138,13 +126,13 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: { min: 2, max: 60 },
     draw: ({ faultBias }, random) => {
       // Draw a realistic drift, or one large enough to expose any reliance on clocks.
-      const ppm = chance(random, 0.3)
+      const ppm = drawChance(random, 0.3)
         ? logUniform(random, 100, 50_000)
         : random.integer(50_000, 700_000);
-      const partsPerMillion = chance(random, 0.6) ? -ppm : ppm;
+      const partsPerMillion = drawChance(random, 0.6) ? -ppm : ppm;
       return {
         type: 'clock',
-        victims: weighted(random, faultBias.victims),
+        victims: pickWeighted(random, faultBias.victims),
         change: { type: 'drift', partsPerMillion },
       };
     },
@@ -155,7 +143,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: SHORT_FAULT_DURATION,
     draw: ({ faultBias }, random) => ({
       type: 'clock',
-      victims: weighted(random, faultBias.victims),
+      victims: pickWeighted(random, faultBias.victims),
       change: { type: 'jump', aheadNs: logUniform(random, MILLISECOND, 60 * SECOND) },
     }),
   },
@@ -163,10 +151,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     name: 'power-failure',
     nodesMin: 1,
     lasts: SHORT_FAULT_DURATION,
-    draw: ({ faultBias }, random) => ({
-      type: 'power-failure',
-      victims: weighted(random, faultBias.victims),
-    }),
+    draw: makeVictimsOnlyDraw('power-failure'),
   },
   {
     name: 'crash',
@@ -174,12 +159,12 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: { min: 0.2, max: 5 },
     draw: ({ faultBias }, random) => ({
       type: 'crash',
-      victims: weighted(random, faultBias.victims),
+      victims: pickWeighted(random, faultBias.victims),
       how: random.pick(['kill', 'power-failure']),
       call: random.pick(faultBias.calls),
       nth: logUniform(random, 1, faultBias.nthMax),
       moment: random.pick(['before', 'after']),
-      again: weighted(random, [
+      again: pickWeighted(random, [
         [4, 0],
         [2, 1],
         [1, 3],
@@ -191,20 +176,14 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     nodesMin: 1,
     isBackground: true,
     lasts: { min: 2, max: 12 },
-    draw: ({ faultBias }, random) => ({
-      type: 'young-leader',
-      ...drawTriggeredCrash(faultBias, random),
-    }),
+    draw: makeTriggeredCrashDraw('young-leader'),
   },
   {
     name: 'young-voter',
     nodesMin: 2,
     isBackground: true,
     lasts: { min: 2, max: 12 },
-    draw: ({ faultBias }, random) => ({
-      type: 'young-voter',
-      ...drawTriggeredCrash(faultBias, random),
-    }),
+    draw: makeTriggeredCrashDraw('young-voter'),
   },
   {
     name: 'mute-leader',
@@ -224,7 +203,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     lasts: SHORT_FAULT_DURATION,
     draw: ({ faultBias }, random) => ({
       type: 'transfer',
-      ...(chance(random, 0.2) ? {} : { to: weighted(random, faultBias.victims) }),
+      ...(drawChance(random, 0.2) ? {} : { to: pickWeighted(random, faultBias.victims) }),
     }),
   },
   {
@@ -237,7 +216,7 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
       const addNs = { minNs, maxNs: logUniform(random, minNs, 2 * minNs) };
       return {
         type: 'disk',
-        victims: weighted(random, faultBias.victims),
+        victims: pickWeighted(random, faultBias.victims),
         trouble: { type: 'slow', addNs },
       };
     },
@@ -246,19 +225,19 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     name: 'full-disk',
     nodesMin: 1,
     lasts: LONG_FAULT_DURATION,
-    draw: onDisks((random) => ({ type: 'full', freeBytes: random.integer(0, 4096) })),
+    draw: makeDiskFaultDraw((random) => ({ type: 'full', freeBytes: random.integer(0, 4096) })),
   },
   {
     name: 'failed-sync',
     nodesMin: 1,
     lasts: SHORT_FAULT_DURATION,
-    draw: onDisks(() => ({ type: 'failed-sync' })),
+    draw: makeDiskFaultDraw(() => ({ type: 'failed-sync' })),
   },
   {
     name: 'read-errors',
     nodesMin: 1,
     lasts: LONG_FAULT_DURATION,
-    draw: onDisks((random) => ({
+    draw: makeDiskFaultDraw((random) => ({
       type: 'read-errors',
       probability: logUniform(random, 10, 1000) / 1000,
     })),
@@ -268,13 +247,16 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
     // Only a minority of disks may be damaged, which needs three nodes.
     nodesMin: 3,
     lasts: SHORT_FAULT_DURATION,
-    draw: onDisks((random) => ({ type: 'bit-flips', count: logUniform(random, 1, 16) })),
+    draw: makeDiskFaultDraw((random) => ({ type: 'bit-flips', count: logUniform(random, 1, 16) })),
   },
   {
     name: 'snapshot-flip',
     nodesMin: 3,
     lasts: SHORT_FAULT_DURATION,
-    draw: onDisks((random) => ({ type: 'snapshot-flip', when: random.pick(['now', 'restart']) })),
+    draw: makeDiskFaultDraw((random) => ({
+      type: 'snapshot-flip',
+      when: random.pick(['now', 'restart']),
+    })),
   },
   {
     name: 'snapshot-flip-when-read',
@@ -291,36 +273,47 @@ export const SIM_FAULT_FAMILIES: readonly SimFaultFamily[] = [
 ];
 
 /** Returns the `draw` of a disk fault family. The victims are drawn before the trouble. */
-function onDisks(drawTrouble: (random: Random) => DiskFaultMode): SimFaultFamily['draw'] {
+function makeDiskFaultDraw(drawTrouble: (random: Random) => DiskFaultMode): SimFaultFamily['draw'] {
   return ({ faultBias }, random) => ({
     type: 'disk',
-    victims: weighted(random, faultBias.victims),
+    victims: pickWeighted(random, faultBias.victims),
     trouble: drawTrouble(random),
   });
 }
 
-/** Draws a crash at some point during a snapshot transfer. */
-export function drawSenderCrash(random: Random): SnapshotSenderFault {
-  return {
+/** Crashes a node at some point while it sends a snapshot. */
+export const SNAPSHOT_SENDER_CRASH_FAMILY: SimFaultFamily = {
+  name: 'snapshot-sender',
+  nodesMin: 3,
+  lasts: { min: 4, max: 24 },
+  draw: (_, random) => ({
     type: 'snapshot-sender',
     how: random.pick(['kill', 'power-failure']),
     call: 'any',
     nthMax: logUniform(random, 4, 100),
     moment: random.pick(['before', 'after']),
-  };
-}
+  }),
+};
 
-function drawTriggeredCrash(faultBias: FaultBias, random: Random): Omit<YoungLeaderFault, 'type'> {
-  return {
+function makeTriggeredCrashDraw(type: 'young-leader' | 'young-voter'): SimFaultFamily['draw'] {
+  return ({ faultBias }, random) => ({
+    type,
     how: random.pick(['kill', 'power-failure']),
     call: random.pick(faultBias.calls),
     nthMax: logUniform(random, 1, faultBias.nthMax),
     moment: random.pick(['before', 'after']),
-  };
+  });
+}
+
+/** Returns the `draw` of a family whose only parameter is its victims. */
+export function makeVictimsOnlyDraw(
+  type: 'power-failure' | 'lost-directory' | 'copied-directory' | 'absurd-term',
+): SimFaultFamily['draw'] {
+  return ({ faultBias }, random) => ({ type, victims: pickWeighted(random, faultBias.victims) });
 }
 
 function drawLinks({ faultBias }: SimFaultContext, random: Random): LinkSelector {
-  const direction = weighted(random, faultBias.links);
+  const direction = pickWeighted(random, faultBias.links);
   if (direction === 'random') return { count: logUniform(random, 1, 12) };
-  return { of: weighted(random, faultBias.victims), direction };
+  return { of: pickWeighted(random, faultBias.victims), direction };
 }

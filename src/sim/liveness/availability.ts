@@ -9,7 +9,6 @@ export interface LivenessStats {
   readonly requests: number;
   /** The number of requests that were rejected, timed out or were lost with their node. */
   readonly failedRequests: number;
-  /** The number of elections started. */
   readonly elections: number;
   /** The number of elections that disrupted a leader with a quorum (thesis §9.6). */
   readonly needlessElections: number;
@@ -18,7 +17,7 @@ export interface LivenessStats {
 }
 
 export interface LivenessObserver extends SimObserver {
-  figures(): LivenessStats;
+  livenessStats(): LivenessStats;
 }
 
 interface TrackedNode {
@@ -30,11 +29,13 @@ interface TrackedNode {
   /** The active configuration in the node's log. */
   configuration: Configuration;
   isUp: boolean;
+  /** The ids of the requests that await a response. */
+  readonly pending: Set<number>;
 }
 
 /** The activity window and the sampling interval, as fractions of the election timeout. */
-const ACTIVITY_WINDOW_FRACTION = 1 / 2;
-const SAMPLE_INTERVAL_FRACTION = 1 / 8;
+const QUORUM_CONTACT_ELECTION_TIMEOUTS = 1 / 2;
+const SAMPLE_INTERVAL_ELECTION_TIMEOUTS = 1 / 8;
 
 /**
  * Collects availability statistics. A leader is active while a quorum, including itself, has
@@ -43,31 +44,32 @@ const SAMPLE_INTERVAL_FRACTION = 1 / 8;
  *
  * @param options.isQuorumConnected - called only while no leader is active
  */
-export function watchLiveness(options: {
+export function makeLivenessObserver(options: {
   readonly sim: { now(): number };
   readonly nodes: readonly NodeId[];
   readonly electionTimeoutNsMin: number;
   readonly isQuorumConnected: () => boolean;
 }): LivenessObserver {
   const { sim, nodes, electionTimeoutNsMin, isQuorumConnected } = options;
-  const seenNodes = new Map(
-    nodes.map((node): [NodeId, TrackedNode] => [
+  const seenNodes = new Map<NodeId, TrackedNode>();
+  for (const node of nodes) {
+    seenNodes.set(node, {
       node,
-      {
-        node,
-        role: 'follower',
-        term: 0,
-        heardNs: new Map(),
-        configuration: NO_CONFIGURATION,
-        isUp: false,
-      },
-    ]),
-  );
+      role: 'follower',
+      term: 0,
+      heardNs: new Map(),
+      configuration: NO_CONFIGURATION,
+      isUp: false,
+      pending: new Set(),
+    });
+  }
   const of = (node: NodeId): TrackedNode =>
-    defined(seenNodes.get(node), 'the node is in the cluster');
-  const sampleEveryNs = Math.max(1, Math.floor(electionTimeoutNsMin * SAMPLE_INTERVAL_FRACTION));
-  const heardNsMax = electionTimeoutNsMin * ACTIVITY_WINDOW_FRACTION;
-  const open = new Map<NodeId, Set<number>>(nodes.map((node) => [node, new Set()]));
+    defined(seenNodes.get(node), 'an event names a node that is not in the cluster');
+  const sampleEveryNs = Math.max(
+    1,
+    Math.floor(electionTimeoutNsMin * SAMPLE_INTERVAL_ELECTION_TIMEOUTS),
+  );
+  const heardNsMax = electionTimeoutNsMin * QUORUM_CONTACT_ELECTION_TIMEOUTS;
   const figures = {
     requests: 0,
     failedRequests: 0,
@@ -120,22 +122,21 @@ export function watchLiveness(options: {
   };
 
   return {
-    figures: () => ({ ...figures }),
-    started({ node }: Incarnation, { hardState }) {
+    livenessStats: () => ({ ...figures }),
+    onNodeStarted({ node }: Incarnation, { hardState }) {
       const seen = of(node);
       seen.isUp = true;
       seen.role = 'follower';
       seen.term = hardState.term;
     },
-    stopped({ node }) {
+    onNodeStopped({ node }) {
       const seen = of(node);
       seen.isUp = false;
       if (leader === seen) leader = undefined;
-      const lost = defined(open.get(node), 'the node is in the cluster');
-      figures.failedRequests += lost.size;
-      lost.clear();
+      figures.failedRequests += seen.pending.size;
+      seen.pending.clear();
     },
-    stepped({ node }, inputs, ready) {
+    onRaftStep({ node }, inputs, ready) {
       const seen = of(node);
       const nowNs = sim.now();
       seen.configuration = ready.configuration;
@@ -143,12 +144,12 @@ export function watchLiveness(options: {
       else if (seen === leader) hear(seen, inputs, nowNs);
       if (nowNs >= nextSampleNs) sample(nowNs);
     },
-    submitted({ node }, request) {
+    onClientRequest({ node }, request) {
       figures.requests += 1;
-      open.get(node)?.add(request);
+      of(node).pending.add(request);
     },
-    answered({ node }, request, { type }) {
-      open.get(node)?.delete(request);
+    onClientResponse({ node }, request, { type }) {
+      of(node).pending.delete(request);
       if (type !== 'ok') figures.failedRequests += 1;
     },
   };
