@@ -54,7 +54,7 @@ const LOST_UPDATES: ExpectedAnomaly = {
 };
 
 const FOLLOWER_FAULT_FLAGS = '--nemesis partition:follower,kill:follower,pause:follower';
-const STALE_READS_PROMISE_TEXT = 'reads may be old';
+const STALE_READS_PROMISE_TEXT = 'reads may be stale';
 
 function makeFailoverCase(name: string, target: string): TrackRecordCase {
   // With these settings the old primary stops before the new one serves, so no read is merely stale.

@@ -14,7 +14,7 @@ export function buildRows(
     const command = `\`gong ${buildRunArgs(of).join(' ')}\``;
     return [of.name, of.promise, formatFindings(own, of), formatTimeRange(own), command];
   });
-  return [['system, setting', 'promises', 'found', 'time', 'command'], ...rows];
+  return [['system, setting', 'guarantee', 'found', 'time', 'command'], ...rows];
 }
 
 function formatFindings(trials: readonly Trial[], { finding }: TrackRecordCase): string {
