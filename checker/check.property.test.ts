@@ -8,9 +8,9 @@ import { isLinearizableByBruteForce } from './testing/brute-force.ts';
 import { defined } from './assert.ts';
 import { Table } from './history/table.ts';
 import { generateHistory, mulberry32, type GenerateOptions } from './testing/generate.ts';
-import { scaleRuns } from './testing/runs.ts';
+import { propertyTestRuns } from './testing/runs.ts';
 
-const RUNS = scaleRuns(4_000);
+const RUNS = propertyTestRuns(4_000);
 const CORRUPTIBLE_FUNCTIONS = { read: true, get: true, cas: true };
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 
@@ -93,7 +93,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
           const search = new WglSearch(compileSearchProblem(Table.of(operations), model), {
             isLookingAhead,
           });
-          return search.advance(Infinity)?.type === 'linearizable';
+          return search.runSteps(Infinity)?.type === 'linearizable';
         });
         expect(found).toEqual([expected, expected]);
       }),
@@ -112,7 +112,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)('%s', (name) => {
         const expected = isLinearizableByBruteForce(operations);
         seen[expected ? 'valid' : 'invalid']++;
         expect(
-          new WglSearch(compileSearchProblem(Table.of(operations), model)).advance(Infinity)?.type,
+          new WglSearch(compileSearchProblem(Table.of(operations), model)).runSteps(Infinity)?.type,
         ).toBe(expected ? 'linearizable' : 'not-linearizable');
       }),
       { numRuns: 400 },

@@ -37,7 +37,7 @@ export {
   type TransactionVerdict,
 } from './transactions/check.ts';
 export type { TransactionHistory } from './transactions/history.ts';
-export { includes as includesIsolation } from './transactions/levels.ts';
+export { impliesLevel as includesIsolation } from './transactions/levels.ts';
 export { LEVELS as ISOLATION_LEVELS, type Level as IsolationLevel } from './transactions/levels.ts';
 export { TransactionReader, type TransactionError } from './transactions/reader.ts';
 export {

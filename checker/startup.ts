@@ -3,7 +3,7 @@ export { normalizeName } from './format/normalize-name.ts';
 export { PlainText } from './format/text-encoding.ts';
 export { parseLevel } from './transactions/level-names.ts';
 export {
-  includes as includesIsolation,
+  impliesLevel as includesIsolation,
   LEVELS as ISOLATION_LEVELS,
 } from './transactions/levels.ts';
 export { usesElleWriteNotation, mayHaveTransactions } from './transactions/recognize.ts';

@@ -148,7 +148,7 @@ function cluster(outcomes: readonly AdminOutcome['type'][]) {
     const outcome = type === 'done' ? { type } : { type, error: 'not now' };
     return { asked: voters, outcome, attempts: 1, startedNs: 0, endedNs: 0 };
   };
-  const control = { first: makeNodeIds(3), members: async () => undefined, change };
+  const control = { first: makeNodeIds(3), members: async () => undefined, changeVoters: change };
   return {
     asked: requested,
     cluster: { nodes: makeNodeIds(5), membership: control } as unknown as Cluster,

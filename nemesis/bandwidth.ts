@@ -15,11 +15,11 @@ const BANDWIDTH_LIMITS = { min: BYTES_PER_KIB, max: 1024 ** 3 };
 const trafficThrottled: Evidence = {
   name: 'bandwidth-spent',
   service: 'slow',
-  missing: (fault) =>
+  describeMissing: (fault) =>
     (fault.links?.throttledBytes ?? 0) > 0
       ? checkVictimsHadLoad(fault)
       : `expected traffic on its links to be throttled, but it stayed below the limit: ${INCREASE_LOAD_HINT}`,
-  seen: ({ links }) =>
+  describeObserved: ({ links }) =>
     links === undefined ? [] : [`${links.throttledBytes ?? 0} bytes throttled`],
 };
 

@@ -20,7 +20,7 @@ const CLOCK_TOLERANCE_NS = 3 * SECOND;
 const clockJumped: Evidence = {
   name: 'clock-jumped',
   service: 'kept',
-  missing: (fault) =>
+  describeMissing: (fault) =>
     checkEveryVictim(fault, (node) => {
       const requestedNs = readClockJumpNs(fault.value);
       const aheadNs = (moment: ObservationMoment): number | null | undefined =>
@@ -44,7 +44,7 @@ const clockJumped: Evidence = {
       const healed = aheadNs('healed') === undefined ? undefined : wrong('healed', 0);
       return healed && `expected the clock of ${node} to be correct after the heal, but ${healed}`;
     }),
-  seen: (fault) =>
+  describeObserved: (fault) =>
     fault.victims.flatMap((node) => {
       const aheadNs = lastObservation(fault, 'clock', node, 'in-force')?.aheadNs ?? undefined;
       if (aheadNs === undefined) return [];
@@ -64,14 +64,20 @@ export const clock: Nemesis = {
   band: { label: 'clock', light: '#a16207', dark: '#fde047' },
   shapes: nodeShapes({
     evidence: [clockJumped],
-    valueOn: (victims, _nodes, random) => ({ nodes: victims, aheadNs: randomClockJump(random) }),
+    valueForVictims: (victims, _nodes, random) => ({
+      nodes: victims,
+      aheadNs: randomClockJump(random),
+    }),
   }),
   async inject(cluster, fault) {
     const clocks = defined(cluster.clocks, 'the clock fault requires clock control');
-    return clocks.jump(requireVictims(cluster, clock.kind, fault), readClockJumpNs(fault.value));
+    return clocks.shiftClocks(
+      requireVictims(cluster, clock.kind, fault),
+      readClockJumpNs(fault.value),
+    );
   },
   healAll: async (cluster) => cluster.clocks?.healAll(),
-  check: ({ value }) => void readClockJumpNs(value),
+  validateFault: ({ value }) => void readClockJumpNs(value),
 };
 
 /** Draws a jump with a log-uniform size and a random direction. */

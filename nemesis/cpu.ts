@@ -12,13 +12,13 @@ const CPU_LIMIT_PERCENT_RANGE = { min: 2, max: 10 };
 const cpuThrottled: Evidence = {
   name: 'cpu-throttled',
   service: 'slow',
-  missing: (fault) =>
+  describeMissing: (fault) =>
     checkEveryVictim(fault, (node) =>
       measureThrottledNs(fault, node) > 0
         ? undefined
         : `expected ${node} to be throttled, but it stayed below its CPU limit; ${INCREASE_LOAD_HINT}`,
     ),
-  seen: (fault) =>
+  describeObserved: (fault) =>
     fault.victims.flatMap((node) => {
       if (lastObservation(fault, 'shortage', node, 'in-force') === undefined) return [];
       const throttledNs = Math.max(0, measureThrottledNs(fault, node));
@@ -42,7 +42,7 @@ export const cpu: Nemesis = {
   band: { label: 'cpu', light: '#155e75', dark: '#67e8f9' },
   shapes: nodeShapes({
     evidence: [cpuThrottled],
-    valueOn: (victims, _nodes, random) => ({
+    valueForVictims: (victims, _nodes, random) => ({
       nodes: victims,
       percent: random.integer(CPU_LIMIT_PERCENT_RANGE.min, CPU_LIMIT_PERCENT_RANGE.max),
     }),
@@ -53,7 +53,7 @@ export const cpu: Nemesis = {
     return resources.limitCpu(victims, readCpuLimitPercent(fault.value) / 100);
   },
   healAll: async (cluster) => cluster.resources?.healAll(),
-  check: ({ value }) => void readCpuLimitPercent(value),
+  validateFault: ({ value }) => void readCpuLimitPercent(value),
 };
 
 function readCpuLimitPercent(value: FaultValue): number {

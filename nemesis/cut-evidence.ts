@@ -9,7 +9,7 @@ const ELECTION_TIMEOUTS_UNTIL_TRAFFIC = 2;
 /** Evidence that clients sent requests to both sides of a partition, so both were tested. */
 const bothSides: Evidence = {
   name: 'both-sides',
-  missing: (fault) => findSideWithoutRequests(fault)?.explanation,
+  describeMissing: (fault) => findSideWithoutRequests(fault)?.explanation,
 };
 
 /**
@@ -23,7 +23,7 @@ export const cutOffSide: Evidence = {
   service: 'gone',
   isOfCut: true,
   implies: [bothSides],
-  missing(fault, context) {
+  describeMissing(fault, context) {
     // No request went to the victims, so none can have been affected. `bothSides` reports that
     // case.
     if (findSideWithoutRequests(fault)?.isVictimSide === true)
@@ -43,7 +43,7 @@ export const cutOffSide: Evidence = {
       ? undefined
       : describeNoEffect('fail, time out or wait until the heal', fault);
   },
-  seen: describeCutLinks,
+  describeObserved: describeCutLinks,
 };
 
 /**
@@ -54,8 +54,8 @@ export const linksCut: Evidence = {
   name: 'links-cut',
   isOfCut: true,
   implies: [bothSides],
-  missing: (fault, context) => checkHeldTraffic(fault, context, false),
-  seen: describeCutLinks,
+  describeMissing: (fault, context) => checkHeldTraffic(fault, context, false),
+  describeObserved: describeCutLinks,
 };
 
 /**

@@ -13,7 +13,7 @@ import { inNodeOrder, largestMinoritySize } from './node-shapes.ts';
 /** Evidence that every victim restarted on damaged data and refused to start or is serving. */
 const damageEncountered: Evidence = {
   name: 'damage-met',
-  missing: (fault, { word }) =>
+  describeMissing: (fault, { word }) =>
     checkEveryVictim(
       fault,
       (node) => {
@@ -35,8 +35,8 @@ const damageEncountered: Evidence = {
       },
       SEE_DISK_LOGS_HINT,
     ),
-  isShown: () => true,
-  seen: (fault) =>
+  isObservedBeforeHeal: () => true,
+  describeObserved: (fault) =>
     describeDiskObservations(fault, 'damage', ({ file, answer, done }) => {
       if (file === null || answer === 'silent') return undefined;
       const what = `${done === 'missing-file' ? 'missing' : 'damaged'} ${file}`;
@@ -81,6 +81,6 @@ function makeDamageShape(shape: string, about: string): NemesisShape {
       const victims = inNodeOrder(voters, random.shuffle(voters).slice(0, count));
       return { victims, leader: undefined, value: { nodes: victims } };
     },
-    valueOn: (victims) => ({ nodes: victims }),
+    valueForVictims: (victims) => ({ nodes: victims }),
   };
 }

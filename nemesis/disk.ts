@@ -20,20 +20,20 @@ const SLOW_DISK_IOPS_MAX = 10_000;
 /** Evidence that test writes on every victim failed during the fault and succeeded afterwards. */
 const writesFailed: Evidence = {
   name: 'disk-refused',
-  missing: (fault) =>
+  describeMissing: (fault) =>
     checkTestWrites(fault, (node, { error }) =>
       error === null
         ? `expected writes to the disk of ${node} to fail, but they succeeded`
         : undefined,
     ),
-  isShown: () => true,
-  seen: describeTestWrites,
+  isObservedBeforeHeal: () => true,
+  describeObserved: describeTestWrites,
 };
 
 /** Evidence that test writes on every victim were slow during the fault and succeeded later. */
 const diskSlowed: Evidence = {
   name: 'disk-slowed',
-  missing: (fault) =>
+  describeMissing: (fault) =>
     checkTestWrites(fault, (node, { error, tookNs }, isHealed) => {
       if (error !== null) {
         return `expected writes to the disk of ${node} to be slow, but they failed (${error})`;
@@ -44,8 +44,8 @@ const diskSlowed: Evidence = {
         : `expected writes to the disk of ${node} to take ${formatDuration(leastNs)} at least, but they took ` +
             formatDuration(tookNs);
     }),
-  isShown: () => true,
-  seen: describeTestWrites,
+  isObservedBeforeHeal: () => true,
+  describeObserved: describeTestWrites,
 };
 
 type DiskWriteObservation = ReturnType<typeof diskObservations<'write'>>[number];
@@ -113,7 +113,7 @@ export const disk: Nemesis = {
   async inject(cluster, fault, shape) {
     const disks = defined(cluster.disks, 'the disk fault requires disk control');
     const failure = readDiskFailure(fault, shape);
-    return disks.trouble(requireVictims(cluster, disk.kind, fault), failure);
+    return disks.injectFailure(requireVictims(cluster, disk.kind, fault), failure);
   },
   healAll: async (cluster) => cluster.disks?.healAll(),
 };
@@ -123,7 +123,7 @@ function makeDiskShapes(type: DiskFailure['type'], about: string): NemesisShape[
   const { min, max } = SLOW_DISK_IOPS_RANGE;
   const shapes = nodeShapes({
     evidence: [type === 'slow' ? diskSlowed : writesFailed],
-    valueOn: (nodes, _all, random) =>
+    valueForVictims: (nodes, _all, random) =>
       type === 'slow' ? { nodes, writesPerSecond: random.integer(min, max) } : { nodes },
   });
   return shapes.flatMap((shape) => {

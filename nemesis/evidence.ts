@@ -11,12 +11,12 @@ export const LONGER_INTERVAL_HINT = 'use a longer --nemesis-interval';
 export const election: Evidence = {
   name: 'election',
   isElection: true,
-  missing: (fault) =>
+  describeMissing: (fault) =>
     fault.election === null
       ? 'expected another node to be elected in a higher term before the heal, but none was: see ' +
         'the node statuses in cluster.jsonl, and use a longer --nemesis-interval'
       : undefined,
-  isShown: () => true,
+  isObservedBeforeHeal: () => true,
 };
 
 /** Returns whether all given nodes (by default the victims) have roles that serve no clients. */

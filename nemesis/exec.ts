@@ -8,7 +8,7 @@ const SCRIPT_SEED_MAX = 2 ** 31 - 1;
 /** Evidence that the script exited with 0 for both `start` and `heal`. Its output is recorded. */
 const hookOutput: Evidence = {
   name: 'hook-output',
-  missing({ hook = [] }) {
+  describeMissing({ hook = [] }) {
     const failedSteps = ['start', 'heal'].filter(
       (step) => !hook.some(({ words, code }) => words[0] === step && code === 0),
     );
@@ -17,8 +17,8 @@ const hookOutput: Evidence = {
       : `expected the script to exit with 0 for ${failedSteps.join(' and for ')}, but it did ` +
           'not: see its output under hook in cluster.jsonl, and make it exit with 0 on success';
   },
-  isShown: () => true,
-  seen: ({ hook = [] }) =>
+  isObservedBeforeHeal: () => true,
+  describeObserved: ({ hook = [] }) =>
     hook.map(({ words, code }) => `${words[0]} exited with ${code ?? 'no code'}`),
 };
 
@@ -33,13 +33,13 @@ export const exec: Nemesis = {
   about: 'runs a custom script, as in exec:./cut.sh, with "start SEED" and later with "heal"',
   band: { label: 'script', light: '#7d4f96', dark: '#c9a0dc' },
   shapes: [],
-  shapeNamed: faultShapeForScript,
+  buildShapeFromName: faultShapeForScript,
   async inject(cluster, fault, script) {
     const hooks = defined(cluster.hooks, 'the exec fault requires script hooks');
     return hooks.start(script, readSeed(fault));
   },
   healAll: async (cluster) => cluster.hooks?.healAll(),
-  check: (fault) => void readSeed(fault),
+  validateFault: (fault) => void readSeed(fault),
 };
 
 function faultShapeForScript(script: string): NemesisShape {

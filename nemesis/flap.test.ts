@@ -70,6 +70,6 @@ test.for([
     const [evidence] = flap.shapes[0]?.evidence ?? [];
     const record = { links } as unknown as InjectedFault;
     const context = { word: undefined, isScheduled: false, electionTimeoutNsMax: 1 };
-    expect(evidence?.missing(record, context)?.split(',')[0]).toBe(missing);
+    expect(evidence?.describeMissing(record, context)?.split(',')[0]).toBe(missing);
   },
 );

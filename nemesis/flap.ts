@@ -13,7 +13,7 @@ const FLAP_INTERVAL_LIMITS_NS = { min: MILLISECOND, max: 60 * SECOND };
 const linksFlapped: Evidence = {
   name: 'links-flapped',
   service: 'slow',
-  missing({ links }) {
+  describeMissing({ links }) {
     const { heldBytes = 0, forwardedBytes = 0 } = links ?? {};
     if (heldBytes === 0) {
       return (
@@ -26,7 +26,7 @@ const linksFlapped: Evidence = {
       : 'expected traffic to cross the links between two cuts, but there was none: use a longer ' +
           '--nemesis-interval, and check in the node logs whether the nodes reconnect';
   },
-  seen: ({ links }) =>
+  describeObserved: ({ links }) =>
     links === undefined
       ? []
       : [`${links.heldBytes ?? 0} bytes held, ${links.forwardedBytes} forwarded between cuts`],

@@ -32,7 +32,7 @@ export const nemeses: ReadonlyMap<string, Nemesis> = new Map(
 /** All kinds of fault evidence, by the names used in cluster.jsonl. */
 export const evidence: ReadonlyMap<string, Evidence> = new Map(
   [...nemeses.values()]
-    .flatMap((nemesis) => [...nemesis.shapes, nemesis.shapeNamed?.('') ?? []].flat())
+    .flatMap((nemesis) => [...nemesis.shapes, nemesis.buildShapeFromName?.('') ?? []].flat())
     .flatMap((shape) => shape.evidence)
     .map((one) => [one.name, one]),
 );

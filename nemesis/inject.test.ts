@@ -33,7 +33,7 @@ function recordingLinks() {
   };
   const links = {
     cut: (some: readonly Link[]) => begin('cut', some),
-    slow: (some: readonly Link[], delay: LinkDelay) => begin('slow', some, delay),
+    delayTraffic: (some: readonly Link[], delay: LinkDelay) => begin('slow', some, delay),
     resetEvery: (some: readonly Link[], everyNs: number) => begin('reset', some, everyNs),
     healAll: async () => void inForce.splice(0),
   };

@@ -12,7 +12,7 @@ import { nodeShapes } from './node-shapes.ts';
 export const newProcess: Evidence = {
   name: 'new-process',
   service: 'gone',
-  missing(fault) {
+  describeMissing(fault) {
     const same = fault.processes.filter(
       ({ pidBefore, pidAfter }) =>
         pidBefore === null || pidAfter === null || pidBefore === pidAfter,
@@ -26,7 +26,7 @@ export const newProcess: Evidence = {
     return hasFailedOperations(fault) ? undefined : describeNoEffect('fail or time out', fault);
   },
   // The new process appears only after the heal, so the heal must not wait for it.
-  isShown: hasFailedOperations,
+  isObservedBeforeHeal: hasFailedOperations,
 };
 
 /**

@@ -36,7 +36,7 @@ export function linkNemesis<T>(definition: LinkNemesisDefinition<T>): Nemesis {
     shapes: nodeShapes({
       evidence: [evidence],
       nodesMin: 2,
-      valueOn: (victims, nodes, random) => ({
+      valueForVictims: (victims, nodes, random) => ({
         groups: groupsIsolatingNodes(nodes, victims),
         ...draw(random),
       }),

@@ -12,11 +12,12 @@ const LOSS_PERCENT_RANGE = { min: 5, max: 25 };
 const packetsLost: Evidence = {
   name: 'packets-lost',
   service: 'slow',
-  missing: (fault) =>
+  describeMissing: (fault) =>
     (fault.links?.lostPackets ?? 0) > 0
       ? checkVictimsHadLoad(fault)
       : `expected packets to be lost on its links, but none were: ${INCREASE_LOAD_HINT}, or a longer --nemesis-interval`,
-  seen: ({ links }) => (links === undefined ? [] : [`${links.lostPackets ?? 0} packets lost`]),
+  describeObserved: ({ links }) =>
+    links === undefined ? [] : [`${links.lostPackets ?? 0} packets lost`],
 };
 
 /**
@@ -32,7 +33,7 @@ export const loss: Nemesis = linkNemesis({
   draw: (random) => ({ percent: random.integer(LOSS_PERCENT_RANGE.min, LOSS_PERCENT_RANGE.max) }),
   read: (value) => readInteger('loss', value, { name: 'percent', min: 1, max: 99 }),
   async apply(control, links, percent) {
-    const fault = await control.lose?.(links, percent / 100);
+    const fault = await control.dropPackets?.(links, percent / 100);
     return defined(fault, 'the loss fault requires links that can drop packets');
   },
 });

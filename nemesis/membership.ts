@@ -34,7 +34,7 @@ const REPLACED_VOTERS_MAX = 2;
 const membersChanged: Evidence = {
   name: 'members-changed',
   service: 'kept',
-  missing({ requests = [], members }, { isScheduled }) {
+  describeMissing({ requests = [], members }, { isScheduled }) {
     const failed = checkRequestsSucceeded(requests, (nodes) => `the members to become ${nodes}`);
     if (failed !== undefined) return failed;
     if (members === undefined) {
@@ -69,7 +69,7 @@ const membersChanged: Evidence = {
       'whether they receive entries'
     );
   },
-  seen: ({ requests = [] }) =>
+  describeObserved: ({ requests = [] }) =>
     requests.map((request) => describeAdminOutcome(request, 'vote', 'voted')),
 };
 
@@ -163,7 +163,7 @@ export const membership: Nemesis = {
     requireKnownNodes(cluster, membership.kind, readNamedNodes(fault.value));
     const requests: AdminRequest[] = [];
     for (const voters of changes) {
-      const request = await control.change(voters);
+      const request = await control.changeVoters(voters);
       requests.push(request);
       // The next change assumes that this one succeeded.
       if (request.outcome.type !== 'done') break;
@@ -171,19 +171,19 @@ export const membership: Nemesis = {
     return {
       requests,
       [Symbol.asyncDispose]: async () => {
-        if (heal !== undefined) requests.push(await control.change(heal));
+        if (heal !== undefined) requests.push(await control.changeVoters(heal));
       },
     };
   },
   async healAll(cluster) {
     const control = cluster.membership;
     if (control === undefined) return;
-    const { outcome } = await control.change(control.first);
+    const { outcome } = await control.changeVoters(control.first);
     if (outcome.type === 'done') return;
     throw new Error(`the initial configuration was not restored: ${outcome.error}`);
   },
-  check: ({ value }) => void readMembershipChanges(value),
-  named: ({ value }) => readNamedNodes(value),
+  validateFault: ({ value }) => void readMembershipChanges(value),
+  referencedNodes: ({ value }) => readNamedNodes(value),
 };
 
 /**

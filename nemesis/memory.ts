@@ -21,7 +21,7 @@ const CGROUP_CHARGE_BATCH_BYTES = 2 ** 18;
 const memoryLimitReached: Evidence = {
   name: 'memory-short',
   service: 'slow',
-  missing(fault) {
+  describeMissing(fault) {
     const { seen = [], victims, processes } = fault;
     const isShort = seen.some(
       (observation) =>
@@ -42,7 +42,7 @@ const memoryLimitReached: Evidence = {
         : undefined;
     });
   },
-  seen: ({ seen = [], victims }) =>
+  describeObserved: ({ seen = [], victims }) =>
     victims.flatMap((node) => {
       const shortages = seen.flatMap((one) =>
         one.type === 'shortage' && one.node === node ? [one] : [],
@@ -66,7 +66,7 @@ export const memory: Nemesis = {
   band: { label: 'memory', light: '#86198f', dark: '#f0abfc' },
   shapes: nodeShapes({
     evidence: [memoryLimitReached],
-    valueOn: (victims, _nodes, random) => ({
+    valueForVictims: (victims, _nodes, random) => ({
       nodes: victims,
       spareBytes:
         random.integer(SPARE_MEMORY_RANGE_KIB.min, SPARE_MEMORY_RANGE_KIB.max) * BYTES_PER_KIB,
@@ -78,7 +78,7 @@ export const memory: Nemesis = {
     return resources.limitMemory(victims, readSpareBytes(fault.value));
   },
   healAll: async (cluster) => cluster.resources?.healAll(),
-  check: ({ value }) => void readSpareBytes(value),
+  validateFault: ({ value }) => void readSpareBytes(value),
 };
 
 function readSpareBytes(value: FaultValue): number {

@@ -99,7 +99,7 @@ test('the same seed chooses the same victims, and a resolved fault survives a JS
       expect(shape.resolve(view, makeRandom(seed))).toEqual(fault);
       const read = JSON.parse(JSON.stringify(fault)) as ResolvedFault;
       expect(read.value).toEqual(fault.value);
-      nemesis.check?.(read);
+      nemesis.validateFault?.(read);
       expect(nemesis.links?.(read)).toEqual(nemesis.links?.(fault));
     }),
   );
@@ -221,7 +221,7 @@ test('a rolling restart hits every voter exactly once', () => {
   const some = resolvedCases(({ kind }) => kind === 'rolling');
   fc.assert(
     fc.property(some, ({ nemesis, fault, nodes }) => {
-      const order = defined(nemesis.named?.(fault), 'a rolling restart has an order');
+      const order = defined(nemesis.referencedNodes?.(fault), 'a rolling restart has an order');
       expect(order.toSorted()).toEqual(nodes.toSorted());
       expect(fault.victims).toEqual(nodes);
     }),
@@ -400,7 +400,7 @@ test('any JSON fault value yields either valid links or a usage error', () => {
 
 function linksOrError(nemesis: Nemesis, fault: ResolvedFault) {
   try {
-    if (isAdminOperation(nemesis)) nemesis.check?.(fault);
+    if (isAdminOperation(nemesis)) nemesis.validateFault?.(fault);
     return { links: nemesis.links?.(fault) };
   } catch (error) {
     if (error instanceof UserError) return { refusal: error };

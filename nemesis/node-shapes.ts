@@ -30,7 +30,7 @@ interface NodeShapesOptions {
   /** The smallest cluster that the fault kind supports; by default one node. */
   readonly nodesMin?: number;
   /** Builds the fault's value; by default it only lists the victims. */
-  readonly valueOn?: NemesisShape['valueOn'];
+  readonly valueForVictims?: NemesisShape['valueForVictims'];
 }
 
 /** Chooses among the voters only, since the test is about how the remaining voters behave. */
@@ -89,7 +89,7 @@ const FOLLOWER_SELECTION: VictimSelection = {
  */
 export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] {
   const { evidence, deposesLeader = false, nodesMin = 1 } = options;
-  const { valueOn = (victims) => ({ nodes: victims }) } = options;
+  const { valueForVictims = (victims) => ({ nodes: victims }) } = options;
   const leader: VictimSelection = {
     shape: 'leader',
     about: 'the leader',
@@ -114,10 +114,10 @@ export function nodeShapes(options: NodeShapesOptions): readonly NemesisShape[] 
         const chosen = choice.choose(view, random);
         if (chosen === undefined) return undefined;
         const victims = inNodeOrder(view.voters, chosen);
-        const value = valueOn(victims, view.nodes, random);
+        const value = valueForVictims(victims, view.nodes, random);
         return { victims, leader: isLeader ? view.leader : undefined, value };
       },
-      valueOn,
+      valueForVictims,
     };
   });
 }

@@ -2,7 +2,7 @@ import type { Link, NodeId } from '../src/contracts/names.ts';
 import type { ClusterView, Nemesis, NemesisShape } from '../src/contracts/nemesis.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { sparesMajorityOfEachRole } from '../src/lib/roles.ts';
+import { leavesMajorityOfEachRole } from '../src/lib/roles.ts';
 import { cutOffSide, linksCut } from './cut-evidence.ts';
 import { election } from './evidence.ts';
 import {
@@ -82,7 +82,7 @@ const ISOLATING_PARTITIONS: readonly IsolatingPartition[] = [
 function makeIsolatingShape(definition: IsolatingPartition): NemesisShape {
   const { hitsLeader = false, isolatesEach = false, choose, ...named } = definition;
   // Non-voters join the majority, so they cannot relay traffic.
-  const valueOn = (victims: readonly NodeId[], nodes: readonly NodeId[]) => ({
+  const valueForVictims = (victims: readonly NodeId[], nodes: readonly NodeId[]) => ({
     groups: isolatesEach
       ? groupsIsolatingNodes(nodes, victims)
       : [inNodeOrder(nodes, victims), excludeNodes(nodes, victims)],
@@ -92,13 +92,13 @@ function makeIsolatingShape(definition: IsolatingPartition): NemesisShape {
     hitsLeader,
     nodesMin: 3,
     evidence: hitsLeader ? [cutOffSide, election] : [cutOffSide],
-    valueOn,
+    valueForVictims,
     resolve(view, random) {
       const chosen = choose(view, random);
       if (chosen === undefined) return undefined;
       const victims = inNodeOrder(view.nodes, chosen);
       const leader = hitsLeader ? view.leader : undefined;
-      return { victims, leader, value: valueOn(victims, view.nodes) };
+      return { victims, leader, value: valueForVictims(victims, view.nodes) };
     },
   };
 }
@@ -181,7 +181,7 @@ function pickMinorityWithLeader({ voters, roles, leader }: ClusterView, random: 
   const others: NodeId[] = [];
   for (const node of random.shuffle(excludeNodes(voters, [leader]))) {
     // An election may need a majority of each role.
-    if (sparesMajorityOfEachRole([leader, ...others, node], roles)) others.push(node);
+    if (leavesMajorityOfEachRole([leader, ...others, node], roles)) others.push(node);
   }
   return [leader, ...others.slice(0, largestMinoritySize(voters.length) - 1)];
 }

@@ -10,7 +10,7 @@ import { nodeShapes } from './node-shapes.ts';
 const processesPaused: Evidence = {
   name: 'stopped',
   service: 'gone',
-  missing(fault) {
+  describeMissing(fault) {
     const { fail, info, delayed = 0, answered = 0 } = fault.victimOperations;
     if (answered > 0) {
       return (

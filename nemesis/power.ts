@@ -14,7 +14,7 @@ import { nodeShapes } from './node-shapes.ts';
 /** Evidence that every victim kept its synced data and lost its unsynced data. */
 const unsyncedDataLost: Evidence = {
   name: 'unsynced-lost',
-  missing: (fault) =>
+  describeMissing: (fault) =>
     checkEveryVictim(
       fault,
       (node) => {
@@ -34,8 +34,8 @@ const unsyncedDataLost: Evidence = {
       },
       SEE_DISK_LOGS_HINT,
     ),
-  isShown: () => true,
-  seen: (fault) =>
+  isObservedBeforeHeal: () => true,
+  describeObserved: (fault) =>
     describeDiskObservations(fault, 'power-failure', ({ hasUnsynced }) =>
       hasUnsynced ? undefined : 'lost unsynced data',
     ),

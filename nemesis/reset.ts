@@ -12,7 +12,7 @@ const RESET_INTERVAL_LIMITS_NS = { min: MILLISECOND, max: 60 * SECOND };
 const connectionsReset: Evidence = {
   name: 'connections-reset',
   service: 'slow',
-  missing({ links }) {
+  describeMissing({ links }) {
     const { resets = 0, connections = 0 } = links ?? {};
     if (resets === 0) {
       return (
@@ -25,7 +25,7 @@ const connectionsReset: Evidence = {
       : `expected new connections after ${resets} had been reset, but none was opened: use a ` +
           'longer --nemesis-interval, and check in the node logs whether the nodes reconnect';
   },
-  seen: ({ links }) =>
+  describeObserved: ({ links }) =>
     links === undefined
       ? []
       : [`${links.resets ?? 0} connections reset, ${links.connections ?? 0} opened`],

@@ -26,7 +26,7 @@ function checkRestart(fault: InjectedFault, node: string): string | undefined {
 const restartedInTurn: Evidence = {
   name: 'restarted-in-turn',
   service: 'slow',
-  missing(fault) {
+  describeMissing(fault) {
     const missing = checkEveryVictim(fault, (node) => checkRestart(fault, node));
     if (missing !== undefined) return missing;
     const { ok, fail, info } = fault.victimOperations;
@@ -36,7 +36,7 @@ const restartedInTurn: Evidence = {
       'operations succeeded: see the node logs'
     );
   },
-  seen: (fault) =>
+  describeObserved: (fault) =>
     fault.victims.flatMap((node) => {
       const restart = fault.seen?.find(
         (observation) => observation.type === 'restart' && observation.node === node,
@@ -53,16 +53,16 @@ const restartedInTurn: Evidence = {
 const versionChanged: Evidence = {
   name: 'version-changed',
   service: 'slow',
-  missing: (fault) =>
+  describeMissing: (fault) =>
     checkEveryVictim(fault, (node) => checkRestart(fault, node) ?? checkVersionChange(fault, node)),
-  seen: (fault) => [
+  describeObserved: (fault) => [
     ...fault.victims.flatMap((node) => {
       const version = lastObservation(fault, 'restart', node)?.version;
       if (version === undefined) return [];
       const { before, after, reportedBefore, reportedAfter } = version;
       return [`${node} went from ${reportedBefore ?? before} to ${reportedAfter ?? after}`];
     }),
-    ...(restartedInTurn.seen?.(fault) ?? []),
+    ...(restartedInTurn.describeObserved?.(fault) ?? []),
   ],
 };
 
@@ -100,8 +100,8 @@ export const rolling: Nemesis = {
     return restarts.restartInOrder(order, RESTART_KINDS.find((kind) => kind === shape) ?? 'stop');
   },
   healAll: async (cluster) => cluster.restarts?.healAll(),
-  check: ({ value }) => void readRestartOrder(value),
-  named: ({ value }) => readRestartOrder(value),
+  validateFault: ({ value }) => void readRestartOrder(value),
+  referencedNodes: ({ value }) => readRestartOrder(value),
 };
 
 function rollingRestartShape(shape: 'stop' | 'kill', about: string): NemesisShape {
@@ -117,7 +117,7 @@ function rollingRestartShape(shape: 'stop' | 'kill', about: string): NemesisShap
       leader: undefined,
       value: { order: random.shuffle(voters) },
     }),
-    valueOn: (victims, _nodes, random) => ({ order: random.shuffle(victims) }),
+    valueForVictims: (victims, _nodes, random) => ({ order: random.shuffle(victims) }),
   };
 }
 
@@ -135,7 +135,7 @@ function versionChangeShape(shape: 'upgrade' | 'downgrade', about: string): Neme
       leader: undefined,
       value: { order },
     }),
-    valueOn: (order) => ({ order }),
+    valueForVictims: (order) => ({ order }),
   };
 }
 

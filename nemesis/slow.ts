@@ -15,7 +15,7 @@ const LINK_DELAY_NS_MAX = 60 * SECOND;
 const trafficDelayed: Evidence = {
   name: 'slowed',
   service: 'slow',
-  missing(fault) {
+  describeMissing(fault) {
     const { links, victimOperations } = fault;
     if ((links?.delayedBytes ?? 0) === 0) {
       return (
@@ -31,7 +31,7 @@ const trafficDelayed: Evidence = {
       'clients (--concurrency) than nodes and a longer --nemesis-interval'
     );
   },
-  seen: ({ links }) =>
+  describeObserved: ({ links }) =>
     links === undefined
       ? []
       : [`${links.links} links slow, ${links.delayedBytes ?? 0} bytes delayed`],
@@ -54,7 +54,7 @@ export const slow: Nemesis = linkNemesis({
     return { delayNs: delayMs * MILLISECOND, jitterNs: jitterMs * MILLISECOND };
   },
   read: readLinkDelay,
-  apply: (control, links, delay) => control.slow(links, delay),
+  apply: (control, links, delay) => control.delayTraffic(links, delay),
 });
 
 function readLinkDelay(value: FaultValue): LinkDelay {

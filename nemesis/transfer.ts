@@ -15,7 +15,7 @@ import {
 const targetBecameLeader: Evidence = {
   name: 'led-by-target',
   service: 'kept',
-  missing({ requests = [] }, { isScheduled }) {
+  describeMissing({ requests = [] }, { isScheduled }) {
     if (requests.length === 0) {
       return `expected a leadership transfer, but none was requested: ${SEE_NODE_LOGS_HINT}`;
     }
@@ -28,7 +28,7 @@ const targetBecameLeader: Evidence = {
       `previous leader, but it already led term ${unmoved.led?.term ?? 'unknown'}: ${SEE_NODE_LOGS_HINT}`
     );
   },
-  seen: ({ requests = [] }) =>
+  describeObserved: ({ requests = [] }) =>
     requests.map((request) =>
       describeAdminOutcome(request, 'lead', `led term ${request.led?.term ?? 'unknown'}`),
     ),
@@ -73,8 +73,8 @@ export const transfer: Nemesis = {
   },
   // Any leader is valid, so there is nothing to undo.
   healAll: async () => {},
-  check: ({ value }) => void readNodes(transfer.kind, value, 'to'),
-  named: ({ value }) => readNodes(transfer.kind, value, 'to'),
+  validateFault: ({ value }) => void readNodes(transfer.kind, value, 'to'),
+  referencedNodes: ({ value }) => readNodes(transfer.kind, value, 'to'),
 };
 
 /** @param choose - returns the targets, in transfer order */
@@ -85,7 +85,7 @@ function makeTransferShape(shape: string, about: string, choose: VictimChooser):
     hitsLeader: false,
     nodesMin: 2,
     evidence: [targetBecameLeader],
-    valueOn: (victims) => ({ to: victims }),
+    valueForVictims: (victims) => ({ to: victims }),
     resolve(view, random) {
       const to = choose(view, random);
       return to && { victims: inNodeOrder(view.voters, to), leader: undefined, value: { to } };

@@ -2,7 +2,7 @@ import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 import { TXNS_PER_GROUP_SETTING, keyGroupWorkload, type MicroOp } from './transactions.ts';
 
 const ACCOUNT_COUNT_SETTING: WorkloadSetting = {
@@ -46,7 +46,7 @@ export const bank: Workload = keyGroupWorkload({
   // Include the account: the same balance may occur several times.
   effectValue: (letter, amount) => `${letter} ${JSON.stringify(amount)}`,
   createGroup(letters, options, random) {
-    const opening = settingOf(options, INITIAL_BALANCE_SETTING);
+    const opening = settingValue(options, INITIAL_BALANCE_SETTING);
     /** The latest known balances; empty until a client has seen the accounts open. */
     const balances = new Map<string, number>();
     return {
@@ -54,7 +54,7 @@ export const bank: Workload = keyGroupWorkload({
         balances.size < letters.length
           ? openAccountsTxn(letters, opening)
           : drawTransferTxn(balances, random),
-      observe(parts) {
+      recordResult(parts) {
         for (const [kind, letter, value] of parts) {
           if (kind !== 'if' && typeof value === 'number') balances.set(letter, value);
         }

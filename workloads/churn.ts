@@ -1,5 +1,5 @@
 import type {
-  DrawRequest,
+  NextOperationRequest,
   Generator,
   Workload,
   WorkloadSetting,
@@ -8,7 +8,7 @@ import { defined } from '../src/lib/assert.ts';
 import { invokeInstruction } from './generator/base.ts';
 import { READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator, readInvocation, finalRead, registerEffects } from './register-keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 const REGISTER_COUNT_SETTING: WorkloadSetting = {
   name: 'registers',
@@ -49,12 +49,12 @@ export const churn: Workload = {
   effects: registerEffects,
   finalReadsFor: finalRead,
   generator(options, random): Generator {
-    const readShare = settingOf(options, READ_SHARE_SETTING);
-    const registersMax = settingOf(options, REGISTER_COUNT_SETTING);
+    const readShare = settingValue(options, READ_SHARE_SETTING);
+    const registersMax = settingValue(options, REGISTER_COUNT_SETTING);
     const registers: { readonly key: string; readonly values: ValueGenerator }[] = [];
     /** The register that each client reads next. */
     const nextRead = new Map<number, number>();
-    const read = ({ client }: DrawRequest) => {
+    const read = ({ client }: NextOperationRequest) => {
       if (random.float() < HOT_READ_FRACTION) {
         return readInvocation(random.pick(registers.slice(0, HOT_REGISTER_COUNT)).key);
       }

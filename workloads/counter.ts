@@ -3,7 +3,7 @@ import type { Workload } from '../src/contracts/workload.ts';
 import { mixTwo } from './generator/mix.ts';
 import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { readInvocation, finalRead } from './register-keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 /**
  * The possible increments. Each counter uses a single one, so that every sum identifies the
@@ -26,7 +26,7 @@ export const counter: Workload = {
   },
   finalReadsFor: finalRead,
   generator(options, random) {
-    const readShare = settingOf(options, READ_SHARE_SETTING);
+    const readShare = settingValue(options, READ_SHARE_SETTING);
     return keyedGenerator(options, random, {
       source: (key) => {
         const by = random.pick(INCREMENT_AMOUNTS);

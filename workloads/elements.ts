@@ -1,9 +1,9 @@
 import type { Invocation } from '../src/contracts/client.ts';
 import type { Workload, WorkloadSetting } from '../src/contracts/workload.ts';
-import { limit } from './generator/base.ts';
+import { limitOperations } from './generator/base.ts';
 import { mixTwo } from './generator/mix.ts';
 import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 export const COLLECTION_SIZE_SETTING: WorkloadSetting = {
   name: 'elements',
@@ -40,14 +40,16 @@ export function growingWorkload({ put, read, ...named }: GrowingWorkloadSpec): W
     },
     finalReadsFor,
     generator(options, random) {
-      const readShare = settingOf(options, READ_SHARE_SETTING);
-      const operations = Math.ceil(settingOf(options, COLLECTION_SIZE_SETTING) / (1 - readShare));
+      const readShare = settingValue(options, READ_SHARE_SETTING);
+      const operations = Math.ceil(
+        settingValue(options, COLLECTION_SIZE_SETTING) / (1 - readShare),
+      );
       return keyedGenerator(options, random, {
         source: (key) => {
           let next = 0;
           const add = (): Invocation => ({ f: put, key, value: next++ });
           const all = mixTwo(readShare, () => readAll(key), add, random);
-          return limit(operations, all);
+          return limitOperations(operations, all);
         },
         finalReadsFor,
       });

@@ -3,7 +3,7 @@ import { decideHistory } from '../src/sim/search/verdict.ts';
 import { defined } from '../src/lib/assert.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import { workloads } from './index.ts';
-import { recordInProcess } from '../src/dev/testing/in-process.ts';
+import { recordInMemoryHistory } from '../src/dev/testing/in-process.ts';
 import { STORE_BUGS_BY_WORKLOAD } from './testing/objects.ts';
 
 /** The workloads that are checked per key. The others are tested against the planted stores. */
@@ -22,7 +22,7 @@ test('only churn finds a store that forgets old writes, because others soon stop
     const options = { seed: 'forgotten', workload, flaw: 'forgotten', keyOps: 20 };
     const { valid } = decideHistory(
       name,
-      await recordInProcess({ ...options, durationNs: 20 * SECOND }),
+      await recordInMemoryHistory({ ...options, durationNs: 20 * SECOND }),
     );
     if (valid === false) found.push(name);
   }
@@ -34,7 +34,11 @@ describe.each(BY_KEY)('the $name workload', (workload) => {
 
   test('reports no violation for a correct store, even with lost responses', async () => {
     for (const lossRate of [0, 0.02, 0.1]) {
-      const events = await recordInProcess({ seed: `correct ${lossRate}`, workload, lossRate });
+      const events = await recordInMemoryHistory({
+        seed: `correct ${lossRate}`,
+        workload,
+        lossRate,
+      });
       const verdict = decideHistory(name, events);
       expect(verdict.illegal?.sentence).toBeUndefined();
       expect(verdict).toMatchObject({ valid: true, undecided: [] });
@@ -51,7 +55,7 @@ describe.each(BY_KEY)('the $name workload', (workload) => {
       // Most kubernetes flaws appear early, and its histories take longer to check.
       const seconds = name !== 'kubernetes' || flaw === 'lease-outlived' ? 20 : 4;
       const options = { seed, workload, flaw, durationNs: seconds * SECOND };
-      found.push(decideHistory(name, await recordInProcess(options)).valid === false);
+      found.push(decideHistory(name, await recordInMemoryHistory(options)).valid === false);
     }
     expect(found).toEqual(seeds.map(() => true));
   });

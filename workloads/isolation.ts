@@ -10,7 +10,7 @@ import type {
 import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, READ_SHARE_SETTING } from './keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 import { type MicroOp, microOpsOf } from './transactions.ts';
 
 /** The number of keys per final read transaction. etcd and the Raft node accept at most 128. */
@@ -52,9 +52,9 @@ interface IsolationWorkloadSpec extends Pick<Workload, 'name' | 'about' | 'finds
 const RANDOM_TXN_PATTERN: Pick<IsolationWorkloadSpec, 'settings' | 'draw'> = {
   settings: [READ_SHARE_SETTING, KEY_COUNT_SETTING, TXN_LENGTH_SETTING],
   draw: (options, random) =>
-    Array.from({ length: random.integer(1, settingOf(options, TXN_LENGTH_SETTING)) }, () => ({
-      type: random.float() < settingOf(options, READ_SHARE_SETTING) ? 'read' : 'write',
-      slot: random.integer(0, settingOf(options, KEY_COUNT_SETTING) - 1),
+    Array.from({ length: random.integer(1, settingValue(options, TXN_LENGTH_SETTING)) }, () => ({
+      type: random.float() < settingValue(options, READ_SHARE_SETTING) ? 'read' : 'write',
+      slot: random.integer(0, settingValue(options, KEY_COUNT_SETTING) - 1),
     })),
 };
 
@@ -132,7 +132,7 @@ class ActiveKeys {
 
   #replaceExhaustedKey(slot: number): void {
     const { writes = Infinity, accesses = Infinity } = this.#bySlot.get(slot) ?? {};
-    const writesMax = settingOf(this.#options, WRITES_PER_KEY_SETTING);
+    const writesMax = settingValue(this.#options, WRITES_PER_KEY_SETTING);
     if (writes < writesMax && accesses < this.#options.keyOps) return;
     this.#bySlot.set(slot, { name: `k${this.#count++}`, writes: 0, accesses: 0 });
   }
@@ -174,9 +174,9 @@ export const longFork: Workload = isolationWorkload({
   model: 'list-append',
   settings: [READ_SHARE_SETTING, KEYS_PER_READ_SETTING],
   draw(options, random) {
-    const length = settingOf(options, KEYS_PER_READ_SETTING);
+    const length = settingValue(options, KEYS_PER_READ_SETTING);
     const slots = Array.from({ length }, (_, slot) => slot);
-    return random.float() < settingOf(options, READ_SHARE_SETTING)
+    return random.float() < settingValue(options, READ_SHARE_SETTING)
       ? random.shuffle(slots).map((slot) => ({ type: 'read', slot }))
       : [{ type: 'write', slot: random.pick(slots) }];
   },
@@ -202,7 +202,7 @@ export const writeSkew: Workload = isolationWorkload({
   model: 'list-append',
   settings: [PAIR_COUNT_SETTING],
   draw(options, random) {
-    const first = 2 * random.integer(0, settingOf(options, PAIR_COUNT_SETTING) - 1);
+    const first = 2 * random.integer(0, settingValue(options, PAIR_COUNT_SETTING) - 1);
     return [
       { type: 'read', slot: first },
       { type: 'read', slot: first + 1 },

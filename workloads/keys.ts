@@ -7,7 +7,7 @@ import type {
 } from '../src/contracts/workload.ts';
 import { KeyRotation } from './generator/key-rotation.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 /** The number of keys that are read at the end, unless more are active. */
 const FINAL_READ_KEY_COUNT = 32;
@@ -56,7 +56,7 @@ export function keyedGenerator(
   keyed: KeyedWorkloadOptions,
 ): Generator {
   const { source, finalReadsFor, finalKeys = FINAL_READ_KEY_COUNT, finished } = keyed;
-  const keys = keyed.keys ?? settingOf(options, KEY_COUNT_SETTING);
+  const keys = keyed.keys ?? settingValue(options, KEY_COUNT_SETTING);
   const rotation = new KeyRotation(
     {
       weights: Array.from({ length: keys }, (_, i) => 1 / (i + 1) ** 2),
@@ -68,8 +68,8 @@ export function keyedGenerator(
   );
   return {
     next: (request) => rotation.next(request),
-    completed: (...args) => rotation.completed(...args),
-    finalReads: () => rotation.lastKeys().flatMap(finalReadsFor),
+    onCompletion: (...args) => rotation.onCompletion(...args),
+    finalReads: () => rotation.finalReadKeys().flatMap(finalReadsFor),
     takeFinishedKeys: () => {
       const taken = rotation.takeFinishedKeys();
       for (const key of taken) finished?.(key);

@@ -1,7 +1,7 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type {
-  DrawRequest,
+  NextOperationRequest,
   Draw,
   OperationSource,
   Workload,
@@ -10,7 +10,7 @@ import type {
 import { invokeInstruction } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 const NAMESPACE_COUNT_SETTING: WorkloadSetting = {
   ...KEY_COUNT_SETTING,
@@ -59,10 +59,10 @@ export const kubernetes: Workload = {
   },
   finalReadsFor: (key) => [{ f: 'list', key, value: null }],
   generator(options, random) {
-    const length = settingOf(options, OBJECT_COUNT_SETTING);
+    const length = settingValue(options, OBJECT_COUNT_SETTING);
     const names = Array.from({ length }, (_, i) => `pod-${i}`);
     const sources = new Map<string, NamespaceOperationSource>();
-    const keys = settingOf(options, NAMESPACE_COUNT_SETTING);
+    const keys = settingValue(options, NAMESPACE_COUNT_SETTING);
     const keyOps = Math.min(options.keyOps, OPS_PER_NAMESPACE_MAX);
     return keyedGenerator({ ...options, keyOps }, random, {
       keys,
@@ -132,7 +132,7 @@ class NamespaceOperationSource implements OperationSource {
     this.#random = random;
   }
 
-  next({ client, process }: DrawRequest): Draw {
+  next({ client, process }: NextOperationRequest): Draw {
     this.#clientByProcess.set(process, client);
     return invokeInstruction({ ...this.#drawOperation(client), key: this.#key });
   }
@@ -143,7 +143,7 @@ class NamespaceOperationSource implements OperationSource {
     return this.#last === 0 ? [] : [{ f: 'watch', key: this.#key, value }];
   }
 
-  completed(process: number, invocation: Invocation, completion: Completion): void {
+  onCompletion(process: number, invocation: Invocation, completion: Completion): void {
     const { f, key, value } = invocation;
     const client = this.#clientByProcess.get(process);
     if (key !== this.#key || client === undefined) return;

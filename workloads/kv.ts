@@ -6,12 +6,12 @@ import type {
   WorkloadOptions,
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
-import { limitConcurrency, limit } from './generator/base.ts';
+import { limitConcurrency, limitOperations } from './generator/base.ts';
 import { mixByWeight, type WeightedOperation } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { singleValueEffects, ValueGenerator } from './register-keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 /** The fractions of the mutations on keys without appends. */
 const PLAIN_KEY_WRITE_MIX = { put: 0.6, cas: 0.3, delete: 0.1 };
@@ -50,13 +50,16 @@ export const kv: Workload = {
   effects: singleValueEffects({ read: 'get', write: 'put' }),
   finalReadsFor: (key) => [getInvocation(key)],
   generator(options, random) {
-    const appendedShare = settingOf(options, APPEND_KEY_SHARE_SETTING);
+    const appendedShare = settingValue(options, APPEND_KEY_SHARE_SETTING);
     return keyedGenerator(options, random, {
       source: (key) => {
         const isAppended = random.float() < appendedShare;
         const all = keyOperationSource(key, isAppended, options, random);
         if (!isAppended) return all;
-        return limit(OPS_PER_APPEND_KEY_MAX, limitConcurrency(APPEND_KEY_CLIENTS_MAX, all));
+        return limitOperations(
+          OPS_PER_APPEND_KEY_MAX,
+          limitConcurrency(APPEND_KEY_CLIENTS_MAX, all),
+        );
       },
       finalReadsFor: (key) => [getInvocation(key)],
     });
@@ -69,7 +72,7 @@ function keyOperationSource(
   options: WorkloadOptions,
   random: Random,
 ): OperationSource {
-  const readShare = settingOf(options, READ_SHARE_SETTING);
+  const readShare = settingValue(options, READ_SHARE_SETTING);
   const numbers = new ValueGenerator(options, random);
   /** Returns a unique string: a letter for the writing function, a number and a trailing space. */
   const text = (letter: string): string => `${letter}${numbers.draw()} `;
@@ -86,7 +89,7 @@ function keyOperationSource(
   );
   return {
     ...mixByWeight([[readShare, () => getInvocation(key)], ...writes], random),
-    completed(_, invocation, completion) {
+    onCompletion(_, invocation, completion) {
       if (invocation.key !== key || completion.type !== 'ok') return;
       if (invocation.f === 'get') seen.push(completion.value);
       if (invocation.f === 'put') seen.push(invocation.value);

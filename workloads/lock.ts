@@ -1,7 +1,7 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
 import type {
-  DrawRequest,
+  NextOperationRequest,
   Draw,
   OperationSource,
   Workload,
@@ -10,7 +10,7 @@ import type {
 import { DONE, invokeInstruction } from './generator/base.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 const EXPIRING_LOCKS_SETTING: WorkloadSetting = {
   name: 'expiringShare',
@@ -58,8 +58,8 @@ export const lock: Workload = {
   settings: [EXPIRING_LOCKS_SETTING, LEASE_MS_SETTING, KEY_COUNT_SETTING],
   finalReadsFor: (key) => [{ f: 'acquire', key, value: null }],
   generator(options, random) {
-    const share = settingOf(options, EXPIRING_LOCKS_SETTING);
-    const leaseMs = settingOf(options, LEASE_MS_SETTING);
+    const share = settingValue(options, EXPIRING_LOCKS_SETTING);
+    const leaseMs = settingValue(options, LEASE_MS_SETTING);
     const leases = new Map<string, number | null>();
     return keyedGenerator(options, random, {
       source: (key) => {
@@ -93,7 +93,7 @@ class LockOperationSource implements OperationSource {
     this.#random = random;
   }
 
-  next({ client, process }: DrawRequest): Draw {
+  next({ client, process }: NextOperationRequest): Draw {
     if (this.#isLockOrphaned()) return DONE;
     this.#clientByProcess.set(process, client);
     const token = this.#held.get(client);
@@ -107,7 +107,7 @@ class LockOperationSource implements OperationSource {
     return draw < OLD_TOKEN_PROBABILITY / 2 ? this.#renew(old) : this.#release(old);
   }
 
-  completed(process: number, invocation: Invocation, completion: Completion): void {
+  onCompletion(process: number, invocation: Invocation, completion: Completion): void {
     if (invocation.key !== this.#key) return;
     const client = this.#clientByProcess.get(process);
     if (client === undefined) return;

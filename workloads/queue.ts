@@ -3,7 +3,7 @@ import type { OperationSource, Workload, WorkloadSetting } from '../src/contract
 import { mixTwo } from './generator/mix.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, keyedGenerator } from './keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 /** The number of queues that are drained at the end, through every node. */
 const FINAL_DRAIN_QUEUE_COUNT = 8;
@@ -38,7 +38,7 @@ export const queue: Workload = {
   },
   finalReadsFor: (key) => [dequeueInvocation(key)],
   generator(options, random) {
-    const enqueueShare = settingOf(options, ENQUEUE_SHARE_SETTING);
+    const enqueueShare = settingValue(options, ENQUEUE_SHARE_SETTING);
     const lengths = new Map<string, { most: number }>();
     return keyedGenerator(options, random, {
       source: (key) => {
@@ -71,7 +71,7 @@ function queueOperationSource(
   };
   return {
     ...mixTwo(enqueueShare, enqueue, () => dequeueInvocation(key), random),
-    completed(_, invocation, completion) {
+    onCompletion(_, invocation, completion) {
       if (invocation.key !== key) return;
       const isTaken =
         invocation.f === 'dequeue' && completion.type === 'ok' && completion.value !== null;

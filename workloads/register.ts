@@ -5,7 +5,7 @@ import { defined } from '../src/lib/assert.ts';
 import type { Random } from '../src/lib/prng.ts';
 import { KEY_COUNT_SETTING, keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
 import { ValueGenerator, readInvocation, finalRead, registerEffects } from './register-keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 /** The fraction of mutations that are writes. The rest are CAS operations. */
 const PLAIN_WRITE_FRACTION = 0.7;
@@ -24,7 +24,7 @@ export const register: Workload = {
   effects: registerEffects,
   finalReadsFor: finalRead,
   generator(options, random) {
-    const readShare = settingOf(options, READ_SHARE_SETTING);
+    const readShare = settingValue(options, READ_SHARE_SETTING);
     const source = (key: string): OperationSource => {
       const values = new ValueGenerator(options, random);
       const write = (): Invocation => ({ f: 'write', key, value: values.draw() });
@@ -60,7 +60,7 @@ export const rwRegister: Workload = {
   functions: ['read', 'write'],
   mutations: ['write'],
   generator(options, random) {
-    const readShare = settingOf(options, READ_SHARE_SETTING);
+    const readShare = settingValue(options, READ_SHARE_SETTING);
     const source = (key: string): OperationSource => {
       const values = new ValueGenerator(options, random);
       const write = (): Invocation => ({ f: 'write', key, value: values.draw() });

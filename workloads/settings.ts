@@ -38,7 +38,7 @@ export function resolveWorkloadSettings(
 }
 
 /** Returns the value of a setting, or its default. */
-export function settingOf(
+export function settingValue(
   { settings = {} }: WorkloadOptions,
   { name, fallback }: WorkloadSetting,
 ): number {

@@ -1,6 +1,6 @@
 import type { Json } from '../checker/index.ts';
 import type { Completion, Invocation } from '../src/contracts/client.ts';
-import type { DrawRequest, Draw, Generator, Workload } from '../src/contracts/workload.ts';
+import type { NextOperationRequest, Draw, Generator, Workload } from '../src/contracts/workload.ts';
 import { invokeInstruction } from './generator/base.ts';
 import { SECOND } from '../src/lib/duration.ts';
 import type { Random } from '../src/lib/prng.ts';
@@ -57,7 +57,7 @@ class StalenessGenerator implements Generator {
     return `k${this.#counters - 1}`;
   }
 
-  next({ client, nowNs }: DrawRequest): Draw {
+  next({ client, nowNs }: NextOperationRequest): Draw {
     const isAlone = this.#concurrency === 1 && this.#random.float() < 0.5;
     if (client === this.#writer && !isAlone)
       return invokeInstruction(this.#incrementByCas(this.#value));
@@ -74,7 +74,7 @@ class StalenessGenerator implements Generator {
     return { f: 'cas', key: this.#key, value: [from === 0 ? null : from, from + 1] };
   }
 
-  completed(_: number, { f, key, value }: Invocation, completion: Completion): void {
+  onCompletion(_: number, { f, key, value }: Invocation, completion: Completion): void {
     if (f !== 'cas' || key !== this.#key || casExpectedValue(value) === IMPOSSIBLE_COUNTER_VALUE)
       return;
     if (completion.type !== 'ok') {

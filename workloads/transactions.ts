@@ -7,10 +7,10 @@ import type {
   WorkloadSetting,
 } from '../src/contracts/workload.ts';
 import type { Random } from '../src/lib/prng.ts';
-import { limit } from './generator/base.ts';
+import { limitOperations } from './generator/base.ts';
 import { mixTwo } from './generator/mix.ts';
 import { keyedGenerator, READ_SHARE_SETTING } from './keys.ts';
-import { settingOf } from './settings.ts';
+import { settingValue } from './settings.ts';
 
 export const TXNS_PER_GROUP_SETTING: WorkloadSetting = {
   name: 'groupOps',
@@ -44,7 +44,7 @@ function groupKeyNames(count: number): readonly string[] {
 export interface KeyGroup {
   draw(): readonly MicroOp[];
   /** Called with the result of each applied transaction. */
-  observe(parts: readonly MicroOp[]): void;
+  recordResult(parts: readonly MicroOp[]): void;
 }
 
 interface KeyGroupWorkloadSpec extends Pick<
@@ -81,23 +81,23 @@ export function keyGroupWorkload(pattern: KeyGroupWorkloadSpec): Workload {
     },
     finalReadsFor: (key) => [txnInvocation(key, groupKeyNames(size.fallback).map(readMicroOp))],
     generator(options, random) {
-      const letters = groupKeyNames(settingOf(options, size));
+      const letters = groupKeyNames(settingValue(options, size));
       const readAll = (key: string): Invocation => txnInvocation(key, letters.map(readMicroOp));
       return keyedGenerator(options, random, {
         source: (key) => {
           const group = createGroup(letters, options, random);
           const change = (): Invocation => txnInvocation(key, group.draw());
           const all = mixTwo(
-            settingOf(options, READ_SHARE_SETTING),
+            settingValue(options, READ_SHARE_SETTING),
             () => readAll(key),
             change,
             random,
           );
           return {
-            ...limit(settingOf(options, TXNS_PER_GROUP_SETTING), all),
-            completed(_, invocation, completion) {
+            ...limitOperations(settingValue(options, TXNS_PER_GROUP_SETTING), all),
+            onCompletion(_, invocation, completion) {
               if (invocation.key !== key || completion.type !== 'ok') return;
-              if (completion.applied !== false) group.observe(microOpsOf(completion.value));
+              if (completion.applied !== false) group.recordResult(microOpsOf(completion.value));
             },
           };
         },

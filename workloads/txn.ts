@@ -45,7 +45,7 @@ function createGroup(group: readonly string[], options: WorkloadOptions, random:
   /** The latest known value of each key. */
   const latest = new Map<string, Json>();
   return {
-    observe(parts) {
+    recordResult(parts) {
       for (const [kind, letter, value] of parts) {
         if (kind !== 'if') latest.set(letter, value);
       }

@@ -43,7 +43,7 @@ function draw(
     const done = objects.perform(workload.model, invocation);
     const isLost = losses.float() < lossRate;
     const completion: Completion = isLost ? { type: 'info', error: '' } : { type: 'ok', ...done };
-    generator.completed?.(client, invocation, completion);
+    generator.onCompletion?.(client, invocation, completion);
     return { invocation, completion };
   });
   return { drawn, generator };

@@ -5,13 +5,13 @@ import { checkKey } from '../check.ts';
 import { pair, type Json } from '../history/history.ts';
 import { columnsOf } from '../history/table.ts';
 import { largeHistoryArbitrary, modelNamed } from '../testing/agreement.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';
 import { queueElements, type QueueElements } from './queue-elements.ts';
 import { setElements, type SetElements } from './set-elements.ts';
 
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 30 };
-const RUNS = scaleRuns(2_000);
+const RUNS = propertyTestRuns(2_000);
 
 /** Makes every inserted element unique. */
 function withUniqueValues(options: SimulateOptions): SimulateOptions {

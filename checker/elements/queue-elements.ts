@@ -1,5 +1,5 @@
 import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
-import { Numbering } from '../engines/numbering.ts';
+import { DenseIdMap } from '../engines/numbering.ts';
 import { NEVER, type Columns } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
 import { ElementCounter, type SomeElements } from './element-count.ts';
@@ -57,7 +57,7 @@ function countQueueElements(
 ): void {
   const { size, f, input, output, return: returns, invoke } = queue;
   const put = queue.functions.indexOf('enqueue');
-  const numbers = new Numbering([input, output], NULL);
+  const numbers = new DenseIdMap([input, output], NULL);
   const ids: number[] = [];
   const numberOf = (id: number): number => {
     const number = numbers.add(id);

@@ -1,5 +1,5 @@
 import { sliceColumns, type GroupedColumns } from '../history/by-key.ts';
-import { NONE, Numbering } from '../engines/numbering.ts';
+import { NONE, DenseIdMap } from '../engines/numbering.ts';
 import { NEVER, type Columns } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
 import { ElementCounter, type SomeElements } from './element-count.ts';
@@ -137,7 +137,7 @@ function collectObservations(set: Columns): readonly ElementObservations[] {
     results.add(output[row] as number);
   }
   const elementsOf = (id: number): Int32Array => values.elements(id) ?? new Int32Array(0);
-  const numbers = new Numbering([input, ...Array.from(results, elementsOf)], NULL);
+  const numbers = new DenseIdMap([input, ...Array.from(results, elementsOf)], NULL);
   const traces: ElementObservations[] = [];
   const getTrace = (id: number): ElementObservations => {
     const known = traces[numbers.add(id)];

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MinimumHeap } from './minimum-heap.ts';
 import { RangeMinimumTree } from './queues/minimum-tree.ts';
-import { Numbering } from './numbering.ts';
+import { DenseIdMap } from './numbering.ts';
 import { PredecessorBitSet } from './queues/point-set.ts';
 import { IntervalTree } from './queues/span-tree.ts';
 
@@ -25,7 +25,7 @@ test('Numbering gives ids consecutive numbers in the order in which they are add
   const sparse = fc.array(fc.integer(), { maxLength: 50 });
   fc.assert(
     fc.property(fc.oneof(dense, sparse), fc.array(fc.integer()), (ids, others) => {
-      const numbers = new Numbering([ids]);
+      const numbers = new DenseIdMap([ids]);
       const known: number[] = [];
       for (const id of ids) {
         if (!known.includes(id)) known.push(id);

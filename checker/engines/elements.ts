@@ -1,6 +1,6 @@
 import { NEVER, type Table } from '../history/table.ts';
 import { NULL } from '../history/values.ts';
-import { NONE, Numbering } from './numbering.ts';
+import { NONE, DenseIdMap } from './numbering.ts';
 
 /** The inserted elements and the read results of a set or list history, numbered densely. */
 export interface CollectionIndex {
@@ -31,7 +31,7 @@ export function indexCollection(table: Table, put: string): CollectionIndex {
   const { size, columns } = table;
   const { values, input, output } = columns;
   const putNumber = columns.functions.indexOf(put);
-  const numbers = new Numbering([columns.input], NULL);
+  const numbers = new DenseIdMap([columns.input], NULL);
   const elementOf = new Int32Array(size).fill(NONE);
   const resultOf = new Int32Array(size).fill(NONE);
   const firstPut: number[] = [];

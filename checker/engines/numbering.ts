@@ -6,7 +6,7 @@ export const NONE = -1;
  * Engines look up at least one id per operation, so the map is an array if the ids are dense, as in
  * most histories, and a hash table otherwise.
  */
-export class Numbering {
+export class DenseIdMap {
   readonly #isDense: boolean;
   readonly #least: number;
   /** Each id's number plus 1, or 0 if absent. Indexed by id - `#least` if dense, else by slot. */

@@ -6,7 +6,7 @@ import type { Operation } from '../history/history.ts';
 import { kubernetes } from '../models/kubernetes/index.ts';
 import { mulberry32 } from '../testing/generate.ts';
 import { INJECTABLE_BUG_NAMES, namespaceSimulation } from '../testing/namespace.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { simulate } from '../testing/simulate.ts';
 import { counterexampleHistory, forgetOutcome } from '../testing/weaken.ts';
 
@@ -18,7 +18,7 @@ function isLegalBySearch(operations: readonly Operation[]): boolean {
 }
 
 test('histories of a correct Kubernetes store are accepted despite lost responses, and the witness replays', () => {
-  for (let seed = 1; seed <= scaleRuns(1_200); seed++) {
+  for (let seed = 1; seed <= propertyTestRuns(1_200); seed++) {
     const random = mulberry32(seed);
     const values = seed % 3 === 0 ? { values: 2 } : {};
     const operations = simulate({ ...OPTIONS, ...values, seed, operations: 50 }).flatMap((one) =>
@@ -33,7 +33,7 @@ test('histories of a correct Kubernetes store are accepted despite lost response
 
 test('on a buggy Kubernetes store, the revisions engine agrees with the general search and gives minimal counterexamples', () => {
   let refuted = 0;
-  for (let seed = 1; seed <= scaleRuns(600); seed++) {
+  for (let seed = 1; seed <= propertyTestRuns(600); seed++) {
     const random = mulberry32(seed);
     const flaw = INJECTABLE_BUG_NAMES[seed % INJECTABLE_BUG_NAMES.length];
     const kind = namespaceSimulation((name) => name === flaw && random() < 0.5);
@@ -51,7 +51,7 @@ test('on a buggy Kubernetes store, the revisions engine agrees with the general 
       ).toBe(true);
     }
   }
-  expect(refuted).toBeGreaterThan(scaleRuns(80));
+  expect(refuted).toBeGreaterThan(propertyTestRuns(80));
 });
 
 test('the revisions engine returns unknown for a long history when the deadline has passed', () => {

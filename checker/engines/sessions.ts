@@ -1,5 +1,5 @@
 import { NEVER, type Table } from '../history/table.ts';
-import { NONE, Numbering } from './numbering.ts';
+import { NONE, DenseIdMap } from './numbering.ts';
 import { BestRefutation } from './queues/pairs.ts';
 
 /*
@@ -139,9 +139,9 @@ function rowsOfProcesses(
 }
 
 /** Numbers the processes. Returns undefined if a process id is not a 32-bit integer. */
-function numberProcesses(names: Float64Array): Numbering | undefined {
+function numberProcesses(names: Float64Array): DenseIdMap | undefined {
   if (names.some((name) => name !== (name | 0))) return undefined;
-  const numbers = new Numbering([names]);
+  const numbers = new DenseIdMap([names]);
   for (const name of names) numbers.add(name);
   return numbers;
 }

@@ -4,7 +4,7 @@ import { pair, type HistoryEvent, type Json, type Operation } from '../history/h
 import { MODELS, verifyWitness } from '../index.ts';
 import type { Model } from '../models/model.ts';
 import { mulberry32 } from '../testing/generate.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { generateObjectHistory, type ObjectKind } from '../testing/unique-objects.ts';
 import { Table } from '../history/table.ts';
 import type { Budget } from '../verdict.ts';
@@ -18,8 +18,8 @@ import { runToCompletion } from './run.ts';
 import { stackEngine } from './queues/stack.ts';
 
 const UNLIMITED: Budget = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
-const RUNS = scaleRuns(20_500);
-const LONGER_RUNS = scaleRuns(800);
+const RUNS = propertyTestRuns(20_500);
+const LONGER_RUNS = propertyTestRuns(800);
 /** The number of configurations after which the general search gives up. */
 const SEARCH_STEPS = 2_000;
 
@@ -129,7 +129,7 @@ function longerHistory(kind: ObjectKind, seed: number): readonly Operation[] {
 
 /** Decides with the general search. Returns undefined if the search takes too long. */
 function isLinearizableBySearch(table: Table, model: Model): boolean | undefined {
-  const result = new WglSearch(compileSearchProblem(table, model)).advance(SEARCH_STEPS);
+  const result = new WglSearch(compileSearchProblem(table, model)).runSteps(SEARCH_STEPS);
   return result === undefined ? undefined : result.type === 'linearizable';
 }
 

@@ -1,6 +1,6 @@
 import type { Table } from '../history/table.ts';
-import { NONE, Numbering } from './numbering.ts';
-import { NO_VALUE, type Overwrites } from './wgl/problem.ts';
+import { NONE, DenseIdMap } from './numbering.ts';
+import { NO_VALUE_ID, type RowEffects } from './wgl/problem.ts';
 
 /** The predecessor of a cluster whose writer is an unconditional write rather than a CAS. */
 export const NO_PREDECESSOR_CLUSTER = -2;
@@ -42,7 +42,7 @@ export interface ValueClusters {
  */
 export function buildValueClusters(
   table: Table,
-  overwrites: Overwrites,
+  overwrites: RowEffects,
   initial: number,
 ): ValueClusters | undefined {
   const writers = indexValueWriters(overwrites, initial);
@@ -57,11 +57,11 @@ export function buildValueClusters(
     // A crashed read returned nothing.
     if (isRead && !table.isCompleted(row)) continue;
     let found = IGNORED_OP_CLUSTER;
-    if (required !== NO_VALUE) {
+    if (required !== NO_VALUE_ID) {
       found = map.get(required);
       if (found === NONE) found = UNWRITTEN_VALUE_CLUSTER;
       else if (isRepeated[found] === 1) found = IGNORED_OP_CLUSTER;
-    } else if (!isRead && overwrites.forbids[row] === NO_VALUE) {
+    } else if (!isRead && overwrites.forbids[row] === NO_VALUE_ID) {
       continue;
     }
     if (found === IGNORED_OP_CLUSTER) isExact = false;
@@ -77,19 +77,19 @@ interface ValueWriterIndex {
   /** The cluster that each mutation writes. `buildValueClusters` assigns the reads later. */
   readonly of: Int32Array;
   /** Maps each value to its first cluster. */
-  readonly map: Numbering;
+  readonly map: DenseIdMap;
   /** For the first cluster of each value: 1 if the value is written again later. */
   readonly isRepeated: Uint8Array;
 }
 
 /** Assigns a cluster to each mutation. Returns undefined if more than half repeat a value. */
-function indexValueWriters(overwrites: Overwrites, initial: number): ValueWriterIndex | undefined {
+function indexValueWriters(overwrites: RowEffects, initial: number): ValueWriterIndex | undefined {
   const { produces, isReadOnly } = overwrites;
   const size = produces.length;
   // Reads and mutations are mixed at random, so subtracting is faster than branching.
   let mutations = size;
   for (let row = 0; row < size; row++) mutations -= isReadOnly[row] as number;
-  const map = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
+  const map = new DenseIdMap([produces, Int32Array.of(initial)], NO_VALUE_ID);
   const writer = new Int32Array(mutations + 1);
   const isRepeated = new Uint8Array(mutations + 1);
   const of = new Int32Array(size).fill(IGNORED_OP_CLUSTER);

@@ -8,14 +8,14 @@ import type { Model } from '../models/model.ts';
 import { Table } from '../history/table.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateHistory, mulberry32 } from '../testing/generate.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import type { Decision, NotLinearizable } from './decision.ts';
 import { compileSearchProblem } from './wgl/problem.ts';
 import { WglSearch } from './wgl/wgl.ts';
 import { zonesEngine } from './zones.ts';
 
 /** The number of random histories for each model. */
-const RUNS = scaleRuns(8_000);
+const RUNS = propertyTestRuns(8_000);
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const NAMES = ['register', 'cas-register', 'kv'] as const;
 type Name = (typeof NAMES)[number];
@@ -323,7 +323,7 @@ function findRelaxedRefutationError(
 /** Checks a decision against the general search, and describes the error if there is one. */
 function findErrorBySearch(table: Table, model: Model, decision: Decision): string | undefined {
   const isLinearizable = (part: Table): boolean =>
-    new WglSearch(compileSearchProblem(part, model)).advance(Infinity)?.type === 'linearizable';
+    new WglSearch(compileSearchProblem(part, model)).runSteps(Infinity)?.type === 'linearizable';
   if (decision.type === 'unknown') return 'the engine did not decide the history';
   if (isLinearizable(table) !== (decision.type === 'linearizable'))
     return 'the verdict differs from that of the general search';

@@ -7,7 +7,7 @@ import { MODELS } from '../models/index.ts';
 import { Table } from '../history/table.ts';
 import { verifyExplanation } from '../testing/verify-explanation.ts';
 import { generateCorruptedEvents } from '../testing/corrupted-events.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { staleSentence } from './explanation.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
@@ -61,7 +61,7 @@ test.each(MODEL_NAMES)('every explanation of a non-linearizable %s history is tr
   const histories = name === 'etcd' ? 200 : 4_000;
   const forms = new Set<string>();
   const wrong: string[] = [];
-  for (let seed = 1; seed <= scaleRuns(histories, 12); seed++) {
+  for (let seed = 1; seed <= propertyTestRuns(histories, 12); seed++) {
     try {
       for (const form of verifyExplanations(name, seed)) forms.add(form);
     } catch (cause) {

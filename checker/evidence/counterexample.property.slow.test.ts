@@ -7,7 +7,7 @@ import type { Model } from '../models/model.ts';
 import { casRegister, register } from '../models/register.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
 import { generateHistory, mulberry32 } from '../testing/generate.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { Table } from '../history/table.ts';
 import { generateStaleReadHistory } from '../testing/lagging.ts';
 import { simulate, type SimulateOptions } from '../testing/simulate.ts';
@@ -107,7 +107,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
       let found = 0;
       let proofs = 0;
       let cut = 0;
-      for (let seed = 1; found < scaleRuns(60); seed++) {
+      for (let seed = 1; found < propertyTestRuns(60); seed++) {
         expect(seed, 'too few generated histories are invalid').toBeLessThan(2_000);
         const operations = simulate({ ...randomOptions(name, seed), changes: 1 + (seed % 3) });
         const verdict = checkKey(operations, model, UNLIMITED);
@@ -140,7 +140,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
     test('a linearizable history stays linearizable when a prefix with a unique final state is replaced by that state', () => {
       let cuts = 0;
       let overlapping = 0;
-      for (let seed = 1; seed <= scaleRuns(200); seed++) {
+      for (let seed = 1; seed <= propertyTestRuns(200); seed++) {
         const table = Table.of(simulate(randomOptions(name, seed)));
         const random = mulberry32(seed);
         const last = Math.floor(table.events.length * random());
@@ -164,7 +164,7 @@ describe.each(TESTED_MODELS.map((model) => [model.name, model] as const))(
       }
       // One operation cannot summarize a state that takes several operations to reach.
       expect(cuts).toBeGreaterThan(
-        MODELS_WITH_GROWING_STATE.includes(name) ? scaleRuns(5) : scaleRuns(40),
+        MODELS_WITH_GROWING_STATE.includes(name) ? propertyTestRuns(5) : propertyTestRuns(40),
       );
       expect(overlapping).toBeGreaterThan(model.assign === undefined ? -1 : 5);
     });

@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
-import { truncateKey, show } from '../models/register.ts';
+import { truncateText, show } from '../models/register.ts';
 import { processNameOf } from '../history/process-names.ts';
 import type { Columns } from '../history/table.ts';
 
@@ -108,12 +108,12 @@ function formatNodeSuffix(node: string | undefined): string {
 /** Returns `process 4`, or the name of the process if it is not just a number. */
 export function processName(number: number, name: string | null | undefined): string {
   if (name === undefined || name === null) return `process ${number}`;
-  return /^\d*$/.test(name) ? `process ${name}` : truncateKey(name);
+  return /^\d*$/.test(name) ? `process ${name}` : truncateText(name);
 }
 
 /** Returns ` of key k17`, or an empty string if the operation has no key. */
 export function formatKeySuffix({ key }: Operation): string {
-  return key === undefined ? '' : ` of key ${truncateKey(key)}`;
+  return key === undefined ? '' : ` of key ${truncateText(key)}`;
 }
 
 /** A timestamp format: the number of decimals of a second, or a unit for whole numbers. */

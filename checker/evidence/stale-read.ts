@@ -1,6 +1,6 @@
 import { defined } from '../assert.ts';
-import { NONE, Numbering } from '../engines/numbering.ts';
-import { NO_VALUE, collectRowEffects, type Overwrites } from '../engines/wgl/problem.ts';
+import { NONE, DenseIdMap } from '../engines/numbering.ts';
+import { NO_VALUE_ID, collectRowEffects, type RowEffects } from '../engines/wgl/problem.ts';
 import type { Json, Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { NEVER, Table } from '../history/table.ts';
@@ -102,12 +102,12 @@ interface ValueLifetimes {
 
 function indexValueLifetimes(
   table: Table,
-  overwrites: Overwrites,
+  overwrites: RowEffects,
   initial: number,
 ): ValueLifetimes {
   const { requires, produces, isReadOnly } = overwrites;
   const { size, invoke, return: returns } = table;
-  const lifetimes = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
+  const lifetimes = new DenseIdMap([produces, Int32Array.of(initial)], NO_VALUE_ID);
   const shown = new Int32Array(size).fill(NONE);
   const expected = new Int32Array(size).fill(NONE);
   const writer = new Int32Array(size + 1);
@@ -123,7 +123,7 @@ function indexValueLifetimes(
   }
   for (let row = 0; row < size; row++) {
     const id = requires[row] as number;
-    if (id === NO_VALUE) continue;
+    if (id === NO_VALUE_ID) continue;
     const lifetime = lifetimes.get(id);
     if (isReadOnly[row] === 0) expected[row] = lifetime;
     if (isReadOnly[row] === 0 || lifetime === NONE || isUnique[lifetime] === 0) continue;
@@ -139,7 +139,7 @@ function indexValueLifetimes(
 /** Returns the stale reads in completion order, each with the mutation that overwrote its value. */
 function findStaleRows(
   table: Table,
-  { isReadOnly }: Overwrites,
+  { isReadOnly }: RowEffects,
   lifetimes: ValueLifetimes,
 ): readonly (readonly [read: number, by: number])[] {
   const { events, invoke, return: returns } = table;

@@ -119,12 +119,12 @@ function* sampleFinalStates(
   // These states are only illustrative, so the search is short. Computed states make steps slowest.
   const steps = problem.values === undefined ? 50 : 2_000;
   for (let slice = 0; slice < 5; slice++) {
-    if (search.advance(steps) !== undefined || budget.now() > budget.deadlineNs) break;
+    if (search.runSteps(steps) !== undefined || budget.now() > budget.deadlineNs) break;
     if (search.bytes > budget.memoryBytesMax) break;
     yield 'running';
   }
   const states: Json[] = [];
-  for (const order of search.ends) {
+  for (const order of search.finalStateOrders) {
     const linearization = { table: prefix, rows: operationsToRows(problem, order) };
     const replayed = yield* within(withGrace(budget), replayLinearization(linearization, model));
     if (replayed !== undefined) states.push(replayed.result);

@@ -1,5 +1,5 @@
-import { NONE, Numbering } from '../engines/numbering.ts';
-import { NO_VALUE, collectRowEffects, type Overwrites } from '../engines/wgl/problem.ts';
+import { NONE, DenseIdMap } from '../engines/numbering.ts';
+import { NO_VALUE_ID, collectRowEffects, type RowEffects } from '../engines/wgl/problem.ts';
 import type { Operation } from '../history/history.ts';
 import type { Model } from '../models/model.ts';
 import { Cursor, NEVER, Table } from '../history/table.ts';
@@ -15,7 +15,7 @@ export class WeakenedHistory {
   readonly table: Table;
   readonly model: Model;
   /** The value that each row requires and produces, unless an effect depends on the state. */
-  readonly overwrites: Overwrites | undefined;
+  readonly overwrites: RowEffects | undefined;
   readonly #isReadOnly: Uint8Array;
   /** Scratch space that marks the rows selected during one call. */
   readonly #isTaken: Uint8Array;
@@ -62,7 +62,7 @@ export class WeakenedHistory {
     const { overwrites } = this;
     if (overwrites === undefined) return findRelevantProducers(this.table, this.model, weak);
     const required = new Set(strong.map((row) => overwrites.requires[row] as number));
-    required.delete(NO_VALUE);
+    required.delete(NO_VALUE_ID);
     return weak.filter((row) => required.has(overwrites.produces[row] as number));
   }
 
@@ -97,7 +97,7 @@ export class WeakenedHistory {
    * are added transitively. `findRelevantCrashed` in engines/wgl/problem.ts has the proof.
    */
   #relevantRegisterWrites(strong: readonly number[], end: number): number[] {
-    const { requires, forbids, produces, isReadOnly } = this.overwrites as Overwrites;
+    const { requires, forbids, produces, isReadOnly } = this.overwrites as RowEffects;
     const { invoke, size } = this.table;
     const required = new Set<number>();
     const forbidden = new Set<number>();
@@ -105,15 +105,15 @@ export class WeakenedHistory {
       required.add(requires[row] as number);
       forbidden.add(forbids[row] as number);
     }
-    required.delete(NO_VALUE);
-    forbidden.delete(NO_VALUE);
+    required.delete(NO_VALUE_ID);
+    forbidden.delete(NO_VALUE_ID);
     const found: number[] = [];
     const open: number[] = [];
     const take = (row: number): void => {
       this.#isTaken[row] = 1;
       found.push(row);
       const from = requires[row] as number;
-      if (from === NO_VALUE || required.has(from)) return;
+      if (from === NO_VALUE_ID || required.has(from)) return;
       required.add(from);
       open.push(from);
     };
@@ -122,7 +122,7 @@ export class WeakenedHistory {
     for (let row = 0; row < size; row++) {
       if (!isLeft(row)) continue;
       const from = requires[row] as number;
-      const leaves = from === NO_VALUE ? forbidden.size > 0 : forbidden.has(from);
+      const leaves = from === NO_VALUE_ID ? forbidden.size > 0 : forbidden.has(from);
       if (leaves || required.has(produces[row] as number)) take(row);
     }
     for (let value = open.pop(); value !== undefined; value = open.pop()) {
@@ -146,17 +146,17 @@ export class WeakenedHistory {
 
 /** The rows that produce each value, as linked lists. */
 interface ValueProducerIndex {
-  readonly numbers: Numbering;
+  readonly numbers: DenseIdMap;
   readonly first: Int32Array;
   readonly next: Int32Array;
 }
 
 function indexValueProducers(produces: Int32Array): ValueProducerIndex {
-  const numbers = new Numbering([produces], NO_VALUE);
+  const numbers = new DenseIdMap([produces], NO_VALUE_ID);
   const first = new Int32Array(produces.length).fill(NONE);
   const next = new Int32Array(produces.length);
   for (let row = 0; row < produces.length; row++) {
-    if (produces[row] === NO_VALUE) continue;
+    if (produces[row] === NO_VALUE_ID) continue;
     const number = numbers.add(produces[row] as number);
     next[row] = first[number] as number;
     first[number] = row;

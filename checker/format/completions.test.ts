@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Pairing, type HistoryEvent, type Json, type Operation } from '../history/history.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { Table } from '../history/table.ts';
 import { openColumns } from './column-reader.ts';
 import { completionsOf } from './completions.ts';
@@ -219,6 +219,6 @@ test('converting a history gives the same operations as checking it, for any chu
         expect(readByConversion('edn', text, options, size)).toEqual(read('edn', text, options));
       },
     ),
-    { numRuns: scaleRuns(2000) },
+    { numRuns: propertyTestRuns(2000) },
   );
 });

@@ -5,7 +5,7 @@ import { checkHistory, findMalformed } from '../check.ts';
 import { pair, type Operation } from '../history/history.ts';
 import { MODELS } from '../models/index.ts';
 import { Table } from '../history/table.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { openColumns } from './column-reader.ts';
 import { detectFormat, type ReadOptions } from './formats.ts';
 import { SeededRandom, generateRecording, RECORDABLE_MODEL_NAMES } from './testing/recordings.ts';
@@ -49,7 +49,7 @@ test.each(THIRD_PARTY_LOG_WRITERS)(
       operations: fc.integer({ min: 2, max: 10 }),
       changes: fc.constantFrom(0, 1, 4),
     });
-    const numRuns = scaleRuns(600);
+    const numRuns = propertyTestRuns(600);
     fc.assert(
       fc.property(recordings, (chosen) => {
         const recording = generateRecording(chosen);

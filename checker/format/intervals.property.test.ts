@@ -6,7 +6,7 @@ import type { HistoryEvent, Json, Operation } from '../history/history.ts';
 import { sameJson } from '../history/json.ts';
 import { processNameOf } from '../history/process-names.ts';
 import { Table } from '../history/table.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import type { Timestamp } from './timestamps.ts';
 import { IntervalStore, type OperationInterval } from './intervals.ts';
 
@@ -132,7 +132,7 @@ test('events are ordered by exact timestamp, with invocations before completions
         expect(events[i]?.time).toBe(time);
       }
     }),
-    { numRuns: scaleRuns(1000) },
+    { numRuns: propertyTestRuns(1000) },
   );
 });
 
@@ -148,7 +148,7 @@ test('emitted events carry all fields of their interval', () => {
         );
       }
     }),
-    { numRuns: scaleRuns(500) },
+    { numRuns: propertyTestRuns(500) },
   );
 });
 
@@ -166,7 +166,7 @@ test('intervals give the same history as columns and as events', () => {
       expect({ ...history, columns: 0 }).toEqual({ ...expected, columns: 0 });
       expect([...lines]).toEqual(events.map(({ line }) => line));
     }),
-    { numRuns: scaleRuns(1000) },
+    { numRuns: propertyTestRuns(1000) },
   );
 });
 
@@ -185,6 +185,6 @@ test('each operation keeps its process name, even if it gets a new process numbe
         sources.set(process, source);
       }
     }),
-    { numRuns: scaleRuns(1000) },
+    { numRuns: propertyTestRuns(1000) },
   );
 });

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { HistoryEvent, Json } from '../history/history.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { simulateEvents } from '../testing/simulate.ts';
 import { toldNil, type FormatName } from './formats.ts';
 import { parseJson } from './json/json-value.ts';
@@ -83,7 +83,7 @@ test.each<WritableFormat>(['edn', 'csv', 'jsonl'])(
       fc.property(history, (events) => {
         expect(readBack(format, serialize(format, events))).toBe(serialize('jsonl', events));
       }),
-      { numRuns: scaleRuns(2000) },
+      { numRuns: propertyTestRuns(2000) },
     );
   },
 );

@@ -7,7 +7,7 @@ import { queue, unorderedQueue } from '../models/queue.ts';
 import type { Model } from '../models/model.ts';
 import { columnsOf, Table } from './table.ts';
 import { mulberry32 } from '../testing/generate.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 2 ** 30 };
 
@@ -150,7 +150,7 @@ test('histories of a correct queue are valid with concurrent and crashed drains'
       met.crowded += expand(history).crowded;
       expect(verdictOf(history, isOrdered ? queue : unorderedQueue).valid).toBe(true);
     }),
-    { numRuns: scaleRuns(2_000) },
+    { numRuns: propertyTestRuns(2_000) },
   );
-  expect(Math.min(met.drains, met.crowded)).toBeGreaterThan(scaleRuns(500));
+  expect(Math.min(met.drains, met.crowded)).toBeGreaterThan(propertyTestRuns(500));
 });

@@ -4,7 +4,7 @@ import { defined } from '../assert.ts';
 import type { HistoryEvent, Operation } from './history.ts';
 import { joinedLogs, orderByTime, type OrderedHistory } from './order-by-time.ts';
 import { columnsOf, Cursor, Table } from './table.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 
 interface Draft {
   readonly process: number;
@@ -161,7 +161,7 @@ test('orderByTime sorts events by timestamp, invocations first on a tie, and pre
           expect(nemesis[Number(fault.value)]).toEqual({ ...fault, index: former(fault.index) });
       },
     ),
-    { numRuns: scaleRuns(800) },
+    { numRuns: propertyTestRuns(800) },
   );
 });
 
@@ -213,7 +213,7 @@ test('joinedLogs distinguishes concatenated logs from other backward timestamps'
       expect(detected).toEqual(naiveJoined(its));
       seen.add(detected?.type);
     }),
-    { numRuns: scaleRuns(2000) },
+    { numRuns: propertyTestRuns(2000) },
   );
   expect(seen).toEqual(new Set([undefined, 'joined', 'mixed']));
 });

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Json } from './history.ts';
 import { canonicalJson, isArray } from './json.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { NULL, Values } from './values.ts';
 
 /** Generates JSON values, often from a small pool so that equal values occur. */
@@ -83,9 +83,9 @@ test.each([false, true])(
           expect(canonicalJson(later.value(ids[i] as number))).toBe(a);
         }
       }),
-      { numRuns: scaleRuns(3000) },
+      { numRuns: propertyTestRuns(3000) },
     );
-    expect(Math.min(equal, different)).toBeGreaterThan(scaleRuns(300));
+    expect(Math.min(equal, different)).toBeGreaterThan(propertyTestRuns(300));
   },
 );
 

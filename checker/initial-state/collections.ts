@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, isArray, listOf } from '../history/json.ts';
-import { Tally } from '../models/elements.ts';
+import { JsonMultiset } from '../models/elements.ts';
 import {
   INITIAL_STATES_MAX,
   sequentialSetup,
@@ -45,7 +45,7 @@ export const setInitialStates: Beginnings = {
     const [first, ...others] = completedReads(operations);
     if (first === undefined) return [[]];
     /** Counts the consecutive reads that returned each candidate element. */
-    const streaks = new Tally();
+    const streaks = new JsonMultiset();
     for (const element of first.seen) streaks.set(element, 1);
     for (const { f, input, return: end } of operations) {
       if (f === 'add' && end < first.invoke) streaks.set(input, 0);

@@ -8,7 +8,7 @@ import {
   setupForState,
 } from '../testing/initial-state-histories.ts';
 import { isLinearizableByBruteForce } from '../testing/brute-force.ts';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 
 /** The models whose brute-force initial states hold at most four elements. */
 const BOUNDED_COLLECTIONS = ['queue', 'unordered-queue', 'stack'];
@@ -44,7 +44,7 @@ describe.each(INITIAL_STATE_CASES)('$model', (kind) => {
         if (expected) legal++;
         if (expected && isLinearizableByBruteForce(operations, kind.model)) fromNew++;
       }),
-      { numRuns: scaleRuns(kind.model === 'append-list' ? 400 : 1200) },
+      { numRuns: propertyTestRuns(kind.model === 'append-list' ? 400 : 1200) },
     );
     expect(legal).toBeGreaterThan(20);
     expect(fromNew).toBeLessThan(legal);

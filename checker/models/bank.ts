@@ -7,7 +7,7 @@ import {
   declareFunctions,
   validateUnconditional,
   formatKeySuffix,
-  truncateKey,
+  truncateText,
   show,
 } from './register.ts';
 import { describeCall } from './describe.ts';
@@ -100,7 +100,7 @@ function describeOperation(operation: Operation): string {
   if (transfer === undefined) return describeCall(operation);
   const { from, to, amount } = transfer;
   const unknown = operation.outcome === 'info' ? ' (outcome unknown)' : '';
-  return `transfer${formatKeySuffix(operation)} ${amount} from ${truncateKey(from)} to ${truncateKey(to)}${unknown}`;
+  return `transfer${formatKeySuffix(operation)} ${amount} from ${truncateText(from)} to ${truncateText(to)}${unknown}`;
 }
 
 function validateTransfer(operation: Operation): string | undefined {

@@ -16,6 +16,6 @@ export function showElements(state: Json): string {
 }
 
 /** Formats a count with its noun, as in `1 element` or `3 elements`. */
-export function counted(count: number, noun: string): string {
+export function formatCount(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }

@@ -40,7 +40,7 @@ export function sortElements(elements: readonly Json[]): readonly Json[] {
 }
 
 /** A multiset of JSON values. Primitives are keyed directly, other values by canonical JSON. */
-export class Tally {
+export class JsonMultiset {
   readonly #primitive = new Map<Json, number>();
   readonly #composite = new Map<string, number>();
 

@@ -11,7 +11,7 @@ import {
 import type { Model } from './model.ts';
 import { modelOf, type Call, type Outcome, type OwnModel } from './own-model.ts';
 import { show, unknownFunctionMessage } from './register.ts';
-import { counted } from './describe.ts';
+import { formatCount } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
 /** A key's value, modification revision, version and lease. */
@@ -43,7 +43,7 @@ const etcdDefinition: OwnModel<EtcdState> = {
   step: (store, call) => [applyRequest(store, call)],
   isReadOnly: ({ f, input }) => f === 'range' || (f === 'txn' && !hasWrites(input)),
   describe: ({ revision, keys }) =>
-    `revision ${revision} with ${counted(Object.keys(keys).length, 'key')}`,
+    `revision ${revision} with ${formatCount(Object.keys(keys).length, 'key')}`,
 };
 
 const EXAMPLE_OPERATIONS = [

@@ -4,7 +4,7 @@ import { canonicalJson, listOf, sameJson } from '../history/json.ts';
 import { validateInsertion, validateCollectionRead } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
 import { declareFunctions, show } from './register.ts';
-import { counted, describeCall, showElements } from './describe.ts';
+import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
 /**
@@ -46,7 +46,7 @@ export const appendList: Model = {
       (each, i) => i >= elements.length || !sameJson(each, elements[i] ?? null),
     );
     if (at < 0) {
-      const missing = counted(elements.length - seen.length, 'element');
+      const missing = formatCount(elements.length - seen.length, 'element');
       return `the operation did not return the last ${missing}, starting with ${show(elements[seen.length] ?? null)}`;
     }
     const instead = elements[at];

@@ -1,10 +1,10 @@
 import { queueInitialStates } from '../initial-state/collections.ts';
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, listOf, sameJson } from '../history/json.ts';
-import { validateInsertion, lowerBoundByJson, sortElements, Tally } from './elements.ts';
+import { validateInsertion, lowerBoundByJson, sortElements, JsonMultiset } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
 import { declareFunctions, validateUnconditional, show } from './register.ts';
-import { counted, describeCall, showElements } from './describe.ts';
+import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
 const DRAIN_EXAMPLE = {
@@ -59,7 +59,7 @@ export const unorderedQueue: Model = {
     const elements = listOf(state);
     if (operation.outcome === 'info') return 'the queue is empty';
     return operation.output === null
-      ? `the operation returned empty, but the queue held ${counted(elements.length, 'element')}`
+      ? `the operation returned empty, but the queue held ${formatCount(elements.length, 'element')}`
       : `the operation returned ${show(operation.output)}, which was not in the queue (${showElements(state)})`;
   },
 };
@@ -123,7 +123,7 @@ function explainWrongRemoval(
 ): string {
   if (outcome === 'info') return 'the collection is empty';
   if (output === null)
-    return `the operation returned empty, but the collection held ${counted(elements.length, 'element')}`;
+    return `the operation returned empty, but the collection held ${formatCount(elements.length, 'element')}`;
   const next = elements.at(which === 'oldest' ? 0 : -1);
   const instead =
     next === undefined ? 'the collection was empty' : `the ${which} was ${show(next)}`;
@@ -163,7 +163,7 @@ class QueueOrStackReplay implements Replay {
 }
 
 class BagReplay implements Replay {
-  readonly #counts = new Tally();
+  readonly #counts = new JsonMultiset();
   #size = 0;
   /** The elements in descending order, sorted once per run of crashed dequeues. */
   #descending: Json[] | undefined;

@@ -161,18 +161,18 @@ export function explainRejectedEffect(
 
 /** Formats the key as a suffix such as ` of k17`; empty if the operation has no key. */
 export function formatKeySuffix({ key }: Operation): string {
-  return key === undefined ? '' : ` of ${truncateKey(key)}`;
+  return key === undefined ? '' : ` of ${truncateText(key)}`;
 }
 
 /** Truncates a key or a value to 80 characters for display. */
-export function truncateKey(text: string): string {
+export function truncateText(text: string): string {
   return text.length > 80 ? `${text.slice(0, 79)}…` : text;
 }
 
 /** Formats a value for display, truncated to 80 characters. */
 export function show(value: Json): string {
   if (value === null) return 'null (absent)';
-  return truncateKey(JSON.stringify(value));
+  return truncateText(JSON.stringify(value));
 }
 
 export function showState(state: Json): string {

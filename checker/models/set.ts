@@ -6,11 +6,11 @@ import {
   validateCollectionRead,
   insertIfAbsent,
   sortElements,
-  Tally,
+  JsonMultiset,
 } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
 import { declareFunctions, show } from './register.ts';
-import { counted, describeCall, showElements } from './describe.ts';
+import { formatCount, describeCall, showElements } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
 /**
@@ -50,7 +50,7 @@ export const set: Model = {
 };
 
 function explainReadMismatch(elements: readonly Json[], seen: readonly Json[]): string {
-  const times = new Tally();
+  const times = new JsonMultiset();
   for (const element of seen) times.set(element, times.get(element) + 1);
   const twice = seen.find((element) => times.get(element) > 1);
   if (twice !== undefined) return `the operation returned ${show(twice)} more than once`;
@@ -68,12 +68,12 @@ function explainReadMismatch(elements: readonly Json[], seen: readonly Json[]): 
 function summarizeElements(elements: readonly Json[]): string {
   const [first] = elements;
   const rest = elements.length - 1;
-  return `${show(first ?? null)}${rest > 0 ? ` and ${counted(rest, 'other')}` : ''}`;
+  return `${show(first ?? null)}${rest > 0 ? ` and ${formatCount(rest, 'other')}` : ''}`;
 }
 
 class GrowOnlySetReplay implements Replay {
   /** For each element, 1 plus the number of the last read that returned it (0 if none did). */
-  readonly #elements = new Tally();
+  readonly #elements = new JsonMultiset();
   #size = 0;
   #reads = 0;
 

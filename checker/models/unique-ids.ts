@@ -1,9 +1,9 @@
 import type { Json, Operation } from '../history/history.ts';
 import { canonicalJson, listOf } from '../history/json.ts';
-import { insertIfAbsent, sortElements, Tally } from './elements.ts';
+import { insertIfAbsent, sortElements, JsonMultiset } from './elements.ts';
 import { REJECTED, type Model, type Replay } from './model.ts';
 import { declareFunctions, validateUnconditional, show } from './register.ts';
-import { counted, describeCall } from './describe.ts';
+import { formatCount, describeCall } from './describe.ts';
 import { exampleOperation } from './example-operation.ts';
 
 /**
@@ -30,13 +30,13 @@ export const uniqueIds: Model = {
   commutes: () => true,
   replay: () => new UniqueIdsReplay(),
   describe: (operation) => describeCall(operation, show(operation.output)),
-  describeState: (state) => `${counted(listOf(state).length, 'id')} issued`,
+  describeState: (state) => `${formatCount(listOf(state).length, 'id')} issued`,
   explainRejection: (_, { output }) =>
     `the operation returned the id ${show(output)}, which had already been issued`,
 };
 
 class UniqueIdsReplay implements Replay {
-  readonly #ids = new Tally();
+  readonly #ids = new JsonMultiset();
 
   apply({ output, outcome }: Operation): boolean {
     if (outcome === 'info') return true;

@@ -7,10 +7,10 @@ import {
   emptyCoverage,
   smallHistoryArbitrary,
 } from './agreement.ts';
-import { scaleRuns } from './runs.ts';
+import { propertyTestRuns } from './runs.ts';
 
-const SMALL_HISTORY_RUNS = scaleRuns(20_000, 10);
-const LARGER_HISTORY_RUNS = scaleRuns(2_000);
+const SMALL_HISTORY_RUNS = propertyTestRuns(20_000, 10);
+const LARGER_HISTORY_RUNS = propertyTestRuns(2_000);
 /** A test takes up to half a minute. The limit allows for a heavily loaded machine. */
 const TEST_TIMEOUT_MS = 600_000;
 

@@ -1,4 +1,4 @@
-import { includes, type Level, LEVELS } from './levels.ts';
+import { impliesLevel, type Level, LEVELS } from './levels.ts';
 
 /** A phenomenon in a history that some isolation levels forbid. */
 export interface Anomaly {
@@ -25,7 +25,7 @@ export type AnomalyEvidence = Pick<Anomaly, 'transactions' | 'sentences' | 'reas
 
 /** Returns true if the level forbids the anomaly. */
 export function violatesLevel(anomaly: Anomaly, level: Level): boolean {
-  return anomaly.refutes.some((weakest) => includes(level, weakest));
+  return anomaly.refutes.some((weakest) => impliesLevel(level, weakest));
 }
 
 /** Returns the index of the weakest level that an anomaly violates. Lower is more severe. */

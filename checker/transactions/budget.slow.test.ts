@@ -4,7 +4,7 @@ import { type Level, LEVELS } from './levels.ts';
 import { decideIsolation, type IsolationOptions, type IsolationResult } from './result.ts';
 import { WorkMeter, runTask } from './task.ts';
 import { simulateDatabase } from './testing/database.ts';
-import { drawAtomicRun, seededIntGenerator } from './testing/draw-history.ts';
+import { generateSerialHistory, seededIntGenerator } from './testing/draw-history.ts';
 import {
   buildHistory,
   KEY_TYPES,
@@ -102,14 +102,14 @@ test('the requested isolation level is decided before other levels use up the bu
 });
 
 test('an easy proof of a stronger isolation level decides a requested level that is hard to prove', () => {
-  const run = drawAtomicRun(1, { transactions: 10_000, processes: 60, keys: 5 });
+  const run = generateSerialHistory(1, { transactions: 10_000, processes: 60, keys: 5 });
   const result = decide(buildHistory(run, 'registers'), 'serializable', { slicesMax: 60 });
   expect(result).toMatchObject({ valid: true, strongest: ['strict-serializable'] });
   expect(result.slices).toBeLessThan(60);
 });
 
 test('an isolation level is unknown if its search needs more than memoryBytesMax', () => {
-  const run = drawAtomicRun(1, { transactions: 2000, processes: 30, keys: 5 });
+  const run = generateSerialHistory(1, { transactions: 2000, processes: 30, keys: 5 });
   const history = buildHistory(run, 'registers');
   expect(decide(history, 'serializable', { memoryBytesMax: 2 ** 24 }).valid).toBe(true);
   expect(decide(history, 'serializable', { memoryBytesMax: 2 ** 12 })).toMatchObject({

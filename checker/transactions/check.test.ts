@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Level } from './levels.ts';
-import { checkText, toJsonLines, parseTransactions } from './testing/small-history.ts';
+import { parseAndCheckHistory, toJsonLines, parseTransactions } from './testing/small-history.ts';
 import { verifyCycle } from './verify-cycle.ts';
 
 interface Case {
@@ -157,7 +157,7 @@ test.each(CASES)(
   'the isolation checker finds the expected anomalies for $name',
   ({ transactions, anomalies, strongest }) => {
     const text = toJsonLines(parseTransactions(transactions, { isConcurrent: true }));
-    const { history, verdict } = checkText(text);
+    const { history, verdict } = parseAndCheckHistory(text);
     expect(verdict.anomalies.map(({ name }) => name)).toEqual(anomalies);
     expect(verdict.strongest).toEqual(strongest);
     for (const { cycle = [] } of verdict.anomalies) {
@@ -167,7 +167,9 @@ test.each(CASES)(
 );
 
 test('a stale read violates strict serializability but not serializability', () => {
-  const { verdict } = checkText(toJsonLines(parseTransactions(['ax1', 'ax2', 'rx1', 'rx1,2'])));
+  const { verdict } = parseAndCheckHistory(
+    toJsonLines(parseTransactions(['ax1', 'ax2', 'rx1', 'rx1,2'])),
+  );
   expect(verdict.strongest).toEqual(['strong-session-serializable']);
   expect(verdict.anomalies).toEqual([
     expect.objectContaining({
@@ -199,7 +201,7 @@ test.each([
 ])('the isolation checker detects the session anomaly $name', ({ name, transactions }) => {
   const plain = parseTransactions(transactions.map(({ text }) => text));
   const small = plain.map((each, i) => ({ ...each, process: transactions[i]?.process ?? 0 }));
-  const { verdict } = checkText(toJsonLines(small));
+  const { verdict } = parseAndCheckHistory(toJsonLines(small));
   expect(verdict.anomalies.map((each) => each.name)).toContain(name);
   expect(verdict.levels).toMatchObject({
     serializable: true,
@@ -209,7 +211,7 @@ test.each([
 
 test('the cycle verifier rejects edges that the history does not support', () => {
   const text = toJsonLines(parseTransactions(['ax1 ry', 'ay1 rx'], { isConcurrent: true }));
-  const { history, verdict } = checkText(text);
+  const { history, verdict } = parseAndCheckHistory(text);
   const [first, second] = verdict.anomalies[0]?.cycle ?? [];
   if (first === undefined || second === undefined)
     throw new Error('expected a cycle with two edges');
@@ -224,7 +226,7 @@ test('the cycle verifier rejects edges that the history does not support', () =>
 
 test('a key with 20,000 unread appends is checked without a quadratic blowup', () => {
   const appends = Array.from({ length: 20_000 }, (_, i) => `ax${i + 1}`);
-  const { verdict } = checkText(
+  const { verdict } = parseAndCheckHistory(
     toJsonLines(parseTransactions(['rx', ...appends], { isConcurrent: true })),
   );
   expect(verdict.strongest).toEqual(['strict-serializable']);
@@ -235,5 +237,5 @@ test('session order continues across a crashed transaction of the same process',
     ...each,
     process: 1,
   }));
-  expect(checkText(toJsonLines(small)).verdict.strongest).toEqual(['serializable']);
+  expect(parseAndCheckHistory(toJsonLines(small)).verdict.strongest).toEqual(['serializable']);
 });

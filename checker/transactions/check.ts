@@ -4,7 +4,7 @@ import type { CheckContext } from './context.ts';
 import { decideLevels } from './decide-levels.ts';
 import { IsolationFindings, type UnknownReason } from './findings.ts';
 import type { TransactionHistory } from './history.ts';
-import { includes, type Level, LEVELS, needsRealTime } from './levels.ts';
+import { impliesLevel, type Level, LEVELS, needsRealTime } from './levels.ts';
 import { inferListDependencies } from './lists/check.ts';
 import { inferRegisterDependencies } from './registers/check.ts';
 import { WorkMeter, runTask, type Task } from './task.ts';
@@ -64,7 +64,7 @@ export function* decideTransactions(
     levels: levels as TransactionVerdict['levels'],
     ...(reasons.length > 0 && { unknownReasons: Object.fromEntries(reasons) }),
     strongest: satisfied.filter(
-      (level) => !satisfied.some((other) => other !== level && includes(other, level)),
+      (level) => !satisfied.some((other) => other !== level && impliesLevel(other, level)),
     ),
     anomalies: findings.examples,
     committed,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { scaleRuns } from '../testing/runs.ts';
-import { includes, LEVELS } from './levels.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
+import { impliesLevel, LEVELS } from './levels.ts';
 import { checkSimulatedDatabase } from './testing/cross-check.ts';
 import { KEY_TYPES } from './testing/small-history.ts';
 
@@ -9,9 +9,9 @@ const CASES = KEY_TYPES.flatMap((objects) => LEVELS.map((level) => [objects, lev
 test.each(CASES)(
   '%s: a simulated database that provides %s is never reported to violate that level',
   (objects, level) => {
-    const broken = checkSimulatedDatabase(level, objects, scaleRuns(80));
+    const broken = checkSimulatedDatabase(level, objects, propertyTestRuns(80));
     // The simulation is not much stronger than required: every stronger level is sometimes violated.
-    const stronger = LEVELS.filter((other) => other !== level && includes(other, level));
+    const stronger = LEVELS.filter((other) => other !== level && impliesLevel(other, level));
     // Without predicate reads, repeatable read implies serializability.
     const breakable = stronger.filter(
       (other) => level !== 'repeatable-read' || other !== 'serializable',

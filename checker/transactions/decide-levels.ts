@@ -1,7 +1,7 @@
 import type { CheckContext } from './context.ts';
 import type { CyclicSubgraph } from './cyclic-subgraph.ts';
 import { CycleFinder, type EdgeCauseResolver } from './find-cycles.ts';
-import { includes, type Level, LEVELS, needsRealTime } from './levels.ts';
+import { impliesLevel, type Level, LEVELS, needsRealTime } from './levels.ts';
 import type { SearchLimit } from './search/order-writes.ts';
 import { WorkMeter, type Task } from './task.ts';
 
@@ -48,13 +48,13 @@ export function* decideLevels(
   const goal = wanted === 'repeatable-read' ? 'serializable' : wanted;
   // A level that needs missing real-time data can still be refuted through the levels that it
   // implies.
-  const first = goal && searched.find((level) => includes(goal, level));
+  const first = goal && searched.find((level) => impliesLevel(goal, level));
   const others = searched.filter((level) => level !== first);
-  const isStronger = (level: Level): boolean => first === undefined || includes(level, first);
+  const isStronger = (level: Level): boolean => first === undefined || impliesLevel(level, first);
 
   const onAcyclic = (level: Level): void => {
     for (const weaker of LEVELS) {
-      if (!includes(level, weaker) || needsSearch(weaker)) continue;
+      if (!impliesLevel(level, weaker) || needsSearch(weaker)) continue;
       if (findings.isUndecided(weaker)) findings.markSatisfied(weaker);
     }
   };

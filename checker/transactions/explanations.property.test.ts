@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { LEVELS } from './levels.ts';
 import { judgeIsolation, type ReportedAnomaly } from './result.ts';
 import { generateRandomCase } from './testing/cross-check.ts';
@@ -76,7 +76,7 @@ test('every statement in an anomaly explanation is true, and every form of state
       }
     }
   };
-  for (let seed = 0; seed < scaleRuns(16_000, 8); seed++) {
+  for (let seed = 0; seed < propertyTestRuns(16_000, 8); seed++) {
     const drawn = drawAnyCase(seed);
     for (const objects of KEY_TYPES) check(drawn, objects, seed);
   }

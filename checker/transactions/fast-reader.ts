@@ -62,11 +62,13 @@ export class FastTransactionReader {
 
   /** Returns the history, or undefined to decline the input. Call it once, after the last chunk. */
   finish(): RecordedTransactions | undefined {
-    return this.#completePartialLine(Uint8Array.of(NEWLINE)) ? this.prefix() : undefined;
+    return this.#completePartialLine(Uint8Array.of(NEWLINE))
+      ? this.finishCompleteLines()
+      : undefined;
   }
 
   /** Like `finish`, for the complete lines so far. Pending transactions have an unknown outcome. */
-  prefix(): RecordedTransactions | undefined {
+  finishCompleteLines(): RecordedTransactions | undefined {
     for (const { row, steps } of this.#clients.values()) {
       if (steps === undefined) continue;
       if (this.#builder.complete(row, CRASHED, NEVER_COMPLETED, steps) !== undefined)

@@ -5,7 +5,7 @@ import {
   severityRank,
   violatesLevel,
 } from './anomaly.ts';
-import { includes, type Level } from './levels.ts';
+import { impliesLevel, type Level } from './levels.ts';
 import { anomalySortRank } from './names.ts';
 
 /**
@@ -66,7 +66,7 @@ export class IsolationFindings {
   /** Returns whether the level is satisfied, or undefined if it is neither proven nor refuted. */
   verdict(level: Level): boolean | undefined {
     if (this.anomalies.some((anomaly) => violatesLevel(anomaly, level))) return false;
-    return this.#satisfied.values().some((other) => includes(other, level)) || undefined;
+    return this.#satisfied.values().some((other) => impliesLevel(other, level)) || undefined;
   }
 
   isUndecided(level: Level): boolean {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { LEVELS } from './levels.ts';
 import { compareWithBruteForce } from './testing/cross-check.ts';
 import { KEY_TYPES } from './testing/small-history.ts';
@@ -7,7 +7,7 @@ import { KEY_TYPES } from './testing/small-history.ts';
 test.each(KEY_TYPES)(
   '%s: the verdict for every isolation level agrees with a brute-force search over orders and schedules',
   (objects) => {
-    const strongest = compareWithBruteForce(objects, scaleRuns(5000, 8));
+    const strongest = compareWithBruteForce(objects, propertyTestRuns(5000, 8));
     // Every distinguishable level was the strongest level of some history.
     expect(strongest).toEqual(new Set(LEVELS.filter((level) => level !== 'repeatable-read')));
   },

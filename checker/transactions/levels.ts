@@ -72,8 +72,9 @@ export function needsRealTime(level: Level): boolean {
 }
 
 /** Returns true if `level` equals or implies `weaker`. */
-export function includes(level: Level, weaker: Level): boolean {
+export function impliesLevel(level: Level, weaker: Level): boolean {
   return (
-    level === weaker || ISOLATION_LEVEL_RULES[level].includes.some((next) => includes(next, weaker))
+    level === weaker ||
+    ISOLATION_LEVEL_RULES[level].includes.some((next) => impliesLevel(next, weaker))
   );
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { describeTransaction } from './describe.ts';
 import { TransactionReader } from './reader.ts';
 import { hasListTransactions } from './recognize.ts';
-import { checkText } from './testing/small-history.ts';
+import { parseAndCheckHistory } from './testing/small-history.ts';
 
 const JSON_LINES = `{"index":0,"type":"invoke","process":1,"f":"txn","value":[["append","x",1],["r","y",null]]}
 {"index":1,"type":"ok","process":1,"f":"txn","value":[["append","x",1],["r","y",[-2,"a b"]]]}
@@ -34,7 +34,7 @@ test.each([
 });
 
 test('the transaction reader treats alternative EDN spellings of keys, numbers and lists as equal', () => {
-  const { verdict } = checkText(String.raw`(
+  const { verdict } = parseAndCheckHistory(String.raw`(
     {:type :invoke, :value ([:append "é" 1N] [:append "é" 2])} {:type :ok}
     #_{:type :invoke, :value [[:append "é" 1]]}
     {:type :invoke, :value [[:r "é" nil]]} {:type :ok, :value [[:r "\u00e9" (1 2.0)]]})`);
@@ -42,7 +42,7 @@ test('the transaction reader treats alternative EDN spellings of keys, numbers a
 });
 
 test('the transaction reader drops a truncated last line and treats its transaction as crashed', () => {
-  const { verdict } = checkText(JSON_LINES.slice(0, -20));
+  const { verdict } = parseAndCheckHistory(JSON_LINES.slice(0, -20));
   expect(verdict).toMatchObject({ committed: 0, crashed: 1 });
 });
 
@@ -69,7 +69,7 @@ test.each([
   ],
   ['process,type\n1,ok\n', '1: '],
 ])('the transaction reader rejects %j', (text, message) => {
-  expect(() => checkText(text)).toThrow(message);
+  expect(() => parseAndCheckHistory(text)).toThrow(message);
 });
 
 test('histories of other models are not mistaken for list transactions', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { scaleRuns } from '../testing/runs.ts';
+import { propertyTestRuns } from '../testing/runs.ts';
 import { checkTransactions } from './check.ts';
 import { levelsByBruteForce } from './testing/brute-force.ts';
 import { generateSmallHistory } from './testing/draw-history.ts';
@@ -27,7 +27,7 @@ test.each(KEY_TYPES)(
   '%s: session levels agree with brute force when a transaction starts as its predecessor ends',
   (objects) => {
     let brokenBySession = 0;
-    for (let seed = 0; seed < scaleRuns(4000, 10); seed++) {
+    for (let seed = 0; seed < propertyTestRuns(4000, 10); seed++) {
       const small = tieSessionTimes(generateSmallHistory(seed));
       const rows = small.map((txn) => {
         const { type, value } = JSON.parse(toJsonLines([txn], objects).split('\n')[1] ?? '');

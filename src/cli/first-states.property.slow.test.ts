@@ -17,7 +17,7 @@ import {
   INITIAL_STATE_CASES,
   simulateFromInitialState,
 } from '../../checker/testing/initial-state-histories.ts';
-import { scaleRuns } from '../../checker/testing/runs.ts';
+import { propertyTestRuns } from '../../checker/testing/runs.ts';
 import { judgeFile } from '../analysis/judge/index.ts';
 import { type HistoryReadSettings } from '../analysis/histories/read.ts';
 import { convertFile } from './convert/file.ts';
@@ -125,7 +125,7 @@ describe.each(INITIAL_STATE_CASES)('$model', (kind) => {
         const converted = await checkConverted(reading).catch((error: Error) => error.message);
         expect(converted).toBe(expected);
       }),
-      { numRuns: scaleRuns(32) },
+      { numRuns: propertyTestRuns(32) },
     );
   });
 
@@ -145,7 +145,7 @@ describe.each(INITIAL_STATE_CASES)('$model', (kind) => {
           }
         },
       ),
-      { numRuns: scaleRuns(80) },
+      { numRuns: propertyTestRuns(80) },
     );
   });
 });

@@ -2,7 +2,7 @@ import path from 'node:path';
 import { styleText } from 'node:util';
 import { formatDuration } from '../lib/duration.ts';
 import { type ListedRun, listRuns } from '../report/index.ts';
-import { toPublishedVerdict } from '../results/nothing-proved.ts';
+import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
 import { parseIntegerFlag } from '../experiments/run/flag-values.ts';
 import { formatForTerminal, type OutputStream } from '../report/text/terminal.ts';
@@ -20,7 +20,7 @@ export async function runListCommand(flags: ListFlags): Promise<ExitCode> {
   const list = await listRuns(flags.resultsDir, limit);
   if (flags.json === true) {
     process.stdout.write(
-      `${JSON.stringify({ ...list, runs: list.runs.map(toPublishedVerdict) })}\n`,
+      `${JSON.stringify({ ...list, runs: list.runs.map(markVacuousVerdictUnknown) })}\n`,
     );
     return EXIT.pass;
   }

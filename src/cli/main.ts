@@ -6,11 +6,11 @@ import { EXIT } from '../lib/exit-codes.ts';
 import { formatStack } from '../lib/failure-message.ts';
 import { flushOutput, ignoreOutputErrors } from './flush.ts';
 import { printFailure } from '../report/text/print-failure.ts';
-import { userCodeExitError, isFromUserCode } from '../targets/file/user-code.ts';
+import { userCodeExitError, recordIfFromUserCode } from '../targets/file/user-code.ts';
 
 function exitOnUncaughtError(error: unknown): void {
   // The run handles errors from a target file and shuts down cleanly.
-  if (isFromUserCode(error)) return;
+  if (recordIfFromUserCode(error)) return;
   printFailure(error);
   if (process.argv.includes('--verbose')) process.stderr.write(formatStack(error));
   process.exit(EXIT.bug);

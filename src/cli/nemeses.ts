@@ -62,7 +62,7 @@ export function nemesesAsJson(all: readonly Nemesis[], clusters: ClusterKindsByN
       about,
       requires,
       clusters: supportingClusters(requires, clusters),
-      takesOwnWord: nemesis.shapeNamed !== undefined,
+      takesOwnWord: nemesis.buildShapeFromName !== undefined,
       shapes: shapes.map(({ shape, about: what, nodesMin, hitsLeader, evidence }) => {
         return { shape, about: what, nodesMin, hitsLeader, evidence: listEvidenceNames(evidence) };
       }),

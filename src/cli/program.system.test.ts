@@ -3,7 +3,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import packageJson from '../../package.json' with { type: 'json' };
 import { ENGINES, MODELS } from '../../checker/index.ts';
-import { runCaptured } from '../dev/testing/captured.ts';
+import { runWithCapturedOutput } from '../dev/testing/captured.ts';
 
 const GONG_BIN = path.join(import.meta.dirname, 'gong.mjs');
 
@@ -93,7 +93,7 @@ test.each([
     exit: status,
     stdout,
     stderr,
-  } = await runCaptured(args, () => Promise.reject(new Error('no run may start')));
+  } = await runWithCapturedOutput(args, () => Promise.reject(new Error('no run may start')));
   expect(stderr).toContain(code);
   expect(stderr).toMatch(/\n {2}why {3}.+\n {2}fix {3}.+/);
   expect({ status, stdout }).toEqual({ status: 64, stdout: '' });

@@ -1,6 +1,6 @@
 import {
-  explain,
-  meaningOfExit,
+  explainVerdict,
+  exitCodeName,
   readRunRecord,
   buildReportJson,
   addAnomalies,
@@ -9,7 +9,7 @@ import { describeAnomalies } from '../report/text/anomalies.ts';
 import { describePlantedBug } from '../results/planted-bug.ts';
 import { formatForTerminal } from '../report/text/terminal.ts';
 import { EXIT, type ExitCode } from '../lib/exit-codes.ts';
-import { describeCaveats, describeResult } from '../report/text/result.ts';
+import { describeRunProblems, describeMeasurements } from '../report/text/result.ts';
 import { readDefaultSettings } from '../experiments/run/recorded-settings.ts';
 import { describeThresholds } from '../experiments/run/threshold-text.ts';
 import { regenerateReports } from '../report/write.ts';
@@ -43,10 +43,10 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
     const { plantedBug } = record.manifest ?? {};
     const text = [
       plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
-      describeResult(record),
+      describeMeasurements(record),
       thresholds,
-      verdict === undefined ? '' : explain(verdict) + describeAnomalies(outcome?.anomalies),
-      describeCaveats(record),
+      verdict === undefined ? '' : explainVerdict(verdict) + describeAnomalies(outcome?.anomalies),
+      describeRunProblems(record),
     ].join('');
     process.stdout.write(formatForTerminal(text, process.stdout));
   }
@@ -54,7 +54,7 @@ export async function runReportCommand(directory: string, flags: ReportFlags): P
   const exit =
     outcome === undefined
       ? 'the run did not finish'
-      : `the run exited with ${outcome.exit} (${meaningOfExit(outcome.exit)})`;
+      : `the run exited with ${outcome.exit} (${exitCodeName(outcome.exit)})`;
   const saved = keepsReports
     ? 'the existing reports were left unchanged'
     : `wrote ${files.join(', ')}`;

@@ -1,5 +1,5 @@
 import {
-  type Program,
+  type ServerProgram,
   findInCatalog,
   DEFAULT_PROGRAMS,
   listVersions,
@@ -71,7 +71,7 @@ export async function runTargetFetchCommand(
   return signals.exit ?? EXIT.pass;
 }
 
-function describeFetchPlan(program: Program): string {
+function describeFetchPlan(program: ServerProgram): string {
   const { target, packages, suite } = program;
   const found = findProgram(program);
   if (found !== undefined) return `${target}: already installed at ${found.file}`;

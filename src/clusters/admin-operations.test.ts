@@ -22,7 +22,7 @@ function setUpCluster(admin?: (store: FakeStore) => TargetAdmin, signal?: AbortS
   });
   const change = (...voters: readonly string[]): Promise<AdminRequest> =>
     clock.drive(
-      defined(cluster.membership, 'the target supports membership changes').change(
+      defined(cluster.membership, 'the target supports membership changes').changeVoters(
         names(...voters),
       ),
     );

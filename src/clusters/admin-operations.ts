@@ -44,7 +44,7 @@ export function withAdminOperations(cluster: Cluster, options: AdminOperationsOp
       membership: {
         first: nodes.filter((node) => !spares.includes(node)),
         members: (node) => operations.fetchMembership(node),
-        change: (voters) => operations.changeMembership(voters),
+        changeVoters: (voters) => operations.changeMembership(voters),
       },
     }),
     ...(capabilities.includes('leadership') && {

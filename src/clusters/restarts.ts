@@ -89,7 +89,7 @@ class Restarter implements RestartControl {
       return (await this.#stopAndStartNode(node, how, all)).observation;
     const versions = defined(this.#options.cluster.versions, 'an upgrade needs two versions');
     const reportedBefore = await this.#reportedVersion(node);
-    const names = versions.install(node, how === 'upgrade' ? 'newer' : 'older');
+    const names = versions.selectVersion(node, how === 'upgrade' ? 'newer' : 'older');
     const { observation, downNs } = await this.#stopAndStartNode(node, 'stop', all);
     const reportedAfter = await this.#reportedVersion(node);
     return { ...observation, version: { ...names, atNs: downNs, reportedBefore, reportedAfter } };

@@ -44,7 +44,7 @@ export interface LinkTraffic {
   readonly connections: number;
   /** The number of connections that `reset` ended. */
   readonly resets: number;
-  /** The number of packets that `lose` dropped. Absent if the cluster cannot drop packets. */
+  /** The number of packets that `dropPackets` dropped. Absent if the cluster cannot drop packets. */
   readonly lostPackets?: number;
   /** The bytes that `throttle` queued. Absent if the cluster cannot throttle. */
   readonly throttledBytes?: number;
@@ -63,7 +63,7 @@ export interface LinkControl {
    * which delivers the queued data immediately and in order. The delay counts from arrival at the
    * link. If delays overlap, the longest applies; a cut still holds data whose delay has passed.
    */
-  slow(links: readonly Link[], delay: LinkDelay): Promise<AsyncDisposable>;
+  delayTraffic(links: readonly Link[], delay: LinkDelay): Promise<AsyncDisposable>;
   /**
    * Resets every connection on the links (RST to both sides; data in flight is lost) and returns
    * how many were reset now. New connections are accepted immediately. Connections on a cut link
@@ -79,7 +79,7 @@ export interface LinkControl {
    *
    * @param probability - the loss probability per packet, strictly between 0 and 1
    */
-  lose?(links: readonly Link[], probability: number): Promise<AsyncDisposable>;
+  dropPackets?(links: readonly Link[], probability: number): Promise<AsyncDisposable>;
   /**
    * Limits the bandwidth of each link in each direction until disposal; short bursts may pass.
    * Excess data is queued in order. If limits overlap, the lowest applies. Absent if unsupported.
@@ -171,7 +171,7 @@ export interface MembershipControl {
    * Asks the leader to make exactly these nodes the voters, retrying while that may help. Resolves
    * on completion or timeout, and never rejects because of the store.
    */
-  change(voters: readonly NodeId[]): Promise<AdminRequest>;
+  changeVoters(voters: readonly NodeId[]): Promise<AdminRequest>;
 }
 
 /** Changes the leader of a running cluster. */
@@ -242,7 +242,7 @@ export interface DiskFault extends AsyncDisposable {
  */
 export interface DiskControl {
   /** Makes the disks fail until disposal. Resolves once the failure is observable. */
-  trouble(nodes: readonly NodeId[], trouble: DiskFailure): Promise<DiskFault>;
+  injectFailure(nodes: readonly NodeId[], trouble: DiskFailure): Promise<DiskFault>;
   /**
    * Cuts the power of the nodes simultaneously, losing unsynced data. They stay down until
    * disposal.
@@ -346,7 +346,7 @@ export type Capability =
   | 'damage';
 
 export function hasCapability(cluster: Cluster, capability: Capability): boolean {
-  if (capability === 'loss') return cluster.links?.lose !== undefined;
+  if (capability === 'loss') return cluster.links?.dropPackets !== undefined;
   if (capability === 'bandwidth') return cluster.links?.throttle !== undefined;
   return cluster[capability] !== undefined;
 }

@@ -25,14 +25,14 @@ export interface Evidence {
    * Returns undefined if the evidence is present. Otherwise returns a message that starts with
    * "expected" and states what was expected, what was observed and what to change.
    */
-  missing(fault: InjectedFault, context: FaultContext): string | undefined;
+  describeMissing(fault: InjectedFault, context: FaultContext): string | undefined;
   /**
    * Whether the evidence is already visible before the heal; the fault stays active until it is. By
    * default, true if nothing is missing.
    */
-  isShown?(fault: InjectedFault): boolean;
+  isObservedBeforeHeal?(fault: InjectedFault): boolean;
   /** Formats what was observed, such as `24 packets lost`. */
-  seen?(fault: InjectedFault): readonly string[];
+  describeObserved?(fault: InjectedFault): readonly string[];
   /**
    * The expected service during the fault; unknown by default. `gone`: only the non-victims serve.
    * `kept`: the cluster serves, except during an election. `slow`: it serves with unspecified

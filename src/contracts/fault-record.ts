@@ -70,7 +70,7 @@ export interface JoinedNode {
 }
 
 /** The membership before and after a change, as the leader reported it. */
-export interface MembersEvidence {
+export interface MembershipEvidence {
   readonly before: readonly string[];
   /** The most recently requested voters. */
   readonly asked: readonly string[];
@@ -134,7 +134,7 @@ export type FaultRecord = FaultIdentity &
         readonly voters?: readonly string[];
         /** For a membership change or leadership transfer, the admin requests that were sent. */
         readonly requests?: readonly AdminRequest[];
-        readonly members?: MembersEvidence;
+        readonly members?: MembershipEvidence;
         /** For a disk fault, the observations of each disk during the fault and after the heal. */
         readonly disks?: readonly DiskObservation[];
         /**

@@ -63,7 +63,7 @@ export interface VersionChange {
 /** Selects the version of the program that a node runs. */
 export interface VersionControl {
   /** Chooses the version for all later starts of the node. */
-  install(node: NodeId, age: 'older' | 'newer'): Pick<VersionObservation, 'before' | 'after'>;
+  selectVersion(node: NodeId, age: 'older' | 'newer'): Pick<VersionObservation, 'before' | 'after'>;
 }
 
 /** `kill` sends SIGKILL and the others SIGTERM. The last two start the node with another version. */
@@ -88,7 +88,7 @@ export interface ClockControl {
    * Shifts the nodes' wall clocks by `aheadNs`, which may be negative, until disposal. Overlapping
    * jumps add up. Resolves when the shift is active.
    */
-  jump(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault>;
+  shiftClocks(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault>;
   healAll(): Promise<void>;
 }
 

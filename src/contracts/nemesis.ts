@@ -76,7 +76,7 @@ export interface Nemesis {
   /** All shapes. If the user names none, the plan draws from those without `isOnlyByName`. */
   readonly shapes: readonly NemesisShape[];
   /** Builds a shape from user input, such as a script path. `shapes` is empty for such a kind. */
-  shapeNamed?(word: string): NemesisShape;
+  buildShapeFromName?(word: string): NemesisShape;
   /**
    * Injects the fault; disposal heals it. Rejects if the injection fails, but an admin request that
    * the store refuses is reported through the evidence instead.
@@ -92,9 +92,9 @@ export interface Nemesis {
   /** Undoes every remaining fault of this kind. Called at the end of every run. */
   healAll(cluster: Cluster): Promise<void>;
   /** Throws if the fault's value is invalid. Links are validated separately. */
-  check?(fault: ResolvedFault): void;
+  validateFault?(fault: ResolvedFault): void;
   /** Returns the nodes that the fault's value refers to. */
-  named?(fault: ResolvedFault): readonly NodeId[];
+  referencedNodes?(fault: ResolvedFault): readonly NodeId[];
   /** Returns the links that the fault affects, so that the harness can monitor their traffic. */
   links?(fault: ResolvedFault): readonly Link[];
 }
@@ -127,5 +127,5 @@ export interface NemesisShape {
    * Builds the fault's `value` for the victims of a hand-written schedule. Absent if the victims
    * alone do not determine the fault.
    */
-  valueOn?(victims: readonly NodeId[], nodes: readonly NodeId[], random: Random): Json;
+  valueForVictims?(victims: readonly NodeId[], nodes: readonly NodeId[], random: Random): Json;
 }

@@ -284,7 +284,7 @@ export interface Target {
   /**
    * Specializes the target for a run, if its properties depend on the settings or on `--endpoints`.
    */
-  configured?(settings: Readonly<Record<string, string>>, endpoints?: readonly string[]): Target;
+  withSettings?(settings: Readonly<Record<string, string>>, endpoints?: readonly string[]): Target;
   /**
    * With `--endpoints`: reads the configuration of the running servers before the run starts. The result goes
    * to `promises` and into the manifest. An entry with the name of a resolved setting replaces that setting.
@@ -343,7 +343,7 @@ export interface Target {
    * Returns the number of log syncs since the node started; undefined on timeout. Absent if
    * unsupported.
    */
-  logSyncs?(url: string, timeoutNs: number): Promise<number | undefined>;
+  readLogSyncCount?(url: string, timeoutNs: number): Promise<number | undefined>;
   /** Absent if membership and leadership cannot be changed. */
   readonly admin?: TargetAdmin;
   /**

@@ -25,7 +25,7 @@ export interface WorkloadSetting {
 }
 
 /** A client's request for its next operation. */
-export interface DrawRequest {
+export interface NextOperationRequest {
   /** The process id of the operation. It increases after each unknown outcome. */
   readonly process: number;
   /** The stable index of the logical client, from 0 to `concurrency - 1`. */
@@ -52,9 +52,9 @@ export type Draw =
  * `invoke` result consumes anything, so a waiting client may poll freely.
  */
 export interface OperationSource {
-  next(request: DrawRequest): Draw;
+  next(request: NextOperationRequest): Draw;
   /** Called once for every completion, including those of operations from other sources. */
-  completed?(process: number, invocation: Invocation, completion: Completion): void;
+  onCompletion?(process: number, invocation: Invocation, completion: Completion): void;
 }
 
 /** Generates the operations of one run. */

@@ -27,17 +27,17 @@ export interface ImportRule {
   readonly typesOnly?: true;
 }
 
-const LIB = 'src/lib';
+const LIB_DIR = 'src/lib';
 const CONTRACTS_DIR = 'src/contracts';
 const WORKLOAD_GENERATOR_PATH = 'workloads/generator';
-const RAFT_ALLOWED_IMPORTS = ['src/raft/core', 'src/raft/kv', 'src/raft/driver', LIB];
+const RAFT_ALLOWED_IMPORTS = ['src/raft/core', 'src/raft/kv', 'src/raft/driver', LIB_DIR];
 const SIM_ALLOWED_IMPORTS = [...RAFT_ALLOWED_IMPORTS, 'src/raft/client', CONTRACTS_DIR, 'checker'];
 const TARGET_ALLOWED_IMPORTS = [
   'src/targets',
   'src/raft/client',
   'src/raft/kv/limits.ts',
   CONTRACTS_DIR,
-  LIB,
+  LIB_DIR,
 ];
 
 const core = (path: string, imports: readonly string[]): ImportRule => ({
@@ -49,29 +49,29 @@ const core = (path: string, imports: readonly string[]): ImportRule => ({
 export const IMPORT_RULES: readonly ImportRule[] = [
   ...['dev', 'cli', 'experiments', 'analysis', 'results'].map((name) => ({ path: `src/${name}` })),
   core('checker', []),
-  core(WORKLOAD_GENERATOR_PATH, [CONTRACTS_DIR, LIB, 'checker']),
-  core('workloads', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB, 'checker']),
-  core('nemesis', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB]),
+  core(WORKLOAD_GENERATOR_PATH, [CONTRACTS_DIR, LIB_DIR, 'checker']),
+  core('workloads', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB_DIR, 'checker']),
+  core('nemesis', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB_DIR]),
 
-  core(LIB, []),
+  core(LIB_DIR, []),
   ...['threads', 'processes', 'modules', 'log-tail.ts'].map((name) => ({
-    path: `${LIB}/${name}`,
-    imports: [LIB],
+    path: `${LIB_DIR}/${name}`,
+    imports: [LIB_DIR],
   })),
-  { ...core(CONTRACTS_DIR, [LIB, 'checker']), typesOnly: true },
-  { ...core('src/analysis/statistics', [LIB]), packages: ['hdr-histogram-js'] },
-  core('src/analysis/staleness', [LIB, 'checker']),
+  { ...core(CONTRACTS_DIR, [LIB_DIR, 'checker']), typesOnly: true },
+  { ...core('src/analysis/statistics', [LIB_DIR]), packages: ['hdr-histogram-js'] },
+  core('src/analysis/staleness', [LIB_DIR, 'checker']),
   { path: 'src/analysis/staleness/files' },
 
-  core('src/raft/core', [LIB]),
-  core('src/raft/kv', [LIB]),
+  core('src/raft/core', [LIB_DIR]),
+  core('src/raft/kv', [LIB_DIR]),
   core('src/raft/driver', RAFT_ALLOWED_IMPORTS),
-  core('src/raft/client', ['src/raft/kv', CONTRACTS_DIR, LIB, 'checker']),
+  core('src/raft/client', ['src/raft/kv', CONTRACTS_DIR, LIB_DIR, 'checker']),
   core('src/raft/defects', RAFT_ALLOWED_IMPORTS),
   { path: 'src/raft/node', imports: RAFT_ALLOWED_IMPORTS },
-  { path: 'src/raft/defects/process', imports: ['src/raft', LIB] },
+  { path: 'src/raft/defects/process', imports: ['src/raft', LIB_DIR] },
 
-  { path: 'src/clusters', imports: [CONTRACTS_DIR, LIB] },
+  { path: 'src/clusters', imports: [CONTRACTS_DIR, LIB_DIR] },
   { path: 'src/targets', imports: [...TARGET_ALLOWED_IMPORTS, 'checker'] },
   { path: 'src/targets/index.ts', imports: [...TARGET_ALLOWED_IMPORTS, 'workloads'] },
   {
@@ -96,16 +96,16 @@ export const IMPORT_RULES: readonly ImportRule[] = [
       'src/results',
       WORKLOAD_GENERATOR_PATH,
       CONTRACTS_DIR,
-      LIB,
+      LIB_DIR,
       'checker',
     ],
   },
-  core('src/harness/interpreter', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB, 'checker']),
+  core('src/harness/interpreter', [WORKLOAD_GENERATOR_PATH, CONTRACTS_DIR, LIB_DIR, 'checker']),
   {
     path: 'src/report',
-    imports: ['src/analysis', 'src/results', 'nemesis', CONTRACTS_DIR, LIB, 'checker'],
+    imports: ['src/analysis', 'src/results', 'nemesis', CONTRACTS_DIR, LIB_DIR, 'checker'],
   },
-  { ...core('src/report/browser', [LIB]), packages: ['uplot'] },
+  { ...core('src/report/browser', [LIB_DIR]), packages: ['uplot'] },
   core('src/sim', SIM_ALLOWED_IMPORTS),
   { path: 'src/sim/search' },
 ];

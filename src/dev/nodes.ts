@@ -17,7 +17,7 @@ export interface DevClusterOptions {
 }
 
 /** A local cluster without link proxies, for benchmarks and acceptance scenarios. */
-export class Nodes implements AsyncDisposable {
+export class DevCluster implements AsyncDisposable {
   readonly target: Target;
   readonly cluster: LocalCluster;
   readonly #dataDir: string;
@@ -29,7 +29,7 @@ export class Nodes implements AsyncDisposable {
   }
 
   /** Starts the nodes, and waits for a leader. */
-  static async start(options: DevClusterOptions): Promise<Nodes> {
+  static async start(options: DevClusterOptions): Promise<DevCluster> {
     const { target, directory, count = 3, settings = {} } = options;
     const dataDir = path.join(directory, 'data');
     await using stack = new AsyncDisposableStack();
@@ -43,8 +43,8 @@ export class Nodes implements AsyncDisposable {
       clusterId: 'dev',
       removeOnExit: [directory],
     });
-    const nodes = stack.use(new Nodes(target, cluster, dataDir));
-    await nodes.leader();
+    const nodes = stack.use(new DevCluster(target, cluster, dataDir));
+    await nodes.waitForLeader();
     stack.move();
     return nodes;
   }
@@ -59,7 +59,7 @@ export class Nodes implements AsyncDisposable {
   }
 
   /** Waits until all running nodes follow one leader, and returns that leader. */
-  async leader(): Promise<NodeId> {
+  async waitForLeader(): Promise<NodeId> {
     const { cluster, target } = this;
     let leader: NodeId | undefined;
     await waitUntil('a leader that all nodes know', 120_000, async () => {
@@ -76,7 +76,7 @@ export class Nodes implements AsyncDisposable {
   }
 
   async leaderUrl(): Promise<string> {
-    return this.cluster.url(await this.leader());
+    return this.cluster.url(await this.waitForLeader());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -37,7 +37,7 @@ export function isNode(value: unknown): value is SyntaxNode {
 }
 
 /** Returns the nodes in one field of a node, which may hold a node, a list or nothing. */
-export function childrenIn(node: SyntaxNode, field: string): readonly SyntaxNode[] {
+export function listChildNodes(node: SyntaxNode, field: string): readonly SyntaxNode[] {
   return [node[field]].flat().filter(isNode);
 }
 
@@ -61,11 +61,11 @@ export function readString(node: SyntaxNode | undefined): string | undefined {
     return typeof node['value'] === 'string' ? node['value'] : undefined;
   if (node?.type === 'TemplateLiteral') {
     const quasis = node['quasis'] as readonly { readonly value: { readonly cooked: string } }[];
-    const values = childrenIn(node, 'expressions').map(placeholderNameFor);
+    const values = listChildNodes(node, 'expressions').map(placeholderNameFor);
     return quasis.map(({ value }, i) => value.cooked + (values[i] ?? '')).join('');
   }
   if (node?.type !== 'BinaryExpression' || node['operator'] !== '+') return undefined;
-  const sides = ['left', 'right'].map((side) => readString(childrenIn(node, side)[0]));
+  const sides = ['left', 'right'].map((side) => readString(listChildNodes(node, side)[0]));
   return sides.every((text) => text === undefined)
     ? undefined
     : sides.map((text) => text ?? '…').join('');
@@ -75,14 +75,14 @@ export function readString(node: SyntaxNode | undefined): string | undefined {
 function placeholderNameFor(node: SyntaxNode | undefined): string {
   if (node === undefined) return '…';
   const [[argument], [callee], [object], [property]] = [
-    childrenIn(node, 'arguments'),
-    childrenIn(node, 'callee'),
-    childrenIn(node, 'object'),
-    childrenIn(node, 'property'),
+    listChildNodes(node, 'arguments'),
+    listChildNodes(node, 'callee'),
+    listChildNodes(node, 'object'),
+    listChildNodes(node, 'property'),
   ];
   if (callee !== undefined) {
     const isValue = argument !== undefined && !/Literal|Function/.test(argument.type);
-    return placeholderNameFor(isValue ? argument : childrenIn(callee, 'object')[0]);
+    return placeholderNameFor(isValue ? argument : listChildNodes(callee, 'object')[0]);
   }
   const name = (property ?? node)['name'];
   if (typeof name !== 'string') return object === undefined ? '…' : placeholderNameFor(object);

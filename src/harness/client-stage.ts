@@ -19,8 +19,8 @@ import { KeyContentionCounter } from './contention.ts';
 import { VictimOperationCounter } from './faults/victim-operations.ts';
 import type { GateInput } from './gates/gates.ts';
 import { interpret } from './interpreter/interpreter.ts';
-import { closedLoop, openLoop, type Pace } from './interpreter/pace.ts';
-import type { ClientPorts, OperationRecorder } from './interpreter/ports.ts';
+import { closedLoop, openLoop, type OperationPacer } from './interpreter/pace.ts';
+import type { ClientDependencies, OperationRecorder } from './interpreter/ports.ts';
 import { type ClientNodeChooser, createPlacement } from './interpreter/placement.ts';
 import { ProcessGroupCpuMeter } from '../lib/processes/group-cpu.ts';
 import { LoadMeter } from './load-meter.ts';
@@ -46,7 +46,7 @@ export interface WorkloadStageOptions {
   readonly observer: Observer;
   readonly generator: Generator;
   readonly recorder: HistoryRecorder;
-  readonly ports: ClientPorts;
+  readonly ports: ClientDependencies;
   readonly log: (event: ClusterEvent) => void;
   /** Ends this stage early, after an error or Ctrl-C. */
   readonly stop: AbortSignal;
@@ -68,7 +68,7 @@ export class WorkloadStage {
   readonly #staleness: StalenessTracker | undefined;
   readonly #nemesis: NemesisRunner;
   readonly #meter: ProgressMeter;
-  readonly #pace: Pace;
+  readonly #pace: OperationPacer;
   readonly #load: LoadMeter;
   readonly #tally: OperationCounter;
   readonly #mutations: ReadonlySet<string>;
@@ -112,7 +112,7 @@ export class WorkloadStage {
     const { clock, load } = options;
     const issuing = new AbortController();
     const end = AbortSignal.any([issuing.signal, stop]);
-    end.addEventListener('abort', () => this.#load.end(clock.now()), { once: true });
+    end.addEventListener('abort', () => this.#load.markEnd(clock.now()), { once: true });
     const faults = this.#nemesis.run(stop);
     let firstUnusedProcess = 0;
     const clients = interpret({
@@ -125,7 +125,7 @@ export class WorkloadStage {
       chooseNode: this.#createClientPlacement(),
       signal: end,
     }).then((process) => {
-      this.#load.end(clock.now());
+      this.#load.markEnd(clock.now());
       firstUnusedProcess = process;
     });
     const tasks = [
@@ -191,7 +191,7 @@ export class WorkloadStage {
     for (const { type, value } of workload.effects?.(invocation, completion) ?? []) {
       const version = Number(value);
       if (type === 'wrote') watch.recordWrite(key, version, completedNs);
-      else watch.read({ key, version, node: servedBy, invokedNs });
+      else watch.recordRead({ key, version, node: servedBy, invokedNs });
     }
   }
 
@@ -203,12 +203,12 @@ export class WorkloadStage {
     return {
       invoke: (operation) => {
         const started = recorder.invoke(operation);
-        this.#victimOperations.started(started);
+        this.#victimOperations.operationStarted(started);
         return started;
       },
       complete: (started, completion) => {
         recorder.complete(started, completion);
-        this.#victimOperations.ended(started);
+        this.#victimOperations.operationEnded(started);
       },
     };
   }
@@ -281,7 +281,7 @@ export class WorkloadStage {
     all.add(this.#tally.counts());
     const count = countUnsentOperations(this.loadReport());
     if (count > 0)
-      all.recordErrors({ outcome: 'unanswered', kind: NEVER_SENT_ERROR_KIND, count, maxNs: 0 });
+      all.addErrorKind({ outcome: 'unanswered', kind: NEVER_SENT_ERROR_KIND, count, maxNs: 0 });
     return all.counts();
   }
 
@@ -302,7 +302,7 @@ export class WorkloadStage {
       nemeses,
       plan,
       observer,
-      recordEvent: (f, value) => recorder.nemesis(f, value),
+      recordEvent: (f, value) => recorder.recordNemesisEvent(f, value),
       log,
       answersAlone: target.answersAlone,
       windows: this.#victimOperations,
@@ -345,7 +345,7 @@ export class WorkloadStage {
         ...this.#meter.finishInterval(nowNs),
         counts: this.#statistics.counts,
         phase: this.#phases.phaseOf(nowNs),
-        activeFault: this.#nemesis.active,
+        activeFault: this.#nemesis.activeFault,
         leader: observer.leader(),
         term: observer.termMax,
         ...(judge?.counts && { judgedNs: Math.max(0, judge.counts.timeNs - this.#beganNs) }),

@@ -12,7 +12,7 @@ import type { ClusterEvent } from '../results/cluster-log.ts';
 import type { RunPaths } from '../results/paths.ts';
 import { createRunDir } from '../results/run-dir.ts';
 import { planFaults } from './faults/plan.ts';
-import type { RunningJudge, RunOptions } from './run-options.ts';
+import type { BackgroundChecker, RunOptions } from './run-options.ts';
 import { executeRun } from './run.ts';
 import { FakeStore } from './testing/fake-store.ts';
 import { SimulatedClock } from './testing/simulated-clock.ts';
@@ -33,7 +33,7 @@ function fakeJudge() {
   const violated = new AbortController();
   const finished: { readonly key: string; readonly line: number }[] = [];
   let violation: Violation | undefined;
-  const judge: RunningJudge = {
+  const judge: BackgroundChecker = {
     keyFinished: (key, line) => void finished.push({ key, line }),
     counts: { lines: 0, timeNs: 2 * SECOND, keysDecided: 0, keysInvalid: 0, keysOpen: 0 },
     get violation() {

@@ -1,12 +1,12 @@
 import type { Clock } from '../contracts/clock.ts';
 import { type DiskBudget, waitForDiskLimit } from './disk-budget.ts';
 import type { EarlyEnd } from '../results/cluster-log.ts';
-import type { RunningJudge } from './run-options.ts';
+import type { BackgroundChecker } from './run-options.ts';
 import { waitForAbort } from './interpreter/interpreter.ts';
 
 interface EarlyEndOptions {
   readonly clock: Clock;
-  readonly judge: RunningJudge | undefined;
+  readonly judge: BackgroundChecker | undefined;
   readonly disk: DiskBudget | undefined;
   /** Called once, when the run must end early. */
   readonly onEnd: (end: EarlyEnd) => void;
@@ -23,7 +23,7 @@ export class EarlyEndWatch {
   }
 
   /** The first reason to end the run early, if any. */
-  get end(): EarlyEnd | undefined {
+  get reason(): EarlyEnd | undefined {
     return this.#end;
   }
 

@@ -28,9 +28,9 @@ const fault = (kind: string, victim: string) =>
 test('a fatal log line is reported once, even if it is colored, split across writes and follows a long line', () => {
   const { watch, log } = setUpWatch();
   log(`${'x'.repeat(100_000)}\n\u001B[31mPAN`);
-  expect(watch.findUnexplained([])).toEqual([]);
+  expect(watch.findUnexplainedLines([])).toEqual([]);
   log('IC: bad page\u001B[0m\r\nPANIC: again\n');
-  expect(watch.findUnexplained([])).toMatchObject([{ node: 'n1', text: 'PANIC: bad page' }]);
+  expect(watch.findUnexplainedLines([])).toMatchObject([{ node: 'n1', text: 'PANIC: bad page' }]);
 });
 
 test('a fatal line that explains an exit is not reported a second time', () => {
@@ -38,7 +38,7 @@ test('a fatal line that explains an exit is not reported a second time', () => {
   log('PANIC: bad page\n');
   expect(watch.takeCauseOfExit('n2')).toBeUndefined();
   expect(watch.takeCauseOfExit('n1')).toBe('PANIC: bad page');
-  expect(watch.findUnexplained([])).toEqual([]);
+  expect(watch.findUnexplainedLines([])).toEqual([]);
 });
 
 test.each([
@@ -49,16 +49,20 @@ test.each([
 ])('the assertion message %j explains an exit but is not a finding by itself', (line) => {
   const { watch, log } = setUpWatch();
   log(`${line}\n${'goroutine 7 [select]:\n'.repeat(5_000)}`);
-  expect(watch.findUnexplained([])).toEqual([]);
+  expect(watch.findUnexplainedLines([])).toEqual([]);
   expect(watch.takeCauseOfExit('n1')).toBe(line);
 });
 
 test('a disk fault explains a fatal log line only on its victim and only around the time of the fault', async () => {
   const { watch, log, clock } = setUpWatch();
   log('PANIC: no space left\n');
-  expect(watch.findUnexplained([fault('disk', 'n1')])).toEqual([]);
-  expect(watch.findUnexplained([fault('disk', 'n2'), fault('partition', 'n1')])).toHaveLength(1);
+  expect(watch.findUnexplainedLines([fault('disk', 'n1')])).toEqual([]);
+  expect(watch.findUnexplainedLines([fault('disk', 'n2'), fault('partition', 'n1')])).toHaveLength(
+    1,
+  );
   await clock.drive(clock.sleep(60 * SECOND));
   log('PANIC: later\n');
-  expect(watch.findUnexplained([fault('disk', 'n1')])).toMatchObject([{ text: 'PANIC: later' }]);
+  expect(watch.findUnexplainedLines([fault('disk', 'n1')])).toMatchObject([
+    { text: 'PANIC: later' },
+  ]);
 });

@@ -66,7 +66,7 @@ export class FatalLineWatch {
   }
 
   /** Returns each node's first fatal line that neither belongs to an exit nor is due to a fault. */
-  findUnexplained(faults: readonly FaultRecord[]): readonly FatalLine[] {
+  findUnexplainedLines(faults: readonly FaultRecord[]): readonly FatalLine[] {
     this.#pollNodeLogs();
     const lines = this.#lines.filter(
       (line) => line.isFatal && !faults.some((fault) => faultExplainsLogLine(fault, line)),

@@ -14,7 +14,7 @@ function draw({ generator }: FinishedKeyTracker): Invocation {
 }
 
 function end({ generator }: FinishedKeyTracker, invocation: Invocation): void {
-  generator.completed?.(0, invocation, { type: 'info', error: 'no answer in time' });
+  generator.onCompletion?.(0, invocation, { type: 'info', error: 'no answer in time' });
 }
 
 test('a key is reported as finished once, after the generator retires it and its operations end', () => {

@@ -26,8 +26,8 @@ export class FinishedKeyTracker {
         takeFinished();
         return draw;
       },
-      completed: (process, invocation, completion) => {
-        generator.completed?.(process, invocation, completion);
+      onCompletion: (process, invocation, completion) => {
+        generator.onCompletion?.(process, invocation, completion);
         takeFinished();
         this.#onOperationEnded(invocation);
       },

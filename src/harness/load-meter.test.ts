@@ -27,8 +27,8 @@ test('the load meter counts due and started operations until the clients stop', 
     const intendedNs = i * 100 * MILLISECOND;
     meter.record(finished(intendedNs, intendedNs + 50 * MILLISECOND, intendedNs + SECOND));
   }
-  meter.end(SECOND);
-  meter.end(2 * SECOND);
+  meter.markEnd(SECOND);
+  meter.markEnd(2 * SECOND);
   const report = meter.report(3 * SECOND);
   expect(report).toMatchObject({
     askedPerSecond: 10,

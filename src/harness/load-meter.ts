@@ -1,13 +1,13 @@
 import type { LoadReport } from '../analysis/statistics/load.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
-import type { Pace } from './interpreter/pace.ts';
+import type { OperationPacer } from './interpreter/pace.ts';
 import type { FinishedOperation } from './recorder.ts';
 
 export interface LoadMeterOptions {
   readonly concurrency: number;
   /** The requested rate of an open loop; undefined for a closed loop. */
   readonly ratePerSecond: number | undefined;
-  readonly pace: Pace;
+  readonly pace: OperationPacer;
   readonly beganNs: number;
   /** Returns the CPU time that the nodes have used since `beganNs`, or undefined if unknown. */
   readonly nodesCpuNs?: () => number | undefined;
@@ -39,11 +39,11 @@ export class LoadMeter {
   }
 
   /** Marks the time after which no operation starts. Only the first call counts. */
-  end(nowNs: number): LoadAtEnd {
+  markEnd(nowNs: number): LoadAtEnd {
     const { pace, nodesCpuNs } = this.#options;
     this.#ended ??= {
       ns: nowNs,
-      due: pace.dueBy(nowNs) ?? null,
+      due: pace.countDueBy(nowNs) ?? null,
       generatorCpuShare: this.#cpuShare(),
       nodesCpuNs: nodesCpuNs?.() ?? null,
     };
@@ -52,7 +52,7 @@ export class LoadMeter {
 
   /** @param nowNs - the time at which the last operation ended */
   report(nowNs: number): LoadReport {
-    const { ns, due, generatorCpuShare, nodesCpuNs = null } = this.end(nowNs);
+    const { ns, due, generatorCpuShare, nodesCpuNs = null } = this.markEnd(nowNs);
     const { concurrency, ratePerSecond, beganNs } = this.#options;
     const started = this.#late.count;
     const perNs = (value: number, lengthNs: number): number =>

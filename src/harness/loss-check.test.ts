@@ -126,7 +126,7 @@ test('a lost write does not prolong the wait for replicas to converge', async ()
 test('the keys suspected of a lost write are a bounded, even sample of the whole run', () => {
   const released: string[] = [];
   const suspects = new SuspectedLossKeys((key) => void released.push(key));
-  for (let i = 0; i < 1_000; i++) suspects.offer(`k${i}`, 1);
+  for (let i = 0; i < 1_000; i++) suspects.sampleKey(`k${i}`, 1);
   expect(suspects.keys).toEqual(Array.from({ length: 250 }, (_, i) => `k${4 * i}`));
   expect(new Set(released).size).toBe(750);
 });

@@ -8,7 +8,7 @@ import { awaitAllSettled } from '../lib/await-all-settled.ts';
 import { MILLISECOND, SECOND } from '../lib/duration.ts';
 import { FaultExposedKeys, type ExposedKeysOptions } from './exposed-keys.ts';
 import { readFromEveryNode } from './interpreter/final-reads.ts';
-import type { ClientPorts } from './interpreter/ports.ts';
+import type { ClientDependencies } from './interpreter/ports.ts';
 import type { FinishedOperation } from './recorder.ts';
 import { WriteLog } from './write-log.ts';
 
@@ -38,7 +38,7 @@ export interface LossCheckOptions extends Omit<ExposedKeysOptions, 'mutations'> 
   readonly stopsOnViolation?: boolean;
 }
 
-export interface LossReadOptions extends ClientPorts {
+export interface LossReadOptions extends ClientDependencies {
   /** The nodes that have responded to the final reads of the workload. */
   readonly nodes: readonly NodeId[];
   /** How long a read that misses a write is repeated after the last progress. */
@@ -97,7 +97,7 @@ export class LostWriteCheck {
   }
 
   /** Reports that the workload will not use this key again. */
-  finish(key: string): void {
+  finishKey(key: string): void {
     if (this.#exposed === undefined) this.#retireKey(key);
     else this.#exposed.finishKey(key);
   }
@@ -132,11 +132,11 @@ export class LostWriteCheck {
   #retireKey(key: string): void {
     const writes = this.#options.stopsOnViolation === true ? undefined : this.#writes;
     if (writes?.stalenessNs(key) === undefined) this.#releaseKey(key);
-    else this.#suspects.offer(key, writes.countWrites(key));
+    else this.#suspects.sampleKey(key, writes.countWrites(key));
   }
 
   #releaseKey(key: string): void {
-    this.#writes?.forget(key);
+    this.#writes?.deleteKey(key);
     this.#options.release(key);
   }
 
@@ -193,7 +193,7 @@ export class LostWriteCheck {
         if (completion.type === 'ok') missing.values.add(JSON.stringify(completion.value));
       }
       if (known !== undefined && missing.values.size > valuesBefore) this.#advancedNs = clock.now();
-      if (await writes.isMissedBy(key, reads, { ...limits, signal })) {
+      if (await writes.allReadsMissWrite(key, reads, { ...limits, signal })) {
         this.#missing.set(key, missing);
         writes.record(first);
       } else {
@@ -254,7 +254,7 @@ export class SuspectedLossKeys {
     return this.#retained.map(({ key }) => key);
   }
 
-  offer(key: string, writes: number): void {
+  sampleKey(key: string, writes: number): void {
     if (this.#offered++ % this.#stride !== 0) return this.#releaseKey(key);
     this.#retained.push({ key, writes });
     const total = this.#retained.reduce((sum, each) => sum + each.writes, 0);

@@ -41,7 +41,7 @@ export class NodeExitTracker {
 
   /** Must be called once, before the cluster stops. Errors logged during shutdown do not count. */
   reportFatalLines(faults: readonly FaultRecord[]): void {
-    for (const { node, text, atNs } of this.#fatalLines?.findUnexplained(faults) ?? []) {
+    for (const { node, text, atNs } of this.#fatalLines?.findUnexplainedLines(faults) ?? []) {
       if (!this.#ready.has(node)) continue;
       const logged = { fatalLine: text, isLoggedOnly: true, finding: NODE_CRASHED };
       this.#recordExit({ node: nodeId(node), code: null, signal: null, ...logged, atNs });
@@ -73,7 +73,9 @@ export class NodeExitTracker {
     try {
       this.#context.files.cluster.append({ time: atNs, type: 'unexpected-exit', ...event });
       const ended = `exited unexpectedly (code ${code}, signal ${signal})`;
-      this.#context.files.log.line(`${node} ${isLoggedOnly ? 'logged a fatal error' : ended}`);
+      this.#context.files.log.appendEntry(
+        `${node} ${isLoggedOnly ? 'logged a fatal error' : ended}`,
+      );
     } catch (error) {
       // The caller is the cluster, which cannot handle an error such as a full disk.
       this.#context.fail(error);

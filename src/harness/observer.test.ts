@@ -80,10 +80,10 @@ test('an election counts only if it is new, in a higher term, and won by a node 
   await store.processes.kill(n1);
   await watch(2 * SECOND);
   const query = { sinceNs, termBefore, victims: [n1] };
-  expect(observer.election(query)).toMatchObject({ node: n2, term: 2, termBefore: 1 });
-  expect(observer.election({ ...query, victims: [n1, n2] })).toBeUndefined();
-  expect(observer.election({ ...query, termBefore: 2 })).toBeUndefined();
-  expect(observer.election({ ...query, sinceNs: clock.now() })).toBeUndefined();
+  expect(observer.findElection(query)).toMatchObject({ node: n2, term: 2, termBefore: 1 });
+  expect(observer.findElection({ ...query, victims: [n1, n2] })).toBeUndefined();
+  expect(observer.findElection({ ...query, termBefore: 2 })).toBeUndefined();
+  expect(observer.findElection({ ...query, sinceNs: clock.now() })).toBeUndefined();
 });
 
 test.each([
@@ -101,16 +101,16 @@ test.each([
       probe: async (node) => statuses[nodes.indexOf(node)],
       record: () => {},
     });
-    await observer.refresh();
+    await observer.probeAllNodes();
     const followers = terms.map(
       (term) => ({ role: 'follower', term, leader: 'server-n2' }) as const,
     );
     statuses = [undefined, undefined, ...followers];
-    await observer.refresh();
-    await observer.refresh();
+    await observer.probeAllNodes();
+    await observer.probeAllNodes();
     const query = { sinceNs: 0, termBefore: 1, victims: [n1] };
-    expect(observer.election(query)?.node).toBe(isElected ? n2 : undefined);
-    expect(observer.transitions.filter(({ node }) => node === n2)).toHaveLength(isElected ? 1 : 0);
+    expect(observer.findElection(query)?.node).toBe(isElected ? n2 : undefined);
+    expect(observer.roleChanges.filter(({ node }) => node === n2)).toHaveLength(isElected ? 1 : 0);
   },
 );
 
@@ -118,11 +118,11 @@ test('Observer.until resolves when the condition holds, the time is up, or the s
   const { clock, observer } = setUpObserver();
   const never = new AbortController();
   const atOneSecond = (): boolean => clock.now() >= SECOND;
-  expect(await clock.drive(observer.until(atOneSecond, 5 * SECOND, never.signal))).toBe(true);
-  expect(await clock.drive(observer.until(() => false, SECOND, never.signal))).toBe(false);
+  expect(await clock.drive(observer.waitUntil(atOneSecond, 5 * SECOND, never.signal))).toBe(true);
+  expect(await clock.drive(observer.waitUntil(() => false, SECOND, never.signal))).toBe(false);
   expect(clock.now()).toBe(2 * SECOND);
   never.abort();
-  expect(await clock.drive(observer.until(() => false, SECOND, never.signal))).toBe(false);
+  expect(await clock.drive(observer.waitUntil(() => false, SECOND, never.signal))).toBe(false);
   expect(clock.now()).toBe(2 * SECOND);
 });
 
@@ -139,7 +139,7 @@ test('the observer discards a leader once any node is seen in a higher term', as
   expect(observer.leader()).toBe(n2);
   expect(observer.termMax).toBe(2);
   store.unresponsive.add(n2);
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.status(n1)?.role).toBe('leader');
   expect(observer.leader()).toBeUndefined();
 });
@@ -158,9 +158,9 @@ test('a late response to an older probe does not replace a newer status', async 
       return undefined;
     },
   });
-  const older = observer.refresh();
+  const older = observer.probeAllNodes();
   await clock.drive(clock.sleep(MILLISECOND));
-  await observer.refresh();
+  await observer.probeAllNodes();
   await clock.drive(older);
   expect(observer.status(n1)?.role).toBe('leader');
 });
@@ -177,14 +177,14 @@ test('a leaderless cluster is settled when every node responds', async () => {
     probe: async (node): Promise<NodeStatus | ProbeFailure> =>
       refusing.has(node) ? { failure: 'connection refused' } : {},
   });
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(false);
-  expect(observer.failure(n2)).toBe('connection refused');
+  expect(observer.lastProbeFailure(n2)).toBe('connection refused');
   expect(events).toContainEqual(
     expect.objectContaining({ type: 'unreachable', node: n2, error: 'connection refused' }),
   );
   refusing.clear();
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(true);
   const voters = [n1, n2];
   expect(observer.view()).toEqual({ nodes: voters, voters, leader: undefined, hasLeader: false });
@@ -203,14 +203,14 @@ test('a cluster whose nodes report their leader is not settled while one node re
       return { role: node === n1 ? 'leader' : 'follower', term: 3, leader: names.get(node) };
     },
   });
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(false);
   names.set(n2, n1);
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(true);
   // If no node names a leader, equal terms are enough.
   names.clear();
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(true);
 });
 
@@ -229,20 +229,20 @@ function setUpWithSpare() {
     record: (event) => void events.push(event),
   });
   const change = async (...names: readonly string[]): Promise<void> => {
-    await clock.drive(defined(membership, 'membership control').change(names.map(nodeId)));
-    await clock.drive(observer.refresh());
+    await clock.drive(defined(membership, 'membership control').changeVoters(names.map(nodeId)));
+    await clock.drive(observer.probeAllNodes());
   };
   return { clock, store, events, observer, change };
 }
 
 test("a spare node is not a voter and need not be in the leader's term", async () => {
   const { clock, store, observer } = setUpWithSpare();
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.status(nodeId('n4'))?.term).toBe(0);
   expect(observer.view()).toMatchObject({ nodes: store.nodes, voters: [n1, n2, n3] });
   expect(observer.isSettled()).toBe(true);
   store.unresponsive.add(nodeId('n4'));
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(false);
 });
 
@@ -263,7 +263,7 @@ test('a cluster stays settled while a removed node keeps campaigning', async () 
   const { clock, store, observer, change } = setUpWithSpare();
   await change('n1', 'n2');
   store.claim(nodeId('n3'), 99);
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.termMax).toBe(1);
   expect(observer.view().leader).toBe(n1);
   expect(observer.isSettled()).toBe(true);
@@ -271,13 +271,13 @@ test('a cluster stays settled while a removed node keeps campaigning', async () 
 
 test('a cluster is not settled during a membership change', async () => {
   const { clock, store, observer } = setUpWithSpare();
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   const changing = store.admin.changeMembers('fake://n1', [n1, n2], SECOND);
   await clock.drive(clock.sleep(20 * MILLISECOND));
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.members?.outgoing).toEqual(['n1', 'n2', 'n3']);
   expect(observer.isSettled()).toBe(false);
   await clock.drive(changing);
-  await clock.drive(observer.refresh());
+  await clock.drive(observer.probeAllNodes());
   expect(observer.isSettled()).toBe(true);
 });

@@ -103,7 +103,7 @@ export class Observer {
     return this.#members;
   }
 
-  get transitions(): readonly NodeRoleChange[] {
+  get roleChanges(): readonly NodeRoleChange[] {
     return this.#transitions;
   }
 
@@ -115,7 +115,7 @@ export class Observer {
   }
 
   /** Returns why the node's last probe failed, if the target gave a reason. */
-  failure(node: NodeId): string | undefined {
+  lastProbeFailure(node: NodeId): string | undefined {
     return this.#latest.get(node)?.failure;
   }
 
@@ -168,7 +168,7 @@ export class Observer {
     return !this.#voters.some(isBehind);
   }
 
-  election({ sinceNs, termBefore, victims }: ElectionQuery): ElectionEvidence | undefined {
+  findElection({ sinceNs, termBefore, victims }: ElectionQuery): ElectionEvidence | undefined {
     const found = this.#transitions.find(
       ({ atNs, node, term, role }) =>
         role === 'leader' && atNs >= sinceNs && term > termBefore && !victims.includes(node),
@@ -177,7 +177,7 @@ export class Observer {
   }
 
   /** Resolves to true as soon as the condition holds, or to false on a timeout or an abort. */
-  async until(holds: () => boolean, withinNs: number, signal: AbortSignal): Promise<boolean> {
+  async waitUntil(holds: () => boolean, withinNs: number, signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#options;
     const deadlineNs = clock.now() + withinNs;
     while (!holds()) {
@@ -189,7 +189,7 @@ export class Observer {
   }
 
   /** Probes every node now. Resolves when all have responded or timed out. */
-  async refresh(): Promise<void> {
+  async probeAllNodes(): Promise<void> {
     await Promise.all(this.#options.nodes.map((node) => this.#probeNodeStatus(node)));
     await this.#refreshMembers();
   }

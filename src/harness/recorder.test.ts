@@ -69,7 +69,7 @@ test('a failed or unknown operation is recorded with the requested value and the
 test('nemesis events are recorded in order between the operations', () => {
   const { recorder, events } = setUpRecorder();
   const started = recorder.invoke({ process: 0, node, invocation: read('k'), intendedNs: 0 });
-  const time = recorder.nemesis('kill', { phase: 'start', fault: 0 });
+  const time = recorder.recordNemesisEvent('kill', { phase: 'start', fault: 0 });
   recorder.complete(started, { type: 'ok', value: null });
   expect(events()[1]).toEqual({
     index: 1,
@@ -80,7 +80,7 @@ test('nemesis events are recorded in order between the operations', () => {
     value: { phase: 'start', fault: 0 },
   });
   expect(events().map(({ index }) => index)).toEqual([0, 1, 2]);
-  expect(recorder.events).toBe(3);
+  expect(recorder.eventCount).toBe(3);
 });
 
 function read(key: string) {

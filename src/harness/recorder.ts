@@ -41,7 +41,7 @@ export class HistoryRecorder implements OperationRecorder {
   }
 
   /** The number of events recorded so far. */
-  get events(): number {
+  get eventCount(): number {
     return this.#index;
   }
 
@@ -76,7 +76,7 @@ export class HistoryRecorder implements OperationRecorder {
   }
 
   /** Records a nemesis event and returns its time. */
-  nemesis(f: string, value: Json): number {
+  recordNemesisEvent(f: string, value: Json): number {
     const time = this.#clock.now();
     const head = `{"index":${this.#index++},"time":${time},"type":"info","process":"nemesis"`;
     this.#sink.append(`${head},"f":${stringifyValue(f)},"value":${stringifyValue(value)}}`);

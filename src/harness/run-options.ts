@@ -60,7 +60,7 @@ export const DEFAULT_RUN_TIMEOUTS: RunTimeouts = {
 };
 
 /** A checker that processes the history while it is being written. */
-export interface RunningJudge {
+export interface BackgroundChecker {
   /** Reports that no operation on the key starts at or after this zero-based history line. */
   keyFinished?(key: string, line: number): void;
   /** The checker's progress. Absent if the history can be checked only as a whole. */
@@ -126,7 +126,7 @@ export interface RunOptions {
   /** The `--threshold` conditions. They are evaluated only if the run completes. */
   readonly thresholds?: readonly Threshold[];
   /** The background checker. It is notified of finished keys and may end the run early. */
-  readonly judge?: RunningJudge;
+  readonly judge?: BackgroundChecker;
   /** Whether the first violation ends the run. */
   readonly stopOnViolation?: boolean;
   /** The disk limit. When it is reached, clients stop, faults heal and the final reads follow. */

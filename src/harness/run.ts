@@ -1,7 +1,7 @@
 import { type Capability, type Cluster, hasCapability } from '../contracts/cluster.ts';
 import type { NodeId } from '../contracts/names.ts';
 import type { Nemesis } from '../contracts/nemesis.ts';
-import { firstError } from '../lib/first-error.ts';
+import { unwrapSuppressedError } from '../lib/first-error.ts';
 import { makeRandom } from '../lib/prng.ts';
 import { assignRoles, selectServingNodes } from '../lib/roles.ts';
 import { UserError } from '../lib/user-error.ts';
@@ -18,7 +18,7 @@ import { FinishedKeyTracker } from './finished-keys.ts';
 import { checkGates } from './gates/gates.ts';
 import { listPassedGates } from './gates/applicable.ts';
 import { readFromEveryNode, type FinalReadResult } from './interpreter/final-reads.ts';
-import type { ClientPorts } from './interpreter/ports.ts';
+import type { ClientDependencies } from './interpreter/ports.ts';
 import { LostWriteCheck } from './loss-check.ts';
 import { NodeExitTracker } from './node-exits.ts';
 import { Observer } from './observer.ts';
@@ -54,7 +54,7 @@ export async function executeRun(options: RunOptions): Promise<RunResult> {
     return result;
   } catch (error) {
     await session.cleanUpAfterError(error);
-    throw firstError(error);
+    throw unwrapSuppressedError(error);
   }
 }
 
@@ -98,13 +98,13 @@ class RunSession {
       stopsOnViolation: options.stopOnViolation === true,
       nowNs: () => clock.now(),
       faults: () => this.#clients?.faultIntervals ?? [],
-      release: (key) => judge?.keyFinished?.(key, this.#recorder.events),
+      release: (key) => judge?.keyFinished?.(key, this.#recorder.eventCount),
     });
     this.#keys = new FinishedKeyTracker(
       workload.generator(load, makeRandom(seed).fork('workload')),
-      (key) => this.#losses.finish(key),
+      (key) => this.#losses.finishKey(key),
     );
-    const onEnd = (end: EarlyEnd): void => files.log.line(`ends early: ${end.type}`);
+    const onEnd = (end: EarlyEnd): void => files.log.appendEntry(`ends early: ${end.type}`);
     this.#early = new EarlyEndWatch({ clock, judge, disk, onEnd });
   }
 
@@ -127,7 +127,7 @@ class RunSession {
     const input = this.#clients?.gateInput();
     // Gates are skipped after an interruption, and after a violation, which takes precedence.
     const isComplete = input !== undefined && !signal.aborted && !this.#hasFoundViolation;
-    const isDiskSpent = this.#early.end?.type === 'disk';
+    const isDiskSpent = this.#early.reason?.type === 'disk';
     const gateFailures = isComplete ? checkGates({ ...input, finalAnswers, isDiskSpent }) : [];
     const passedGates = isComplete ? listPassedGates({ ...input, finalAnswers }, gateFailures) : [];
     const measured = this.#clients?.snapshot();
@@ -136,10 +136,10 @@ class RunSession {
     await this.#saveRunResults(gateFailures, statistics);
     return {
       interrupted: signal.aborted,
-      endedEarly: this.#early.end,
+      endedEarly: this.#early.reason,
       statistics,
       load: this.#clients?.loadReport(),
-      events: this.#recorder.events,
+      events: this.#recorder.eventCount,
       faults: input?.faults ?? [],
       gateFailures,
       passedGates,
@@ -154,12 +154,12 @@ class RunSession {
    * are only logged, so that the user sees the first one.
    */
   async cleanUpAfterError(error: unknown): Promise<void> {
-    const first = firstError(error);
+    const first = unwrapSuppressedError(error);
     this.#failRun(first);
     const text = first instanceof Error ? (first.stack ?? first.message) : String(first);
     if (error instanceof SuppressedError) this.#tryLog(`cleanup failed: ${error.error}`);
     const steps: (() => void | Promise<void>)[] = [
-      () => this.#files.log.line(`error: ${text}`),
+      () => this.#files.log.appendEntry(`error: ${text}`),
       () => this.#owned.disposeAsync(),
       () => this.#saveRunResults([], this.#clients?.snapshot()),
       () => this.#files[Symbol.dispose](),
@@ -177,9 +177,9 @@ class RunSession {
   #recordPlantedBug(): void {
     const { plantedBug: name, clock } = this.#options;
     if (name === undefined) return;
-    this.#files.log.line(describePlantedBug(name));
+    this.#files.log.appendEntry(describePlantedBug(name));
     this.#files.cluster.append({ time: clock.now(), type: PLANTED_BUG_EVENT, name });
-    this.#recorder.nemesis(PLANTED_BUG_EVENT, name);
+    this.#recorder.recordNemesisEvent(PLANTED_BUG_EVENT, name);
   }
 
   /** Starts the cluster. Returns undefined if the run was interrupted meanwhile. */
@@ -192,7 +192,7 @@ class RunSession {
       cluster = await up(this.#stop);
     } catch (error) {
       if (!signal.aborted) throw error;
-      this.#files.log.line(`interrupted during cluster startup: ${String(error)}`);
+      this.#files.log.appendEntry(`interrupted during cluster startup: ${String(error)}`);
       return undefined;
     }
     this.#owned.use(cluster);
@@ -245,7 +245,7 @@ class RunSession {
     const beganNs = clock.now();
     // Stop waiting if a node has exited, because it will never respond.
     const isOver = (): boolean => observer.isSettled() || this.#exits.all.length > 0;
-    await observer.until(isOver, this.#limits.settleNs, this.#stop);
+    await observer.waitUntil(isOver, this.#limits.settleNs, this.#stop);
     this.#throwIfFailed();
     if (observer.isSettled() || signal.aborted) return;
     const waitedNs = clock.now() - beganNs;
@@ -285,7 +285,7 @@ class RunSession {
   }
 
   get #hasFoundViolation(): boolean {
-    return this.#early.end?.type === 'violation';
+    return this.#early.reason?.type === 'violation';
   }
 
   /** Heals all remaining faults, and returns whether the cluster settled within the time limit. */
@@ -295,12 +295,12 @@ class RunSession {
     // After a violation no final reads follow, so there is no need to wait for the cluster.
     if (this.#hasFoundViolation) return observer.isSettled();
     // Probe again: statuses from before the heal may show a leader that the heal just removed.
-    if (this.#isMembershipPlanned) await observer.refresh();
+    if (this.#isMembershipPlanned) await observer.probeAllNodes();
     const { settleAgainNs } = this.#limits;
-    const settled = await observer.until(() => observer.isSettled(), settleAgainNs, this.#stop);
+    const settled = await observer.waitUntil(() => observer.isSettled(), settleAgainNs, this.#stop);
     this.#throwIfFailed();
     if (!settled && !this.#stop.aborted)
-      this.#files.log.line('the cluster did not settle again after the last heal');
+      this.#files.log.appendEntry('the cluster did not settle again after the last heal');
     return settled;
   }
 
@@ -328,7 +328,7 @@ class RunSession {
     if (this.#hasFoundViolation) return [];
     await this.#enterStage('final-reads');
     // The heal may have changed the membership since the last probe.
-    if (this.#isMembershipPlanned) await observer.refresh();
+    if (this.#isMembershipPlanned) await observer.probeAllNodes();
     const { clock, target, readMode } = this.#options;
     const { voters, leader, roles } = observer.view();
     const invocations = this.#keys.generator.finalReads();
@@ -361,7 +361,7 @@ class RunSession {
     return answers;
   }
 
-  #clientDependencies(cluster: Cluster): ClientPorts {
+  #clientDependencies(cluster: Cluster): ClientDependencies {
     const { clock, target, readMode, workload } = this.#options;
     const { model, inSessions = false } = workload;
     return {
@@ -385,7 +385,7 @@ class RunSession {
   async #enterStage(stage: HarnessStage): Promise<void> {
     this.#throwIfFailed();
     this.#files.cluster.append({ time: this.#options.clock.now(), type: 'stage', stage });
-    this.#files.log.line(`stage ${stage}`);
+    this.#files.log.appendEntry(`stage ${stage}`);
     await this.#options.onStage?.(stage);
   }
 
@@ -394,13 +394,13 @@ class RunSession {
     this.#files.cluster.append(event);
     if (event.type === 'inject') {
       const on = event.victims.length === 0 ? '' : ` on ${event.victims.join(', ')}`;
-      this.#files.log.line(`${event.kind}:${event.shape}${on}`);
+      this.#files.log.appendEntry(`${event.kind}:${event.shape}${on}`);
     }
   }
 
   #tryLog(text: string): void {
     try {
-      this.#files.log.line(text);
+      this.#files.log.appendEntry(text);
     } catch {
       // Ignore a failure to log, because the first error is already being reported to the user.
     }
@@ -432,7 +432,7 @@ class RunSession {
     }
     for (const failure of gateFailures) {
       this.#files.cluster.append({ time, type: 'gate', ...failure });
-      this.#files.log.line(`${failure.gate}: ${failure.sentence}`);
+      this.#files.log.appendEntry(`${failure.gate}: ${failure.sentence}`);
     }
     if (statistics === undefined) return;
     await writeJson(paths.stats, { ...statistics, load: this.#clients?.loadReport(), plantedBug });

@@ -29,7 +29,7 @@ export function notSettledError(options: {
     return [role === undefined ? node : `${node} ${role} in term ${term}`];
   });
   const failures = silent.flatMap((node) => {
-    const failure = observer.failure(node);
+    const failure = observer.lastProbeFailure(node);
     return failure === undefined ? [] : [`${node}: ${failure}`];
   });
   const summary =

@@ -77,8 +77,8 @@ function buildSnapshot(operations: readonly Recorded[]): RunStatisticsSnapshot {
   const phases = new PhaseTracker();
   const statistics = new RunStatistics({ startNs: 0, phases });
   const changes = [
-    { atMs: 4_000, change: () => phases.began(0, 'kill:one', 4 * SECOND) },
-    { atMs: 6_000, change: () => phases.healed(0, 6 * SECOND) },
+    { atMs: 4_000, change: () => phases.recordFaultStart(0, 'kill:one', 4 * SECOND) },
+    { atMs: 6_000, change: () => phases.recordFaultHeal(0, 6 * SECOND) },
   ];
   for (const [f, outcome, fromMs, toMs] of operations) {
     while ((changes[0]?.atMs ?? Infinity) <= toMs) changes.shift()?.change();

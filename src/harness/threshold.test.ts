@@ -91,9 +91,9 @@ function sampleStatistics(): RunStatisticsSnapshot {
     record('read', i % 10 === 0 ? 'fail' : 'ok', 50 * i - i, 50 * i);
   }
   record('write', 'ok', 5_000, 5_010);
-  phases.began(0, 'kill:leader', 6_000 * MS);
+  phases.recordFaultStart(0, 'kill:leader', 6_000 * MS);
   record('write', 'ok', 6_000, 8_000);
-  phases.healed(0, 8_001 * MS);
+  phases.recordFaultHeal(0, 8_001 * MS);
   return statistics.snapshot(10_000 * MS);
 }
 

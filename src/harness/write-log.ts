@@ -1,5 +1,5 @@
 import type { Model, Operation, Json } from '../../checker/index.ts';
-import { allMissWrites } from '../analysis/anomalies/convergence.ts';
+import { doAllReadsMissWrites } from '../analysis/anomalies/convergence.ts';
 import { toUnconditionalWrites } from '../analysis/anomalies/registers.ts';
 import { isRead, type SearchLimits } from '../analysis/anomalies/relaxation.ts';
 import type { FinishedOperation } from './recorder.ts';
@@ -40,7 +40,7 @@ export class WriteLog {
     }
   }
 
-  forget(key: string): void {
+  deleteKey(key: string): void {
     this.#mutations.delete(key);
     this.#lastReads.delete(key);
   }
@@ -61,7 +61,7 @@ export class WriteLog {
   }
 
   /** Returns whether each of these successful reads of the key misses a write. */
-  isMissedBy(
+  allReadsMissWrite(
     key: string,
     reads: readonly FinishedOperation[],
     limits: SearchLimits,
@@ -72,7 +72,7 @@ export class WriteLog {
       : log.map(toOperation);
     const operations = reads.map(toOperation);
     if (!this.#modelCanParseAll([...mutations, ...operations])) return Promise.resolve(false);
-    return allMissWrites(operations, mutations, this.#model, limits);
+    return doAllReadsMissWrites(operations, mutations, this.#model, limits);
   }
 
   /** A response that the model cannot parse is left for the checker to report. */

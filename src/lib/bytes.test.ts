@@ -19,9 +19,9 @@ test('ByteReader reads back what ByteWriter wrote, however often the buffer grew
         else if (type === 'block') writer.block(value);
         else writer[type](value);
       }
-      const reader = new ByteReader(writer.finish().slice());
+      const reader = new ByteReader(writer.viewWrittenBytes().slice());
       for (const { type, value } of parts) expect(reader[type]()).toEqual(value);
-      reader.end();
+      reader.expectEnd();
     }),
   );
 });
@@ -31,7 +31,7 @@ test('ByteReader rejects truncated input, trailing bytes, invalid UTF-8 and numb
   expect(() => new ByteReader(Uint8Array.of(0, 0, 0, 9, 1)).block()).toThrow(/8 bytes are missing/);
   expect(() => new ByteReader(new Uint8Array(8).fill(255)).u53()).toThrow(DecodeError);
   expect(() => new ByteReader(Uint8Array.of(0, 0, 0, 1, 0xff)).text()).toThrow(DecodeError);
-  expect(() => new ByteReader(Uint8Array.of(1)).end()).toThrow(/1 trailing/);
+  expect(() => new ByteReader(Uint8Array.of(1)).expectEnd()).toThrow(/1 trailing/);
   expect(() => new ByteWriter().u53(-1)).toThrow(RangeError);
 });
 
@@ -45,7 +45,7 @@ test('bytes taken from a ByteWriter are not changed by later writes', () => {
           else if (type === 'block') writer.block(value);
           else writer[type](value);
         }
-        return writer.take();
+        return writer.takeMessage();
       };
       const taken = texts.map((parts) => write(shared, parts));
       const alone = texts.map((parts) => write(new ByteWriter(), parts));
@@ -56,13 +56,13 @@ test('bytes taken from a ByteWriter are not changed by later writes', () => {
 
 test('begin discards the partial output of an encoding that threw', () => {
   const writer = ByteWriter.shared();
-  expect(writer.begin().u8(7).take()).toEqual(Uint8Array.of(7));
-  expect(() => writer.begin().u8(1).u53(-1)).toThrow(RangeError);
-  expect(writer.begin().u8(2).take()).toEqual(Uint8Array.of(2));
+  expect(writer.discardPartialMessage().u8(7).takeMessage()).toEqual(Uint8Array.of(7));
+  expect(() => writer.discardPartialMessage().u8(1).u53(-1)).toThrow(RangeError);
+  expect(writer.discardPartialMessage().u8(2).takeMessage()).toEqual(Uint8Array.of(2));
 });
 
 test('a block that was read is independent of the source buffer and of later blocks', () => {
-  const bytes = new ByteWriter().block(Uint8Array.of(1, 2)).block(Uint8Array.of(3)).take();
+  const bytes = new ByteWriter().block(Uint8Array.of(1, 2)).block(Uint8Array.of(3)).takeMessage();
   const reader = new ByteReader(bytes);
   const [first, second] = [reader.block(), reader.block()];
   bytes.fill(0);
@@ -84,7 +84,7 @@ test('strings round-trip on repeated reads from a Uint8Array or a Buffer', () =>
   ];
   const writer = new ByteWriter();
   for (let round = 0; round < 3; round++) for (const text of texts) writer.text(text);
-  const bytes = writer.take();
+  const bytes = writer.takeMessage();
   for (const reader of [new ByteReader(bytes), new ByteReader(Buffer.from(bytes))]) {
     for (let round = 0; round < 3; round++) {
       expect(texts.map(() => reader.text())).toEqual(texts);

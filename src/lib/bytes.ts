@@ -16,8 +16,8 @@ const POOL_BLOCK_BYTES = 64 * 1024;
 /**
  * Appends big-endian numbers, strings and bytes to a growing buffer.
  *
- * A module may share one writer: `take` transfers ownership of the bytes written so far. Users of a
- * shared writer must call `begin` first, because a failed encoding may have left partial data.
+ * A module may share one writer: `takeMessage` transfers ownership of the bytes written so far. Users of a
+ * shared writer must call `discardPartialMessage` first, because a failed encoding may have left partial data.
  */
 export class ByteWriter {
   #bytes: Uint8Array;
@@ -33,7 +33,7 @@ export class ByteWriter {
     this.#view = new DataView(this.#bytes.buffer);
   }
 
-  /** Creates a writer for many short messages, each of which is removed with `take`. */
+  /** Creates a writer for many short messages, each of which is removed with `takeMessage`. */
   static shared(): ByteWriter {
     return new ByteWriter(POOL_BLOCK_BYTES);
   }
@@ -42,8 +42,8 @@ export class ByteWriter {
     return this.#end - this.#start;
   }
 
-  /** Discards the bytes written since the last `take`. */
-  begin(): this {
+  /** Discards the bytes written since the last `takeMessage`. */
+  discardPartialMessage(): this {
     this.#end = this.#start;
     return this;
   }
@@ -93,13 +93,13 @@ export class ByteWriter {
   }
 
   /** Returns a view of the written bytes, valid until the next write. */
-  finish(): Uint8Array {
+  viewWrittenBytes(): Uint8Array {
     return new Uint8Array(this.#bytes.buffer, this.#start, this.#end - this.#start);
   }
 
   /** Returns the written bytes and starts a new message. The writer never modifies them again. */
-  take(): Uint8Array {
-    const bytes = this.finish();
+  takeMessage(): Uint8Array {
+    const bytes = this.viewWrittenBytes();
     this.#start = this.#end;
     return bytes;
   }
@@ -132,7 +132,7 @@ export class ByteWriter {
   }
 
   #growBuffer(size: number): number {
-    const written = this.finish();
+    const written = this.viewWrittenBytes();
     const needed = written.length + size;
     // Once parts of a block have been taken, start a new block instead of doubling the size.
     const capacity = this.#start > 0 ? this.#capacity : this.#bytes.length * 2;
@@ -202,7 +202,7 @@ export class ByteReader {
   }
 
   /** Throws `DecodeError` if unread bytes remain. */
-  end(): void {
+  expectEnd(): void {
     if (this.remaining > 0) throw new DecodeError(`${this.remaining} trailing bytes`);
   }
 

@@ -43,6 +43,6 @@ export function worstExit(codes: readonly ExitCode[]): ExitCode {
 }
 
 /** Maps the exit code of a Gong child process (null if it was killed) to a known exit code. */
-export function exitOfProcess(code: number | null): ExitCode {
+export function toKnownExitCode(code: number | null): ExitCode {
   return Object.values(EXIT).find((known) => known === code) ?? EXIT.infrastructure;
 }

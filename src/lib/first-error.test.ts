@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { firstError } from './first-error.ts';
+import { unwrapSuppressedError } from './first-error.ts';
 
-test('firstError returns the original error when later disposals also fail', async () => {
+test('unwrapSuppressedError returns the original error when later disposals also fail', async () => {
   const [cause, heal, stop] = ['cause', 'heal', 'stop'].map((text) => new Error(text));
   const fail = async (): Promise<void> => {
     await using owned = new AsyncDisposableStack();
@@ -11,6 +11,6 @@ test('firstError returns the original error when later disposals also fail', asy
   };
   const thrown = await fail().catch((error: unknown) => error);
   expect(thrown).toBeInstanceOf(SuppressedError);
-  expect(firstError(thrown)).toBe(cause);
-  expect(firstError(heal)).toBe(heal);
+  expect(unwrapSuppressedError(thrown)).toBe(cause);
+  expect(unwrapSuppressedError(heal)).toBe(heal);
 });

@@ -1,5 +1,5 @@
 /** Returns the original error, unwrapping each `SuppressedError` from a failed disposal. */
-export function firstError(error: unknown): unknown {
+export function unwrapSuppressedError(error: unknown): unknown {
   let first = error;
   while (first instanceof SuppressedError) first = first.suppressed;
   return first;

@@ -53,7 +53,7 @@ export function selectServingNodes<Node extends string>(
 }
 
 /** Whether a majority of the nodes of each role is outside the victims. */
-export function sparesMajorityOfEachRole(victims: readonly string[], roles: RolesByNode): boolean {
+export function leavesMajorityOfEachRole(victims: readonly string[], roles: RolesByNode): boolean {
   const groups = Map.groupBy(Object.entries(roles ?? {}), ([, { name }]) => name);
   return groups
     .values()

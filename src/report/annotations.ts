@@ -1,11 +1,11 @@
 import { plural } from '../lib/text.ts';
 import { describeEarlyStop, describeViolationSite, keyName } from './text/run-details.ts';
-import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
+import { summarizeCrashes, describeNodeExit, hasCrashed } from './node-exit.ts';
 import { describeExpectationOutcome } from './known-failures.ts';
 import { truncate } from './markdown.ts';
-import type { RunFacts } from './record.ts';
+import type { RunResults } from './record.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
-import { findCulprits } from '../results/verdict.ts';
+import { findViolatingOperations } from '../results/verdict.ts';
 import { forbiddenAnomalies } from '../results/run-isolation.ts';
 import { explainEdges, formatTransactions } from './isolation/wording.ts';
 
@@ -22,7 +22,7 @@ interface Annotation {
 }
 
 /** Returns the workflow commands, one per line, that GitHub turns into annotations. */
-export function githubAnnotations(facts: RunFacts): readonly string[] {
+export function githubAnnotations(facts: RunResults): readonly string[] {
   const all = [...violationAnnotations(facts), ...runProblemAnnotations(facts)];
   return (['error', 'warning'] as const).flatMap((level) => {
     const ofLevel = all.filter((annotation) => annotation.level === level);
@@ -33,7 +33,7 @@ export function githubAnnotations(facts: RunFacts): readonly string[] {
   });
 }
 
-function violationAnnotations({ verdict, outcome }: RunFacts): readonly Annotation[] {
+function violationAnnotations({ verdict, outcome }: RunResults): readonly Annotation[] {
   if (verdict === undefined || verdict.valid !== false) return [];
   // Known failures get their annotations from their `--expect` entries.
   if (outcome?.expectations?.excuses === true) return [];
@@ -45,14 +45,14 @@ function violationAnnotations({ verdict, outcome }: RunFacts): readonly Annotati
       message: [...explainEdges(anomaly), ...formatTransactions(anomaly)].join('\n'),
     }));
   }
-  return findCulprits(verdict).map((culprit): Annotation => {
+  return findViolatingOperations(verdict).map((culprit): Annotation => {
     const key = `key: ${culprit.key ?? '(single object)'}`;
     const message = [culprit.sentence, key, ...describeViolationSite(culprit)].join('\n');
     return { level: 'error', title: `Not linearizable: ${keyName(culprit.key)}`, message };
   });
 }
 
-function runProblemAnnotations(facts: RunFacts): Annotation[] {
+function runProblemAnnotations(facts: RunResults): Annotation[] {
   const { gateFailures, statistics, verdict, exits, outcome } = facts;
   const annotations: Annotation[] = [];
   const add = (level: AnnotationLevel, title: string, message: string): void => {
@@ -64,7 +64,7 @@ function runProblemAnnotations(facts: RunFacts): Annotation[] {
   }
   for (const exit of exits.filter((one) => !hasCrashed(one))) {
     const level = exit.explainedBy === undefined ? 'error' : 'warning';
-    add(level, 'A node exited unexpectedly', describeExit(exit));
+    add(level, 'A node exited unexpectedly', describeNodeExit(exit));
   }
   for (const { gate, sentence } of gateFailures) add('error', `Proved nothing: ${gate}`, sentence);
   for (const threshold of listThresholdResults(statistics)) {

@@ -34,7 +34,7 @@ import {
 } from './testing/random-recording.ts';
 import { RecordedFacts } from './testing/recorded-facts.ts';
 import { timelineText } from './text/timeline.ts';
-import { explain, explainFailure } from './text/verdict.ts';
+import { explainVerdict, explainFailure } from './text/verdict.ts';
 
 const HISTORIES = process.env['GONG_RUNS'] === 'all' ? 1_000 : 16;
 
@@ -193,7 +193,7 @@ function checkTerminal(verdict: JudgeVerdict, facts: RecordedFacts): void {
     checkFaultLines(lines, [facts.operationAtLine(failure.couldNotPlace.line)], facts);
   }
   const { worst } = verdict.stale;
-  const headline = explain(verdict)
+  const headline = explainVerdict(verdict)
     .split('\n\n')
     .find((paragraph) => /^(stalest|stale read)/.test(paragraph));
   if (worst === null || headline === undefined) return;

@@ -5,10 +5,10 @@ import type { AppliedExpectations } from '../results/expectations.ts';
 import type { TestedProgram } from '../results/program.ts';
 import type { LoadReport } from '../analysis/statistics/load.ts';
 import type { RunStatisticsSnapshot, ThresholdResult } from '../analysis/statistics/snapshot.ts';
-import { meaningOfExit } from './text/exit.ts';
-import type { RunFacts, RunRecord } from './record.ts';
+import { exitCodeName } from './text/exit.ts';
+import type { RunResults, RunRecord } from './record.ts';
 import { listThresholdResults } from './thresholds.ts';
-import { toPublishedVerdict } from '../results/nothing-proved.ts';
+import { markVacuousVerdictUnknown } from '../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../results/verdict.ts';
 
 /**
@@ -103,16 +103,16 @@ export type RunIdentity = Pick<
   'directory' | 'seed' | 'target' | 'program' | 'workload' | 'nodes' | 'plantedBug'
 >;
 
-export function buildRunJson(facts: RunFacts, identity: RunIdentity): RunJson {
+export function buildRunJson(facts: RunResults, identity: RunIdentity): RunJson {
   const { verdict, statistics, load, faults, gateFailures, exits, outcome } = facts;
   return {
     schema: JSON_SCHEMA_VERSION,
     exit: outcome?.exit ?? null,
-    meaning: outcome === undefined ? null : meaningOfExit(outcome.exit),
+    meaning: outcome === undefined ? null : exitCodeName(outcome.exit),
     interrupted: outcome?.interrupted ?? false,
     endedEarly: outcome?.endedEarly ?? null,
     ...identity,
-    verdict: verdict === undefined ? null : toPublishedVerdict(verdict),
+    verdict: verdict === undefined ? null : markVacuousVerdictUnknown(verdict),
     statistics: statistics ?? null,
     load: load ?? null,
     thresholds: listThresholdResults(statistics),

@@ -6,7 +6,7 @@ import { junitXml } from './junit.ts';
 import { readRunRecord, type RunRecord } from './record.ts';
 import { validateJunit, SCHEMA_FILE_NAMES } from './testing/junit-schemas.ts';
 import { HOSTILE_TEXT, sampleRun, type SampleOptions } from './testing/sample-run.ts';
-import { writeXml } from './xml.ts';
+import { serializeXmlDocument } from './xml.ts';
 
 async function recordOf(options: SampleOptions): Promise<RunRecord> {
   using run = await sampleRun(options);
@@ -144,7 +144,7 @@ test('the XML writer produces well-formed output for arbitrary text', async () =
     fc.asyncProperty(texts, async (list) => {
       const children = list.map((text) => ({ name: 'a', attributes: { b: text }, text }));
       const { valid, rawOutput } = await validateXML({
-        xml: { fileName: 'a.xml', contents: writeXml({ name: 'all', children }) },
+        xml: { fileName: 'a.xml', contents: serializeXmlDocument({ name: 'all', children }) },
         schema: [ANY_TEXT],
       });
       expect(valid, rawOutput).toBe(true);

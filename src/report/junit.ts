@@ -1,8 +1,8 @@
 import { plural } from '../lib/text.ts';
 import { NODE_CRASHED } from '../results/cluster-log.ts';
 import { formatAnomalyCount, describeAnomaly } from './text/anomalies.ts';
-import { meaningOfExit } from './text/exit.ts';
-import { summarizeCrashes, describeExit, hasCrashed } from './node-exit.ts';
+import { exitCodeName } from './text/exit.ts';
+import { summarizeCrashes, describeNodeExit, hasCrashed } from './node-exit.ts';
 import {
   describeExpectationOutcome,
   describeExpectation,
@@ -21,8 +21,8 @@ import { formatProgram } from '../results/program.ts';
 import type { RunRecord } from './record.ts';
 import { formatOption } from './command-line.ts';
 import { listThresholdResults } from './thresholds.ts';
-import { writeXml } from './xml.ts';
-import { type JudgeVerdict, findCulprits } from '../results/verdict.ts';
+import { serializeXmlDocument } from './xml.ts';
+import { type JudgeVerdict, findViolatingOperations } from '../results/verdict.ts';
 import { formatAnomaly, type RunIsolation } from '../results/run-isolation.ts';
 import { explainEdges, summarizeIsolation, formatTransactions } from './isolation/wording.ts';
 import { describeViolationSite, keyName } from './text/run-details.ts';
@@ -70,7 +70,7 @@ export function junitXml(record: RunRecord): string {
     runErrorSuite(record),
   ].filter(({ cases }) => cases.length > 0);
   const facts = suiteAttributes(record);
-  return writeXml({
+  return serializeXmlDocument({
     name: 'testsuites',
     children: suites.map((suite, id) => suiteElement(suite, id, facts)),
   });
@@ -84,7 +84,7 @@ function linearizabilitySuite({ verdict, outcome }: RunRecord): Suite {
     const cases = isolationCases(verdict.transactions, isKnown);
     return { name: 'isolation', seconds: verdict.elapsedNs / 1e9, cases };
   }
-  const culprits = findCulprits(verdict).slice(0, SINGLE_KEY_CASES_MAX);
+  const culprits = findViolatingOperations(verdict).slice(0, SINGLE_KEY_CASES_MAX);
   const failed = culprits.map((culprit) => {
     const { key, sentence } = culprit;
     const failure = verdict.failures.find((each) => each.key === key);
@@ -177,7 +177,7 @@ function runErrorSuite({ outcome, exits, verdict, statistics, missing }: RunReco
   const unexplained = exits.filter((exit) => !hasCrashed(exit) && exit.explainedBy === undefined);
   const cases = [
     ...(outcome?.errors ?? []).map(({ code, what, why }) => [code, `${what}: ${why}`] as const),
-    ...unexplained.map((exit) => ['node', describeExit(exit)] as const),
+    ...unexplained.map((exit) => ['node', describeNodeExit(exit)] as const),
   ].map(([kind, message], i) => errorCase(`${kind} (${i + 1})`, kind, message));
   const isInterrupted = outcome?.interrupted === true;
   const isComplete = outcome !== undefined && !isInterrupted && verdict !== undefined;
@@ -204,7 +204,7 @@ function suiteAttributes({ manifest, outcome, verdict }: RunRecord): SuiteAttrib
     anomalies: outcome?.anomalies?.map(formatAnomalyCount).join(', ') || undefined,
     nemesis: manifest === undefined ? undefined : formatOption(manifest.config, 'nemesis'),
     gong: manifest?.gong,
-    exit: outcome === undefined ? undefined : `${outcome.exit} ${meaningOfExit(outcome.exit)}`,
+    exit: outcome === undefined ? undefined : `${outcome.exit} ${exitCodeName(outcome.exit)}`,
   };
   return { packageName, startedAt: manifest?.startedAt, properties };
 }

@@ -6,7 +6,7 @@ import type {
   Expectation,
 } from '../results/expectations.ts';
 import type { ReportedFailure } from '../results/verdict.ts';
-import type { RunFacts } from './record.ts';
+import type { RunResults } from './record.ts';
 
 /** Returns the entry that excuses a failed key, if all of the key's violations are known. */
 export function findMatchingExpectation(
@@ -21,7 +21,7 @@ export function findMatchingExpectation(
 }
 
 /** Returns a warning if any entry lacks a list of anomaly kinds. */
-export function warnOfMissingKinds(
+export function warnOfEntriesWithoutKinds(
   entries: readonly Expectation[],
   file: string,
 ): readonly string[] {
@@ -35,11 +35,11 @@ export function warnOfMissingKinds(
 }
 
 /** Returns the lines of `describeExpectations` plus the warning about missing kinds. */
-export function listKnownFailures({ outcome }: RunFacts): readonly string[] {
+export function listKnownFailures({ outcome }: RunResults): readonly string[] {
   const applied = outcome?.expectations;
   if (!applied) return [];
   const entries = applied.entries.map(({ expectation }) => expectation);
-  return [...describeExpectations(applied), ...warnOfMissingKinds(entries, applied.file)];
+  return [...describeExpectations(applied), ...warnOfEntriesWithoutKinds(entries, applied.file)];
 }
 
 /** Formats an entry as `linearizable of raft/register: the reason`. */

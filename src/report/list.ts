@@ -7,7 +7,7 @@ import { runPaths } from '../results/paths.ts';
 import { SIM_SUITE_NAME } from '../results/run-dir.ts';
 import { LatencyHistogram } from '../analysis/statistics/latency.ts';
 import type { RunStatisticsSnapshot } from '../analysis/statistics/run-statistics.ts';
-import { meaningOfExit } from './text/exit.ts';
+import { exitCodeName } from './text/exit.ts';
 import { parseSetFlags } from './command-line.ts';
 import { readStatistics, readVerdict } from './documents.ts';
 import { JSON_SCHEMA_VERSION, type ListedRun, type RunListJson } from './json.ts';
@@ -97,7 +97,7 @@ export async function readListedRun(directory: string): Promise<ListedRun> {
 function formatExitMeaning(outcome: RunOutcome | undefined): string {
   if (outcome === undefined) return 'no end';
   if (outcome.exit === 0 && outcome.expectations?.excuses === true) return 'known';
-  return meaningOfExit(outcome.exit);
+  return exitCodeName(outcome.exit);
 }
 
 /** Merges the histograms, because quantiles cannot be averaged. */

@@ -11,7 +11,7 @@ export function hasCrashed({ finding }: NodeExit): boolean {
   return finding === NODE_CRASHED;
 }
 
-export function describeExit(exit: NodeExit): string {
+export function describeNodeExit(exit: NodeExit): string {
   const { node, atNs, signal, code, explainedBy, fatalLine, isLoggedOnly } = exit;
   const at = formatTimestamp(atNs);
   if (isLoggedOnly === true) return `node ${node} logged a fatal error at ${at}: ${fatalLine}`;
@@ -38,7 +38,7 @@ export function summarizeCrashes(exits: readonly NodeExit[]): {
     const hint =
       exit.signal === 'SIGKILL' ? ' (not sent by Gong; the system may be out of memory)' : '';
     const { node, lastLines = [] } = exit;
-    const description = `${describeExit(exit)}${hint}`;
+    const description = `${describeNodeExit(exit)}${hint}`;
     const isDetailed = i < CRASHES_WITH_LOGS_MAX && exit.isLoggedOnly !== true;
     return { node, description, lastLines: isDetailed ? lastLines : undefined };
   });

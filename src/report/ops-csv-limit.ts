@@ -5,7 +5,7 @@
 export const OPS_CSV_HISTORY_BYTES_MAX: number = 64 * 1024 * 1024;
 
 /** Returns a note if a run omits `ops.csv` for a history of this size. */
-export function opsCsvNote(historyBytes: number | undefined): string | undefined {
+export function opsCsvSkippedNote(historyBytes: number | undefined): string | undefined {
   if (historyBytes === undefined || historyBytes <= OPS_CSV_HISTORY_BYTES_MAX) return undefined;
   const mib = (bytes: number): string => `${Math.round(bytes / 1024 ** 2)} MiB`;
   return (

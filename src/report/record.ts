@@ -27,7 +27,7 @@ import { formatDuration } from '../lib/duration.ts';
 const LIVE_RUN_IDLE_MS_MAX = 60_000;
 
 /** The results of a run, as known at its end or read back from its directory. */
-export interface RunFacts {
+export interface RunResults {
   readonly verdict: JudgeVerdict | undefined;
   readonly statistics: RunStatisticsSnapshot | undefined;
   readonly load: LoadReport | undefined;
@@ -39,7 +39,7 @@ export interface RunFacts {
 }
 
 /** All inputs of the reports except the history itself. */
-export interface RunRecord extends RunFacts {
+export interface RunRecord extends RunResults {
   readonly paths: RunPaths;
   readonly manifest: Manifest | undefined;
   /** The size of `history.jsonl`; undefined if it is missing. */
@@ -112,13 +112,13 @@ export function wasHistoryRemoved({ history, verdict }: RunPaths): boolean {
 
 function separateLoadReport(
   stored: StoredStatistics | undefined,
-): Pick<RunFacts, 'statistics' | 'load'> {
+): Pick<RunResults, 'statistics' | 'load'> {
   if (stored === undefined) return { statistics: undefined, load: undefined };
   const { load, ...statistics } = stored;
   return { statistics, load };
 }
 
-type ClusterLogRecords = Pick<RunFacts, 'faults' | 'gateFailures' | 'exits' | 'outcome'>;
+type ClusterLogRecords = Pick<RunResults, 'faults' | 'gateFailures' | 'exits' | 'outcome'>;
 
 async function readClusterRecords(path: string, missing: string[]): Promise<ClusterLogRecords> {
   // Faults are keyed by number, because a run that fails while saving writes them twice.

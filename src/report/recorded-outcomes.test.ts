@@ -5,7 +5,7 @@ import { judgeFile } from '../analysis/judge/index.ts';
 import type { JudgeVerdict, CounterexampleOperation } from '../results/verdict.ts';
 import { readRunRecord } from './record.ts';
 import { sampleRun, type SampleRun } from './testing/sample-run.ts';
-import { explain } from './text/verdict.ts';
+import { explainVerdict } from './text/verdict.ts';
 
 /** The proof of this stale read does not need the result of the write. */
 function historyText(writeEnds: 'ok' | 'info' | undefined): string {
@@ -48,7 +48,7 @@ test.each(['ok', 'info', undefined] as const)(
     const verdict = await storeWithoutOutcomes(run, historyText(writeEnds));
     expect(verdict.failures[0]?.counterexample?.operations[0]?.isWeak).toBe(true);
     expect((await readRunRecord(run.paths.root)).verdict).toEqual(verdict);
-    expect(explain(verdict)).toContain(
+    expect(explainVerdict(verdict)).toContain(
       writeEnds === 'ok' ? 'line 1 [result not needed for the proof]' : 'line 1 [may take effect',
     );
   },

@@ -49,8 +49,8 @@ test('the summary says when nodes ran in containers', async () => {
 test('the summary shows staleness per node if the workload recorded it', async () => {
   const watch = new StalenessTracker();
   for (const version of [1, 2, 3]) watch.recordWrite('k', version, version * 1e9);
-  watch.read({ key: 'k', version: 3, node: 'n1', invokedNs: 4e9 });
-  watch.read({ key: 'k', version: 1, node: 'n2', invokedNs: 4e9 });
+  watch.recordRead({ key: 'k', version: 3, node: 'n1', invokedNs: 4e9 });
+  watch.recordRead({ key: 'k', version: 1, node: 'n2', invokedNs: 4e9 });
   const record = await recordOf({});
   const { statistics } = record;
   if (statistics === undefined) throw new Error('the sample has statistics');

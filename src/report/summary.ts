@@ -8,7 +8,7 @@ import { describeFault, describeActiveFaults } from './text/faults.ts';
 import { describeAnomaly } from './text/anomalies.ts';
 import { listKnownFailures } from './known-failures.ts';
 import { codeBlock, escapeMarkdown, markdownTable } from './markdown.ts';
-import { opsCsvNote } from './ops-csv-limit.ts';
+import { opsCsvSkippedNote } from './ops-csv-limit.ts';
 import type { ReportFormat } from './format.ts';
 import { writeAtomically } from '../results/atomic-file.ts';
 import type { RunRecord } from './record.ts';
@@ -20,7 +20,7 @@ import { cachedRunStaleness } from './run-staleness.ts';
 import { describeStaleReads, hasReadAnomalies } from './text/stale-reads.ts';
 import { describeWorkloadStaleness } from './text/staleness.ts';
 import { describeThreshold, listThresholdResults } from './thresholds.ts';
-import { findCulprits } from '../results/verdict.ts';
+import { findViolatingOperations } from '../results/verdict.ts';
 import { isolationText } from './isolation/text.ts';
 import { describeRunExit, keyName, listProblems } from './text/run-details.ts';
 
@@ -98,7 +98,7 @@ function failuresSection({ verdict }: RunRecord): readonly string[] {
   }
   if (verdict === undefined || verdict.keys.invalid === 0) return [];
   const lines = ['## Failed keys'];
-  const culprits = findCulprits(verdict).slice(0, LISTED_FAILURES_MAX);
+  const culprits = findViolatingOperations(verdict).slice(0, LISTED_FAILURES_MAX);
   for (const { key, operation, node, faults, sentence } of culprits) {
     lines.push(
       '',
@@ -238,7 +238,7 @@ function reproduceSection({ manifest, verdict, historyBytes }: RunRecord): reado
       lines.push('', '`failure/` contains the explanation and the history of each failed key.');
     }
   }
-  const note = opsCsvNote(historyBytes);
+  const note = opsCsvSkippedNote(historyBytes);
   if (note !== undefined) lines.push('', note);
   return lines;
 }

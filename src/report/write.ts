@@ -8,7 +8,7 @@ import { reportPage } from './html/index.ts';
 import { type RunRecord, wasHistoryRemoved } from './record.ts';
 import { staleCsv } from './stale-csv.ts';
 import { summary } from './summary.ts';
-import { writeFailure } from './failure/files.ts';
+import { writeFailureDirectory } from './failure/files.ts';
 import { writeSummaryCsv } from '../results/summary.ts';
 
 /** Regenerates `summary.csv`, for example for an interrupted or older run. */
@@ -59,6 +59,6 @@ export async function regenerateReports(
   if (keepsReports) return { files: [], problems: [], keepsReports };
   const written = await writeReports(record, { ...options, opsCsvHistoryBytesMax: Infinity });
   if (verdict?.valid !== false || historyBytes === undefined) return { ...written, keepsReports };
-  await writeFailure(paths, verdict);
+  await writeFailureDirectory(paths, verdict);
   return { ...written, files: [...written.files, 'failure/'], keepsReports };
 }

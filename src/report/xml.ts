@@ -6,7 +6,7 @@ export interface XmlElement {
 }
 
 /** Serializes a UTF-8 document, indented by two spaces. Whitespace in text is preserved. */
-export function writeXml(root: XmlElement): string {
+export function serializeXmlDocument(root: XmlElement): string {
   return `<?xml version="1.0" encoding="UTF-8"?>\n${serializeElement(root)}`;
 }
 

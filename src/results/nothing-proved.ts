@@ -17,7 +17,7 @@ type IsolationLevelFields = Partial<Pick<IsolationResult, 'levels' | 'strongest'
  * Returns a verdict for machine-readable output. If it proves nothing, `valid` and all levels
  * become `unknown`, so that a script that tests `valid` does not pass.
  */
-export function toPublishedVerdict<
+export function markVacuousVerdictUnknown<
   Verdict extends VerdictSummary &
     IsolationLevelFields & { readonly transactions?: VerdictSummary & IsolationLevelFields },
 >(verdict: Verdict): Verdict {
@@ -28,6 +28,6 @@ export function toPublishedVerdict<
     ...verdict,
     valid: 'unknown',
     ...(levels && { levels: Object.fromEntries(unknown), strongest: [] }),
-    ...(transactions && { transactions: toPublishedVerdict(transactions) }),
+    ...(transactions && { transactions: markVacuousVerdictUnknown(transactions) }),
   };
 }

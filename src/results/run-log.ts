@@ -9,7 +9,7 @@ export class RunLog implements Disposable {
   }
 
   /** Appends an entry. Continuation lines are indented. */
-  line(text: string): void {
+  appendEntry(text: string): void {
     const [first = '', ...more] = text.trimEnd().split('\n');
     this.#writer.append(`${new Date().toISOString()}  ${first}`);
     for (const next of more) this.#writer.append(`    ${next}`);

@@ -195,7 +195,7 @@ test('each run.log entry starts with a timestamp', () => {
   const path = join(results, 'run.log');
   {
     using log = new RunLog(path);
-    log.line('up\nwith more\n');
+    log.appendEntry('up\nwith more\n');
   }
   expect(readFileSync(path, 'utf8')).toMatch(/^\d{4}-\d\d-\d\dT[\d:.]+Z {2}up\n {4}with more\n$/);
 });

@@ -2,7 +2,7 @@ import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, test } from 'vitest';
 import type { FaultRecord } from '../contracts/fault-record.ts';
-import { servedVersions, annotateVersions } from './served-versions.ts';
+import { servedVersions, annotateNodeVersions } from './served-versions.ts';
 import type { JudgeVerdict } from './verdict.ts';
 
 const changed = (node: string, after: string, atNs: number) =>
@@ -29,7 +29,7 @@ test.each([
 test('the explanation of an invalid key starts with the node versions', async () => {
   const couldNotPlace = { node: 'n2', servedBy: null, invokeTime: 150, returnTime: 160 };
   const verdict = { failures: [{ couldNotPlace, sentence: 'read' }], stale: { worst: null } };
-  const { failures } = await annotateVersions(verdict as unknown as JudgeVerdict, history, '');
+  const { failures } = await annotateNodeVersions(verdict as unknown as JudgeVerdict, history, '');
   expect(failures).toMatchObject([
     { sentence: '[n2 ran new] read', versions: [{ node: 'n2', version: 'new' }] },
   ]);
@@ -41,7 +41,7 @@ test('each transaction of an anomaly is labeled with the version of its node', a
   writeFileSync(file, '{"node":"n2","time":5}\n{}\n{"node":"n2","time":150}\n');
   const anomaly = { transactions: ['reader', 'writer'], lines: [3, 1] };
   const verdict = { transactions: { anomalies: [anomaly] } };
-  const { transactions } = await annotateVersions(
+  const { transactions } = await annotateNodeVersions(
     verdict as unknown as JudgeVerdict,
     history,
     file,

@@ -14,7 +14,7 @@ export interface NodeVersionTimeline {
 type ServedOperation = Pick<ReportedOperation, 'node' | 'servedBy' | 'invokeTime' | 'returnTime'>;
 
 /** Annotates each violation and its explanation with the versions that served its operations. */
-export async function annotateVersions(
+export async function annotateNodeVersions(
   verdict: JudgeVerdict,
   history: NodeVersionTimeline,
   historyFile: string,

@@ -263,7 +263,7 @@ export interface ViolatingOperation {
  * Returns one culprit per invalid key in display order: the worst stale read for its key, and the
  * non-linearizable operation for each other key.
  */
-export function findCulprits(verdict: JudgeVerdict): readonly ViolatingOperation[] {
+export function findViolatingOperations(verdict: JudgeVerdict): readonly ViolatingOperation[] {
   const { worst } = verdict.stale;
   return failuresInOrder(verdict).map((failure) => {
     const stale = isOnSameKey(failure, worst) ? worst : null;

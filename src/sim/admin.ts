@@ -34,7 +34,7 @@ export function makeMembershipControl(
         isCommitted: reported.committed,
       };
     },
-    change: (voters) => requestMembershipChange(sim, cluster, voters, changes++),
+    changeVoters: (voters) => requestMembershipChange(sim, cluster, voters, changes++),
   };
 }
 

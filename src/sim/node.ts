@@ -383,17 +383,17 @@ export class SimNode implements Endpoint {
       notify();
     };
     return {
-      restored: (restored, torn) =>
+      onRestored: (restored, torn) =>
         alive(() => observer.onNodeStarted(incarnation, restored, torn)),
-      stepped: (inputs, ready) => alive(() => observer.onRaftStep(incarnation, inputs, ready)),
-      written: (file, end, records) =>
+      onStep: (inputs, ready) => alive(() => observer.onRaftStep(incarnation, inputs, ready)),
+      onBatchWritten: (file, end, records) =>
         alive(() => {
           // With lazy fsync the node continues in a promise that no disk event settles.
           if (this.#options.profile.fsync !== undefined) this.#options.sim.requestMicrotaskDrain();
           observer.onWalWritten(incarnation, file, end, records);
         }),
-      snapshot: (event) => alive(() => observer.onSnapshotEvent(incarnation, event)),
-      applied: (entry, applied) =>
+      onSnapshotEvent: (event) => alive(() => observer.onSnapshotEvent(incarnation, event)),
+      onEntryApplied: (entry, applied) =>
         alive(() => observer.onEntryApplied(incarnation, entry, applied)),
     };
   }

@@ -85,7 +85,7 @@ export class Simulation implements Clock {
   }
 
   /** Ends the run after the current event with this error, unless it already has one. */
-  fail(error: Error): void {
+  abortRun(error: Error): void {
     this.#failure ??= error;
   }
 

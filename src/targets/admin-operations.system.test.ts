@@ -92,12 +92,14 @@ describe.each(TARGETS)('admin operations of $target.name', (testCase) => {
     expect(membership.first).toEqual([n1, n2, n3]);
     await write(cluster, n1, 1);
 
-    expect(await membership.change([n1, n2, n3, n4])).toMatchObject({ outcome: { type: 'done' } });
+    expect(await membership.changeVoters([n1, n2, n3, n4])).toMatchObject({
+      outcome: { type: 'done' },
+    });
     await write(cluster, n4, 2);
 
     const leader = await waitForLeader(cluster);
     const rest = cluster.nodes.filter((node) => node !== leader);
-    expect(await membership.change(rest)).toMatchObject({ outcome: { type: 'done' } });
+    expect(await membership.changeVoters(rest)).toMatchObject({ outcome: { type: 'done' } });
     const next = await vi.waitFor(
       async () => {
         const found = await waitForLeader(cluster);
@@ -114,7 +116,9 @@ describe.each(TARGETS)('admin operations of $target.name', (testCase) => {
     expect(members).toMatchObject({ voters: rest, outgoing: [] });
     await write(cluster, next, 3);
 
-    expect(await membership.change(membership.first)).toMatchObject({ outcome: { type: 'done' } });
+    expect(await membership.changeVoters(membership.first)).toMatchObject({
+      outcome: { type: 'done' },
+    });
     for (const [i, node] of membership.first.entries()) await write(cluster, node, 4 + i);
   });
 

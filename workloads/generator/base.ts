@@ -2,7 +2,7 @@ import type { Invocation } from '../../src/contracts/client.ts';
 import type { Draw, OperationSource } from '../../src/contracts/workload.ts';
 
 /** Limits `source` to its first `count` operations. */
-export function limit(count: number, source: OperationSource): OperationSource {
+export function limitOperations(count: number, source: OperationSource): OperationSource {
   let left = count;
   return {
     next(request): Draw {
@@ -12,7 +12,7 @@ export function limit(count: number, source: OperationSource): OperationSource {
       return draw;
     },
     // A workload whose sources need no completions pays nothing for them.
-    ...(source.completed && { completed: source.completed.bind(source) }),
+    ...(source.onCompletion && { onCompletion: source.onCompletion.bind(source) }),
   };
 }
 
@@ -27,9 +27,9 @@ export function limitConcurrency(operations: number, source: OperationSource): O
       if (draw.type === 'invoke') pending.add(request.process);
       return draw;
     },
-    completed(process, invocation, completion) {
+    onCompletion(process, invocation, completion) {
       pending.delete(process);
-      source.completed?.(process, invocation, completion);
+      source.onCompletion?.(process, invocation, completion);
     },
   };
 }

@@ -2,14 +2,14 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { OperationSource } from '../../src/contracts/workload.ts';
 import { makeRandom } from '../../src/lib/prng.ts';
-import { limitConcurrency, limit } from './base.ts';
+import { limitConcurrency, limitOperations } from './base.ts';
 import { KeyRotation } from './key-rotation.ts';
 import { mixByWeight, type WeightedOperation } from './mix.ts';
 import { type SimulatedOperation, simulateSource, type OperationTrace } from './testing/drive.ts';
 import { endlessSource } from './testing/waiting-sources.ts';
 
 const endless = (f: string): OperationSource => endlessSource(() => ({ f, value: 0 }));
-const some = (f: string, count: number): OperationSource => limit(count, endless(f));
+const some = (f: string, count: number): OperationSource => limitOperations(count, endless(f));
 const names = ({ operations }: OperationTrace): string[] =>
   operations.map(({ invocation }) => invocation.f);
 const of = ({ operations }: OperationTrace, f: string): SimulatedOperation[] =>
@@ -21,10 +21,10 @@ describe('basic sources', () => {
   test('limit passes at most the given number of operations', () => {
     fc.assert(
       fc.property(seeds, fc.nat({ max: 30 }), fc.nat({ max: 30 }), (by, most, count) => {
-        expect(names(simulateSource(limit(most, some('a', count)), by))).toHaveLength(
+        expect(names(simulateSource(limitOperations(most, some('a', count)), by))).toHaveLength(
           Math.min(most, count),
         );
-        expect(names(simulateSource(limit(most, endless('a')), by))).toHaveLength(most);
+        expect(names(simulateSource(limitOperations(most, endless('a')), by))).toHaveLength(most);
       }),
     );
   });
@@ -83,7 +83,7 @@ describe('key rotation', () => {
   const rotation = (seed: string, change: { keyOps?: number; perKey?: number } = {}) => {
     const { keyOps = 10, perKey = Infinity } = change;
     const source = (key: string): OperationSource =>
-      limit(
+      limitOperations(
         perKey,
         endlessSource(() => ({ f: 'read', key, value: null })),
       );
@@ -127,7 +127,7 @@ describe('key rotation', () => {
             expect(finished).not.toContain(one);
             finished.add(one);
           }
-          const last = keys.lastKeys();
+          const last = keys.finalReadKeys();
           expect(new Set(last).size).toBe(last.length);
           expect(last.filter((key) => finished.has(key))).toEqual([]);
           expect(last.length).toBeLessThanOrEqual(6);
@@ -190,7 +190,7 @@ const recipes = fc.letrec<{ tree: Recipe }>((tie) => {
     tree: fc.oneof(
       { maxDepth: 4, depthSize: 'small' },
       leaf,
-      one('limit', true, (source, n) => limit(n, source)),
+      one('limit', true, (source, n) => limitOperations(n, source)),
       one('atMost', false, (source, n) => limitConcurrency(1 + (n % 4), source)),
     ),
   };

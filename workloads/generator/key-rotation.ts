@@ -1,5 +1,5 @@
 import type { Completion, Invocation } from '../../src/contracts/client.ts';
-import type { DrawRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
+import type { NextOperationRequest, Draw, OperationSource } from '../../src/contracts/workload.ts';
 import { assert, defined } from '../../src/lib/assert.ts';
 import type { Random } from '../../src/lib/prng.ts';
 import { DONE, earlierWait } from './base.ts';
@@ -47,10 +47,10 @@ export class KeyRotation implements OperationSource {
     this.#random = random;
     this.#totalWeight = sum(options.weights);
     this.#slots = options.weights.map(() => this.#newKey());
-    this.#isListening = this.#slots.some(({ source }) => source.completed !== undefined);
+    this.#isListening = this.#slots.some(({ source }) => source.onCompletion !== undefined);
   }
 
-  next(request: DrawRequest): Draw {
+  next(request: NextOperationRequest): Draw {
     const first = pickWeighted(this.#options.weights, this.#totalWeight, this.#random);
     const draw = this.#drawFromSlot(first, request);
     if (draw.type !== 'wait') return draw;
@@ -64,13 +64,13 @@ export class KeyRotation implements OperationSource {
     return wait;
   }
 
-  completed(process: number, invocation: Invocation, completion: Completion): void {
+  onCompletion(process: number, invocation: Invocation, completion: Completion): void {
     if (!this.#isListening) return;
-    for (const { source } of this.#slots) source.completed?.(process, invocation, completion);
+    for (const { source } of this.#slots) source.onCompletion?.(process, invocation, completion);
   }
 
   /** Returns the keys for final reads: the recently retired ones, then the active ones. */
-  lastKeys(): readonly string[] {
+  finalReadKeys(): readonly string[] {
     const active = this.#slots.map(({ key }) => key);
     // A cold key may be old but still active, so active keys are always included.
     const retired = this.#recent.filter((key) => !active.includes(key));
@@ -78,12 +78,12 @@ export class KeyRotation implements OperationSource {
     return [...retired.slice(Math.max(0, retired.length - capacity)), ...active];
   }
 
-  /** Returns, once each, the keys that neither `next` nor `lastKeys` will use again. */
+  /** Returns, once each, the keys that neither `next` nor `finalReadKeys` will use again. */
   takeFinishedKeys(): readonly string[] {
     return this.#finished.splice(0);
   }
 
-  #drawFromSlot(slot: number, request: DrawRequest): Draw {
+  #drawFromSlot(slot: number, request: NextOperationRequest): Draw {
     if (this.#isDone) return DONE;
     let active = defined(this.#slots[slot], 'the slot has no active key');
     let draw = active.source.next(request);
@@ -105,7 +105,7 @@ export class KeyRotation implements OperationSource {
     return next;
   }
 
-  /** Marks a key as finished unless it is active or `lastKeys` may still return it. */
+  /** Marks a key as finished unless it is active or `finalReadKeys` may still return it. */
   #finishKeyIfUnused(key: string): void {
     const isUsed = this.#recent.includes(key) || this.#slots.some((slot) => slot.key === key);
     if (!isUsed) this.#finished.push(key);

@@ -2,7 +2,7 @@ import { NULL } from '../../history/values.ts';
 import { NEVER, type Table } from '../../history/table.ts';
 import type { Budget } from '../../verdict.ts';
 import type { Decision, Engine, NotLinearizable } from '../decision.ts';
-import { NONE, Numbering } from '../numbering.ts';
+import { NONE, DenseIdMap } from '../numbering.ts';
 import type { Slice } from '../run.ts';
 import { fitsMemoryBudget, unknownDecision } from '../wgl/slots.ts';
 
@@ -108,9 +108,9 @@ export function pairPutsWithTakes(
 }
 
 /** Numbers the values in the order of their puts. Returns undefined if a value is put twice. */
-function numberValuesByPut(table: Table, putNumber: number): Numbering | undefined {
+function numberValuesByPut(table: Table, putNumber: number): DenseIdMap | undefined {
   const { f, input } = table.columns;
-  const numbers = new Numbering([input], NULL);
+  const numbers = new DenseIdMap([input], NULL);
   for (let row = 0; row < table.size; row++) {
     if (f[row] !== putNumber) continue;
     const count = numbers.size;

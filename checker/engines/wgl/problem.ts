@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { REJECTED, type Model } from '../../models/model.ts';
 import { Cursor, NEVER, type Table } from '../../history/table.ts';
-import { NONE, Numbering } from '../numbering.ts';
+import { NONE, DenseIdMap } from '../numbering.ts';
 import { runToCompletion, runInSlices, type Slice } from '../run.ts';
 import { StateInterner, TransitionCache } from './states.ts';
 
@@ -67,8 +67,8 @@ export interface StateEffects {
   readonly crashedDemand: Int32Array;
 }
 
-/** The value id that each row requires, forbids and produces, or NO_VALUE. */
-export interface Overwrites {
+/** The value id that each row requires, forbids and produces, or NO_VALUE_ID. */
+export interface RowEffects {
   readonly requires: Int32Array;
   readonly forbids: Int32Array;
   readonly produces: Int32Array;
@@ -76,16 +76,16 @@ export interface Overwrites {
 }
 
 /** A sentinel that differs from every value id. */
-export const NO_VALUE = 0x7fff_ffff;
+export const NO_VALUE_ID = 0x7fff_ffff;
 
 /** Collects the effect of each row. Returns undefined if an effect depends on the state. */
-export function collectRowEffects(table: Table, model: Model): Overwrites | undefined {
+export function collectRowEffects(table: Table, model: Model): RowEffects | undefined {
   if (model.overwrite === undefined) return undefined;
   const { size, columns } = table;
   const { values } = columns;
-  const requires = new Int32Array(size).fill(NO_VALUE);
-  const forbids = new Int32Array(size).fill(NO_VALUE);
-  const produces = new Int32Array(size).fill(NO_VALUE);
+  const requires = new Int32Array(size).fill(NO_VALUE_ID);
+  const forbids = new Int32Array(size).fill(NO_VALUE_ID);
+  const produces = new Int32Array(size).fill(NO_VALUE_ID);
   const isReadOnly = new Uint8Array(size);
   const cursor = new Cursor(columns);
   for (let row = 0; row < size; row++) {
@@ -130,7 +130,7 @@ export function* compileProblemInSlices(
  *   been retained if any operation forbade any value.
  * - The next mutation produces the same state regardless of the previous state.
  */
-function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly number[] {
+function findRelevantCrashed(table: Table, overwrites: RowEffects): readonly number[] {
   const { requires, forbids, produces, isReadOnly } = overwrites;
   if (table.completed === table.size) return [];
   const required = new Set<number>();
@@ -139,8 +139,8 @@ function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly num
   const crashedMutations: number[] = [];
   for (let row = 0; row < table.size; row++) {
     if (table.isCompleted(row)) {
-      if (forbids[row] !== NO_VALUE) forbidden.add(forbids[row] as number);
-      if (requires[row] !== NO_VALUE) required.add(requires[row] as number);
+      if (forbids[row] !== NO_VALUE_ID) forbidden.add(forbids[row] as number);
+      if (requires[row] !== NO_VALUE_ID) required.add(requires[row] as number);
     } else if (isReadOnly[row] === 0) {
       const produced = produces[row] as number;
       const same = producers.get(produced);
@@ -156,13 +156,13 @@ function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly num
     if (retained.has(row)) return;
     retained.add(row);
     const from = requires[row] as number;
-    if (from === NO_VALUE || required.has(from)) return;
+    if (from === NO_VALUE_ID || required.has(from)) return;
     required.add(from);
     open.push(from);
   };
   for (const row of crashedMutations) {
     const from = requires[row] as number;
-    if (from === NO_VALUE ? forbidden.size > 0 : forbidden.has(from)) retain(row);
+    if (from === NO_VALUE_ID ? forbidden.size > 0 : forbidden.has(from)) retain(row);
   }
   for (let value = open.pop(); value !== undefined; value = open.pop()) {
     for (const row of producers.get(value) ?? []) retain(row);
@@ -173,7 +173,7 @@ function findRelevantCrashed(table: Table, overwrites: Overwrites): readonly num
 function* compileOverwriteModel(
   table: Table,
   model: Model,
-  overwrites: Overwrites,
+  overwrites: RowEffects,
 ): Generator<Slice, SearchProblem> {
   const { values } = table.columns;
   const completed = rowsCompletedBefore(table, NEVER);
@@ -183,17 +183,17 @@ function* compileOverwriteModel(
   );
   const size = completed.length + crashed.length;
   // States that no operation requires or forbids are equivalent, so they share the number 0.
-  const others = new Numbering([overwrites.requires, overwrites.forbids], NO_VALUE);
+  const others = new DenseIdMap([overwrites.requires, overwrites.forbids], NO_VALUE_ID);
   for (const part of [completed, crashed]) {
     for (let i = 0; i < part.length; i++) {
       const required = overwrites.requires[part[i] as number] as number;
       const forbidden = overwrites.forbids[part[i] as number] as number;
-      if (required !== NO_VALUE) others.add(required);
-      if (forbidden !== NO_VALUE) others.add(forbidden);
+      if (required !== NO_VALUE_ID) others.add(required);
+      if (forbidden !== NO_VALUE_ID) others.add(forbidden);
     }
   }
   const states = others.size + 1;
-  const stateOf = (id: number): number => (id === NO_VALUE ? NONE : others.get(id) + 1);
+  const stateOf = (id: number): number => (id === NO_VALUE_ID ? NONE : others.get(id) + 1);
   const width = states + 1;
   const conditions = new Map<number, number>();
   const classNumbers = new Map<number, number>();

@@ -53,8 +53,8 @@ export class RelaxedSearch {
   }
 
   /** Runs about `steps` more steps. Returns undefined if there is no result yet. */
-  advance(steps: number): SearchResult | undefined {
-    const result = this.#search.advance(steps);
+  runSteps(steps: number): SearchResult | undefined {
+    const result = this.#search.runSteps(steps);
     if (result?.type !== 'overused') return result;
     this.#refineCountingModes(result.runs);
     const isCounted = (_: number, run: number): boolean => this.#countingModes[run] !== UNCOUNTED;

@@ -13,7 +13,7 @@ import {
 } from '../../testing/agreement.ts';
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { mulberry32 } from '../../testing/generate.ts';
-import { scaleRuns } from '../../testing/runs.ts';
+import { propertyTestRuns } from '../../testing/runs.ts';
 import { simulate, type SimulateOptions } from '../../testing/simulate.ts';
 import type { Decision } from '../decision.ts';
 import { RelaxedSearch } from './relaxed-search.ts';
@@ -85,11 +85,11 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
       fc.property(concurrentHistories(name), (options) => {
         const table = Table.of(simulate(options));
         const problem = compileSearchProblem(table, model);
-        const remembering = new WglSearch(problem).advance(STEPS_MAX);
+        const remembering = new WglSearch(problem).runSteps(STEPS_MAX);
         if (remembering === undefined) return;
         const expected = remembering.type === 'linearizable';
         const search = new WglSearch(compileSearchProblem(table, model), { memoryBytesMax: 0 });
-        const result = search.advance(STEPS_MAX);
+        const result = search.runSteps(STEPS_MAX);
         if (result === undefined) return;
         seen[expected ? 'valid' : 'invalid']++;
         if (search.evictedCount > 0) seen.forgotten++;
@@ -113,7 +113,7 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
         const table = Table.of(operations);
         const problem = compileSearchProblem(table, model);
         const search = new WglSearch(problem);
-        if (search.advance(steps)?.type === 'linearizable') return;
+        if (search.runSteps(steps)?.type === 'linearizable') return;
         const deepest = search.deepestProgress;
         if (deepest === undefined) return;
         cut++;
@@ -125,9 +125,9 @@ describe.each(MODELS)('the general search on %s histories', (name) => {
         const witness = ids.filter((id) => known.has(id));
         expect(verifyWitness(Table.of(prefix), model, witness)).toBeUndefined();
       }),
-      { numRuns: scaleRuns(1_000) },
+      { numRuns: propertyTestRuns(1_000) },
     );
-    expect(cut).toBeGreaterThan(scaleRuns(200));
+    expect(cut).toBeGreaterThan(propertyTestRuns(200));
   });
 });
 
@@ -175,15 +175,15 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
             const table = Table.of(operations);
             const problem = compileSearchProblem(table, model);
             if (problem.values === undefined) return;
-            const exact = new WglSearch(problem).advance(STEPS_MAX);
+            const exact = new WglSearch(problem).runSteps(STEPS_MAX);
             if (exact === undefined) return;
             const expected =
               operations.length <= 14
                 ? isLinearizableByBruteForce(operations, name)
                 : exact.type === 'linearizable';
             const search = new RelaxedSearch(problem, 2 ** 24);
-            let result = search.advance(1_000);
-            while (result === undefined) result = search.advance(1_000);
+            let result = search.runSteps(1_000);
+            while (result === undefined) result = search.runSteps(1_000);
             seen[expected ? 'valid' : 'invalid']++;
             if (search.searchCount > 1) seen.refined++;
             if (search.searchCount > 3) seen.alone++;
@@ -259,7 +259,7 @@ test('the search needs few steps to order many concurrent appends', () => {
     },
   ] satisfies Operation[];
   const search = new WglSearch(compileSearchProblem(Table.of(operations), kv));
-  expect(search.advance(Infinity)?.type).toBe('linearizable');
+  expect(search.runSteps(Infinity)?.type).toBe('linearizable');
   // 12 appends have 479,001,600 orders, but only 4,096 subsets.
   expect(search.steps).toBeLessThan(50_000);
 });

@@ -45,7 +45,7 @@ export function* decideBySearch(
   const relaxAfterSteps = EXACT_SEARCH_STEPS_BASE + EXACT_SEARCH_STEPS_PER_OPERATION * problem.size;
   let relaxed: RelaxedSearch | undefined;
   for (;;) {
-    const result = search.advance(steps) ?? relaxed?.advance(steps);
+    const result = search.runSteps(steps) ?? relaxed?.runSteps(steps);
     if (result !== undefined) return searchResultToDecision(problem, search, result);
     if (isCounting && search.steps >= relaxAfterSteps)
       relaxed ??= new RelaxedSearch(problem, share);

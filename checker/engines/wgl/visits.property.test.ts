@@ -6,7 +6,7 @@ import { MODELS } from '../../models/index.ts';
 import { Table } from '../../history/table.ts';
 import { isLinearizableByBruteForce } from '../../testing/brute-force.ts';
 import { generateHistory, mulberry32, type GenerateOptions } from '../../testing/generate.ts';
-import { scaleRuns } from '../../testing/runs.ts';
+import { propertyTestRuns } from '../../testing/runs.ts';
 import { compileSearchProblem, collectRowEffects } from './problem.ts';
 import { findWriteShortage, type RefutedPrefix } from './visits.ts';
 import { WglSearch } from './wgl.ts';
@@ -95,12 +95,12 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
             if (judged.some((each) => each.outcome === 'info')) seen.byCrashed++;
           }
         }),
-        { numRuns: scaleRuns(8_000) },
+        { numRuns: propertyTestRuns(8_000) },
       );
-      expect(seen.valid).toBeGreaterThan(scaleRuns(2_000));
-      expect(seen.refuted).toBeGreaterThan(scaleRuns(800));
-      expect(seen.byCrashed).toBeGreaterThan(scaleRuns(200));
-      expect(seen.conflicts).toBeGreaterThan(scaleRuns(20));
+      expect(seen.valid).toBeGreaterThan(propertyTestRuns(2_000));
+      expect(seen.refuted).toBeGreaterThan(propertyTestRuns(800));
+      expect(seen.byCrashed).toBeGreaterThan(propertyTestRuns(200));
+      expect(seen.conflicts).toBeGreaterThan(propertyTestRuns(20));
       // The check is incomplete, but it misses few illegal histories of this size.
       expect(seen.missed).toBeLessThan(seen.refuted);
     });
@@ -129,7 +129,7 @@ describe.each(['register', 'cas-register', 'kv'] as const)(
           const table = Table.of(generateCorruptedHistory(shape));
           const found = find(table, model);
           const search = new WglSearch(compileSearchProblem(table, known));
-          const isLinearizable = search.advance(200_000)?.type === 'linearizable';
+          const isLinearizable = search.runSteps(200_000)?.type === 'linearizable';
           expect(found !== undefined && isLinearizable).toBe(false);
           if (isLinearizable) seen.valid++;
           else if (found !== undefined) seen.refuted++;

@@ -1,6 +1,6 @@
 import { NEVER, type Table } from '../../history/table.ts';
-import { NONE, Numbering } from '../numbering.ts';
-import { NO_VALUE, type Overwrites } from './problem.ts';
+import { NONE, DenseIdMap } from '../numbering.ts';
+import { NO_VALUE_ID, type RowEffects } from './problem.ts';
 import { sortUniqueRows } from './slots.ts';
 
 /** The maximum size of a reported conflict. A larger one does not help to explain the violation. */
@@ -40,7 +40,7 @@ export interface RefutedPrefix {
  */
 export function findWriteShortage(
   table: Table,
-  overwrites: Overwrites,
+  overwrites: RowEffects,
   initial: number,
 ): RefutedPrefix | undefined {
   const { events, invoke, return: returns } = table;
@@ -142,10 +142,10 @@ interface NumberedValues {
   readonly required: Int32Array;
 }
 
-function numberValues(table: Table, overwrites: Overwrites, initial: number): NumberedValues {
+function numberValues(table: Table, overwrites: RowEffects, initial: number): NumberedValues {
   const { size } = table;
   const { requires, produces, isReadOnly } = overwrites;
-  const numbers = new Numbering([produces, Int32Array.of(initial)], NO_VALUE);
+  const numbers = new DenseIdMap([produces, Int32Array.of(initial)], NO_VALUE_ID);
   const produced = new Int32Array(size).fill(NONE);
   const required = new Int32Array(size).fill(NONE);
   numbers.add(initial);
@@ -155,7 +155,7 @@ function numberValues(table: Table, overwrites: Overwrites, initial: number): Nu
   const count = numbers.size;
   for (let row = 0; row < size; row++) {
     const id = requires[row] as number;
-    if (id === NO_VALUE) continue;
+    if (id === NO_VALUE_ID) continue;
     const number = numbers.get(id);
     required[row] = number === NONE ? count : number;
   }
@@ -174,7 +174,7 @@ class OverwriteIndex {
   readonly #value: Int32Array;
   readonly #other: Int32Array;
 
-  constructor({ size, return: returns }: Table, { isReadOnly }: Overwrites, required: Int32Array) {
+  constructor({ size, return: returns }: Table, { isReadOnly }: RowEffects, required: Int32Array) {
     this.#mutation = new Int32Array(size + 1);
     this.#read = new Int32Array(size + 1);
     this.#value = new Int32Array(size + 1);

@@ -228,7 +228,7 @@ export class WglSearch {
    * Up to `REPORTED_FINAL_STATES_MAX` orders, each ending in a different state, of all completed
    * operations except the last to return, which was illegal after them.
    */
-  get ends(): Iterable<readonly number[]> {
+  get finalStateOrders(): Iterable<readonly number[]> {
     return this.#ends.values();
   }
 
@@ -254,7 +254,7 @@ export class WglSearch {
   }
 
   /** Runs about `steps` more steps, or fewer if they are slow. Returns undefined if unfinished. */
-  advance(steps: number): SearchResult | undefined {
+  runSteps(steps: number): SearchResult | undefined {
     const { space } = this.#problem;
     const until = this.#steps + steps;
     const bytesEnd = (space?.bytesVisited ?? 0) + steps * STATE_BYTES_PER_STEP_MAX;

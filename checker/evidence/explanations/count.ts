@@ -1,6 +1,6 @@
 import type { Operation } from '../../history/history.ts';
 import { show } from '../../models/register.ts';
-import { counted } from '../../models/describe.ts';
+import { formatCount } from '../../models/describe.ts';
 import { formatFailedWritesSuffix } from '../failed-writes.ts';
 import type { ExplanationContext } from '../explanation.ts';
 import type { FullKeyHistory } from '../full-key-history.ts';
@@ -55,7 +55,7 @@ function explainSumTooLow(
     if (typeof read.output !== 'number' || sum + own <= read.output || last === undefined) continue;
     const ownClause = own === 0 ? '' : `, and this operation added ${own}`;
     return (
-      `${phrases.named(read)} returned ${read.output}, but ${counted(count, 'addition')} totalling ${sum} ` +
+      `${phrases.named(read)} returned ${read.output}, but ${formatCount(count, 'addition')} totalling ${sum} ` +
       `had been acknowledged earlier, the last ${phrases.completedBy(last)}${ownClause}`
     );
   }
@@ -73,7 +73,7 @@ function explainSumTooHigh(
       until: read.return,
     });
     const additions =
-      count === 0 ? 'no addition' : `only ${counted(count, 'addition')} totalling ${sum}`;
+      count === 0 ? 'no addition' : `only ${formatCount(count, 'addition')} totalling ${sum}`;
     return (
       `${phrases.named(read)} returned ${read.output}, but ${additions} had been invoked by then` +
       formatFailedWritesSuffix(failed, phrases)

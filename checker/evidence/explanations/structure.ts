@@ -1,6 +1,6 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { canonicalJson, listOf, sameJson } from '../../history/json.ts';
-import { Tally } from '../../models/elements.ts';
+import { JsonMultiset } from '../../models/elements.ts';
 import { leaseLock } from '../../models/lease-lock.ts';
 import { multiRegister } from '../../models/multi-register.ts';
 import { show } from '../../models/register.ts';
@@ -86,8 +86,8 @@ function explainQueueOrStackViolation(
   );
 }
 
-function countOccurrences(elements: readonly Json[]): Tally {
-  const counts = new Tally();
+function countOccurrences(elements: readonly Json[]): JsonMultiset {
+  const counts = new JsonMultiset();
   for (const element of elements) counts.set(element, counts.get(element) + 1);
   return counts;
 }
@@ -204,7 +204,7 @@ function explainSetOrListViolation(
   const reads = strong.filter(({ f }) => f === read);
   const timesPut = countOccurrences(all.filter(({ f }) => f === put).map(({ input }) => input));
   for (const one of reads) {
-    const seen = new Tally();
+    const seen = new JsonMultiset();
     for (const element of listOf(one.output)) {
       const puts = timesPut.get(element);
       const isAgain = seen.get(element) > 0;
@@ -231,7 +231,7 @@ function explainLostElement(
   { strong, phrases }: ExplanationContext,
   read: Operation,
   put: string,
-  seen: Tally,
+  seen: JsonMultiset,
 ): string | undefined {
   for (const before of strong) {
     if (before.return >= read.invoke) continue;

@@ -1,7 +1,7 @@
 import type { Json, Operation } from '../../history/history.ts';
 import { inferAccountInvariants, findAccountViolation } from '../../engines/totals.ts';
 import { listOf, sameJson } from '../../history/json.ts';
-import { counted } from '../../models/describe.ts';
+import { formatCount } from '../../models/describe.ts';
 import { parseSteps } from '../../models/txn-kv.ts';
 import { show } from '../../models/register.ts';
 import { formatOnlyFailedWriters } from '../failed-writes.ts';
@@ -34,7 +34,7 @@ export function explainWrongTotal(context: ExplanationContext): string | undefin
     .join(', ');
   const seen = finding.sum === undefined ? found : `a total of ${finding.sum} (${found})`;
   return (
-    `${phrases.named(txn)} read ${seen}, but the ${counted(accounts.count, 'account')} must total ` +
+    `${phrases.named(txn)} read ${seen}, but the ${formatCount(accounts.count, 'account')} must total ` +
     `${accounts.total}: every update either opens all accounts or is a transfer between them`
   );
 }

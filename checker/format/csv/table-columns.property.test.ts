@@ -4,7 +4,7 @@ import { groupByKey, sliceColumns } from '../../history/by-key.ts';
 import type { Operation } from '../../history/history.ts';
 import { Table, type Columns } from '../../history/table.ts';
 import { mulberry32 } from '../../testing/generate.ts';
-import { scaleRuns } from '../../testing/runs.ts';
+import { propertyTestRuns } from '../../testing/runs.ts';
 import { openGeneralReader } from '../column-reader.ts';
 import type { ColumnReader, ColumnResult } from '../column-result.ts';
 import type { ReadOptions } from '../formats.ts';
@@ -120,7 +120,7 @@ function compare(tableOf: (random: Random, odd: number) => string): void {
       if ('error' in expected) seen.errors++;
       else seen.histories++;
     }),
-    { numRuns: scaleRuns(1500) },
+    { numRuns: propertyTestRuns(1500) },
   );
   expect(seen.histories).toBeGreaterThan(seen.errors / 4);
   expect(seen.errors).toBeGreaterThan(0);

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { scaleRuns } from '../../testing/runs.ts';
+import { propertyTestRuns } from '../../testing/runs.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 import { Table } from '../../history/table.ts';
 import type { HistoryEvent } from '../../history/history.ts';
@@ -94,9 +94,9 @@ test('the EDN fast path matches the general reader on valid and corrupted input'
         else errors++;
       },
     ),
-    { numRuns: scaleRuns(3000) },
+    { numRuns: propertyTestRuns(3000) },
   );
-  expect(Math.min(errors, histories)).toBeGreaterThan(scaleRuns(300));
+  expect(Math.min(errors, histories)).toBeGreaterThan(propertyTestRuns(300));
 });
 
 test('the EDN fast path reports operations that lack a key when others have one', () => {
@@ -136,9 +136,9 @@ test('the EDN fast path matches the general reader on similar keys and reused pr
       expect(read).toEqual(columnsOf(bytes, { isIndependent, mapping: {} }, []));
       if (typeof read === 'object' && read !== null && 'operations' in read) histories++;
     }),
-    { numRuns: scaleRuns(1000) },
+    { numRuns: propertyTestRuns(1000) },
   );
-  expect(histories).toBeGreaterThan(scaleRuns(900));
+  expect(histories).toBeGreaterThan(propertyTestRuns(900));
 });
 
 test('the number 7 and the string "7" are different keys', () => {

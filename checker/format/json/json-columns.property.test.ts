@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { HistoryEvent, Json } from '../../history/history.ts';
 import { Table } from '../../history/table.ts';
 import { mulberry32 } from '../../testing/generate.ts';
-import { scaleRuns } from '../../testing/runs.ts';
+import { propertyTestRuns } from '../../testing/runs.ts';
 import { simulateEvents } from '../../testing/simulate.ts';
 import { openColumns } from '../column-reader.ts';
 import type { ReadOptions } from '../formats.ts';
@@ -173,7 +173,7 @@ test('the JSON fast path matches the general reader on valid and corrupted input
         else errors++;
       },
     ),
-    { numRuns: scaleRuns(800) },
+    { numRuns: propertyTestRuns(800) },
   );
-  expect(Math.min(errors, histories)).toBeGreaterThan(scaleRuns(60));
+  expect(Math.min(errors, histories)).toBeGreaterThan(propertyTestRuns(60));
 });

@@ -5,7 +5,7 @@ import { Pairing, type Json, type Operation } from '../../history/history.ts';
 import { canonicalJson, isArray } from '../../history/json.ts';
 import { columnsOf, Cursor, type Columns } from '../../history/table.ts';
 import { generateHistory, mulberry32 } from '../../testing/generate.ts';
-import { scaleRuns } from '../../testing/runs.ts';
+import { propertyTestRuns } from '../../testing/runs.ts';
 import { JsonlReader, writeJsonlLine, type LineError } from './jsonl.ts';
 import { HistoryScanner } from './scan.ts';
 
@@ -327,20 +327,20 @@ const ERRORS = [
 ];
 
 test('HistoryScanner matches the general parser on random histories in many styles', () => {
-  const counts = countOutcomes(scaleRuns(5000), (random) =>
+  const counts = countOutcomes(propertyTestRuns(5000), (random) =>
     new TextEncoder().encode(historyText(random)),
   );
   expect(Object.keys(counts).toSorted()).toEqual(['ok', ...ERRORS].toSorted());
-  expect(Math.min(...Object.values(counts))).toBeGreaterThan(scaleRuns(5));
-  expect(counts['ok']).toBeGreaterThan(scaleRuns(1000));
+  expect(Math.min(...Object.values(counts))).toBeGreaterThan(propertyTestRuns(5));
+  expect(counts['ok']).toBeGreaterThan(propertyTestRuns(1000));
 });
 
 test('HistoryScanner matches the general parser on randomly corrupted bytes', () => {
-  const counts = countOutcomes(scaleRuns(6000), (random) =>
+  const counts = countOutcomes(propertyTestRuns(6000), (random) =>
     mutate(random, new TextEncoder().encode(historyText(random))),
   );
   expect(Object.keys(counts).toSorted()).toEqual(['ok', ...ERRORS].toSorted());
-  expect(counts['ok']).toBeGreaterThan(scaleRuns(500));
+  expect(counts['ok']).toBeGreaterThan(propertyTestRuns(500));
 });
 
 test.each(['register', 'cas-register', 'kv'] as const)(

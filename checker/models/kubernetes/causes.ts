@@ -1,5 +1,5 @@
 import { sameJson } from '../../history/json.ts';
-import type { Facts, VersionSpan } from './facts.ts';
+import type { CallFacts, VersionSpan } from './facts.ts';
 
 /**
  * The operations that may have changed objects. An indeterminate operation can explain a change at
@@ -7,13 +7,13 @@ import type { Facts, VersionSpan } from './facts.ts';
  */
 export class ChangeCauseIndex {
   /** The operations that have explained a change. */
-  readonly used: Set<Facts> = new Set();
-  readonly #writes = new Map<string, Facts[]>();
-  readonly #revokes: Facts[] = [];
+  readonly used: Set<CallFacts> = new Set();
+  readonly #writes = new Map<string, CallFacts[]>();
+  readonly #revokes: CallFacts[] = [];
   /** The earliest revision by which the removal of a version is known to be explained. */
   readonly #removedBy = new Map<VersionSpan, number>();
 
-  add(facts: Facts): void {
+  add(facts: CallFacts): void {
     if (facts.call.f === 'revoke') this.#revokes.push(facts);
     if (facts.write === undefined) return;
     const writes = this.#writes.get(facts.write.name) ?? [];
@@ -36,12 +36,12 @@ export class ChangeCauseIndex {
     return isExplained;
   }
 
-  #findRemovingOperation(present: VersionSpan, goneAt: number): Facts | undefined {
-    const isBetween = ({ revision }: Facts): boolean =>
+  #findRemovingOperation(present: VersionSpan, goneAt: number): CallFacts | undefined {
+    const isBetween = ({ revision }: CallFacts): boolean =>
       revision === undefined || (revision > present.to && revision <= goneAt);
     // The removed version is this one or a later one.
     const isLater = (mod: number): boolean => mod > present.to && mod < goneAt;
-    const removes = (one: Facts): boolean => {
+    const removes = (one: CallFacts): boolean => {
       const { mod = 0, lease, expires } = one.write ?? {};
       if (one.call.f === 'delete') return (mod === present.mod || isLater(mod)) && isBetween(one);
       if (lease === undefined) return false;
@@ -56,13 +56,13 @@ export class ChangeCauseIndex {
     return this.#writes.get(present.name)?.find(removes);
   }
 
-  #markCauseUsed(cause: Facts | undefined): boolean {
+  #markCauseUsed(cause: CallFacts | undefined): boolean {
     if (cause !== undefined) this.used.add(cause);
     return cause !== undefined;
   }
 }
 
-function mayHaveWrittenVersion({ call, write, revision }: Facts, span: VersionSpan): boolean {
+function mayHaveWrittenVersion({ call, write, revision }: CallFacts, span: VersionSpan): boolean {
   if (write === undefined || call.f === 'delete') return false;
   const { mod: guard = 0, value = null, lease } = write;
   if ((revision ?? span.mod) !== span.mod || guard >= span.mod) return false;

@@ -25,7 +25,7 @@ export interface VersionSpan {
 }
 
 /** The observations that one operation makes about its namespace. */
-export interface Facts<C extends Call = Call> {
+export interface CallFacts<C extends Call = Call> {
   readonly call: C;
   /** The revision of the response, or of a watch's last event, if there is one. */
   readonly revision?: number | undefined;
@@ -38,7 +38,7 @@ export interface Facts<C extends Call = Call> {
 }
 
 /** Extracts the observations of a well-formed call. */
-export function extractFacts<C extends Call>(call: C): Facts<C> {
+export function extractFacts<C extends Call>(call: C): CallFacts<C> {
   const { revision, spans, write, watch } = extractResponseFacts(call);
   const oldest = spans.reduce(
     (least, { from }) => Math.min(least, from),
@@ -53,7 +53,7 @@ function normalizeSpan(span: VersionSpan): VersionSpan {
   return { name, from, to, mod, value, lease, previous, isReplaced };
 }
 
-type ResponseFacts = Omit<Facts, 'call' | 'oldest'>;
+type ResponseFacts = Omit<CallFacts, 'call' | 'oldest'>;
 
 function extractResponseFacts(call: Call): ResponseFacts {
   const { f, input, output, outcome, applied } = call;

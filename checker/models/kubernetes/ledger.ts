@@ -1,28 +1,28 @@
 import type { Operation } from '../../history/history.ts';
 import type { RuleViolation } from './violation.ts';
 import { ChangeCauseIndex } from './causes.ts';
-import type { Facts } from './facts.ts';
+import type { CallFacts } from './facts.ts';
 import { findRuleViolation } from './rules.ts';
 
 /** The operations on a namespace, in linearization order. */
 export class OperationLedger {
-  readonly entries: Facts[] = [];
+  readonly entries: CallFacts[] = [];
   readonly causes: ChangeCauseIndex = new ChangeCauseIndex();
 
   /** Returns the violation that appending this operation would cause, if any. */
-  findViolation(facts: Facts): RuleViolation | undefined {
+  findViolation(facts: CallFacts): RuleViolation | undefined {
     const { entries, causes } = this;
     return findRuleViolation(facts, { others: entries, earlier: entries, causes });
   }
 
-  add(facts: Facts): void {
+  add(facts: CallFacts): void {
     this.entries.push(facts);
     this.causes.add(facts);
   }
 }
 
 /** The facts of an operation from a history, which include its real-time interval. */
-export type RecordedFacts = Facts<Operation>;
+export type RecordedFacts = CallFacts<Operation>;
 
 /**
  * Checks operations in completion order and yields the result for each. It assumes only the

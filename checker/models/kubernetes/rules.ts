@@ -3,19 +3,19 @@ import { show } from '../register.ts';
 import { type RuleViolation, type ExplanationClause, describeSpan } from './violation.ts';
 import type { WriteRequest } from './calls.ts';
 import type { ChangeCauseIndex } from './causes.ts';
-import { absentObjectSpan, type Facts, type VersionSpan } from './facts.ts';
+import { absentObjectSpan, type CallFacts, type VersionSpan } from './facts.ts';
 
 /** The operations that an operation is checked against. */
 export interface RuleCheckContext {
-  readonly others: readonly Facts[];
+  readonly others: readonly CallFacts[];
   /** The subset of `others` that certainly took effect earlier. */
-  readonly earlier: readonly Facts[];
+  readonly earlier: readonly CallFacts[];
   readonly causes: ChangeCauseIndex;
 }
 
 /** Returns the first rule that an operation violates, alone or together with one other. */
 export function findRuleViolation(
-  one: Facts,
+  one: CallFacts,
   { others, earlier, causes }: RuleCheckContext,
 ): RuleViolation | undefined {
   const { revision, oldest } = one;
@@ -38,9 +38,9 @@ export function findRuleViolation(
 }
 
 function checkPairwiseRule(
-  one: Facts,
-  others: readonly Facts[],
-  rule: (a: Facts, b: Facts) => RuleViolation | undefined,
+  one: CallFacts,
+  others: readonly CallFacts[],
+  rule: (a: CallFacts, b: CallFacts) => RuleViolation | undefined,
 ): RuleViolation | undefined {
   for (const other of others) {
     const breach = rule(one, other) ?? rule(other, one);
@@ -56,7 +56,7 @@ function ruleViolation(
   return { rule, statements };
 }
 
-function checkWatchOrder(one: Facts): RuleViolation | undefined {
+function checkWatchOrder(one: CallFacts): RuleViolation | undefined {
   if (one.watch === undefined) return undefined;
   const { after, events } = one.watch;
   const lastOf = new Map<string, number>();
@@ -78,7 +78,7 @@ function checkWatchOrder(one: Facts): RuleViolation | undefined {
 }
 
 /** Finds a version that is newer than the revision of its response, or a duplicate in a list. */
-function checkSelfConsistency(one: Facts): RuleViolation | undefined {
+function checkSelfConsistency(one: CallFacts): RuleViolation | undefined {
   const { spans, call } = one;
   const early = spans.find(({ from, to }) => from > to);
   if (early !== undefined) return ruleViolation('snapshot', describeSpan(one, early));
@@ -87,7 +87,7 @@ function checkSelfConsistency(one: Facts): RuleViolation | undefined {
   return twice && ruleViolation('snapshot', [one, `found ${show(twice.name)} twice`]);
 }
 
-function checkRejectedWrite(one: Facts): RuleViolation | undefined {
+function checkRejectedWrite(one: CallFacts): RuleViolation | undefined {
   if (one.call.applied) return undefined;
   const { name, mod = 0 } = one.call.input as WriteRequest;
   const expected = one.spans.find((span) => span.name === name && span.mod === mod);
@@ -101,7 +101,7 @@ function checkRejectedWrite(one: Facts): RuleViolation | undefined {
 }
 
 /** Revisions must follow real time. Only a watch may lag. */
-function checkFreshness(one: Facts, earlier: readonly Facts[]): RuleViolation | undefined {
+function checkFreshness(one: CallFacts, earlier: readonly CallFacts[]): RuleViolation | undefined {
   const { revision = 0, watch, write } = one;
   if (watch !== undefined) return undefined;
   const found = write === undefined ? revision : revision - 1;
@@ -117,7 +117,7 @@ function checkFreshness(one: Facts, earlier: readonly Facts[]): RuleViolation | 
   );
 }
 
-function checkWatchComplete(one: Facts, other: Facts): RuleViolation | undefined {
+function checkWatchComplete(one: CallFacts, other: CallFacts): RuleViolation | undefined {
   const { watch, revision = 0 } = one;
   if (watch === undefined) return undefined;
   const missed = other.spans.find(
@@ -133,7 +133,7 @@ function checkWatchComplete(one: Facts, other: Facts): RuleViolation | undefined
   return ruleViolation('complete', [one, text], describeSpan(other, missed));
 }
 
-function checkUniqueRevision(one: Facts, other: Facts): RuleViolation | undefined {
+function checkUniqueRevision(one: CallFacts, other: CallFacts): RuleViolation | undefined {
   if (one === other || one.write === undefined || other.write === undefined) return undefined;
   if (one.revision !== other.revision) return undefined;
   return ruleViolation(
@@ -143,7 +143,7 @@ function checkUniqueRevision(one: Facts, other: Facts): RuleViolation | undefine
   );
 }
 
-function checkRevokedLease(one: Facts, revoke: Facts): RuleViolation | undefined {
+function checkRevokedLease(one: CallFacts, revoke: CallFacts): RuleViolation | undefined {
   const { call, revision = Infinity } = revoke;
   if (call.f !== 'revoke') return undefined;
   const left = one.spans.find(({ lease, to }) => lease === call.input && to >= revision);
@@ -154,7 +154,7 @@ function checkRevokedLease(one: Facts, revoke: Facts): RuleViolation | undefined
 
 /** Returns an operation's spans. A list also implies that the objects it omits are absent. */
 function spansWithAbsentObjects(
-  { call, spans, revision }: Facts,
+  { call, spans, revision }: CallFacts,
   objects: readonly VersionSpan[],
 ): readonly VersionSpan[] {
   if (call.f !== 'list' || revision === undefined) return spans;
@@ -165,7 +165,7 @@ function spansWithAbsentObjects(
   return all;
 }
 
-function checkSnapshotAgreement(one: Facts, other: Facts): RuleViolation | undefined {
+function checkSnapshotAgreement(one: CallFacts, other: CallFacts): RuleViolation | undefined {
   for (const b of spansWithAbsentObjects(other, one.spans)) {
     for (const a of one.spans) {
       if (a.mod === 0 || a.from > b.to || b.from > a.to) continue;
@@ -184,11 +184,11 @@ function isSameVersion(a: VersionSpan, b: VersionSpan): boolean {
 }
 
 /** A write is the cause of its own result. */
-function isWrittenByOperation({ write }: Facts, { previous }: VersionSpan): boolean {
+function isWrittenByOperation({ write }: CallFacts, { previous }: VersionSpan): boolean {
   return write !== undefined && previous !== undefined;
 }
 
-function checkVersionCause(one: Facts, causes: ChangeCauseIndex): RuleViolation | undefined {
+function checkVersionCause(one: CallFacts, causes: ChangeCauseIndex): RuleViolation | undefined {
   const span = one.spans.find(
     (each) => each.mod > 0 && !isWrittenByOperation(one, each) && !causes.explainsVersion(each),
   );
@@ -199,8 +199,8 @@ function checkVersionCause(one: Facts, causes: ChangeCauseIndex): RuleViolation 
 }
 
 function checkRemovalCause(
-  one: Facts,
-  other: Facts,
+  one: CallFacts,
+  other: CallFacts,
   causes: ChangeCauseIndex,
 ): RuleViolation | undefined {
   for (const gone of spansWithAbsentObjects(other, one.spans)) {

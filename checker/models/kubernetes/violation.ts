@@ -1,5 +1,5 @@
 import { show } from '../register.ts';
-import type { Facts, VersionSpan } from './facts.ts';
+import type { CallFacts, VersionSpan } from './facts.ts';
 
 /** The guarantees that a Kubernetes informer relies on. Every explanation ends with one of them. */
 export const RULES = {
@@ -15,7 +15,7 @@ export const RULES = {
 } as const;
 
 /** An operation and the text that follows its name in an explanation. */
-export type ExplanationClause = readonly [subject: Facts, text: string];
+export type ExplanationClause = readonly [subject: CallFacts, text: string];
 
 /** A violation of a rule by one or two operations. */
 export interface RuleViolation {
@@ -27,7 +27,7 @@ export interface RuleViolation {
 
 export function explainRuleViolation(
   { rule, statements, unexplained }: RuleViolation,
-  nameOf: (subject: Facts) => string,
+  nameOf: (subject: CallFacts) => string,
 ): string {
   const parts = statements.map(
     ([subject, text], i) =>
@@ -41,7 +41,7 @@ export function explainRuleViolation(
 }
 
 /** Describes the observation that one span of an operation represents. */
-export function describeSpan(subject: Facts, span: VersionSpan): ExplanationClause {
+export function describeSpan(subject: CallFacts, span: VersionSpan): ExplanationClause {
   const { name, from, to, mod, value, lease, previous, isReplaced = false } = span;
   const object = show(name);
   const leased = lease === undefined ? '' : ` with lease ${show(lease)}`;

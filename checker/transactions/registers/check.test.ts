@@ -3,8 +3,13 @@ import { defined } from '../../assert.ts';
 import type { Step } from '../anomaly.ts';
 import { checkTransactions } from '../check.ts';
 import { checkAgainstBruteForce, checkAndVerifyCycles } from '../testing/cross-check.ts';
-import { drawAtomicRun } from '../testing/draw-history.ts';
-import { checkText, toJsonLines, KEY_TYPES, parseTransactions } from '../testing/small-history.ts';
+import { generateSerialHistory } from '../testing/draw-history.ts';
+import {
+  parseAndCheckHistory,
+  toJsonLines,
+  KEY_TYPES,
+  parseTransactions,
+} from '../testing/small-history.ts';
 import { verifyCycle } from '../verify-cycle.ts';
 
 const parseConcurrent = (texts: string) =>
@@ -59,7 +64,7 @@ test.each([
 });
 
 test('a stale read of a blind write is reported with the justification of the write order that the verifier needs', () => {
-  const { history, verdict } = checkText(
+  const { history, verdict } = parseAndCheckHistory(
     toJsonLines(parseTransactions(['wx1', 'wx2', 'rx1']), 'registers'),
   );
   expect(verdict.anomalies).toMatchObject([
@@ -99,8 +104,8 @@ test('the write-order search refutes a history although each pair of writes coul
 });
 
 test('a long register history with blind writes and crashes is decided, and is unknown without a budget', () => {
-  const run = drawAtomicRun(1, { transactions: 20_000, processes: 30, keys: 5 });
-  const { history, verdict } = checkText(toJsonLines(run, 'registers'));
+  const run = generateSerialHistory(1, { transactions: 20_000, processes: 30, keys: 5 });
+  const { history, verdict } = parseAndCheckHistory(toJsonLines(run, 'registers'));
   expect(verdict.strongest).toEqual(['strict-serializable']);
   expect(checkTransactions(history, { isOver: () => true })).toMatchObject({
     anomalies: [],

@@ -4,7 +4,7 @@ import { extractCyclicSubgraph } from '../cyclic-subgraph.ts';
 import type { InferredDependencies } from '../decide-levels.ts';
 import { DependencyEdges } from '../edges.ts';
 import type { EdgeCauseResolver } from '../find-cycles.ts';
-import { includes } from '../levels.ts';
+import { impliesLevel } from '../levels.ts';
 import { searchWriteOrder } from '../search/order-writes.ts';
 import { WorkMeter, type Task } from '../task.ts';
 import { addTimeOrderEdges } from '../time.ts';
@@ -39,7 +39,7 @@ export function* inferRegisterDependencies(
     stepOf: findStep,
     searched: history.size,
     // Up to read committed, any order in which each write precedes its readers is sufficient.
-    needsSearch: (level) => !includes('read-committed', level),
+    needsSearch: (level) => !impliesLevel('read-committed', level),
     *search(level, limit) {
       const ordered = yield* searchWriteOrder(problem, level, limit, budget);
       if (ordered.type === 'unknown') findings.leaveUndecided(level, ordered.reason);

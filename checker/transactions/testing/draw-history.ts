@@ -171,7 +171,7 @@ export function generateBlindWrites(seed: number): readonly SmallTransaction[] {
  * Generates a strictly serializable register history without aborts, as in etcd: each transaction
  * takes effect atomically between its invocation and its completion. Some transactions crash.
  */
-export function drawAtomicRun(
+export function generateSerialHistory(
   seed: number,
   { transactions, processes, keys }: Record<'transactions' | 'processes' | 'keys', number>,
 ): readonly SmallTransaction[] {

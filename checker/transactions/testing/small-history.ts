@@ -86,7 +86,7 @@ export function buildHistory(
 }
 
 /** Parses and checks a history, and throws if it is malformed. */
-export function checkText(text: string | Uint8Array): CheckedHistory {
+export function parseAndCheckHistory(text: string | Uint8Array): CheckedHistory {
   const history = parseHistoryText(text);
   const verdict = checkTransactions(history);
   if ('message' in verdict) throw new Error(`${verdict.line}: ${verdict.message}`);

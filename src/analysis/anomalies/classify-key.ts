@@ -1,7 +1,7 @@
 import { type Model, MODELS, type Operation } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
 import { findCollectionViolations } from './collections.ts';
-import { allMissWrites, selectConclusiveFinalReads } from './convergence.ts';
+import { doAllReadsMissWrites, selectConclusiveFinalReads } from './convergence.ts';
 import { findCounterViolations } from './counters.ts';
 import { findLockViolations } from './locks.ts';
 import {
@@ -135,7 +135,7 @@ async function findLostWrite(
   const [read] = reads;
   if (read === undefined || model.structure !== undefined) return;
   const mutations = operations.filter((each) => !isRead(each));
-  if (!(await allMissWrites(reads, mutations, model, limits))) return;
+  if (!(await doAllReadsMissWrites(reads, mutations, model, limits))) return;
   // If the mutations alone are not linearizable, every read fails the check and proves nothing.
   if ((await isLinearizable(mutations, model, limits)) !== true) return;
   evidence.addViolation(

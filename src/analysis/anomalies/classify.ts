@@ -15,7 +15,7 @@ import { AnalysisBudget, type AnalysisLimits, ReadAbortedError } from '../judge/
 import { UserError } from '../../lib/user-error.ts';
 import { type ClusterEvent, parseClusterLog } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
-import { findCulprits, type JudgeVerdict } from '../../results/verdict.ts';
+import { findViolatingOperations, type JudgeVerdict } from '../../results/verdict.ts';
 import { classifyKeyViolations, toUnrelaxedModel } from './classify-key.ts';
 import type { InjectedFault } from './excuses.ts';
 import { makeLeaderKillPredicate } from './leader-kills.ts';
@@ -153,7 +153,7 @@ function makeUnclassifiedViolations(
   verdict: JudgeVerdict,
   classified: ReadonlySet<string | null>,
 ): readonly Violation[] {
-  const named = findCulprits(verdict)
+  const named = findViolatingOperations(verdict)
     .filter(({ key }) => !classified.has(key))
     .map(({ key, operation: { f }, sentence }): Violation => {
       return { kind: 'other', key, f, count: 1, explanation: sentence };

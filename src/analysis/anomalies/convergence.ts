@@ -21,7 +21,7 @@ export function selectConclusiveFinalReads(
 }
 
 /** Whether the checker proves that no order of the mutations explains any of the reads. */
-export async function allMissWrites(
+export async function doAllReadsMissWrites(
   reads: readonly Operation[],
   mutations: readonly Operation[],
   model: Model,

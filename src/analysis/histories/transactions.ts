@@ -58,7 +58,7 @@ export async function readTransactionsFast(
   } catch (cause) {
     throw toReadError(input.path, cause) ?? cause;
   }
-  const history = isWhole ? reader.finish() : reader.prefix();
+  const history = isWhole ? reader.finish() : reader.finishCompleteLines();
   return history && { history, isTorn: false, isWhole, remarks: [] };
 }
 

@@ -72,7 +72,7 @@ test('the background judge checks finished keys while the file grows and agrees 
   writeFileSync(path, VALID.slice(0, half).join(''));
   await until(() => judge.counts.lines === half);
   appendFileSync(path, VALID.slice(half).join(''));
-  for (const key of ['k0', 'k3', 'k5']) judge.keyFinished(key, VALID.length);
+  for (const key of ['k0', 'k3', 'k5']) judge.markKeyFinished(key, VALID.length);
   await until(() => judge.counts.keysDecided === 3);
   expect(judge.counts).toMatchObject({ lines: VALID.length, keysOpen: 5, keysInvalid: 0 });
   const verdict = await judge.verdict();
@@ -186,7 +186,7 @@ describe('failures of the background thread', () => {
       async function startAfterViolation() {
         const { path, judge } = setUpJudge({ program, isWatching });
         writeFileSync(path, WRONG.join(''));
-        judge.keyFinished('k0', WRONG.length);
+        judge.markKeyFinished('k0', WRONG.length);
         if (isWatching) await until(() => judge.violated.aborted);
         return judge;
       }

@@ -99,7 +99,7 @@ export class BackgroundJudge implements AsyncDisposable {
   }
 
   /** Reports that no operation on the key is invoked at or after this 0-based line. */
-  keyFinished(key: string, line: number): void {
+  markKeyFinished(key: string, line: number): void {
     this.#thread.notify({ type: 'finished', key, line });
   }
 

@@ -15,7 +15,7 @@ import { defined } from '../../lib/assert.ts';
 import { MILLISECOND } from '../../lib/duration.ts';
 import { decideAllKeys } from './decide-all.ts';
 import { partitionByKey } from './key-partition.ts';
-import { prove } from './prove.ts';
+import { checkAndVerifyKey } from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
 
 /** More elements than a function call accepts as spread arguments. */
@@ -69,7 +69,7 @@ test('the search checks its deadline often when thousands of operations are pend
   const { model, now } = withStepClock(modelNamed('counter'));
   const table = Table.of(operationsOf(calls, true));
   const { verdict } = runToCompletion(
-    prove(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}),
+    checkAndVerifyKey(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}),
   );
   expect(verdict).toMatchObject({ valid: 'unknown', reason: 'time' });
   expect(now() / MILLISECOND).toBeLessThan(1_000_000);
@@ -78,7 +78,9 @@ test('the search checks its deadline often when thousands of operations are pend
 test('a witness whose replay exceeds the budget leaves the key unknown', () => {
   const { model, now } = withStepClock(modelNamed('register'));
   const table = Table.of(operationsOf(times(5_000, (i) => ['write', i, i])));
-  const proved = runToCompletion(prove(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}));
+  const proved = runToCompletion(
+    checkAndVerifyKey(table, model, { ...UNLIMITED, now, deadlineNs: 1 }, {}),
+  );
   expect(proved).toMatchObject({
     isVerified: false,
     verdict: { valid: 'unknown', reason: 'time' },
@@ -109,7 +111,11 @@ test('only the stale reads listed in the verdict are formatted', () => {
   const describe: Model['describe'] = (operation) => `${++described} ${operation.f}`;
   const tally = new VerdictBuilder({ ...register, describe });
   const part = defined(partitionByKey(groupByKey(columnsOf(operationsOf(calls))))[0], 'a key');
-  tally.addKeyResult(runToCompletion(prove(part.table(), register, UNLIMITED, {})), part, []);
+  tally.addKeyResult(
+    runToCompletion(checkAndVerifyKey(part.table(), register, UNLIMITED, {})),
+    part,
+    [],
+  );
   const counts = { operations: 0, completed: 0, failed: 0, torn: false, isWhole: true };
   expect(tally.verdict({ ...counts, elapsedNs: 0, readNs: 0 }, []).stale.total).toBe(5_000);
   expect(described).toBeLessThan(100);
@@ -121,7 +127,7 @@ test('a skipped stack element is detected after 150,000 pops', () => {
   );
   const calls: readonly Call[] = [['push', 0, 0], ['push', 1, 1], ...pairs, ['pop', null, 0]];
   const table = Table.of(operationsOf(calls));
-  const deciding = prove(table, modelNamed('stack'), UNLIMITED, {});
+  const deciding = checkAndVerifyKey(table, modelNamed('stack'), UNLIMITED, {});
   expect(deciding.find((step) => step === 'refuted')).toBe('refuted');
 });
 

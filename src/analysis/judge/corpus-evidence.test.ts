@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { checkKey, MODELS, Table, type Model, type Operation } from '../../../checker/index.ts';
 import { counterexampleHistory } from '../../../checker/testing/weaken.ts';
 import { defined } from '../../lib/assert.ts';
-import { CORPUS } from '../../dev/testing/needs.ts';
+import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
 import { present } from '../../dev/testing/present.ts';
 import { readHistory } from '../histories/read.ts';
 
@@ -16,9 +16,9 @@ interface Entry {
 
 const isPresent = await present('corpus');
 const invalid = isPresent
-  ? (JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8')) as readonly Entry[]).filter(
-      ({ format, model, valid }) => format === 'jsonl' && MODELS.has(model) && !valid,
-    )
+  ? (
+      JSON.parse(readFileSync(`${HISTORY_CORPUS_DIR}index.json`, 'utf8')) as readonly Entry[]
+    ).filter(({ format, model, valid }) => format === 'jsonl' && MODELS.has(model) && !valid)
   : [];
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 1e9 };
@@ -32,7 +32,7 @@ describe.runIf(isPresent)('counterexamples from the corpus', () => {
     'the counterexample for $file is non-linearizable and minimal',
     async (entry) => {
       const model = defined(MODELS.get(entry.model), 'a model');
-      const { columns } = await readHistory(`${CORPUS}${entry.file}`);
+      const { columns } = await readHistory(`${HISTORY_CORPUS_DIR}${entry.file}`);
       const keys = Map.groupBy(new Table(columns).operations(), ({ key }) => key);
       let failed = 0;
       for (const part of keys.values()) {

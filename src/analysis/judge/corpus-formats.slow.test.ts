@@ -16,7 +16,7 @@ import {
   type WritableFormat,
 } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { CORPUS } from '../../dev/testing/needs.ts';
+import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
 import { present } from '../../dev/testing/present.ts';
 
 const isPresent = await present('corpus');
@@ -31,7 +31,7 @@ interface Entry {
 }
 
 const entries = isPresent
-  ? (JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8')) as readonly Entry[])
+  ? (JSON.parse(readFileSync(`${HISTORY_CORPUS_DIR}index.json`, 'utf8')) as readonly Entry[])
   : [];
 const BUDGET = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: 4e9 };
 
@@ -64,7 +64,7 @@ describe.runIf(isPresent)('corpus histories converted to other formats', () => {
   test.each(entries)(
     '$file keeps its verdict after conversion to EDN, CSV and text',
     ({ file, model, valid, initial = null, nil }) => {
-      const text = readFileSync(`${CORPUS}${file}`, 'utf8');
+      const text = readFileSync(`${HISTORY_CORPUS_DIR}${file}`, 'utf8');
       const events = parseEvents(text, {
         ...(initial === null ? {} : { initial }),
         ...(nil === undefined ? {} : { nil }),

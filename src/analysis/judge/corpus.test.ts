@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { MODELS, type Json } from '../../../checker/index.ts';
-import { CORPUS } from '../../dev/testing/needs.ts';
+import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
 import { present } from '../../dev/testing/present.ts';
 import { judgeFile } from './judge.ts';
 
@@ -19,9 +19,9 @@ interface Entry {
 }
 
 const entries = isPresent
-  ? (JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8')) as readonly Entry[]).filter((entry) =>
-      MODELS.has(entry.model),
-    )
+  ? (
+      JSON.parse(readFileSync(`${HISTORY_CORPUS_DIR}index.json`, 'utf8')) as readonly Entry[]
+    ).filter((entry) => MODELS.has(entry.model))
   : [];
 
 describe.runIf(isPresent)('the corpus of histories with known verdicts', () => {
@@ -43,7 +43,7 @@ describe.runIf(isPresent)('the corpus of histories with known verdicts', () => {
         ...(nil === undefined ? {} : { nil }),
         ...(initial === null ? {} : { initial }),
       };
-      const { verdict } = await judgeFile(`${CORPUS}${file}`, { model, reading });
+      const { verdict } = await judgeFile(`${HISTORY_CORPUS_DIR}${file}`, { model, reading });
       expect({ valid: verdict.valid, unknown: verdict.unknown }).toEqual({ valid, unknown: [] });
       expect(verdict.operations + verdict.failed).toBe(ops);
       expect(verdict.failures.every((failure) => failure.stuck.isExact)).toBe(true);

@@ -14,7 +14,7 @@ let reportedMs = -Infinity;
 function reportProgress(progress: CustomModelThread['progress']): void {
   if (performance.now() - reportedMs < PROGRESS_INTERVAL_MS) return;
   reportedMs = performance.now();
-  host.report(progress);
+  host.reportProgress(progress);
 }
 
 async function checkWithCustomModel({

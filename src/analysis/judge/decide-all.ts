@@ -7,7 +7,7 @@ import type { KeyPartition } from './key-partition.ts';
 import type { CheckerThreadPool, PoolOptions } from './pool.ts';
 import {
   needsMoreTime,
-  prove,
+  checkAndVerifyKey,
   mergeKeyResults,
   makeUnsearchedResult,
   type KeyResult,
@@ -198,7 +198,12 @@ class RoundScheduler implements Disposable {
       const share = keyTimeBudgetNs(queue, at, limits.deadlineNs - begin, lanes);
       this.#shares[key] = share;
       const budget = { now, memoryBytesMax: limits.memory, deadlineNs: begin + share };
-      const proving = prove(this.#getKeyPartition(key).table(), this.#model, budget, this.#options);
+      const proving = checkAndVerifyKey(
+        this.#getKeyPartition(key).table(),
+        this.#model,
+        budget,
+        this.#options,
+      );
       let step = proving.next();
       while (step.done !== true) {
         if (now() >= this.#yieldAtNs) await this.#yieldToEventLoop(limits);

@@ -23,7 +23,7 @@ import { STANDARD_INPUT } from '../histories/source.ts';
  *
  * @throws UserError like `streamHistoryEvents` and `applyInitialStates`; GONG-E106 if no model fits
  */
-export async function* streamWithInitialStates(
+export async function* streamEventsWithInitialStates(
   path: string,
   reading: HistoryReadSettings,
 ): EventStream {

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
 import { generateHistory, type GenerateOptions } from '../../../checker/testing/generate.ts';
 import { UserError } from '../../lib/user-error.ts';
-import { explain } from '../../report/text/verdict.ts';
+import { explainVerdict } from '../../report/text/verdict.ts';
 import { judgeFile, type JudgeOptions } from './judge.ts';
 import { REPORTED_FAILURES_MAX } from './failure-selection.ts';
 import { type JudgeVerdict, failuresInOrder } from '../../results/verdict.ts';
@@ -77,7 +77,7 @@ test('every key of a valid history has a verified witness', async () => {
     failures: [],
     unknown: [],
   });
-  expect(explain(verdict)).toMatch(/^LINEARIZABLE\n/);
+  expect(explainVerdict(verdict)).toMatch(/^LINEARIZABLE\n/);
 });
 
 test('the verdict identifies a single stale read among many keys, and the value that it missed', async () => {
@@ -87,7 +87,7 @@ test('the verdict identifies a single stale read among many keys, and the value 
   const [failure] = verdict.failures;
   expect(failure?.couldNotPlace.id).toBe(failure?.staleReads[0]?.read.id);
   expect(failure?.sentence).toMatch(/^read .*\bk\d/);
-  const explained = explain(verdict);
+  const explained = explainVerdict(verdict);
   expect(explained).toMatch(/^NOT LINEARIZABLE\n/);
   expect(explained).toContain(failure?.sentence);
   expect(explained.split('\n').length).toBeLessThan(40);
@@ -121,7 +121,7 @@ test('the key with the worst stale read is listed and explained first, however m
   const inOrder = failuresInOrder(verdict).map(({ key }) => key);
   expect(inOrder.slice(0, 3)).toEqual(['k119', 'k0', 'k1']);
   expect(new Set(inOrder).size).toBe(REPORTED_FAILURES_MAX);
-  const explained = explain(verdict).split('\n');
+  const explained = explainVerdict(verdict).split('\n');
   expect(explained.filter((line) => line.startsWith('read of key'))).toEqual([
     expect.stringContaining('of key k119 '),
     expect.stringContaining('of key k119 '),
@@ -144,7 +144,7 @@ test('control characters in a key are escaped in the explanation', async () => {
   });
   const verdict = await judge(text(events));
   expect(verdict.failures[0]?.key).toBe(key);
-  const explained = explain(verdict);
+  const explained = explainVerdict(verdict);
   // oxlint-disable-next-line no-control-regex -- control characters are what it is about
   expect(explained).not.toMatch(/[\u0000-\u0009\u000b-\u001f\u202e]/);
   expect(explained).toContain('a\\u001b[2Jb\\u000ac\\u202e\\u0000');
@@ -157,10 +157,10 @@ test('the explanation uses the singular for one operation, key or witness', asyn
     { index: 2, time: 2, process: 0, type: 'invoke', f: 'read', value: null },
     { index: 3, time: 3, process: 0, type: 'ok', f: 'read', value: null },
   ] as const;
-  const one = explain(await judge(text(events.slice(0, 2)), { isVerified: false }));
+  const one = explainVerdict(await judge(text(events.slice(0, 2)), { isVerified: false }));
   expect(one).toMatch(/\b1 operation\b.*\b1 key\b/);
   expect(one).toMatch(/\b1 witness\b/);
-  expect(explain(await judge(text(events)))).toMatch(/\b1 operation\b/);
+  expect(explainVerdict(await judge(text(events)))).toMatch(/\b1 operation\b/);
 });
 
 describe('faults that are active during a violation', () => {
@@ -202,7 +202,7 @@ describe('faults that are active during a violation', () => {
         healTime: 10_000_000,
       },
     ]);
-    expect(explain(verdict)).toContain('partition:one');
+    expect(explainVerdict(verdict)).toContain('partition:one');
   });
 });
 
@@ -283,7 +283,7 @@ describe('errors in the input', () => {
 test('an empty history is accepted with the headline NOTHING PROVED', async () => {
   const verdict = await judge('');
   expect(verdict).toMatchObject({ valid: true, operations: 0, completed: 0, keys: { total: 0 } });
-  expect(explain(verdict)).toMatch(/^NOTHING PROVED/);
+  expect(explainVerdict(verdict)).toMatch(/^NOTHING PROVED/);
 });
 
 describe('incomplete checks', () => {
@@ -293,12 +293,12 @@ describe('incomplete checks', () => {
     let time = 0;
     const verdict = await judge(hard, { budgetNs: 1_000, now: () => (time += 400) });
     expect(verdict).toMatchObject({ valid: 'unknown', unknown: [{ key: null, reason: 'time' }] });
-    expect(explain(verdict)).toContain('time budget');
+    expect(explainVerdict(verdict)).toContain('time budget');
     const [open] = verdict.unknown;
     expect(open?.completions).toBe(verdict.completed);
     expect(open?.completionsProven).toBeLessThan(verdict.completed);
     expect(verdict.engines).toEqual({ [open?.engine ?? '']: 1 });
-    expect(explain(verdict)).toMatch(
+    expect(explainVerdict(verdict)).toMatch(
       new RegExp(`${open?.engine} .*${open?.completionsProven} of ${verdict.completed}`),
     );
   });

@@ -15,7 +15,7 @@ import type { KeyPartition } from './key-partition.ts';
 import {
   EXPLANATION_BUDGET_NS,
   needsMoreTime,
-  prove,
+  checkAndVerifyKey,
   mergeKeyResults,
   type KeyResult,
 } from './prove.ts';
@@ -275,7 +275,9 @@ export class LiveJudge {
     const begin = now();
     const memoryBytesMax = this.#limits.keyMemoryBytes;
     const budget = { now, memoryBytesMax, deadlineNs: begin + limitNs };
-    const result = yield* prove(part.table(), model, budget, { explainNs: EXPLANATION_BUDGET_NS });
+    const result = yield* checkAndVerifyKey(part.table(), model, budget, {
+      explainNs: EXPLANATION_BUDGET_NS,
+    });
     this.#workedNs += now() - begin;
     yield;
     return result;

@@ -36,7 +36,8 @@ const judge = new LiveJudge({
   model: findModel(model),
   now,
   isWatching,
-  onViolation: (violation, failure) => host.report({ type: 'violation', violation, failure }),
+  onViolation: (violation, failure) =>
+    host.reportProgress({ type: 'violation', violation, failure }),
 });
 
 function handleNotice(notice: LiveThread['notice']): void {
@@ -109,7 +110,7 @@ let countsAt = 0;
 
 function reportCounts(): void {
   if (now() < countsAt) return;
-  host.report({ type: 'counts', counts: judge.counts });
+  host.reportProgress({ type: 'counts', counts: judge.counts });
   countsAt = now() + PROGRESS_INTERVAL_NS;
 }
 

@@ -9,7 +9,7 @@ import {
   type PoolThreadProtocol,
   type PoolTask,
 } from './pool.ts';
-import { prove, makeUnsearchedResult, type KeyResult } from './prove.ts';
+import { checkAndVerifyKey, makeUnsearchedResult, type KeyResult } from './prove.ts';
 import { restoreSharedHistory } from './shared-history.ts';
 import { isInterrupted, keyTimeBudgetNs, claimNextKey } from './work-queue.ts';
 
@@ -25,7 +25,7 @@ host.serve((task) => {
     busy[lane] = key;
     try {
       const limitNs = keyTimeBudgetNs(queue, at, deadlineNs - now(), lanes);
-      host.report({ key, proved: checkQueuedKey(key, limitNs, task) });
+      host.reportProgress({ key, proved: checkQueuedKey(key, limitNs, task) });
     } catch {
       // The main thread rechecks the key and reports the error.
     }
@@ -40,7 +40,7 @@ function checkQueuedKey(
 ): KeyResult {
   const table = getKeyTable(grouped, key);
   const budget = { now, memoryBytesMax, deadlineNs: now() + limitNs };
-  const proving = prove(table, model, budget, host.data);
+  const proving = checkAndVerifyKey(table, model, budget, host.data);
   for (;;) {
     const step = proving.next();
     if (step.done === true) return step.value;

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { SECOND } from '../../lib/duration.ts';
 import { monotonicNs as now } from './analysis-budget.ts';
 import { CheckerThreadPool, type PoolOptions } from './pool.ts';
-import { prove, type KeyResult } from './prove.ts';
+import { checkAndVerifyKey, type KeyResult } from './prove.ts';
 import { shareHistory } from './shared-history.ts';
 import { keyedHistory, type KeyedHistory } from './testing/keyed-histories.ts';
 import { interruptQueue, operationsLeft, createWorkQueue, type WorkQueue } from './work-queue.ts';
@@ -42,7 +42,7 @@ test('pool workers reach the same verified verdicts as the main thread', async (
   expect(answers.size).toBe(INVALID_HISTORY.parts.length);
   for (const [key, part] of INVALID_HISTORY.parts.entries()) {
     const budget = { now, deadlineNs: Infinity, memoryBytesMax: GIBIBYTE };
-    const proving = prove(part.table(), INVALID_HISTORY.model, budget, {});
+    const proving = checkAndVerifyKey(part.table(), INVALID_HISTORY.model, budget, {});
     let step = proving.next();
     while (step.done !== true) step = proving.next();
     const { decideNs: _decide, evidenceNs: _evidence, verifyNs: _verify, ...own } = step.value;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { prove, type KeyResult } from './prove.ts';
+import { checkAndVerifyKey, type KeyResult } from './prove.ts';
 import { keyedHistory } from './testing/keyed-histories.ts';
 
 const BROKEN = keyedHistory({
@@ -23,7 +23,7 @@ function proved(explainNs: number | undefined): KeyResult {
     memoryBytesMax: 2 ** 30,
   };
   for (const part of BROKEN.parts) {
-    const proving = prove(part.table(), BROKEN.model, budget, { explainNs });
+    const proving = checkAndVerifyKey(part.table(), BROKEN.model, budget, { explainNs });
     let step = proving.next();
     while (step.done !== true) step = proving.next();
     if (step.value.verdict.valid === false) return step.value;

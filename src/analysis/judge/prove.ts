@@ -42,7 +42,7 @@ export interface KeyResult {
 }
 
 /** Checks one key and replays its witness, yielding between slices of work. */
-export function* prove(
+export function* checkAndVerifyKey(
   table: Table,
   model: Model,
   budget: Budget,

@@ -11,11 +11,11 @@ import {
   type Json,
 } from '../../../checker/index.ts';
 import { defined } from '../../lib/assert.ts';
-import { explain } from '../../report/text/verdict.ts';
+import { explainVerdict } from '../../report/text/verdict.ts';
 import { judgeFile } from './judge.ts';
 import { LiveJudge } from './live-judge.ts';
 import { partitionByKey } from './key-partition.ts';
-import { prove } from './prove.ts';
+import { checkAndVerifyKey } from './prove.ts';
 import { VerdictBuilder } from './verdict-builder.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
@@ -70,7 +70,7 @@ function checkWithColumns(source: Partial<Columns>): JudgeVerdict {
   const tally = new VerdictBuilder(MODEL, (index) => index + 10);
   for (const part of partitionByKey({ columns, starts: Int32Array.of(0, columns.size) })) {
     const budget = { now, deadlineNs: Infinity, memoryBytesMax: Infinity };
-    const proving = prove(part.table(), MODEL, budget, {});
+    const proving = checkAndVerifyKey(part.table(), MODEL, budget, {});
     let step = proving.next();
     while (step.done !== true) step = proving.next();
     tally.addKeyResult(step.value, part, []);
@@ -82,7 +82,7 @@ function checkWithColumns(source: Partial<Columns>): JudgeVerdict {
 test('a process name replaces the number in the explanation and accompanies it in JSON', () => {
   const verdict = checkWithColumns({ processNames: new Map([[0, 'client-0']]) });
   expect(verdict.failures[0]?.couldNotPlace).toMatchObject({ process: 0, processName: 'client-0' });
-  const text = explain(verdict);
+  const text = explainVerdict(verdict);
   expect(text).toContain('client-0');
   expect(text).toContain('process 2');
   expect(text).not.toContain('process 0');
@@ -97,7 +97,7 @@ test('a verdict on a history without timestamps shows line numbers and no durati
     returnLine: 15,
   });
   expect(failure?.staleReads[0]?.staleByNs).toBeNull();
-  const text = explain(verdict);
+  const text = explainVerdict(verdict);
   expect(text).toContain('line 14 to line 15');
   expect(text.replace(/decided in .*/, '')).not.toMatch(/\d (?:n|µ|m)?s\b/);
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
 import { InvariantError } from '../../lib/assert.ts';
-import { explain } from '../../report/text/verdict.ts';
+import { explainVerdict } from '../../report/text/verdict.ts';
 import { judgeFile } from './judge.ts';
 
 // Test files share a module cache. Reset it so that the mock does not leak into other files.
@@ -65,7 +65,7 @@ test('a witness that fails to replay does not hide a violation on another key', 
       failures: [{ key: 'broken' }],
       unknown: [{ key: 'bad', reason: 'witness', operations: 2 }],
     });
-    expect(explain(verdict)).toMatch(/^NOT LINEARIZABLE\n/);
-    expect(explain(verdict)).toContain('bug in Gong');
+    expect(explainVerdict(verdict)).toMatch(/^NOT LINEARIZABLE\n/);
+    expect(explainVerdict(verdict)).toContain('bug in Gong');
   }
 });

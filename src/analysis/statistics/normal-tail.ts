@@ -1,5 +1,5 @@
 /** Returns P(Z > z) for a standard normal Z, to 1.2e-7 (Press et al., Numerical Recipes, erfcc). */
-export function upperTail(z: number): number {
+export function normalUpperTail(z: number): number {
   const x = Math.abs(z) / Math.SQRT2;
   const t = 1 / (1 + x / 2);
   const coefficients = [

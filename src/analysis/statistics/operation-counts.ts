@@ -86,10 +86,10 @@ export class OperationCounter {
     const isTimeout = waitedNs >= TIMEOUT_DETECTION_RATIO * this.#timeoutNs;
     const kind = isTimeout ? 'timeout' : escapeToOneLine(message.slice(0, ERROR_KIND_LENGTH_MAX));
     const outcome = isTimeout ? 'unanswered' : 'failed';
-    this.recordErrors({ outcome, kind, count: 1, maxNs: Math.round(waitedNs) });
+    this.addErrorKind({ outcome, kind, count: 1, maxNs: Math.round(waitedNs) });
   }
 
-  recordErrors(errors: ErrorKind): void {
+  addErrorKind(errors: ErrorKind): void {
     const { outcome, count, maxNs } = errors;
     const pattern = errors.kind.replace(
       NUMBER_OR_STATUS_REGEX,
@@ -113,7 +113,7 @@ export class OperationCounter {
 
   add({ succeeded, errorKinds }: Pick<OperationCounts, 'succeeded' | 'errorKinds'>): void {
     this.#succeeded += succeeded;
-    for (const errors of errorKinds) this.recordErrors(errors);
+    for (const errors of errorKinds) this.addErrorKind(errors);
   }
 
   counts(): OperationCounts {

@@ -41,13 +41,13 @@ export class PhaseTracker {
     this.recoveryNs = recoveryNs;
   }
 
-  began(fault: number, name: string, timeNs: number): void {
+  recordFaultStart(fault: number, name: string, timeNs: number): void {
     this.#intervals.push({ fault, name, beganNs: timeNs, healedNs: null });
     this.#activeFaults++;
   }
 
   /** Records a heal. Does nothing if the fault is not active. */
-  healed(fault: number, timeNs: number): void {
+  recordFaultHeal(fault: number, timeNs: number): void {
     const at = this.#intervals.findLastIndex((one) => one.fault === fault && one.healedNs === null);
     const active = this.#intervals[at];
     if (active === undefined) return;

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { lowerConfidenceBound, shareAtMost, clopperPearsonInterval } from './proportion.ts';
+import {
+  lowerConfidenceBound,
+  upperConfidenceBound,
+  clopperPearsonInterval,
+} from './proportion.ts';
 
 test.each([
   { count: 0, of: 20, low: 0, high: 0.168433471, most: 0.1391083407, least: 0 },
@@ -32,12 +36,12 @@ test.each([
   const { low, high } = clopperPearsonInterval({ count, of });
   expect(low).toBeCloseTo(known.low, 9);
   expect(high).toBeCloseTo(known.high, 9);
-  expect(shareAtMost({ count, of })).toBeCloseTo(known.most, 9);
+  expect(upperConfidenceBound({ count, of })).toBeCloseTo(known.most, 9);
   expect(lowerConfidenceBound({ count, of }, 0.99)).toBeCloseTo(known.least, 9);
 });
 
 test('an empty sample gives the interval [0, 1], and an invalid count is rejected', () => {
   expect(clopperPearsonInterval({ count: 0, of: 0 })).toEqual({ low: 0, high: 1 });
-  expect(() => shareAtMost({ count: 3, of: 2 })).toThrow('3 occurrences in 2 runs');
+  expect(() => upperConfidenceBound({ count: 3, of: 2 })).toThrow('3 occurrences in 2 runs');
   expect(() => lowerConfidenceBound({ count: -1, of: 2 })).toThrow(RangeError);
 });

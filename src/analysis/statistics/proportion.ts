@@ -9,7 +9,7 @@ export interface BinomialSample {
  *
  * @see Clopper & Pearson 1934, The use of confidence or fiducial limits
  */
-export function shareAtMost({ count, of }: BinomialSample, confidence = 0.95): number {
+export function upperConfidenceBound({ count, of }: BinomialSample, confidence = 0.95): number {
   if (!(Number.isInteger(count) && Number.isInteger(of) && 0 <= count && count <= of)) {
     throw new RangeError(`${count} occurrences in ${of} runs is not a valid proportion`);
   }
@@ -26,7 +26,7 @@ export function shareAtMost({ count, of }: BinomialSample, confidence = 0.95): n
 
 /** Returns the one-sided lower confidence bound of a proportion. */
 export function lowerConfidenceBound({ count, of }: BinomialSample, confidence = 0.95): number {
-  return 1 - shareAtMost({ count: of - count, of }, confidence);
+  return 1 - upperConfidenceBound({ count: of - count, of }, confidence);
 }
 
 /** Returns the two-sided Clopper-Pearson confidence interval of a proportion. */
@@ -35,7 +35,7 @@ export function clopperPearsonInterval(
   confidence = 0.95,
 ): { readonly low: number; readonly high: number } {
   const each = (1 + confidence) / 2;
-  return { low: lowerConfidenceBound(observed, each), high: shareAtMost(observed, each) };
+  return { low: lowerConfidenceBound(observed, each), high: upperConfidenceBound(observed, each) };
 }
 
 /** The binomial distribution function. Terms are computed as logarithms to avoid underflow. */

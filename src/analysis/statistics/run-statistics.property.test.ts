@@ -98,9 +98,9 @@ test("the throughput of a phase is computed from that phase's duration only", ()
     statistics.record({ f: 'read', outcome: 'ok', isMutation: false, intendedNs, completedNs });
   };
   for (const at of [1, 2, 3, 4]) ok(at * 1e9);
-  phases.began(0, 'kill:one', 4e9 + 1);
+  phases.recordFaultStart(0, 'kill:one', 4e9 + 1);
   ok(5e9);
-  phases.healed(0, 6e9 + 1);
+  phases.recordFaultHeal(0, 6e9 + 1);
   ok(6.5e9);
   const { rows, phases: byPhase, phaseNs } = statistics.snapshot(10e9);
   expect(statistics.phaseNs(10e9)).toEqual(phaseNs);
@@ -144,12 +144,12 @@ test("the phase lengths partition the run's duration", () => {
 
 test('with overlapping faults, the fault phase lasts until the last fault heals', () => {
   const phases = new PhaseTracker(10);
-  phases.began(0, 'kill:one', 100);
-  phases.began(1, 'pause:one', 150);
-  phases.healed(0, 200);
+  phases.recordFaultStart(0, 'kill:one', 100);
+  phases.recordFaultStart(1, 'pause:one', 150);
+  phases.recordFaultHeal(0, 200);
   expect(phases.phaseOf(205)).toBe('fault');
-  phases.healed(1, 300);
-  phases.healed(1, 400);
+  phases.recordFaultHeal(1, 300);
+  phases.recordFaultHeal(1, 400);
   expect([299, 300, 309, 310].map((ns) => phases.phaseOf(ns))).toEqual([
     'fault',
     'recovery',

@@ -1,4 +1,4 @@
-import { upperTail } from './normal-tail.ts';
+import { normalUpperTail } from './normal-tail.ts';
 
 /** The largest sample for the exact distribution. Larger samples use the normal approximation. */
 const EXACT_TEST_SAMPLES_MAX = 60;
@@ -51,7 +51,8 @@ export function signedRankPValue(values: readonly number[]): number {
   const above = means.reduce((sum, mean) => sum + (mean >= 0 ? 1 : 0), 0);
   const below = means.reduce((sum, mean) => sum + (mean <= 0 ? 1 : 0), 0);
   const smaller = Math.min(above, below);
-  if (count > EXACT_TEST_SAMPLES_MAX) return Math.min(1, 2 * upperTail(-zScore(count, smaller)));
+  if (count > EXACT_TEST_SAMPLES_MAX)
+    return Math.min(1, 2 * normalUpperTail(-zScore(count, smaller)));
   let sum = 0;
   for (const share of rankSumDistribution(count).subarray(0, smaller + 1)) sum += share;
   return Math.min(1, 2 * sum);
@@ -91,7 +92,7 @@ function approximateCriticalSum(count: number, level: number): number {
   let rejected = -1;
   while (accepted - rejected > 1) {
     const middle = Math.floor((accepted + rejected) / 2);
-    if (2 * upperTail(-zScore(count, middle)) <= level) rejected = middle;
+    if (2 * normalUpperTail(-zScore(count, middle)) <= level) rejected = middle;
     else accepted = middle;
   }
   return rejected;

@@ -55,7 +55,8 @@ test('measured staleness matches a brute-force computation over the acknowledged
       const writes = writesOf(steps);
       const watch = new StalenessTracker();
       for (const { version, ns } of writes) watch.recordWrite('k', version, ns);
-      for (const { ms, ...read } of reads) watch.read({ ...read, key: 'k', invokedNs: ms * MS });
+      for (const { ms, ...read } of reads)
+        watch.recordRead({ ...read, key: 'k', invokedNs: ms * MS });
       const rows = watch.rows('stale');
       expect(rows.map(({ node }) => node)).toEqual([
         null,
@@ -90,6 +91,6 @@ test('a write acknowledged at the moment a read begins does not make the read st
   const watch = new StalenessTracker();
   watch.recordWrite('k', 1, 5 * MS);
   watch.recordWrite('k', 2, 9 * MS);
-  watch.read({ key: 'k', version: 1, node: 'n1', invokedNs: 9 * MS });
+  watch.recordRead({ key: 'k', version: 1, node: 'n1', invokedNs: 9 * MS });
   expect(watch.rows('linearizable')[0]).toMatchObject({ reads: 1, stale: 0 });
 });

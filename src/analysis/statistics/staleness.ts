@@ -61,7 +61,7 @@ export class StalenessTracker {
     its.timesNs.push(acknowledgedNs);
   }
 
-  read({ key, version, node, invokedNs }: VersionRead): void {
+  recordRead({ key, version, node, invokedNs }: VersionRead): void {
     const ages = this.#nodes.get(node) ?? new StalenessHistograms();
     this.#nodes.set(node, ages);
     const { versions = [], timesNs = [] } = this.#keys.get(key) ?? {};

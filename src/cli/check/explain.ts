@@ -6,7 +6,7 @@ import {
   explainHistoryFile,
   type ExplainOptions,
   makeDirectory,
-  writeFailure,
+  writeFailureDirectory,
 } from '../../report/failure/files.ts';
 import { isolationMarkdown } from '../../report/isolation/documents.ts';
 import { writeAtomically } from '../../results/atomic-file.ts';
@@ -32,7 +32,7 @@ export async function writeCheckExplanation(
   const paths = runPaths(file);
   const isRun = existsSync(paths.manifest);
   if (isRun && directory === undefined) {
-    await writeFailure(paths, verdict, signal);
+    await writeFailureDirectory(paths, verdict, signal);
     return path.join(paths.failureDir, 'explain.md');
   }
   const source = isRun ? paths.history : history;

@@ -3,7 +3,7 @@ import type { AnalysisLimits } from '../../analysis/judge/analysis-budget.ts';
 import type { Analysis, IsolationAnalysis, ModelAnalysis } from '../../analysis/judge/analysis.ts';
 import { CHECK_SCHEMA_VERSION, type CheckJson } from '../../results/check-line.ts';
 import type { Manifest } from '../../results/manifest.ts';
-import { isVacuouslyValid, toPublishedVerdict } from '../../results/nothing-proved.ts';
+import { isVacuouslyValid, markVacuousVerdictUnknown } from '../../results/nothing-proved.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 import type { ViolationAssessment } from '../../experiments/run/assess-violations.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
@@ -65,7 +65,7 @@ async function printVerdict(
   if (flags.json === true) {
     const line: CheckJson = {
       file,
-      ...toPublishedVerdict(verdict),
+      ...markVacuousVerdictUnknown(verdict),
       schema: CHECK_SCHEMA_VERSION,
       remarks,
       ...(interpretation && { interpretation }),
@@ -91,8 +91,8 @@ async function printIsolationVerdict(
   if (isVacuouslyValid(line)) process.stderr.write(formatEmptyHistoryError(file, line));
   if (flags.json === true) {
     const both = {
-      ...toPublishedVerdict(line),
-      ...(byModel && toPublishedVerdict(byModel.verdict)),
+      ...markVacuousVerdictUnknown(line),
+      ...(byModel && markVacuousVerdictUnknown(byModel.verdict)),
     };
     process.stdout.write(`${JSON.stringify(both)}\n`);
   } else {
@@ -165,7 +165,7 @@ async function formatVerdict(
   { verdict, remarks: notes, elements }: ModelAnalysis,
   assessment: ViolationAssessment | undefined,
 ): Promise<string> {
-  const { explain } = await import('../../report/text/verdict.ts');
+  const { explainVerdict } = await import('../../report/text/verdict.ts');
   const known =
     assessment === undefined
       ? ''
@@ -173,11 +173,11 @@ async function formatVerdict(
         (await import('../../report/text/result.ts')).describeKnownFailures(
           assessment.expectations,
         );
-  const { drawFailure } = await import('../../report/text/timeline.ts');
+  const { drawCounterexample } = await import('../../report/text/timeline.ts');
   // Output that is not a terminal has no width limit, but long lines are hard to read.
   const width = (process.stdout.isTTY ? process.stdout.columns : undefined) ?? 100;
-  const text = explain(verdict, {
-    draw: (failure) => drawFailure(failure, width - 2),
+  const text = explainVerdict(verdict, {
+    draw: (failure) => drawCounterexample(failure, width - 2),
     notes,
     elements,
   });

@@ -8,7 +8,7 @@ import {
   parseTransactions,
 } from '../../../checker/transactions/testing/small-history.ts';
 import { readCheckLine } from '../../dev/testing/check-line-schema.ts';
-import { CORPUS } from '../../dev/testing/needs.ts';
+import { HISTORY_CORPUS_DIR } from '../../dev/testing/needs.ts';
 import { present } from '../../dev/testing/present.ts';
 
 const ENTRY_POINT = join(import.meta.dirname, '../gong.mjs');
@@ -182,7 +182,7 @@ describe.runIf(hasCorpus)('example histories from Elle', () => {
       anomalies: ['G-single-realtime'],
     },
   ])('$file satisfies $strongest', ({ file, strongest, anomalies }) => {
-    const path = join(CORPUS, 'elle', file);
+    const path = join(HISTORY_CORPUS_DIR, 'elle', file);
     const { code, out } = gong([path, '--json']);
     expect(code).toBe(1);
     const names = anomalies.map((name) => expect.objectContaining({ name }));

@@ -1,7 +1,7 @@
 import type { HistoryWriter } from '../../../checker/index.ts';
 import { sortEventsByTime } from '../../analysis/histories/events-by-time.ts';
 import { streamHistoryEvents } from '../../analysis/histories/events.ts';
-import { streamWithInitialStates } from '../../analysis/judge/initial-events.ts';
+import { streamEventsWithInitialStates } from '../../analysis/judge/initial-events.ts';
 import { resolveStreamOptions } from '../../analysis/judge/stream-options.ts';
 import type { HistoryReadSettings } from '../../analysis/histories/read.ts';
 import { streamAtomically } from '../../results/atomic-file.ts';
@@ -70,7 +70,9 @@ async function* convertChunks(
   const { writer, notes, signal } = options;
   const { reading, order } = await resolveStreamOptions(file, options.reading, signal);
   const isNew = reading.firstStates === undefined;
-  const read = isNew ? streamHistoryEvents(file, reading) : streamWithInitialStates(file, reading);
+  const read = isNew
+    ? streamHistoryEvents(file, reading)
+    : streamEventsWithInitialStates(file, reading);
   const isOpen = order === undefined;
   const isSorted = order === 'time' || (isOpen && writer.hasTimes === false);
   const events = isSorted ? sortEventsByTime(read, order) : read;

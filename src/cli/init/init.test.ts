@@ -60,16 +60,16 @@ const JSON_CONFIG = { suites: { nightly: { nemeses: ['kill'], simulated: false }
 test('an existing gong.config.json is kept, and no gong.config.ts hides it', () => {
   using project = new ScratchProject();
   project.writeJson('gong.config.json', JSON_CONFIG);
-  const { stdout } = project.gong('init', '--yes', '--no-check');
+  const { stdout } = project.runGong('init', '--yes', '--no-check');
   expect(readdirSync(project.root).toSorted()).toEqual(['gong-target.ts', 'gong.config.json']);
   expect(stdout).toMatch(/kept gong\.config\.json.*\nwarning: no suite was added/);
 });
 
 test('a command that finds two configuration files names the one that it uses', () => {
   using project = new ScratchProject();
-  project.gong('init', '--yes', '--no-check');
+  project.runGong('init', '--yes', '--no-check');
   project.writeJson('gong.config.json', JSON_CONFIG);
-  expect(project.gong('nightly', '--dry-run').stderr).toContain(
+  expect(project.runGong('nightly', '--dry-run').stderr).toContain(
     'using gong.config.ts and ignoring gong.config.json',
   );
 });

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline/promises';
 import { findConfigs } from '../../experiments/nightly/config/read.ts';
 import { optionsToArgs, stringifyOptions } from '../../experiments/nightly/combinations.ts';
 import { writeError } from '../../results/write-error.ts';
-import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from '../../experiments/run/flag-values.ts';
 import { generateConfigFile, type InitialSuite } from '../../experiments/init/config-file.ts';
@@ -186,7 +186,7 @@ async function runFirstTest({ target, workloads, options }: InitialSuite): Promi
   process.on('SIGINT', wait);
   const [code] = (await once(child, 'exit')) as [number | null];
   process.off('SIGINT', wait);
-  return exitOfProcess(code);
+  return toKnownExitCode(code);
 }
 
 const ETCD_PROBE_TIMEOUT_MS = 2000;

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { sampleRun } from '../../report/testing/sample-run.ts';
 import type { ReadModeResult } from '../../experiments/stale/read-modes.ts';
-import { runCaptured } from '../../dev/testing/captured.ts';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 
 const GONG_BIN = path.join(import.meta.dirname, '../gong.mjs');
 
@@ -96,7 +96,7 @@ test.each([
     exit: status,
     stdout,
     stderr,
-  } = await runCaptured(args, () => Promise.reject(new Error('no run may start')));
+  } = await runWithCapturedOutput(args, () => Promise.reject(new Error('no run may start')));
   expect(stderr).toContain(code);
   expect({ status, stdout }).toEqual({ status: 64, stdout: '' });
 });

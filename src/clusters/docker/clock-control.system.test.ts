@@ -59,9 +59,9 @@ describe.skipIf(!hasEngine)('clock faults in containers', () => {
   test('clock jumps affect only the chosen nodes, add up, heal, and leave monotonic time alone', async () => {
     const startedMs = performance.now();
     const upBefore = await upMs(n1);
-    const back = await clocks.jump([n1], -5 * HOUR_S * SECOND);
+    const back = await clocks.shiftClocks([n1], -5 * HOUR_S * SECOND);
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([-5, 0]);
-    const ahead = await clocks.jump([n1, n2], 48 * HOUR_S * SECOND);
+    const ahead = await clocks.shiftClocks([n1, n2], 48 * HOUR_S * SECOND);
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([43, 48]);
     await back[Symbol.asyncDispose]();
     expect([await hoursAhead(n1), await hoursAhead(n2)]).toEqual([48, 48]);
@@ -89,9 +89,9 @@ describe.skipIf(!hasEngine)('clock faults in containers', () => {
 
   test('a clock offset survives a restart and can be changed while the node is down', async () => {
     const processes = defined(cluster.processes, 'the cluster has process control');
-    await clocks.jump([n1], 7 * HOUR_S * SECOND);
+    await clocks.shiftClocks([n1], 7 * HOUR_S * SECOND);
     await processes.kill(n1);
-    await clocks.jump([n1], HOUR_S * SECOND);
+    await clocks.shiftClocks([n1], HOUR_S * SECOND);
     await processes.start(n1);
     await vi.waitFor(() => send(n1), 30_000);
     expect(await hoursAhead(n1)).toBe(8);

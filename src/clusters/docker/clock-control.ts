@@ -38,7 +38,7 @@ export const CLOCK_FEATURE: PodFeature = {
     return {
       shared: [CLOCK_DIRECTORY],
       env: FAKETIME_ENV_VARS,
-      controls: async (pods) => ({ clocks: new PodClocks(pods) }),
+      createControls: async (pods) => ({ clocks: new PodClocks(pods) }),
     };
   },
 };
@@ -53,7 +53,7 @@ class PodClocks implements ClockControl {
     this.#faults = new ProbedFaultRunner(pods);
   }
 
-  jump(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault> {
+  shiftClocks(nodes: readonly NodeId[], aheadNs: number): Promise<ObservedFault> {
     const jump = { nodes, aheadNs };
     const setAll = async (): Promise<void> => {
       await awaitAllSettled(nodes.map((node) => this.#applyClockOffset(node)));

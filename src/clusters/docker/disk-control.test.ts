@@ -45,7 +45,7 @@ function setUpDisk() {
 test('a node exit is expected while its disk is full, but is a crash after the heal', async () => {
   const { disks, crash, exits, heal, meets: failWritesWith, process } = setUpDisk();
   failWritesWith('No space left');
-  const fault = await disks.trouble([n1], { type: 'full' });
+  const fault = await disks.injectFailure([n1], { type: 'full' });
   crash(1);
   process.start = async () => crash(2);
   await heal(fault);
@@ -62,7 +62,7 @@ test('a node that exits while recovering from a power failure is reported as cra
 
 test('a node exit during a slow disk fault is reported as a crash', async () => {
   const { disks, crash, exits, heal } = setUpDisk();
-  const fault = await disks.trouble([n1], { type: 'slow', writesPerSecond: 5 });
+  const fault = await disks.injectFailure([n1], { type: 'slow', writesPerSecond: 5 });
   crash(4);
   await heal(fault);
   expect(exits).toEqual([4]);

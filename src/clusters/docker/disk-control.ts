@@ -50,7 +50,7 @@ export const DISKS_FEATURE: PodFeature = {
   async open(context) {
     const manager = await DiskManager.open(context);
     return {
-      controls: async (pods) => ({
+      createControls: async (pods) => ({
         disks: new DiskFaults(manager, pods),
         files: createFileControl(manager),
       }),
@@ -68,7 +68,7 @@ export class DiskFaults implements DiskControl {
     this.#pods = pods;
   }
 
-  async trouble(nodes: readonly NodeId[], trouble: DiskFailure): Promise<DiskFault> {
+  async injectFailure(nodes: readonly NodeId[], trouble: DiskFailure): Promise<DiskFault> {
     const observations: DiskObservation[] = [];
     await using healing = new AsyncDisposableStack();
     // A node may exit when it cannot write, but not when its disk is only slow.

@@ -88,7 +88,7 @@ export class DiskManager {
     const { engine, nodes, labels } = context;
     const { docker } = engine;
     const container = await docker.createContainer(
-      managerContainerOptions(context, await context.image('tools')),
+      managerContainerOptions(context, await context.resolveImageId('tools')),
     );
     const shell = await ContainerShell.attach(docker, container);
     try {

@@ -94,7 +94,7 @@ describe.runIf(hasEngine)('disk faults in containers', () => {
 
   test('a full disk rejects writes until the heal and does not affect another node', async () => {
     {
-      await using _full = await disks.trouble([n1], { type: 'full' });
+      await using _full = await disks.injectFailure([n1], { type: 'full' });
       expect((await write(n1, '/data/full')).result).toBe('ENOSPC');
       expect((await write(n2, '/data/full')).result).toBe('ok');
     }
@@ -105,7 +105,7 @@ describe.runIf(hasEngine)('disk faults in containers', () => {
     await write(n1, '/data/before');
     const pid = processes.pid(n1);
     {
-      await using _failed = await disks.trouble([n1], { type: 'read-only' });
+      await using _failed = await disks.injectFailure([n1], { type: 'read-only' });
       // The error code depends on the kernel version.
       expect((await write(n1, '/data/later')).result).toMatch(/^(EROFS|EIO|EUCLEAN)$/);
       expect(await inContainer(n1, 'ls', '/data')).toContain('before');
@@ -124,7 +124,7 @@ describe.runIf(hasEngine)('disk faults in containers', () => {
       return inContainer(n1, 'sh', '-c', `cat ${all} 2>/dev/null`);
     };
     {
-      await using _slow = await disks.trouble([n1], { type: 'slow', writesPerSecond });
+      await using _slow = await disks.injectFailure([n1], { type: 'slow', writesPerSecond });
       const { result, tookNs } = await write(n1, '/data/slow', 6);
       expect(result).toBe('ok');
       // Assert only a lower bound, which load cannot break. The first write may not be delayed.
@@ -184,7 +184,7 @@ describe.runIf(hasEngine)('disk faults in containers', () => {
   });
 
   test('healAll heals all remaining disk faults', async () => {
-    await disks.trouble([n1], { type: 'full' });
+    await disks.injectFailure([n1], { type: 'full' });
     await disks.failPower([n2]);
     await disks.healAll();
     expect(processes.pid(n2)).toBeDefined();

@@ -7,7 +7,7 @@ import { nodeId } from '../../contracts/names.ts';
 import type { ContainerLaunch, LaunchSpec } from '../../contracts/target.ts';
 import { awaitAllSettled } from '../../lib/await-all-settled.ts';
 import { assert, defined } from '../../lib/assert.ts';
-import { firstError } from '../../lib/first-error.ts';
+import { unwrapSuppressedError } from '../../lib/first-error.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { CLOCK_FEATURE } from './clock-control.ts';
@@ -109,14 +109,14 @@ async function attemptClusterLaunch(
   // Remove every resource with the run's labels, even if its creation failed halfway.
   opening.defer(() => removeRun(engine, clusterId));
   const network = await createNetwork(engine, { name: clusterId, labels });
-  if (engine.inside !== undefined) opening.use(await network.join(engine.inside.id));
+  if (engine.inside !== undefined) opening.use(await network.connectContainer(engine.inside.id));
   const context: PodContext = {
     engine,
     nodes,
     name: clusterId,
     labels,
     volumeOf: (node) => `${clusterId}-${node}`,
-    image: async (name) => (await ensureImage(engine, name, { onProgress })).id,
+    resolveImageId: async (name) => (await ensureImage(engine, name, { onProgress })).id,
   };
   const features: ActivePodFeature[] = [];
   for (const feature of ALL_POD_FEATURES) {
@@ -133,7 +133,7 @@ async function attemptClusterLaunch(
   await createPods({ options, context, network, ports, pods, features });
   signal?.throwIfAborted();
   const controls: Partial<Cluster>[] = [];
-  for (const feature of features) controls.push(await feature.controls(pods));
+  for (const feature of features) controls.push(await feature.createControls(pods));
   signal?.throwIfAborted();
   await awaitAllSettled(nodes.map((node) => pods.processes.start(node)));
   signal?.throwIfAborted();
@@ -166,8 +166,8 @@ async function createPods(start: LaunchContext): Promise<void> {
   // Build the commands first, so that an invalid setting fails before any container starts.
   const specs = nodes.map((_, i) => launchSpec(start, i));
   const [tools, image] = await Promise.all([
-    context.image('tools'),
-    context.image(imageName(options)),
+    context.resolveImageId('tools'),
+    context.resolveImageId(imageName(options)),
   ]);
   mkdirSync(options.logDir, { recursive: true });
   await awaitAllSettled(
@@ -241,7 +241,7 @@ function isPortTaken(error: unknown): boolean {
 
 /** Wraps a Docker API error in a UserError with a code and a suggested fix. */
 function wrapEngineError(error: unknown): unknown {
-  const cause = firstError(error);
+  const cause = unwrapSuppressedError(error);
   if (!(cause instanceof Error) || !('statusCode' in cause)) return error;
   return new UserError({
     kind: 'infrastructure',
@@ -257,10 +257,10 @@ function wrapEngineError(error: unknown): unknown {
 
 /** Copies each node's data volume to `<node>.tar`. Stop the nodes before calling this. */
 async function archiveData(pods: Pods, directory: string): Promise<void> {
-  if (pods.created.length === 0) return;
+  if (pods.createdPods.length === 0) return;
   await mkdir(directory, { recursive: true });
   await Promise.all(
-    pods.created.map(async ({ node, container }) => {
+    pods.createdPods.map(async ({ node, container }) => {
       const archive = await container.getArchive({ path: DATA_DIR });
       await pipeline(archive, createWriteStream(join(directory, `${node}.tar`)));
     }),

@@ -20,7 +20,7 @@ async function readAgentCommand(address: string): Promise<readonly string[]> {
     command = Cmd;
     throw new Error('the fake engine creates no container');
   };
-  const context = { engine: { docker: { createContainer } }, image: async () => 'raft' };
+  const context = { engine: { docker: { createContainer } }, resolveImageId: async () => 'raft' };
   const pod = { address } as Pod;
   const starting = PodAgent.start(context as unknown as PodContext, pod, await bundleAgent());
   await expect(starting).rejects.toThrow('the fake engine creates no container');

@@ -13,7 +13,7 @@ export const NETWORK_FAULTS_FEATURE: PodFeature = {
   async open(context) {
     const program = await bundleAgent();
     return {
-      async controls(pods) {
+      async createControls(pods) {
         const agents = await startAgents(context, pods, program);
         const iptables = await findIptables(pods);
         return { links: (await PodLinks.open({ pods, agents, iptables })).control };

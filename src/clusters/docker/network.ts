@@ -6,7 +6,7 @@ import type { Engine } from './engine.ts';
 import {
   subnetAddressAt,
   formatSubnet,
-  freeSubnets,
+  listFreeSubnets,
   parseSubnet,
   readHostRoutes,
 } from './subnets.ts';
@@ -16,7 +16,7 @@ export interface PodNetwork {
   /** Returns the IP address of the pod with this zero-based index. */
   addressOf(pod: number): string;
   /** Connects an existing container to the network until the result is disposed. */
-  join(containerId: string): Promise<AsyncDisposable>;
+  connectContainer(containerId: string): Promise<AsyncDisposable>;
 }
 
 const GONG_CONTAINER_HOST_NUMBER = 2;
@@ -36,7 +36,7 @@ export async function createNetwork(
 ): Promise<PodNetwork> {
   const taken = [...(await readHostRoutes()), ...(await listDockerSubnets(docker))];
   let lastError: unknown = new Error('all subnets of 198.18.0.0/15 are in use');
-  for (const subnet of freeSubnets(taken, randomInt(2 ** 16)).slice(0, SUBNET_ATTEMPTS_MAX)) {
+  for (const subnet of listFreeSubnets(taken, randomInt(2 ** 16)).slice(0, SUBNET_ATTEMPTS_MAX)) {
     try {
       const network = await docker.createNetwork({
         Name: name,
@@ -48,7 +48,7 @@ export async function createNetwork(
       return {
         name,
         addressOf: (pod) => subnetAddressAt(subnet, FIRST_POD_HOST_NUMBER + pod),
-        join: async (Container) => {
+        connectContainer: async (Container) => {
           const IPAMConfig = { IPv4Address: subnetAddressAt(subnet, GONG_CONTAINER_HOST_NUMBER) };
           await network.connect({ Container, EndpointConfig: { IPAMConfig } });
           return { [Symbol.asyncDispose]: () => network.disconnect({ Container, Force: true }) };

@@ -131,7 +131,7 @@ export class NodeContainer {
     const incarnation = this.#incarnation;
     if (incarnation === undefined) throw new Error(`${this.#options.node} is down`);
     if (incarnation.isPaused) return;
-    await freeze(this.#options.container);
+    await pauseWithRetries(this.#options.container);
     incarnation.isPaused = true;
   }
 
@@ -203,7 +203,9 @@ const FREEZE_ATTEMPTS_MAX = 10;
  * Pauses all processes of a container, with retries. With cgroup v1, freezing can fail on a busy
  * machine while the processes fork; the engine then resumes them all.
  */
-export async function freeze(container: Pick<Dockerode.Container, 'pause'>): Promise<void> {
+export async function pauseWithRetries(
+  container: Pick<Dockerode.Container, 'pause'>,
+): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {
       await container.pause();

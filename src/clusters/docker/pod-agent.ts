@@ -43,7 +43,7 @@ export class PodAgent {
     const { docker } = context.engine;
     const container = await docker.createContainer({
       name: `${context.name}-${pod.node}-links`,
-      Image: await context.image('raft'),
+      Image: await context.resolveImageId('raft'),
       Entrypoint: [],
       Cmd: ['node', '--input-type=module', '--eval', program, '--', pod.address],
       User: String(AGENT_UID),

@@ -29,7 +29,7 @@ export interface PodContext {
   /** Returns the name of the volume that holds a node's data. */
   volumeOf(node: NodeId): string;
   /** Returns the id of the named image, building the image if necessary. */
-  image(name: string): Promise<string>;
+  resolveImageId(name: string): Promise<string>;
 }
 
 export interface ActivePodFeature {
@@ -38,5 +38,5 @@ export interface ActivePodFeature {
   /** Additional environment variables of each node, as `NAME=VALUE`. */
   readonly env?: readonly string[];
   /** Called once, after all pods are created and before any node starts. */
-  controls(pods: Pods): Promise<Partial<Cluster>>;
+  createControls(pods: Pods): Promise<Partial<Cluster>>;
 }

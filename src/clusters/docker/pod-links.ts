@@ -76,7 +76,7 @@ export class PodLinks {
 
   readonly control: LinkControl = {
     cut: (links) => this.#cutLinks(this.#validateLinks(links)),
-    slow: (links, delay) =>
+    delayTraffic: (links, delay) =>
       this.#injectProxyFault(this.#validateLinks(links), { type: 'slow', delay }),
     reset: async (links) => {
       const counts = await this.#requestFromAgents(this.#validateLinks(links), (own) => {
@@ -87,7 +87,8 @@ export class PodLinks {
     resetEvery: (links, everyNs) => {
       return this.#injectProxyFault(this.#validateLinks(links), { type: 'reset-every', everyNs });
     },
-    lose: (links, probability) => this.#injectPacketLoss(this.#validateLinks(links), probability),
+    dropPackets: (links, probability) =>
+      this.#injectPacketLoss(this.#validateLinks(links), probability),
     throttle: (links, bytesPerSecond) => {
       return this.#injectProxyFault(this.#validateLinks(links), {
         type: 'throttle',

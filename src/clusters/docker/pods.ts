@@ -55,7 +55,7 @@ export class Pods {
   }
 
   /** The pods created so far, which may not be all of them during or after a failed launch. */
-  get created(): readonly Pod[] {
+  get createdPods(): readonly Pod[] {
     return [...this.#pods.values()];
   }
 
@@ -97,7 +97,7 @@ export class Pods {
   /** Stops all nodes. Later process operations fail. */
   async stopAll(): Promise<void> {
     this.#isShuttingDown = true;
-    await Promise.all(this.created.map(({ process }) => process.stop(STOP_GRACE_MS)));
+    await Promise.all(this.createdPods.map(({ process }) => process.stop(STOP_GRACE_MS)));
   }
 
   #enqueueNodeAction<T>(node: NodeId, action: (process: NodeContainer) => Promise<T>): Promise<T> {

@@ -27,7 +27,7 @@ export const RESOURCE_FEATURE: PodFeature = {
     // Docker cannot remove a memory limit, so the host's total memory stands for "unlimited".
     const { MemTotal } = (await engine.docker.info()) as { readonly MemTotal: number };
     return {
-      controls: async (pods) => ({ resources: new PodResources(pods, MemTotal) }),
+      createControls: async (pods) => ({ resources: new PodResources(pods, MemTotal) }),
     };
   },
 };

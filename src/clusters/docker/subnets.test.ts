@@ -3,7 +3,7 @@ import { defined } from '../../lib/assert.ts';
 import {
   subnetAddressAt,
   formatSubnet,
-  freeSubnets,
+  listFreeSubnets,
   subnetsOverlap,
   parseRoutes,
   parseSubnet,
@@ -27,16 +27,16 @@ test('two subnets overlap when one contains the other', () => {
   expect(subnetsOverlap(subnet('10.4.5.0/24'), subnet('10.4.6.0/24'))).toBe(false);
 });
 
-test('freeSubnets never returns a subnet that is in use, for any start offset', () => {
+test('listFreeSubnets never returns a subnet that is in use, for any start offset', () => {
   const taken = [subnet('198.18.0.0/16'), subnet('198.19.7.128/25'), subnet('10.0.0.0/8')];
-  const free = freeSubnets(taken, 1_000_003);
+  const free = listFreeSubnets(taken, 1_000_003);
   expect(free).toHaveLength(255);
   expect(free.some((one) => taken.some((other) => subnetsOverlap(one, other)))).toBe(false);
   expect(free.map(formatSubnet)).toContain('198.19.6.0/24');
-  expect(formatSubnet(defined(freeSubnets([], 7)[0], 'all subnets are free'))).toBe(
+  expect(formatSubnet(defined(listFreeSubnets([], 7)[0], 'all subnets are free'))).toBe(
     '198.18.7.0/24',
   );
-  expect(freeSubnets([subnet('198.18.0.0/15')], 0)).toEqual([]);
+  expect(listFreeSubnets([subnet('198.18.0.0/15')], 0)).toEqual([]);
 });
 
 test('parseRoutes reads all kernel routes except the default route', () => {

@@ -42,7 +42,7 @@ export function subnetsOverlap(one: Subnet, other: Subnet): boolean {
  * Lists the subnets that overlap none in `taken`. The list is rotated by `start`, so that clusters
  * that start concurrently rarely choose the same subnet.
  */
-export function freeSubnets(taken: readonly Subnet[], start: number): readonly Subnet[] {
+export function listFreeSubnets(taken: readonly Subnet[], start: number): readonly Subnet[] {
   return Array.from({ length: SUBNET_COUNT }, (_, i) => ({
     first:
       BENCHMARK_IP_RANGE.first + ((start + i) % SUBNET_COUNT) * 2 ** (32 - SUBNET_PREFIX_LENGTH),

@@ -135,7 +135,7 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
     try {
       if (!this.#isHealed) await this.healAll();
     } finally {
-      await this.#watchdog.release();
+      await this.#watchdog.shutDown();
       for (const pid of this.#backgroundGroups) killGroup(pid);
     }
   }
@@ -170,13 +170,13 @@ export class FaultScriptRunner implements HookControl, AsyncDisposable {
 
   /** Runs a script through the watchdog. @throws WatchdogLostError */
   #callViaWatchdog(script: string, args: readonly string[]): Promise<CompletedCall> {
-    return this.#timeScriptCall(args, () => this.#watchdog.call(path.resolve(script), args));
+    return this.#timeScriptCall(args, () => this.#watchdog.runScript(path.resolve(script), args));
   }
 
   /** Runs a script and kills it on abort. Outside the queue, this could kill another script. */
   async #runAbortableScript(script: string, args: readonly string[]): Promise<CompletedCall> {
     const { signal } = this.#options;
-    const kill = (): void => this.#watchdog.killCurrent();
+    const kill = (): void => this.#watchdog.killRunningScript();
     signal.addEventListener('abort', kill, { once: true });
     try {
       const called = this.#callViaWatchdog(script, args);

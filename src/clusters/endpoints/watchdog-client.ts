@@ -78,7 +78,7 @@ export class WatchdogClient {
   }
 
   /** @throws WatchdogLostError */
-  async call(script: string, args: readonly string[]): Promise<ScriptResult> {
+  async runScript(script: string, args: readonly string[]): Promise<ScriptResult> {
     if (this.#isLost) throw new WatchdogLostError('the watchdog has already exited');
     const id = this.#nextId++;
     const pending: PendingCall = { response: Promise.withResolvers<ScriptResult>() };
@@ -92,12 +92,12 @@ export class WatchdogClient {
   }
 
   /** Kills the running script, which completes its pending call. */
-  killCurrent(): void {
+  killRunningScript(): void {
     if (!this.#isLost) this.#send({ type: 'kill' });
   }
 
   /** Shuts the watchdog down without healing, and resolves when it has exited. */
-  async release(): Promise<void> {
+  async shutDown(): Promise<void> {
     if (this.#isLost) return;
     this.#send({ type: 'release' });
     using _timer = setTimeout(() => this.#child.kill('SIGKILL'), WATCHDOG_EXIT_TIMEOUT_MS);

@@ -46,18 +46,18 @@ export class LinkConnection {
   }
 
   /** Called when the link is cut. */
-  hold(): void {
-    this.#requestPipe.hold();
-    this.#responsePipe?.hold();
+  onLinkCut(): void {
+    this.#requestPipe.countBufferedAsHeld();
+    this.#responsePipe?.countBufferedAsHeld();
   }
 
   /** Called when the link is healed. Delivers everything that happened during the cut. */
-  release(): void {
+  onLinkHealed(): void {
     if (this.#isBroken) {
       this.#closeBothSides();
     } else if (this.#server !== undefined) {
-      this.#requestPipe.pump();
-      this.#responsePipe?.pump();
+      this.#requestPipe.forwardDueData();
+      this.#responsePipe?.forwardDueData();
     } else if (this.#requestPipe.sourceHasEnded && this.#requestPipe.isEmpty) {
       // The client connected and closed during the cut without sending data.
       this.#client.end();
@@ -67,9 +67,9 @@ export class LinkConnection {
   }
 
   /** Called when a delay or throttle is removed from the link. */
-  reschedule(): void {
-    this.#requestPipe.reschedule();
-    this.#responsePipe?.reschedule();
+  rescheduleDelivery(): void {
+    this.#requestPipe.rescheduleDelivery();
+    this.#responsePipe?.rescheduleDelivery();
     if (this.#isBroken && this.#gate.isOpen) this.#resetAfterDelay();
   }
 
@@ -95,7 +95,7 @@ export class LinkConnection {
 
   /** Propagates a broken connection to both sides. */
   #closeBothSides(): void {
-    if (this.#isResetRequested) this.#gate.count('resets', 1);
+    if (this.#isResetRequested) this.#gate.addToCounter('resets', 1);
     this.#isResetRequested = false;
     this.destroy();
   }
@@ -104,11 +104,11 @@ export class LinkConnection {
     const up = connect({ ...this.#target, allowHalfOpen: true, noDelay: true });
     this.#server = up;
     this.#responsePipe = new Pipe(up, this.#gate, this.#gate.back);
-    this.#responsePipe.attach(this.#client);
+    this.#responsePipe.attachSink(this.#client);
     this.#watchSocketClose(up);
     // Attach only now: a connecting socket would buffer bytes that a cut could not hold back.
     up.once('connect', () => {
-      this.#requestPipe.attach(up);
+      this.#requestPipe.attachSink(up);
     });
   }
 
@@ -126,8 +126,8 @@ export class LinkConnection {
   }
 
   #stopTimers(): void {
-    this.#requestPipe.close();
-    this.#responsePipe?.close();
+    this.#requestPipe.cancelTimer();
+    this.#responsePipe?.cancelTimer();
     clearTimeout(this.#timer);
   }
 
@@ -141,7 +141,7 @@ export class LinkConnection {
   /** Resets the connection after the link's maximum delay, so the reset never overtakes data. */
   #resetAfterDelay(): void {
     clearTimeout(this.#timer);
-    const dueMs = this.#gate.dueMsMax();
+    const dueMs = this.#gate.latestDeliveryTimeMs();
     if (dueMs === 0) {
       this.#closeBothSides();
       return;

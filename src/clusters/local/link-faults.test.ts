@@ -78,7 +78,7 @@ test('a cut holds delayed data even after its delay has passed or been removed',
   const link = await openLink();
   const { from, to } = await connectThrough(link);
   link.proxy.addDelay(SHORT_DELAY);
-  link.proxy.hold();
+  link.proxy.addCut();
   from.socket.write('-held');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   await drainProxies();
@@ -86,13 +86,13 @@ test('a cut holds delayed data even after its delay has passed or been removed',
   await drainProxies();
   expect(to.text).toBe('hello');
   link.proxy.addDelay(VERY_LONG_DELAY);
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect(to.text).toBe('hello-held'));
   from.socket.write('-late');
   await drainProxies();
-  link.proxy.hold();
+  link.proxy.addCut();
   expect(link.proxy.traffic().heldBytes).toBe(10);
-  link.proxy.release();
+  link.proxy.removeCut();
   await drainProxies();
   expect(to.text).toBe('hello-held');
   link.proxy.removeDelay(VERY_LONG_DELAY);
@@ -108,8 +108,8 @@ test('a slow link buffers a few megabytes and then applies back-pressure', async
   // An instantaneous cut counts the waiting bytes as held and has no other effect.
   const waiting = (): number => {
     const before = link.proxy.traffic().heldBytes;
-    link.proxy.hold();
-    link.proxy.release();
+    link.proxy.addCut();
+    link.proxy.removeCut();
     return link.proxy.traffic().heldBytes - before;
   };
   await until(() => expect(waiting()).toBeGreaterThanOrEqual(4 * 1024 * 1024));
@@ -162,7 +162,7 @@ test('a link reset is immediate on a slow link and drops the data in flight', as
 test('a reset of a cut link happens once at the heal, also for connections opened during the cut', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.hold();
+  link.proxy.addCut();
   const held = await connectToLinkPort(link.port);
   held.socket.write('knock');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
@@ -173,7 +173,7 @@ test('a reset of a cut link happens once at the heal, also for connections opene
     expect([end.hasFin, end.error, end.isClosed]).toEqual([false, undefined, false]);
   }
   expect(link.proxy.traffic().resets).toBe(0);
-  link.proxy.release();
+  link.proxy.removeCut();
   for (const end of [from, to, held]) {
     await until(() => expect(end.error).toBe('ECONNRESET'));
   }
@@ -184,11 +184,11 @@ test('a reset of a cut link happens once at the heal, also for connections opene
 test('an RST that a node sent during a cut is not counted as an injected reset', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.hold();
+  link.proxy.addCut();
   from.socket.resetAndDestroy();
   await drainProxies();
   expect(link.proxy.reset()).toBe(0);
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect(to.error).toBe('ECONNRESET'));
   expect(link.proxy.traffic().resets).toBe(0);
 });

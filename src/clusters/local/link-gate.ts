@@ -45,13 +45,13 @@ export class LinkFaultState {
   }
 
   /** Adds a cut. Returns whether the link was open before. */
-  hold(): boolean {
+  addCut(): boolean {
     this.#cutCount += 1;
     return this.#cutCount === 1;
   }
 
   /** Removes a cut. Returns whether the link is now open. */
-  release(): boolean {
+  removeCut(): boolean {
     assert(this.#cutCount > 0, 'cannot heal a link that is not cut');
     this.#cutCount -= 1;
     return this.isOpen;
@@ -69,15 +69,15 @@ export class LinkFaultState {
   }
 
   /** Returns the `performance.now()` time at which to forward new data, or 0 for immediately. */
-  dueMs(): number {
+  drawDeliveryTimeMs(): number {
     if (this.#delay === undefined) return 0;
     const { delayNs, jitterNs } = this.#delay;
     const waitNs = delayNs + (2 * Math.random() - 1) * jitterNs;
     return performance.now() + waitNs / MILLISECOND;
   }
 
-  /** Returns the upper bound of `dueMs`, with maximum jitter. */
-  dueMsMax(): number {
+  /** Returns the upper bound of `drawDeliveryTimeMs`, with maximum jitter. */
+  latestDeliveryTimeMs(): number {
     if (this.#delay === undefined) return 0;
     return performance.now() + (this.#delay.delayNs + this.#delay.jitterNs) / MILLISECOND;
   }
@@ -99,7 +99,7 @@ export class LinkFaultState {
       : Math.min(...[...this.#throttles].map(({ bytesPerSecond }) => bytesPerSecond));
   }
 
-  count(counter: TrafficCounter, amount: number): void {
+  addToCounter(counter: TrafficCounter, amount: number): void {
     this.#counters[counter] += amount;
   }
 

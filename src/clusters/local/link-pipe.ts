@@ -18,7 +18,7 @@ export class Pipe {
   readonly #gate: LinkFaultState;
   readonly #lane: LinkDirectionState;
   readonly #pending: Buffer[] = [];
-  /** The time at which each pending chunk may be forwarded (see `LinkFaultState.dueMs`). */
+  /** The time at which each pending chunk may be forwarded (see `LinkFaultState.drawDeliveryTimeMs`). */
   readonly #dueMs: number[] = [];
   #pendingBytes = 0;
   #sink: Socket | undefined;
@@ -37,17 +37,17 @@ export class Pipe {
     this.#lane = lane;
     source.on('data', (chunk: Buffer) => {
       this.#pending.push(chunk);
-      this.#dueMs.push(gate.dueMs());
+      this.#dueMs.push(gate.drawDeliveryTimeMs());
       this.#pendingBytes += chunk.length;
-      if (!gate.isOpen) gate.count('heldBytes', chunk.length);
+      if (!gate.isOpen) gate.addToCounter('heldBytes', chunk.length);
       // Apply back-pressure, so that the kernel's buffers fill up as in a real partition.
       if (this.#isFull) source.pause();
-      this.pump();
+      this.forwardDueData();
     });
     source.on('end', () => {
       this.#sourceHasEnded = true;
-      this.#endDueMs = gate.dueMs();
-      this.pump();
+      this.#endDueMs = gate.drawDeliveryTimeMs();
+      this.forwardDueData();
     });
   }
 
@@ -63,33 +63,33 @@ export class Pipe {
     return this.#pendingBytes === 0;
   }
 
-  attach(sink: Socket): void {
+  attachSink(sink: Socket): void {
     this.#sink = sink;
-    this.pump();
+    this.forwardDueData();
   }
 
   /** Called when the link is cut. Counts the buffered bytes as held. */
-  hold(): void {
-    this.#gate.count('heldBytes', this.#pendingBytes);
+  countBufferedAsHeld(): void {
+    this.#gate.addToCounter('heldBytes', this.#pendingBytes);
   }
 
   /** Called when a delay or throttle is removed. Caps each wait at the remaining maximum delay. */
-  reschedule(): void {
-    const dueMsMax = this.#gate.dueMsMax();
+  rescheduleDelivery(): void {
+    const dueMsMax = this.#gate.latestDeliveryTimeMs();
     this.#dueMs.forEach((dueMs, i) => {
       this.#dueMs[i] = Math.min(dueMs, dueMsMax);
     });
     this.#endDueMs = Math.min(this.#endDueMs, dueMsMax);
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.pump();
+    this.forwardDueData();
   }
 
-  close(): void {
+  cancelTimer(): void {
     clearTimeout(this.#timer);
   }
 
-  pump(): void {
+  forwardDueData(): void {
     const sink = this.#sink;
     if (!this.#gate.isOpen || sink === undefined || sink.destroyed || this.#isWriting) return;
     const next = this.#pending[0];
@@ -106,12 +106,12 @@ export class Pipe {
     if (packet === undefined) return;
     this.#isWriting = true;
     this.#pendingBytes -= packet.length;
-    this.#gate.count('forwardedBytes', packet.length);
-    if (dueMs > 0) this.#gate.count('delayedBytes', packet.length);
+    this.#gate.addToCounter('forwardedBytes', packet.length);
+    if (dueMs > 0) this.#gate.addToCounter('delayedBytes', packet.length);
     sink.write(packet, (error) => {
       this.#isWriting = false;
       // An error also closes the sink, and the connection's close handler deals with it.
-      if (!error) this.pump();
+      if (!error) this.forwardDueData();
     });
     if (!this.#isFull && this.#source.isPaused()) this.#source.resume();
   }
@@ -127,7 +127,7 @@ export class Pipe {
         return undefined;
       }
       this.#lane.freeMs = performance.now() + (packet.length / bytesPerSecond) * 1_000;
-      if (this.#hasQueued) this.#gate.count('throttledBytes', packet.length);
+      if (this.#hasQueued) this.#gate.addToCounter('throttledBytes', packet.length);
     }
     this.#hasQueued = false;
     if (isEntireChunk) {
@@ -144,13 +144,13 @@ export class Pipe {
     return this.#pendingBytes >= (isWaiting ? SLOW_PENDING_BYTES_MAX : PENDING_BYTES_MAX);
   }
 
-  /** Returns whether the time has passed, and otherwise schedules `pump` for that time. */
+  /** Returns whether the time has passed, and otherwise schedules `forwardDueData` for that time. */
   #isDueElseSchedule(dueMs: number): boolean {
     const leftMs = dueMs - performance.now();
     if (leftMs <= 0) return true;
     this.#timer ??= setTimeout(() => {
       this.#timer = undefined;
-      this.pump();
+      this.forwardDueData();
     }, Math.ceil(leftMs));
     return false;
   }

@@ -51,7 +51,7 @@ test('several megabytes in both directions arrive intact and in order despite re
     if (!isCutDue) return;
     isCutDue = false;
     heldBefore = link.proxy.traffic().heldBytes;
-    link.proxy.hold();
+    link.proxy.addCut();
   };
   from.socket.on('data', cutInTheMiddle);
   to.socket.on('data', cutInTheMiddle);
@@ -68,7 +68,7 @@ test('several megabytes in both directions arrive intact and in order despite re
     write(to.socket, back.subarray(half, (round + 1) * roundBytes));
     await until(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(heldBefore));
     expect(from.bytes + to.bytes).toBeLessThan(all);
-    link.proxy.release();
+    link.proxy.removeCut();
     await until(() => expect(from.bytes + to.bytes).toBe(all));
   }
   from.socket.end();
@@ -83,14 +83,14 @@ test('several megabytes in both directions arrive intact and in order despite re
 test('no data crosses a cut link in either direction, and the heal delivers all of it', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.hold();
+  link.proxy.addCut();
   from.socket.write('-request');
   to.socket.write('-answer');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(15));
   await drainProxies();
   expect([to.text, from.text]).toEqual(['hello', 'welcome']);
   expect(link.proxy.traffic().forwardedBytes).toBe(12);
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect([to.text, from.text]).toEqual(['hello-request', 'welcome-answer']));
 });
 
@@ -107,7 +107,7 @@ test('a cut holds the bytes that the proxy has read but not yet written', async 
     last = now;
     expect(repeats).toBeGreaterThan(10);
   });
-  link.proxy.hold();
+  link.proxy.addCut();
   const crossed = link.proxy.traffic().forwardedBytes - 'welcome'.length;
   expect(link.proxy.traffic().heldBytes).toBeGreaterThan(0);
   to.socket.resume();
@@ -116,14 +116,14 @@ test('a cut holds the bytes that the proxy has read but not yet written', async 
   await until(() => expect(to.bytes).toBe(crossed));
   await drainProxies();
   expect(to.bytes).toBe(crossed);
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect(to.bytes).toBe(32 * 1024 * 1024 + 5));
 });
 
 test('a cut link applies back-pressure by no longer reading', async () => {
   const link = await openLink();
   const { from } = await connectThrough(link);
-  link.proxy.hold();
+  link.proxy.addCut();
   from.socket.write(randomBytes(64 * 1024 * 1024));
   await until(() => expect(link.proxy.traffic().heldBytes).toBeGreaterThan(60_000));
   await drainProxies();
@@ -134,12 +134,12 @@ test('a cut link applies back-pressure by no longer reading', async () => {
 test('a FIN does not cross during a cut, and follows the held bytes at the heal', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.hold();
+  link.proxy.addCut();
   from.socket.end('-last');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   await drainProxies();
   expect([to.text, to.hasFin]).toEqual(['hello', false]);
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect([to.text, to.hasFin]).toEqual(['hello-last', true]));
   expect(to.error).toBeUndefined();
 });
@@ -149,11 +149,11 @@ test('an RST does not cross during a cut, and resets the other side at the heal'
     const link = await openLink();
     const ends = await connectThrough(link);
     const other = victim === 'from' ? ends.to : ends.from;
-    link.proxy.hold();
+    link.proxy.addCut();
     ends[victim].socket.resetAndDestroy();
     await drainProxies();
     expect([other.hasFin, other.error, other.isClosed]).toEqual([false, undefined, false]);
-    link.proxy.release();
+    link.proxy.removeCut();
     await until(() => expect([other.hasFin, other.error]).toEqual([false, 'ECONNRESET']));
   }
 });
@@ -161,12 +161,12 @@ test('an RST does not cross during a cut, and resets the other side at the heal'
 test('a stream that lost data during a cut is reset instead of continuing after a gap', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.hold();
+  link.proxy.addCut();
   from.socket.write('-lost');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   from.socket.resetAndDestroy();
   await drainProxies();
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect(to.error).toBe('ECONNRESET'));
   expect(to.text).toBe('hello');
 });
@@ -174,18 +174,18 @@ test('a stream that lost data during a cut is reset instead of continuing after 
 test('a link works after the heal even if both sides of a connection closed during the cut', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.hold();
+  link.proxy.addCut();
   from.socket.destroy();
   to.socket.destroy();
   await drainProxies();
-  link.proxy.release();
+  link.proxy.removeCut();
   const next = await connectThrough(link);
   expect(next.to.error).toBeUndefined();
 });
 
 test('connections opened during a cut are held and reach the destination after the heal', async () => {
   const link = await openLink();
-  link.proxy.hold();
+  link.proxy.addCut();
   const from = await connectToLinkPort(link.port);
   from.socket.write('knock');
   const silent = await connectToLinkPort(link.port);
@@ -193,7 +193,7 @@ test('connections opened during a cut are held and reach the destination after t
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(5));
   await drainProxies();
   expect(link.server.ends).toEqual([]);
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect(link.server.ends.map((end) => end.text)).toEqual(['knock']));
   // The connection that closed without data is ended and never reaches the destination.
   await until(() => expect([silent.hasFin, silent.isClosed]).toEqual([true, true]));
@@ -203,28 +203,28 @@ test('connections opened during a cut are held and reach the destination after t
 test('a link with overlapping cuts reopens when the last cut is healed', async () => {
   const link = await openLink();
   const { from, to } = await connectThrough(link);
-  link.proxy.hold();
-  link.proxy.hold();
+  link.proxy.addCut();
+  link.proxy.addCut();
   from.socket.write('!');
   await until(() => expect(link.proxy.traffic().heldBytes).toBe(1));
-  link.proxy.release();
+  link.proxy.removeCut();
   expect(link.proxy.isCut).toBe(true);
   await drainProxies();
   expect(to.text).toBe('hello');
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect(to.text).toBe('hello!'));
 });
 
 test('connections to a stopped node are reset, even if the node stopped during a cut', async () => {
   const link = await openLink();
   const { from } = await connectThrough(link);
-  link.proxy.hold();
+  link.proxy.addCut();
   const held = await connectToLinkPort(link.port);
   held.socket.write('anyone?');
   link.server.close();
   await drainProxies();
   expect([from.hasFin, from.isClosed, held.isClosed]).toEqual([false, false, false]);
-  link.proxy.release();
+  link.proxy.removeCut();
   await until(() => expect(from.hasFin || from.isClosed).toBe(true));
   await until(() => expect(held.error).toBe('ECONNRESET'));
   const late = connect({ host: HOST, port: link.port });

@@ -24,7 +24,7 @@ export class LinkProxy implements AsyncDisposable {
 
   private constructor(target: LinkTarget) {
     this.#target = target;
-    this.#server = createServer({ allowHalfOpen: true }, (down) => this.take(down));
+    this.#server = createServer({ allowHalfOpen: true }, (down) => this.acceptConnection(down));
   }
 
   /** @throws the system error, with `code` and `port`, when listening fails */
@@ -37,14 +37,14 @@ export class LinkProxy implements AsyncDisposable {
   }
 
   /** @param down - a socket from node `from`, with `allowHalfOpen` and no other reader */
-  take(down: Socket): void {
+  acceptConnection(down: Socket): void {
     const connection = new LinkConnection(down, {
       gate: this.#gate,
       target: this.#target,
       onGone: () => this.#connections.delete(connection),
     });
     this.#connections.add(connection);
-    this.#gate.count('connections', 1);
+    this.#gate.addToCounter('connections', 1);
   }
 
   get isCut(): boolean {
@@ -52,15 +52,15 @@ export class LinkProxy implements AsyncDisposable {
   }
 
   /** Cuts the link immediately. It reopens when every cut has been released. */
-  hold(): void {
-    if (!this.#gate.hold()) return;
-    for (const connection of this.#connections) connection.hold();
+  addCut(): void {
+    if (!this.#gate.addCut()) return;
+    for (const connection of this.#connections) connection.onLinkCut();
   }
 
   /** Releases one cut. Releasing the last cut heals the link. */
-  release(): void {
-    if (!this.#gate.release()) return;
-    for (const connection of this.#connections) connection.release();
+  removeCut(): void {
+    if (!this.#gate.removeCut()) return;
+    for (const connection of this.#connections) connection.onLinkHealed();
   }
 
   /** Delays data that arrives from now on. The longest active delay applies. */
@@ -71,7 +71,7 @@ export class LinkProxy implements AsyncDisposable {
   /** Removes a delay. Waiting data is rescheduled as if it had just arrived. */
   removeDelay(delay: LinkDelay): void {
     this.#gate.removeDelay(delay);
-    for (const connection of this.#connections) connection.reschedule();
+    for (const connection of this.#connections) connection.rescheduleDelivery();
   }
 
   /** Limits the bandwidth. The lowest active limit applies. */
@@ -81,7 +81,7 @@ export class LinkProxy implements AsyncDisposable {
 
   removeThrottle(throttle: Throttle): void {
     this.#gate.removeThrottle(throttle);
-    for (const connection of this.#connections) connection.reschedule();
+    for (const connection of this.#connections) connection.rescheduleDelivery();
   }
 
   /** Resets all connections and returns their number. On a cut link, this waits for the heal. */

@@ -53,7 +53,7 @@ export class LinkTable implements AsyncDisposable {
     }
     if (dialer === undefined) return;
     this.#dialer = await LinkSocksProxy.listen(dialer, (link, socket) => {
-      this.#getLinkProxy(link).take(socket);
+      this.#getLinkProxy(link).acceptConnection(socket);
     });
   }
 
@@ -97,8 +97,8 @@ export class LinkTable implements AsyncDisposable {
 function applyFault(proxies: readonly LinkProxy[], fault: LinkFault): () => void {
   switch (fault.type) {
     case 'cut':
-      for (const proxy of proxies) proxy.hold();
-      return () => proxies.forEach((proxy) => proxy.release());
+      for (const proxy of proxies) proxy.addCut();
+      return () => proxies.forEach((proxy) => proxy.removeCut());
     case 'slow': {
       // Delays and throttles are compared by identity, so each fault needs its own object.
       const delay = { ...fault.delay };

@@ -341,8 +341,8 @@ test('a slow link delays data on that link only, until it is healed', async () =
   const { cluster } = await launch();
   const link = { from: n1, to: n2 };
   const hour = { delayNs: 3_600 * SECOND, jitterNs: 0 };
-  const slow = await cluster.links.slow([link], hour);
-  await using _other = await cluster.links.slow([link], { ...hour, delayNs: MILLISECOND });
+  const slow = await cluster.links.delayTraffic([link], hour);
+  await using _other = await cluster.links.delayTraffic([link], { ...hour, delayNs: MILLISECOND });
   await send(cluster, n1, n2, 'late');
   await until(async () => expect((await cluster.links.traffic(link)).connections).toBe(1));
   await send(cluster, n2, n1, 'other way');
@@ -357,7 +357,7 @@ test('healAll ends delays, cuts and repeated resets', async () => {
   const { cluster } = await launch({ nodes: 2 });
   const link = { from: n1, to: n2 };
   const faults = [
-    await cluster.links.slow([link], { delayNs: 3_600 * SECOND, jitterNs: 0 }),
+    await cluster.links.delayTraffic([link], { delayNs: 3_600 * SECOND, jitterNs: 0 }),
     await cluster.links.cut([link]),
     await cluster.links.resetEvery([link], MILLISECOND),
   ];

@@ -74,7 +74,7 @@ export class LocalCluster implements Cluster {
     };
     this.links = {
       cut: (links) => this.#injectLinkFault(links, { type: 'cut' }),
-      slow: (links, delay) => this.#injectLinkFault(links, { type: 'slow', delay }),
+      delayTraffic: (links, delay) => this.#injectLinkFault(links, { type: 'slow', delay }),
       reset: (links) => supervisor.request({ type: 'reset', links: this.#checkLinks(links) }),
       resetEvery: (links, everyNs) =>
         this.#injectLinkFault(links, { type: 'reset-every', everyNs }),

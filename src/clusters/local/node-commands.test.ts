@@ -9,9 +9,9 @@ const specsOf = (version?: string) =>
 
 test('installing a version changes the start command of that node only', () => {
   const { specs, versions } = nodeCommands(specsOf, CHANGE);
-  expect(versions?.install(n2, 'newer')).toEqual({ before: '1', after: '2' });
+  expect(versions?.selectVersion(n2, 'newer')).toEqual({ before: '1', after: '2' });
   expect(Array.from(specs.values(), ({ command }) => command)).toEqual(['store-1', 'store-2']);
-  expect(versions?.install(n2, 'older')).toEqual({ before: '2', after: '1' });
+  expect(versions?.selectVersion(n2, 'older')).toEqual({ before: '2', after: '1' });
 });
 
 test('a downgrade starts with the newer version', () => {

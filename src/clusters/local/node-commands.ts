@@ -33,11 +33,11 @@ export function nodeCommands(
   }
   const specs = new Map(change.first === change.older ? byAge.older : byAge.newer);
   const changed = new Map<NodeId, string>();
-  const install: VersionControl['install'] = (node, age) => {
+  const install: VersionControl['selectVersion'] = (node, age) => {
     const before = changed.get(node) ?? change.first;
     specs.set(node, defined(byAge[age].get(node), `unknown node ${node}`));
     changed.set(node, change[age]);
     return { before, after: change[age] };
   };
-  return { specs, versions: { install } };
+  return { specs, versions: { selectVersion: install } };
 }

@@ -39,7 +39,7 @@ test.runIf(existsSync('/proc/self/stat'))(
   async () => {
     const { processes, start, exits } = setUpProcesses();
     spinUntilExit(await start('echo oh no; exit 3'));
-    await processes.end(n1, 30_000);
+    await processes.stopGracefully(n1, 30_000);
     expect(exits()).toMatchObject([{ code: 3, isExpected: false, lastLines: ['oh no'] }]);
     spinUntilExit(await start('exit 4'));
     await processes.stopAll(30_000);
@@ -51,6 +51,6 @@ test.runIf(existsSync('/proc/self/stat'))(
 test('a node that exits after a stop request is not reported as crashed, whatever its exit code', async () => {
   const { processes, start, exits } = setUpProcesses();
   await start('trap "exit 5" TERM; while :; do sleep 0.01; done');
-  await processes.end(n1, 30_000);
+  await processes.stopGracefully(n1, 30_000);
   expect(exits()).toMatchObject([{ isExpected: true, lastLines: [] }]);
 });

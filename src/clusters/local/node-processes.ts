@@ -119,7 +119,7 @@ export class NodeProcesses {
    *
    * @returns whether the node exited gracefully; false if it was already down
    */
-  async end(node: NodeId, graceMs: number): Promise<boolean> {
+  async stopGracefully(node: NodeId, graceMs: number): Promise<boolean> {
     const running = this.#running.get(node);
     if (running === undefined) return false;
     if (!isPaused(running)) {

@@ -39,7 +39,7 @@ async function executeRequest(request: SupervisorRequest): Promise<SupervisorRes
       await nodes[request.type](request.node);
       return null;
     case 'end':
-      return nodes.end(request.node, request.graceMs);
+      return nodes.stopGracefully(request.node, request.graceMs);
     case 'stop':
       await nodes.stopAll(request.graceMs);
       await links[Symbol.asyncDispose]();

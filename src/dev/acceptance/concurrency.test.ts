@@ -4,17 +4,17 @@ import { OrderedOutput, runConcurrently } from './concurrency.ts';
 test('the output of concurrent tasks is printed task by task, in the order of the tasks', () => {
   const printed: string[] = [];
   const lines = new OrderedOutput((line) => printed.push(line));
-  lines.write(1, 'b1');
-  lines.write(0, 'a1');
-  lines.write(2, 'c1');
+  lines.writeLine(1, 'b1');
+  lines.writeLine(0, 'a1');
+  lines.writeLine(2, 'c1');
   expect(printed).toEqual(['a1']);
-  lines.end(1);
-  lines.write(0, 'a2');
+  lines.endTask(1);
+  lines.writeLine(0, 'a2');
   expect(printed).toEqual(['a1', 'a2']);
-  lines.end(0);
+  lines.endTask(0);
   expect(printed).toEqual(['a1', 'a2', 'b1', 'c1']);
-  lines.write(2, 'c2');
-  lines.end(2);
+  lines.writeLine(2, 'c2');
+  lines.endTask(2);
   expect(printed).toEqual(['a1', 'a2', 'b1', 'c1', 'c2']);
 });
 

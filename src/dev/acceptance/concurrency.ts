@@ -13,12 +13,12 @@ export class OrderedOutput {
   }
 
   /** @param at - the index of the task */
-  write(at: number, line: string): void {
+  writeLine(at: number, line: string): void {
     if (at === this.#turn) this.#print(line);
     else this.#buffered.set(at, [...(this.#buffered.get(at) ?? []), line]);
   }
 
-  end(at: number): void {
+  endTask(at: number): void {
     this.#ended.add(at);
     while (this.#ended.has(this.#turn)) {
       this.#turn++;

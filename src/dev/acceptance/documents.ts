@@ -5,7 +5,7 @@ export type FieldTypesByPath = Readonly<Record<string, string>>;
 export type JsonValuesByPath = Readonly<Record<string, string | number | boolean>>;
 
 /** The parts of a command's or a route's output that programs rely on. */
-export interface OutputContract {
+export interface StableOutputFields {
   readonly fields: FieldTypesByPath;
   readonly values: JsonValuesByPath;
 }
@@ -14,7 +14,7 @@ export interface OutputContract {
 const DYNAMIC_KEY_PATTERN = /(^|\.)(engines|config|settings)\.|\.limit\.node$/;
 
 /** Matches elements of a model's example values. A new model may add a JSON type there. */
-const MODEL_EXAMPLE_PATH_REGEX = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
+const MODEL_EXAMPLE_JSON_PATH = /^models\[\]\.words\[\]\.(input|output)\[\]$/;
 
 /** Lists the types of every field. The elements of an array are one field: `failures[].key`. */
 export function listFieldTypes(document: unknown): FieldTypesByPath {
@@ -37,7 +37,11 @@ export function listFieldTypes(document: unknown): FieldTypesByPath {
 }
 
 /** Collects the strings, numbers and booleans of a document whose paths match `wanted`. */
-export function collectValues(document: unknown, wanted: RegExp, jsonPath = ''): JsonValuesByPath {
+export function collectValuesAtPaths(
+  document: unknown,
+  wanted: RegExp,
+  jsonPath = '',
+): JsonValuesByPath {
   if (
     typeof document === 'string' ||
     typeof document === 'number' ||
@@ -49,22 +53,22 @@ export function collectValues(document: unknown, wanted: RegExp, jsonPath = ''):
     Array.isArray(document) ? `${jsonPath}[${key}]` : jsonPath === '' ? key : `${jsonPath}.${key}`;
   return Object.fromEntries(
     Object.entries(document ?? {}).flatMap(([key, one]) =>
-      Object.entries(collectValues(one, wanted, pathOf(key))),
+      Object.entries(collectValuesAtPaths(one, wanted, pathOf(key))),
     ),
   );
 }
 
 /** Lists removed fields, changed types and changed values. Additions are compatible. */
 export function findIncompatibilities(
-  before: OutputContract,
-  now: OutputContract,
+  before: StableOutputFields,
+  now: StableOutputFields,
 ): readonly string[] {
   const fields = Object.entries(before.fields).flatMap(([field, types]) => {
     const known = types.split(' or ');
     const found = now.fields[field];
     if (found === undefined) return [`the field ${field} is missing`];
     const present = found.split(' or ');
-    const isCompatible = MODEL_EXAMPLE_PATH_REGEX.test(field)
+    const isCompatible = MODEL_EXAMPLE_JSON_PATH.test(field)
       ? known.every((type) => present.includes(type))
       : types === 'null' || present.every((type) => known.includes(type));
     return isCompatible ? [] : [`${field} was ${types}, and is ${found}`];

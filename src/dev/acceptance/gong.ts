@@ -75,7 +75,7 @@ export async function runShellScript(
   id: string,
   env: NodeJS.ProcessEnv = {},
 ): Promise<ProcessResult> {
-  const options = { id, command: 'bash', cwd, env: { PATH: systemPath(), ...env }, exit: 0 };
+  const options = { id, command: 'bash', cwd, env: { PATH: readSystemPath(), ...env }, exit: 0 };
   return startProcess(['-c', script], options).ended;
 }
 
@@ -101,7 +101,7 @@ export function formatGateFailures(json: string): string {
 }
 
 /** Returns PATH without the project's own programs, as a fresh shell has it. */
-export function systemPath(): string {
+export function readSystemPath(): string {
   const parts = (process.env['PATH'] ?? '').split(path.delimiter);
   return parts.filter((part) => !part.includes('node_modules')).join(path.delimiter);
 }
@@ -111,7 +111,7 @@ export function systemPath(): string {
  * the pinned runtime.
  */
 export function findOldNode(): string | undefined {
-  for (const folder of systemPath().split(path.delimiter)) {
+  for (const folder of readSystemPath().split(path.delimiter)) {
     const candidate = path.join(folder, 'node');
     const { status, stdout } = spawnSync(candidate, ['--version'], { encoding: 'utf8' });
     if (status === 0) return Number(/^v(\d+)/.exec(stdout)?.[1]) < 26 ? candidate : undefined;

@@ -5,7 +5,7 @@ function formatTxnEventLine(type: string, process: number, value: readonly unkno
 }
 
 /** Builds two overlapping transactions with many appends each, and a write skew between them. */
-function hugeTransactions(appends: number): string {
+function buildHugeTransactions(appends: number): string {
   const stepsOf = (own: string, other: string, seen: unknown): readonly unknown[] => [
     ['r', other, seen],
     ...Array.from({ length: appends }, (_, i) => ['append', own, i]),
@@ -37,7 +37,7 @@ function buildTransactionChain(length: number): string {
  * Builds inputs that are large enough to overflow the stack or exceed the budget of a naive
  * checker.
  */
-export function largeCases(): readonly RecordedCase[] {
+export function buildLargeHistories(): readonly RecordedCase[] {
   return [
     {
       claim: 'a proof may be thousands of steps deep',
@@ -62,7 +62,7 @@ export function largeCases(): readonly RecordedCase[] {
       exit: 1,
       expected: /write skew/,
       shared: ['isolation/huge-list-txns.jsonl.gz'],
-      own: { 'history.jsonl': hugeTransactions(100_000) },
+      own: { 'history.jsonl': buildHugeTransactions(100_000) },
     },
   ];
 }

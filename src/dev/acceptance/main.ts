@@ -195,24 +195,24 @@ async function runScenario(scenario: Scenario): Promise<void> {
   const { name, promise, run } = scenario;
   const at = order.indexOf(scenario);
   const id = `${name}-${process.pid}`;
-  lines.write(at, `\n${name}${values.short ? ' (short)' : ''}: ${promise}`);
+  lines.writeLine(at, `\n${name}${values.short ? ' (short)' : ''}: ${promise}`);
   const began = performance.now();
   running.add(id);
   try {
-    await run({ isShort: values.short, id, log: (line) => lines.write(at, `  ${line}`) });
+    await run({ isShort: values.short, id, log: (line) => lines.writeLine(at, `  ${line}`) });
     await assertNoProcessLeft(id);
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
-    lines.write(at, `  passed in ${seconds} s; no process left running`);
+    lines.writeLine(at, `  passed in ${seconds} s; no process left running`);
   } catch (error) {
     // The interruption stopped the scenario's processes, so the error is no failure.
     if (interrupted !== undefined) return interrupted;
     failed += 1;
     signalTaggedProcesses(id, 'SIGKILL');
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    lines.write(at, `  FAILED: ${text}`);
+    lines.writeLine(at, `  FAILED: ${text}`);
   }
   running.delete(id);
-  lines.end(at);
+  lines.endTask(at);
 }
 
 for (const [atOnce, scenarios] of groups) await runConcurrently(scenarios, atOnce, runScenario);

@@ -49,7 +49,7 @@ export async function startRaftApiMock(behaviour: MockResponsePolicy): Promise<R
   const loads: MockRequestRecord[][] = [];
   let lastMethod: string | undefined;
 
-  function apply(method: string | undefined, key: string, body: string): object {
+  function applyToStore(method: string | undefined, key: string, body: string): object {
     const before = values.get(key) ?? null;
     if (method === 'GET') return { value: before };
     const { value, from, to } = JSON.parse(body);
@@ -58,7 +58,10 @@ export async function startRaftApiMock(behaviour: MockResponsePolicy): Promise<R
     return { applied, value: values.get(key) ?? null };
   }
 
-  async function serve(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+  async function serveRequest(
+    request: IncomingMessage,
+    response: ServerResponse,
+  ): Promise<unknown> {
     const { method, url = '' } = request;
     const reply = (status: number, body: object): unknown =>
       response.writeHead(status).end(JSON.stringify(body));
@@ -66,7 +69,7 @@ export async function startRaftApiMock(behaviour: MockResponsePolicy): Promise<R
     if (url === '/status') return reply(200, MOCK_LEADER_STATUS);
     const key = /^\/kv\/([^/?]+)/.exec(url)?.[1];
     if (key === undefined) return reply(404, {});
-    if (!BENCH_KEY_PATTERN.test(key)) return reply(200, apply(method, key, body));
+    if (!BENCH_KEY_PATTERN.test(key)) return reply(200, applyToStore(method, key, body));
 
     if (method !== lastMethod) loads.push([]);
     lastMethod = method;
@@ -84,12 +87,12 @@ export async function startRaftApiMock(behaviour: MockResponsePolicy): Promise<R
     entry.endedMs = performance.now();
     if (outcome === 'closed') return response.destroy();
     if (outcome === 'refused') return reply(503, { error: 'overloaded', definite: true });
-    return reply(200, apply(method, key, body));
+    return reply(200, applyToStore(method, key, body));
   }
 
   // Without a keep-alive timeout, the only connections that close are those in the log.
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
-    serve(request, response).catch(() => response.destroy());
+    serveRequest(request, response).catch(() => response.destroy());
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {

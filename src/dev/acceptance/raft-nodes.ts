@@ -4,7 +4,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { defined } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { HttpClient } from '../../targets/kit.ts';
-import type { Nodes } from '../nodes.ts';
+import type { DevCluster } from '../nodes.ts';
 import { waitUntil } from './processes.ts';
 
 /** The fields of a reference node's `/status` that scenarios read. */
@@ -20,7 +20,7 @@ export interface RaftStatus {
 }
 
 /** Polls `/status` until the node responds and has applied the entry at `index`. */
-export async function readStatus(nodes: Nodes, node: NodeId, index = 0): Promise<RaftStatus> {
+export async function readStatus(nodes: DevCluster, node: NodeId, index = 0): Promise<RaftStatus> {
   let status: RaftStatus | undefined;
   await waitUntil(`${node} to apply entry ${index}`, 120_000, async () => {
     status = await fetch(`${nodes.cluster.url(node)}/status`, { signal: AbortSignal.timeout(2000) })
@@ -44,13 +44,13 @@ export async function readHistogramBuckets(
 }
 
 /** Returns the peak resident memory of a node in bytes. */
-export function readPeakMemory(nodes: Nodes, node: NodeId): number {
+export function readPeakMemory(nodes: DevCluster, node: NodeId): number {
   const status = readFileSync(`/proc/${nodes.cluster.processes.pid(node)}/status`, 'utf8');
   return Number(/^VmHWM:\s+(\d+) kB/m.exec(status)?.[1] ?? Infinity) * 1024;
 }
 
 /** Sums the sizes of a node's files whose names start with `prefix`. */
-export function sumFileBytes(nodes: Nodes, node: NodeId, prefix: string): number {
+export function sumFileBytes(nodes: DevCluster, node: NodeId, prefix: string): number {
   const directory = nodes.dataDirOf(node);
   return readdirSync(directory)
     .filter((name) => name.startsWith(prefix))

@@ -72,7 +72,7 @@ const EMPTY_READ_COMPLETION = { value: [['r', 'q', []]] };
 const WRITE_SKEW_HISTORY = edn(
   ...concurrentTxnEvents('[[:r 8 []] [:append 9 1]]', '[[:r 9 []] [:append 8 1]]'),
 );
-const SKEW_FROM_INITIAL_TEN = edn(
+const WRITE_SKEW_WITH_INITIAL_VALUES = edn(
   ...concurrentTxnEvents('[[:r :a 10] [:w :b 1]]', '[[:r :b 10] [:w :a 1]]'),
 );
 const REGISTER_CSV_HEADER = 'process,type,f,key,value,start,end';
@@ -141,7 +141,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 1,
     expected: /--initial 1?0/,
     shared: ['recorded/keys-begin-at-zero-write-skew.edn'],
-    own: SKEW_FROM_INITIAL_TEN,
+    own: WRITE_SKEW_WITH_INITIAL_VALUES,
   },
   {
     claim: '--initial applies to --isolation',
@@ -150,7 +150,7 @@ export const RECORDED_CASES: readonly RecordedCase[] = [
     exit: 0,
     expected: /write skew/,
     shared: ['recorded/keys-begin-at-zero-write-skew.edn'],
-    own: SKEW_FROM_INITIAL_TEN,
+    own: WRITE_SKEW_WITH_INITIAL_VALUES,
   },
   {
     claim: 'steps are transactions under any function name',

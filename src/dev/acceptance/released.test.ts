@@ -4,7 +4,7 @@ import { describe, expect, test, vi } from 'vitest';
 import packageJson from '../../../package.json' with { type: 'json' };
 import { judgeFile } from '../../analysis/judge/index.ts';
 import { listRuns, readRunRecord } from '../../report/index.ts';
-import { findIncompatibilities, listFieldTypes, collectValues } from './documents.ts';
+import { findIncompatibilities, listFieldTypes, collectValuesAtPaths } from './documents.ts';
 import { ROOT } from './gong.ts';
 import { listKitDirectories, readKitJson } from './released/kit.ts';
 import { loadCommands, ENTRY_POINTS, type PublicSurface, readPublicSurface } from './surface.ts';
@@ -103,7 +103,7 @@ test('every export of the package is an entry point that the kits record', () =>
 test('the comparison of JSON documents reports removed fields, changed types and changed values, but not new fields', () => {
   const of = (document: unknown) => ({
     fields: listFieldTypes(document),
-    values: collectValues(document, /^runs\[0\]\.exit$/),
+    values: collectValuesAtPaths(document, /^runs\[0\]\.exit$/),
   });
   const before = of({ runs: [{ exit: 1, seed: null }, { exit: null }], total: 1 });
   expect(

@@ -47,8 +47,8 @@ async function listFlagChoices(root: string): Promise<PublicSurface['words']> {
   const { MODELS, ENGINES } = await load('checker/index.ts');
   const { workloads } = await load('workloads/index.ts');
   const { nemeses } = await load('nemesis/index.ts');
-  type Shapes = { readonly shapes: readonly { readonly shape: string }[] };
-  const kinds = [...(nemeses as ReadonlyMap<string, Shapes>)];
+  type NemesisShapes = { readonly shapes: readonly { readonly shape: string }[] };
+  const kinds = [...(nemeses as ReadonlyMap<string, NemesisShapes>)];
   return {
     models: [...(MODELS as ReadonlyMap<string, unknown>).keys()],
     engines: [...(ENGINES as ReadonlyMap<string, unknown>).keys()],
@@ -78,10 +78,10 @@ function listExports(file: string): readonly string[] {
 /** Loads the parser of every command, including subcommands such as `image build`. */
 export async function loadCommands(root: string): Promise<ReadonlyMap<string, Command>> {
   const found = new Map<string, Command>();
-  const whole = await interceptParser(root, []);
+  const whole = await captureCommandParser(root, []);
   for (const { name } of listCommands(whole)) {
     // A command adds its choices and flags only when the command line names it.
-    const again = listCommands(await interceptParser(root, name.split(' ')));
+    const again = listCommands(await captureCommandParser(root, name.split(' ')));
     for (const one of again) if (one.name === name) found.set(name, one.command);
   }
   return found;
@@ -98,7 +98,7 @@ function listCommands(
 }
 
 /** Intercepts the parser that `runProgram` builds for a command line, before it parses. */
-async function interceptParser(root: string, argv: readonly string[]): Promise<Command> {
+async function captureCommandParser(root: string, argv: readonly string[]): Promise<Command> {
   const url = pathToFileURL(path.join(root, 'src/cli/program.ts')).href;
   const { runProgram } = (await import(url)) as {
     readonly runProgram: (argv: readonly string[]) => Promise<number>;

@@ -1,4 +1,4 @@
-import { upperTail } from '../../analysis/statistics/normal-tail.ts';
+import { normalUpperTail } from '../../analysis/statistics/normal-tail.ts';
 
 export interface MannWhitneyResult {
   /** The share of all pairs (a, b) with a > b, where ties count half. */
@@ -26,7 +26,7 @@ export function mannWhitneyGreater(a: readonly number[], b: readonly number[]): 
   const shareGreater = u / pairs;
   if (variance === 0) return { shareGreater, pValue: 1 };
   const z = (u - pairs / 2 - 0.5) / Math.sqrt(variance);
-  return { shareGreater, pValue: upperTail(z) };
+  return { shareGreater, pValue: normalUpperTail(z) };
 }
 
 /** Ranks the values. Equal values share the mean of their ranks. */

@@ -18,8 +18,8 @@ for (let round = 0; round < BENCHMARK_ROUND_COUNT; round++) {
   for (let i = 0; i < OPERATION_COUNT; i++) {
     drawn = (Math.imul(drawn, 1_103_515_245) + 12_345) & 0x7fffffff;
     now += COMPLETION_INTERVAL_NS;
-    if (i % 400_000 === 0) phases.began(i, 'kill:one', now);
-    if (i % 400_000 === 60_000) phases.healed(i - 60_000, now);
+    if (i % 400_000 === 0) phases.recordFaultStart(i, 'kill:one', now);
+    if (i % 400_000 === 60_000) phases.recordFaultHeal(i - 60_000, now);
     const f = OPERATION_NAMES[drawn % 3] ?? 'read';
     const outcome = WEIGHTED_OUTCOMES[(drawn >> 8) % 8] ?? 'ok';
     const intendedNs = now - 200_000 - (drawn % 5_000_000);

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { build, type OutputFile, type Plugin } from 'esbuild';
-import { pageBundle } from '../../report/html/bundle.ts';
+import { cachedPageBundle } from '../../report/html/bundle.ts';
 import { dependencyBundleName } from './built-in.ts';
 
 /** The public entry points, and their names in `dist/`. */
@@ -138,7 +138,7 @@ function inlineReportScriptPlugin(): Plugin {
     name: 'ready-page',
     setup(esbuild) {
       esbuild.onLoad({ filter: /src.report.html.bundle\.ts$/ }, async () => ({
-        contents: `export const pageBundle = async () => (${JSON.stringify(await pageBundle())});`,
+        contents: `export const cachedPageBundle = async () => (${JSON.stringify(await cachedPageBundle())});`,
       }));
     },
   };

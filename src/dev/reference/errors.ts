@@ -1,4 +1,10 @@
-import { childrenIn, readString, type SourceFile, type SyntaxNode, walkSource } from '../syntax.ts';
+import {
+  listChildNodes,
+  readString,
+  type SourceFile,
+  type SyntaxNode,
+  walkSource,
+} from '../syntax.ts';
 import { formatMarkdownTable } from '../testing/markdown.ts';
 
 const ERROR_CODE_PATTERN = /GONG-E\d{3}/g;
@@ -70,15 +76,15 @@ export function collectErrors(sources: readonly SourceFile[]): ReadonlyMap<strin
 /** Recognizes `{ code, what }` and `call(code, { what })`. */
 function readErrorCodeAndMessage(node: SyntaxNode): readonly (string | undefined)[] | undefined {
   if (node.type === 'ObjectExpression') return [readField(node, 'code'), readField(node, 'what')];
-  const [code, fields] = childrenIn(node, 'arguments');
+  const [code, fields] = listChildNodes(node, 'arguments');
   return fields && [readString(code), readField(fields, 'what')];
 }
 
 function readField(object: SyntaxNode, name: string): string | undefined {
-  const property = childrenIn(object, 'properties').find(
-    (one) => childrenIn(one, 'key')[0]?.['name'] === name,
+  const property = listChildNodes(object, 'properties').find(
+    (one) => listChildNodes(one, 'key')[0]?.['name'] === name,
   );
-  return property && readString(childrenIn(property, 'value')[0]);
+  return property && readString(listChildNodes(property, 'value')[0]);
 }
 
 export function formatErrorsPage(errors: ReadonlyMap<string, readonly string[]>): string {

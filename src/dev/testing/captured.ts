@@ -9,7 +9,7 @@ export interface CapturedCommandOutput {
 }
 
 /** Runs a command in this process, with a substitute for its runs, and captures its output. */
-export async function runCaptured(
+export async function runWithCapturedOutput(
   args: readonly string[],
   perform: PerformRun,
 ): Promise<CapturedCommandOutput> {

@@ -35,7 +35,9 @@ const FLAW_PROBABILITY = 1 / 15;
 const RESPONSE_LOSS_PROBABILITY = 0.02;
 
 /** Records the history of a workload on an in-process store, in simulated time. */
-export async function recordInProcess(options: InProcessOptions): Promise<readonly HistoryEvent[]> {
+export async function recordInMemoryHistory(
+  options: InProcessOptions,
+): Promise<readonly HistoryEvent[]> {
   const { workload, flaw, settings = {}, durationNs = 10 * SECOND, keyOps = 150 } = options;
   const sim = new Simulation(options.seed);
   const flaws = sim.forkRandom('flaws');

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { isPresent, isDependencyRequired } from './needs.ts';
+import { isDependencyPresent, isDependencyRequired } from './needs.ts';
 
 afterEach(() => {
   vi.unstubAllEnvs();
@@ -16,8 +16,10 @@ test('an unreachable Docker engine is a visible skip, or a failure if GONG_REQUI
   vi.stubEnv('DOCKER_HOST', 'unix:///nowhere/docker.sock');
   vi.stubEnv('GONG_REQUIRE', 'corpus');
   const logged: string[] = [];
-  expect(await isPresent('docker', (line) => logged.push(line))).toBe(false);
+  expect(await isDependencyPresent('docker', (line) => logged.push(line))).toBe(false);
   expect(logged.join()).toMatch(/SKIPPED.*\/nowhere\/docker\.sock/);
   vi.stubEnv('GONG_REQUIRE', 'corpus,docker');
-  await expect(isPresent('docker', () => {})).rejects.toThrow(/GONG_REQUIRE names docker/);
+  await expect(isDependencyPresent('docker', () => {})).rejects.toThrow(
+    /GONG_REQUIRE names docker/,
+  );
 });

@@ -26,7 +26,9 @@ export type TestDependency =
 /**
  * Histories with known verdicts. They are too large for the repository and are stored beside it.
  */
-export const CORPUS: string = fileURLToPath(new URL('../../../../shared/corpus/', import.meta.url));
+export const HISTORY_CORPUS_DIR: string = fileURLToPath(
+  new URL('../../../../shared/corpus/', import.meta.url),
+);
 
 /** Small histories from users, also stored beside the repository. */
 export const USER_HISTORIES_DIR: string = fileURLToPath(
@@ -42,7 +44,10 @@ export function chromiumPath(): string | undefined {
 const DEPENDENCY_PROBES: Readonly<
   Record<TestDependency, () => string | undefined | Promise<string | undefined>>
 > = {
-  corpus: () => (existsSync(`${CORPUS}index.json`) ? undefined : `${CORPUS} does not exist`),
+  corpus: () =>
+    existsSync(`${HISTORY_CORPUS_DIR}index.json`)
+      ? undefined
+      : `${HISTORY_CORPUS_DIR} does not exist`,
   cases: () =>
     existsSync(USER_HISTORIES_DIR) ? undefined : `${USER_HISTORIES_DIR} does not exist`,
   etcd: () =>
@@ -94,7 +99,7 @@ export function isDependencyRequired(
  * Returns whether a dependency is available. Logs the skip if it is not, or throws if it is
  * required.
  */
-export async function isPresent(
+export async function isDependencyPresent(
   need: TestDependency,
   log: (line: string) => void,
 ): Promise<boolean> {

@@ -45,7 +45,7 @@ export async function recordPlantedBugHistory(run: {
         ? ({ type: 'fail', error: 'aborted' } as const)
         : responseToCompletion(workload.model, invocation, { ...result, served: {} });
     events.push({ ...stamped(), ...completion });
-    generator.completed?.(process, invocation, completion);
+    generator.onCompletion?.(process, invocation, completion);
   };
   const clients = Array.from({ length: CLIENT_COUNT }, async (_, client) => {
     const session = { revision: 0 };

@@ -27,7 +27,7 @@ export const FLAWED_RUN_ARGS: readonly string[] = [
 export class ScratchProject implements Disposable {
   readonly root: string = mkdtempSync(join(tmpdir(), 'gong-project-'));
 
-  gong(...args: readonly string[]): SpawnSyncReturns<string> {
+  runGong(...args: readonly string[]): SpawnSyncReturns<string> {
     return spawnSync(process.execPath, [GONG_CLI_PATH, ...args], {
       cwd: this.root,
       encoding: 'utf8',

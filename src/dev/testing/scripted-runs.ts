@@ -2,7 +2,7 @@ import { cpSync, writeFileSync } from 'node:fs';
 import { UserError } from '../../lib/user-error.ts';
 import { MANIFEST, type SampleOptions, sampleRun } from '../../report/testing/sample-run.ts';
 import { createRunDir } from '../../results/run-dir.ts';
-import { exitOfProcess } from '../../lib/exit-codes.ts';
+import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import type { PerformRun } from '../../experiments/run/run.ts';
 
 const FAILED_THRESHOLD = {
@@ -68,7 +68,7 @@ export class ScriptedRuns implements Disposable {
     writeFileSync(paths.manifest, JSON.stringify(manifest));
     // Only the command's own listener, which is the newest one, sees the signal.
     if (script.interrupts === true) process.listeners('SIGINT').at(-1)?.('SIGINT');
-    return { exit: exitOfProcess(script.exit), directory: paths.root };
+    return { exit: toKnownExitCode(script.exit), directory: paths.root };
   };
 
   async #getOrCreateRunTemplate(name: string, script: ScriptedOutcome): Promise<string> {

@@ -1,7 +1,7 @@
 // Draws comments, test names, identifiers and messages for a readability review:
 // npm run wording-sample -- SEED
 import { makeRandom } from '../../lib/prng.ts';
-import { childrenIn, readSources, readString, type SyntaxNode, walkSource } from '../syntax.ts';
+import { listChildNodes, readSources, readString, type SyntaxNode, walkSource } from '../syntax.ts';
 
 const SAMPLE_SIZE = 60;
 const COMMENT_PATTERN = /^ *\/\*\*[\s\S]*?\*\/|(?:^ *\/\/ (?!oxlint|prettier).*\n)+/gm;
@@ -48,13 +48,13 @@ for (const [kind, all] of Object.entries(items)) {
 }
 
 function readTestTitle(call: SyntaxNode): string | undefined {
-  const [title, body] = childrenIn(call, 'arguments');
+  const [title, body] = listChildNodes(call, 'arguments');
   return body === undefined ? undefined : readString(title);
 }
 
 /** Returns the name of a function, type, class, method or constant in capitals. */
 function readDeclaredName(node: SyntaxNode): string | undefined {
-  const [id] = [...childrenIn(node, 'id'), ...childrenIn(node, 'key')];
+  const [id] = [...listChildNodes(node, 'id'), ...listChildNodes(node, 'key')];
   const name = id?.['name'];
   if (typeof name !== 'string' || name === 'constructor') return undefined;
   const isConstant = node.type === 'VariableDeclarator' && /^[A-Z][A-Z_\d]+$/.test(name);

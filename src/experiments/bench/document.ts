@@ -2,7 +2,7 @@ import { stringify } from 'csv-stringify/sync';
 import type { OperationCounts } from '../../analysis/statistics/operation-counts.ts';
 import type { Measurement } from './load/measurement.ts';
 import type { ThroughputKnee } from './load/knee.ts';
-import { meaningOfExit } from '../../report/index.ts';
+import { exitCodeName } from '../../report/index.ts';
 import { textCell } from '../../report/csv-cells.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
 import type { RunPaths } from '../../results/paths.ts';
@@ -59,7 +59,7 @@ export function benchJson(
   return {
     schema: BENCH_SCHEMA_VERSION,
     exit,
-    meaning: meaningOfExit(exit),
+    meaning: exitCodeName(exit),
     interrupted,
     directory,
     seed: run.seed,

@@ -1,4 +1,4 @@
-import { startCeiling } from './load/ceiling.ts';
+import { startBareServer } from './load/ceiling.ts';
 import { type MeasuredLoad, measureMatrix } from './load/matrix.ts';
 import { LoadProcess } from './load/load-process.ts';
 import { sampleResponses, populateKeys, type PrepareOptions } from './load/prepare.ts';
@@ -46,7 +46,7 @@ export async function runAllMeasurements(
   if (answers !== undefined) {
     const { ports } = owned.use(await claimBareServerPort(run.basePort, run.nodes));
     const port = defined(ports[0], 'no port was claimed for the bare server');
-    ceilingUrl = owned.use(await startCeiling({ directory: paths.logsDir, port, answers })).url;
+    ceilingUrl = owned.use(await startBareServer({ directory: paths.logsDir, port, answers })).url;
   }
   const sender = owned.use(new LoadProcess());
   await sender.ready;

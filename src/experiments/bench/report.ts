@@ -1,5 +1,5 @@
-import { explain, meaningOfExit } from '../../report/index.ts';
-import { describeCaveats } from '../../report/text/result.ts';
+import { explainVerdict, exitCodeName } from '../../report/index.ts';
+import { describeRunProblems } from '../../report/text/result.ts';
 import { ClusterLog } from '../../results/cluster-log.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram } from '../../results/program.ts';
@@ -38,7 +38,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
   printErrors(errors, parts);
   const isJson = flags.json === true;
   if (isJson) {
-    process.stderr.write(formatForTerminal(describeCaveats(facts), process.stderr));
+    process.stderr.write(formatForTerminal(describeRunProblems(facts), process.stderr));
   } else {
     const { defect } = bench.run;
     const promise = describeDocumentedAnomalies(bench.run);
@@ -49,7 +49,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
       `tested  ${formatProgram({ target: bench.run.target.name, program })}\n`,
       describeVerdict(verdict),
       promise === undefined ? '' : `  ${promise}\n`,
-      describeCaveats(facts),
+      describeRunProblems(facts),
     ].join('');
     process.stdout.write(formatForTerminal(text, process.stdout));
   }
@@ -76,7 +76,7 @@ export async function reportBench(end: BenchReportOptions): Promise<ExitCode> {
   if (isJson) process.stdout.write(`${JSON.stringify(json)}\n`);
   const last = worstExit([exit, ...late.map(exitCodeOf)]);
   process.stderr.write(
-    `\nexit ${last} (${meaningOfExit(last)})   seed ${bench.run.seed}   ${paths.root}\n`,
+    `\nexit ${last} (${exitCodeName(last)})   seed ${bench.run.seed}   ${paths.root}\n`,
   );
   return last;
 }
@@ -105,7 +105,7 @@ const VIOLATION_HEADLINE =
 /** Formats a valid verdict as one line, and any other with its full explanation. */
 function describeVerdict(verdict: JudgeVerdict | undefined): string {
   if (verdict === undefined) return 'verdict  not checked\n';
-  if (verdict.valid !== true || verdict.completed === 0) return explain(verdict);
+  if (verdict.valid !== true || verdict.completed === 0) return explainVerdict(verdict);
   const { completed, keys } = verdict;
   return (
     `verdict  linearizable: ${completed} operations on ${keys.total} separate keys, checked ` +

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { runCaptured } from '../../dev/testing/captured.ts';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { ScriptedRuns } from '../../dev/testing/scripted-runs.ts';
 
@@ -9,7 +9,10 @@ afterAll(() => scripted[Symbol.dispose]());
 
 function compare({ root }: ScratchProject, ...more: readonly string[]) {
   const files = ['--baseline', `${root}/baseline.json`, '--results-dir', `${root}/results`];
-  return runCaptured(['compare', ...FLAWED_RUN_ARGS, ...files, ...more], scripted.perform);
+  return runWithCapturedOutput(
+    ['compare', ...FLAWED_RUN_ARGS, ...files, ...more],
+    scripted.perform,
+  );
 }
 
 test('recording a baseline with too few runs warns, and comparing with it exits with 5', async () => {

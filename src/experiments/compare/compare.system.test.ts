@@ -3,10 +3,12 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { sampleRun } from '../../report/testing/sample-run.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
-import { runCaptured } from '../../dev/testing/captured.ts';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 
 function gong(...args: readonly string[]) {
-  return runCaptured(['compare', ...args], () => Promise.reject(new Error('no run may start')));
+  return runWithCapturedOutput(['compare', ...args], () =>
+    Promise.reject(new Error('no run may start')),
+  );
 }
 
 const FSYNC = ['--set', 'raft.fsync=always', '--set', 'raft.fsync=interval'];
@@ -77,7 +79,7 @@ test('a target that documents stale reads still fails a comparison when it loses
     '--variant',
     'cached: cache=on loseEvery=1 refuseTenths=1',
   ];
-  const { status, stdout } = project.gong(
+  const { status, stdout } = project.runGong(
     'compare',
     ...FLAWED_RUN_ARGS,
     ...variants,

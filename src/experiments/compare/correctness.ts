@@ -1,4 +1,4 @@
-import { shareAtMost } from '../../analysis/statistics/proportion.ts';
+import { upperConfidenceBound } from '../../analysis/statistics/proportion.ts';
 import { type MeasuredRun, runsOfVariant } from './comparison-report.ts';
 import { plural } from '../../lib/text.ts';
 import { sumOperations, failsMoreOften, formatErrorRate } from './error-rate.ts';
@@ -34,7 +34,7 @@ export function describeViolationCounts(correctness: ViolationCounts): string {
   const { runs, judged, violated, violation } = correctness;
   if (judged === 0) return 'no run has a verdict';
   const counted = `${violated} of ${plural(judged, 'run')} violated`;
-  const percent = Math.ceil(100 * shareAtMost({ count: violated, of: judged }) - 1e-9);
+  const percent = Math.ceil(100 * upperConfidenceBound({ count: violated, of: judged }) - 1e-9);
   const bound = violated === 0 ? ` (at most ${percent} %, with 95 % confidence)` : '';
   const rest = runs - judged;
   const unjudged = rest === 0 ? '' : `; ${rest} without a verdict`;

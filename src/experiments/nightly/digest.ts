@@ -1,7 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import { plural } from '../../lib/text.ts';
-import { meaningOfExit } from '../../report/index.ts';
+import { exitCodeName } from '../../report/index.ts';
 import { sanitizeLine, truncate } from '../../report/markdown.ts';
 import type { NightlyResult } from './result.ts';
 import { describeSelfTests } from './text.ts';
@@ -67,7 +67,7 @@ export function formatDigest(result: NightlyResult): string {
   return [
     `Gong: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')} in ` +
       quoteForChat(night),
-    `${plural(runs, 'run')}; exit ${exit}, ${meaningOfExit(exit)}`,
+    `${plural(runs, 'run')}; exit ${exit}, ${exitCodeName(exit)}`,
     describeSelfTests(result),
     ...findings
       .slice(0, LISTED_FINDINGS_MAX)

@@ -11,7 +11,7 @@ import {
   type AttemptCounts,
 } from './repeats.ts';
 import { buildReportJson } from '../../report/index.ts';
-import { findCulprits } from '../../results/verdict.ts';
+import { findViolatingOperations } from '../../results/verdict.ts';
 import { readOptionalRunRecord } from './run-facts.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 
@@ -104,7 +104,7 @@ export class FindingReproducer {
     if (run === undefined || cell === undefined || record === undefined) return undefined;
     const { faults, verdict } = buildReportJson(record, []);
     const injected = faults.flatMap((fault) => (fault.outcome === 'injected' ? [fault] : []));
-    const [culprit] = verdict === null ? [] : findCulprits(verdict);
+    const [culprit] = verdict === null ? [] : findViolatingOperations(verdict);
     const isInForce = (fault: InjectedFault): boolean =>
       (culprit?.faults ?? []).some(
         ({ kind, startTime }) =>

@@ -1,6 +1,6 @@
-import { meaningOfExit } from '../../report/index.ts';
+import { exitCodeName } from '../../report/index.ts';
 import { type Suite, suiteElement, type TestCase } from '../../report/junit-elements.ts';
-import { writeXml } from '../../report/xml.ts';
+import { serializeXmlDocument } from '../../report/xml.ts';
 import { outcomeJunitSuite } from '../outcome/render.ts';
 import type { NightlyResult } from './result.ts';
 import { describeCrashes, describePrograms } from './text.ts';
@@ -13,7 +13,7 @@ export function nightlyJunit(result: NightlyResult): string {
     startedAt,
     properties: {
       night,
-      exit: `${exit} ${meaningOfExit(exit)}`,
+      exit: `${exit} ${exitCodeName(exit)}`,
       programs: describePrograms(result).join('; ') || undefined,
     },
   };
@@ -24,7 +24,7 @@ export function nightlyJunit(result: NightlyResult): string {
     buildSelfTestSuite(result),
     buildCrashesSuite(result),
   ].filter(({ cases }) => cases.length > 0);
-  return writeXml({
+  return serializeXmlDocument({
     name: 'testsuites',
     children: suites.map((each, id) => suiteElement(each, id, facts)),
   });

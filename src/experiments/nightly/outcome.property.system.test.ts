@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
 import { beforeAll, expect, test, vi } from 'vitest';
-import { scaleRuns } from '../../../checker/testing/runs.ts';
+import { propertyTestRuns } from '../../../checker/testing/runs.ts';
 import type { Combination } from './combinations.ts';
 import { escapeMarkdown } from '../../report/markdown.ts';
 import { outcomeLines } from '../outcome/render.ts';
@@ -223,7 +223,7 @@ test('nightly and merge exit with the worst run, and all report formats list the
       rmSync(root, { recursive: true, force: true });
     }
   });
-  await fc.assert(property, { numRuns: scaleRuns(240), seed: 1 });
+  await fc.assert(property, { numRuns: propertyTestRuns(240), seed: 1 });
 }, 300_000);
 
 test.each([

@@ -1,5 +1,5 @@
 import type { LoggedRun } from './log.ts';
-import { exitOfProcess } from '../../lib/exit-codes.ts';
+import { toKnownExitCode } from '../../lib/exit-codes.ts';
 import {
   type RunOutcome,
   decideOutcome,
@@ -33,7 +33,7 @@ export function abandonedTargetReasons(runs: readonly LoggedRun[]): readonly Fai
     runs.flatMap((run) => (run.abandoned === undefined ? [] : [[run.abandoned, run] as const])),
   );
   return Array.from(byTarget, ([target, { exit, sentence = 'the run reported no error' }]) => ({
-    exit: exitOfProcess(exit),
+    exit: toKnownExitCode(exit),
     subject: null,
     text: `${target} was abandoned: ${sentence}`,
   }));

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { plural } from '../../lib/text.ts';
 import type { NightlyLog, LoggedRun } from './log.ts';
-import { meaningOfExit } from '../../report/index.ts';
+import { exitCodeName } from '../../report/index.ts';
 import { html, type Html } from '../../report/html/html.ts';
 import { renderHtmlPage } from '../../report/html/shell.ts';
 import { STYLE_SHEET } from '../../report/html/style.ts';
@@ -21,7 +21,7 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
     <h1>
       ${title}: ${findings.length === 0 ? 'nothing found' : plural(findings.length, 'finding')}
     </h1>
-    <p>Exit ${exit}, ${meaningOfExit(exit)}. ${describeSelfTests(result)}</p>
+    <p>Exit ${exit}, ${exitCodeName(exit)}. ${describeSelfTests(result)}</p>
     ${outcomeHtml(result)} ${findings.map((finding) => renderFinding(finding, folder))}
     ${renderList('Crashes in self-test runs', describeCrashes(result))}
     ${renderList('Not run', problems)} ${renderList('Systems tested', describePrograms(result))}
@@ -40,13 +40,13 @@ export function nightlyPage(result: NightlyResult, log: NightlyLog, folder: stri
           html`<tr>
             <td>${cell}</td>
             <td class="number">${runs}</td>
-            <td>${last === null ? '' : `${last} ${meaningOfExit(last)}`} ${why}</td>
+            <td>${last === null ? '' : `${last} ${exitCodeName(last)}`} ${why}</td>
             <td>${lastAt?.slice(0, 16) ?? 'never'}</td>
           </tr>`,
       )}
     </table>
   `;
-  return renderHtmlPage({ title: `${title}: ${meaningOfExit(exit)}`, style: STYLE_SHEET, body });
+  return renderHtmlPage({ title: `${title}: ${exitCodeName(exit)}`, style: STYLE_SHEET, body });
 }
 
 function renderFinding({ name, sentence, again, runs }: NightlyFinding, folder: string): Html {

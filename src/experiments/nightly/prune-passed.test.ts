@@ -27,12 +27,12 @@ test('gong report notes that the history was removed and leaves the reports unch
   using run = await sampleRun({ isStale: false });
   using project = new ScratchProject();
   const { root } = run.paths;
-  expect(project.gong('report', root, '--no-html').status).toBe(0);
+  expect(project.runGong('report', root, '--no-html').status).toBe(0);
   await prunePassedRun(root);
   const contents = () =>
     readdirSync(root).map((name) => [name, readFileSync(path.join(root, name), 'utf8')]);
   const before = contents();
-  const { status, stderr } = project.gong('report', root);
+  const { status, stderr } = project.runGong('report', root);
   expect([status, stderr]).toEqual([0, expect.stringContaining('history was removed')]);
   expect(contents()).toEqual(before);
 });

@@ -10,7 +10,7 @@ import {
   type NightlyRunMarker,
   readLogLines,
 } from './log.ts';
-import { EXIT, exitOfProcess } from '../../lib/exit-codes.ts';
+import { EXIT, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import {
   type FailureReason,
@@ -174,7 +174,7 @@ function upgradeStoredResult(stored: StoredResult, runs: readonly LoggedRun[]): 
           ],
         )
       : { exit: stored.exit, reasons, excused };
-  const exit = exitOfProcess(stored.exit);
+  const exit = toKnownExitCode(stored.exit);
   const isExplained = decided.reasons.some((reason) => reason.exit === exit);
   const recorded = {
     exit,
@@ -188,7 +188,7 @@ function upgradeStoredResult(stored: StoredResult, runs: readonly LoggedRun[]): 
 /** Findings are skipped here, because their own runs provide the reasons. */
 function combinationFailureReasons({ cell, runs, exit, why }: CombinationResult): FailureReason[] {
   if (runs === 0 || isFindingExit(exit)) return [];
-  return [{ exit: exitOfProcess(exit), subject: cell, text: why ?? '' }];
+  return [{ exit: toKnownExitCode(exit), subject: cell, text: why ?? '' }];
 }
 
 /** Earlier versions abandoned a target after two attempts at one job, and did not log that. */

@@ -7,7 +7,7 @@ import type { LoggedRun } from './log.ts';
 import { hasCrashed, readRunRecord, type RunRecord } from '../../report/index.ts';
 import { sanitizeLine } from '../../lib/log-tail.ts';
 import { nodeLogPath } from '../../results/paths.ts';
-import { EXIT, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { summarizeRun } from '../outcome/summarize-run.ts';
 import { type ChildRunResult, describeFirstError } from './child-run.ts';
 
@@ -36,7 +36,7 @@ export async function readSearchResult(
   const summary = record && (await summarizeRun(record, { honorsPromise: false }));
   const isWorse =
     summary !== undefined &&
-    worstExit([summary.exit, exitOfProcess(run.exit)]) !== exitOfProcess(run.exit);
+    worstExit([summary.exit, toKnownExitCode(run.exit)]) !== toKnownExitCode(run.exit);
   const exit = isWorse ? summary.exit : run.exit;
   const { excused = [], anomalies = [], why } = summary ?? {};
   const program = record?.manifest?.program;

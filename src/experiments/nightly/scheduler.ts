@@ -6,7 +6,7 @@ import { isSelfTestDue } from './detection-rate.ts';
 import { groupFindings } from './findings.ts';
 import { didRunTestStore, type LoggedRun, type NightlyLog } from './log.ts';
 import { shellQuote } from '../../report/index.ts';
-import { EXIT, type ExitCode, exitOfProcess } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, toKnownExitCode } from '../../lib/exit-codes.ts';
 import { chooseSelfTest } from './self-test-runs.ts';
 import { FindingReproducer } from './finding-repeats.ts';
 import { isStoreCrash, evaluateSelfTests } from './self-test-results.ts';
@@ -186,7 +186,7 @@ export class NightlyScheduler {
     const last = this.runs.at(-1);
     if (last?.purpose !== 'search' || last.abandoned !== undefined) return undefined;
     const cell = combinations.find(({ id }) => id === last.cell);
-    if (cell === undefined || exitOfProcess(last.exit) !== EXIT.infrastructure) return undefined;
+    if (cell === undefined || toKnownExitCode(last.exit) !== EXIT.infrastructure) return undefined;
     return createBugSearchJob(cell, last.seeds ?? last.seed, 'retry after an infrastructure error');
   }
 
@@ -272,7 +272,7 @@ export class NightlyScheduler {
     const { facts, seconds, writeError } = await runJob(job, signal);
     const { exit, finding, excused, directory } = facts;
     // An interrupted run that has found a violation or a crash still counts.
-    if (signal.aborted && INTERRUPTED_EXIT_CODES.has(exitOfProcess(exit))) return undefined;
+    if (signal.aborted && INTERRUPTED_EXIT_CODES.has(toKnownExitCode(exit))) return undefined;
     const digest = buildOf?.(cell);
     const run: LoggedRun = {
       type: 'run',

@@ -1,6 +1,6 @@
 import { plural } from '../../lib/text.ts';
 import { SELF_TEST_SEED_COUNT } from './simulated.ts';
-import { meaningOfExit } from '../../report/index.ts';
+import { exitCodeName } from '../../report/index.ts';
 import { codeBlock, escapeMarkdown } from '../../report/markdown.ts';
 import { formatProgram } from '../../results/program.ts';
 import { clopperPearsonInterval } from '../../analysis/statistics/proportion.ts';
@@ -32,7 +32,7 @@ function formatHeadline(result: NightlyResult): readonly string[] {
     `# ${escapeMarkdown(`${suite}, ${startedAt.slice(0, 10)}`)}: ${found}`,
     '',
     `${plural(runs, 'run')} covering ${ran} of ${plural(all.length, 'combination')} in ` +
-      `${formatRunTime(seconds)}; exit ${exit}, ${meaningOfExit(exit)}.`,
+      `${formatRunTime(seconds)}; exit ${exit}, ${exitCodeName(exit)}.`,
     '',
     ...outcomeMarkdown(result),
     describeSelfTests(result),
@@ -138,7 +138,7 @@ function formatProblemsSection({ problems: notRun }: NightlyResult): readonly st
 
 function formatCombinationTable({ cells: all }: NightlyResult): readonly string[] {
   const rows = all.slice(0, LISTED_COMBINATIONS_MAX).map(({ cell, runs, exit, lastAt }) => {
-    const ended = exit === null ? '' : `${exit} ${meaningOfExit(exit)}`;
+    const ended = exit === null ? '' : `${exit} ${exitCodeName(exit)}`;
     return `| ${escapeMarkdown(cell)} | ${runs} | ${ended} | ${lastAt?.slice(0, 16) ?? 'never'} |`;
   });
   const head = ['| combination | runs | worst exit | last run |', '| --- | ---: | --- | --- |'];

@@ -2,8 +2,8 @@ import { globSync, readFileSync, truncateSync } from 'node:fs';
 import path from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
-import { scaleRuns } from '../../../checker/testing/runs.ts';
-import { type CapturedCommandOutput, runCaptured } from '../../dev/testing/captured.ts';
+import { propertyTestRuns } from '../../../checker/testing/runs.ts';
+import { type CapturedCommandOutput, runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { ScriptedRuns, SCRIPTED_OUTCOMES } from '../../dev/testing/scripted-runs.ts';
 
@@ -32,7 +32,7 @@ async function gong(
   ...args: readonly string[]
 ): Promise<CapturedCommandOutput> {
   scripted.next = [...next];
-  return runCaptured(args, scripted.perform);
+  return runWithCapturedOutput(args, scripted.perform);
 }
 
 const ENTITIES: Record<string, string> = {
@@ -94,7 +94,7 @@ test('compare ends with the exit code of its worst run', async () => {
       const [directory = ''] = globSync(`${project.root}/compare/*`);
       expectFormatsAgree(result, directory, 'comparison', 'comparison.json');
     }),
-    { numRuns: scaleRuns(80), seed: 46 },
+    { numRuns: propertyTestRuns(80), seed: 46 },
   );
 });
 
@@ -114,7 +114,7 @@ test('stale --read-modes ends with the exit code of its worst run', async () => 
       expect(result.exit).toBe(worst(scripted.performed.map((run) => countedExit(run.script))));
       if (next[0] !== 'unstarted') expectReasons(result);
     }),
-    { numRuns: scaleRuns(160), seed: 46 },
+    { numRuns: propertyTestRuns(160), seed: 46 },
   );
 });
 
@@ -176,6 +176,6 @@ test('resuming or merging a sweep never erases a failure or hides a missing shar
       const [root = ''] = globSync(`${project.root}/all/sweep/*`);
       expectFormatsAgree(merged, root, 'sweep', 'result.json');
     }),
-    { numRuns: scaleRuns(120), seed: 46 },
+    { numRuns: propertyTestRuns(120), seed: 46 },
   );
 });

@@ -1,5 +1,5 @@
 import type { AnomalyKind } from '../../contracts/anomaly.ts';
-import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 
 /** Violations of one kind that `--expect` or a documented weakness of the target excuses. */
 export interface ExcusedAnomaly {
@@ -58,7 +58,7 @@ const RETRYABLE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
 
 /** Returns whether a run with this exit code is retried, because it did not test the store. */
 export function isRetryableExit(exit: number | null): boolean {
-  return RETRYABLE_EXIT_CODES.has(exitOfProcess(exit));
+  return RETRYABLE_EXIT_CODES.has(toKnownExitCode(exit));
 }
 
 /**
@@ -119,7 +119,7 @@ function collectFailureReasons(
   subject: string,
   runs: readonly RunOutcome[],
 ): readonly FailureReason[] {
-  const byExit = Map.groupBy(runs, ({ exit }) => exitOfProcess(exit));
+  const byExit = Map.groupBy(runs, ({ exit }) => toKnownExitCode(exit));
   byExit.delete(EXIT.pass);
   return Array.from(byExit, ([exit, failed]) => {
     const first = failed.find(({ why }) => typeof why === 'string') ?? failed[0];

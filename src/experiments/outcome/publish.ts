@@ -2,9 +2,9 @@ import { type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { exitCodeOf } from '../../lib/failure-message.ts';
 import { printFailure } from '../../report/text/print-failure.ts';
 import type { OverallOutcome } from './outcome.ts';
-import { meaningOfExit } from '../../report/index.ts';
+import { exitCodeName } from '../../report/index.ts';
 import { suiteElement } from '../../report/junit-elements.ts';
-import { writeXml } from '../../report/xml.ts';
+import { serializeXmlDocument } from '../../report/xml.ts';
 import { outcomeJunitSuite } from './render.ts';
 
 /**
@@ -34,9 +34,9 @@ export function outcomeJunit(
   outcome: OverallOutcome,
   { command, startedAt }: { readonly command: string; readonly startedAt: string | undefined },
 ): string {
-  const properties = { exit: `${outcome.exit} ${meaningOfExit(outcome.exit)}` };
+  const properties = { exit: `${outcome.exit} ${exitCodeName(outcome.exit)}` };
   const facts = { packageName: `gong.${command}`, startedAt, properties };
-  return writeXml({
+  return serializeXmlDocument({
     name: 'testsuites',
     children: [suiteElement(outcomeJunitSuite(outcome), 0, facts)],
   });

@@ -1,4 +1,4 @@
-import { meaningOfExit } from '../../report/index.ts';
+import { exitCodeName } from '../../report/index.ts';
 import type { Suite, TestCase } from '../../report/junit-elements.ts';
 import { escapeMarkdown, sanitizeLine, truncate } from '../../report/markdown.ts';
 import { type Html, html } from '../../report/html/html.ts';
@@ -17,7 +17,7 @@ const STORE_FAILURE_EXIT_CODES: ReadonlySet<ExitCode> = new Set([
 /** Returns `exit 3 (threshold broken): new, 6 of 8 runs: threshold p99 < 400ms failed: 603 ms`. */
 function describeFailureReason(reason: FailureReason): string {
   const { exit, text } = reason;
-  const parts = [`exit ${exit} (${meaningOfExit(exit)})`, describeAffectedRuns(reason), text];
+  const parts = [`exit ${exit} (${exitCodeName(exit)})`, describeAffectedRuns(reason), text];
   return truncateToOneLine(parts.filter((part) => part !== '').join(': '));
 }
 
@@ -62,7 +62,7 @@ export function outcomeJunitSuite({ reasons, excused }: OverallOutcome): Suite {
     const { exit, subject, directory } = reason;
     const message = describeFailureReason(reason);
     const details = [message, ...(directory === undefined ? [] : [directory])];
-    const kind = meaningOfExit(exit);
+    const kind = exitCodeName(exit);
     const name = subject === null ? kind : `${subject}: ${kind}`;
     const type = STORE_FAILURE_EXIT_CODES.has(exit) ? 'failure' : 'error';
     return { name, result: { type, kind, message, details } };

@@ -1,11 +1,11 @@
 import { type FoundAnomaly, findAnomalies } from '../../report/anomalies.ts';
 import {
-  describeExit,
+  describeNodeExit,
   hasCrashed,
   type RunRecord,
   listThresholdResults,
 } from '../../report/index.ts';
-import { EXIT, type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import { EXIT, type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import type { RunOutcome } from './outcome.ts';
 
 /** The facts of one run directory that affect the outcome of a set of runs. */
@@ -35,7 +35,7 @@ export async function summarizeRun(
     excusedBy === 'expectation' || (excusedBy === 'promise' && options.honorsPromise);
   const unexcused = anomalies.find((anomaly) => !isExcused(anomaly));
   const failures = listFailures(record);
-  const recorded = options.exit ?? exitOfProcess(record.outcome?.exit ?? null);
+  const recorded = options.exit ?? toKnownExitCode(record.outcome?.exit ?? null);
   const isAllExcused = anomalies.length > 0 && unexcused === undefined;
   const exit =
     recorded === EXIT.violation && isAllExcused
@@ -69,8 +69,8 @@ function listFailures(record: RunRecord): readonly { exit: ExitCode; why: string
   const failures: { exit: ExitCode; why: string }[] = [];
   const add = (exit: ExitCode, why: string): void => void failures.push({ exit, why });
   for (const exit of exits) {
-    if (hasCrashed(exit)) add(EXIT.nodeCrashed, describeExit(exit));
-    else if (exit.explainedBy === undefined) add(EXIT.infrastructure, describeExit(exit));
+    if (hasCrashed(exit)) add(EXIT.nodeCrashed, describeNodeExit(exit));
+    else if (exit.explainedBy === undefined) add(EXIT.infrastructure, describeNodeExit(exit));
   }
   if (outcome === undefined)
     add(EXIT.infrastructure, 'the run ended before it recorded its outcome');

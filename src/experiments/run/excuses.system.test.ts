@@ -17,7 +17,7 @@ test('an --expect entry for stale reads does not excuse invented values, and eve
   const args =
     '--nodes 1 --workload rw-register --duration 3s --concurrency 1 --expect old.json --json ' +
     '--set staleEvery=2 --set inventEvery=3 --set workload.keys=1 --operation-timeout 30s';
-  const run = project.gong('run', '--target', FLAWED_TARGET_PATH, ...args.split(' '));
+  const run = project.runGong('run', '--target', FLAWED_TARGET_PATH, ...args.split(' '));
   const { anomalies } = JSON.parse(run.stdout) as RunJson;
   expect(run.status).toBe(1);
   expect(run.stderr).toContain('"kinds"');
@@ -32,7 +32,7 @@ test('an --expect entry for stale reads does not excuse invented values, and eve
 
   const check = (kinds: readonly string[]): number | null => {
     project.writeJson('known.json', [{ ...ENTRY, kinds }]);
-    return project.gong('check', 'results/latest', '--expect', 'known.json').status;
+    return project.runGong('check', 'results/latest', '--expect', 'known.json').status;
   };
   expect(check(['stale-read'])).toBe(1);
   expect(check(['stale-read', 'value-never-written'])).toBe(0);

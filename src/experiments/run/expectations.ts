@@ -4,7 +4,7 @@ import { matchesExpectation } from '../../analysis/anomalies/excuses.ts';
 import type { Violation } from '../../analysis/anomalies/violation.ts';
 import { ANOMALY_KINDS } from '../../contracts/anomaly.ts';
 import { escapeToOneLine } from '../../lib/one-line.ts';
-import { warnOfMissingKinds } from '../../report/known-failures.ts';
+import { warnOfEntriesWithoutKinds } from '../../report/known-failures.ts';
 import type {
   AppliedExpectation,
   AppliedExpectations,
@@ -95,7 +95,7 @@ export async function loadExpectations(flags: {
   const expected = await readExpectations(flags.expect);
   if (!warned.has(expected.file)) {
     warned.add(expected.file);
-    for (const line of warnOfMissingKinds(expected.entries, expected.file)) {
+    for (const line of warnOfEntriesWithoutKinds(expected.entries, expected.file)) {
       process.stderr.write(`${escapeToOneLine(line)}\n`);
     }
   }

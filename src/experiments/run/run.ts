@@ -12,10 +12,10 @@ import { type RunJudge, startRunJudge } from '../../analysis/judge/index.ts';
 import type { IsolationBudget } from '../../analysis/judge/isolation/judge.ts';
 import { describeAnomalies } from '../../report/text/anomalies.ts';
 import {
-  explain,
-  describeExit,
+  explainVerdict,
+  describeNodeExit,
   hasCrashed,
-  meaningOfExit,
+  exitCodeName,
   buildRunJson,
 } from '../../report/index.ts';
 import { UserError } from '../../lib/user-error.ts';
@@ -29,7 +29,7 @@ import type { RunPaths } from '../../results/paths.ts';
 import { describePlantedBug } from '../../results/planted-bug.ts';
 import { formatProgram, type TestedProgram } from '../../results/program.ts';
 import { RunLog } from '../../results/run-log.ts';
-import { annotateVersions } from '../../results/served-versions.ts';
+import { annotateNodeVersions } from '../../results/served-versions.ts';
 import { writeJson } from '../../results/atomic-file.ts';
 import { formatForTerminal } from '../../report/text/terminal.ts';
 import { exitCodeOfVerdict } from '../../results/verdict-exit.ts';
@@ -41,7 +41,7 @@ import { type ViolationAssessment, assessViolations } from './assess-violations.
 import { documentedAnomalies } from './documented-anomalies.ts';
 import { formatUtcDate, type ExpectationFile, loadExpectations } from './expectations.ts';
 import { readRunConfig, type RunConfig, type RunFlags } from './options.ts';
-import { describeCaveats, describeResult } from '../../report/text/result.ts';
+import { describeRunProblems, describeMeasurements } from '../../report/text/result.ts';
 import { buildManifest, type ManifestInputs } from './manifest.ts';
 import { collectRunFacts, saveReports } from './save.ts';
 import { isMissingProgram, recordVersions } from './tested-program.ts';
@@ -168,7 +168,7 @@ export async function openRunDir(
   if (config.defect === undefined) return paths;
   for (const name of ['supervisor.log', ...(config.scripts.length === 0 ? [] : ['hooks.log'])]) {
     using log = new RunLog(path.join(paths.logsDir, name));
-    log.line(describePlantedBug(config.defect.name));
+    log.appendEntry(describePlantedBug(config.defect.name));
   }
   return paths;
 }
@@ -216,7 +216,7 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunExecut
   try {
     result = await executeOnCluster(context, background, (exit) => {
       exits.push(exit);
-      view.print(`${describeExit(exit)}\n`);
+      view.print(`${describeNodeExit(exit)}\n`);
     });
     // A run that stops at a violation does not wait for the cluster to recover.
     const awaitedRecovery = !result.interrupted && result.endedEarly?.type !== 'violation';
@@ -241,7 +241,11 @@ export async function executeAndCheckRun(context: RunContext): Promise<RunExecut
       verdict = { ...judged, nodeCrashes: exits.filter(hasCrashed) };
       const first = config.versions?.first;
       if (first !== undefined && result !== undefined) {
-        verdict = await annotateVersions(verdict, { first, faults: result.faults }, paths.history);
+        verdict = await annotateNodeVersions(
+          verdict,
+          { first, faults: result.faults },
+          paths.history,
+        );
       }
       hooks.onStage?.('report');
       // `verdict` is already set, so a full disk cannot lose it.
@@ -367,13 +371,13 @@ async function reportRun(
   const plantedBug = config.defect?.name;
   const text = [
     plantedBug === undefined ? '' : `${describePlantedBug(plantedBug)}\n`,
-    describeResult(facts),
+    describeMeasurements(facts),
     `tested  ${formatProgram({ target: config.target.name, program })}\n`,
     describeThresholds(config.thresholds, result),
-    verdict === undefined ? '' : explain(verdict),
+    verdict === undefined ? '' : explainVerdict(verdict),
     verdict === undefined || promise === undefined ? '' : `  ${promise}\n`,
     describeAnomalies(anomalies),
-    describeCaveats(facts),
+    describeRunProblems(facts),
   ].join('');
   printErrors(errors, context);
   const isJson = flags.json === true;
@@ -400,7 +404,7 @@ async function reportRun(
     const json = buildRunJson(reportedFacts, { directory: paths.root, ...identity });
     process.stdout.write(`${JSON.stringify(json)}\n`);
   }
-  const meaning = expectations?.excuses === true && exit === 0 ? 'known' : meaningOfExit(exit);
+  const meaning = expectations?.excuses === true && exit === 0 ? 'known' : exitCodeName(exit);
   if (hooks.view === undefined) {
     process.stderr.write(`\nexit ${exit} (${meaning})   seed ${config.seed}   ${paths.root}\n`);
   }
@@ -445,7 +449,7 @@ export function printErrors(
 function appendSummaryToLog(paths: RunPaths, context: readonly string[]): void {
   try {
     using log = new RunLog(paths.runLog);
-    for (const part of context) if (part !== '') log.line(part);
+    for (const part of context) if (part !== '') log.appendEntry(part);
   } catch (error) {
     printFailure(error);
   }

@@ -4,9 +4,9 @@ import { UserError } from '../../lib/user-error.ts';
 import {
   githubAnnotations,
   OPS_CSV_HISTORY_BYTES_MAX,
-  opsCsvNote,
+  opsCsvSkippedNote,
   readRunRecord,
-  type RunFacts,
+  type RunResults,
   writeReports,
 } from '../../report/index.ts';
 import type { FoundAnomaly } from '../../results/anomalies.ts';
@@ -17,7 +17,7 @@ import { writeError } from '../../results/write-error.ts';
 import type { ExitCode } from '../../lib/exit-codes.ts';
 import { toRunError } from '../../report/text/print-failure.ts';
 import { readDefaultSettings } from './recorded-settings.ts';
-import { writeFailure } from '../../report/failure/files.ts';
+import { writeFailureDirectory } from '../../report/failure/files.ts';
 import type { JudgeVerdict } from '../../results/verdict.ts';
 
 const SKIPPED_REPORTS_NOTE =
@@ -33,7 +33,7 @@ export function collectRunFacts(ended: {
   readonly errors: readonly unknown[];
   readonly expectations?: AppliedExpectations | undefined;
   readonly anomalies?: readonly FoundAnomaly[] | undefined;
-}): RunFacts {
+}): RunResults {
   const { exit, isInterrupted, result, verdict, exits, errors, expectations, anomalies } = ended;
   return {
     verdict,
@@ -65,7 +65,7 @@ export function collectRunFacts(ended: {
  */
 export async function saveReports(options: {
   readonly paths: RunPaths;
-  readonly facts: RunFacts;
+  readonly facts: RunResults;
   readonly time: number;
   readonly isJson: boolean;
   /** True with `--max-disk`. Large reports are then skipped, so that the limit holds. */
@@ -93,11 +93,11 @@ export async function saveReports(options: {
       html: html && !isDiskBounded,
       defaultSettings: await readDefaultSettings(record.manifest),
     });
-    const note = isDiskBounded ? SKIPPED_REPORTS_NOTE : opsCsvNote(record.historyBytes);
+    const note = isDiskBounded ? SKIPPED_REPORTS_NOTE : opsCsvSkippedNote(record.historyBytes);
     const messages = note === undefined ? problems : [...problems, note];
     for (const line of messages) process.stderr.write(`${line}\n`);
   });
-  if (verdict?.valid === false) await attempt(() => writeFailure(paths, verdict));
+  if (verdict?.valid === false) await attempt(() => writeFailureDirectory(paths, verdict));
   if (isOneOfSeveral !== true) {
     // GitHub's runner reads both streams, so annotations can avoid corrupting JSON output.
     const stream = isJson ? process.stderr : process.stdout;
@@ -112,7 +112,7 @@ function isDiskError({ code }: { readonly code: string }): boolean {
   return code === 'GONG-E041';
 }
 
-function appendOutcome(paths: RunPaths, { outcome }: RunFacts, time: number): void {
+function appendOutcome(paths: RunPaths, { outcome }: RunResults, time: number): void {
   if (outcome === undefined) return;
   using log = new ClusterLog(paths.cluster);
   log.append({ time, type: 'outcome', ...outcome });

@@ -146,7 +146,7 @@ function configureTarget(
   found: Target,
   { settings, endpoints, nodes }: Pick<SystemUnderTest, 'settings' | 'endpoints' | 'nodes'>,
 ): Target {
-  const target = found.configured?.(settings, endpoints) ?? found;
+  const target = found.withSettings?.(settings, endpoints) ?? found;
   if (target.roles === undefined) return target;
   // Endpoints list only the nodes that serve clients.
   if (endpoints !== undefined) return { ...target, roles: undefined };

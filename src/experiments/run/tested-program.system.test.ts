@@ -24,7 +24,7 @@ describe('the version of the tested program', () => {
   test('appears in every report as a single sanitized line', () => {
     using project = new ScratchProject();
     const probe = `probe: async (...args) => ({ ...(await base.probe(...args)), version: '1.2\\n::error' })`;
-    const { stdout } = project.gong('run', ...writeTarget(project, probe));
+    const { stdout } = project.runGong('run', ...writeTarget(project, probe));
     expect(JSON.parse(project.read('results/latest/manifest.json')).program).toEqual({
       name: 'store',
       version: '1.2 ::error',
@@ -38,7 +38,7 @@ describe('the version of the tested program', () => {
 
   test("is Gong's own version for the reference node", () => {
     using project = new ScratchProject();
-    const { stdout } = project.gong('run', ...SHORT, '--json', '--no-html');
+    const { stdout } = project.runGong('run', ...SHORT, '--json', '--no-html');
     const expected = { name: 'raft', version: packageJson.version, path: null };
     expect(JSON.parse(stdout).program).toEqual(expected);
   });
@@ -56,7 +56,7 @@ describe('the version of the tested program', () => {
       '--keys',
       '10',
     ];
-    const { stdout } = project.gong('bench', ...store, ...load);
+    const { stdout } = project.runGong('bench', ...store, ...load);
     expect(stdout).toContain('tested  flawed-target, version unknown');
     expect(JSON.parse(project.read('results/latest/bench.json')).program.version).toBeNull();
   });
@@ -69,7 +69,7 @@ describe('the version of the tested program', () => {
 describe.runIf(await present('etcd'))('the tested version of etcd', () => {
   test('is recorded with its patch level and the path of the executable', () => {
     using project = new ScratchProject();
-    const { stdout } = project.gong('run', '--target', 'etcd', ...SHORT, '--json', '--no-html');
+    const { stdout } = project.runGong('run', '--target', 'etcd', ...SHORT, '--json', '--no-html');
     expect(JSON.parse(stdout).program).toEqual({
       name: 'etcd',
       version: expect.stringMatching(/^3\.\d+\.\d+$/),
@@ -88,7 +88,7 @@ describe('a missing program', () => {
       using project = new ScratchProject();
       vi.stubEnv('PATH', project.root);
       vi.stubEnv('XDG_CACHE_HOME', project.root);
-      const { status, stdout, stderr } = project.gong(command, '--target', target);
+      const { status, stdout, stderr } = project.runGong(command, '--target', target);
       expect({ status, stdout }).toEqual({ status: 75, stdout: '' });
       expect(stderr).toContain(`${code}  ${target} `);
       expect(readdirSync(project.root)).toEqual([]);
@@ -98,7 +98,7 @@ describe('a missing program', () => {
   test("in a target file's launch command leaves no run directory", () => {
     using project = new ScratchProject();
     const flags = writeTarget(project, `launch: () => ({ command: 'gong-no-such-store' })`);
-    const { status, stdout, stderr } = project.gong('run', ...flags);
+    const { status, stdout, stderr } = project.runGong('run', ...flags);
     expect({ status, stdout }).toEqual({ status: 75, stdout: '' });
     expect(stderr).toMatch(/GONG-E035.*gong-no-such-store/);
     expect(readdirSync(project.root)).toEqual(['store.ts']);
@@ -110,7 +110,7 @@ describe('a missing program', () => {
     mkdirSync(path.join(results, 'run/previous'), { recursive: true });
     symlinkSync('run/previous', path.join(results, 'latest'));
     const flags = writeTarget(project, `launch: () => ({ command: './missing' })`);
-    expect(project.gong('run', ...flags).status).toBe(75);
+    expect(project.runGong('run', ...flags).status).toBe(75);
     expect(readdirSync(path.join(results, 'run'))).toEqual(['previous']);
     expect(readlinkSync(path.join(results, 'latest'))).toBe('run/previous');
   });

@@ -1,6 +1,6 @@
 import type { VersionChange } from '../../contracts/machine.ts';
 import type { PlannedFault } from '../../contracts/nemesis.ts';
-import { isVersionStep } from '../../harness/faults/version-steps.ts';
+import { isVersionChangeStep } from '../../harness/faults/version-steps.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { requireOneOf } from './flag-values.ts';
 import type { SystemUnderTest } from './system.ts';
@@ -27,7 +27,7 @@ export function parseVersionFlags(
   run: VersionContext,
 ): VersionChange | undefined {
   const { name, versions } = run.target;
-  const shapes = run.plan.filter(isVersionStep).map(({ shape }) => shape);
+  const shapes = run.plan.filter(isVersionChangeStep).map(({ shape }) => shape);
   const [shape] = shapes;
   if (shape === undefined) {
     if (from === undefined && to === undefined) return undefined;

@@ -1,4 +1,7 @@
-import { isVersionStep, hasFaultDuringMixedVersions } from '../../harness/faults/version-steps.ts';
+import {
+  isVersionChangeStep,
+  hasFaultDuringMixedVersions,
+} from '../../harness/faults/version-steps.ts';
 import { formatDuration, MILLISECOND, SECOND } from '../../lib/duration.ts';
 import type { RunConfig } from './options.ts';
 
@@ -30,7 +33,7 @@ export function listRunWarnings(config: WarningRelevantConfig): readonly string[
   const { durationNs, limits, load, maxDiskBytes = Infinity, nodes, plan, spares } = config;
   const { concurrency, ratePerSecond = Infinity } = load;
   const due = (ratePerSecond * durationNs) / SECOND;
-  const hasMixedFaults = plan.some(isVersionStep) && !plan.every(isVersionStep);
+  const hasMixedFaults = plan.some(isVersionChangeStep) && !plan.every(isVersionChangeStep);
   return [
     config.workloadNote,
     ...(config.target.settingWarnings?.(config.settings, nodes) ?? []),

@@ -9,7 +9,7 @@ import { createSimDir } from '../../results/run-dir.ts';
 import { writeJson, writeAtomically } from '../../results/atomic-file.ts';
 import { writeError } from '../../results/write-error.ts';
 import {
-  nodesOf,
+  scenarioNodeNames,
   runScenario,
   type Scenario,
   scenarioJson,
@@ -126,15 +126,15 @@ export async function runScenarioWithTrace(
           writer.append(line);
         } catch (error) {
           // A node would mistake an exception thrown here for its own failure.
-          sim.fail(error instanceof Error ? error : new Error(String(error)));
+          sim.abortRun(error instanceof Error ? error : new Error(String(error)));
         }
       };
-      const nodes = nodesOf(scenario).map(nodeId);
+      const nodes = scenarioNodeNames(scenario).map(nodeId);
       trace = new Trace({ nodes, level, now: () => sim.now(), sink });
       return [trace];
     },
   });
-  trace?.ended(run.violation);
+  trace?.writeFinalLine(run.violation);
   return run;
 }
 

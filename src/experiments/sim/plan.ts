@@ -1,6 +1,6 @@
 import type { UserError } from '../../lib/user-error.ts';
 import { shellQuote } from '../../report/index.ts';
-import type { Constraints, SearchProgress, Scenario } from '../../sim/search/index.ts';
+import type { ScenarioConstraints, SearchProgress, Scenario } from '../../sim/search/index.ts';
 import type { TraceLevel } from '../../sim/trace/trace.ts';
 
 export type SimTask =
@@ -20,7 +20,7 @@ export interface SeedRange {
 
 export interface SimPlan {
   readonly task: SimTask;
-  readonly constraints: Constraints;
+  readonly constraints: ScenarioConstraints;
   readonly defect: string | undefined;
   /** The wall-clock time after which no further seed starts. */
   readonly durationNs: number | undefined;

@@ -89,7 +89,8 @@ function pinFaultVictims(
   if (victims === undefined) return {};
   const known = nemeses.get(kind)?.shapes.find((one) => one.shape === shape);
   const all = Array.from({ length: nodes }, (_, i) => nodeId(`n${i + 1}`));
-  const resolvedValue = value ?? known?.valueOn?.(victims.map(nodeId), all, makeRandom(seed));
+  const resolvedValue =
+    value ?? known?.valueForVictims?.(victims.map(nodeId), all, makeRandom(seed));
   return resolvedValue === undefined ? {} : { pinned: { victims, value: resolvedValue } };
 }
 

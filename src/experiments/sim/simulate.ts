@@ -1,6 +1,6 @@
 import { EXIT, type ExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
-import { findUncovered } from '../../sim/coverage/coverage.ts';
+import { findUnreachedCounters } from '../../sim/coverage/coverage.ts';
 import {
   drawScenario,
   searchSeeds,
@@ -110,7 +110,7 @@ async function runSeedRange(context: SimContext, seeds: SeedRange): Promise<Exit
       ),
   });
   const failure = result.firstFailure;
-  const zero = findUncovered(result.coverage, constraints.nodes);
+  const zero = findUnreachedCounters(result.coverage, constraints.nodes);
   const isLarge = result.ran >= SEEDS_TO_ENFORCE_COVERAGE_MIN;
   output.printText(text.describeSearch(result, { zero, isLarge, corpus: corpus.ran }));
   const report = failure && (await reportFailure(context, failure, { seed: failure.seed }));

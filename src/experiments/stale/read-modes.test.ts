@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { runCaptured } from '../../dev/testing/captured.ts';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 
 test('each run records the options of gong stale, also those whose value is "stale"', async () => {
   const recorded: string[] = [];
   const command = 'stale --suite stale --read-modes stale --results-dir stale --seed 7 --json';
-  await runCaptured(command.split(' '), async ({ argv }) => {
+  await runWithCapturedOutput(command.split(' '), async ({ argv }) => {
     recorded.push(argv.join(' '));
     return { exit: 0 };
   });

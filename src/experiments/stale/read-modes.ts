@@ -1,4 +1,4 @@
-import { meaningOfExit, readRunRecord, type RunRecord } from '../../report/index.ts';
+import { exitCodeName, readRunRecord, type RunRecord } from '../../report/index.ts';
 import { cachedRunStaleness } from '../../report/run-staleness.ts';
 import { formatStaleness, formatStaleShare } from '../../report/text/stale-reads.ts';
 import { formatDuration } from '../../lib/duration.ts';
@@ -95,9 +95,7 @@ export async function compareReadModes(
       ? `${JSON.stringify({ schema: 1, seed, ...outcome, programs: [...programs], readModes: results })}\n`
       : formatForTerminal(`${lines.join('\n')}\n${outcomeText(outcome)}`, process.stdout),
   );
-  process.stderr.write(
-    `\nexit ${outcome.exit} (${meaningOfExit(outcome.exit)})   all read modes\n`,
-  );
+  process.stderr.write(`\nexit ${outcome.exit} (${exitCodeName(outcome.exit)})   all read modes\n`);
   return outcome.exit;
 }
 

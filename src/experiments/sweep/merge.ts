@@ -2,7 +2,7 @@ import { existsSync, globSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { countSweepRuns } from './matrix.ts';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
-import { type ExitCode, exitOfProcess, worstExit } from '../../lib/exit-codes.ts';
+import { type ExitCode, toKnownExitCode, worstExit } from '../../lib/exit-codes.ts';
 import { usageError } from '../../lib/failure-message.ts';
 import { infrastructureReason, isRetryableExit } from '../outcome/outcome.ts';
 import { readSweepDefinition, SweepStore, type SweepDefinition, sweepFolder } from './folder.ts';
@@ -77,7 +77,7 @@ function mergeRuns(done: RunsByNumber, cells: ReadonlyMap<number, MeasuredRun>):
     const known = done.get(number);
     if (known === undefined || isRetryableExit(known.exit)) done.set(number, run);
     else if (!isRetryableExit(run.exit)) {
-      const worst = worstExit([known.exit, run.exit].map(exitOfProcess));
+      const worst = worstExit([known.exit, run.exit].map(toKnownExitCode));
       if (worst !== known.exit) done.set(number, run);
     }
   }

@@ -1,7 +1,7 @@
 import { appendFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { runCaptured } from '../../dev/testing/captured.ts';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 import { FLAWED_RUN_ARGS, ScratchProject } from '../../dev/testing/scratch-project.ts';
 import { ScriptedRuns } from '../../dev/testing/scripted-runs.ts';
 import { changedInputs } from './inputs.ts';
@@ -58,7 +58,7 @@ async function sweep(
     '--results-dir',
     `${root}/results`,
   ];
-  const result = await runCaptured([...args, ...more], scripted.perform);
+  const result = await runWithCapturedOutput([...args, ...more], scripted.perform);
   return { ...result, runs: scripted.performed.length };
 }
 
@@ -66,9 +66,9 @@ test('repeating a sweep preserves an earlier crash and its logs', () => {
   using project = new ScratchProject();
   const flaws = ['--set', 'launches=1', '--set', 'crash=index-out-of-range'];
   const args = ['sweep', ...FLAWED_RUN_ARGS, ...flaws, '--set', 'x=1,2', '--repeat', '1'];
-  const first = project.gong(...args);
+  const first = project.runGong(...args);
   expect(first.status, first.stderr).toBe(6);
-  const again = project.gong(...args);
+  const again = project.runGong(...args);
   expect([again.status, again.stderr]).toEqual([6, expect.stringContaining('nothing left')]);
   expect(again.stdout).toMatch(/^exit 6 \(.*\): x=\d, 1 of 1 run: node n1 /m);
   const logs = globSync(`${project.root}/results/sweep/**/n1.log`).map((file) =>
@@ -114,7 +114,7 @@ test('an earlier merge neither replaces a missing shard nor hides a new failure'
     const folders = shards.flatMap((shard) =>
       globSync(`${project.root}/results/sweep/*-${shard}-of-2`),
     );
-    return runCaptured(
+    return runWithCapturedOutput(
       ['merge', ...folders, '--results-dir', `${project.root}/all`],
       scripted.perform,
     );
@@ -131,7 +131,9 @@ test('an earlier merge neither replaces a missing shard nor hides a new failure'
   await sweep(project, ['violation'], '--shard', '2/2', '--fresh');
   expect((await merge(1, 2)).exit).toBe(1);
   const below = ['merge', `${project.root}/results`, '--results-dir', `${project.root}/all`];
-  expect((await runCaptured(below, scripted.perform)).exit, 'a results directory').toBe(1);
+  expect((await runWithCapturedOutput(below, scripted.perform)).exit, 'a results directory').toBe(
+    1,
+  );
   appendFileSync(path.join(project.root, 'server/engine.py'), '0');
   await sweep(project, [], '--shard', '2/2');
   expect(await merge(1, 2)).toMatchObject({
@@ -166,5 +168,5 @@ test("gong merge finds a violation even if the run's result file is missing", as
   await sweep(project, ['violation'], '--shard', '1/2');
   rmSync(globSync(`${project.root}/results/sweep/*/cells/*`).join());
   const args = ['merge', `${project.root}/results`, '--results-dir', `${project.root}/all`];
-  expect((await runCaptured(args, scripted.perform)).exit).toBe(1);
+  expect((await runWithCapturedOutput(args, scripted.perform)).exit).toBe(1);
 });

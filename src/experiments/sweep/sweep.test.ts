@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { MeasuredRun } from '../compare/comparison-report.ts';
 import { dimensionOfSetting } from './matrix.ts';
 import { SweepStore, type SweepDefinition } from './folder.ts';
-import { runCaptured } from '../../dev/testing/captured.ts';
+import { runWithCapturedOutput } from '../../dev/testing/captured.ts';
 
 const MATRIX = ['--set', 'raft.fsync=always,interval', '--set', 'raft.batchDelay=0ms,2ms'];
 
@@ -14,7 +14,7 @@ beforeAll(() => void (resultsDir = mkdtempSync(path.join(tmpdir(), 'gong-sweep-'
 afterAll(() => rmSync(resultsDir, { recursive: true, force: true }));
 
 function gong(...args: readonly string[]) {
-  return runCaptured([...args, '--results-dir', resultsDir], () =>
+  return runWithCapturedOutput([...args, '--results-dir', resultsDir], () =>
     Promise.reject(new Error('no run may start')),
   );
 }

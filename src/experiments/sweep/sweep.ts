@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { hasMetricValues, type MeasuredRun } from '../compare/comparison-report.ts';
 import { formatDuration } from '../../lib/duration.ts';
-import { meaningOfExit } from '../../report/index.ts';
+import { exitCodeName } from '../../report/index.ts';
 import { sanitizeLine } from '../../report/markdown.ts';
 import { SeriesProgressView } from '../compare/live.ts';
 import { EXIT, type ExitCode } from '../../lib/exit-codes.ts';
@@ -102,7 +102,7 @@ async function performRemainingRuns(series: RunSeries, state: SweepState): Promi
     const eachNs = ((performance.now() - beganMs) * 1e6) / (i + 1);
     left = formatDuration(eachNs * (missing.length - i - 1));
     const rest = i + 1 < missing.length ? `; ${left} left` : '';
-    const status = `${hasMetricValues(run) ? '' : 'FAILED: '}${meaningOfExit(run.exit)}`;
+    const status = `${hasMetricValues(run) ? '' : 'FAILED: '}${exitCodeName(run.exit)}`;
     series.view.print(`${done.size}/${total}  ${name}  ${status}${rest}\n`);
   }
 }

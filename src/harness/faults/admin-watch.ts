@@ -1,12 +1,12 @@
 import type { AdminRequest, AdminFault } from '../../contracts/cluster.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { JoinedNode, MembersEvidence } from '../../contracts/fault-record.ts';
+import type { JoinedNode, MembershipEvidence } from '../../contracts/fault-record.ts';
 import type { Observer } from '../observer.ts';
 
 /** The evidence of a fault that changes the cluster's membership or leader. */
 export interface AdminChangeEvidence {
   readonly requests: readonly AdminRequest[];
-  readonly members?: MembersEvidence;
+  readonly members?: MembershipEvidence;
 }
 
 /** Returns the admin requests that a fault has sent, or undefined if it sends none. */
@@ -31,7 +31,7 @@ export class AdminChangeWatcher {
 
   /** Records the commit index. Must be called when the injection's last request has completed. */
   async markActive(): Promise<void> {
-    await this.#observer.refresh();
+    await this.#observer.probeAllNodes();
     const { nodes } = this.#observer.view();
     const known = nodes.flatMap((node) => this.#observer.status(node)?.commitIndex ?? []);
     this.#committed = known.length === 0 ? null : Math.max(...known);

@@ -12,7 +12,7 @@ import type {
   ResolvedFault,
 } from '../../contracts/nemesis.ts';
 import { MILLISECOND, SECOND } from '../../lib/duration.ts';
-import { firstError } from '../../lib/first-error.ts';
+import { unwrapSuppressedError } from '../../lib/first-error.ts';
 import { unlessAborted } from '../../lib/unless-aborted.ts';
 import { UserError } from '../../lib/user-error.ts';
 import type { ElectionEvidence, FaultRecord, LinkEvidence } from '../../contracts/fault-record.ts';
@@ -52,7 +52,7 @@ export interface InjectionDependencies {
   /** The start of the workload. The times in the plan are relative to it. */
   readonly beganNs: number;
   /** Notified just before a fault is injected and when its heal is complete. */
-  readonly phases?: Pick<PhaseTracker, 'began' | 'healed'>;
+  readonly phases?: Pick<PhaseTracker, 'recordFaultStart' | 'recordFaultHeal'>;
 }
 
 /** A planned fault, and the nemesis that injects it. */
@@ -64,7 +64,7 @@ export interface PlannedFaultStep {
 }
 
 /** The victims of a fault, and the cluster state when they were chosen. */
-export interface FaultTarget {
+export interface ChosenVictims {
   readonly resolved: ResolvedFault;
   /** The highest term seen when the victims were chosen. */
   readonly termBefore: number;
@@ -115,7 +115,7 @@ export function identifyFault({
 export class FaultInjection {
   readonly #ports: InjectionDependencies;
   readonly #step: PlannedFaultStep;
-  readonly #faultTarget: FaultTarget;
+  readonly #faultTarget: ChosenVictims;
   readonly #pidsBefore: readonly (number | undefined)[];
   readonly #before: ClusterView;
   #timeline: FaultTimeline | undefined;
@@ -124,7 +124,7 @@ export class FaultInjection {
   /** The script calls, admin requests and disk probes of the fault, including those of its heal. */
   #actions: Pick<InjectedFault, 'hook' | 'requests' | 'disks'> = {};
 
-  constructor(ports: InjectionDependencies, step: PlannedFaultStep, faultTarget: FaultTarget) {
+  constructor(ports: InjectionDependencies, step: PlannedFaultStep, faultTarget: ChosenVictims) {
     this.#ports = ports;
     this.#step = step;
     this.#faultTarget = faultTarget;
@@ -149,8 +149,8 @@ export class FaultInjection {
     await using healing = new AsyncDisposableStack();
     // Start timing before the injection, because a partition takes effect before it is confirmed.
     const requestedNs = clock.now();
-    phases?.began(fault, `${planned.kind}:${planned.shape}`, requestedNs);
-    healing.defer(() => phases?.healed(fault, clock.now()));
+    phases?.recordFaultStart(fault, `${planned.kind}:${planned.shape}`, requestedNs);
+    healing.defer(() => phases?.recordFaultHeal(fault, clock.now()));
     const injected = await this.#runFaultStep('take effect', () =>
       nemesis.inject(cluster, resolved, planned.shape, clock),
     );
@@ -172,7 +172,7 @@ export class FaultInjection {
     const fields = isRecord(value) ? value : { value };
     const start = { phase: 'start', fault, shape: planned.shape, victims, ...fields };
     const startedNs = recordEvent(planned.kind, start);
-    windows.open(fault, { victims, startedNs, ...this.#expectedEffects() });
+    windows.faultStarted(fault, { victims, startedNs, ...this.#expectedEffects() });
     await this.#runFaultStep('take effect', async () => watch?.markActive());
     const admin = await this.#watchAdminOperations(injected);
     const election = await this.#keepFaultActive({ requestedNs, startedNs }, signal);
@@ -181,9 +181,9 @@ export class FaultInjection {
     const releasedNs = clock.now();
     const links = await this.#readLinkEvidence(watch);
     await this.#probeVictims();
-    if (admin !== undefined) await observer.refresh();
+    if (admin !== undefined) await observer.probeAllNodes();
     const healedNs = clock.now();
-    windows.close(fault, healedNs);
+    windows.faultHealed(fault, healedNs);
     const seen = { requestedNs, startedNs, releasedNs, healedNs, election, links };
     this.#timeline = { ...seen, admin: admin?.evidence() };
     return true;
@@ -271,7 +271,7 @@ export class FaultInjection {
     const { planned } = this.#step;
     const { termBefore, resolved } = this.#faultTarget;
     const query = { sinceNs: requestedNs, termBefore, victims: resolved.victims };
-    const election = (): ElectionEvidence | undefined => observer.election(query);
+    const election = (): ElectionEvidence | undefined => observer.findElection(query);
     if (planned.resolved !== undefined) {
       // Heal on time after a slightly late injection, but never shorten the fault by much.
       const lateNs = Math.min(
@@ -288,7 +288,7 @@ export class FaultInjection {
     const required = requiredEvidence(this.#step);
     if (!required.some(({ isElection }) => isElection === true)) return election() ?? null;
     const leftNs = startedNs + EVIDENCE_WAIT_ELECTIONS_MAX * electionTimeoutNsMax - clock.now();
-    await observer.until(() => election() !== undefined, leftNs, signal);
+    await observer.waitUntil(() => election() !== undefined, leftNs, signal);
     const seen = election();
     if (seen === undefined) return null;
     if (required.some(({ isOfCut }) => isOfCut === true)) {
@@ -360,7 +360,7 @@ export class FaultInjection {
     try {
       return await act();
     } catch (error) {
-      const cause = firstError(error);
+      const cause = unwrapSuppressedError(error);
       if (cause instanceof UserError) throw cause;
       const { fault, kind, shape } = identifyFault(this.#step);
       throw new UserError({

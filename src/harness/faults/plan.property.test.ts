@@ -145,7 +145,10 @@ const scripted = new Map([
     {
       ...byScript,
       requires: 'hooks' as const,
-      shapeNamed: (shape: string) => ({ ...shapeOf({ kind: 'kill', shape: 'one' }), shape }),
+      buildShapeFromName: (shape: string) => ({
+        ...shapeOf({ kind: 'kill', shape: 'one' }),
+        shape,
+      }),
     },
   ],
 ]);

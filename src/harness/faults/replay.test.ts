@@ -41,8 +41,8 @@ function setUp(plan: readonly PlannedFault[], change: Partial<NemesisRunnerOptio
     log: () => undefined,
     windows: new VictimOperationCounter(),
     phases: {
-      began: (fault, name, timeNs) => void phases.push([`${name} began`, fault, timeNs]),
-      healed: (fault, timeNs) => void phases.push(['healed', fault, timeNs]),
+      recordFaultStart: (fault, name, timeNs) => void phases.push([`${name} began`, fault, timeNs]),
+      recordFaultHeal: (fault, timeNs) => void phases.push(['healed', fault, timeNs]),
     },
     electionTimeoutNsMax: FAKE_ELECTION_NS,
     beganNs: BEGAN_NS,
@@ -137,7 +137,7 @@ test('a scheduled fault waits neither for the cluster to settle nor for a slow h
   const active: unknown[] = [];
   for (const ms of [1_200, 1_700, 2_200, 3_700]) {
     const afterNs = BEGAN_NS + ms * MILLISECOND;
-    void clock.sleep(afterNs).then(() => active.push(runner.active?.kind));
+    void clock.sleep(afterNs).then(() => active.push(runner.activeFault?.kind));
   }
   const records = await run();
   // The second fault stays active when the late heal of the first one ends.

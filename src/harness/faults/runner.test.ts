@@ -124,7 +124,7 @@ test('a short fault is extended until a waiting client shows that it works', asy
   // The operation starts after the planned end of the fault.
   const sentNs = 1_500 * MILLISECOND;
   const operation = sent(nodeId('n2'), sentNs);
-  void clock.sleep(sentNs).then(() => windows.started(operation));
+  void clock.sleep(sentNs).then(() => windows.operationStarted(operation));
   const [record] = await run();
   const { healedNs, durationNs } = record as Extract<FaultRecord, { outcome: 'injected' }>;
   // The operation waited long enough for the gate, even if the fault is repeated 100 ms early.
@@ -139,7 +139,7 @@ test('a short partition is not extended if clients on both sides are already wai
   const { run, windows, clock, store } = setUp([plannedFault('partition', 'one', 1_000, 400)]);
   void clock
     .sleep(900 * MILLISECOND)
-    .then(() => store.nodes.forEach((node) => windows.started(sent(node, clock.now()))));
+    .then(() => store.nodes.forEach((node) => windows.operationStarted(sent(node, clock.now()))));
   expect(await run()).toMatchObject([{ durationNs: 400 * MILLISECOND }]);
 });
 
@@ -198,13 +198,13 @@ test('an abort heals the active fault immediately and skips the remaining ones',
   ]);
   void clock.sleep(2 * SECOND).then(() => {
     expect(store.down).toHaveLength(1);
-    expect(runner.active?.kind).toBe('kill');
+    expect(runner.activeFault?.kind).toBe('kill');
     stop.abort();
   });
   const records = await run();
   expect(records.map(({ outcome }) => outcome)).toEqual(['injected', 'skipped']);
   expect(store.down).toEqual([]);
-  expect(runner.active).toBeUndefined();
+  expect(runner.activeFault).toBeUndefined();
   expect(clock.now()).toBeLessThan(3 * SECOND);
 });
 
@@ -303,9 +303,9 @@ test('an operation counts for a fault if it is sent to a victim while the fault 
   const windows = new VictimOperationCounter();
   const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId);
   const victims = [n1, n2].filter((node) => node !== undefined);
-  windows.open(0, { victims, startedNs: 100 });
-  windows.close(0, 200);
-  windows.open(1, { victims, startedNs: 300 });
+  windows.faultStarted(0, { victims, startedNs: 100 });
+  windows.faultHealed(0, 200);
+  windows.faultStarted(1, { victims, startedNs: 300 });
   const at = (invokedNs: number, node = n1, servedBy?: string) =>
     windows.record({
       process: 0,

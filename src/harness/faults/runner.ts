@@ -8,14 +8,14 @@ import type { ClusterEvent } from '../../results/cluster-log.ts';
 import {
   FaultInjection,
   withOperationCounts,
-  type FaultTarget,
+  type ChosenVictims,
   type PartialInjectionRecord,
   type InjectionDependencies,
   identifyFault,
   type PlannedFaultStep,
 } from './injection.ts';
 import { findShape } from './selection.ts';
-import { isVersionStep } from './version-steps.ts';
+import { isVersionChangeStep } from './version-steps.ts';
 
 const VICTIM_CHOICE_TIMEOUT_NS = 10 * SECOND;
 const VICTIM_CHOICE_RETRY_NS = 20 * MILLISECOND;
@@ -59,7 +59,7 @@ export class NemesisRunner {
     this.#healedNs = options.beganNs;
   }
 
-  get active(): ActiveFault | undefined {
+  get activeFault(): ActiveFault | undefined {
     return this.#active;
   }
 
@@ -119,13 +119,13 @@ export class NemesisRunner {
   ): Promise<void> {
     const { clock, observer, beganNs } = this.#options;
     // An upgrade is always completed, however far the plan is behind schedule.
-    const latestNs = isVersionStep(step.planned) ? Infinity : this.#options.latestNs;
+    const latestNs = isVersionChangeStep(step.planned) ? Infinity : this.#options.latestNs;
     const atNs = Math.max(beganNs + step.planned.atNs, earliestNs);
     if (atNs <= latestNs) {
       await clock.sleep(Math.max(0, atNs - clock.now()), signal);
       // Wait for recovery from the last fault, whose effects could pass as evidence for this one.
       const leftNs = Math.min(CLUSTER_SETTLE_TIMEOUT_NS, latestNs - clock.now());
-      await observer.until(() => observer.isSettled(), leftNs, signal);
+      await observer.waitUntil(() => observer.isSettled(), leftNs, signal);
     }
     if (signal.aborted || atNs > latestNs) return this.#recordSkippedFault(step);
     const resolveStartNs = clock.now();
@@ -153,7 +153,7 @@ export class NemesisRunner {
 
   async #executeFault(
     step: PlannedFaultStep,
-    hit: FaultTarget,
+    hit: ChosenVictims,
     signal: AbortSignal,
   ): Promise<void> {
     const { clock, log, recordEvent } = this.#options;
@@ -194,11 +194,11 @@ export class NemesisRunner {
   async #chooseVictims(
     { planned, shape }: PlannedFaultStep,
     signal: AbortSignal,
-  ): Promise<FaultTarget | undefined> {
+  ): Promise<ChosenVictims | undefined> {
     const { clock, observer } = this.#options;
     const deadlineNs = clock.now() + VICTIM_CHOICE_TIMEOUT_NS;
     for (;;) {
-      await observer.refresh();
+      await observer.probeAllNodes();
       if (signal.aborted) return undefined;
       const view = observer.view();
       // There are fewer voters than at the beginning if a membership change was not undone.

@@ -141,7 +141,7 @@ function resolveScheduledVictims(
       'the list is empty; omit both "nodes" and "value" to let the shape choose the victims';
     throw invalidScheduleError(`${location}.nodes`, why);
   }
-  const value = given ?? shape.valueOn?.(victims, nodes, makeRandom(seed));
+  const value = given ?? shape.valueForVictims?.(victims, nodes, makeRandom(seed));
   const invalidValue = (why: string): UserError => invalidScheduleError(`${location}.value`, why);
   if (value === undefined) {
     throw invalidValue(
@@ -151,7 +151,7 @@ function resolveScheduledVictims(
   }
   const resolved = { victims, leader: undefined, value };
   const links = readAffectedLinks(nemesis, resolved, location);
-  requireKnownNodes(nemesis.named?.(resolved) ?? [], nodes, `${location}.value`);
+  requireKnownNodes(nemesis.referencedNodes?.(resolved) ?? [], nodes, `${location}.value`);
   if (links === undefined) return resolved;
   const ends = links.flatMap(({ from, to }) => [from, to]);
   requireKnownNodes(ends, nodes, `${location}.value`);
@@ -181,7 +181,7 @@ function readAffectedLinks(
   location: string,
 ): readonly Link[] | undefined {
   try {
-    nemesis.check?.(resolved);
+    nemesis.validateFault?.(resolved);
     return nemesis.links?.(resolved);
   } catch (error) {
     if (error instanceof UserError) {

@@ -52,7 +52,7 @@ export function suggestSupportedCluster({ requires }: Nemesis, kind: string): st
 }
 
 export function findShape(nemesis: Nemesis, shape: string): NemesisShape | undefined {
-  return nemesis.shapes.find((one) => one.shape === shape) ?? nemesis.shapeNamed?.(shape);
+  return nemesis.shapes.find((one) => one.shape === shape) ?? nemesis.buildShapeFromName?.(shape);
 }
 
 function parseNemesisEntry(
@@ -111,7 +111,7 @@ function unknownShapeError(
   { kind, shapes, ...nemesis }: Nemesis,
   shape: string | undefined,
 ): UserError {
-  if (nemesis.shapeNamed !== undefined && shapes.length === 0) {
+  if (nemesis.buildShapeFromName !== undefined && shapes.length === 0) {
     return faultUsageError('GONG-E023', {
       what: `${kind} needs a script to run`,
       why: `no script path follows ${kind}:`,

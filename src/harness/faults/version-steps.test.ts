@@ -6,7 +6,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { planFaults } from './plan.ts';
 import {
   assignNodesToSteps,
-  isVersionStep,
+  isVersionChangeStep,
   hasFaultDuringMixedVersions,
   spreadVersionSteps,
 } from './version-steps.ts';
@@ -32,8 +32,8 @@ test('a rolling upgrade changes every node once, n1 last, and leaves other fault
     fc.property(runs, (run) => {
       const { drawn, plan, names, changes } = buildUpgradePlan('rolling:upgrade,partition', run);
       expect(changes).toEqual(names.toReversed().map((node) => ['upgrade', node]));
-      const others = drawn.filter((one) => !isVersionStep(one));
-      expect(plan.filter((one) => !isVersionStep(one))).toEqual(others);
+      const others = drawn.filter((one) => !isVersionChangeStep(one));
+      expect(plan.filter((one) => !isVersionChangeStep(one))).toEqual(others);
     }),
   );
 });

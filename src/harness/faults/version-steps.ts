@@ -6,7 +6,10 @@ const UPGRADE_TIME_SHARE = 2 / 3;
 /** A short run exceeds that share to fit this many steps. One step would hardly mix versions. */
 const UPGRADE_STEPS_MIN = 2;
 
-export function isVersionStep({ kind, shape }: Pick<PlannedFault, 'kind' | 'shape'>): boolean {
+export function isVersionChangeStep({
+  kind,
+  shape,
+}: Pick<PlannedFault, 'kind' | 'shape'>): boolean {
   return kind === 'rolling' && (shape === 'upgrade' || shape === 'downgrade');
 }
 
@@ -18,7 +21,7 @@ export function spreadVersionSteps(
   plan: readonly PlannedFault[],
   run: { readonly nodes: number; readonly durationNs: number },
 ): readonly PlannedFault[] {
-  const drawn = plan.filter(isVersionStep);
+  const drawn = plan.filter(isVersionChangeStep);
   const shapes = ['upgrade', 'downgrade'].filter((one) => drawn.some(({ shape }) => shape === one));
   const early = drawn.filter(
     ({ atNs }, i) =>
@@ -29,7 +32,7 @@ export function spreadVersionSteps(
   );
   const stepsByShape = splitIntoChunks(spread, shapes.length);
   return plan.flatMap((fault) => {
-    if (!isVersionStep(fault)) return [fault];
+    if (!isVersionChangeStep(fault)) return [fault];
     const shape = shapes.find((_, i) => stepsByShape[i]?.includes(fault));
     return shape === undefined ? [] : [{ ...fault, shape, word: `${fault.kind}:${shape}` }];
   });
@@ -47,7 +50,7 @@ export function assignNodesToSteps(
   nodes: readonly NodeId[],
 ): readonly PlannedFault[] {
   const rounds: PlannedFault[][] = [];
-  for (const step of plan.filter((one) => isVersionStep(one) && one.resolved === undefined)) {
+  for (const step of plan.filter((one) => isVersionChangeStep(one) && one.resolved === undefined)) {
     const last = rounds.at(-1);
     if (last?.[0]?.shape === step.shape) last.push(step);
     else rounds.push([step]);
@@ -63,7 +66,7 @@ export function assignNodesToSteps(
 
 /** Returns whether another fault occurs between two version steps in the same direction. */
 export function hasFaultDuringMixedVersions(plan: readonly PlannedFault[]): boolean {
-  const steps = plan.filter(isVersionStep);
+  const steps = plan.filter(isVersionChangeStep);
   return steps.some((step, i) => {
     const next = steps[i + 1];
     return next?.shape === step.shape && plan.indexOf(next) > plan.indexOf(step) + 1;

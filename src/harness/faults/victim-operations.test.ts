@@ -17,9 +17,9 @@ function countOneOperation(operation: {
 }): Partial<VictimOperationCounts> {
   const { healedMs = 2_000, invokedMs, completedMs, completion } = operation;
   const windows = new VictimOperationCounter();
-  windows.open(0, { victims: [nodeId('n1')], startedNs: 1_000 * MILLISECOND });
+  windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 1_000 * MILLISECOND });
   // As in a run, the heal is known only to operations that complete after it.
-  if (completedMs >= healedMs) windows.close(0, healedMs * MILLISECOND);
+  if (completedMs >= healedMs) windows.faultHealed(0, healedMs * MILLISECOND);
   windows.record({
     process: 0,
     node: nodeId('n1'),
@@ -76,7 +76,7 @@ test('an operation sent before the fault that gets no response counts once, as d
 test('a response from a node that is still reachable does not count as leaked', () => {
   const counts = (reaches: (from: string, to: string) => boolean) => {
     const windows = new VictimOperationCounter();
-    windows.open(0, { victims: [nodeId('n1')], startedNs: 0, reaches });
+    windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 0, reaches });
     windows.record({ ...operation('n1', 10, 20), completion: ok('n2') });
     return windows.counts(0).victims;
   };
@@ -96,13 +96,13 @@ const operation = (node: string, invokedNs: number, completedNs: number) => ({
 
 test('an operation counts as slowed when it spent at least the added delay within the fault', () => {
   const windows = new VictimOperationCounter();
-  windows.open(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 50 });
+  windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 50 });
   windows.record(operation('n1', 90, 149));
   windows.record(operation('n1', 100, 149));
   windows.record(operation('n2', 100, 300));
   expect(windows.counts(0).victims.slowed).toBe(0);
   windows.record(operation('n1', 90, 150));
-  windows.close(0, 200);
+  windows.faultHealed(0, 200);
   windows.record(operation('n1', 160, 300));
   expect(windows.counts(0).victims.slowed).toBe(1);
   windows.record(operation('n1', 150, 300));
@@ -112,11 +112,11 @@ test('an operation counts as slowed when it spent at least the added delay withi
 test('operations on non-victim nodes are counted while the fault is active', () => {
   const windows = new VictimOperationCounter();
   windows.record(operation('n2', 10, 20));
-  windows.open(0, { victims: [nodeId('n1')], startedNs: 100 });
+  windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 100 });
   windows.record(operation('n2', 10, 99));
   expect(windows.counts(0).others).toBe(0);
   windows.record(operation('n2', 10, 100));
-  windows.close(0, 200);
+  windows.faultHealed(0, 200);
   windows.record(operation('n2', 199, 300));
   windows.record(operation('n2', 200, 300));
   expect(windows.counts(0).others).toBe(2);
@@ -125,11 +125,11 @@ test('operations on non-victim nodes are counted while the fault is active', () 
 
 test('a new fault does not stop the counting for an earlier one that is still healing', () => {
   const windows = new VictimOperationCounter();
-  windows.open(0, { victims: [nodeId('n1')], startedNs: 100 });
-  windows.open(1, { victims: [nodeId('n2')], startedNs: 150 });
-  windows.close(1, 160);
+  windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 100 });
+  windows.faultStarted(1, { victims: [nodeId('n2')], startedNs: 150 });
+  windows.faultHealed(1, 160);
   windows.record(operation('n1', 170, 180));
-  windows.close(0, 200);
+  windows.faultHealed(0, 200);
   windows.record(operation('n1', 190, 210));
   windows.record(operation('n1', 200, 210));
   expect([windows.counts(0).victims.ok, windows.counts(1).victims.ok]).toEqual([2, 0]);
@@ -139,15 +139,15 @@ test('the interim counts treat an operation in flight as if the fault healed now
   const windows = new VictimOperationCounter();
   const early = operation('n1', 90, 0);
   const [late, other] = [operation('n1', 150, 0), operation('n2', 170, 0)];
-  for (const one of [early, late, other]) windows.started(one);
-  windows.open(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 60 });
+  for (const one of [early, late, other]) windows.operationStarted(one);
+  windows.faultStarted(0, { victims: [nodeId('n1')], startedNs: 100, delayNs: 60 });
   const soFar = (nowNs: number) => windows.interimCounts(0, nowNs);
   // An operation is delayed once it has waited for a quarter of the fault. At 160, `late` has not.
   expect(soFar(160)).toMatchObject({ victims: { ok: 1, delayed: 1, slowed: 1 }, others: 0 });
   expect(soFar(220)).toMatchObject({ victims: { ok: 1, delayed: 2, slowed: 2 }, others: 1 });
   expect(soFar(220).victims).toMatchObject({ answered: 0, leaked: 0 });
   expect([soFar(160).contactedNodes, soFar(220).contactedNodes]).toEqual([['n1'], ['n1', 'n2']]);
-  for (const one of [early, late, other]) windows.ended(one);
+  for (const one of [early, late, other]) windows.operationEnded(one);
   expect(soFar(220)).toMatchObject({
     victims: { ok: 0, delayed: 0 },
     others: 0,

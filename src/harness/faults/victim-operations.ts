@@ -69,7 +69,7 @@ export class VictimOperationCounter {
   /** The operations in flight, at most one per client. */
   readonly #inFlight = new Set<StartedOperation>();
 
-  open(fault: number, { victims, startedNs, reaches, delayNs }: StartedFault): void {
+  faultStarted(fault: number, { victims, startedNs, reaches, delayNs }: StartedFault): void {
     const hit = new Set<string>(victims);
     this.#faults.push({
       fault,
@@ -85,7 +85,7 @@ export class VictimOperationCounter {
     });
   }
 
-  close(fault: number, healedNs: number): void {
+  faultHealed(fault: number, healedNs: number): void {
     let healedUpToNs = 0;
     for (const counted of this.#faults) {
       if (counted.fault === fault) counted.healedNs = healedNs;
@@ -95,12 +95,12 @@ export class VictimOperationCounter {
   }
 
   /** Reports an operation that is about to be sent. Call `ended` when it has ended. */
-  started(operation: StartedOperation): void {
+  operationStarted(operation: StartedOperation): void {
     this.#inFlight.add(operation);
   }
 
   /** Reports the end of an operation passed to `started`. Must be called after `record`. */
-  ended(operation: StartedOperation): void {
+  operationEnded(operation: StartedOperation): void {
     this.#inFlight.delete(operation);
   }
 

@@ -3,7 +3,7 @@ import type { FaultRecord } from '../../contracts/fault-record.ts';
 import { defined } from '../../lib/assert.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
-import { isVersionStep } from '../faults/version-steps.ts';
+import { isVersionChangeStep } from '../faults/version-steps.ts';
 
 /** The kinds of evidence that the faults of a run may be required to show, by name. */
 export type EvidenceByName = ReadonlyMap<string, Evidence>;
@@ -32,7 +32,7 @@ export interface FaultGateInput {
 
 /** Checks that every planned fault left evidence that it worked. */
 export function checkFaultGates(input: FaultGateInput): readonly GateFailure[] {
-  const excused = findExcusedFaults(input);
+  const excused = findToleratedSkips(input);
   return input.faults
     .filter((record) => !excused.has(record))
     .flatMap((record) => checkFaultEvidence(record, input));
@@ -43,7 +43,7 @@ export function checkFaultGates(input: FaultGateInput): readonly GateFailure[] {
  * may not fit into the run. It suffices that each `--nemesis` entry occurred once, as did a leader
  * fault if any was planned. For each that is missing, one skipped fault is reported.
  */
-function findExcusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlySet<FaultRecord> {
+function findToleratedSkips({ faults, promises = [] }: FaultGateInput): ReadonlySet<FaultRecord> {
   const shown = new Set<string>();
   const show = (promise: FaultExpectation): void => {
     shown.add(`word ${promise.spec}`);
@@ -57,7 +57,7 @@ function findExcusedFaults({ faults, promises = [] }: FaultGateInput): ReadonlyS
   for (const record of faults.filter(({ outcome }) => outcome === 'skipped')) {
     const promise = promises[record.fault];
     // An upgrade is incomplete if any of its steps was skipped.
-    if (promise === undefined || isVersionStep(record)) continue;
+    if (promise === undefined || isVersionChangeStep(record)) continue;
     const isMissed =
       !shown.has(`word ${promise.spec}`) || (promise.hitsLeader && !shown.has('leader'));
     if (isMissed) show(promise);
@@ -76,7 +76,7 @@ function checkFaultEvidence(record: FaultRecord, input: FaultGateInput): GateFai
   const { promises, electionTimeoutNsMax = Infinity } = input;
   const { spec: word, isScheduled = false } = promises?.[record.fault] ?? {};
   return listRequiredEvidence(record, input.evidence).flatMap((one) => {
-    const missing = one.missing(record, { word, isScheduled, electionTimeoutNsMax });
+    const missing = one.describeMissing(record, { word, isScheduled, electionTimeoutNsMax });
     if (missing === undefined) return [];
     return {
       gate: gate(one.name),
@@ -111,7 +111,9 @@ function explainNotInjected(
 export function hasRequiredEvidence(record: InjectedFault, required: readonly Evidence[]): boolean {
   const context = { word: undefined, isScheduled: false, electionTimeoutNsMax: Infinity };
   return withImpliedEvidence(required).every((one) =>
-    one.isShown === undefined ? one.missing(record, context) === undefined : one.isShown(record),
+    one.isObservedBeforeHeal === undefined
+      ? one.describeMissing(record, context) === undefined
+      : one.isObservedBeforeHeal(record),
   );
 }
 

@@ -1,5 +1,5 @@
 import { formatDuration, SECOND } from '../../lib/duration.ts';
-import { sparesMajorityOfEachRole } from '../../lib/roles.ts';
+import { leavesMajorityOfEachRole } from '../../lib/roles.ts';
 import type { InjectedFault } from '../../contracts/evidence.ts';
 import type { FaultRecord } from '../../contracts/fault-record.ts';
 import type { GateFailure } from '../../results/cluster-log.ts';
@@ -95,7 +95,7 @@ function expectedAvailableNs(
         return phase === 'recovery' ? recoveryNs : servingNsAfterAdminChange(record);
       // No quorum means no service. The effect of a script or a partial partition is unknown.
       if (!services.includes('gone') || record.victims.length >= voters / 2) return 0;
-      if (!sparesMajorityOfEachRole(record.victims, record.roles)) return 0;
+      if (!leavesMajorityOfEachRole(record.victims, record.roles)) return 0;
       // Skip a fault during which no request went to a healthy node. Another gate reports that.
       if (record.otherOperations === 0) return 0;
       const fromNs = availableAgainAtNs(record, electionNsMax);

@@ -67,8 +67,8 @@ export class OperationDispatcher {
     return undefined;
   }
 
-  completed(process: number, invocation: Invocation, completion: Completion): void {
-    this.#generator.completed?.(process, invocation, completion);
+  reportCompletion(process: number, invocation: Invocation, completion: Completion): void {
+    this.#generator.onCompletion?.(process, invocation, completion);
     this.#wakeWaitingClients(({ orCompletion }) => orCompletion);
   }
 

@@ -3,7 +3,7 @@ import type { NodeId } from '../../contracts/names.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { LogicalClient } from './logical-client.ts';
-import type { ClientPorts } from './ports.ts';
+import type { ClientDependencies } from './ports.ts';
 
 /**
  * A node gets no more final reads after this many consecutive timeouts or failures. Failures are
@@ -23,7 +23,7 @@ export interface FinalReadResult {
   readonly error: string | undefined;
 }
 
-export interface FinalReadsOptions extends ClientPorts {
+export interface FinalReadsOptions extends ClientDependencies {
   readonly nodes: readonly NodeId[];
   readonly invocations: readonly Invocation[];
   readonly firstProcess: number;

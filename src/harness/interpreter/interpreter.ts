@@ -5,18 +5,18 @@ import { assert, InvariantError } from '../../lib/assert.ts';
 import { SECOND } from '../../lib/duration.ts';
 import { OperationDispatcher } from './dispatcher.ts';
 import { LogicalClient } from './logical-client.ts';
-import type { Pace } from './pace.ts';
+import type { OperationPacer } from './pace.ts';
 import { assignRoundRobin, type ClientNodeChooser } from './placement.ts';
-import type { ClientPorts } from './ports.ts';
+import type { ClientDependencies } from './ports.ts';
 
 /** A client counts as stuck if it has not completed this long after its deadline. */
 const STUCK_CLIENT_GRACE_NS = 2 * SECOND;
 /** The grace period is split into steps, so that a process suspension uses up only one. */
 const GRACE_PERIOD_STEP_COUNT = 10;
 
-export interface InterpreterOptions extends ClientPorts {
+export interface InterpreterOptions extends ClientDependencies {
   readonly generator: Generator;
-  readonly pace: Pace;
+  readonly pace: OperationPacer;
   readonly nodes: readonly NodeId[];
   /** The number of logical clients. */
   readonly concurrency: number;
@@ -75,16 +75,16 @@ async function runClient(
   await using owned = new AsyncDisposableStack();
   owned.use(client);
   for (;;) {
-    const turnNs = await pace.turn(stop);
+    const turnNs = await pace.waitForNextStart(stop);
     const { process } = client;
     // The dispatcher returns no operation after `stop` has aborted.
     const dispatched = await dispatcher.next(slot, process);
     if (dispatched === undefined) return;
     const { invocation, heldUntilNs } = dispatched;
-    if (heldUntilNs !== undefined) pace.heldUntil(heldUntilNs);
+    if (heldUntilNs !== undefined) pace.postponeUntil(heldUntilNs);
     const intendedNs = turnNs === undefined ? undefined : Math.max(turnNs, heldUntilNs ?? 0);
     const completion = await client.perform(invocation, intendedNs);
-    dispatcher.completed(process, invocation, completion);
+    dispatcher.reportCompletion(process, invocation, completion);
     if (completion.type === 'fail') await clock.sleep(pauseAfterFailNs, stop);
   }
 }

@@ -1,6 +1,6 @@
 import type { Client, Completion, Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
-import type { ClientPorts } from './ports.ts';
+import type { ClientDependencies } from './ports.ts';
 
 /**
  * A client that performs one operation at a time, with a connection to each node that it uses.
@@ -8,7 +8,7 @@ import type { ClientPorts } from './ports.ts';
  * id, because the old process may still have that operation in flight.
  */
 export class LogicalClient implements AsyncDisposable {
-  readonly #ports: ClientPorts;
+  readonly #ports: ClientDependencies;
   readonly #chooseNode: (invocation: Invocation) => NodeId;
   /** The step between this client's process ids. It equals the client count, so ids are unique. */
   readonly #stride: number;
@@ -16,7 +16,7 @@ export class LogicalClient implements AsyncDisposable {
   #clients = new Map<NodeId, Client>();
 
   constructor(
-    ports: ClientPorts,
+    ports: ClientDependencies,
     chooseNode: (invocation: Invocation) => NodeId,
     process: number,
     stride: number,

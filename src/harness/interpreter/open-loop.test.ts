@@ -8,7 +8,7 @@ import { LoadMeter } from '../load-meter.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 import { interpret } from './interpreter.ts';
-import { closedLoop, openLoop, type Pace } from './pace.ts';
+import { closedLoop, openLoop, type OperationPacer } from './pace.ts';
 
 /** The server performs one operation at a time, so a closed loop reaches 1,000 per second. */
 const SERVICE_NS = MILLISECOND;
@@ -38,7 +38,7 @@ function impliedLatencies(): number[] {
   return latencies;
 }
 
-async function measure(concurrency: number, paceOf: (clock: SimulatedClock) => Pace) {
+async function measure(concurrency: number, paceOf: (clock: SimulatedClock) => OperationPacer) {
   const clock = new SimulatedClock();
   const lines: string[] = [];
   const finished: FinishedOperation[] = [];
@@ -61,7 +61,7 @@ async function measure(concurrency: number, paceOf: (clock: SimulatedClock) => P
   const meter = new LoadMeter({ concurrency, ratePerSecond: HALF_RATE, pace, beganNs: 0 });
   const stop = new AbortController();
   void clock.sleep(DURATION_NS).then(() => {
-    meter.end(clock.now());
+    meter.markEnd(clock.now());
     stop.abort();
   });
   await clock.drive(
@@ -96,7 +96,7 @@ function p99(latencies: readonly number[]): number {
   return histogram.quantileNs(0.99);
 }
 
-const open = (clock: SimulatedClock): Pace => openLoop(clock, HALF_RATE);
+const open = (clock: SimulatedClock): OperationPacer => openLoop(clock, HALF_RATE);
 
 test('an open loop measures exactly the latencies that stalls of the server cause', async () => {
   const implied = impliedLatencies();
@@ -140,7 +140,7 @@ test('an open loop that starts operations in pairs maintains its rate and then r
   const dueMs: number[] = [];
   const pace = openLoop(clock, 100, () => dueMs.length < 4);
   while (dueMs.length < 7) {
-    dueMs.push(((await pace.turn(new AbortController().signal)) ?? NaN) / MILLISECOND);
+    dueMs.push(((await pace.waitForNextStart(new AbortController().signal)) ?? NaN) / MILLISECOND);
   }
   expect(dueMs).toEqual([0, 0, 20, 20, 40, 50, 60]);
 });

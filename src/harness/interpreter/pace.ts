@@ -2,25 +2,25 @@ import type { Clock } from '../../contracts/clock.ts';
 import { SECOND } from '../../lib/duration.ts';
 
 /** Decides when the next operation starts. */
-export interface Pace {
+export interface OperationPacer {
   /**
    * Waits until a free client may start its next operation, or until `signal` aborts.
    *
    * @returns the intended start, from which latency counts; undefined in a closed loop
    */
-  turn(signal: AbortSignal): Promise<number | undefined>;
+  waitForNextStart(signal: AbortSignal): Promise<number | undefined>;
   /** Reports that the generator delayed operations until this time, which shifts later ones too. */
-  heldUntil(ns: number): void;
+  postponeUntil(ns: number): void;
   /** Returns how many operations were due before this time; undefined in a closed loop. */
-  dueBy(ns: number): number | undefined;
+  countDueBy(ns: number): number | undefined;
 }
 
 /** Returns a closed loop: each client starts an operation as soon as its previous one completes. */
-export function closedLoop(): Pace {
+export function closedLoop(): OperationPacer {
   return {
-    turn: async () => undefined,
-    heldUntil: () => undefined,
-    dueBy: () => undefined,
+    waitForNextStart: async () => undefined,
+    postponeUntil: () => undefined,
+    countDueBy: () => undefined,
   };
 }
 
@@ -41,23 +41,23 @@ export function openLoop(
   clock: Clock,
   ratePerSecond: number,
   isPaired: () => boolean = () => false,
-): Pace {
+): OperationPacer {
   const intervalNs = SECOND / ratePerSecond;
   let beganNs = clock.now();
   let due = 0;
   // Multiply instead of adding up, so that rounding does not change the rate.
   const dueNs = (index: number): number => Math.round(beganNs + index * intervalNs);
   return {
-    async turn(signal) {
+    async waitForNextStart(signal) {
       const intendedNs = dueNs(due % 2 === 1 && isPaired() ? due - 1 : due);
       due++;
       const waitNs = intendedNs - clock.now();
       if (waitNs > 0) await clock.sleep(waitNs, signal);
       return intendedNs;
     },
-    heldUntil(ns) {
+    postponeUntil(ns) {
       beganNs += Math.max(0, ns - dueNs(due));
     },
-    dueBy: (ns) => Math.max(0, Math.ceil((ns - beganNs) / intervalNs)),
+    countDueBy: (ns) => Math.max(0, Math.ceil((ns - beganNs) / intervalNs)),
   };
 }

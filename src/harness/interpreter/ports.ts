@@ -29,7 +29,7 @@ export interface OperationRecorder {
 }
 
 /** The dependencies of a logical client. */
-export interface ClientPorts {
+export interface ClientDependencies {
   readonly clock: Clock;
   readonly recorder: OperationRecorder;
   /** Creates a connection to a node. The connection opens during its first operation. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Completion, Invocation } from '../../contracts/client.ts';
 import { nodeId } from '../../contracts/names.ts';
 import type { Generator, OperationSource } from '../../contracts/workload.ts';
-import { limitConcurrency, limit } from '../../../workloads/generator/base.ts';
+import { limitConcurrency, limitOperations } from '../../../workloads/generator/base.ts';
 import {
   runSourcesInSequence,
   staggerOperations,
@@ -14,12 +14,12 @@ import { makeRandom } from '../../lib/prng.ts';
 import { type FinishedOperation, HistoryRecorder } from '../recorder.ts';
 import { SimulatedClock } from '../testing/simulated-clock.ts';
 import { interpret } from './interpreter.ts';
-import { closedLoop, openLoop, type Pace } from './pace.ts';
+import { closedLoop, openLoop, type OperationPacer } from './pace.ts';
 
 const LATENCY_NS = 10 * MILLISECOND;
 const ok: Completion = { type: 'ok', value: null };
 const endless = (f: string): OperationSource => endlessSource(() => ({ f, value: null }));
-const some = (f: string, count: number): OperationSource => limit(count, endless(f));
+const some = (f: string, count: number): OperationSource => limitOperations(count, endless(f));
 
 function setUp(
   source: OperationSource,
@@ -38,7 +38,7 @@ function setUp(
     finalReads: () => [],
     takeFinishedKeys: () => [],
   };
-  const run = (stopNs: number, pace: Pace = closedLoop()): Promise<number> => {
+  const run = (stopNs: number, pace: OperationPacer = closedLoop()): Promise<number> => {
     const stop = new AbortController();
     void clock.sleep(stopNs).then(() => stop.abort());
     return clock.drive(

@@ -16,7 +16,7 @@ export class FakeMachine {
   readonly #aheadNs = new Map<NodeId, number>();
 
   readonly clocks: ClockControl = {
-    jump: async (nodes, aheadNs) => {
+    shiftClocks: async (nodes, aheadNs) => {
       const observe = (node: NodeId, moment: ObservationMoment): ClockObservation => {
         return { type: 'clock', node, moment, aheadNs: this.#aheadNs.get(node) ?? 0 };
       };

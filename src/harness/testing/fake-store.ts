@@ -144,8 +144,8 @@ export class FakeStore {
 
   readonly links: LinkControl = {
     cut: async (links) => this.#injectLinkFault(links, Infinity),
-    slow: async (links, { delayNs }) => this.#injectLinkFault(links, delayNs),
-    lose: async (links) => this.#injectLinkFault(links, 0, 'lostPackets'),
+    delayTraffic: async (links, { delayNs }) => this.#injectLinkFault(links, delayNs),
+    dropPackets: async (links) => this.#injectLinkFault(links, 0, 'lostPackets'),
     throttle: async (links) => this.#injectLinkFault(links, 0, 'throttledBytes'),
     reset: async (links) => this.#resets.push(...links),
     resetEvery: async (links, everyNs) => {
@@ -203,7 +203,7 @@ export class FakeStore {
 
   /** Fake disks, which only report the expected effect of a disk fault on writes. */
   readonly disks: DiskControl = {
-    trouble: async (nodes, trouble) => {
+    injectFailure: async (nodes, trouble) => {
       const isSlow = trouble.type === 'slow';
       const tookNs = isSlow ? SECOND / trouble.writesPerSecond : 0;
       const error = isSlow ? null : trouble.type;

@@ -37,7 +37,7 @@ export class Host<C extends ThreadProtocol> {
     });
   }
 
-  report(progress: C['progress']): void {
+  reportProgress(progress: C['progress']): void {
     this.#postToParent({ type: 'progress', progress });
   }
 

@@ -9,15 +9,15 @@ const writer = ByteWriter.shared();
 
 /** Encodes the data of a configuration entry. The caller owns the returned bytes. */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
-  writeConfiguration(writer.begin(), configuration);
-  return writer.take();
+  writeConfiguration(writer.discardPartialMessage(), configuration);
+  return writer.takeMessage();
 }
 
 /** @throws DecodeError if the bytes are not a valid encoded configuration */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const reader = new ByteReader(bytes);
   const configuration = readConfiguration(reader);
-  reader.end();
+  reader.expectEnd();
   return configuration;
 }
 

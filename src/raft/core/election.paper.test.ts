@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest';
 import { maxAcceptedTerm } from './rules.ts';
-import { acknowledge, append, from, requestVote, vote } from './testing/messages.ts';
+import {
+  appendAck,
+  appendEntries,
+  messageFrom,
+  requestVote,
+  voteResponse,
+} from './testing/messages.ts';
 import {
   ELECTION_NS,
   type InFlightMessage,
@@ -16,7 +22,7 @@ function candidate(size: number): TestNetwork {
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
   for (let peer = 2; peer <= size; peer++)
-    network.step('n1', from(`n${peer}`, vote(1, true, true)));
+    network.step('n1', messageFrom(`n${peer}`, voteResponse(1, true, true)));
   network.sync('n1');
   expect(network.node('n1').ready).toMatchObject({ role: 'candidate', term: 1 });
   return network;
@@ -24,47 +30,47 @@ function candidate(size: number): TestNetwork {
 
 test('term and vote are persisted on every change, and a new term clears the vote (Figure 2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const voted = network.step('n1', from('n2', requestVote(1, 0, 0)));
+  const voted = network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
   expect(voted.hardState).toEqual({ term: 1, votedFor: 'n2' });
-  const same = network.step('n1', from('n2', requestVote(1, 0, 0)));
+  const same = network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
   expect(same.hardState, 'an unchanged hard state is not persisted again').toBeUndefined();
-  const newer = network.step('n1', from('n3', append(4, [0, 0], {})));
+  const newer = network.step('n1', messageFrom('n3', appendEntries(4, [0, 0], {})));
   expect(newer.hardState).toEqual({ term: 4, votedFor: undefined });
 });
 
 test('a message with an implausibly high term is dropped and advances the term by a bounded step (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const furthest = maxAcceptedTerm(term(0));
-  const voted = network.step('n1', from('n2', requestVote(furthest, 0, 0)));
+  const voted = network.step('n1', messageFrom('n2', requestVote(furthest, 0, 0)));
   expect(voted.hardState, 'the furthest allowed term is accepted').toEqual({
     term: furthest,
     votedFor: 'n2',
   });
   const beyond = furthest + 1;
-  expect(network.step('n2', from('n3', requestVote(beyond, 0, 0)))).toMatchObject({
+  expect(network.step('n2', messageFrom('n3', requestVote(beyond, 0, 0)))).toMatchObject({
     hardState: { term: furthest, votedFor: undefined },
     messagesAfterSync: [],
   });
-  expect(network.step('n2', from('n3', requestVote(beyond, 0, 0)))).toMatchObject({
+  expect(network.step('n2', messageFrom('n3', requestVote(beyond, 0, 0)))).toMatchObject({
     hardState: { term: beyond, votedFor: 'n3' },
   });
-  const heard = from('n2', append(beyond, [0, 0], {}));
+  const heard = messageFrom('n2', appendEntries(beyond, [0, 0], {}));
   expect(network.step('n3', heard)).toMatchObject({ term: furthest, leader: undefined });
   expect(network.step('n3', heard)).toMatchObject({ term: beyond, leader: 'n2' });
 });
 
 test('a candidate becomes a follower when a response carries a higher term (§5.1)', () => {
   const network = candidate(3);
-  const ready = network.step('n1', from('n2', vote(7, false)));
+  const ready = network.step('n1', messageFrom('n2', voteResponse(7, false)));
   expect(ready).toMatchObject({ role: 'follower', term: 7, leader: undefined });
   expect(ready.hardState).toEqual({ term: 7, votedFor: undefined });
 });
 
 /** Messages of various types, all with term 7. */
 const HIGHER_TERM_MESSAGES: readonly Message[] = [
-  acknowledge(7, 0),
-  vote(7, false),
-  vote(7, false, true),
+  appendAck(7, 0),
+  voteResponse(7, false),
+  voteResponse(7, false, true),
   { type: 'timeout-now', term: term(7) },
   { type: 'read-index', term: term(7), ask: 1, lease: false },
   { type: 'read-index-response', term: term(7), ask: 1, readIndex: undefined, lease: false },
@@ -80,9 +86,9 @@ const HIGHER_TERM_MESSAGES: readonly Message[] = [
 test('a leader becomes a follower when any message carries a higher term (§5.1)', () => {
   for (const message of HIGHER_TERM_MESSAGES) {
     const network = new TestNetwork({ size: 3, seed: 1 });
-    const leader = network.elect();
+    const leader = network.runUntilElected();
     const peer = leader.id === nodeId('n2') ? 'n3' : 'n2';
-    expect(network.step(leader.id, from(peer, message)), message.type).toMatchObject({
+    expect(network.step(leader.id, messageFrom(peer, message)), message.type).toMatchObject({
       role: 'follower',
       term: 7,
       leader: undefined,
@@ -93,8 +99,11 @@ test('a leader becomes a follower when any message carries a higher term (§5.1)
 test('a node ignores messages from itself', () => {
   for (const message of HIGHER_TERM_MESSAGES) {
     const network = new TestNetwork({ size: 3, seed: 1 });
-    const { id, ready } = network.elect();
-    expect(network.step(id, from(id, message))).toMatchObject({ role: 'leader', term: ready.term });
+    const { id, ready } = network.runUntilElected();
+    expect(network.step(id, messageFrom(id, message))).toMatchObject({
+      role: 'leader',
+      term: ready.term,
+    });
   }
 });
 
@@ -102,18 +111,22 @@ test('a candidate does not count votes from an older term (§5.1)', () => {
   const network = candidate(3);
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
-  network.step('n1', from('n2', vote(2, true, true)));
+  network.step('n1', messageFrom('n2', voteResponse(2, true, true)));
   expect(network.node('n1').ready).toMatchObject({ role: 'candidate', term: 2 });
-  expect(network.step('n1', from('n2', vote(1, true)))).toMatchObject({ role: 'candidate' });
-  expect(network.step('n1', from('n2', vote(2, true)))).toMatchObject({ role: 'leader' });
+  expect(network.step('n1', messageFrom('n2', voteResponse(1, true)))).toMatchObject({
+    role: 'candidate',
+  });
+  expect(network.step('n1', messageFrom('n2', voteResponse(2, true)))).toMatchObject({
+    role: 'leader',
+  });
 });
 
 test('a candidate persists its own vote before it sends RequestVote to all peers (§5.2)', () => {
   const network = new TestNetwork({ size: 5, seed: 1 });
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
-  network.step('n1', from('n2', vote(1, true, true)));
-  const ready = network.step('n1', from('n3', vote(1, true, true)));
+  network.step('n1', messageFrom('n2', voteResponse(1, true, true)));
+  const ready = network.step('n1', messageFrom('n3', voteResponse(1, true, true)));
   expect(ready.hardState).toEqual({ term: 1, votedFor: 'n1' });
   expect(ready.messages).toEqual([]);
   const requests = ready.messagesAfterSync.map(({ to, message }) => [to, message.type]);
@@ -123,38 +136,45 @@ test('a candidate persists its own vote before it sends RequestVote to all peers
 test('a candidate needs votes from a majority of the cluster, and duplicate votes count once (§5.2, §5.5)', () => {
   const network = candidate(5);
   for (const _twice of [1, 2]) {
-    expect(network.step('n1', from('n2', vote(1, true)))).toMatchObject({ role: 'candidate' });
-    expect(network.step('n1', from('n5', vote(1, false)))).toMatchObject({ role: 'candidate' });
+    expect(network.step('n1', messageFrom('n2', voteResponse(1, true)))).toMatchObject({
+      role: 'candidate',
+    });
+    expect(network.step('n1', messageFrom('n5', voteResponse(1, false)))).toMatchObject({
+      role: 'candidate',
+    });
   }
-  expect(network.step('n1', from('n3', vote(1, true)))).toMatchObject({ role: 'leader', term: 1 });
+  expect(network.step('n1', messageFrom('n3', voteResponse(1, true)))).toMatchObject({
+    role: 'leader',
+    term: 1,
+  });
 });
 
 test('a two-node cluster needs both nodes to elect a leader (§5.2)', () => {
   const network = new TestNetwork({ size: 2, seed: 1 });
   network.crash('n2');
-  for (let round = 0; round < 10; round++) network.advance(ELECTION_NS.maxNs);
+  for (let round = 0; round < 10; round++) network.advanceClock(ELECTION_NS.maxNs);
   expect(network.node('n1').ready).toMatchObject({ role: 'pre-candidate', term: 0 });
   network.restart('n2');
-  expect(network.elect().ready.term).toBeGreaterThan(0);
+  expect(network.runUntilElected().ready.term).toBeGreaterThan(0);
 });
 
 test('a candidate follows a leader of its own term and rejects a leader of an older term (§5.2)', () => {
   const network = candidate(3);
-  const older = network.step('n1', from('n2', append(0, [0, 0], {})));
+  const older = network.step('n1', messageFrom('n2', appendEntries(0, [0, 0], {})));
   expect(older).toMatchObject({ role: 'candidate', term: 1, leader: undefined });
   expect(older.messages).toMatchObject([{ to: 'n2', message: { term: 1 } }]);
-  const equal = network.step('n1', from('n2', append(1, [0, 0], {})));
+  const equal = network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], {})));
   expect(equal).toMatchObject({ role: 'follower', term: 1, leader: 'n2' });
   expect(equal.hardState, 'the vote for this term is unchanged').toBeUndefined();
 });
 
 test('a split vote leads to a new election after the election timeout (§5.2)', () => {
   const network = candidate(3);
-  network.step('n1', from('n2', vote(1, false)));
-  network.step('n1', from('n3', vote(1, false)));
+  network.step('n1', messageFrom('n2', voteResponse(1, false)));
+  network.step('n1', messageFrom('n3', voteResponse(1, false)));
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
-  const again = network.step('n1', from('n2', vote(2, true, true)));
+  const again = network.step('n1', messageFrom('n2', voteResponse(2, true, true)));
   expect(again).toMatchObject({ role: 'candidate', term: 2 });
   expect(again.hardState).toEqual({ term: 2, votedFor: 'n1' });
 });
@@ -181,13 +201,13 @@ test('a candidate retries unanswered pre-vote and vote requests (§5.1)', () => 
   ];
   expect(requests(wait())).toEqual(preVotes);
   expect(requests(wait()), 'the pre-vote requests are retried a second time').toEqual(preVotes);
-  network.step('n1', from('n2', vote(1, true, true)));
+  network.step('n1', messageFrom('n2', voteResponse(1, true, true)));
   network.sync('n1');
   expect(requests(wait()), 'both vote requests are retried').toEqual([
     ['n2', [false, 1]],
     ['n3', [false, 1]],
   ]);
-  network.step('n1', from('n2', vote(1, true)));
+  network.step('n1', messageFrom('n2', voteResponse(1, true)));
   expect(network.node('n1').ready.role).toBe('leader');
 });
 
@@ -205,15 +225,15 @@ test('granting a vote resets the election timer, and rejecting a vote does not (
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1) } });
   const before = network.step('n1').deadlineNs;
   network.nowNs += ELECTION_NS.minNs / 2;
-  const refused = network.step('n1', from('n2', requestVote(2, 1, 1)));
+  const refused = network.step('n1', messageFrom('n2', requestVote(2, 1, 1)));
   expect(refused).toMatchObject({ term: 2, deadlineNs: before });
-  const given = network.step('n1', from('n3', requestVote(2, 1, 2)));
+  const given = network.step('n1', messageFrom('n3', requestVote(2, 1, 2)));
   expect(given.deadlineNs).toBeGreaterThanOrEqual(network.nowNs + ELECTION_NS.minNs);
 });
 
 test('heartbeats prevent new elections (§5.2)', () => {
   const network = new TestNetwork({ size: 5, seed: 1 });
-  const { id, ready } = network.elect();
+  const { id, ready } = network.runUntilElected();
   const until = network.nowNs + 20 * ELECTION_NS.maxNs;
   network.runUntil(() => network.nowNs > until);
   for (const node of network.nodes.values()) {
@@ -223,10 +243,10 @@ test('heartbeats prevent new elections (§5.2)', () => {
 
 test('a leader in contact with a quorum rejects vote requests of any term (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
+  const leader = network.runUntilElected();
   const peer = leader.id === nodeId('n2') ? 'n3' : 'n2';
   for (const preVote of [true, false]) {
-    const ready = network.step(leader.id, from(peer, requestVote(99, 98, 50, preVote)));
+    const ready = network.step(leader.id, messageFrom(peer, requestVote(99, 98, 50, preVote)));
     expect(ready).toMatchObject({ role: 'leader', term: leader.ready.term });
     expect(ready.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
   }
@@ -235,7 +255,10 @@ test('a leader in contact with a quorum rejects vote requests of any term (§6)'
 test('a node grants pre-votes to several candidates, but only if their logs are up to date (thesis §9.6, Raft §5.4.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 2) } });
   const granted = (sender: string, lastTerm: number, lastIndex: number): unknown => {
-    const ready = network.step('n1', from(sender, requestVote(3, lastTerm, lastIndex, true)));
+    const ready = network.step(
+      'n1',
+      messageFrom(sender, requestVote(3, lastTerm, lastIndex, true)),
+    );
     const [answer] = [...ready.messages, ...ready.messagesAfterSync];
     return answer?.message.type === 'vote-response' && answer.message.granted;
   };
@@ -251,7 +274,7 @@ test('a node never increments its term without a majority of pre-votes (thesis �
   for (let round = 0; round < 20; round++) {
     network.nowNs += ELECTION_NS.maxNs;
     terms.add(network.step('n1', { type: 'tick' }).term);
-    terms.add(network.step('n1', from('n2', vote(1, true, true))).term);
+    terms.add(network.step('n1', messageFrom('n2', voteResponse(1, true, true))).term);
   }
   expect([...terms]).toEqual([0]);
 });
@@ -264,11 +287,13 @@ test('late pre-votes for an earlier term do not start an election (thesis §9.6)
   });
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
-  network.step('n1', from('n3', append(3, [0, 0], {})));
-  expect(network.step('n1', from('n2', vote(2, true, true)))).toMatchObject({ role: 'follower' });
+  network.step('n1', messageFrom('n3', appendEntries(3, [0, 0], {})));
+  expect(network.step('n1', messageFrom('n2', voteResponse(2, true, true)))).toMatchObject({
+    role: 'follower',
+  });
   network.nowNs += ELECTION_NS.maxNs;
   network.step('n1', { type: 'tick' });
-  const late = network.step('n1', from('n2', vote(2, true, true)));
+  const late = network.step('n1', messageFrom('n2', voteResponse(2, true, true)));
   expect(late, 'the current pre-vote is for term 4').toMatchObject({
     role: 'pre-candidate',
     term: 3,

@@ -2,14 +2,14 @@ import { expect, test } from 'vitest';
 import { makeConfiguration } from './configuration.ts';
 import { SingleCore } from './testing/single-core.ts';
 import {
-  acknowledge,
+  appendAck,
   acknowledgementsFrom,
-  append,
-  change,
-  command,
-  from,
+  appendEntries,
+  membershipChange,
+  proposal,
+  messageFrom,
   installSnapshot,
-  vote,
+  voteResponse,
 } from './testing/messages.ts';
 import { ELECTION_NS, HEARTBEAT_NS, logOf } from './testing/network.ts';
 import {
@@ -25,7 +25,7 @@ import {
 const at = (index: number, of: number): LogPosition => ({ index: logIndex(index), term: term(of) });
 
 function appendsTo(core: SingleCore, name: string): readonly AppendEntries[] {
-  return core.to(name).filter((message) => message.type === 'append-entries');
+  return core.messagesTo(name).filter((message) => message.type === 'append-entries');
 }
 
 /** Returns the previous index and the entry count of each AppendEntries sent to the node. */
@@ -42,31 +42,31 @@ function refusal(of: number, prevIndex: number, hint: LogPosition, round = 0): M
 }
 
 function commands(count: number): readonly Input[] {
-  return Array.from({ length: count }, (_, i) => command(i + 1));
+  return Array.from({ length: count }, (_, i) => proposal(i + 1));
 }
 
 /** Returns the leader of term 1. n2 has acknowledged the no-op entry, and n3 has not responded. */
 function makeLeader(): SingleCore {
   const core = new SingleCore();
   core.winElection();
-  core.step(from('n2', acknowledge(1, 1)));
+  core.step(messageFrom('n2', appendAck(1, 1)));
   expect(core.ready.commitIndex).toBe(1);
   return core;
 }
 
 test('a new leader appends a no-op entry and then sends heartbeats at the heartbeat interval (§5.2, §8)', () => {
   const core = new SingleCore();
-  core.advance(ELECTION_NS.maxNs);
-  core.step(from('n2', vote(1, true, true)));
-  const { entries } = core.step(from('n2', vote(1, true)));
+  core.advanceClock(ELECTION_NS.maxNs);
+  core.step(messageFrom('n2', voteResponse(1, true, true)));
+  const { entries } = core.step(messageFrom('n2', voteResponse(1, true)));
   expect(entries).toEqual([{ ...at(1, 1), kind: 'noop', data: new Uint8Array(0) }]);
   expect([sentTo(core, 'n2'), sentTo(core, 'n3')]).toEqual([[[0, 1]], [[0, 1]]]);
   expect(core.sync().messages, 'no heartbeat is due yet').toEqual([]);
   const dueNs = core.nowNs + HEARTBEAT_NS;
   expect(core.ready.deadlineNs).toBe(dueNs);
-  core.advance(HEARTBEAT_NS - 1);
+  core.advanceClock(HEARTBEAT_NS - 1);
   expect(core.ready.messages).toEqual([]);
-  core.advance(1);
+  core.advanceClock(1);
   expect([sentTo(core, 'n2'), sentTo(core, 'n3')], 'only the first probe carries entries').toEqual([
     [[0, 0]],
     [[0, 0]],
@@ -82,9 +82,9 @@ test('a leader pipelines full appends up to the in-flight limit, and each respon
     [5, 4],
     [9, 4],
   ]);
-  core.step(from('n2', acknowledge(1, 5)));
+  core.step(messageFrom('n2', appendAck(1, 5)));
   expect(sentTo(core, 'n2'), 'one append was acknowledged').toEqual([[13, 4]]);
-  core.step(from('n2', acknowledge(1, 13)));
+  core.step(messageFrom('n2', appendAck(1, 13)));
   expect(sentTo(core, 'n2'), 'two appends were acknowledged').toEqual([
     [17, 4],
     [21, 4],
@@ -93,18 +93,18 @@ test('a leader pipelines full appends up to the in-flight limit, and each respon
 
 test('a leader sends queued entries without waiting for a response once they fill a batch (RFC 896)', () => {
   const core = makeLeader();
-  core.step(command(1));
+  core.step(proposal(1));
   expect(sentTo(core, 'n2')).toEqual([[1, 1]]);
   core.step(...commands(3));
   expect(sentTo(core, 'n2')).toEqual([]);
-  core.step(command(5));
+  core.step(proposal(5));
   expect(sentTo(core, 'n2')).toEqual([[2, 4]]);
 });
 
 test('a delayed acknowledgement does not lower the match index (§5.3)', () => {
   const core = makeLeader();
   core.step(...commands(4));
-  core.step(from('n2', acknowledge(1, 5)), from('n2', acknowledge(1, 3)));
+  core.step(messageFrom('n2', appendAck(1, 5)), messageFrom('n2', appendAck(1, 3)));
   expect(core.ready.commitIndex, 'the leader has not synced its own log yet').toBe(1);
   expect(core.sync().commitIndex).toBe(5);
 });
@@ -115,32 +115,32 @@ test('after a disconnect the leader probes the follower, and a delayed response 
   expect(sentTo(core, 'n2')).toHaveLength(2);
   core.step({ type: 'disconnected', peer: nodeId('n2') });
   expect(sentTo(core, 'n2')).toEqual([[1, 4]]);
-  core.step(from('n2', acknowledge(1, 2)));
+  core.step(messageFrom('n2', appendAck(1, 2)));
   expect(sentTo(core, 'n2'), 'the response belongs to an append from before the probe').toEqual([]);
-  core.advance(HEARTBEAT_NS);
+  core.advanceClock(HEARTBEAT_NS);
   expect(sentTo(core, 'n2'), 'the match index has advanced by one').toEqual([[2, 0]]);
   const [probe] = appendsTo(core, 'n2');
-  core.step(from('n2', acknowledge(1, 5, probe?.round)));
+  core.step(messageFrom('n2', appendAck(1, 5, probe?.round)));
   expect(sentTo(core, 'n2')).toEqual([[5, 4]]);
 });
 
 test('a leader resends the whole log to a follower that lost its entries', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
   core.winElection();
-  core.step(from('n2', acknowledge(2, 9)));
-  core.step(command(1));
+  core.step(messageFrom('n2', appendAck(2, 9)));
+  core.step(proposal(1));
   expect(sentTo(core, 'n2')).toEqual([[9, 1]]);
   const round = (): number => appendsTo(core, 'n2').at(-1)?.round ?? 0;
   // The first rejection might be stale; the second one rejects a probe.
-  core.step(from('n2', refusal(2, 9, at(0, 0), round())));
+  core.step(messageFrom('n2', refusal(2, 9, at(0, 0), round())));
   expect(sentTo(core, 'n2')).toEqual([[9, 1]]);
-  core.step(from('n2', refusal(2, 9, at(0, 0), round())));
+  core.step(messageFrom('n2', refusal(2, 9, at(0, 0), round())));
   expect(sentTo(core, 'n2')).toEqual([[0, 4]]);
   for (const [match, next] of [
     [4, [4, 4]],
     [8, [8, 2]],
   ] as const) {
-    core.step(from('n2', acknowledge(2, match, round())));
+    core.step(messageFrom('n2', appendAck(2, match, round())));
     expect(sentTo(core, 'n2')).toEqual([next]);
   }
 });
@@ -148,12 +148,12 @@ test('a leader resends the whole log to a follower that lost its entries', () =>
 test('after a rejection the leader retries from the last index at which the logs can match (§5.3)', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 2, 2, 2, 4, 4) });
   core.winElection();
-  expect(core.step(from('n2', refusal(5, 7, at(6, 3)))).needSnapshot).toEqual([]);
+  expect(core.step(messageFrom('n2', refusal(5, 7, at(6, 3)))).needSnapshot).toEqual([]);
   expect(sentTo(core, 'n2'), 'entries of term 4 cannot match').toEqual([[5, 3]]);
   const [probe] = appendsTo(core, 'n2');
-  core.step(from('n2', refusal(5, 7, at(3, 2), probe?.round)));
+  core.step(messageFrom('n2', refusal(5, 7, at(3, 2), probe?.round)));
   expect(sentTo(core, 'n2'), 'the rejection does not belong to the current probe').toEqual([]);
-  core.step(from('n2', refusal(5, 5, at(3, 2), probe?.round)));
+  core.step(messageFrom('n2', refusal(5, 5, at(3, 2), probe?.round)));
   expect(sentTo(core, 'n2')).toEqual([[3, 4]]);
 });
 
@@ -161,7 +161,7 @@ test("a leader fills a gap in pipelined appends starting from the follower's hin
   const core = makeLeader();
   core.step(...commands(8));
   // The follower has only three entries of the first append when the second one arrives.
-  core.step(from('n2', refusal(1, 5, at(4, 1))));
+  core.step(messageFrom('n2', refusal(1, 5, at(4, 1))));
   expect(sentTo(core, 'n2')).toEqual([[4, 4]]);
 });
 
@@ -174,7 +174,7 @@ test('a leader ignores responses from non-members (§6)', () => {
     nextOffset: 0,
     isDamaged: false,
   } as const;
-  expect(core.step(from('n9', acknowledge(1, 1)), from('n9', response))).toMatchObject({
+  expect(core.step(messageFrom('n9', appendAck(1, 1)), messageFrom('n9', response))).toMatchObject({
     role: 'leader',
     commitIndex: 1,
     messages: [],
@@ -184,27 +184,27 @@ test('a leader ignores responses from non-members (§6)', () => {
 test('a deposed leader waits a full election timeout before it campaigns (§5.2)', () => {
   const core = makeLeader();
   for (let waitedNs = 0; waitedNs < 2 * ELECTION_NS.maxNs; waitedNs += HEARTBEAT_NS) {
-    core.advance(HEARTBEAT_NS);
-    core.step(from('n2', acknowledge(1, 1)));
+    core.advanceClock(HEARTBEAT_NS);
+    core.step(messageFrom('n2', appendAck(1, 1)));
   }
-  core.step(from('n2', vote(7, false)));
-  expect(core.advance(1)).toMatchObject({ role: 'follower', term: 7 });
+  core.step(messageFrom('n2', voteResponse(7, false)));
+  expect(core.advanceClock(1)).toMatchObject({ role: 'follower', term: 7 });
 });
 
 test('a removed leader broadcasts the commit index and sends TimeoutNow to the most recently seen voter (§6, thesis §4.2.2)', () => {
   const core = makeLeader();
-  core.step(from('n3', acknowledge(1, 1)));
-  core.step(change(1, 'n2', 'n3'));
+  core.step(messageFrom('n3', appendAck(1, 1)));
+  core.step(membershipChange(1, 'n2', 'n3'));
   expect(core.ready.entries, 'no learners have to be added first').toEqual([]);
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
   expect(core.ready.changes).toMatchObject([{ type: 'appended', index: 2 }]);
   core.sync();
-  core.step(from('n2', acknowledge(1, 2)), from('n3', acknowledge(1, 2)));
+  core.step(messageFrom('n2', appendAck(1, 2)), messageFrom('n3', appendAck(1, 2)));
   expect(core.ready.configuration).toMatchObject({ voters: ['n2', 'n3'], outgoing: [] });
-  core.step(from('n2', acknowledge(1, 3)));
+  core.step(messageFrom('n2', appendAck(1, 3)));
   expect(core.ready.commitIndex, 'the removed leader does not count itself').toBe(2);
   core.nowNs += 1;
-  core.step(from('n3', acknowledge(1, 3)));
+  core.step(messageFrom('n3', appendAck(1, 3)));
   expect(core.ready).toMatchObject({ role: 'leader', commitIndex: 3, deadlineNs: core.nowNs });
   expect([...appendsTo(core, 'n2'), ...appendsTo(core, 'n3')]).toMatchObject([
     { leaderCommit: 3, entries: [] },
@@ -217,34 +217,34 @@ test('a removed leader broadcasts the commit index and sends TimeoutNow to the m
 
 test('a removed leader appends nothing after C_new, so that its successor has the whole log (thesis §4.2.2)', () => {
   const core = makeLeader();
-  core.step(change(1, 'n2', 'n3'));
+  core.step(membershipChange(1, 'n2', 'n3'));
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
-  core.step(command(1));
+  core.step(proposal(1));
   expect(core.ready.accepted, 'the leader is still a voter in C_old,new').toHaveLength(1);
   core.sync();
-  core.step(from('n2', acknowledge(1, 3)), from('n3', acknowledge(1, 3)));
+  core.step(messageFrom('n2', appendAck(1, 3)), messageFrom('n3', appendAck(1, 3)));
   expect(core.ready.entries).toMatchObject([{ index: 4, kind: 'configuration' }]);
-  expect(core.step(command(2)).refused).toEqual([2]);
-  core.step(from('n2', acknowledge(1, 4)), from('n3', acknowledge(1, 4)));
+  expect(core.step(proposal(2)).refused).toEqual([2]);
+  core.step(messageFrom('n2', appendAck(1, 4)), messageFrom('n3', appendAck(1, 4)));
   expect(core.ready).toMatchObject({ commitIndex: 4, lastIndex: 4 });
   expect(core.ready.messages.map(({ message }) => message.type)).toContain('timeout-now');
 });
 
 test('a membership change starts only if a majority of the new voters responds', () => {
   const core = makeLeader();
-  core.step(change(1, 'n1', 'n3'));
+  core.step(membershipChange(1, 'n1', 'n3'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   expect(core.ready.changes, 'n2 is not one of the new voters').toEqual([]);
-  core.step(from('n3', acknowledge(1, 1)));
+  core.step(messageFrom('n3', appendAck(1, 1)));
   expect(core.ready.changes, 'the response belongs to an earlier round').toEqual([]);
   core.nowNs += ELECTION_NS.minNs;
-  core.step(from('n2', acknowledge(1, 1)));
+  core.step(messageFrom('n2', appendAck(1, 1)));
   expect(core.ready).toMatchObject({
     changes: [{ id: 1, type: 'refused', why: 'unheard' }],
     configuration: { voters: ['n1', 'n2', 'n3'], outgoing: [] },
     entries: [],
   });
-  core.step(change(2, 'n1', 'n3'));
+  core.step(membershipChange(2, 'n1', 'n3'));
   core.step(...acknowledgementsFrom(core, 1, 'n3'));
   expect(core.ready.changes).toMatchObject([{ id: 2, type: 'appended' }]);
 });
@@ -255,8 +255,8 @@ test('a membership change without new members does not wait for leftover learner
   });
   const core = new SingleCore({}, { configuration });
   core.winElection();
-  core.step(from('n2', acknowledge(1, 1)));
-  core.step(change(1, 'n1', 'n2'));
+  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(membershipChange(1, 'n1', 'n2'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   expect(core.ready).toMatchObject({
     changes: [{ id: 1, type: 'appended' }],
@@ -266,12 +266,12 @@ test('a membership change without new members does not wait for leftover learner
 
 test('a membership change waits for the learner entry to commit, even if the learners have caught up (§6)', () => {
   const core = makeLeader();
-  core.step(change(1, 'n1', 'n2', 'n3', 'n4'));
+  core.step(membershipChange(1, 'n1', 'n2', 'n3', 'n4'));
   core.sync();
-  core.step(from('n4', acknowledge(1, 2)));
+  core.step(messageFrom('n4', appendAck(1, 2)));
   core.step(...acknowledgementsFrom(core, 1, 'n2', 'n3'));
   expect(core.ready).toMatchObject({ commitIndex: 1, changes: [] });
-  core.step(from('n2', acknowledge(1, 2)));
+  core.step(messageFrom('n2', appendAck(1, 2)));
   expect(core.ready).toMatchObject({ commitIndex: 2, changes: [] });
   core.step(...acknowledgementsFrom(core, 2, 'n2', 'n3'));
   expect(core.ready.changes).toMatchObject([{ id: 1, type: 'appended' }]);
@@ -279,11 +279,16 @@ test('a membership change waits for the learner entry to commit, even if the lea
 
 test('a Ready does not repeat the outputs of the previous step', () => {
   const leader = makeLeader();
-  expect(leader.step(command(1)).accepted).toHaveLength(1);
+  expect(leader.step(proposal(1)).accepted).toHaveLength(1);
   expect(leader.step().accepted).toEqual([]);
   const core = new SingleCore();
   const transfer: Input = { type: 'transfer', id: 3, to: undefined };
-  const ready = core.step(command(1), { type: 'read', id: 2 }, transfer, change(4, 'n1'));
+  const ready = core.step(
+    proposal(1),
+    { type: 'read', id: 2 },
+    transfer,
+    membershipChange(4, 'n1'),
+  );
   expect(ready).toMatchObject({
     refused: [1],
     refusedReads: [2],
@@ -292,25 +297,27 @@ test('a Ready does not repeat the outputs of the previous step', () => {
   });
   const silent = { refused: [], refusedReads: [], transfers: [], changes: [], chunks: [] };
   expect(core.step()).toMatchObject(silent);
-  expect(core.step(from('n2', installSnapshot(1, at(9, 1)))).chunks).toHaveLength(1);
+  expect(core.step(messageFrom('n2', installSnapshot(1, at(9, 1)))).chunks).toHaveLength(1);
   expect(core.step()).toMatchObject(silent);
 });
 
 test('a rejected membership change reports the reason (§6)', () => {
   const why = (core: SingleCore, ...voters: readonly string[]): unknown =>
-    core.step(change(1, ...voters)).changes.map((answer) => 'why' in answer && answer.why);
+    core
+      .step(membershipChange(1, ...voters))
+      .changes.map((answer) => 'why' in answer && answer.why);
   expect(why(new SingleCore(), 'n1')).toEqual(['not-leader']);
   const core = new SingleCore();
   core.winElection();
   expect(why(core, 'n1'), 'the leader has not committed an entry of its term').toEqual([
     'too-early',
   ]);
-  core.step(from('n2', acknowledge(1, 1)));
+  core.step(messageFrom('n2', appendAck(1, 1)));
   expect(why(core)).toEqual(['bad-voters']);
   expect(why(core, 'n1', 'n1')).toEqual(['bad-voters']);
   expect(why(core, 'n1', 'n4'), 'n4 learns').toEqual([]);
   expect(why(core, 'n1', 'n5')).toEqual(['change-under-way']);
-  core.step(from('n3', vote(7, false)));
+  core.step(messageFrom('n3', voteResponse(7, false)));
   expect(core.ready.changes, 'no new member has become a voter').toEqual([
     { id: 1, type: 'refused', why: 'leadership-lost' },
   ]);
@@ -319,10 +326,10 @@ test('a rejected membership change reports the reason (§6)', () => {
 test('a leader ignores appends and snapshots from another leader of the same term (§5.2)', () => {
   const core = makeLeader();
   const chunk = installSnapshot(1, at(9, 1));
-  for (const message of [append(1, [1, 1], {}), chunk]) {
-    expect(core.step(from('n3', message))).toMatchObject({ role: 'leader', chunks: [] });
+  for (const message of [appendEntries(1, [1, 1], {}), chunk]) {
+    expect(core.step(messageFrom('n3', message))).toMatchObject({ role: 'leader', chunks: [] });
   }
-  expect(core.step(from('n3', { ...chunk, term: term(2) }))).toMatchObject({
+  expect(core.step(messageFrom('n3', { ...chunk, term: term(2) }))).toMatchObject({
     role: 'follower',
     leader: 'n3',
     chunks: [{}],
@@ -337,7 +344,7 @@ function roundTo(core: SingleCore): number {
 test('the first read of a new leader also needs confirmation by a quorum (thesis §6.4)', () => {
   const core = makeLeader();
   expect(core.step({ type: 'read', id: 1 }).reads).toEqual([]);
-  expect(core.step(from('n2', acknowledge(1, 1, roundTo(core)))).reads).toEqual([
+  expect(core.step(messageFrom('n2', appendAck(1, 1, roundTo(core)))).reads).toEqual([
     { id: 1, readIndex: 1 },
   ]);
 });
@@ -346,9 +353,9 @@ test('a read starts its heartbeat round only after the first entry of the term h
   const core = new SingleCore();
   core.winElection();
   expect(core.step({ type: 'read', id: 1 }).messages).toEqual([]);
-  core.step(from('n2', acknowledge(1, 1)));
+  core.step(messageFrom('n2', appendAck(1, 1)));
   expect(core.ready).toMatchObject({ commitIndex: 1, reads: [] });
-  core.step(from('n2', acknowledge(1, 1, roundTo(core))));
+  core.step(messageFrom('n2', appendAck(1, 1, roundTo(core))));
   expect(core.ready.reads).toEqual([{ id: 1, readIndex: 1 }]);
 });
 
@@ -356,7 +363,7 @@ test('a lease serves only lease reads, and heartbeats renew it while it is in us
   const core = makeLeader();
   const lease = (id: number): Input => ({ type: 'read', id, lease: true });
   core.step(lease(1));
-  core.step(from('n2', acknowledge(1, 1, roundTo(core))));
+  core.step(messageFrom('n2', appendAck(1, 1, roundTo(core))));
   expect(core.ready.reads, 'the first lease read finds no lease').toEqual([
     { id: 1, readIndex: 1 },
   ]);
@@ -364,14 +371,14 @@ test('a lease serves only lease reads, and heartbeats renew it while it is in us
   core.step(lease(2), { type: 'read', id: 3 });
   expect(core.ready.reads).toEqual([{ id: 2, readIndex: 1, leaseEndNs }]);
   let round = roundTo(core);
-  core.step(from('n2', acknowledge(1, 1, round)));
+  core.step(messageFrom('n2', appendAck(1, 1, round)));
   expect(core.ready.reads).toEqual([{ id: 3, readIndex: 1 }]);
   /** Advances one heartbeat interval and returns whether the leader started a new round. */
   const opensRound = (): boolean => {
-    core.advance(HEARTBEAT_NS);
+    core.advanceClock(HEARTBEAT_NS);
     const before = round;
     round = roundTo(core);
-    core.step(from('n2', acknowledge(1, 1, round)));
+    core.step(messageFrom('n2', appendAck(1, 1, round)));
     return round > before;
   };
   const beats = Array.from({ length: ELECTION_NS.minNs / HEARTBEAT_NS }, opensRound);
@@ -381,7 +388,7 @@ test('a lease serves only lease reads, and heartbeats renew it while it is in us
   expect(beats.filter((isOpened) => !isOpened)).toHaveLength(1);
   core.step({ type: 'read', id: 4 });
   round = roundTo(core);
-  core.step(from('n2', acknowledge(1, 1, round)));
+  core.step(messageFrom('n2', appendAck(1, 1, round)));
   expect(opensRound(), 'ordinary reads do not renew the lease').toBe(false);
 });
 
@@ -389,12 +396,12 @@ test('a lease relies only on followers that reported a vote refusal period (thes
   const core = makeLeader();
   const lease = (id: number): Input => ({ type: 'read', id, lease: true });
   core.step(lease(1));
-  const answer = acknowledge(1, 1, roundTo(core));
-  core.step(from('n2', { ...answer, patienceNs: undefined }));
+  const answer = appendAck(1, 1, roundTo(core));
+  core.step(messageFrom('n2', { ...answer, patienceNs: undefined }));
   expect(core.ready.reads).toEqual([{ id: 1, readIndex: 1 }]);
   expect(core.step(lease(2)).reads).toEqual([]);
   // The follower has been upgraded and now responds to a heartbeat of the same round.
-  core.step(from('n2', answer));
+  core.step(messageFrom('n2', answer));
   expect(core.step(lease(3)).reads).toMatchObject([
     { id: 3, leaseEndNs: core.nowNs + ELECTION_NS.minNs },
   ]);
@@ -402,35 +409,35 @@ test('a lease relies only on followers that reported a vote refusal period (thes
 
 test('a removed member receives heartbeats for one more election timeout (§6)', () => {
   const core = makeLeader();
-  core.step(change(1, 'n1', 'n2'));
+  core.step(membershipChange(1, 'n1', 'n2'));
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   core.sync();
-  core.step(from('n2', acknowledge(1, 2)));
+  core.step(messageFrom('n2', appendAck(1, 2)));
   core.sync();
-  core.step(from('n2', acknowledge(1, 3)));
+  core.step(messageFrom('n2', appendAck(1, 3)));
   expect(core.ready).toMatchObject({ commitIndex: 3, configuration: { voters: ['n1', 'n2'] } });
   for (let beat = 1; beat <= 12; beat++) {
-    core.advance(HEARTBEAT_NS);
-    expect(core.to('n2')).toHaveLength(1);
-    expect(core.to('n3')).toHaveLength(beat * HEARTBEAT_NS < ELECTION_NS.minNs ? 1 : 0);
-    core.step(from('n2', acknowledge(1, 3)));
+    core.advanceClock(HEARTBEAT_NS);
+    expect(core.messagesTo('n2')).toHaveLength(1);
+    expect(core.messagesTo('n3')).toHaveLength(beat * HEARTBEAT_NS < ELECTION_NS.minNs ? 1 : 0);
+    core.step(messageFrom('n2', appendAck(1, 3)));
   }
 });
 
 test('a membership change blocks other changes and is aborted if a new member does not catch up in time (thesis §4.2.1)', () => {
   const core = new SingleCore({}, { catchUpTimeoutNs: 3 * HEARTBEAT_NS });
   core.winElection();
-  core.step(from('n2', acknowledge(1, 1)));
-  core.step(change(1, 'n1', 'n2', 'n3', 'n4'));
+  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(membershipChange(1, 'n1', 'n2', 'n3', 'n4'));
   core.sync();
-  core.step(from('n2', acknowledge(1, 2)));
+  core.step(messageFrom('n2', appendAck(1, 2)));
   expect(core.ready).toMatchObject({ commitIndex: 2, configuration: { learners: ['n4'] } });
-  expect(core.step(change(2, 'n1', 'n2')).changes).toEqual([
+  expect(core.step(membershipChange(2, 'n1', 'n2')).changes).toEqual([
     { id: 2, type: 'refused', why: 'change-under-way' },
   ]);
-  core.advance(3 * HEARTBEAT_NS - 1);
+  core.advanceClock(3 * HEARTBEAT_NS - 1);
   expect(core.ready.changes).toEqual([]);
-  core.advance(1);
+  core.advanceClock(1);
   expect(core.ready.changes).toEqual([{ id: 1, type: 'refused', why: 'behind' }]);
   expect(core.ready.configuration).toMatchObject({ voters: ['n1', 'n2', 'n3'], learners: [] });
 });
@@ -438,17 +445,17 @@ test('a membership change blocks other changes and is aborted if a new member do
 test('a leader ignores a stale rejection even if it names the index being probed (§5.5)', () => {
   const core = makeLeader();
   core.step(...commands(8));
-  core.step(from('n2', refusal(1, 5, at(1, 1))));
+  core.step(messageFrom('n2', refusal(1, 5, at(1, 1))));
   expect(sentTo(core, 'n2')).toEqual([[1, 4]]);
-  core.step(from('n2', refusal(1, 1, at(0, 0))));
+  core.step(messageFrom('n2', refusal(1, 1, at(0, 0))));
   expect(sentTo(core, 'n2')).toEqual([]);
 });
 
 test('a leader probes at the new log base after compaction (§7)', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1) });
   core.winElection();
-  core.step(from('n2', acknowledge(2, 9)));
-  core.step(from('n3', refusal(2, 8, at(4, 1))));
+  core.step(messageFrom('n2', appendAck(2, 9)));
+  core.step(messageFrom('n3', refusal(2, 8, at(4, 1))));
   expect(sentTo(core, 'n3')).toEqual([[4, 4]]);
   core.step({ type: 'compact', upTo: logIndex(5) });
   expect(sentTo(core, 'n3')).toEqual([[5, 4]]);
@@ -461,7 +468,7 @@ test('a leader probes at the new log base after compaction (§7)', () => {
 /** Returns the leader of term 2, with 10 applied entries of term 1, compacted up to `base`. */
 function compactedUpTo(base: number): SingleCore {
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
-  core.step(from('n2', append(1, [10, 1], { leaderCommit: logIndex(10) })));
+  core.step(messageFrom('n2', appendEntries(1, [10, 1], { leaderCommit: logIndex(10) })));
   core.step({ type: 'compact', upTo: logIndex(base) });
   core.winElection();
   return core;
@@ -469,37 +476,39 @@ function compactedUpTo(base: number): SingleCore {
 
 test('a leader sends a snapshot only to a follower that lacks the entry at the log base (§7)', () => {
   const core = compactedUpTo(8);
-  expect(core.step(from('n2', refusal(2, 10, at(9, 1)))).needSnapshot).toEqual([]);
+  expect(core.step(messageFrom('n2', refusal(2, 10, at(9, 1)))).needSnapshot).toEqual([]);
   expect(sentTo(core, 'n2')).toEqual([[9, 2]]);
-  expect(core.step(from('n2', refusal(2, 9, at(8, 1), roundTo(core)))).needSnapshot).toEqual([]);
+  expect(core.step(messageFrom('n2', refusal(2, 9, at(8, 1), roundTo(core)))).needSnapshot).toEqual(
+    [],
+  );
   expect(sentTo(core, 'n2')).toEqual([[8, 3]]);
   // The follower has a conflicting entry at the base.
-  core.step(from('n2', refusal(2, 8, at(8, 0), roundTo(core))));
+  core.step(messageFrom('n2', refusal(2, 8, at(8, 0), roundTo(core))));
   expect(core.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
 
   const early = compactedUpTo(1);
-  early.step(from('n2', refusal(2, 10, at(0, 0))));
+  early.step(messageFrom('n2', refusal(2, 10, at(0, 0))));
   expect(early.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
 });
 
 test('a follower needs a snapshot until it acknowledges the current log base (§7)', () => {
   const core = compactedUpTo(8);
-  core.step(from('n2', refusal(2, 10, at(3, 1))));
+  core.step(messageFrom('n2', refusal(2, 10, at(3, 1))));
   expect(core.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
-  core.step(from('n2', acknowledge(2, 3, 9)));
+  core.step(messageFrom('n2', appendAck(2, 3, 9)));
   expect(core.ready.needSnapshot, 'the match index follows the acknowledgement').toEqual([
     { to: 'n2', matchIndex: 3 },
   ]);
   core.step({ type: 'compact', upTo: logIndex(10) });
   expect(core.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 3 }]);
-  core.step(from('n2', acknowledge(2, 10, 9)));
+  core.step(messageFrom('n2', appendAck(2, 10, 9)));
   expect(core.ready.needSnapshot).toEqual([]);
   expect(sentTo(core, 'n2')).toEqual([[10, 1]]);
 });
 
 test('a stale rejection does not cancel a snapshot that a follower needs (§7)', () => {
   const core = compactedUpTo(8);
-  core.step(from('n2', refusal(2, 10, at(3, 1))));
-  core.step(from('n2', refusal(2, 10, at(9, 1))));
+  core.step(messageFrom('n2', refusal(2, 10, at(3, 1))));
+  core.step(messageFrom('n2', refusal(2, 10, at(9, 1))));
   expect(core.ready.needSnapshot).toEqual([{ to: 'n2', matchIndex: 0 }]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SingleCore } from './testing/single-core.ts';
-import { append, from } from './testing/messages.ts';
+import { appendEntries, messageFrom } from './testing/messages.ts';
 import { ELECTION_NS } from './testing/network.ts';
 
 test.each([
@@ -10,9 +10,9 @@ test.each([
   'with checkQuorum=%s a follower reports a vote refusal period of %i ns (thesis §6.4.1)',
   (checkQuorum, patienceNs) => {
     const one = new SingleCore({}, { checkQuorum });
-    one.step(from('n2', append(1, [0, 0], { round: 3 })));
-    expect(one.to('n2')).toMatchObject([{ result: { success: true }, patienceNs }]);
-    one.step(from('n2', append(1, [7, 1], { round: 4 })));
-    expect(one.to('n2')).toMatchObject([{ result: { success: false }, patienceNs }]);
+    one.step(messageFrom('n2', appendEntries(1, [0, 0], { round: 3 })));
+    expect(one.messagesTo('n2')).toMatchObject([{ result: { success: true }, patienceNs }]);
+    one.step(messageFrom('n2', appendEntries(1, [7, 1], { round: 4 })));
+    expect(one.messagesTo('n2')).toMatchObject([{ result: { success: false }, patienceNs }]);
   },
 );

@@ -10,7 +10,7 @@ import {
   makeConfiguration,
 } from './configuration.ts';
 import { PAPER_RULES, type Rules } from './rules.ts';
-import { change } from './testing/messages.ts';
+import { membershipChange } from './testing/messages.ts';
 import { TestNetwork, type TestNode } from './testing/network.ts';
 import { type Entry, type LogIndex, nodeId, type NodeId, type Ready, type Term } from './types.ts';
 
@@ -104,8 +104,8 @@ function runSchedule(seed: number, rules: Rules, steps: number): InvariantChecke
       network.step(name, { type: 'read', id });
     } else if (dice < 0.27 + changeRate) {
       const voters = random.shuffle(names).slice(0, random.integer(1, names.length));
-      network.step(name, change(id, ...voters));
-    } else if (dice < 0.38) network.advance(random.integer(0, tickMs) * MS);
+      network.step(name, membershipChange(id, ...voters));
+    } else if (dice < 0.38) network.advanceClock(random.integer(0, tickMs) * MS);
     else if (dice < 0.383) cut = new Set(names.filter(() => random.float() < 0.4));
     else if (dice < 0.387) cut = new Set();
     const index = random.float() < 0.7 ? 0 : random.integer(0, network.inFlight.length);
@@ -251,14 +251,14 @@ function changed(first: readonly NodeId[], steps: readonly (readonly NodeId[])[]
       network.leaders.some(({ ready }) => ready.commitIndex === ready.lastIndex),
     );
     for (let attempt = 0; !isMade() && attempt < 20; attempt++) {
-      for (const { id } of network.leaders) network.step(id, change(i, ...named));
+      for (const { id } of network.leaders) network.step(id, membershipChange(i, ...named));
       for (let wait = 0; wait < 10 && !isMade(); wait++) {
-        network.settle();
-        network.advance(50 * MS);
+        network.deliverUntilIdle();
+        network.advanceClock(50 * MS);
       }
     }
     expect(isMade(), `${first.join()} to ${voters.join()}`).toBe(true);
-    network.settle();
+    network.deliverUntilIdle();
     const leader = defined(
       network.leaders.find(({ id }) => named.includes(id)),
       'one of the new voters must be the leader',

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { makeRandom } from '../../lib/prng.ts';
 import { PAPER_RULES, isUpToDate } from './rules.ts';
 import { ELECTION_NS, HEARTBEAT_NS, logOf, TestNetwork } from './testing/network.ts';
-import { append, command, from, requestVote } from './testing/messages.ts';
+import { appendEntries, proposal, messageFrom, requestVote } from './testing/messages.ts';
 import { logIndex, type Message, nodeId, term } from './types.ts';
 
 const n1 = nodeId('n1');
@@ -12,16 +12,16 @@ const n3 = nodeId('n3');
 
 test('a leader becomes a follower when it receives AppendEntries with a higher term (§5.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
+  const leader = network.runUntilElected();
   const other = [n1, n2, n3].find((id) => id !== leader.id) ?? n1;
-  const after = network.step(leader.id, from(other, append(9, [0, 0], {})));
+  const after = network.step(leader.id, messageFrom(other, appendEntries(9, [0, 0], {})));
   expect(after).toMatchObject({ role: 'follower', term: 9, leader: other });
 });
 
 test('a node accepts messages from a non-member, which may know a newer configuration (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
-  const ready = network.step(leader.id, from('n9', append(9, [0, 0], {})));
+  const leader = network.runUntilElected();
+  const ready = network.step(leader.id, messageFrom('n9', appendEntries(9, [0, 0], {})));
   expect(ready).toMatchObject({ role: 'follower', term: 9, leader: 'n9' });
 });
 
@@ -31,11 +31,11 @@ test('a request from an older term gets a response with the current term (§5.1)
     seed: 1,
     hardStates: { n1: { term: term(5), votedFor: undefined } },
   });
-  const toAppend = network.step('n1', from('n2', append(3, [0, 0], {})));
+  const toAppend = network.step('n1', messageFrom('n2', appendEntries(3, [0, 0], {})));
   expect(toAppend.messages).toEqual([
     { to: n2, message: expect.objectContaining({ type: 'append-response', term: 5 }) },
   ]);
-  const toVote = network.step('n1', from('n2', requestVote(4, 0, 0)));
+  const toVote = network.step('n1', messageFrom('n2', requestVote(4, 0, 0)));
   expect(toVote.messagesAfterSync).toEqual([
     { to: n2, message: expect.objectContaining({ granted: false, term: 5 }) },
   ]);
@@ -62,7 +62,7 @@ test('a follower without a leader starts PreVote after a random election timeout
 
 test('a node grants one vote per term, first come first served, even across a restart (§5.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const first = network.step('n1', from('n2', requestVote(1, 0, 0)));
+  const first = network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
   expect(first.hardState).toEqual({ term: 1, votedFor: n2 });
   expect(first.messages, 'the vote is sent only after it is durable').toEqual([]);
   expect(first.messagesAfterSync).toMatchObject([{ to: n2, message: { granted: true } }]);
@@ -70,20 +70,20 @@ test('a node grants one vote per term, first come first served, even across a re
   network.crash('n1');
   network.restart('n1');
   network.nowNs += ELECTION_NS.minNs;
-  const second = network.step('n1', from('n3', requestVote(1, 0, 0)));
+  const second = network.step('n1', messageFrom('n3', requestVote(1, 0, 0)));
   expect(second.messagesAfterSync).toMatchObject([{ to: n3, message: { granted: false } }]);
-  const again = network.step('n1', from('n2', requestVote(1, 0, 0)));
+  const again = network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
   expect(again.messagesAfterSync).toMatchObject([{ to: n2, message: { granted: true } }]);
 });
 
 test('a vote lost in a crash before fsync was never sent, so the node may vote again (§5.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  network.step('n1', from('n2', requestVote(1, 0, 0)));
+  network.step('n1', messageFrom('n2', requestVote(1, 0, 0)));
   network.crash('n1');
   network.restart('n1');
   expect(network.inFlight).toEqual([]);
   network.nowNs += ELECTION_NS.minNs;
-  const other = network.step('n1', from('n3', requestVote(1, 0, 0)));
+  const other = network.step('n1', messageFrom('n3', requestVote(1, 0, 0)));
   expect(other.messagesAfterSync).toMatchObject([{ to: n3, message: { granted: true } }]);
 });
 
@@ -94,16 +94,16 @@ test('a node votes only for a candidate whose log is at least as up to date as i
   expect(isUpToDate(at(2, 3), at(2, 3))).toBe(true);
   expect(isUpToDate(at(2, 2), at(2, 3))).toBe(false);
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 2) } });
-  const behind = network.step('n1', from('n2', requestVote(3, 2, 2)));
+  const behind = network.step('n1', messageFrom('n2', requestVote(3, 2, 2)));
   expect(behind.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
-  const equal = network.step('n1', from('n3', requestVote(3, 2, 3)));
+  const equal = network.step('n1', messageFrom('n3', requestVote(3, 2, 3)));
   expect(equal.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });
 
 test('granting a pre-vote does not change the term, the vote or the election timer (thesis §9.6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const before = network.step('n1');
-  const ready = network.step('n1', from('n2', requestVote(1, 0, 0, true)));
+  const ready = network.step('n1', messageFrom('n2', requestVote(1, 0, 0, true)));
   expect(ready.messages).toMatchObject([{ to: n2, message: { granted: true, preVote: true } }]);
   expect(ready.hardState).toBeUndefined();
   expect(ready).toMatchObject({ role: 'follower', term: 0, deadlineNs: before.deadlineNs });
@@ -111,23 +111,23 @@ test('granting a pre-vote does not change the term, the vote or the election tim
 
 test('a node rejects votes within the minimum election timeout of its last leader contact (§6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  network.step('n1', from('n2', append(1, [0, 0], {})));
+  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], {})));
   network.nowNs += ELECTION_NS.minNs - 1;
   for (const preVote of [true, false]) {
-    const refused = network.step('n1', from('n3', requestVote(7, 9, 9, preVote)));
+    const refused = network.step('n1', messageFrom('n3', requestVote(7, 9, 9, preVote)));
     expect(refused.messagesAfterSync).toMatchObject([{ message: { granted: false, term: 1 } }]);
     expect(refused.term).toBe(1);
   }
   network.nowNs += 1;
-  const granted = network.step('n1', from('n3', requestVote(7, 9, 9)));
+  const granted = network.step('n1', messageFrom('n3', requestVote(7, 9, 9)));
   expect(granted.messagesAfterSync).toMatchObject([{ message: { granted: true, term: 7 } }]);
 });
 
 test('a new leader commits a no-op entry and sends heartbeats (§5.2, §8)', () => {
   const network = new TestNetwork({ size: 3, seed: 4 });
-  const leader = network.elect();
+  const leader = network.runUntilElected();
   expect(leader.applied).toMatchObject([{ kind: 'noop', index: 1, term: leader.ready.term }]);
-  network.advance(HEARTBEAT_NS);
+  network.advanceClock(HEARTBEAT_NS);
   const beats = network.inFlight.filter(({ message }) => message.type === 'append-entries');
   expect(beats.map(({ to }) => to).toSorted()).toEqual(
     [n1, n2, n3].filter((id) => id !== leader.id),
@@ -136,8 +136,8 @@ test('a new leader commits a no-op entry and sends heartbeats (§5.2, §8)', () 
 
 test('an entry is committed when a majority has it on disk, the leader included (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
-  const ready = network.step(leader.id, command(7));
+  const leader = network.runUntilElected();
+  const ready = network.step(leader.id, proposal(7));
   expect(ready.accepted).toEqual([{ id: 7, index: 2, term: leader.ready.term }]);
   // Both followers receive the entry, but no node has synced it yet.
   for (const flight of network.inFlight) network.deliver(flight);
@@ -152,8 +152,8 @@ test('an entry is committed when a majority has it on disk, the leader included 
 
 test('two followers can commit an entry before the leader has synced it (thesis §10.2.1)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
-  network.step(leader.id, command(1));
+  const leader = network.runUntilElected();
+  network.step(leader.id, proposal(1));
   for (const flight of network.inFlight) network.deliver(flight);
   for (const node of network.nodes.values()) if (node !== leader) network.sync(node.id);
   for (const flight of network.inFlight) network.deliver(flight);
@@ -163,11 +163,11 @@ test('two followers can commit an entry before the leader has synced it (thesis 
 
 test('a follower rejects an append that does not match its log and returns a conflict hint (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 2, 2, 2) } });
-  const short = network.step('n1', from('n2', append(5, [9, 4], {})));
+  const short = network.step('n1', messageFrom('n2', appendEntries(5, [9, 4], {})));
   expect(short.messages).toMatchObject([
     { message: { result: { success: false, prevIndex: 9, hint: { index: 5, term: 2 } } } },
   ]);
-  const conflict = network.step('n1', from('n2', append(5, [4, 1], {})));
+  const conflict = network.step('n1', messageFrom('n2', appendEntries(5, [4, 1], {})));
   expect(conflict.messages, 'the hint skips a whole term').toMatchObject([
     { message: { result: { success: false, hint: { index: 2, term: 1 } } } },
   ]);
@@ -204,9 +204,12 @@ test('the follower logs of Figure 7 converge to the log of the leader (§5.3)', 
 test('a delayed, shorter AppendEntries does not truncate later entries (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
-  network.step('n1', from('n2', append(1, [0, 0], { entries })));
+  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], { entries })));
   network.sync('n1');
-  const late = network.step('n1', from('n2', append(1, [0, 0], { entries: entries.slice(0, 1) })));
+  const late = network.step(
+    'n1',
+    messageFrom('n2', appendEntries(1, [0, 0], { entries: entries.slice(0, 1) })),
+  );
   expect(late.entries).toEqual([]);
   expect(late.lastIndex).toBe(3);
 });
@@ -214,10 +217,10 @@ test('a delayed, shorter AppendEntries does not truncate later entries (§5.3)',
 test('a follower resets its verified log prefix when the same leader returns in a newer term (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
   const entries = logOf(1, 1, 1);
-  network.step('n1', from('n2', append(1, [0, 0], { entries, round: 50 })));
+  network.step('n1', messageFrom('n2', appendEntries(1, [0, 0], { entries, round: 50 })));
   network.sync('n1');
   // n2 crashed before it synced these entries, and is elected again without them.
-  const ready = network.step('n1', from('n2', append(3, [0, 0], { round: 1 })));
+  const ready = network.step('n1', messageFrom('n2', appendEntries(3, [0, 0], { round: 1 })));
   expect(ready.messages).toMatchObject([
     { message: { round: 1, result: { success: true, matchIndex: 0 } } },
   ]);
@@ -227,35 +230,41 @@ test('an entry that was overwritten and appended again is durable only after its
   const network = new TestNetwork({ size: 3, seed: 1 });
   const first = logOf(2);
   const twice = logOf(2, 2, 2).slice(1);
-  network.step('n1', from('n2', append(2, [0, 0], { entries: first })));
+  network.step('n1', messageFrom('n2', appendEntries(2, [0, 0], { entries: first })));
   network.sync('n1');
-  const { write = 0 } = network.step('n1', from('n2', append(2, [1, 2], { entries: twice })));
-  network.step('n1', from('n3', append(3, [1, 2], { entries: logOf(2, 3).slice(1) })));
-  network.step('n1', from('n2', append(4, [1, 2], { entries: twice })));
+  const { write = 0 } = network.step(
+    'n1',
+    messageFrom('n2', appendEntries(2, [1, 2], { entries: twice })),
+  );
+  network.step(
+    'n1',
+    messageFrom('n3', appendEntries(3, [1, 2], { entries: logOf(2, 3).slice(1) })),
+  );
+  network.step('n1', messageFrom('n2', appendEntries(4, [1, 2], { entries: twice })));
   const ready = network.step('n1', { type: 'synced', write });
   expect(ready.messages).toMatchObject([{ message: { result: { matchIndex: 1 } } }]);
 });
 
 test('followers with slow disks still respond to heartbeats, so the leader stays in office (thesis §6.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
-  network.settle();
-  network.step(leader.id, command(1));
+  const leader = network.runUntilElected();
+  network.deliverUntilIdle();
+  network.step(leader.id, proposal(1));
   for (let ns = 0; ns < 3 * ELECTION_NS.maxNs; ns += HEARTBEAT_NS) {
-    network.advance(HEARTBEAT_NS);
+    network.advanceClock(HEARTBEAT_NS);
     while (network.inFlight[0] !== undefined) network.deliver(network.inFlight[0]);
   }
   expect(leader.ready.role).toBe('leader');
   expect(leader.applied, 'an entry is not committed before it is durable').toHaveLength(1);
-  network.settle();
+  network.deliverUntilIdle();
   expect(leader.applied).toHaveLength(2);
 });
 
 test('a follower that lost acknowledged entries catches up again', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
-  network.step(leader.id, ...[1, 2, 3, 4, 5].map((id) => command(id)));
-  network.settle();
+  const leader = network.runUntilElected();
+  network.step(leader.id, ...[1, 2, 3, 4, 5].map((id) => proposal(id)));
+  network.deliverUntilIdle();
   const loser = [n1, n2, n3].find((id) => id !== leader.id) ?? n1;
   network.crash(loser);
   network.node(loser).disk.entries.length = 1;
@@ -267,9 +276,12 @@ test('a follower that lost acknowledged entries catches up again', () => {
 test('a conflicting entry truncates the log, including entries that are still being written (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 1) } });
   const inFlight = logOf(1, 1, 1, 2).slice(3);
-  network.step('n1', from('n2', append(2, [3, 1], { entries: inFlight })));
+  network.step('n1', messageFrom('n2', appendEntries(2, [3, 1], { entries: inFlight })));
   const replacing = logOf(1, 3, 3).slice(1);
-  const ready = network.step('n1', from('n3', append(3, [1, 1], { entries: replacing })));
+  const ready = network.step(
+    'n1',
+    messageFrom('n3', appendEntries(3, [1, 1], { entries: replacing })),
+  );
   expect(ready.entries).toEqual(replacing);
   network.sync('n1');
   expect(network.node('n1').disk.entries.map((entry) => entry.term)).toEqual([1, 3, 3]);
@@ -277,7 +289,10 @@ test('a conflicting entry truncates the log, including entries that are still be
 
 test('a follower commits only up to the index at which its log is known to match the leader (§5.3)', () => {
   const network = new TestNetwork({ size: 3, seed: 1, logs: { n1: logOf(1, 1, 1, 1) } });
-  const ready = network.step('n1', from('n2', append(2, [2, 1], { leaderCommit: logIndex(4) })));
+  const ready = network.step(
+    'n1',
+    messageFrom('n2', appendEntries(2, [2, 1], { leaderCommit: logIndex(4) })),
+  );
   expect(ready.commitIndex).toBe(2);
 });
 
@@ -301,7 +316,7 @@ test('a leader never commits an older term by counting replicas (§5.4.2, Fig. 8
     message.type === 'append-entries' && message.entries.some((entry) => entry.term === 4);
   const leader = network.node('n1');
   // The no-op of term 4 is dropped, so only the entry of term 2 reaches a third server.
-  network.settle(({ to, message }) => to !== nodeId('n5') && !bringsTerm4(message));
+  network.deliverUntilIdle(({ to, message }) => to !== nodeId('n5') && !bringsTerm4(message));
   expect(leader.ready.role).toBe('leader');
   network.step('n1', {
     type: 'message',
@@ -314,7 +329,7 @@ test('a leader never commits an older term by counting replicas (§5.4.2, Fig. 8
     },
   });
   expect(leader.ready.commitIndex, 'the entry is on a majority but belongs to term 2').toBe(0);
-  network.advance(HEARTBEAT_NS);
+  network.advanceClock(HEARTBEAT_NS);
   network.runUntil(() => leader.ready.commitIndex > 0);
   expect(leader.ready.commitIndex, 'committed with the entry of term 4').toBe(3);
 });
@@ -335,9 +350,9 @@ test('leaderCommitIndex returns the majority match index only for an entry of th
 
 test('a leader steps down after an election timeout without contact with a quorum (thesis §6.2)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
+  const leader = network.runUntilElected();
   const at = leader.ready.term;
-  network.settle();
+  network.deliverUntilIdle();
   network.step(leader.id, { type: 'read', id: 1 });
   network.nowNs += ELECTION_NS.minNs;
   const ready = network.step(leader.id, { type: 'tick' });
@@ -347,7 +362,7 @@ test('a leader steps down after an election timeout without contact with a quoru
 
 test('a partitioned node rejoins without deposing the leader (thesis §9.6)', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
+  const leader = network.runUntilElected();
   const away = [n1, n2, n3].find((id) => id !== leader.id) ?? n1;
   const before = network.nowNs;
   network.runUntil(
@@ -380,8 +395,8 @@ test('a read is confirmed only by a heartbeat round that started after the read 
     seed: 1,
     onReady: (_node, ready) => served.push(...ready.reads.map(({ id }) => id)),
   });
-  const leader = network.elect();
-  network.settle();
+  const leader = network.runUntilElected();
+  network.deliverUntilIdle();
   network.step(leader.id, { type: 'read', id: 1 });
   expect(served).toEqual([]);
   const rounds = network.inFlight;
@@ -393,7 +408,7 @@ test('a read is confirmed only by a heartbeat round that started after the read 
   expect(answer).toBeDefined();
   if (answer !== undefined) network.deliver(answer);
   expect(served).toEqual([1]);
-  network.settle();
+  network.deliverUntilIdle();
   expect(served).toEqual([1, 2]);
 });
 
@@ -407,22 +422,22 @@ test('a new leader serves no read before an entry of its own term is committed (
   expect(leader).toBeDefined();
   const served: number[] = [];
   network.step(leader?.id ?? '', { type: 'read', id: 1 });
-  network.settle(({ message }) => {
+  network.deliverUntilIdle(({ message }) => {
     served.push(...(leader?.ready.reads ?? []).map(({ id }) => id));
     return message.type === 'append-entries' && message.entries.length === 0;
   });
   expect(served).toEqual([]);
-  network.advance(HEARTBEAT_NS);
+  network.advanceClock(HEARTBEAT_NS);
   network.runUntil(() => (leader?.ready.commitIndex ?? 0) > 0);
-  network.settle();
+  network.deliverUntilIdle();
   expect(leader?.applied.map((entry) => entry.kind)).toEqual(['noop']);
 });
 
 test('a leader pipelines appends up to the in-flight limit', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const leader = network.elect();
-  network.settle();
-  const ready = network.step(leader.id, ...Array.from({ length: 20 }, (_, i) => command(i)));
+  const leader = network.runUntilElected();
+  network.deliverUntilIdle();
+  const ready = network.step(leader.id, ...Array.from({ length: 20 }, (_, i) => proposal(i)));
   const appends = ready.messages.filter(({ to }) => to !== leader.id);
   const perPeer = new Map<string, number[]>();
   for (const { to, message } of appends) {
@@ -433,7 +448,7 @@ test('a leader pipelines appends up to the in-flight limit', () => {
     [4, 4, 4],
     [4, 4, 4],
   ]);
-  network.settle();
+  network.deliverUntilIdle();
   expect(leader.applied).toHaveLength(21);
 });
 
@@ -442,15 +457,15 @@ test('reordered appends cause a linear, not quadratic, number of messages (§5.3
     const random = makeRandom(`out of order/${seed}`);
     const pipeline = { maxEntriesPerAppend: 1, maxInflightAppends: 16 };
     const network = new TestNetwork({ size: 2, seed, pipeline });
-    const leader = network.elect();
-    network.step(leader.id, ...Array.from({ length: 40 }, (_, i) => command(i)));
+    const leader = network.runUntilElected();
+    network.step(leader.id, ...Array.from({ length: 40 }, (_, i) => proposal(i)));
     let delivered = 0;
     while (network.inFlight.length > 0) {
       for (const node of network.nodes.values()) if (node.writes.length > 0) network.sync(node.id);
       network.deliver(random.pick(network.inFlight));
       delivered += 1;
     }
-    network.settle();
+    network.deliverUntilIdle();
     expect(leader.applied).toHaveLength(41);
     expect(delivered, `seed ${seed}`).toBeLessThan(1200);
   }
@@ -458,14 +473,14 @@ test('reordered appends cause a linear, not quadratic, number of messages (§5.3
 
 test('a follower without a leader rejects proposals and reads', () => {
   const network = new TestNetwork({ size: 3, seed: 1 });
-  const ready = network.step('n1', command(5), { type: 'read', id: 6 });
+  const ready = network.step('n1', proposal(5), { type: 'read', id: 6 });
   expect(ready).toMatchObject({ refused: [5], refusedReads: [6], entries: [] });
 });
 
 test('a single-node cluster elects itself and commits after its own fsync', () => {
   const network = new TestNetwork({ size: 1, seed: 1 });
-  const leader = network.elect();
-  const ready = network.step(leader.id, command(1), { type: 'read', id: 2 });
+  const leader = network.runUntilElected();
+  const ready = network.step(leader.id, proposal(1), { type: 'read', id: 2 });
   expect(ready.reads).toEqual([{ id: 2, readIndex: 1 }]);
   expect(leader.applied).toHaveLength(1);
   network.sync(leader.id);
@@ -475,7 +490,7 @@ test('a single-node cluster elects itself and commits after its own fsync', () =
 test('a leader whose step-down rule is disabled does not busy-loop on the expired deadline (thesis §6.2)', () => {
   const rules = { ...PAPER_RULES, mustStepDown: () => false };
   const network = new TestNetwork({ size: 3, seed: 1, rules });
-  const leader = network.elect();
+  const leader = network.runUntilElected();
   network.nowNs += 10 * ELECTION_NS.maxNs;
   const { role, deadlineNs } = network.step(leader.id, { type: 'tick' });
   expect(role).toBe('leader');

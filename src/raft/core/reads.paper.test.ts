@@ -1,7 +1,13 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { PAPER_RULES } from './rules.ts';
-import { acknowledge, append, command, from, requestVote } from './testing/messages.ts';
+import {
+  appendAck,
+  appendEntries,
+  proposal,
+  messageFrom,
+  requestVote,
+} from './testing/messages.ts';
 import { ELECTION_NS, HEARTBEAT_NS, TestNetwork, type TestNode } from './testing/network.ts';
 import {
   type Input,
@@ -28,8 +34,8 @@ function makeReadFixture(size: number): ReadFixture {
   const served: Ready['reads'][number][] = [];
   const onReady = (_node: TestNode, ready: Ready): void => void served.push(...ready.reads);
   const network = new TestNetwork({ size, seed: 1, onReady });
-  const leader = network.elect();
-  network.settle();
+  const leader = network.runUntilElected();
+  network.deliverUntilIdle();
   const followers = [...network.nodes.keys()].filter((id) => id !== leader.id);
   return { network, leader, followers, served };
 }
@@ -47,13 +53,13 @@ test('the read index is the commit index at the time the read arrived (thesis §
   const [follower = leader.id] = followers;
   const before = leader.ready.commitIndex;
   const round = roundOf(network.step(leader.id, read(1)));
-  network.step(leader.id, command(7));
+  network.step(leader.id, proposal(7));
   network.sync(leader.id);
   const at = leader.ready.term;
-  network.step(leader.id, from(follower, acknowledge(at, before + 1, round - 1)));
+  network.step(leader.id, messageFrom(follower, appendAck(at, before + 1, round - 1)));
   expect(leader.ready.commitIndex).toBe(before + 1);
   expect(served).toEqual([]);
-  network.step(leader.id, from(follower, acknowledge(at, before + 1, round)));
+  network.step(leader.id, messageFrom(follower, appendAck(at, before + 1, round)));
   expect(served).toEqual([{ id: 1, readIndex: before }]);
 });
 
@@ -61,7 +67,7 @@ test('reads that arrive in one step share one heartbeat round (thesis §6.4)', (
   const { network, leader, followers, served } = makeReadFixture(5);
   const ready = network.step(leader.id, read(1), read(2), read(3));
   expect(ready.messages.map(({ to }) => to)).toEqual(followers);
-  network.settle();
+  network.deliverUntilIdle();
   expect(served.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
@@ -70,10 +76,10 @@ test('a read is confirmed only by a majority, which includes the leader (thesis 
   const [first = leader.id, second = leader.id] = followers;
   const at = leader.ready.term;
   const round = roundOf(network.step(leader.id, read(1)));
-  network.step(leader.id, from(first, acknowledge(at, 1, round)));
-  network.step(leader.id, from(first, acknowledge(at, 1, round)));
+  network.step(leader.id, messageFrom(first, appendAck(at, 1, round)));
+  network.step(leader.id, messageFrom(first, appendAck(at, 1, round)));
   expect(served).toEqual([]);
-  network.step(leader.id, from(second, acknowledge(at, 1, round)));
+  network.step(leader.id, messageFrom(second, appendAck(at, 1, round)));
   expect(served).toHaveLength(1);
 });
 
@@ -85,12 +91,12 @@ test('a response to an older heartbeat round does not confirm a newer round (the
   const newer = roundOf(network.step(leader.id, read(2)));
   expect(newer).toBeGreaterThan(older);
   const ids = (): number[] => served.map(({ id }) => id);
-  network.step(leader.id, from(first, acknowledge(at, 1, newer)));
-  network.step(leader.id, from(first, acknowledge(at, 1, older)));
+  network.step(leader.id, messageFrom(first, appendAck(at, 1, newer)));
+  network.step(leader.id, messageFrom(first, appendAck(at, 1, older)));
   expect(ids()).toEqual([]);
-  network.step(leader.id, from(second, acknowledge(at, 1, older)));
+  network.step(leader.id, messageFrom(second, appendAck(at, 1, older)));
   expect(ids(), 'a response to the newer round also counts for the older one').toEqual([1]);
-  network.step(leader.id, from(third, acknowledge(at, 1, newer)));
+  network.step(leader.id, messageFrom(third, appendAck(at, 1, newer)));
   expect(ids()).toEqual([1, 2]);
 });
 
@@ -98,7 +104,7 @@ test('a response from an older term does not confirm a read (§5.1, thesis §6.4
   const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, read(1));
-  network.step(leader.id, from(follower, acknowledge(leader.ready.term - 1, 1, 1000)));
+  network.step(leader.id, messageFrom(follower, appendAck(leader.ready.term - 1, 1, 1000)));
   expect(served).toEqual([]);
 });
 
@@ -110,7 +116,7 @@ test('a rejected append still confirms its heartbeat round (thesis §6.4)', () =
   const hint = { index: logIndex(0), term: network.node('n1').disk.hardState.term };
   network.step(
     leader.id,
-    from(follower, {
+    messageFrom(follower, {
       type: 'append-response',
       term: leader.ready.term,
       round,
@@ -142,10 +148,10 @@ test('a deposed leader rejects its unconfirmed reads (thesis §6.4)', () => {
   const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   network.step(leader.id, read(1));
-  const later = append(leader.ready.term + 1, [1, 1], {});
-  const ready = network.step(leader.id, read(2), from(follower, later));
+  const later = appendEntries(leader.ready.term + 1, [1, 1], {});
+  const ready = network.step(leader.id, read(2), messageFrom(follower, later));
   expect(ready).toMatchObject({ role: 'follower', refusedReads: [1, 2] });
-  network.settle();
+  network.deliverUntilIdle();
   expect(served).toEqual([]);
 });
 
@@ -153,7 +159,7 @@ test('a re-elected leader does not reuse heartbeat round numbers (thesis §6.4)'
   const { network, leader, followers } = makeReadFixture(3);
   const [follower = leader.id] = followers;
   const first = roundOf(network.step(leader.id, read(1)));
-  network.step(leader.id, from(follower, append(leader.ready.term + 1, [1, 1], {})));
+  network.step(leader.id, messageFrom(follower, appendEntries(leader.ready.term + 1, [1, 1], {})));
   network.inFlight = [];
   network.runUntil(
     () => leader.ready.role === 'leader',
@@ -167,7 +173,7 @@ test('the leader of a two-node cluster needs the other node to confirm a read (t
   const { network, leader, served } = makeReadFixture(2);
   network.step(leader.id, read(1));
   expect(served).toEqual([]);
-  network.settle();
+  network.deliverUntilIdle();
   expect(served).toHaveLength(1);
 });
 
@@ -200,7 +206,7 @@ test('a follower sends one ReadIndex request for all reads of a step (thesis §6
   const ready = network.step(follower, read(1), read(2), read(3));
   expect(ready.messages.map(({ to }) => to)).toEqual([leader.id]);
   expect(ready.reads).toEqual([]);
-  network.settle();
+  network.deliverUntilIdle();
   const { commitIndex } = leader.ready;
   expect(served).toEqual([1, 2, 3].map((id) => ({ id, readIndex: commitIndex })));
 });
@@ -212,11 +218,19 @@ test('the leader confirms a ReadIndex request with a heartbeat round that starts
   const before = leader.ready.commitIndex;
   const { ask } = readIndexRequest(network.step(requester, read(1)));
   const round = roundOf(
-    network.step(leader.id, from(requester, { type: 'read-index', term: at, ask, lease: false })),
+    network.step(
+      leader.id,
+      messageFrom(requester, { type: 'read-index', term: at, ask, lease: false }),
+    ),
   );
-  network.step(leader.id, from(first, acknowledge(at, before, round - 1)));
-  expect(network.step(leader.id, from(first, acknowledge(at, before, round))).messages).toEqual([]);
-  const { messages, reads } = network.step(leader.id, from(second, acknowledge(at, before, round)));
+  network.step(leader.id, messageFrom(first, appendAck(at, before, round - 1)));
+  expect(
+    network.step(leader.id, messageFrom(first, appendAck(at, before, round))).messages,
+  ).toEqual([]);
+  const { messages, reads } = network.step(
+    leader.id,
+    messageFrom(second, appendAck(at, before, round)),
+  );
   expect(messages).toEqual([{ to: requester, message: readIndex(at, ask, before) }]);
   expect(reads, 'the read is not served on the leader').toEqual([]);
 });
@@ -228,13 +242,13 @@ test('reads that arrive while a ReadIndex request is in flight share the next re
   const first = readIndexRequest(network.step(follower, read(1)));
   expect(network.step(follower, read(2), read(3)).messages).toEqual([]);
   const second = readIndexRequest(
-    network.step(follower, from(leader.id, readIndex(at, first.ask, 1))),
+    network.step(follower, messageFrom(leader.id, readIndex(at, first.ask, 1))),
   );
   expect(second.ask).toBeGreaterThan(first.ask);
   expect(served.map(({ id }) => id)).toEqual([1]);
-  network.step(follower, from(leader.id, readIndex(at, first.ask, 1)));
+  network.step(follower, messageFrom(leader.id, readIndex(at, first.ask, 1)));
   expect(served, 'a response to an older request does not resolve a newer one').toHaveLength(1);
-  network.step(follower, from(leader.id, readIndex(at, second.ask, 1)));
+  network.step(follower, messageFrom(leader.id, readIndex(at, second.ask, 1)));
   expect(served.map(({ id }) => id)).toEqual([1, 2, 3]);
 });
 
@@ -247,22 +261,26 @@ test('a lost ReadIndex request is followed by a new one, whose response resolves
   network.nowNs += HEARTBEAT_NS;
   const again = readIndexRequest(network.step(follower, { type: 'tick' }, read(2)));
   expect(again.ask).toBeGreaterThan(lost.ask);
-  network.step(follower, from(leader.id, readIndex(at, again.ask, 1)));
+  network.step(follower, messageFrom(leader.id, readIndex(at, again.ask, 1)));
   expect(served.map(({ id }) => id)).toEqual([1, 2]);
 });
 
 test('a ReadIndex response advances the commit index of the follower', () => {
   const { network, leader, followers, served } = makeReadFixture(3);
   const [follower = leader.id] = followers;
-  network.step(leader.id, command(7));
-  network.settle(({ to, message }) => to !== follower || message.type === 'append-entries');
+  network.step(leader.id, proposal(7));
+  network.deliverUntilIdle(
+    ({ to, message }) => to !== follower || message.type === 'append-entries',
+  );
   const index = leader.ready.commitIndex;
   expect(network.node(follower).ready).toMatchObject({
     commitIndex: index - 1,
     lastIndex: index,
   });
   network.step(follower, read(1));
-  network.settle(({ to, message }) => to !== follower || message.type === 'read-index-response');
+  network.deliverUntilIdle(
+    ({ to, message }) => to !== follower || message.type === 'read-index-response',
+  );
   expect(served).toEqual([{ id: 1, readIndex: index }]);
   expect(network.node(follower).applied.at(-1)?.index).toBe(index);
 });
@@ -273,7 +291,7 @@ test('a ReadIndex response does not commit entries that the follower lacks (§5.
   const at = leader.ready.term;
   const { lastIndex } = network.node(follower).ready;
   const { ask } = readIndexRequest(network.step(follower, read(1)));
-  const ready = network.step(follower, from(leader.id, readIndex(at, ask, lastIndex + 5)));
+  const ready = network.step(follower, messageFrom(leader.id, readIndex(at, ask, lastIndex + 5)));
   expect(ready.commitIndex).toBe(lastIndex);
   expect(ready.reads).toEqual([{ id: 1, readIndex: lastIndex + 5 }]);
 });
@@ -283,15 +301,15 @@ test('a follower rejects reads when it has no leader or loses the leader', () =>
   const [follower = leader.id] = followers;
   const at = leader.ready.term;
   const { ask } = readIndexRequest(network.step(follower, read(1)));
-  const later = network.step(follower, read(2), from('n9', requestVote(at + 1, 9, 9)));
+  const later = network.step(follower, read(2), messageFrom('n9', requestVote(at + 1, 9, 9)));
   expect(later.refusedReads, 'the vote request is rejected while the leader is in contact').toEqual(
     [],
   );
   network.nowNs += ELECTION_NS.minNs;
-  const deposed = network.step(follower, from('n9', requestVote(at + 1, 9, 9)));
+  const deposed = network.step(follower, messageFrom('n9', requestVote(at + 1, 9, 9)));
   expect(deposed).toMatchObject({ term: at + 1, leader: undefined, refusedReads: [1, 2] });
   expect(network.step(follower, read(3)).refusedReads).toEqual([3]);
-  network.step(follower, from(leader.id, readIndex(at, ask, 1)));
+  network.step(follower, messageFrom(leader.id, readIndex(at, ask, 1)));
   expect(served, 'the response of the old leader is ignored').toEqual([]);
 });
 
@@ -303,11 +321,15 @@ test('a non-leader rejects a ReadIndex request and returns its current term (§5
     return { type: 'read-index', term: term(of), ask: 77, lease: false };
   };
   for (const of of [at, at - 1]) {
-    expect(network.step(first, from(second, question(of))).messages).toEqual([
+    expect(network.step(first, messageFrom(second, question(of))).messages).toEqual([
       { to: second, message: readIndex(at, 77, undefined) },
     ]);
   }
-  const { refusedReads } = network.step(second, read(1), from(first, readIndex(at, 77, undefined)));
+  const { refusedReads } = network.step(
+    second,
+    read(1),
+    messageFrom(first, readIndex(at, 77, undefined)),
+  );
   expect(refusedReads, 'the response matches no pending request').toEqual([]);
 });
 
@@ -317,9 +339,12 @@ test('a deposed leader rejects the pending ReadIndex requests of its followers (
   const at = leader.ready.term;
   network.step(
     leader.id,
-    from(requester, { type: 'read-index', term: term(at), ask: 5, lease: false }),
+    messageFrom(requester, { type: 'read-index', term: term(at), ask: 5, lease: false }),
   );
-  const { messages } = network.step(leader.id, from(other, append(at + 1, [1, 1], {})));
+  const { messages } = network.step(
+    leader.id,
+    messageFrom(other, appendEntries(at + 1, [1, 1], {})),
+  );
   expect(messages).toContainEqual({ to: requester, message: readIndex(at + 1, 5, undefined) });
 });
 
@@ -332,10 +357,10 @@ test('a restarted node ignores a ReadIndex response to its previous incarnation'
   network.crash(follower);
   network.nowNs += 1;
   network.restart(follower);
-  network.step(follower, from(leader.id, append(at, [1, at], {})));
+  network.step(follower, messageFrom(leader.id, appendEntries(at, [1, at], {})));
   const { ask } = readIndexRequest(network.step(follower, read(2)));
   expect(ask).not.toBe(earlier.ask);
-  network.step(follower, from(leader.id, readIndex(at, earlier.ask, 1)));
+  network.step(follower, messageFrom(leader.id, readIndex(at, earlier.ask, 1)));
   expect(served).toEqual([]);
 });
 
@@ -346,7 +371,10 @@ test('a follower rejects a read whose ReadIndex request is unanswered for an ele
   const refused: number[] = [];
   for (let ns = 0; ns < ELECTION_NS.minNs; ns += HEARTBEAT_NS) {
     network.nowNs += HEARTBEAT_NS;
-    const heard = from(leader.id, append(leader.ready.term, [1, leader.ready.term], {}));
+    const heard = messageFrom(
+      leader.id,
+      appendEntries(leader.ready.term, [1, leader.ready.term], {}),
+    );
     refused.push(...network.step(follower, { type: 'tick' }, heard).refusedReads);
   }
   expect(refused).toEqual([1]);
@@ -363,11 +391,11 @@ function makeLeaseFixture(
   const served: Ready['reads'][number][] = [];
   const onReady = (_node: TestNode, ready: Ready): void => void served.push(...ready.reads);
   const network = new TestNetwork({ size, seed: 1, onReady, elections });
-  const leader = network.elect();
-  network.settle();
+  const leader = network.runUntilElected();
+  network.deliverUntilIdle();
   const openedNs = network.nowNs;
   network.step(leader.id, leaseRead(1));
-  network.settle();
+  network.deliverUntilIdle();
   expect(served).toMatchObject([{ id: 1 }]);
   const followers = [...network.nodes.keys()].filter((id) => id !== leader.id);
   return { network, leader, followers, served, openedNs };
@@ -420,13 +448,13 @@ test('a read after the lease has expired uses a heartbeat round, which renews th
   // The followers stay in contact, but acknowledge only older rounds.
   for (const peer of network.nodes.keys()) {
     if (peer === leader.id) continue;
-    network.step(leader.id, from(peer, acknowledge(leader.ready.term, 1, 0)));
+    network.step(leader.id, messageFrom(peer, appendAck(leader.ready.term, 1, 0)));
   }
   network.inFlight = [];
   network.nowNs += 1;
   const lapsed = network.step(leader.id, leaseRead(3));
   expect(lapsed).toMatchObject({ role: 'leader', reads: [] });
-  network.settle();
+  network.deliverUntilIdle();
   expect(ids(served)).toEqual([1, 2, 3]);
   expect(ids(network.step(leader.id, leaseRead(4)).reads)).toEqual([4]);
 });
@@ -436,8 +464,8 @@ test('heartbeats renew a lease that is in use, and an unused lease expires (thes
   const endAfter = (ns: number, isUsed: boolean): number => {
     let endNs = 0;
     for (let passed = 0; passed < ns; passed += HEARTBEAT_NS) {
-      network.advance(HEARTBEAT_NS);
-      network.settle();
+      network.advanceClock(HEARTBEAT_NS);
+      network.deliverUntilIdle();
       if (!isUsed) continue;
       endNs = network.step(leader.id, leaseRead(passed)).reads[0]?.leaseEndNs ?? 0;
     }
@@ -462,7 +490,7 @@ test('a new leader serves no lease read before an entry of its term is committed
   const round = roundOf(network.step(leader.id, { type: 'disconnected', peer: follower }));
   const { reads } = network.step(
     leader.id,
-    from(follower, acknowledge(at, 0, round)),
+    messageFrom(follower, appendAck(at, 0, round)),
     leaseRead(1),
   );
   expect(reads).toEqual([]);
@@ -471,7 +499,7 @@ test('a new leader serves no lease read before an entry of its term is committed
 test('without CheckQuorum a lease read falls back to a heartbeat round (thesis §6.4.1)', () => {
   const { network, leader, served } = makeLeaseFixture(3, { checkQuorum: false });
   expect(network.step(leader.id, leaseRead(2)).reads).toEqual([]);
-  network.settle();
+  network.deliverUntilIdle();
   expect(ids(served)).toEqual([1, 2]);
 });
 
@@ -484,7 +512,7 @@ test('the leader confirms a lease read of a follower without a heartbeat round (
   expect(network.inFlight.map(({ message }) => message)).toMatchObject([
     { type: 'read-index-response', lease: true },
   ]);
-  network.settle();
+  network.deliverUntilIdle();
   expect(ids(served)).toEqual([1, 2]);
 });
 
@@ -497,12 +525,12 @@ test('a leader gives up its lease when it starts a leadership transfer, even if 
   network.inFlight = [];
   network.nowNs += ELECTION_NS.minNs / 2;
   network.step(leader.id, read(3));
-  network.settle();
+  network.deliverUntilIdle();
   network.nowNs += ELECTION_NS.minNs / 2;
   const aborted = network.step(leader.id, { type: 'tick' });
   expect(aborted).toMatchObject({ role: 'leader', transfers: [{ id: 9, type: 'unknown' }] });
   network.step(leader.id, read(4));
-  network.settle();
+  network.deliverUntilIdle();
   // The target may still receive TimeoutNow and be elected immediately.
   expect(network.step(leader.id, leaseRead(5)).reads).toEqual([]);
 });
@@ -514,7 +542,7 @@ test('a restarted voter rejects votes for as long as a lease may rely on it (the
   network.crash(voter);
   network.restart(voter);
   const voteRequest = requestVote(leader.ready.term + 1, 9, 9);
-  const early = network.step(voter, from(candidate, voteRequest));
+  const early = network.step(voter, messageFrom(candidate, voteRequest));
   expect(early).toMatchObject({ term: leader.ready.term });
   expect(early.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
   expect(
@@ -522,6 +550,6 @@ test('a restarted voter rejects votes for as long as a lease may rely on it (the
     'the leader still holds its lease',
   ).toEqual([2]);
   network.nowNs += ELECTION_NS.minNs;
-  const late = network.step(voter, from(candidate, voteRequest));
+  const late = network.step(voter, messageFrom(candidate, voteRequest));
   expect(late.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });

@@ -374,7 +374,7 @@ export function needsSnapshot(state: {
  * A confirmed read normally waits for its read index to be applied. During a snapshot transfer that
  * can take long, so the read is rejected for another node to serve (RATIS-2511).
  */
-export function mayAwaitState(state: { readonly isReceivingSnapshot: boolean }): boolean {
+export function mayReadWaitForApply(state: { readonly isReceivingSnapshot: boolean }): boolean {
   return !state.isReceivingSnapshot;
 }
 
@@ -453,7 +453,7 @@ export const PAPER_RULES: Rules = {
   snapshotHidesOutcome,
   sortMembersForSnapshot,
   needsSnapshot,
-  mayAwaitState,
+  mayReadWaitForApply,
   isSnapshotDue,
   isOwnDirectory,
   newNodeMayVoteFor,

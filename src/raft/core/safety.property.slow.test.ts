@@ -154,7 +154,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): InvariantChecke
     } else if (dice < 0.32) {
       checker.readsFrom.set(nextId, checker.acknowledged);
       network.step(name, { type: 'read', id: nextId++ });
-    } else if (dice < 0.4) network.advance(random.integer(0, tickMs) * MS);
+    } else if (dice < 0.4) network.advanceClock(random.integer(0, tickMs) * MS);
     else if (dice < 0.403) {
       cut = new Set(names.filter(() => random.float() < 0.4));
     } else if (dice < 0.405) cut = new Set();
@@ -182,7 +182,7 @@ function runSchedule(seed: number, rules: Rules, steps: number): InvariantChecke
 function expectProgress(network: TestNetwork): void {
   for (const node of network.nodes.values()) if (!node.isUp) network.restart(node.id);
   network.inFlight = [];
-  const leader = network.elect();
+  const leader = network.runUntilElected();
   network.step(leader.id, { type: 'propose', id: -1, data: Uint8Array.of(0) });
   const nodes = [...network.nodes.values()];
   const last = () => Math.max(...nodes.map((node) => node.ready.lastIndex));

@@ -3,10 +3,10 @@ import { defined } from '../../lib/assert.ts';
 import { type Configuration, makeConfiguration } from './configuration.ts';
 import { THREE_NODE_CONFIGURATION, SingleCore } from './testing/single-core.ts';
 import {
-  acknowledge,
-  append,
-  command,
-  from,
+  appendAck,
+  appendEntries,
+  proposal,
+  messageFrom,
   installSnapshot,
   requestVote,
 } from './testing/messages.ts';
@@ -34,7 +34,7 @@ function position(index: number, at: number): LogPosition {
  */
 function compacted(): SingleCore {
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
-  core.step(from('n2', append(1, [10, 1], { leaderCommit: logIndex(10) })));
+  core.step(messageFrom('n2', appendEntries(1, [10, 1], { leaderCommit: logIndex(10) })));
   core.step({ type: 'compact', upTo: logIndex(8) });
   return core;
 }
@@ -85,16 +85,16 @@ test('compaction removes the entries that a durable snapshot covers (§7)', () =
 
 test('compacting entries that have not been applied violates an invariant (§7)', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 1) });
-  core.step(from('n2', append(1, [3, 1], { leaderCommit: logIndex(2) })));
+  core.step(messageFrom('n2', appendEntries(1, [3, 1], { leaderCommit: logIndex(2) })));
   expect(() => core.step({ type: 'compact', upTo: logIndex(3) })).toThrow('applied');
 });
 
 test('the consistency check of AppendEntries works at the last compacted entry (§7)', () => {
   const core = compacted();
   const entries = logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
-  const next = from('n2', append(1, [8, 1], { entries: entries.slice(8) }));
+  const next = messageFrom('n2', appendEntries(1, [8, 1], { entries: entries.slice(8) }));
   expect(core.step(next).entries).toMatchObject([{ index: 11, term: 1 }]);
-  const before = from('n2', append(1, [3, 1], { entries: entries.slice(3, 5) }));
+  const before = messageFrom('n2', appendEntries(1, [3, 1], { entries: entries.slice(3, 5) }));
   expect(
     to(core.step(before), 'n2'),
     'compacted entries are committed and therefore match',
@@ -106,16 +106,16 @@ test('a follower that lacks compacted entries is sent a snapshot and keeps recei
   core.winElection();
   expect(core.ready.needSnapshot).toEqual([]);
   const at = core.ready.term;
-  core.step(from('n3', rejection(at, 10, position(4, 1), 0)));
+  core.step(messageFrom('n3', rejection(at, 10, position(4, 1), 0)));
   expect(core.ready.needSnapshot).toEqual([{ to: N3, matchIndex: 0 }]);
-  const beat = core.advance(HEARTBEAT_NS);
+  const beat = core.advanceClock(HEARTBEAT_NS);
   expect(to(beat, 'n3')).toMatchObject([
     { type: 'append-entries', prev: position(8, 1), entries: [] },
   ]);
   // A rejected heartbeat shows only that the follower is alive and follows this leader.
-  core.step(from('n3', rejection(at, 8, position(4, 1), 99)));
+  core.step(messageFrom('n3', rejection(at, 8, position(4, 1), 99)));
   expect(core.ready.needSnapshot).toEqual([{ to: N3, matchIndex: 0 }]);
-  core.step(from('n3', acknowledge(at, 8, 0)));
+  core.step(messageFrom('n3', appendAck(at, 8, 0)));
   expect(core.ready.needSnapshot).toEqual([]);
   expect(to(core.ready, 'n3'), 'replication resumes after the snapshot').toMatchObject([
     { type: 'append-entries', prev: position(8, 1), entries: [{ index: 9 }, {}, {}] },
@@ -126,12 +126,12 @@ test('reads are confirmed by a follower that is being sent a snapshot (thesis §
   const core = compacted();
   core.winElection();
   const at = core.ready.term;
-  core.step(from('n2', acknowledge(at, 11, 0)));
-  core.step(from('n3', rejection(at, 10, position(4, 1), 0)));
+  core.step(messageFrom('n2', appendAck(at, 11, 0)));
+  core.step(messageFrom('n3', rejection(at, 10, position(4, 1), 0)));
   const afterStep = core.step({ type: 'read', id: 7 });
   const [message] = to(afterStep, 'n3');
   const round = message?.type === 'append-entries' ? message.round : 0;
-  core.step(from('n3', rejection(at, 8, position(4, 1), round)));
+  core.step(messageFrom('n3', rejection(at, 8, position(4, 1), round)));
   expect(core.ready.reads).toMatchObject([{ id: 7, readIndex: 11 }]);
 });
 
@@ -148,10 +148,10 @@ test('snapshot chunk responses count as follower contact for CheckQuorum (thesis
   core.winElection();
   const at = core.ready.term;
   for (let i = 0; i < 30; i++) {
-    core.advance(HEARTBEAT_NS);
+    core.advanceClock(HEARTBEAT_NS);
     const last = position(10, 1);
     const answer = { type: 'snapshot-response', last, nextOffset: i, isDamaged: false } as const;
-    core.step(from('n3', { ...answer, term: term(at) }));
+    core.step(messageFrom('n3', { ...answer, term: term(at) }));
   }
   expect(core.ready).toMatchObject({ role: 'leader', term: at });
 });
@@ -159,7 +159,7 @@ test('snapshot chunk responses count as follower contact for CheckQuorum (thesis
 test('a snapshot chunk counts as leader contact and is passed to the driver for storage (§7)', () => {
   const core = new SingleCore();
   core.nowNs = ELECTION_NS.minNs - 1;
-  const first = core.step(from('n2', chunk(3, position(9, 2))));
+  const first = core.step(messageFrom('n2', chunk(3, position(9, 2))));
   expect(first).toMatchObject({ term: 3, leader: N2, role: 'follower' });
   expect(first.chunks).toMatchObject([{ from: N2, chunk: { last: position(9, 2) } }]);
   expect(first.deadlineNs).toBeGreaterThanOrEqual(core.nowNs + ELECTION_NS.minNs);
@@ -167,7 +167,7 @@ test('a snapshot chunk counts as leader contact and is passed to the driver for 
 
 test('a snapshot chunk from an older term is rejected with the current term (§5.1, §7)', () => {
   const core = new SingleCore({ hardState: { term: term(5), votedFor: undefined } });
-  const ready = core.step(from('n2', chunk(4, position(9, 2))));
+  const ready = core.step(messageFrom('n2', chunk(4, position(9, 2))));
   expect(ready.chunks).toEqual([]);
   expect(to(ready, 'n2')).toMatchObject([{ type: 'snapshot-response', term: 5, nextOffset: 0 }]);
   expect(ready.leader).toBeUndefined();
@@ -175,7 +175,7 @@ test('a snapshot chunk from an older term is rejected with the current term (§5
 
 test('a snapshot of already committed entries is acknowledged but not stored (§7)', () => {
   const core = compacted();
-  const ready = core.step(from('n2', chunk(1, position(9, 1))));
+  const ready = core.step(messageFrom('n2', chunk(1, position(9, 1))));
   expect(ready.chunks).toEqual([]);
   expect(to(ready, 'n2')).toMatchObject([
     { type: 'append-response', result: { success: true, matchIndex: 10 } },
@@ -187,7 +187,7 @@ test('a snapshot of already committed entries is acknowledged but not stored (§
 test('a snapshot replaces the whole log if the log lacks the last entry of the snapshot (§7)', () => {
   // The log has uncommitted entries from an older leader, some of them beyond the snapshot.
   const core = new SingleCore({ entries: logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1) });
-  core.step(from('n2', chunk(3, position(9, 2))));
+  core.step(messageFrom('n2', chunk(3, position(9, 2))));
   const ready = core.step(received(position(9, 2)));
   expect(ready.logChange).toMatchObject({ type: 'replaced', base: position(9, 2) });
   expect(ready).toMatchObject({
@@ -198,14 +198,15 @@ test('a snapshot replaces the whole log if the log lacks the last entry of the s
     firstIndex: 10,
     lastIndex: 9,
   });
-  expect(core.step(from('n2', append(3, [9, 2], { leaderCommit: logIndex(9) }))).commitIndex).toBe(
-    9,
-  );
+  expect(
+    core.step(messageFrom('n2', appendEntries(3, [9, 2], { leaderCommit: logIndex(9) })))
+      .commitIndex,
+  ).toBe(9);
 });
 
 test('entries after a snapshot are retained if the log contains the last entry of the snapshot (§7)', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 1, 2, 2) });
-  core.step(from('n2', chunk(2, position(3, 1))));
+  core.step(messageFrom('n2', chunk(2, position(3, 1))));
   const ready = core.step(received(position(3, 1)));
   expect(ready.logChange).toMatchObject({ type: 'replaced', base: position(3, 1) });
   expect(ready.entries, 'the retained entries are rewritten').toMatchObject([
@@ -217,7 +218,7 @@ test('entries after a snapshot are retained if the log contains the last entry o
 
 test('an installed snapshot is acknowledged only after the log reset is durable (§7)', () => {
   const core = new SingleCore();
-  core.step(from('n2', chunk(3, position(9, 2))));
+  core.step(messageFrom('n2', chunk(3, position(9, 2))));
   const installed = core.step(received(position(9, 2)));
   expect(to(installed, 'n2')).toEqual([]);
   const synced = core.step({
@@ -232,8 +233,8 @@ test('an installed snapshot is acknowledged only after the log reset is durable 
 test('a write that was in flight when a snapshot replaced the log does not advance the durable index (§7)', () => {
   const core = new SingleCore();
   const entries = logOf(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
-  const appended = core.step(from('n2', append(1, [0, 0], { entries })));
-  core.step(from('n3', chunk(3, position(9, 2))));
+  const appended = core.step(messageFrom('n2', appendEntries(1, [0, 0], { entries })));
+  core.step(messageFrom('n3', chunk(3, position(9, 2))));
   core.step(received(position(9, 2)));
   const late = core.step({
     type: 'synced',
@@ -249,23 +250,23 @@ test('a write that was in flight when a snapshot replaced the log does not advan
 
 test('the configuration of an installed snapshot takes effect immediately (§6, §7)', () => {
   const core = new SingleCore();
-  core.step(from('n2', chunk(3, position(9, 2))));
+  core.step(messageFrom('n2', chunk(3, position(9, 2))));
   const five = makeConfiguration(['n1', 'n2', 'n3', 'n4', 'n5'].map(nodeId));
   expect(core.step(received(position(9, 2), five)).configuration).toEqual(five);
   core.sync();
-  const afterStep = core.advance(2 * ELECTION_NS.maxNs);
+  const afterStep = core.advanceClock(2 * ELECTION_NS.maxNs);
   expect(afterStep.messages.map((envelope) => envelope.to)).toEqual(['n2', 'n3', 'n4', 'n5']);
   expect(afterStep.messages[0]?.message).toMatchObject({ lastLog: position(9, 2) });
 });
 
 test('a node rejects a candidate whose log ends before its snapshot (§5.4.1, §7)', () => {
   const core = new SingleCore();
-  core.step(from('n2', chunk(3, position(9, 2))));
+  core.step(messageFrom('n2', chunk(3, position(9, 2))));
   core.step(received(position(9, 2)));
   core.nowNs += 2 * ELECTION_NS.maxNs;
-  const refused = core.step(from('n3', requestVote(9, 2, 8)));
+  const refused = core.step(messageFrom('n3', requestVote(9, 2, 8)));
   expect(refused.messagesAfterSync).toMatchObject([{ message: { granted: false } }]);
-  const granted = core.step(from('n3', requestVote(10, 2, 9)));
+  const granted = core.step(messageFrom('n3', requestVote(10, 2, 9)));
   expect(granted.messagesAfterSync).toMatchObject([{ message: { granted: true } }]);
 });
 
@@ -280,7 +281,9 @@ test('a node restored from a snapshot treats it as committed and applies only la
   const entries = logOf(1, 1, 1, 1, 1).slice(2);
   const core = new SingleCore({ base: position(2, 1), entries, snapshot: position(4, 1) });
   expect(core.ready).toMatchObject({ commitIndex: 4, firstIndex: 3, lastIndex: 5 });
-  const ready = core.step(from('n2', append(1, [5, 1], { leaderCommit: logIndex(5) })));
+  const ready = core.step(
+    messageFrom('n2', appendEntries(1, [5, 1], { leaderCommit: logIndex(5) })),
+  );
   expect(ready.committed).toMatchObject([{ index: 5 }]);
   const other = { base: position(2, 1), entries, snapshot: position(4, 2) };
   expect(() => new SingleCore(other)).toThrow('restored snapshot');
@@ -288,16 +291,16 @@ test('a node restored from a snapshot treats it as committed and applies only la
 
 test('entries covered by a snapshot installed in the same step are not applied as well (NuRaft#407)', () => {
   const core = new SingleCore({ entries: logOf(1, 1, 1) });
-  core.step(from('n2', chunk(1, position(3, 1))));
+  core.step(messageFrom('n2', chunk(1, position(3, 1))));
   const ready = core.step(
-    from('n2', append(1, [3, 1], { leaderCommit: logIndex(2) })),
+    messageFrom('n2', appendEntries(1, [3, 1], { leaderCommit: logIndex(2) })),
     received(position(3, 1)),
-    from(
+    messageFrom(
       'n2',
-      append(1, [3, 1], { entries: logOf(1, 1, 1, 1).slice(3), leaderCommit: logIndex(4) }),
+      appendEntries(1, [3, 1], { entries: logOf(1, 1, 1, 1).slice(3), leaderCommit: logIndex(4) }),
     ),
   );
   expect(ready.installed).toEqual(position(3, 1));
   expect(ready.committed).toMatchObject([{ index: 4 }]);
-  expect(core.step(command(1)).refused).toEqual([1]);
+  expect(core.step(proposal(1)).refused).toEqual([1]);
 });

@@ -3,14 +3,14 @@ import { defined } from '../../lib/assert.ts';
 import { makeConfiguration } from './configuration.ts';
 import { SingleCore } from './testing/single-core.ts';
 import {
-  acknowledge,
+  appendAck,
   acknowledgementsFrom,
-  append,
-  change,
-  command,
-  from,
+  appendEntries,
+  membershipChange,
+  proposal,
+  messageFrom,
   requestVote,
-  vote,
+  voteResponse,
 } from './testing/messages.ts';
 import {
   ELECTION_NS,
@@ -38,7 +38,7 @@ function makeTransferFixture(size = 3): TransferFixture {
   const ends: Ready['transfers'][number][] = [];
   const onReady = (_node: TestNode, ready: Ready): void => void ends.push(...ready.transfers);
   const network = new TestNetwork({ size, seed: 4, onReady });
-  const leader = network.elect();
+  const leader = network.runUntilElected();
   network.runUntil(() => leader.ready.commitIndex === leader.ready.lastIndex);
   const [first, second] = [...network.nodes.keys()].filter((id) => id !== leader.id);
   return {
@@ -51,8 +51,8 @@ function makeTransferFixture(size = 3): TransferFixture {
 
 /** Delivers a heartbeat, so that the followers reject ordinary vote requests. */
 function deliverHeartbeat(network: TestNetwork): void {
-  network.advance(HEARTBEAT_NS);
-  network.settle();
+  network.advanceClock(HEARTBEAT_NS);
+  network.deliverUntilIdle();
 }
 
 test('an up-to-date transfer target is sent TimeoutNow immediately and is elected (thesis §3.10)', () => {
@@ -65,7 +65,7 @@ test('an up-to-date transfer target is sent TimeoutNow immediately and is electe
   expect(ready.messages.filter(isTimeoutNow)).toEqual([
     { to: target, message: timeoutNow(before) },
   ]);
-  network.settle();
+  network.deliverUntilIdle();
   expect(network.node(target).ready).toMatchObject({ role: 'leader', term: before + 1 });
   expect(leader.ready).toMatchObject({ role: 'follower', leader: target, transferee: undefined });
   expect(ends).toEqual([{ id: 1, type: 'done', leader: target }]);
@@ -86,9 +86,13 @@ test('a transfer election skips PreVote and gets votes from nodes in contact wit
   ]);
   const [request] = requests;
   const ordinary = { ...requestVote(ready.term, 9, 9) };
-  expect(network.step(voter, from(target, ordinary)).term, 'a disturbance').toBe(ready.term - 1);
-  const granted = network.step(voter, from(target, defined(request, 'asked')));
-  expect(granted.messagesAfterSync).toEqual([{ to: target, message: vote(ready.term, true) }]);
+  expect(network.step(voter, messageFrom(target, ordinary)).term, 'a disturbance').toBe(
+    ready.term - 1,
+  );
+  const granted = network.step(voter, messageFrom(target, defined(request, 'asked')));
+  expect(granted.messagesAfterSync).toEqual([
+    { to: target, message: voteResponse(ready.term, true) },
+  ]);
 });
 
 test('the transfer flag does not help a pre-vote or a candidate with an outdated log (§5.4.1)', () => {
@@ -97,18 +101,18 @@ test('the transfer flag does not help a pre-vote or a candidate with an outdated
   deliverHeartbeat(network);
   const at = leader.ready.term + 1;
   const preVote = { ...requestVote(at, 9, 9, true), transfer: true } as const;
-  expect(network.step(voter, from(target, preVote)).messages).toEqual([]);
+  expect(network.step(voter, messageFrom(target, preVote)).messages).toEqual([]);
   const behind = { ...requestVote(at, 0, 0), transfer: true } as const;
-  const { messagesAfterSync } = network.step(voter, from(target, behind));
-  expect(messagesAfterSync).toEqual([{ to: target, message: vote(at, false) }]);
+  const { messagesAfterSync } = network.step(voter, messageFrom(target, behind));
+  expect(messagesAfterSync).toEqual([{ to: target, message: voteResponse(at, false) }]);
 });
 
 test('a leader catches up a lagging transfer target first and rejects proposals in the meantime', () => {
   const { network, leader, followers, ends } = makeTransferFixture();
   const [target, other] = followers;
-  network.step(leader.id, command(5));
-  network.settle(({ to }) => to !== target);
-  const began = network.step(leader.id, transfer(target), command(6));
+  network.step(leader.id, proposal(5));
+  network.deliverUntilIdle(({ to }) => to !== target);
+  const began = network.step(leader.id, transfer(target), proposal(6));
   expect(began).toMatchObject({ refused: [6], accepted: [], transferee: target });
   expect(
     began.messages.filter(isTimeoutNow),
@@ -120,22 +124,22 @@ test('a leader catches up a lagging transfer target first and rejects proposals 
   );
   expect(ends).toEqual([{ id: 1, type: 'done', leader: target }]);
   expect(network.node(target).disk.entries.map(({ data }) => data[0])).toContain(5);
-  expect(network.step(target, command(7)).accepted).toHaveLength(1);
+  expect(network.step(target, proposal(7)).accepted).toHaveLength(1);
 });
 
 test('a transfer fails if the target does not catch up in time, and the leader resumes', () => {
   const { network, leader, followers, ends } = makeTransferFixture();
   const [target] = followers;
   const isAway = ({ to }: InFlightMessage): boolean => to !== target;
-  network.step(leader.id, command(5));
-  network.settle(isAway);
+  network.step(leader.id, proposal(5));
+  network.deliverUntilIdle(isAway);
   const { ready } = leader;
   const { deadlineNs } = network.step(leader.id, transfer(target));
   expect(deadlineNs).toBeLessThanOrEqual(network.nowNs + ELECTION_NS.minNs);
   network.runUntil(() => ends.length > 0, isAway);
   expect(ends).toMatchObject([{ id: 1, type: 'refused' }]);
   expect(leader.ready).toMatchObject({ role: 'leader', term: ready.term, transferee: undefined });
-  expect(network.step(leader.id, command(6)).accepted).toHaveLength(1);
+  expect(network.step(leader.id, proposal(6)).accepted).toHaveLength(1);
 });
 
 test('a transfer has an unknown outcome if TimeoutNow is lost, and the leader resumes', () => {
@@ -148,17 +152,19 @@ test('a transfer has an unknown outcome if TimeoutNow is lost, and the leader re
   );
   expect(ends).toMatchObject([{ id: 1, type: 'unknown' }]);
   expect(leader.ready).toMatchObject({ role: 'leader', transferee: undefined });
-  expect(network.step(leader.id, command(6)).accepted).toHaveLength(1);
+  expect(network.step(leader.id, proposal(6)).accepted).toHaveLength(1);
 });
 
 test('a node ignores TimeoutNow from an older term or from a node that is not its leader (thesis §3.10)', () => {
   const { network, leader, followers } = makeTransferFixture();
   const [target, other] = followers;
   const at = leader.ready.term;
-  expect(network.step(target, from(other, timeoutNow(at)))).toMatchObject({ role: 'follower' });
-  expect(network.step(target, from(leader.id, timeoutNow(at - 1))).term).toBe(at);
-  network.step(target, from(other, append(at + 1, [1, 1], {})));
-  expect(network.step(target, from(leader.id, timeoutNow(at)))).toMatchObject({
+  expect(network.step(target, messageFrom(other, timeoutNow(at)))).toMatchObject({
+    role: 'follower',
+  });
+  expect(network.step(target, messageFrom(leader.id, timeoutNow(at - 1))).term).toBe(at);
+  network.step(target, messageFrom(other, appendEntries(at + 1, [1, 1], {})));
+  expect(network.step(target, messageFrom(leader.id, timeoutNow(at)))).toMatchObject({
     role: 'follower',
     term: at + 1,
   });
@@ -184,11 +190,11 @@ test('a transfer to the leader itself succeeds; one to a non-voter, on a followe
 test('a transfer without a target picks the most up-to-date voter', () => {
   const { network, leader, followers, ends } = makeTransferFixture();
   const [behind, ahead] = followers;
-  network.step(leader.id, command(5));
-  network.settle(({ to }) => to !== behind);
+  network.step(leader.id, proposal(5));
+  network.deliverUntilIdle(({ to }) => to !== behind);
   network.step(leader.id, transfer());
   expect(leader.ready.transferee).toBe(ahead);
-  network.settle();
+  network.deliverUntilIdle();
   expect(ends).toEqual([{ id: 1, type: 'done', leader: ahead }]);
 });
 
@@ -196,17 +202,20 @@ test('a transfer fails if a different node is elected', () => {
   const { network, leader, followers, ends } = makeTransferFixture();
   const [target, other] = followers;
   network.step(leader.id, transfer(target));
-  network.step(leader.id, from(other, append(leader.ready.term + 1, [1, 1], {})));
+  network.step(leader.id, messageFrom(other, appendEntries(leader.ready.term + 1, [1, 1], {})));
   expect(ends).toEqual([{ id: 1, type: 'refused', why: `${other} was elected` }]);
 });
 
 test('a transfer fails if the leader loses its quorum (thesis §3.10, §6.2)', () => {
   const core = new SingleCore();
   core.winElection();
-  core.advance(ELECTION_NS.minNs / 2);
+  core.advanceClock(ELECTION_NS.minNs / 2);
   core.step(transfer(nodeId('n2')));
-  expect(core.advance(ELECTION_NS.minNs / 2)).toMatchObject({ role: 'follower', transfers: [] });
-  expect(core.advance(ELECTION_NS.minNs / 2).transfers).toEqual([
+  expect(core.advanceClock(ELECTION_NS.minNs / 2)).toMatchObject({
+    role: 'follower',
+    transfers: [],
+  });
+  expect(core.advanceClock(ELECTION_NS.minNs / 2).transfers).toEqual([
     { id: 1, type: 'refused', why: 'this node is no longer the leader' },
   ]);
 });
@@ -218,19 +227,19 @@ test('a transfer without a target fails if no other voter was seen within an ele
   core.nowNs += ELECTION_NS.minNs;
   expect(core.step(transfer()).transfers).toEqual(refused);
   const alone = new SingleCore({ configuration: makeConfiguration([nodeId('n1')]) });
-  expect(alone.advance(ELECTION_NS.maxNs).role).toBe('leader');
+  expect(alone.advanceClock(ELECTION_NS.maxNs).role).toBe('leader');
   expect(alone.step(transfer()).transfers).toEqual(refused);
 });
 
 test('a transfer fails if its target is removed from the cluster (§6)', () => {
   const core = new SingleCore();
   core.winElection();
-  core.step(from('n2', acknowledge(1, 1)));
-  core.step(transfer(nodeId('n3')), change(2, 'n1', 'n2'));
+  core.step(messageFrom('n2', appendAck(1, 1)));
+  core.step(transfer(nodeId('n3')), membershipChange(2, 'n1', 'n2'));
   expect(core.ready).toMatchObject({ transferee: 'n3', transfers: [] });
   core.step(...acknowledgementsFrom(core, 1, 'n2'));
   core.sync();
-  core.step(from('n2', acknowledge(1, 2)));
+  core.step(messageFrom('n2', appendAck(1, 2)));
   expect(core.ready.transfers).toEqual([
     { id: 1, type: 'refused', why: 'n3 is no voter any more' },
   ]);

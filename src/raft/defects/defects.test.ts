@@ -58,8 +58,8 @@ function settledThree(rules: Rules): {
   readonly followers: readonly [NodeId, NodeId];
 } {
   const network = new TestNetwork({ size: 3, seed: 3, rules });
-  const leader = network.elect();
-  network.settle();
+  const leader = network.runUntilElected();
+  network.deliverUntilIdle();
   const [first = n1, second = n1] = [n1, n2, n3].filter((id) => id !== leader.id);
   return { network, leader, followers: [first, second] };
 }
@@ -69,7 +69,7 @@ function electedBy(network: TestNetwork, ...two: readonly [NodeId, NodeId]): Tes
   const isLeading = (): boolean => network.leaders.some(({ id }) => two.includes(id));
   network.inFlight = [];
   network.runUntil(isLeading, between(...two));
-  network.settle(between(...two));
+  network.deliverUntilIdle(between(...two));
   return defined(
     network.leaders.find(({ id }) => two.includes(id)),
     'elected',
@@ -117,12 +117,12 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     });
     network.nowNs += ELECTION_NS.maxNs;
     network.step('n1', { type: 'tick' });
-    network.settle(({ to, message }) => to !== n5 && isVoting(message));
+    network.deliverUntilIdle(({ to, message }) => to !== n5 && isVoting(message));
     const first = network.node('n1');
     expect(first.ready).toMatchObject({ role: 'leader', term: 4 });
     // The entry of term 2 reaches a third server, but the entry of term 4 reaches none.
-    network.advance(HEARTBEAT_NS);
-    network.settle(
+    network.advanceClock(HEARTBEAT_NS);
+    network.deliverUntilIdle(
       (flight) =>
         between(n1, n2, n3)(flight) &&
         (flight.message.type !== 'append-entries' ||
@@ -133,7 +133,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     for (let attempt = 1; attempt <= 2; attempt++) {
       network.nowNs += ELECTION_NS.maxNs;
       network.step('n5', { type: 'tick' });
-      network.settle(between(n2, n3, n4, n5));
+      network.deliverUntilIdle(between(n2, n3, n4, n5));
     }
     const last = network.node('n5');
     expect(last.applied.map((entry) => entry.term)).toEqual([1, 3, 5]);
@@ -157,7 +157,7 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     const { network, leader, followers } = settledThree(rules);
     const written = leader.applied.length;
     // The heartbeat responses are delayed, so the leader believes that it still has a quorum.
-    network.advance(HEARTBEAT_NS);
+    network.advanceClock(HEARTBEAT_NS);
     const heardNs = network.nowNs;
     network.deliverAll();
     const answers = network.inFlight;
@@ -170,9 +170,9 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     const candidate = defined(next, 'a follower');
     network.nowNs = candidate.ready.deadlineNs;
     network.step(candidate.id, { type: 'tick' });
-    network.settle(between(...followers));
+    network.deliverUntilIdle(between(...followers));
     network.step(candidate.id, command(7));
-    network.settle(between(...followers));
+    network.deliverUntilIdle(between(...followers));
     expect(has(candidate, 7), 'a write is acknowledged').toBe(true);
     const { role, reads } = network.step(leader.id, { type: 'read', id: 1 });
     expect(role, 'the old leader has not noticed the election').toBe('leader');
@@ -185,9 +185,9 @@ const SCHEDULES: Readonly<Record<string, (rules: Rules) => boolean>> = {
     const toHolder = ({ to }: InFlightMessage): boolean => to === holder;
     network.step(leader.id, command(6));
     const old = defined(network.inFlight.find(toHolder), 'an AppendEntries with one entry');
-    network.settle(between(leader.id, holder));
+    network.deliverUntilIdle(between(leader.id, holder));
     network.step(leader.id, command(7));
-    network.settle(between(leader.id, holder));
+    network.deliverUntilIdle(between(leader.id, holder));
     expect(has(leader, 7), 'a write is acknowledged').toBe(true);
     network.deliver(old);
     network.sync(holder);

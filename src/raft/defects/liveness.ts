@@ -99,7 +99,7 @@ export const LIVENESS_DEFECTS: readonly Defect[] = [
     clientSees: 'reads time out on a node that is receiving a snapshot',
     breaks: 'liveness',
     sought: { compactsOften: true, isFar: true },
-    rules: { mayAwaitState: () => true },
+    rules: { mayReadWaitForApply: () => true },
   },
   // A leader steps down after a twentieth of the election timeout without a quorum.
   {

@@ -73,7 +73,7 @@ export const STATE_MACHINE_DEFECTS: readonly Defect[] = [
         return network.send(to, bytes);
       },
       flush: () => network.flush?.(),
-      knows: (node) => network.knows?.(node) ?? true,
+      knowsAddressOf: (node) => network.knowsAddressOf?.(node) ?? true,
     }),
     seenWith: '--nodes 3 --workload counter',
   },

@@ -9,7 +9,7 @@ const PUT: Request = { type: 'command', command: { type: 'put', key: 'k', value:
 test('a membership change whose new voters lack a live quorum is rejected, and the cluster stays available (§6)', async () => {
   const cluster = new TestDrivers(3);
   await cluster.startAll();
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   const [alive = leader, dead = leader] = cluster.ids.filter((id) => id !== leader);
   cluster.crash(dead);
   expect(await cluster.request(leader, PUT)).toMatchObject({ type: 'ok' });
@@ -20,10 +20,10 @@ test('a membership change whose new voters lack a live quorum is rejected, and t
       .changeMembers({ voters, addresses: new Map() }, (answer) => void answers.push(answer));
   // The operator mistakenly removes the live follower instead of the dead one.
   changeVoters(leader, dead);
-  await cluster.advance(5000 * MS);
+  await cluster.advanceClock(5000 * MS);
   expect(answers).toMatchObject([{ type: 'refused' }]);
   expect(await cluster.request(alive, PUT)).toMatchObject({ type: 'ok' });
   changeVoters(leader, alive);
-  await cluster.advance(5000 * MS);
+  await cluster.advanceClock(5000 * MS);
   expect(answers[1]).toMatchObject({ type: 'ok' });
 });

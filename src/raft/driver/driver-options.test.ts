@@ -3,7 +3,7 @@ import { defined, InvariantError } from '../../lib/assert.ts';
 import { DecodeError } from '../../lib/bytes.ts';
 import { makeConfiguration } from '../core/configuration.ts';
 import { encodeConfiguration } from '../core/configuration-codec.ts';
-import { append } from '../core/testing/messages.ts';
+import { appendEntries } from '../core/testing/messages.ts';
 import { type Entry, logIndex, type Message, type NodeId, nodeId, term } from '../core/types.ts';
 import { encodePeerMessage } from './peer-message.ts';
 import { TERM_OR_INDEX_MAX } from './peer-check.ts';
@@ -19,7 +19,7 @@ const put = (value: string): Request => ({
 async function startCluster(driver: TestDriversOptions['driver'] = {}) {
   const drivers = new TestDrivers(3, 'always', { driver });
   await drivers.startAll();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   const follower = defined(
     drivers.ids.find((id) => id !== leader),
     'the cluster must have a follower',
@@ -35,7 +35,7 @@ test('writes within the batch delay share one WAL batch and complete after the d
   for (let i = 0; i < 5; i++) {
     drivers.driver(leader).submit(put(String(i)), () => answeredAt.push(drivers.nowNs - began));
   }
-  await drivers.advance(10 * MS);
+  await drivers.advanceClock(10 * MS);
   expect(drivers.driver(leader).status()).toMatchObject({
     queues: { delayed: 5 },
     pending: 5,
@@ -79,9 +79,9 @@ async function sendConflictingAppend(
     kind: 'noop',
     data: new Uint8Array(0),
   };
-  const message = append(at, [0, 0], { entries: [entry] });
+  const message = appendEntries(at, [0, 0], { entries: [entry] });
   drivers.driver(to).receive(from, encodePeerMessage({ type: 'raft', message }));
-  await drivers.advance(MS);
+  await drivers.advanceClock(MS);
 }
 
 test('a message that contradicts a committed entry is reported to onRejected, or is fatal without that hook', async () => {
@@ -107,24 +107,24 @@ const noVoters = encodeConfiguration({ ...makeConfiguration([nodeId('n1')]), vot
 test.each<[string, Message]>([
   [
     'an undecodable command',
-    append(1, [0, 0], { entries: [entryOf('command', Uint8Array.of(250))] }),
+    appendEntries(1, [0, 0], { entries: [entryOf('command', Uint8Array.of(250))] }),
   ],
   [
     'an undecodable configuration',
-    append(1, [0, 0], { entries: [entryOf('configuration', Uint8Array.of(1, 2))] }),
+    appendEntries(1, [0, 0], { entries: [entryOf('configuration', Uint8Array.of(1, 2))] }),
   ],
   [
     'a configuration without voters',
-    append(1, [0, 0], { entries: [entryOf('configuration', noVoters)] }),
+    appendEntries(1, [0, 0], { entries: [entryOf('configuration', noVoters)] }),
   ],
-  ['an out-of-range term', append(TERM_OR_INDEX_MAX + 1, [0, 0], {})],
-  ['an out-of-range index', append(1, [TERM_OR_INDEX_MAX + 1, 1], {})],
+  ['an out-of-range term', appendEntries(TERM_OR_INDEX_MAX + 1, [0, 0], {})],
+  ['an out-of-range index', appendEntries(1, [TERM_OR_INDEX_MAX + 1, 1], {})],
 ])('a peer message with %s is rejected before it reaches the log', async (_name, message) => {
   const { drivers, leader, follower } = await startCluster();
   const before = drivers.driver(follower).status();
   const bytes = encodePeerMessage({ type: 'raft', message });
   expect(() => drivers.driver(follower).receive(leader, bytes)).toThrow(DecodeError);
-  await drivers.advance(MS);
+  await drivers.advanceClock(MS);
   expect(drivers.driver(follower).status()).toMatchObject({ term: before.term, log: before.log });
   expect(drivers.fatal).toEqual([]);
 });

@@ -177,8 +177,8 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
     observer() {
       let applied = 0;
       return {
-        restored: ({ base }) => void (applied = base.index),
-        applied(entry) {
+        onRestored: ({ base }) => void (applied = base.index),
+        onEntryApplied(entry) {
           record.applied(entry, applied);
           applied = entry.index;
         },
@@ -196,7 +196,7 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
     const copies = isRaft && random.float() < twiceRate ? 2 : 1;
     for (let copy = 1; copy <= copies; copy++) {
       if (!isCalm && random.float() < lossRate) continue;
-      drivers.after(random.integer(1, isCalm ? MS : slowNs), arrive);
+      drivers.scheduleAfter(random.integer(1, isCalm ? MS : slowNs), arrive);
     }
   };
   const clients = new Clients(drivers, record, random.fork('clients'));
@@ -217,13 +217,15 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
       if (peer !== id) drivers.driver(id).disconnected(peer);
     } else if (dice < 0.5 && syncNs > 0) {
       const disk = defined(drivers.disks.get(id), 'every node must have a disk');
-      disk.gate = new Promise((resolve) => drivers.after(random.integer(1, syncNs), resolve));
+      disk.gate = new Promise((resolve) =>
+        drivers.scheduleAfter(random.integer(1, syncNs), resolve),
+      );
     } else if (dice < 0.9) clients.start();
     else if (dice < 0.92) {
       const cut = new Set(drivers.ids.filter(() => random.float() < 0.4));
       drivers.isOpen = (from, to) => cut.has(from) === cut.has(to);
     } else if (dice < 0.95) drivers.isOpen = () => true;
-    await drivers.advance(random.integer(0, 60) * MS);
+    await drivers.advanceClock(random.integer(0, 60) * MS);
     expect(drivers.fatal).toEqual([]);
   }
   isCalm = true;
@@ -238,7 +240,7 @@ async function runSchedule(seed: number, rules: Rules, steps: number): Promise<R
 
 /** Expects every node of the healed cluster to serve reads. */
 async function readEverywhere(drivers: TestDrivers, clients: Clients): Promise<void> {
-  await drivers.advance(10_000 * MS);
+  await drivers.advanceClock(10_000 * MS);
   for (const id of drivers.ids) {
     for (const key of KEYS) {
       let answer: StoreResponse | undefined;

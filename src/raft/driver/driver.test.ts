@@ -21,7 +21,7 @@ const read = (consistency: 'linearizable' | 'stale' = 'linearizable'): Request =
 async function startCluster(size = 3): Promise<{ drivers: TestDrivers; leader: NodeId }> {
   const drivers = new TestDrivers(size);
   await drivers.startAll();
-  return { drivers, leader: await drivers.elect() };
+  return { drivers, leader: await drivers.runUntilElected() };
 }
 
 function others(drivers: TestDrivers, leader: NodeId): NodeId[] {
@@ -127,7 +127,7 @@ test('a write is rejected only once another entry is committed at its index', as
   // The old leader must not reject the write merely because it stepped down.
   await drivers.runUntil(() => drivers.leader !== leader || answers.length > 0);
   expect(answers, 'the next leader might still commit the write').not.toContain('refused');
-  const next = await drivers.elect();
+  const next = await drivers.runUntilElected();
   expect(next).not.toBe(leader);
   await drivers.request(next, put('1'));
   drivers.isOpen = () => true;
@@ -150,7 +150,7 @@ async function pendingWrite(reaches: 'nobody' | 'one'): Promise<{
 }> {
   const drivers = new TestDrivers(3, 'always', { requestTimeoutNs: 600_000_000_000 });
   await drivers.startAll();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   await drivers.request(leader, put('0'));
   const [holder = leader, away = leader] = others(drivers, leader);
   if (reaches === 'one') drivers.crash(away);
@@ -166,7 +166,7 @@ async function pendingWrite(reaches: 'nobody' | 'one'): Promise<{
 
 test('a deposed leader rejects a pending write once another entry is committed at its index (§5.3)', async () => {
   const { drivers, leader, answers } = await pendingWrite('nobody');
-  await drivers.request(await drivers.elect(), put('1'));
+  await drivers.request(await drivers.runUntilElected(), put('1'));
   expect(answers, 'the old leader cannot know the outcome yet').toEqual([]);
   drivers.isOpen = () => true;
   await drivers.runUntil(() => answers.length > 0);
@@ -180,7 +180,7 @@ test('a deposed leader acknowledges a pending write that its successor commits (
   drivers.isOpen = () => true;
   await drivers.runUntil(() => answers.length > 0);
   expect(answers).toMatchObject([{ type: 'ok', servedBy: leader }]);
-  const successor = await drivers.elect();
+  const successor = await drivers.runUntilElected();
   expect(successor).not.toBe(leader);
   expect(await drivers.request(successor, read())).toMatchObject({ value: 'pending' });
 });
@@ -226,18 +226,18 @@ test('acknowledged writes survive a simultaneous crash of all nodes', async () =
   }
   for (const id of drivers.ids) drivers.crash(id);
   await drivers.startAll();
-  const next = await drivers.elect();
+  const next = await drivers.runUntilElected();
   expect(await drivers.request(next, read())).toMatchObject({ type: 'ok', value: '19' });
 });
 
 test('with fsync=never a crash of all nodes loses acknowledged writes', async () => {
   const drivers = new TestDrivers(3, 'never');
   await drivers.startAll();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   expect(await drivers.request(leader, put('1'))).toMatchObject({ type: 'ok' });
   for (const id of drivers.ids) drivers.crash(id);
   await drivers.startAll();
-  const next = await drivers.elect();
+  const next = await drivers.runUntilElected();
   expect(await drivers.request(next, read())).toMatchObject({ type: 'ok', value: null });
 });
 
@@ -257,10 +257,10 @@ test('many requests in one turn share batches and messages (group commit)', asyn
 test('a candidate with a stalled disk does not queue duplicate vote requests', async () => {
   const drivers = new TestDrivers(3);
   await drivers.startAll();
-  await drivers.advance(1);
+  await drivers.advanceClock(1);
   const { promise: gate, resolve: goOn } = Promise.withResolvers<void>();
   for (const disk of drivers.disks.values()) disk.gate = gate;
-  await drivers.advance(10_000_000_000);
+  await drivers.advanceClock(10_000_000_000);
   expect(Math.max(...drivers.ids.map((id) => drivers.driver(id).status().term))).toBeGreaterThan(0);
   const votes: string[] = [];
   drivers.tap = (from, to, bytes) => {
@@ -324,7 +324,7 @@ test('after a failed leadership transfer the old leader serves the held requests
   await drivers.request(leader, put('0'));
   const answers: StoreResponse[] = [];
   drivers.driver(leader).submit(transfer(target), (answer) => answers.push(answer));
-  await drivers.advance(100_000_000);
+  await drivers.advanceClock(100_000_000);
   drivers.driver(other).submit(put('1'), (answer) => answers.push(answer));
   await drivers.runUntil(() => answers.length === 2);
   expect(answers).toMatchObject([{ type: 'refused' }, { type: 'ok', servedBy: leader }]);
@@ -366,13 +366,12 @@ test('a lease read falls back to ReadIndex if the process pauses past the lease 
     given.push(...inputs.filter(({ type }) => type === 'read'));
   };
   const given: Input[] = [];
-  const ignored = { restored() {}, written() {}, snapshot() {}, applied() {} };
   const drivers: TestDrivers = new TestDrivers(3, 'always', {
-    observer: () => ({ ...ignored, stepped }),
+    observer: () => ({ onStep: stepped }),
     requestTimeoutNs: 60_000_000_000,
   });
   await drivers.startAll();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   await drivers.request(leader, leaseRead);
   given.length = 0;
   expect(await drivers.request(leader, leaseRead)).toMatchObject({ type: 'ok', servedBy: leader });

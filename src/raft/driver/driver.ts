@@ -133,8 +133,8 @@ export class Driver {
         fsync: options.fsync,
         salt: drawWalSalt(options.random.fork('wal')),
         onFailure: (error) => driver.#stopWithFatalError(error),
-        onWritten: (file, end, records) => observer?.written?.(file, end, records),
-        onRemoved: (name) => observer?.snapshot?.({ type: 'segment-removed', name }),
+        onWritten: (file, end, records) => observer?.onBatchWritten?.(file, end, records),
+        onRemoved: (name) => observer?.onSnapshotEvent?.({ type: 'segment-removed', name }),
         segmentBytesMax,
       },
       stored,
@@ -145,9 +145,9 @@ export class Driver {
     }
     const { tornBytes } = stored;
     const { restored, damages, machine, isLogReplaced } = found;
-    observer?.restored?.(restored, tornBytes);
+    observer?.onRestored?.(restored, tornBytes);
     const last = found.snapshot?.last;
-    observer?.snapshot?.({ type: 'restored', last, machine, damages, isLogReplaced });
+    observer?.onSnapshotEvent?.({ type: 'restored', last, machine, damages, isLogReplaced });
     const core = makeRaftCore({ ...options, restored, nowNs: options.scheduler.now() });
     const driver = new Driver(options, core, wal, found);
     driver.#enqueueCoreInput(TICK_INPUT);
@@ -177,7 +177,7 @@ export class Driver {
           options.rules.sortMembersForSnapshot(core.configurationAt(index)),
         onFailure: (error) => this.#stopWithFatalError(error),
         observer: (event) => {
-          if (!this.#isStopped) options.observer?.snapshot?.(event);
+          if (!this.#isStopped) options.observer?.onSnapshotEvent?.(event);
         },
       },
       found,
@@ -286,7 +286,7 @@ export class Driver {
     if (batcher.isEnabled) for (const input of batcher.takeDue(now)) inputs.push(input);
     try {
       const ready = this.#core.step(inputs, now);
-      this.#options.observer?.stepped?.(inputs, ready);
+      this.#options.observer?.onStep?.(inputs, ready);
       this.#processCoreOutputs(ready);
       this.#snapshots.afterStep(inputs, ready, this.#state);
       if (now >= this.#snapshots.deadlineNs) this.#snapshots.tick();
@@ -413,7 +413,7 @@ export class Driver {
   #applyEntry(entry: Entry): void {
     const applied = entry.kind === 'command' ? this.#state.machine.apply(entry) : undefined;
     this.#state.lastApplied = { index: entry.index, term: entry.term };
-    this.#options.observer?.applied?.(entry, applied);
+    this.#options.observer?.onEntryApplied?.(entry, applied);
     this.#router.pending.onEntryApplied(entry, applied);
   }
 

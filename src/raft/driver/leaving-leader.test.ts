@@ -12,18 +12,18 @@ const PUT: Request = { type: 'command', command: { type: 'put', key: 'k', value:
 async function leaderlessMs(writers: number): Promise<number> {
   const cluster = new TestDrivers(4);
   await cluster.startAll();
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   const others = cluster.ids.filter((id) => id !== leader);
-  cluster.route = (_from, _to, _bytes, arrive) => cluster.after(MS, arrive);
+  cluster.route = (_from, _to, _bytes, arrive) => cluster.scheduleAfter(MS, arrive);
   let isOver = false;
   const write = (): void => {
     if (isOver) return;
     cluster.driver(cluster.leader ?? leader).submit(PUT, ({ type }) => {
-      cluster.after(type === 'ok' ? MS / 2 : 20 * MS, write);
+      cluster.scheduleAfter(type === 'ok' ? MS / 2 : 20 * MS, write);
     });
   };
-  for (let i = 0; i < writers; i++) cluster.after((i * MS) / writers, write);
-  await cluster.advance(100 * MS);
+  for (let i = 0; i < writers; i++) cluster.scheduleAfter((i * MS) / writers, write);
+  await cluster.advanceClock(100 * MS);
   const answers: ChangeResponse[] = [];
   const change = { voters: others, addresses: new Map() };
   cluster.driver(leader).changeMembers(change, (answer) => void answers.push(answer));

@@ -48,11 +48,11 @@ test('the byte limits bound a log of large entries, even after a restart', async
   const value = 'v'.repeat(100 * KIB);
   const lengths: number[] = [];
   for (let incarnation = 1; incarnation <= 2; incarnation++) {
-    await cluster.elect();
+    await cluster.runUntilElected();
     for (let i = 0; i < 60; i++) {
       const request = { type: 'command', command: { type: 'put', key: 'k', value } } as const;
       expect(await cluster.request(n1, request)).toMatchObject({ type: 'ok' });
-      await cluster.advance(10 * MS);
+      await cluster.advanceClock(10 * MS);
       const { firstIndex, lastIndex } = cluster.driver(n1).status().log;
       lengths.push(lastIndex - firstIndex + 1);
     }

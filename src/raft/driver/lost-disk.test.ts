@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeConfiguration, NO_CONFIGURATION } from '../core/configuration.ts';
 import type { CoreConfig } from '../core/core-config.ts';
-import { append, requestVote, vote } from '../core/testing/messages.ts';
+import { appendEntries, requestVote, voteResponse } from '../core/testing/messages.ts';
 import { ELECTION_NS } from '../core/testing/network.ts';
 import { type Entry, logIndex, type Message, nodeId, type NodeId, term } from '../core/types.ts';
 import type { Request } from './requests.ts';
@@ -32,7 +32,7 @@ interface LostDiskFixture {
 async function loseOneDisk(preVote: boolean): Promise<LostDiskFixture> {
   const cluster = new TestDrivers(3, 'always', { config: { preVote } });
   await cluster.startAll();
-  const holder = await cluster.elect();
+  const holder = await cluster.runUntilElected();
   const [forgetful, behind] = cluster.ids.filter((id) => id !== holder);
   const found = {
     cluster,
@@ -54,12 +54,12 @@ test.each([true, false])(
   async (preVote) => {
     const { cluster, holder, forgetful, behind } = await loseOneDisk(preVote);
     await cluster.start(behind);
-    await cluster.advance(30_000 * MS);
+    await cluster.advanceClock(30_000 * MS);
     expect(cluster.leader, 'no running node has the value').toBeUndefined();
     // A restart must not lift the voting restriction.
     cluster.crash(forgetful);
     await cluster.start(forgetful);
-    await cluster.advance(30_000 * MS);
+    await cluster.advanceClock(30_000 * MS);
     expect(cluster.leader).toBeUndefined();
 
     await cluster.start(holder);
@@ -74,7 +74,7 @@ test('a voter that lost its disk votes again when a leader has brought it up to 
   await cluster.start(behind);
   await cluster.start(holder);
   await cluster.runUntil(() => cluster.leader !== undefined);
-  await cluster.advance(1000 * MS);
+  await cluster.advanceClock(1000 * MS);
   const leader = defined(cluster.leader, 'elected');
   // The next election needs the vote of the node that lost its disk.
   cluster.crash(leader);
@@ -90,14 +90,16 @@ test.each<FsyncMode>(['interval', 'never'])(
   async (fsync) => {
     const cluster = new TestDrivers(3, fsync);
     await cluster.startAll();
-    const leader = await cluster.elect();
+    const leader = await cluster.runUntilElected();
     expect(await cluster.request(leader, put('v'))).toMatchObject({ type: 'ok' });
     // Only the leader's unsynced pages reach the disk.
     for (const id of cluster.ids) {
       cluster.crash(id, (unsynced) => (id === leader ? unsynced : new Uint8Array(0)));
     }
     await cluster.startAll();
-    expect(await cluster.request(await cluster.elect(), put('w'))).toMatchObject({ type: 'ok' });
+    expect(await cluster.request(await cluster.runUntilElected(), put('w'))).toMatchObject({
+      type: 'ok',
+    });
   },
 );
 
@@ -111,10 +113,10 @@ test('a majority of empty nodes bootstraps a cluster, which survives a power fai
   for (const id of [first, second]) cluster.crash(defined(id, 'the cluster must have three nodes'));
   for (const id of [first, second])
     await cluster.start(defined(id, 'the cluster must have three nodes'));
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   expect(await cluster.request(leader, put('v'))).toMatchObject({ type: 'ok' });
   await cluster.start(defined(third, 'the cluster must have three nodes'));
-  await cluster.advance(1000 * MS);
+  await cluster.advanceClock(1000 * MS);
   cluster.crash(leader);
   await cluster.runUntil(() => cluster.leader !== undefined);
   expect(await cluster.request(defined(cluster.leader, 'elected'), READ)).toMatchObject({
@@ -135,12 +137,12 @@ test('a new member that lags under load can vote once it is part of the joint co
   await cluster.start(fresh);
   await cluster.runUntil(() => cluster.leader === old);
   // The new member receives one entry per round trip, so it always lags slightly.
-  cluster.route = (_from, _to, _bytes, arrive) => cluster.after(MS, arrive);
+  cluster.route = (_from, _to, _bytes, arrive) => cluster.scheduleAfter(MS, arrive);
   let isOver = false;
   const write = (): void => {
     if (isOver) return;
     cluster.driver(old).submit(put('busy'), () => {});
-    cluster.after(2 * MS, write);
+    cluster.scheduleAfter(2 * MS, write);
   };
   write();
   const change = { voters: [fresh], addresses: new Map() };
@@ -149,7 +151,7 @@ test('a new member that lags under load can vote once it is part of the joint co
   isOver = true;
   cluster.crash(old, (unsynced) => unsynced);
   await cluster.start(old);
-  await cluster.advance(30_000 * MS);
+  await cluster.advanceClock(30_000 * MS);
   expect(cluster.leader, 'the two nodes can elect a leader').toBeDefined();
 });
 
@@ -183,7 +185,7 @@ async function grantsVote(
 test('a node that started empty votes for no non-empty log until a leader has sent it entries', async () => {
   const node = await SingleDriver.start();
   expect(await grantsVote(node, 2, [1, 1])).toBe(false);
-  await node.receiveRaft('n2', append(3, [0, 0], {}));
+  await node.receiveRaft('n2', appendEntries(3, [0, 0], {}));
   expect(await grantsVote(node, 4, [3, 1]), 'a heartbeat does not lift the restriction').toBe(
     false,
   );
@@ -191,21 +193,21 @@ test('a node that started empty votes for no non-empty log until a leader has se
 
 test('a node that started empty votes for a candidate that has the commit index reported by its leader', async () => {
   const node = await SingleDriver.start();
-  await node.receiveRaft('n2', append(1, [0, 0], {}));
-  await node.receiveRaft('n3', append(2, [0, 0], {}));
+  await node.receiveRaft('n2', appendEntries(1, [0, 0], {}));
+  await node.receiveRaft('n3', appendEntries(2, [0, 0], {}));
   expect(await grantsVote(node, 9, [1, 1]), 'a vote request does not lift the restriction').toBe(
     false,
   );
   await node.receiveRaft(
     'n3',
-    append(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(5) }),
+    appendEntries(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(5) }),
   );
   expect(await grantsVote(node, 3, [2, 4])).toBe(false);
   expect(await grantsVote(node, 3, [2, 5])).toBe(true);
   expect(await grantsVote(node, 4, [2, 4]), 'the restriction still applies after a vote').toBe(
     false,
   );
-  await node.advance(3 * ELECTION_NS.maxNs);
+  await node.advanceClock(3 * ELECTION_NS.maxNs);
   expect(
     takeSentMessages(node).filter(({ type }) => type === 'request-vote'),
     'the node does not campaign either',
@@ -214,16 +216,16 @@ test('a node that started empty votes for a candidate that has the commit index 
 
 test('a node that started empty remembers the highest reported commit index despite reordering', async () => {
   const node = await SingleDriver.start();
-  await node.receiveRaft('n2', append(2, [0, 0], { leaderCommit: logIndex(5) }));
+  await node.receiveRaft('n2', appendEntries(2, [0, 0], { leaderCommit: logIndex(5) }));
   await node.receiveRaft(
     'n2',
-    append(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(1) }),
+    appendEntries(2, [0, 0], { entries: [first(2)], leaderCommit: logIndex(1) }),
   );
   expect(await grantsVote(node, 3, [2, 4])).toBe(false);
 
   const other = await SingleDriver.start();
-  const fed = append(3, [0, 0], { entries: [first(3)], leaderCommit: logIndex(5) });
-  await other.receiveRaft('n2', fed, append(2, [0, 0], {}));
+  const fed = appendEntries(3, [0, 0], { entries: [first(3)], leaderCommit: logIndex(5) });
+  await other.receiveRaft('n2', fed, appendEntries(2, [0, 0], {}));
   expect(await grantsVote(other, 4, [3, 5]), 'a late message from an older term is ignored').toBe(
     true,
   );
@@ -231,19 +233,19 @@ test('a node that started empty remembers the highest reported commit index desp
 
 test('a node that started empty can still regain its vote after a message with a huge term (§5.1)', async () => {
   const node = await SingleDriver.start();
-  await node.receiveRaft('n2', append(2 ** 50, [0, 0], {}));
+  await node.receiveRaft('n2', appendEntries(2 ** 50, [0, 0], {}));
   const next = node.driver.status().term + 1;
   expect(next, 'the huge term was not adopted').toBeLessThan(2 ** 50);
   await node.receiveRaft(
     'n2',
-    append(next, [0, 0], { entries: [first(next)], leaderCommit: logIndex(1) }),
+    appendEntries(next, [0, 0], { entries: [first(next)], leaderCommit: logIndex(1) }),
   );
   expect(await grantsVote(node, next + 1, [next, 1])).toBe(true);
 });
 
 test('a node that started empty ignores TimeoutNow', async () => {
   const node = await SingleDriver.start();
-  await node.receiveRaft('n2', append(1, [0, 0], {}));
+  await node.receiveRaft('n2', appendEntries(1, [0, 0], {}));
   await node.receiveRaft('n2', { type: 'timeout-now', term: term(1) });
   expect(node.driver.status()).toMatchObject({ role: 'follower', term: 1 });
   expect(await grantsVote(node, 3, [1, 1])).toBe(false);
@@ -257,8 +259,8 @@ test.each([true, false])(
     expect(await grantsVote(voter, 2, [1, 1])).toBe(true);
 
     const standing = await SingleDriver.start({ config: { preVote } });
-    await standing.advance(ELECTION_NS.maxNs);
-    await standing.receiveRaft('n2', vote(1, true, true));
+    await standing.advanceClock(ELECTION_NS.maxNs);
+    await standing.receiveRaft('n2', voteResponse(1, true, true));
     expect(standing.driver.status()).toMatchObject({ role: 'candidate' });
     // Without PreVote the node has no evidence that the other logs are empty too.
     expect(await grantsVote(standing, 9, [1, 1])).toBe(preVote);
@@ -270,17 +272,17 @@ test('the end of the voting restriction is persisted together with the entries t
   const nothing = (): void => {};
   const node = await SingleDriver.start({
     observer: {
-      restored: nothing,
-      stepped: nothing,
-      written: (_file, _end, records) => void stored.push(...records),
-      applied: nothing,
-      snapshot: nothing,
+      onRestored: nothing,
+      onStep: nothing,
+      onBatchWritten: (_file, _end, records) => void stored.push(...records),
+      onEntryApplied: nothing,
+      onSnapshotEvent: nothing,
     },
   });
   stored.length = 0;
   await node.receiveRaft(
     'n2',
-    append(1, [0, 0], { entries: [first(1)], leaderCommit: logIndex(1) }),
+    appendEntries(1, [0, 0], { entries: [first(1)], leaderCommit: logIndex(1) }),
   );
   expect(stored).toMatchObject([{ entries: [{ index: 1 }], isNewcomer: false }]);
 });

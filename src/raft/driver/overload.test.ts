@@ -9,7 +9,7 @@ const MS = 1_000_000;
 test('a cluster elects leaders again after messages with a huge term (§5.1)', async () => {
   const cluster = new TestDrivers(3);
   await cluster.startAll();
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   const other = defined(
     cluster.ids.find((id) => id !== leader),
     'the cluster must have a follower',
@@ -18,7 +18,7 @@ test('a cluster elects leaders again after messages with a huge term (§5.1)', a
   for (let times = 1; times <= 5; times++) {
     const message = { ...refusal, term: term(2 ** 52) };
     cluster.driver(leader).receive(other, encodePeerMessage({ type: 'raft', message }));
-    await cluster.advance(10_000 * MS);
+    await cluster.advanceClock(10_000 * MS);
     expect(cluster.leader, `a leader exists after message ${times}`).toBeDefined();
   }
   const put = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } } as const;
@@ -29,7 +29,7 @@ test('a cluster elects leaders again after messages with a huge term (§5.1)', a
 test('a follower rejects 200,000 pending reads without crashing when it loses its leader', async () => {
   const cluster = new TestDrivers(3, 'always', { requestTimeoutNs: 60_000 * MS });
   await cluster.startAll();
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   const follower = defined(
     cluster.ids.find((id) => id !== leader),
     'the cluster must have a follower',
@@ -42,7 +42,7 @@ test('a follower rejects 200,000 pending reads without crashing when it loses it
       if (type === 'refused') refused += 1;
     });
   }
-  await cluster.advance(3000 * MS);
+  await cluster.advanceClock(3000 * MS);
   expect(cluster.fatal).toEqual([]);
   expect(refused).toBe(200_000);
 });

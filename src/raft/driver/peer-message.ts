@@ -39,7 +39,7 @@ const writer = ByteWriter.shared();
 
 /** The caller owns the returned bytes. */
 export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
-  writer.begin().u8(PEER_MESSAGE_TYPES.indexOf(peerMessage.type));
+  writer.discardPartialMessage().u8(PEER_MESSAGE_TYPES.indexOf(peerMessage.type));
   switch (peerMessage.type) {
     case 'raft':
       writeMessage(writer, peerMessage.message);
@@ -59,7 +59,7 @@ export function encodePeerMessage(peerMessage: PeerMessage): Uint8Array {
     default:
       assertNever(peerMessage);
   }
-  return writer.take();
+  return writer.takeMessage();
 }
 
 /** @throws DecodeError if the bytes are not a valid encoded peer message */
@@ -68,7 +68,7 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
   if (type === undefined) throw new DecodeError('unknown peer message type');
   const reader = new ByteReader(bytes, 1);
   const decoded = readPeerMessage(reader, type);
-  reader.end();
+  reader.expectEnd();
   return decoded;
 }
 

@@ -120,7 +120,7 @@ test('a membership change that commits after its timeout gets no second response
 test('a deposed leader that catches up by snapshot does not mistake a later change for its own (§6, §7)', async () => {
   const cluster = new TestDrivers(3, 'always', { snapshots: { threshold: 10, trailing: 0 } });
   await cluster.startAll();
-  const old = await cluster.elect();
+  const old = await cluster.runUntilElected();
   const [other1 = old, other2 = old] = cluster.ids.filter((id) => id !== old);
   const leads = (): boolean =>
     [other1, other2].some((id) => cluster.driver(id).status().role === 'leader');
@@ -139,7 +139,7 @@ test('a deposed leader that catches up by snapshot does not mistake a later chan
   const put: Request = { type: 'command', command: { type: 'put', key: 'k', value: 'v' } };
   for (let i = 0; i < 30; i++) {
     expect(await cluster.request(leader, put)).toMatchObject({ type: 'ok' });
-    await cluster.advance(5 * MS);
+    await cluster.advanceClock(5 * MS);
   }
   isOver = true;
   await cluster.runUntil(() => cluster.driver(old).status().snapshot.installed === 1);
@@ -148,7 +148,7 @@ test('a deposed leader that catches up by snapshot does not mistake a later chan
   const made = { voters: [old, other2], addresses: new Map() };
   cluster.driver(leader).changeMembers(made, (answer) => void second.push(answer));
   await cluster.runUntil(() => second.length > 0);
-  await cluster.advance(500 * MS);
+  await cluster.advanceClock(500 * MS);
   expect(second).toMatchObject([{ type: 'ok' }]);
   expect(cluster.driver(old).configuration.voters).toEqual([old, other2]);
   expect(first).toMatchObject([{ type: 'unknown' }]);

@@ -40,7 +40,7 @@ export interface Network {
   /** Sends buffered messages now instead of slightly later. */
   flush?(): void;
   /** Whether the node's address is known. If omitted, all addresses are. */
-  knows?(node: NodeId): boolean;
+  knowsAddressOf?(node: NodeId): boolean;
   /**
    * Whether the node can decode `AppendResponse.patienceNs`; true if omitted. An older version
    * would close the connection.
@@ -104,12 +104,12 @@ export type SnapshotEvent =
 /** Read-only hooks into a driver, for simulations and tests. */
 export interface DriverObserver {
   /** Called with the recovered state, before the first step. */
-  restored?(restored: RestoredState, tornBytes: number): void;
+  onRestored?(restored: RestoredState, tornBytes: number): void;
   /** Called after each step of the core, before its Ready is processed. */
-  stepped?(inputs: readonly Input[], ready: Ready): void;
+  onStep?(inputs: readonly Input[], ready: Ready): void;
   /** Called when a batch has been written, but not yet synced, up to byte `end` of a file. */
-  written?(file: string, end: number, records: readonly WalRecords[]): void;
-  snapshot?(event: SnapshotEvent): void;
+  onBatchWritten?(file: string, end: number, records: readonly WalRecords[]): void;
+  onSnapshotEvent?(event: SnapshotEvent): void;
   /** @param applied - the result, if the entry is a command */
-  applied?(entry: Entry, applied: ApplyOutcome | undefined): void;
+  onEntryApplied?(entry: Entry, applied: ApplyOutcome | undefined): void;
 }

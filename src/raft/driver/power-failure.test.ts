@@ -20,7 +20,7 @@ const read = (key: string): Request => ({ type: 'read', key, consistency: 'linea
 async function startSingleNode(fsync: FsyncMode = 'always'): Promise<TestDrivers> {
   const cluster = new TestDrivers(1, fsync);
   await cluster.startAll();
-  await cluster.elect();
+  await cluster.runUntilElected();
   expect(await cluster.request(n1, put('a', 'b'))).toMatchObject({ type: 'ok' });
   return cluster;
 }
@@ -33,13 +33,13 @@ async function tornWhileWriting(
 ): Promise<void> {
   defined(cluster.disks.get(n1), 'every node must have a disk').gate = new Promise(() => {});
   cluster.driver(n1).submit(put('k', value), () => {});
-  for (let i = 0; i < 5; i++) await cluster.advance(MS);
+  for (let i = 0; i < 5; i++) await cluster.advanceClock(MS);
   cluster.crash(n1, survives);
 }
 
 async function startAgain(cluster: TestDrivers): Promise<void> {
   await cluster.start(n1);
-  await cluster.elect();
+  await cluster.runUntilElected();
 }
 
 /** Returns an ASCII string that is a valid WAL batch with a very high batch number. */
@@ -82,7 +82,7 @@ test.each<FsyncMode>(['interval', 'never'])(
   'a node with fsync=%s recovers from repeated power failures that lose a middle page',
   async (fsync) => {
     const cluster = await startSingleNode(fsync);
-    await cluster.advance(200 * MS);
+    await cluster.advanceClock(200 * MS);
     for (let incarnation = 1; incarnation <= 3; incarnation++) {
       for (const value of ['1', '2', '3', '4']) {
         const answer = await cluster.request(n1, put('k', value.repeat(5000)));
@@ -95,7 +95,7 @@ test.each<FsyncMode>(['interval', 'never'])(
       expect(await cluster.request(n1, put('life', `${incarnation}`))).toMatchObject({
         type: 'ok',
       });
-      await cluster.advance(200 * MS);
+      await cluster.advanceClock(200 * MS);
     }
   },
 );
@@ -115,11 +115,11 @@ test.each<FsyncMode>(['interval', 'never'])(
     const cluster = new TestDrivers(1, fsync, { snapshots, segmentBytesMax: 30_000 });
     await cluster.startAll();
     for (let incarnation = 0; incarnation < 60; incarnation++) {
-      await cluster.elect();
+      await cluster.runUntilElected();
       for (let i = random.integer(0, 20); i > 0; i--) {
         const value = 'v'.repeat(random.integer(1, 6000));
         expect(await cluster.request(n1, put('k', value))).toMatchObject({ type: 'ok' });
-        await cluster.advance(random.integer(0, 30) * MS);
+        await cluster.advanceClock(random.integer(0, 30) * MS);
       }
       cluster.crash(n1, withoutSome);
       await cluster.start(n1);
@@ -132,7 +132,7 @@ test('with fsync=interval recovery still detects corruption of synced data', asy
   const cluster = await startSingleNode('interval');
   for (let i = 0; i < 3; i++) {
     expect(await cluster.request(n1, put('k', 'v'.repeat(100)))).toMatchObject({ type: 'ok' });
-    await cluster.advance(200 * MS);
+    await cluster.advanceClock(200 * MS);
   }
   cluster.crash(n1);
   const disk = defined(cluster.disks.get(n1), 'every node must have a disk');
@@ -140,6 +140,6 @@ test('with fsync=interval recovery still detects corruption of synced data', asy
     [...disk.files.keys()].find((name) => parseSegmentName(name) !== undefined),
     'a log',
   );
-  disk.damage(segment, 200);
+  disk.flipBit(segment, 200);
   await expect(cluster.start(n1)).rejects.toThrow(WalDamage);
 });

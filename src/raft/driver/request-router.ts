@@ -221,7 +221,7 @@ export class RequestRouter {
     const unreachableVoter = change.voters.find(
       (voter) =>
         voter !== config.id &&
-        network.knows?.(voter) === false &&
+        network.knowsAddressOf?.(voter) === false &&
         !change.addresses.has(voter) &&
         !addresses.has(voter),
     );
@@ -262,7 +262,7 @@ export class RequestRouter {
     this.#readsToServe = this.#readsToServe.filter(({ id, readIndex, leaseEndNs }) => {
       if (!rules.mayServeRead({ readIndex, appliedIndex: this.#state.lastApplied.index })) {
         const isReceivingSnapshot = this.#driver.isReceivingSnapshot();
-        const mayWait = rules.mayAwaitState({ isReceivingSnapshot });
+        const mayWait = rules.mayReadWaitForApply({ isReceivingSnapshot });
         if (!mayWait) this.pending.respond(id, NOT_CAUGHT_UP_RESPONSE);
         return mayWait;
       }

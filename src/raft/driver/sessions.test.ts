@@ -18,7 +18,7 @@ function write(id: number, sequence: number, command: Command = INCR): Request {
 async function begin(expiryMs: number) {
   const drivers = new TestDrivers(3);
   await drivers.startAll();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   const opened = await drivers.request(leader, {
     type: 'command',
     command: { type: 'open-session', expiryMs },
@@ -63,12 +63,12 @@ test('a write retried after a leader crash gets the response of the original (th
   drivers.driver(leader).submit(write(id, 1), () => (isAnswered = true));
   // The entry reaches the followers, but the leader crashes before it sees their responses.
   drivers.isOpen = (_, to) => to !== leader;
-  await drivers.advance(20 * MS);
+  await drivers.advanceClock(20 * MS);
   expect(isAnswered).toBe(false);
   drivers.crash(leader);
   drivers.isOpen = () => true;
   await drivers.runUntil(() => drivers.leader !== undefined && drivers.leader !== leader);
-  await drivers.advance(500 * MS);
+  await drivers.advanceClock(500 * MS);
   expect(await drivers.request(follower, write(id, 1))).toEqual(ok(1));
   expect(await drivers.request(follower, write(id, 2))).toEqual(ok(2));
 });
@@ -76,18 +76,18 @@ test('a write retried after a leader crash gets the response of the original (th
 test('a write in an expired session is rejected on every node, even after a restart (thesis §6.3)', async () => {
   const { drivers, id, leader } = await begin(2000);
   await drivers.request(leader, write(id, 1));
-  await drivers.advance(1500 * MS);
+  await drivers.advanceClock(1500 * MS);
   expect(await drivers.request(leader, write(id, 2)), 'the session has not expired yet').toEqual(
     ok(2),
   );
-  await drivers.advance(2500 * MS);
+  await drivers.advanceClock(2500 * MS);
   const over = { type: 'refused', reason: 'session' };
   for (const node of drivers.ids) {
     expect(await drivers.request(node, write(id, 2))).toMatchObject(over);
   }
   for (const node of drivers.ids) drivers.crash(node);
   for (const node of drivers.ids) await drivers.start(node);
-  await drivers.elect();
+  await drivers.runUntilElected();
   expect(await drivers.request(defined(drivers.leader, 'elected'), write(id, 3))).toMatchObject(
     over,
   );
@@ -99,7 +99,7 @@ test('session responses survive a restart of all nodes', async () => {
     await drivers.request(leader, write(id, sequence));
   for (const node of drivers.ids) drivers.crash(node);
   for (const node of drivers.ids) await drivers.start(node);
-  const next = await drivers.elect();
+  const next = await drivers.runUntilElected();
   for (let sequence = 1; sequence <= 5; sequence++) {
     expect(await drivers.request(next, write(id, sequence))).toEqual(ok(sequence));
   }
@@ -115,9 +115,9 @@ test('a lock survives a leader crash until its TTL has passed in log time', asyn
   expect(first).toMatchObject({ type: 'ok', applied: true });
   drivers.crash(leader);
   await drivers.runUntil(() => drivers.leader !== undefined && drivers.leader !== leader);
-  await drivers.advance(1000 * MS);
+  await drivers.advanceClock(1000 * MS);
   expect(await drivers.request(follower, acquire())).toMatchObject({ type: 'ok', applied: false });
-  await drivers.advance(20_000 * MS);
+  await drivers.advanceClock(20_000 * MS);
   const second = await drivers.request(follower, acquire());
   expect(second).toMatchObject({ type: 'ok', applied: true });
   const tokens = [first, second].map((answer) => (answer?.type === 'ok' ? answer.value : null));

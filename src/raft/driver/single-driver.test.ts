@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import { makeConfiguration } from '../core/configuration.ts';
 import {
-  acknowledge,
-  append,
+  appendAck,
+  appendEntries,
   installSnapshot,
   requestVote,
-  vote,
+  voteResponse,
 } from '../core/testing/messages.ts';
 import { ELECTION_NS, HEARTBEAT_NS } from '../core/testing/network.ts';
 import { type Entry, logIndex, type Message, nodeId, term } from '../core/types.ts';
@@ -52,11 +52,11 @@ function readIndexRequestId({ sent }: SingleDriver): number {
 function makeObserver(sees: Partial<DriverObserver>): DriverObserver {
   const nothing = (): void => {};
   return {
-    restored: nothing,
-    stepped: nothing,
-    written: nothing,
-    applied: nothing,
-    snapshot: nothing,
+    onRestored: nothing,
+    onStep: nothing,
+    onBatchWritten: nothing,
+    onEntryApplied: nothing,
+    onSnapshotEvent: nothing,
     ...sees,
   };
 }
@@ -69,7 +69,7 @@ test('a write completes once it is applied, and the response carries the node, t
   single.driver.disconnected(n3);
   single.driver.disconnected(n3);
   expect(single.waiting(), 'two client requests wait for this turn').toBe(2);
-  await single.settle();
+  await single.runUntilIdle();
   expect(single.waiting()).toBe(0);
   expect(single.flushes, 'messages are flushed before the local write completes').toBe(flushes + 1);
   expect(answers).toEqual([]);
@@ -78,7 +78,7 @@ test('a write completes once it is applied, and the response carries the node, t
       ? [message.message.round]
       : [],
   );
-  await single.receiveRaft('n2', acknowledge(1, 2, Math.max(...round)));
+  await single.receiveRaft('n2', appendAck(1, 2, Math.max(...round)));
   const served = { type: 'ok', applied: true, servedBy: 'n1', term: 1, appliedIndex: 2 };
   expect(answers).toEqual([
     { ...served, value: null },
@@ -97,8 +97,8 @@ test('a rejection by the state machine reaches the client with its reason (thesi
   await single.winElection();
   const session = { id: 99, sequence: 1, acknowledged: 0 };
   const answers = single.submit({ ...put('v'), session } as Request);
-  await single.settle();
-  await single.receiveRaft('n2', acknowledge(1, 2));
+  await single.runUntilIdle();
+  await single.receiveRaft('n2', appendAck(1, 2));
   expect(answers).toMatchObject([{ type: 'refused', reason: 'session' }]);
 });
 
@@ -106,9 +106,9 @@ test('a write is rejected when another entry is committed at its index (§5.3)',
   const single = await SingleDriver.start();
   await single.winElection();
   const answers = single.submit(put('mine'));
-  await single.settle();
+  await single.runUntilIdle();
   const entries = [putEntry(2, 2, 'theirs')];
-  await single.receiveRaft('n2', append(2, [1, 1], { entries, leaderCommit: logIndex(2) }));
+  await single.receiveRaft('n2', appendEntries(2, [1, 1], { entries, leaderCommit: logIndex(2) }));
   expect(answers).toMatchObject([{ type: 'refused' }]);
   const [stale] = single.submit(read('stale'));
   expect(stale).toMatchObject({ type: 'ok', value: 'theirs', appliedIndex: 2 });
@@ -121,7 +121,7 @@ test('a follower forwards writes to its leader and serves stale reads itself (th
     { type: 'refused', error: 'no leader is known here' },
   ]);
   expect(single.submit(read('stale'))).toMatchObject([{ type: 'ok', value: null }]);
-  await single.receiveRaft('n2', append(1, [0, 0], {}));
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
   single.sent.length = 0;
   const answers = single.submit(put('v'));
   const [forward] = single.takeForwardedTo('n2');
@@ -139,9 +139,9 @@ test('a follower forwards writes to its leader and serves stale reads itself (th
 test('a follower requests a lease read only for lease consistency (thesis §6.4.1)', async () => {
   for (const consistency of ['lease', 'linearizable'] as const) {
     const single = await SingleDriver.start();
-    await single.receiveRaft('n2', append(1, [0, 0], {}));
+    await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
     single.submit(read(consistency));
-    await single.settle();
+    await single.runUntilIdle();
     const lease = consistency === 'lease';
     expect(single.sent).toContainEqual([
       n2,
@@ -154,7 +154,7 @@ test('an installed snapshot replaces log and state, and the writes it covers get
   const single = await SingleDriver.start({ segmentBytesMax: 1 });
   await single.winElection();
   const answers = single.submit(...Array.from({ length: 12 }, (_, i) => put(String(i))));
-  await single.settle();
+  await single.runUntilIdle();
   await single.receiveRaft('n2', singleChunkSnapshot(positionAt(9), 'of the snapshot'));
   const { snapshot, lastApplied, log } = single.driver.status();
   expect({ installed: snapshot.installed, lastApplied, log }).toEqual({
@@ -176,7 +176,7 @@ test('an installed snapshot replaces log and state, and the writes it covers get
 
 test('a snapshot that was renamed just before a crash replaces the log at startup (§7)', async () => {
   const before = await SingleDriver.start({ segmentBytesMax: 1 });
-  await before.receiveRaft('n2', append(1, [0, 0], { entries: [putEntry(1, 1, 'old')] }));
+  await before.receiveRaft('n2', appendEntries(1, [0, 0], { entries: [putEntry(1, 1, 'old')] }));
   before.driver.stop();
   const disk = before.disk.afterCrash();
   disk.append(snapshotName(positionAt(9)), snapshotOf(positionAt(9)));
@@ -191,7 +191,10 @@ test('a snapshot that was renamed just before a crash replaces the log at startu
     queues: { held: 0 },
   });
   expect([...disk.files.keys()]).not.toContain('snapshot-received-1.part');
-  await single.receiveRaft('n2', append(3, [9, 3], { entries: [{ ...putEntry(10, 3, 'new') }] }));
+  await single.receiveRaft(
+    'n2',
+    appendEntries(3, [9, 3], { entries: [{ ...putEntry(10, 3, 'new') }] }),
+  );
   single.sent.length = 0;
   await single.receiveRaft('n3', requestVote(2, 9, 99));
   expect(single.sent, 'no write is pending').toHaveLength(1);
@@ -207,7 +210,7 @@ test('a snapshot that was renamed just before a crash replaces the log at startu
 
 test('vote responses wait for a slow fsync and are then sent without duplicates (§5.2)', async () => {
   const single = await SingleDriver.start();
-  await single.advance(ELECTION_NS.minNs);
+  await single.advanceClock(ELECTION_NS.minNs);
   const gate = Promise.withResolvers<void>();
   single.disk.gate = gate.promise;
   single.sent.length = 0;
@@ -221,15 +224,15 @@ test('vote responses wait for a slow fsync and are then sent without duplicates 
   expect(single.sent).toEqual([]);
   expect(single.driver.status().queues.held).toBe(6);
   gate.resolve();
-  await single.settle();
+  await single.runUntilIdle();
   const sentTo = (to: typeof n2, message: Message): unknown => [to, { type: 'raft', message }];
   expect(single.sent).toEqual([
-    sentTo(n2, vote(5, true)),
-    sentTo(n3, vote(5, false)),
-    sentTo(n3, vote(5, false, true)),
-    sentTo(n2, vote(5, false, true)),
-    sentTo(n2, vote(6, true)),
-    sentTo(n3, vote(6, false)),
+    sentTo(n2, voteResponse(5, true)),
+    sentTo(n3, voteResponse(5, false)),
+    sentTo(n3, voteResponse(5, false, true)),
+    sentTo(n2, voteResponse(5, false, true)),
+    sentTo(n2, voteResponse(6, true)),
+    sentTo(n3, voteResponse(6, false)),
   ]);
   expect(single.driver.status().queues.held).toBe(0);
   await single.receiveRaft('n3', requestVote(6, 0, 0));
@@ -238,16 +241,16 @@ test('vote responses wait for a slow fsync and are then sent without duplicates 
 
 test('a candidate with a slow disk sends each peer one vote request (§5.2)', async () => {
   const single = await SingleDriver.start();
-  await single.advance(ELECTION_NS.maxNs);
+  await single.advanceClock(ELECTION_NS.maxNs);
   const gate = Promise.withResolvers<void>();
   single.disk.gate = gate.promise;
   single.sent.length = 0;
-  await single.receiveRaft('n2', vote(1, true, true));
-  await single.advance(3 * HEARTBEAT_NS);
+  await single.receiveRaft('n2', voteResponse(1, true, true));
+  await single.advanceClock(3 * HEARTBEAT_NS);
   await single.receiveRaft('n2', requestVote(1, 0, 0));
   expect(single.sent).toEqual([]);
   gate.resolve();
-  await single.settle();
+  await single.runUntilIdle();
   expect(single.sent).toMatchObject([
     [n2, { message: { type: 'request-vote' } }],
     [n3, { message: { type: 'request-vote' } }],
@@ -264,7 +267,7 @@ test('a follower forwards a membership change to its leader, or rejects it witho
     single.driver.changeMembers(change, (answer) => answers.push(answer));
   ask();
   expect(answers.splice(0)).toEqual([{ type: 'refused', error: 'no leader is known here' }]);
-  await single.receiveRaft('n2', append(1, [0, 0], {}));
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
   single.sent.length = 0;
   ask();
   const [forward] = single.takeForwardedTo('n2');
@@ -274,9 +277,9 @@ test('a follower forwards a membership change to its leader, or rejects it witho
   await single.receive('n2', { type: 'change-answer', id, answer });
   expect(answers.splice(0)).toEqual([answer]);
   ask();
-  await single.advance(6);
+  await single.advanceClock(6);
   expect(answers).toEqual([]);
-  await single.advance(1);
+  await single.advanceClock(1);
   expect(answers).toMatchObject([{ type: 'unknown' }]);
 });
 
@@ -291,16 +294,16 @@ test('a leader performs local and forwarded membership changes, and requires add
   const known = single.configurations.length;
   await single.receive('n3', { type: 'forward-change', id: 5, change: CHANGE });
   ask(CHANGE);
-  await single.settle();
+  await single.runUntilIdle();
   expect(answers, 'only one change runs at a time').toMatchObject([{ type: 'refused' }]);
   const [, lastSent] = single.sent.findLast(([to]) => to === n2) ?? [];
   const round =
     lastSent?.type === 'raft' && 'round' in lastSent.message ? lastSent.message.round : 0;
-  await single.receiveRaft('n2', acknowledge(1, 1, round));
+  await single.receiveRaft('n2', appendAck(1, 1, round));
   expect(single.configurations.slice(known)).toMatchObject([{ outgoing: ['n1', 'n2', 'n3'] }]);
   single.sent.length = 0;
-  await single.receiveRaft('n2', acknowledge(1, 2));
-  await single.receiveRaft('n2', acknowledge(1, 3));
+  await single.receiveRaft('n2', appendAck(1, 2));
+  await single.receiveRaft('n2', appendAck(1, 3));
   expect(single.takeForwardedTo('n3')).toEqual([
     { type: 'change-answer', id: 5, answer: { type: 'ok', index: 3 } },
   ]);
@@ -314,12 +317,12 @@ test('a write held during a leadership transfer is forwarded to the new leader (
   const single = await SingleDriver.start();
   await single.winElection();
   const transferred = single.submit({ type: 'transfer', to: n2 });
-  await single.settle();
+  await single.runUntilIdle();
   const answers = single.submit(put('v'));
-  await single.settle();
+  await single.runUntilIdle();
   expect([answers, transferred]).toEqual([[], []]);
   single.sent.length = 0;
-  await single.receiveRaft('n2', append(2, [1, 1], {}));
+  await single.receiveRaft('n2', appendEntries(2, [1, 1], {}));
   expect(transferred).toMatchObject([{ type: 'ok', value: 'n2' }]);
   expect(single.takeForwardedTo('n2')).toMatchObject([{ type: 'forward', request: put('v') }]);
 });
@@ -328,14 +331,14 @@ test('the old leader commits a held write after the leadership transfer fails (t
   const single = await SingleDriver.start();
   await single.winElection();
   const transferred = single.submit({ type: 'transfer', to: n3 });
-  await single.settle();
+  await single.runUntilIdle();
   const answers = single.submit(put('v'));
-  await single.advance(ELECTION_NS.minNs - 1);
-  await single.receiveRaft('n2', acknowledge(1, 1));
+  await single.advanceClock(ELECTION_NS.minNs - 1);
+  await single.receiveRaft('n2', appendAck(1, 1));
   expect([answers, transferred]).toEqual([[], []]);
-  await single.advance(1);
+  await single.advanceClock(1);
   expect(transferred).toMatchObject([{ type: 'refused' }]);
-  await single.receiveRaft('n2', acknowledge(1, 2));
+  await single.receiveRaft('n2', appendAck(1, 2));
   expect(answers).toMatchObject([{ type: 'ok' }]);
 });
 
@@ -343,12 +346,12 @@ test('requests held during a leadership transfer are rejected if no new leader a
   const single = await SingleDriver.start();
   await single.winElection();
   single.submit({ type: 'transfer', to: n2 });
-  await single.settle();
-  await single.receiveRaft('n3', vote(2, false));
+  await single.runUntilIdle();
+  await single.receiveRaft('n3', voteResponse(2, false));
   expect(single.driver.status()).toMatchObject({ role: 'follower', leader: undefined });
   const answers = single.submit(put('v'), read('linearizable'));
   expect(answers).toEqual([]);
-  await single.advance(ELECTION_NS.minNs);
+  await single.advanceClock(ELECTION_NS.minNs);
   expect(answers).toEqual([
     { type: 'refused', error: 'no leader is known here' },
     { type: 'refused', error: 'no leader is known here' },
@@ -359,21 +362,21 @@ test('a leader probes a follower after their connection breaks', async () => {
   const single = await SingleDriver.start();
   await single.winElection();
   single.submit(put('v'));
-  await single.settle();
+  await single.runUntilIdle();
   single.sent.length = 0;
   single.driver.disconnected(n2);
-  await single.settle();
+  await single.runUntilIdle();
   expect(single.sent).toMatchObject([[n2, { message: { type: 'append-entries', entries: [{}] } }]]);
 });
 
 test('with fsync=interval the WAL is synced once per interval', async () => {
   const single = await SingleDriver.start({ fsync: 'interval', fsyncIntervalNs: 7 });
   const { syncs } = single.disk;
-  await single.advance(6);
+  await single.advanceClock(6);
   expect(single.disk.syncs).toBe(syncs);
-  await single.advance(1);
+  await single.advanceClock(1);
   expect(single.disk.syncs).toBe(syncs + 1);
-  await single.advance(7);
+  await single.advanceClock(7);
   expect(single.disk.syncs).toBe(syncs + 2);
 });
 
@@ -382,11 +385,11 @@ test('writes wait for the batch delay and are appended together', async () => {
   await single.winElection();
   const { lastIndex } = single.driver.status().log;
   single.submit(put('1'));
-  await single.advance(5);
+  await single.advanceClock(5);
   single.submit(put('2'));
-  await single.advance(4);
+  await single.advanceClock(4);
   expect(single.driver.status()).toMatchObject({ queues: { delayed: 2 }, log: { lastIndex } });
-  await single.advance(1);
+  await single.advanceClock(1);
   expect(single.driver.status()).toMatchObject({
     queues: { delayed: 0 },
     log: { lastIndex: lastIndex + 2 },
@@ -397,7 +400,7 @@ test.each([true, false])(
   'a stopped node sends nothing and reports no error (pending fsync fails: %s)',
   async (fails) => {
     const single = await SingleDriver.start();
-    await single.advance(ELECTION_NS.minNs);
+    await single.advanceClock(ELECTION_NS.minNs);
     const gate = Promise.withResolvers<void>();
     single.disk.gate = gate.promise;
     await single.receiveRaft('n2', requestVote(5, 0, 0));
@@ -406,7 +409,7 @@ test.each([true, false])(
     single.disk.failsNextSync = fails;
     gate.resolve();
     await single.receiveRaft('n3', requestVote(6, 0, 0));
-    await single.advance(ELECTION_NS.maxNs);
+    await single.advanceClock(ELECTION_NS.maxNs);
     expect(single.sent).toEqual([]);
     expect(single.fatal).toEqual([]);
     expect(single.driver.status().term).toBe(5);
@@ -416,9 +419,9 @@ test.each([true, false])(
 test('a fatal error is reported once and stops the node', async () => {
   const single = await SingleDriver.start();
   const entries = [putEntry(1, 1, 'v')];
-  await single.receiveRaft('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-  await single.receiveRaft('n3', append(3, [1, 2], {}));
-  await single.receiveRaft('n3', append(3, [1, 2], {}));
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
+  await single.receiveRaft('n3', appendEntries(3, [1, 2], {}));
+  await single.receiveRaft('n3', appendEntries(3, [1, 2], {}));
   expect(single.fatal).toMatchObject([{ message: expect.stringContaining('from n3') }]);
 });
 
@@ -430,20 +433,20 @@ test('onConfiguration is called once per configuration (§6)', async () => {
 
 test('a forwarded request has an unknown outcome after the request timeout (thesis §6.3)', async () => {
   const single = await SingleDriver.start({ requestTimeoutNs: 7 });
-  await single.receiveRaft('n2', append(1, [0, 0], {}));
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
   const answers = single.submit(put('v'));
-  await single.advance(6);
+  await single.advanceClock(6);
   expect(answers).toEqual([]);
-  await single.advance(1);
+  await single.advanceClock(1);
   expect(answers).toMatchObject([{ type: 'unknown' }]);
 });
 
 test('a confirmed read waits for its read index, and an unconfirmed read is rejected (thesis §6.4)', async () => {
   const single = await SingleDriver.start();
-  await single.receiveRaft('n2', append(1, [0, 0], {}));
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], {}));
   single.sent.length = 0;
   const answers = single.submit(read('linearizable'));
-  await single.settle();
+  await single.runUntilIdle();
   const answer = {
     type: 'read-index-response',
     term: term(1),
@@ -452,20 +455,20 @@ test('a confirmed read waits for its read index, and an unconfirmed read is reje
   await single.receiveRaft('n2', { ...answer, readIndex: logIndex(1), lease: false });
   expect(answers).toEqual([]);
   const entries = [putEntry(1, 1, 'v')];
-  await single.receiveRaft('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
   expect(answers.splice(0)).toMatchObject([{ type: 'ok', value: 'v' }]);
 
   const refused = single.submit(read('linearizable'));
-  await single.advance(ELECTION_NS.maxNs);
+  await single.advanceClock(ELECTION_NS.maxNs);
   expect(refused).toEqual([{ type: 'refused', error: 'no leader confirmed the read' }]);
 });
 
 test('a read that would wait for a snapshot transfer is rejected (RATIS-2511)', async () => {
   const single = await SingleDriver.start();
-  await single.receiveRaft('n2', append(3, [0, 0], {}));
+  await single.receiveRaft('n2', appendEntries(3, [0, 0], {}));
   single.sent.length = 0;
   const answers = single.submit(read('linearizable'));
-  await single.settle();
+  await single.runUntilIdle();
   await single.receiveRaft('n2', installSnapshot(3, positionAt(9)));
   expect(answers).toEqual([]);
   const answer = {
@@ -482,7 +485,7 @@ test('a read that would wait for a snapshot transfer is rejected (RATIS-2511)', 
 test('a lease read is not served if the lease expires between the step and the response (thesis §6.4.1)', async () => {
   let stoodStillNs = 0;
   let onStep = (): void => {};
-  const observer = makeObserver({ stepped: () => onStep() });
+  const observer = makeObserver({ onStep: () => onStep() });
   const single = await SingleDriver.start({ observer });
   onStep = () => {
     single.nowNs += stoodStillNs;
@@ -496,16 +499,16 @@ test('a lease read is not served if the lease expires between the step and the r
         : [],
     );
   single.submit(read('lease'));
-  await single.settle();
+  await single.runUntilIdle();
   // The lease counts from the heartbeat, CheckQuorum from the response, so the lease ends first.
   single.nowNs += 10;
-  await single.receiveRaft('n2', acknowledge(1, 1, Math.max(...rounds())));
+  await single.receiveRaft('n2', appendAck(1, 1, Math.max(...rounds())));
   const served = single.submit(read('lease'));
-  await single.settle();
+  await single.runUntilIdle();
   expect(served).toMatchObject([{ type: 'ok' }]);
   stoodStillNs = ELECTION_NS.minNs - 10;
   const late = single.submit(read('lease'));
-  await single.settle();
+  await single.runUntilIdle();
   expect(late).toEqual([]);
 });
 
@@ -513,27 +516,27 @@ test('a leader that is deposed in the turn in which a write arrives rejects the 
   const single = await SingleDriver.start();
   await single.winElection();
   single.driver.disconnected(n3);
-  const higher = { type: 'raft', message: vote(7, false) } as const;
+  const higher = { type: 'raft', message: voteResponse(7, false) } as const;
   single.driver.receive(n3, encodePeerMessage(higher));
   const answers = single.submit(put('v'));
-  await single.settle();
+  await single.runUntilIdle();
   expect(answers).toEqual([{ type: 'refused', error: 'this node does not lead' }]);
 });
 
 test('syncing a vote does not acknowledge an entry of a later write (§5.3)', async () => {
   const single = await SingleDriver.start();
-  await single.advance(ELECTION_NS.minNs);
+  await single.advanceClock(ELECTION_NS.minNs);
   const [vote5, entry] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   single.disk.gate = vote5.promise;
   single.sent.length = 0;
   await single.receiveRaft('n2', requestVote(5, 0, 0));
-  await single.receiveRaft('n2', append(5, [0, 0], { entries: [putEntry(1, 5, 'v')] }));
+  await single.receiveRaft('n2', appendEntries(5, [0, 0], { entries: [putEntry(1, 5, 'v')] }));
   single.disk.gate = entry.promise;
   vote5.resolve();
-  await single.settle();
+  await single.runUntilIdle();
   expect(single.sent).toMatchObject([[n2, { message: { type: 'vote-response', granted: true } }]]);
   entry.resolve();
-  await single.settle();
+  await single.runUntilIdle();
   expect(single.sent.at(-1)).toMatchObject([n2, { message: { result: { matchIndex: 1 } } }]);
 });
 
@@ -541,14 +544,14 @@ test('heartbeats cause no WAL writes', async () => {
   const single = await SingleDriver.start();
   await single.winElection();
   const { walBatches } = single.driver.status();
-  await single.advance(5 * HEARTBEAT_NS);
+  await single.advanceClock(5 * HEARTBEAT_NS);
   expect(single.driver.status()).toMatchObject({ walBatches, role: 'leader' });
 });
 
 test('log time continues from the last applied timestamp, also after a snapshot or a restart', async () => {
   const stamps: number[] = [];
   const observer = makeObserver({
-    stepped(inputs) {
+    onStep(inputs) {
       for (const input of inputs) {
         if (input.type === 'propose') stamps.push(decodeStamped(input.data).timeMs);
       }
@@ -556,12 +559,12 @@ test('log time continues from the last applied timestamp, also after a snapshot 
   });
   /** Returns the timestamp of the node's first write as leader. */
   const stampOf = async (single: SingleDriver): Promise<number | undefined> => {
-    await single.advance(ELECTION_NS.maxNs);
+    await single.advanceClock(ELECTION_NS.maxNs);
     const { term: at } = single.driver.status();
-    await single.receiveRaft('n2', vote(at + 1, true, true));
-    await single.receiveRaft('n2', vote(at + 1, true));
+    await single.receiveRaft('n2', voteResponse(at + 1, true, true));
+    await single.receiveRaft('n2', voteResponse(at + 1, true));
     single.submit(put('v'));
-    await single.settle();
+    await single.runUntilIdle();
     return stamps.pop();
   };
   const timeMs = 1_000_000;
@@ -569,8 +572,8 @@ test('log time continues from the last applied timestamp, also after a snapshot 
   const data = encodeStamped({ timeMs, acknowledged: 0, command });
   const entries = [{ ...putEntry(1, 1, 'v'), data }];
   const single = await SingleDriver.start({ observer, snapshots: { threshold: 1, trailing: 0 } });
-  await single.receiveRaft('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-  await single.advance(ELECTION_NS.minNs / 2);
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
+  await single.advanceClock(ELECTION_NS.minNs / 2);
   expect(single.driver.status()).toMatchObject({
     snapshot: { taken: 1, lastIndex: 1 },
     log: { firstIndex: 2 },
@@ -586,8 +589,8 @@ test('log time continues from the last applied timestamp, also after a snapshot 
 test('startup does not rewrite a snapshot that the log already continues (§7)', async () => {
   const single = await SingleDriver.start({ snapshots: { threshold: 1, trailing: 0 } });
   const entries = [putEntry(1, 1, 'v')];
-  await single.receiveRaft('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-  await single.advance(ELECTION_NS.minNs / 2);
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
+  await single.advanceClock(ELECTION_NS.minNs / 2);
   single.driver.stop();
   const disk = single.disk.afterCrash();
   const written: string[] = [];
@@ -608,7 +611,7 @@ test.each(['begun', 'taken'])(
     const { promise: isSynced, resolve: goOn } = Promise.withResolvers<void>();
     const disk = new MemoryDisk();
     const observer = makeObserver({
-      snapshot(event) {
+      onSnapshotEvent(event) {
         captured.push(event.type);
         if (event.type === type) disk.gate = isSynced;
       },
@@ -616,14 +619,17 @@ test.each(['begun', 'taken'])(
     const snapshots = { threshold: 1, trailing: 0 };
     const single = await SingleDriver.start({ observer, snapshots, segmentBytesMax: 1 }, disk);
     const entries = [putEntry(1, 1, 'v')];
-    await single.receiveRaft('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-    await single.advance(ELECTION_NS.minNs / 2);
+    await single.receiveRaft(
+      'n2',
+      appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }),
+    );
+    await single.advanceClock(ELECTION_NS.minNs / 2);
     single.driver.stop();
     const files = [...disk.files.keys()].filter((name) => !name.startsWith('snapshot'));
     const { length } = captured;
     expect(captured.at(-1)).toBe(type);
     goOn();
-    await single.settle();
+    await single.runUntilIdle();
     expect(captured).toHaveLength(length);
     expect([...disk.files.keys()]).toEqual(expect.arrayContaining(files));
   },
@@ -634,9 +640,9 @@ test('a leader keeps one snapshot and resends a chunk after the connection to a 
   await single.winElection();
   for (const index of [2, 3, 4]) {
     single.submit(put(String(index)));
-    await single.settle();
-    await single.receiveRaft('n2', acknowledge(1, index));
-    await single.advance(HEARTBEAT_NS / 2);
+    await single.runUntilIdle();
+    await single.receiveRaft('n2', appendAck(1, index));
+    await single.advanceClock(HEARTBEAT_NS / 2);
   }
   const names = [...single.disk.files.keys()].filter((name) => name.endsWith('.snap'));
   expect(names).toEqual([snapshotName(positionAt(4, 1))]);
@@ -652,21 +658,21 @@ test('a leader keeps one snapshot and resends a chunk after the connection to a 
   await single.receiveRaft('n3', { type: 'append-response', term: term(1), round, result });
   expect(captured('install-snapshot')).toHaveLength(1);
   single.driver.disconnected(n3);
-  await single.settle();
+  await single.runUntilIdle();
   expect(captured('install-snapshot')).toHaveLength(1);
 });
 
 test('the observer sees restore, apply and snapshot events, and a rejected message does not stop the node', async () => {
   const seen: unknown[] = [];
   const observer = makeObserver({
-    applied: ({ index }) => void seen.push(['applied', index]),
-    snapshot: ({ type }) => void seen.push(type),
+    onEntryApplied: ({ index }) => void seen.push(['applied', index]),
+    onSnapshotEvent: ({ type }) => void seen.push(type),
   });
   const rejected: unknown[] = [];
   const single = await SingleDriver.start({ observer, onRejected: (what) => rejected.push(what) });
   const entries = [putEntry(1, 1, 'v')];
-  await single.receiveRaft('n2', append(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
-  await single.receiveRaft('n3', append(3, [1, 2], {}));
+  await single.receiveRaft('n2', appendEntries(1, [0, 0], { entries, leaderCommit: logIndex(1) }));
+  await single.receiveRaft('n3', appendEntries(3, [1, 2], {}));
   expect(seen).toEqual(['restored', ['applied', 1]]);
   expect(rejected).toMatchObject([{ from: 'n3' }]);
   expect(single.fatal).toEqual([]);

@@ -174,13 +174,13 @@ export async function rewriteSnapshot(disk: Disk, { name, bytes }: StoredSnapsho
 
 /** Builds a state machine incrementally from the bytes of a snapshot. */
 export class SnapshotRestorer {
-  readonly #rows: ReturnType<typeof StateMachine.restoring>;
+  readonly #rows: ReturnType<typeof StateMachine.createRestorer>;
   readonly #reader: SnapshotReader;
   #configuration: Configuration | undefined;
 
   /** @param last - the position that the snapshot header must name */
   constructor({ clusterId, stateRules }: SnapshotRestoreOptions, last: LogPosition) {
-    this.#rows = StateMachine.restoring(stateRules);
+    this.#rows = StateMachine.createRestorer(stateRules);
     this.#reader = new SnapshotReader({
       onHead: (head) => {
         if (head.clusterId !== clusterId) {

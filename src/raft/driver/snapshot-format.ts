@@ -53,7 +53,7 @@ export class SnapshotWriter {
     const writer = new ByteWriter();
     writer.u8(FORMAT_VERSION).text(clusterId).u53(last.index).u53(last.term);
     writeConfiguration(writer, configuration);
-    return this.#encodeRecord(RECORD_KIND_HEADER, writer.finish());
+    return this.#encodeRecord(RECORD_KIND_HEADER, writer.viewWrittenBytes());
   }
 
   /**
@@ -62,15 +62,15 @@ export class SnapshotWriter {
    * @param rows - the result of one call of `FrozenState.next`
    */
   encodeStatePrefix(rows: Uint8Array): Uint8Array {
-    return this.#encodeRecordHeader(RECORD_KIND_STATE, rows).finish();
+    return this.#encodeRecordHeader(RECORD_KIND_STATE, rows).viewWrittenBytes();
   }
 
   encodeEnd(): Uint8Array {
-    return this.#encodeRecord(RECORD_KIND_END, new ByteWriter().u53(this.bytes).finish());
+    return this.#encodeRecord(RECORD_KIND_END, new ByteWriter().u53(this.bytes).viewWrittenBytes());
   }
 
   #encodeRecord(kind: number, payload: Uint8Array): Uint8Array {
-    return this.#encodeRecordHeader(kind, payload).raw(payload).finish();
+    return this.#encodeRecordHeader(kind, payload).raw(payload).viewWrittenBytes();
   }
 
   #encodeRecordHeader(kind: number, payload: Uint8Array): ByteWriter {
@@ -81,7 +81,7 @@ export class SnapshotWriter {
       .u32(this.#number)
       .u32(payload.length)
       .u32(crc32c(payload));
-    this.#chain = chainChecksum(this.#chain, writer.finish());
+    this.#chain = chainChecksum(this.#chain, writer.viewWrittenBytes());
     this.#number += 1;
     this.bytes += RECORD_HEADER_BYTES + payload.length;
     return writer.u32(this.#chain);
@@ -89,7 +89,7 @@ export class SnapshotWriter {
 }
 
 function chainChecksum(before: number, header: Uint8Array): number {
-  return crc32c(new ByteWriter().u32(before).raw(header).finish());
+  return crc32c(new ByteWriter().u32(before).raw(header).viewWrittenBytes());
 }
 
 /** A snapshot is corrupt. The message gives the byte offset. */
@@ -185,7 +185,7 @@ export class SnapshotReader {
       case RECORD_KIND_END: {
         const reader = new ByteReader(payload);
         const bytes = reader.u53();
-        reader.end();
+        reader.expectEnd();
         if (bytes !== this.#bytes)
           throw new DecodeError(`the end record states a wrong snapshot size: ${bytes} bytes`);
         this.#isComplete = true;
@@ -209,7 +209,7 @@ function readSnapshotHeader(payload: Uint8Array): SnapshotHeader {
   const clusterId = reader.text();
   const last = { index: logIndex(reader.u53()), term: term(reader.u53()) };
   const configuration = readConfiguration(reader);
-  reader.end();
+  reader.expectEnd();
   return { clusterId, last, configuration };
 }
 

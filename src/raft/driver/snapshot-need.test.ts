@@ -17,24 +17,24 @@ function put(key: string, value: string): Request {
 async function installedAfterReturn(roundTripMs: number): Promise<number> {
   const cluster = new TestDrivers(3, 'always', { snapshots: { threshold: 100, trailing: 0 } });
   await cluster.startAll();
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   const behind = defined(
     cluster.ids.findLast((id) => id !== leader),
     'the cluster must have a follower',
   );
   cluster.crash(behind);
   for (let i = 0; i < 150; i++) await cluster.request(leader, put('k', `${i}`));
-  await cluster.advance(100 * MS);
+  await cluster.advanceClock(100 * MS);
   const isFar = (from: NodeId, to: NodeId): boolean => from === behind || to === behind;
   cluster.route = (from, to, _bytes, arrive) =>
-    cluster.after(isFar(from, to) ? (roundTripMs * MS) / 2 : 0, arrive);
+    cluster.scheduleAfter(isFar(from, to) ? (roundTripMs * MS) / 2 : 0, arrive);
   await cluster.start(behind);
   const write = (): void => {
     for (let i = 0; i < 10; i++) cluster.driver(leader).submit(put('k', 'v'), () => {});
-    cluster.after(4 * MS, write);
+    cluster.scheduleAfter(4 * MS, write);
   };
   write();
-  await cluster.advance(5000 * MS);
+  await cluster.advanceClock(5000 * MS);
   return cluster.driver(behind).status().snapshot.installed;
 }
 

@@ -16,11 +16,11 @@ test('a new leader resumes the snapshot transfer of its predecessor, although th
   const events: SnapshotEvent[] = [];
   const ignore = (): void => {};
   const observer = (): DriverObserver => ({
-    restored: ignore,
-    stepped: ignore,
-    written: ignore,
-    applied: ignore,
-    snapshot: (event) => void events.push(event),
+    onRestored: ignore,
+    onStep: ignore,
+    onBatchWritten: ignore,
+    onEntryApplied: ignore,
+    onSnapshotEvent: (event) => void events.push(event),
   });
   const config: { configuration?: CoreConfig['configuration'] } = {};
   const cluster = new TestDrivers(3, 'always', {
@@ -35,22 +35,22 @@ test('a new leader resumes the snapshot transfer of its predecessor, although th
     await cluster.start(id);
   };
   for (const id of cluster.ids) await start(id);
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   const [, behind = leader] = cluster.ids.filter((id) => id !== leader);
   cluster.crash(behind);
   for (let i = 0; i < 60; i++) {
     expect(await cluster.request(leader, put(`key${i}`, 'v'.repeat(100)))).toMatchObject({
       type: 'ok',
     });
-    await cluster.advance(2 * MS);
+    await cluster.advanceClock(2 * MS);
   }
-  await cluster.advance(200 * MS);
+  await cluster.advanceClock(200 * MS);
   // The leader crashes when half of the snapshot has been sent.
   let chunks = 0;
   cluster.route = (_from, to, bytes, arrive) => {
     const isChunk = to === behind && bytes.length > 200;
     if (isChunk) chunks += 1;
-    cluster.after(isChunk ? 5 * MS : 0, arrive);
+    cluster.scheduleAfter(isChunk ? 5 * MS : 0, arrive);
   };
   await start(behind);
   await cluster.runUntil(() => chunks >= 12);
@@ -66,14 +66,15 @@ test('a node that is receiving a snapshot rejects linearizable reads promptly (R
     snapshots: { threshold: 10, trailing: 0, chunkBytes: 64, windowBytes: 64 },
   });
   await cluster.startAll();
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   const [, behind = leader] = cluster.ids.filter((id) => id !== leader);
   cluster.crash(behind);
   for (let i = 0; i < 40; i++) await cluster.request(leader, put(`${i}`, 'v'.repeat(200)));
-  await cluster.advance(100 * MS);
-  cluster.route = (_from, to, _bytes, arrive) => cluster.after(to === behind ? 30 * MS : 0, arrive);
+  await cluster.advanceClock(100 * MS);
+  cluster.route = (_from, to, _bytes, arrive) =>
+    cluster.scheduleAfter(to === behind ? 30 * MS : 0, arrive);
   await cluster.start(behind);
-  await cluster.advance(2000 * MS);
+  await cluster.advanceClock(2000 * MS);
   expect(cluster.driver(behind).status()).toMatchObject({ leader, snapshot: { installed: 0 } });
   const sinceNs = cluster.nowNs;
   const read: Request = { type: 'read', key: '1', consistency: 'linearizable' };

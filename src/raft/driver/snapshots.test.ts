@@ -19,7 +19,7 @@ function cluster(
     snapshots: { threshold: 20, trailing: 5, sliceBytes: 64, chunkBytes: 100, windowBytes: 300 },
     segmentBytesMax: 800,
     observer: (id) => ({
-      snapshot(event) {
+      onSnapshotEvent(event) {
         const list = events.get(id) ?? [];
         events.set(id, list);
         list.push(event);
@@ -43,7 +43,7 @@ async function putMany(drivers: TestDrivers, from: number, to: number): Promise<
   for (let i = from; i <= to; i++) {
     expect(await put(drivers, `k${i % 10}`, `v${i}`), `write ${i}`).toMatchObject({ type: 'ok' });
     // Time must pass because snapshot slices are separated by pauses.
-    await drivers.advance(2 * MS);
+    await drivers.advanceClock(2 * MS);
   }
 }
 
@@ -61,7 +61,7 @@ const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(nodeId) as [NodeId, NodeId, NodeId];
 test('taking a snapshot compacts the log and removes old segments and snapshots', async () => {
   const { drivers } = cluster(1);
   await drivers.startAll();
-  await drivers.elect();
+  await drivers.runUntilElected();
   await putMany(drivers, 1, 100);
   await drivers.runUntil(() => !drivers.driver(n1).status().snapshot.isTaking);
   const { log, snapshot, lastApplied } = drivers.driver(n1).status();
@@ -78,12 +78,12 @@ test('taking a snapshot compacts the log and removes old segments and snapshots'
 test('a node restarts from its snapshot and the log after it', async () => {
   const { drivers, events } = cluster(1);
   await drivers.startAll();
-  await drivers.elect();
+  await drivers.runUntilElected();
   await putMany(drivers, 1, 70);
   for (let incarnation = 0; incarnation < 3; incarnation++) {
     drivers.crash(n1);
     await drivers.start(n1);
-    await drivers.elect();
+    await drivers.runUntilElected();
     const restored = events.get(n1)?.findLast(({ type }) => type === 'restored');
     expect(restored).toMatchObject({ last: { index: expect.any(Number) as number } });
     await drivers.runUntil(() => drivers.driver(n1).status().lastApplied > 70);
@@ -102,7 +102,7 @@ test('a node restarts from its snapshot and the log after it', async () => {
 test('a follower that was down for a long time catches up by snapshot while writes continue', async () => {
   const { drivers, events } = cluster(3);
   await drivers.startAll();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   const follower = defined(
     [n1, n2, n3].find((id) => id !== leader),
     'the cluster must have a follower',
@@ -127,7 +127,7 @@ test('a follower that was down for a long time catches up by snapshot while writ
 test('a snapshot transfer completes although chunks are lost and reordered', async () => {
   const { drivers, events } = cluster(3);
   await drivers.startAll();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   const follower = defined(
     [n1, n2, n3].find((id) => id !== leader),
     'the cluster must have a follower',
@@ -143,7 +143,7 @@ test('a snapshot transfer completes although chunks are lost and reordered', asy
       // Half of the chunks are lost, and some are reordered.
       if (chunks % 2 === 0) return;
     }
-    drivers.after(chunks % 3 === 0 ? 30 * MS : MS, arrive);
+    drivers.scheduleAfter(chunks % 3 === 0 ? 30 * MS : MS, arrive);
   };
   await drivers.start(follower);
   await drivers.runUntil(() => drivers.driver(follower).status().snapshot.installed > 0);
@@ -157,7 +157,7 @@ test('recovery falls back from a corrupt snapshot to the previous one if the log
     snapshots: { threshold: 20, trailing: 1000, sliceBytes: 64 },
   });
   await drivers.startAll();
-  await drivers.elect();
+  await drivers.runUntilElected();
   await putMany(drivers, 1, 70);
   await drivers.runUntil(() => !drivers.driver(n1).status().snapshot.isTaking);
   drivers.crash(n1);
@@ -166,24 +166,24 @@ test('recovery falls back from a corrupt snapshot to the previous one if the log
     filesOf(drivers, n1).findLast((name) => parseSnapshotName(name) !== undefined),
     'a snapshot must have been taken',
   );
-  disk.damage(newest, 30);
+  disk.flipBit(newest, 30);
   await drivers.start(n1);
   const restored = events.get(n1)?.findLast(({ type }) => type === 'restored');
   expect(restored).toMatchObject({ damages: [expect.stringContaining(`${newest} at byte 0`)] });
-  await drivers.elect();
+  await drivers.runUntilElected();
   for (let i = 61; i <= 70; i++) expect(await stale(drivers, n1, `k${i % 10}`)).toBe(`v${i}`);
 });
 
 test('a node whose only usable snapshot is corrupt refuses to start and reports the byte offset', async () => {
   const { drivers } = cluster(1);
   await drivers.startAll();
-  await drivers.elect();
+  await drivers.runUntilElected();
   await putMany(drivers, 1, 70);
   await drivers.runUntil(() => !drivers.driver(n1).status().snapshot.isTaking);
   drivers.crash(n1);
   const disk = defined(drivers.disks.get(n1), 'a disk');
   for (const name of filesOf(drivers, n1))
-    if (parseSnapshotName(name) !== undefined) disk.damage(name, 90);
+    if (parseSnapshotName(name) !== undefined) disk.flipBit(name, 90);
   const before = filesOf(drivers, n1);
   await expect(drivers.start(n1)).rejects.toThrow(/entry \d+.*snap at byte/);
   expect(filesOf(drivers, n1), 'the directory is unchanged').toEqual(before);
@@ -192,7 +192,7 @@ test('a node whose only usable snapshot is corrupt refuses to start and reports 
 test('a node with a compacted log and no snapshot refuses to start', async () => {
   const { drivers } = cluster(1);
   await drivers.startAll();
-  await drivers.elect();
+  await drivers.runUntilElected();
   await putMany(drivers, 1, 70);
   await drivers.runUntil(() => !drivers.driver(n1).status().snapshot.isTaking);
   drivers.crash(n1);

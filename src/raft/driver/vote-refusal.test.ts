@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
 import type { CoreConfig } from '../core/core-config.ts';
-import { append } from '../core/testing/messages.ts';
+import { appendEntries } from '../core/testing/messages.ts';
 import { ELECTION_NS } from '../core/testing/network.ts';
 import type { NodeId } from '../core/types.ts';
 import type { Consistency, Request } from './requests.ts';
@@ -31,7 +31,7 @@ async function startWithLongTimeout(): Promise<ClusterFixture> {
   const config = { electionTimeout: LONG_TIMEOUT };
   const cluster = new TestDrivers(3, 'always', { config });
   await cluster.startAll();
-  const leader = await cluster.elect();
+  const leader = await cluster.runUntilElected();
   expect(await cluster.request(leader, put('old'))).toMatchObject({ type: 'ok' });
   const [first, second] = cluster.ids.filter((id) => id !== leader);
   return {
@@ -58,14 +58,14 @@ async function expectNoStaleReads({ cluster, leader, others }: ClusterFixture): 
   for (let i = 0; i < 100; i++) {
     const answer = await cluster.request(leader, read('lease'), 0);
     expect(answer ?? {}).not.toMatchObject({ value: 'old' });
-    await cluster.advance(10 * MS);
+    await cluster.advanceClock(10 * MS);
   }
 }
 
 async function sendLeaseReads({ cluster, leader }: ClusterFixture, times: number): Promise<void> {
   for (let i = 0; i < times; i++) {
     expect(await cluster.request(leader, read('lease'))).toMatchObject({ type: 'ok' });
-    await cluster.advance(50 * MS);
+    await cluster.advanceClock(50 * MS);
   }
 }
 
@@ -79,7 +79,7 @@ test('a leader serves no stale lease reads during a rolling decrease of raft.ele
   started.config.electionTimeout = SHORT_TIMEOUT;
   for (const id of started.others) {
     await restart(started, id);
-    await started.cluster.advance(1000 * MS);
+    await started.cluster.advanceClock(1000 * MS);
   }
   expect(started.cluster.leader).toBe(started.leader);
   await sendLeaseReads(started, 20);
@@ -103,7 +103,7 @@ test('a follower omits its vote refusal period from responses to a leader of an 
   const one = await SingleDriver.start();
   const responses = async (): Promise<unknown> => {
     one.sent.length = 0;
-    await one.receiveRaft('n2', append(1, [0, 0], { round: 3 }));
+    await one.receiveRaft('n2', appendEntries(1, [0, 0], { round: 3 }));
     return one.sent.map(([, sent]) => sent.type === 'raft' && sent.message);
   };
   const answer = { type: 'append-response', round: 3, result: { success: true } };
@@ -125,7 +125,7 @@ test('a shorter raft.electionTimeout is persisted only after the longer one has 
   started.config.electionTimeout = SHORT_TIMEOUT;
   await restart(started, id);
   expect(await stored(), 'a lease may still rely on the longer timeout').toBe(LONG_TIMEOUT.minNs);
-  await cluster.advance(1500 * MS);
+  await cluster.advanceClock(1500 * MS);
   expect(await stored()).toBe(SHORT_TIMEOUT.minNs);
   started.config.electionTimeout = LONG_TIMEOUT;
   await restart(started, id);

@@ -31,7 +31,7 @@ function replayed(index: number, behind = 5): WalContents {
   } as const;
   writeRecords(writer, [{ entries: [entry] }]);
   const contents = new WalContents();
-  contents.replay(writer.finish());
+  contents.replay(writer.viewWrittenBytes());
   return contents;
 }
 
@@ -60,7 +60,7 @@ const entries = (from: number, to: number, of = 1): readonly Entry[] =>
 function payloadOf(write: (writer: ByteWriter) => void): Uint8Array {
   const writer = new ByteWriter();
   write(writer);
-  return writer.finish();
+  return writer.viewWrittenBytes();
 }
 
 const batchOf = (...records: readonly WalRecords[]): Uint8Array =>

@@ -2,7 +2,7 @@ import type { Disk } from './ports.ts';
 import {
   encodeBatch,
   parseSegmentName,
-  readLog,
+  parseWalSegments,
   type SegmentFile,
   segmentName,
   type StoredBatch,
@@ -35,7 +35,7 @@ export async function readWalDirectory(
   for (const name of names) {
     if (parseSegmentName(name) !== undefined) files.push({ name, bytes: await disk.read(name) });
   }
-  return { names, log: readLog(files) };
+  return { names, log: parseWalSegments(files) };
 }
 
 /**

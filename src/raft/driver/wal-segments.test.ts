@@ -2,7 +2,13 @@ import { expect, test } from 'vitest';
 import { crc32c } from '../../lib/crc32c.ts';
 import { nodeId } from '../core/types.ts';
 import { writeIdentity } from './wal-records.ts';
-import { batchAt, encodeBatch, readLog, type SegmentFile, segmentName } from './wal-segments.ts';
+import {
+  batchAt,
+  encodeBatch,
+  parseWalSegments,
+  type SegmentFile,
+  segmentName,
+} from './wal-segments.ts';
 
 const batch = (number: number, ...payload: readonly number[]): Uint8Array =>
   encodeBatch(number, (writer) => writer.raw(Uint8Array.of(...payload)));
@@ -15,7 +21,7 @@ function file(first: number, ...parts: readonly Uint8Array[]): SegmentFile {
 }
 
 const numbersOf = (files: readonly SegmentFile[]): readonly (readonly [string, number])[] =>
-  readLog(files).batches.map((one) => [one.file.name, one.number]);
+  parseWalSegments(files).batches.map((one) => [one.file.name, one.number]);
 
 test.each([
   [1, undefined],
@@ -57,11 +63,16 @@ test.each([
 );
 
 test('WAL batches are read in order, and a later segment supersedes earlier ones from its first batch', () => {
-  expect(readLog([])).toMatchObject({ batches: [], nextNumber: 1, torn: [], leftovers: [] });
+  expect(parseWalSegments([])).toMatchObject({
+    batches: [],
+    nextNumber: 1,
+    torn: [],
+    leftovers: [],
+  });
   const first = file(1, batch(1), batch(2), batch(3, 9));
   const second = file(3, batch(3), batch(4));
   const other = { name: 'snapshot', bytes: batch(9) };
-  const log = readLog([second, other, first]);
+  const log = parseWalSegments([second, other, first]);
   expect(numbersOf([second, other, first])).toEqual([
     [first.name, 1],
     [first.name, 2],
@@ -81,7 +92,7 @@ test('WAL recovery reports torn writes but not trailing zeros', () => {
   const torn = file(1, batch(1), Uint8Array.of(5, 0, 0));
   const tornSegment = file(2, Uint8Array.of(0x47, 7, 0));
   const at = batch(1).length;
-  expect(readLog([torn, tornSegment])).toMatchObject({
+  expect(parseWalSegments([torn, tornSegment])).toMatchObject({
     nextNumber: 2,
     leftovers: [tornSegment],
     torn: [
@@ -89,7 +100,7 @@ test('WAL recovery reports torn writes but not trailing zeros', () => {
       { file: tornSegment.name, at: 0, bytes: 2 },
     ],
   });
-  expect(readLog([file(1, batch(1), new Uint8Array(9))]).torn).toEqual([]);
+  expect(parseWalSegments([file(1, batch(1), new Uint8Array(9))]).torn).toEqual([]);
 });
 
 test.each<[string, RegExp, readonly SegmentFile[]]>([
@@ -115,13 +126,13 @@ test.each<[string, RegExp, readonly SegmentFile[]]>([
     [file(1, batch(1), Uint8Array.of(0x47), batch(1), batch(2))],
   ],
 ])('WAL recovery detects the loss of acknowledged data: %s', (_, why, files) => {
-  expect(() => readLog(files)).toThrow(why);
+  expect(() => parseWalSegments(files)).toThrow(why);
 });
 
 test('WAL recovery restarts after a gap at a segment with a head (§7)', () => {
   const old = file(1, batch(1), batch(2));
   const later = file(5, headed(5), batch(6));
-  const log = readLog([old, later]);
+  const log = parseWalSegments([old, later]);
   expect(log.batches.map(({ number }) => number)).toEqual([5, 6]);
   expect(log).toMatchObject({ nextNumber: 7, beforeGap: [old] });
   expect(log.gap).toMatch(/batch 3 .* later batch 5 .*\(\S+5\.log at byte 0\)/);
@@ -133,8 +144,8 @@ const sealed = (number: number, synced: number, salt = 9): Uint8Array =>
 test('a later WAL batch proves data loss only if it records that the missing batch was synced', () => {
   const torn = Uint8Array.of(1, 2, 3);
   const unsynced = file(1, sealed(1, 0), torn, sealed(3, 1), sealed(4, 1));
-  expect(readLog([unsynced])).toMatchObject({ nextNumber: 2, batches: [{ number: 1 }] });
-  expect(() => readLog([file(1, sealed(1, 0), torn, sealed(3, 1), sealed(4, 2))])).toThrow(
+  expect(parseWalSegments([unsynced])).toMatchObject({ nextNumber: 2, batches: [{ number: 1 }] });
+  expect(() => parseWalSegments([file(1, sealed(1, 0), torn, sealed(3, 1), sealed(4, 2))])).toThrow(
     /batch 2 .* later batch 4 /,
   );
 });
@@ -143,10 +154,13 @@ test('WAL recovery ignores batches with a different or no salt inside a torn bat
   const carried = Buffer.concat([sealed(7, 7, 8), batch(8)]);
   const first = file(1, sealed(1, 1));
   const torn = Uint8Array.of(0, ...carried, 0);
-  expect(readLog([file(1, sealed(1, 1), torn)])).toMatchObject({ nextNumber: 2 });
+  expect(parseWalSegments([file(1, sealed(1, 1), torn)])).toMatchObject({ nextNumber: 2 });
   // The torn batch is the first one of a segment.
   const tornSegment = file(2, torn);
-  expect(readLog([first, tornSegment])).toMatchObject({ nextNumber: 2, leftovers: [tornSegment] });
+  expect(parseWalSegments([first, tornSegment])).toMatchObject({
+    nextNumber: 2,
+    leftovers: [tornSegment],
+  });
 });
 
 test('WAL recovery ignores a torn batch with an impossible batch number', () => {
@@ -154,7 +168,7 @@ test('WAL recovery ignores a torn batch with an impossible batch number', () => 
   forged.fill(0xff, 6, 14);
   new DataView(forged.buffer).setUint32(22, crc32c(forged, 0, 22));
   const torn = Uint8Array.of(0, ...forged);
-  expect(readLog([file(1, sealed(1, 1), torn)])).toMatchObject({ nextNumber: 2 });
+  expect(parseWalSegments([file(1, sealed(1, 1), torn)])).toMatchObject({ nextNumber: 2 });
 });
 
 test('WAL recovery skips a torn version 1 batch by the length in its header', () => {
@@ -162,14 +176,14 @@ test('WAL recovery skips a torn version 1 batch by the length in its header', ()
   const carried = batch(8);
   const carrying = encodeBatch(2, (writer) => writer.raw(carried).raw(new Uint8Array(20).fill(1)));
   const torn = carrying.subarray(0, -10);
-  expect(readLog([file(1, batch(1), torn)])).toMatchObject({ nextNumber: 2 });
+  expect(parseWalSegments([file(1, batch(1), torn)])).toMatchObject({ nextNumber: 2 });
   const tornSegment = file(2, torn);
-  expect(readLog([file(1, batch(1)), tornSegment])).toMatchObject({
+  expect(parseWalSegments([file(1, batch(1)), tornSegment])).toMatchObject({
     nextNumber: 2,
     leftovers: [tornSegment],
   });
   const damaged = carrying.with(carrying.length - 1, 9);
-  expect(() => readLog([file(1, batch(1), damaged, batch(3))])).toThrow(
+  expect(() => parseWalSegments([file(1, batch(1), damaged, batch(3))])).toThrow(
     /batch 2 .* later batch 3 /,
   );
 });

@@ -71,7 +71,7 @@ export function encodeBatch(
 ): Uint8Array {
   const version = seal === undefined ? UNSALTED_BATCH_VERSION : SALTED_BATCH_VERSION;
   writer
-    .begin()
+    .discardPartialMessage()
     .u32(WAL_MAGIC_NUMBER)
     .u8(version)
     .u8(BATCH_KIND_RECORDS)
@@ -81,11 +81,11 @@ export function encodeBatch(
     .u32(0);
   if (seal !== undefined) writer.u53(seal.salt).u53(seal.synced);
   writePayload(writer);
-  const written = writer.finish();
+  const written = writer.viewWrittenBytes();
   writer.patchU32(LENGTH_FIELD_OFFSET, written.length - BATCH_HEADER_BYTES);
   writer.patchU32(PAYLOAD_CHECKSUM_OFFSET, crc32c(written, BATCH_HEADER_BYTES));
   writer.patchU32(HEADER_CHECKSUM_OFFSET, crc32c(written, 0, HEADER_CHECKSUM_OFFSET));
-  return writer.take();
+  return writer.takeMessage();
 }
 
 /** One atomic write to the WAL. */
@@ -209,7 +209,7 @@ export interface StoredLog {
  * @param files - in any order; files that are not segments are ignored
  * @throws WalDamage if a later batch proves that a missing batch had been synced
  */
-export function readLog(files: readonly SegmentFile[]): StoredLog {
+export function parseWalSegments(files: readonly SegmentFile[]): StoredLog {
   const named = orderSegmentsAndReadSalts(files);
   const segments = named.filter(({ file, first, salt }) => {
     return findNextBatch(file.bytes, skipTornBatch(file.bytes, 0, first), salt) !== undefined;

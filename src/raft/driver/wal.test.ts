@@ -217,7 +217,7 @@ test('WAL recovery fails on any flipped bit that is followed by an intact batch'
   const random = makeRandom(1);
   for (let i = 0; i < 200; i++) {
     const damaged = disk.afterCrash();
-    damaged.damage(FIRST, random.integer(0, Math.floor(size - lastBatch * 1.5)));
+    damaged.flipBit(FIRST, random.integer(0, Math.floor(size - lastBatch * 1.5)));
     await expect(Wal.open(damaged, options())).rejects.toThrow(WalDamage);
     await expect(Wal.open(damaged, options())).rejects.toThrow(/later batch \d+ /);
   }

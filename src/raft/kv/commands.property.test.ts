@@ -45,7 +45,7 @@ test('a timestamped command and a result round-trip through their encodings', ()
       expect(decodeStamped(encodeStamped(one))).toEqual(one);
       const writer = new ByteWriter();
       writeResult(writer, outcome);
-      expect(readResult(new ByteReader(writer.finish()))).toEqual(outcome);
+      expect(readResult(new ByteReader(writer.viewWrittenBytes()))).toEqual(outcome);
     }),
   );
 });
@@ -96,7 +96,7 @@ test('decoding arbitrary bytes returns a command or throws only DecodeError', ()
 test('decoding rejects an excessively nested value', () => {
   const writer = new ByteWriter();
   for (let depth = 0; depth < 100_000; depth++) writer.u8(6).u32(1);
-  expect(() => readDatum(new ByteReader(writer.finish()))).toThrow(DecodeError);
-  writeDatum(writer.begin(), [[[['deep']]]]);
-  expect(readDatum(new ByteReader(writer.finish()))).toEqual([[[['deep']]]]);
+  expect(() => readDatum(new ByteReader(writer.viewWrittenBytes()))).toThrow(DecodeError);
+  writeDatum(writer.discardPartialMessage(), [[[['deep']]]]);
+  expect(readDatum(new ByteReader(writer.viewWrittenBytes()))).toEqual([[[['deep']]]]);
 });

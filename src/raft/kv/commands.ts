@@ -71,14 +71,14 @@ const writer = ByteWriter.shared();
 
 /** The caller owns the returned bytes. */
 export function encodeCommand(command: Command): Uint8Array {
-  writeCommand(writer.begin(), command);
-  return writer.take();
+  writeCommand(writer.discardPartialMessage(), command);
+  return writer.takeMessage();
 }
 
 export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
   const command = readCommand(reader);
-  reader.end();
+  reader.expectEnd();
   return command;
 }
 

@@ -98,7 +98,7 @@ test('the state machine encodes to its expected bytes and is restored from them'
   }
   using frozen = machine.freeze();
   expect(hexOf(frozen.next(Infinity) ?? bytesOf(''))).toBe(STATE);
-  const restoring = StateMachine.restoring();
+  const restoring = StateMachine.createRestorer();
   restoring.push(bytesOf(STATE));
   const restored = restoring.finish();
   expect(restored.read('n')).toBe('0');

@@ -39,12 +39,12 @@ export function freezeTables(timeMs: number, tables: readonly FreezableTable[]):
         const table = frozen[at];
         if (table === undefined) {
           frozen = undefined;
-          return writer.u8(TRAILER_ROW_TAG).u53(rows).take();
+          return writer.u8(TRAILER_ROW_TAG).u53(rows).takeMessage();
         }
         if (table.write(writer, at + 1)) rows += 1;
         else at += 1;
       }
-      return writer.take();
+      return writer.takeMessage();
     },
     [Symbol.dispose]() {
       frozen = undefined;

@@ -173,7 +173,7 @@ test('sessions and snapshots still work at the largest possible log time', () =>
   const id = log.open(TTL_MS_MAX);
   expect(log.apply({ type: 'keep-session', id }).result).toMatchObject({ type: 'done' });
   using frozen = log.machine.freeze();
-  const restoring = StateMachine.restoring();
+  const restoring = StateMachine.createRestorer();
   for (let chunk = frozen.next(10); chunk !== undefined; chunk = frozen.next(10)) {
     restoring.push(chunk);
   }

@@ -24,10 +24,10 @@ const writer = ByteWriter.shared();
 
 /** The caller owns the returned bytes. */
 export function encodeStamped({ timeMs, acknowledged, command }: TimestampedCommand): Uint8Array {
-  if (acknowledged === 0) writer.begin().u8(TIMESTAMPED_COMMAND_TAG).u53(timeMs);
-  else writer.begin().u8(TIMESTAMPED_WITH_ACK_TAG).u53(timeMs).u53(acknowledged);
+  if (acknowledged === 0) writer.discardPartialMessage().u8(TIMESTAMPED_COMMAND_TAG).u53(timeMs);
+  else writer.discardPartialMessage().u8(TIMESTAMPED_WITH_ACK_TAG).u53(timeMs).u53(acknowledged);
   writeCommand(writer, command);
-  return writer.take();
+  return writer.takeMessage();
 }
 
 export function decodeStamped(bytes: Uint8Array): TimestampedCommand {
@@ -40,6 +40,6 @@ export function decodeStamped(bytes: Uint8Array): TimestampedCommand {
   const timeMs = reader.u53();
   const acknowledged = first === TIMESTAMPED_COMMAND_TAG ? 0 : reader.u53();
   const command = readCommand(reader);
-  reader.end();
+  reader.expectEnd();
   return { timeMs, acknowledged, command };
 }

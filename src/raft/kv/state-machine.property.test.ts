@@ -65,7 +65,7 @@ function hexOf(chunks: Iterable<Uint8Array>): string {
 }
 
 function restore(chunks: Iterable<Uint8Array>): StateMachine {
-  const restoring = StateMachine.restoring();
+  const restoring = StateMachine.createRestorer();
   for (const chunk of chunks) restoring.push(chunk);
   return restoring.finish();
 }

@@ -110,7 +110,7 @@ export class StateMachine {
   }
 
   /** Builds a state machine from the chunks of a frozen state, in order and split at any rows. */
-  static restoring(rules?: StateRules): {
+  static createRestorer(rules?: StateRules): {
     /** Takes time proportional to the chunk. Throws a DecodeError for invalid rows. */
     push(chunk: Uint8Array): void;
     /** @throws DecodeError if the state is incomplete */

@@ -21,13 +21,13 @@ const writer = ByteWriter.shared();
 /** The caller owns the returned bytes. */
 export function encodeFrame(kind: FrameKind, payload: Uint8Array): Uint8Array {
   writer
-    .begin()
+    .discardPartialMessage()
     .u32(payload.length + 2)
     .u32(0)
     .u8(PEER_PROTOCOL_VERSION)
     .u8(FRAME_KINDS.indexOf(kind))
     .raw(payload);
-  return writer.patchU32(4, crc32c(writer.finish(), 8)).take();
+  return writer.patchU32(4, crc32c(writer.viewWrittenBytes(), 8)).takeMessage();
 }
 
 /** Splits a byte stream into frames. */
@@ -119,7 +119,7 @@ export function encodeHandshake(handshake: Handshake): Uint8Array {
   const writer = new ByteWriter();
   writer.text(handshake.clusterId).text(handshake.from).text(handshake.to);
   writer.text(handshake.clientUrl).text(handshake.token);
-  return encodeFrame('handshake', writer.finish());
+  return encodeFrame('handshake', writer.viewWrittenBytes());
 }
 
 export function decodeHandshake(payload: Uint8Array): Handshake {
@@ -131,6 +131,6 @@ export function decodeHandshake(payload: Uint8Array): Handshake {
     clientUrl: reader.text(),
     token: reader.text(),
   };
-  reader.end();
+  reader.expectEnd();
   return handshake;
 }

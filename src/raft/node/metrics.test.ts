@@ -56,7 +56,7 @@ async function clusterWithMetrics() {
 
 test('the metrics of a leader report its term, role, log, elections, writes, reads and queues', async () => {
   const { drivers, scrape } = await clusterWithMetrics();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   for (let i = 0; i < 5; i++) {
     await drivers.request(leader, {
       type: 'command',
@@ -94,7 +94,7 @@ test('the metrics of a leader report its term, role, log, elections, writes, rea
 
 test('the metrics of a follower count one leader change and no election won', async () => {
   const { drivers, scrape } = await clusterWithMetrics();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   const follower = defined(
     drivers.ids.find((id) => id !== leader),
     'the cluster must have a follower',
@@ -107,7 +107,7 @@ test('the metrics of a follower count one leader change and no election won', as
 
 test('scraping does not change the values of the metrics', async () => {
   const { drivers, scrape } = await clusterWithMetrics();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   const [first, second] = [await scrape(leader), await scrape(leader)];
   const own = (samples: Samples) => [...samples].filter(([name]) => name.startsWith('gong_'));
   expect(own(second)).toEqual(own(first));

@@ -99,11 +99,11 @@ export class NodeMetrics {
   }
 
   readonly observer: DriverObserver = {
-    stepped: (inputs, ready) => {
+    onStep: (inputs, ready) => {
       this.#onCoreStep(ready);
       this.#observeLeaderContact(inputs, ready);
     },
-    written: (_file, _end, records) => {
+    onBatchWritten: (_file, _end, records) => {
       let entries = 0;
       for (const record of records) entries += record.entries?.length ?? 0;
       if (entries > 0) this.#batch.observe(entries);

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { defined } from '../../lib/assert.ts';
-import { certificateFile, identity } from './testing/identities.ts';
+import { certificateFile, testTlsIdentity } from './testing/identities.ts';
 import { NodeProcesses } from './testing/node-processes.ts';
 
 const ENTRY = fileURLToPath(new URL('main.ts', import.meta.url));
@@ -122,14 +122,14 @@ test('a cluster with certificates elects a leader over TLS and serves only clien
       request.on('error', (error) => resolve(error.message));
       request.end(options.method === 'PUT' ? '{"value":"v"}' : undefined);
     });
-  const client = identity('client');
+  const client = testTlsIdentity('client');
   let status = await send({ method: 'PUT', path: '/kv/k', ...client });
   for (; status === 503; status = await send({ method: 'PUT', path: '/kv/k', ...client })) {
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   expect(status).toBe(200);
   expect(await send({ path: '/healthz', ca: client.ca })).not.toBe(200);
-  const foreign = { ...identity('foreign-n2'), ca: client.ca };
+  const foreign = { ...testTlsIdentity('foreign-n2'), ca: client.ca };
   expect(await send({ path: '/kv/k', ...foreign })).not.toBe(200);
 });
 

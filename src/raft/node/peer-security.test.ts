@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { type NodeId, nodeId } from '../core/types.ts';
 import { encodeFrame, encodeHandshake, type Handshake, HANDSHAKE_BYTES_MAX } from './frames.ts';
 import type { CloseReason } from './peer-listener.ts';
-import { identity } from './testing/identities.ts';
+import { testTlsIdentity } from './testing/identities.ts';
 import { freePort } from './testing/ports.ts';
 import { SharedToken } from './token.ts';
 import { Transport, type TransportOptions } from './transport.ts';
@@ -76,7 +76,7 @@ async function pair(first: Partial<TransportOptions>, second: Partial<TransportO
 
 test('a node reconnects to a peer that completes the TLS handshake but sends no receipt', async () => {
   let accepted = 0;
-  const server = tls.createServer({ ...identity('n1') }, (socket) => {
+  const server = tls.createServer({ ...testTlsIdentity('n1') }, (socket) => {
     accepted++;
     socket.on('error', () => {});
     onTestFinished(() => void socket.destroy());
@@ -86,7 +86,7 @@ test('a node reconnects to a peer that completes the TLS handshake but sends no 
   onTestFinished(() => void server.close());
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
-  const own = { tls: identity('n2'), silenceMsMax: 50 };
+  const own = { tls: testTlsIdentity('n2'), silenceMsMax: 50 };
   const { transport } = await open('n2', { peers: [peer('n1', port)], ...own });
   transport.connect();
   await until(() => accepted > 1);
@@ -99,8 +99,8 @@ test.each<[string, Partial<TransportOptions>]>([
 ])('peers that authenticate with %s can exchange messages', async (what, options) => {
   const isTls = what !== 'the token';
   const { n1, n2 } = await pair(
-    { ...options, ...(isTls ? { tls: identity('n1') } : {}) },
-    { ...options, ...(isTls ? { tls: identity('n2') } : {}), clientUrl: 'http://here' },
+    { ...options, ...(isTls ? { tls: testTlsIdentity('n1') } : {}) },
+    { ...options, ...(isTls ? { tls: testTlsIdentity('n2') } : {}), clientUrl: 'http://here' },
   );
   await sendUntilTaken(n2.transport, 'n1', 'hello');
   await until(() => n1.received.length === 1);
@@ -116,9 +116,13 @@ test.each<[string, Partial<TransportOptions>, Partial<TransportOptions>]>([
     { token: new SharedToken(TOKEN) },
     { token: new SharedToken(`${TOKEN.slice(0, -1)}x`) },
   ],
-  ['no TLS', { tls: identity('n1') }, {}],
-  ['a client certificate', { tls: identity('n1') }, { tls: identity('client') }],
-  ['a certificate from another CA', { tls: identity('n1') }, { tls: identity('foreign-n2') }],
+  ['no TLS', { tls: testTlsIdentity('n1') }, {}],
+  ['a client certificate', { tls: testTlsIdentity('n1') }, { tls: testTlsIdentity('client') }],
+  [
+    'a certificate from another CA',
+    { tls: testTlsIdentity('n1') },
+    { tls: testTlsIdentity('foreign-n2') },
+  ],
 ])('a peer with %s is rejected and counted as unauthorized', async (_name, first, second) => {
   const { n1 } = await pair(first, second);
   await until(() => n1.transport.connections.closed.unauthorized > 0);
@@ -129,10 +133,10 @@ test.each<[string, Partial<TransportOptions>, Partial<TransportOptions>]>([
 });
 
 test('a connecting node rejects a peer whose certificate does not name the expected node', async () => {
-  const imposter = await open('n1', { peers: [peer('n2')], tls: identity('client') });
+  const imposter = await open('n1', { peers: [peer('n2')], tls: testTlsIdentity('client') });
   const n2 = await open('n2', {
     peers: [peer('n1', imposter.options.port)],
-    tls: identity('n2'),
+    tls: testTlsIdentity('n2'),
   });
   n2.transport.connect();
   await until(() => n2.lines.length > 0);
@@ -159,7 +163,7 @@ test.each<[CloseReason, Uint8Array]>([
 
 test.each([
   ['without TLS', {}],
-  ['with TLS', { tls: identity('n1') }],
+  ['with TLS', { tls: testTlsIdentity('n1') }],
 ])('a silent peer connection is closed after the handshake timeout %s', async (_name, options) => {
   const n1 = await open('n1', { ...options, handshakeTimeoutMs: 20 });
   await sendRaw(n1.options.port, new Uint8Array(0));

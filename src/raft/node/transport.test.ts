@@ -191,9 +191,10 @@ test('the transport accepts messages from a peer that it does not know yet (§6)
   await sendUntilTaken(z.transport, 'a', 'I lead');
   await a.until(() => a.received.length === 1);
   expect(a.received).toEqual([{ from: 'z', text: 'I lead' }]);
-  expect(a.transport.knows(nodeId('z')), 'receiving from a peer does not reveal its address').toBe(
-    false,
-  );
+  expect(
+    a.transport.knowsAddressOf(nodeId('z')),
+    'receiving from a peer does not reveal its address',
+  ).toBe(false);
   expect(a.transport.send(nodeId('z'), text('x'))).toBe(false);
 });
 

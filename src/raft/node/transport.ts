@@ -128,10 +128,10 @@ export class Transport implements Network, AsyncDisposable {
   /** The map is bounded because a peer could connect under ever new names. */
   #rememberClientUrl(peer: NodeId, url: string): void {
     const hasRoom = this.#clientUrls.has(peer) || this.#clientUrls.size < CLIENT_URLS_MAX;
-    if (hasRoom || this.knows(peer)) this.#clientUrls.set(peer, url);
+    if (hasRoom || this.knowsAddressOf(peer)) this.#clientUrls.set(peer, url);
   }
 
-  knows(node: NodeId): boolean {
+  knowsAddressOf(node: NodeId): boolean {
     return this.#outgoing.has(node);
   }
 

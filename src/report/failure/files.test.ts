@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { judgeFile } from '../../analysis/judge/index.ts';
 import { HOSTILE_TEXT, sampleRun } from '../testing/sample-run.ts';
-import { explainHistoryFile, writeFailure } from './files.ts';
+import { explainHistoryFile, writeFailureDirectory } from './files.ts';
 
 test('failure/ contains the history of each failed key, which includes the faults and fails on its own', async () => {
   using run = await sampleRun({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
-  await writeFailure(run.paths, verdict);
+  await writeFailureDirectory(run.paths, verdict);
   const { failureDir } = run.paths;
   expect(readdirSync(failureDir).toSorted()).toEqual([
     'explain-1.jsonl',
@@ -28,7 +28,7 @@ test('failure/ contains the history of each failed key, which includes the fault
 test('the written counterexample is minimal and fails when checked on its own', async () => {
   using run = await sampleRun({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
-  await writeFailure(run.paths, verdict);
+  await writeFailureDirectory(run.paths, verdict);
   const file = join(run.paths.failureDir, 'explain-1.jsonl');
   const { verdict: again } = await judgeFile(file, { model: verdict.model });
   expect(again).toMatchObject({ valid: false, completed: 3, crashed: 0 });
@@ -71,9 +71,9 @@ test('writing failure/ twice produces identical files', async () => {
     readdirSync(run.paths.failureDir)
       .toSorted()
       .map((name) => `${name}\n${readFileSync(join(run.paths.failureDir, name), 'utf8')}`);
-  await writeFailure(run.paths, verdict);
+  await writeFailureDirectory(run.paths, verdict);
   const first = read();
-  await writeFailure(run.paths, verdict);
+  await writeFailureDirectory(run.paths, verdict);
   expect(read()).toEqual(first);
   expect(first).toHaveLength(4);
 });
@@ -83,7 +83,10 @@ test('two keys that map to the same file name get separate files', async () => {
   const { verdict } = await judgeFile(run.paths.history);
   const [failure] = verdict.failures;
   if (failure === undefined) throw new Error('the sample fails');
-  await writeFailure(run.paths, { ...verdict, failures: [failure, { ...failure, key: 'a?b' }] });
+  await writeFailureDirectory(run.paths, {
+    ...verdict,
+    failures: [failure, { ...failure, key: 'a?b' }],
+  });
   expect(readdirSync(run.paths.failureDir)).toEqual(
     expect.arrayContaining(['a_b.jsonl', 'a_b-2.jsonl']),
   );
@@ -92,7 +95,7 @@ test('two keys that map to the same file name get separate files', async () => {
 test('after an interruption the explanation is written without the histories of the keys', async () => {
   using run = await sampleRun({ isStale: true });
   const { verdict } = await judgeFile(run.paths.history);
-  await writeFailure(run.paths, verdict, AbortSignal.abort());
+  await writeFailureDirectory(run.paths, verdict, AbortSignal.abort());
   const { failureDir } = run.paths;
   expect(readdirSync(failureDir).toSorted()).toEqual([
     'explain-1.jsonl',

@@ -38,7 +38,7 @@ const HISTORY_CHUNKS_REREAD_MAX = 2;
  * @param signal - if aborted, the histories of the keys are omitted
  * @throws UserError (`infrastructure`, GONG-E041)
  */
-export async function writeFailure(
+export async function writeFailureDirectory(
   paths: RunPaths,
   verdict: JudgeVerdict,
   signal?: AbortSignal,

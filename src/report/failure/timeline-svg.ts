@@ -7,7 +7,7 @@ import {
   type Timeline,
 } from './timeline.ts';
 import { sanitizeLine, truncate } from '../markdown.ts';
-import { writeXml, type XmlElement } from '../xml.ts';
+import { serializeXmlDocument, type XmlElement } from '../xml.ts';
 
 const MARGIN = 16;
 const LANE_HEIGHT = 44;
@@ -54,7 +54,7 @@ export function timelineSvg(timeline: Timeline, title: string): string {
   const top = MARGIN + 24;
   const bottom = top + lanes.length * LANE_HEIGHT;
   const height = bottom + AXIS_HEIGHT;
-  return writeXml({
+  return serializeXmlDocument({
     name: 'svg',
     attributes: {
       xmlns: 'http://www.w3.org/2000/svg',

@@ -3,7 +3,7 @@ import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import { formatProcess } from '../../results/operation-text.ts';
 import {
   type ViolatingOperation,
-  findCulprits,
+  findViolatingOperations,
   type JudgeVerdict,
   type ReportedOperation,
   type ReportedStaleRead,
@@ -26,7 +26,7 @@ export function buildViolationAnswers(
   fateOfMissedWrite: string | undefined,
 ): readonly QuestionAndAnswer[] {
   if (verdict === undefined) return [];
-  const all = findCulprits(verdict);
+  const all = findViolatingOperations(verdict);
   const [first] = all;
   if (first === undefined) return [];
   const hadFaults = faults.some(({ outcome }) => outcome === 'injected');

@@ -9,7 +9,7 @@ export interface PageBundle {
 let made: Promise<PageBundle> | undefined;
 
 /** A clone builds the bundle on first use. The published package includes it (src/dev/build). */
-export async function pageBundle(): Promise<PageBundle> {
+export async function cachedPageBundle(): Promise<PageBundle> {
   made ??= buildPageBundle();
   return made;
 }

@@ -22,9 +22,9 @@ export async function renderReportPage(
   changes: Partial<PageData> = {},
 ): Promise<{ readonly text: string; readonly problem: string | undefined }> {
   // The bundle is large, so it is loaded only when a page is rendered.
-  const { pageBundle } = await import('./bundle.ts');
+  const { cachedPageBundle } = await import('./bundle.ts');
   const [bundle, { data, problem }] = await Promise.all([
-    pageBundle(),
+    cachedPageBundle(),
     buildPageData(record, defaultSettings),
   ]);
   return { text: renderScriptedPage({ ...data, ...changes }, bundle), problem };

@@ -11,7 +11,7 @@ import { LatencyHistogram } from '../../analysis/statistics/latency.ts';
 import type { RunRecord } from '../record.ts';
 import { cachedRunStaleness } from '../run-staleness.ts';
 import { formatStaleShare } from '../text/stale-reads.ts';
-import { pageBundle } from './bundle.ts';
+import { cachedPageBundle } from './bundle.ts';
 import { renderScriptedPage } from './shell.ts';
 import { buildPageData } from './page-data.ts';
 import { displayText } from './texts.ts';
@@ -40,7 +40,7 @@ export async function sideBySidePage(runs: readonly NamedRun[]): Promise<string>
     figures: buildComparisonTable('Statistics', names, figures),
     settings: diffSettings(names, pages),
   };
-  return renderScriptedPage(data, await pageBundle());
+  return renderScriptedPage(data, await cachedPageBundle());
 }
 
 /** Builds a table with one row for each name that occurs in any column. */

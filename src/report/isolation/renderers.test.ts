@@ -5,7 +5,7 @@ import {
   judgeIsolation,
 } from '../../../checker/index.ts';
 import {
-  checkText,
+  parseAndCheckHistory,
   toJsonLines,
   parseTransactions,
 } from '../../../checker/transactions/testing/small-history.ts';
@@ -16,7 +16,7 @@ import { isolationText } from './text.ts';
 function writeSkew(level: IsolationLevel, key: string = 'x'): IsolationResult {
   const lines = toJsonLines(parseTransactions(['rx ay1', 'ry ax1'], { isConcurrent: true }));
   const result = judgeIsolation(
-    checkText(lines.replaceAll('"x"', JSON.stringify(key))).history,
+    parseAndCheckHistory(lines.replaceAll('"x"', JSON.stringify(key))).history,
     level,
   );
   if ('message' in result) throw new Error(result.message);

@@ -14,6 +14,6 @@ const EXIT_CODE_NAMES: Readonly<Record<number, string>> = {
   143: 'terminated',
 };
 
-export function meaningOfExit(exit: number): string {
+export function exitCodeName(exit: number): string {
   return EXIT_CODE_NAMES[exit] ?? `exit ${exit}`;
 }

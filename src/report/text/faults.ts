@@ -17,7 +17,7 @@ export function describeFault(fault: FaultRecord): string {
   const seen = [
     `${fail + info} operations on the affected nodes did not succeed`,
     delayed > 0 ? `${delayed} were delayed` : undefined,
-    ...fault.required.flatMap((name) => evidence.get(name)?.seen?.(fault) ?? []),
+    ...fault.required.flatMap((name) => evidence.get(name)?.describeObserved?.(fault) ?? []),
     election === null
       ? undefined
       : `${election.node} became leader in term ${election.term} (was ${election.termBefore})`,

@@ -1,7 +1,7 @@
 import { formatPercent, plural } from '../../lib/text.ts';
 import { describeExpectations } from '../known-failures.ts';
-import { describeExit, hasCrashed, summarizeCrashes } from '../node-exit.ts';
-import type { RunFacts } from '../record.ts';
+import { describeNodeExit, hasCrashed, summarizeCrashes } from '../node-exit.ts';
+import type { RunResults } from '../record.ts';
 import { describeEarlyStop } from './run-details.ts';
 import { formatDuration, formatTimestamp } from '../../lib/duration.ts';
 import type { AppliedExpectations } from '../../results/expectations.ts';
@@ -17,15 +17,15 @@ const RATE_SHORTFALL_TOLERANCE = 0.01;
 const PRE_CRASH_FAULTS_SHOWN_MAX = 3;
 
 /** Formats the measurements and faults of a run. The verdict is printed separately. */
-export function describeResult(facts: RunFacts): string {
+export function describeMeasurements(facts: RunResults): string {
   const { statistics, load, outcome } = facts;
   // The first crash comes before all figures, so that nobody has to scroll for it.
-  const lines = facts.exits.filter(hasCrashed).slice(0, 1).map(describeExit);
+  const lines = facts.exits.filter(hasCrashed).slice(0, 1).map(describeNodeExit);
   if (outcome?.endedEarly) lines.push(describeEarlyStop(outcome.endedEarly));
   if (statistics !== undefined) lines.push(...describeStatistics(statistics));
   if (load !== undefined) lines.push(...describeLoad(load));
   const others = facts.exits.filter((exit) => !hasCrashed(exit));
-  lines.push(...facts.faults.map(describeFault), ...others.map(describeExit));
+  lines.push(...facts.faults.map(describeFault), ...others.map(describeNodeExit));
   const { silentNodes = [], gatesKept = [] } = outcome ?? {};
   if (silentNodes.length > 0) {
     lines.push(`final reads got no response from ${silentNodes.join(', ')}`);
@@ -35,7 +35,7 @@ export function describeResult(facts: RunFacts): string {
 }
 
 /** Formats the text below the verdict: node crashes, failed sanity checks and known failures. */
-export function describeCaveats({ exits, faults, gateFailures, outcome }: RunFacts): string {
+export function describeRunProblems({ exits, faults, gateFailures, outcome }: RunResults): string {
   const failed = gateFailures.map(
     ({ gate, sentence }) => `PROVED NOTHING  ${gate}\n  ${sentence}\n`,
   );
@@ -48,7 +48,7 @@ export function describeCaveats({ exits, faults, gateFailures, outcome }: RunFac
 }
 
 /** Formats each node crash with the node's last log lines; empty if no node crashed. */
-function describeCrashes(exits: RunFacts['exits']): string {
+function describeCrashes(exits: RunResults['exits']): string {
   const { listed, more } = summarizeCrashes(exits);
   const lines: string[] = [];
   for (const { node, description, lastLines } of listed) {
@@ -62,7 +62,10 @@ function describeCrashes(exits: RunFacts['exits']): string {
 }
 
 /** Formats the last faults before the first crash, if any, and how to replay them. */
-function describeFaultsBeforeCrash(exits: RunFacts['exits'], faults: RunFacts['faults']): string {
+function describeFaultsBeforeCrash(
+  exits: RunResults['exits'],
+  faults: RunResults['faults'],
+): string {
   const crash = exits.find(hasCrashed);
   const before = faults
     .filter((fault) => fault.outcome === 'injected')

@@ -1,22 +1,22 @@
 import type { ViolatingOperation } from '../../results/verdict.ts';
-import { describeExit, hasCrashed } from '../node-exit.ts';
-import type { RunFacts } from '../record.ts';
-import { meaningOfExit } from './exit.ts';
+import { describeNodeExit, hasCrashed } from '../node-exit.ts';
+import type { RunResults } from '../record.ts';
+import { exitCodeName } from './exit.ts';
 import { describeActiveFaults } from './faults.ts';
 import type { EarlyEnd } from '../../results/cluster-log.ts';
 import { assertNever } from '../../lib/assert.ts';
 import { formatTimestamp } from '../../lib/duration.ts';
 
 /** Formats the exit code of a run, such as `exit 1, violation`. */
-export function describeRunExit({ outcome }: RunFacts): string {
+export function describeRunExit({ outcome }: RunResults): string {
   if (outcome === undefined) return 'the run did not finish';
-  return `exit ${outcome.exit}, ${meaningOfExit(outcome.exit)}`;
+  return `exit ${outcome.exit}, ${exitCodeName(outcome.exit)}`;
 }
 
 /** Lists the problems of a run other than violations, crashes and undecided keys. */
-export function listProblems({ exits, outcome }: RunFacts): string[] {
+export function listProblems({ exits, outcome }: RunResults): string[] {
   const lines = (outcome?.errors ?? []).map(({ code, what, why }) => `${code} ${what}: ${why}`);
-  for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeExit(exit));
+  for (const exit of exits) if (!hasCrashed(exit)) lines.push(describeNodeExit(exit));
   const silent = outcome?.silentNodes ?? [];
   if (silent.length > 0) lines.push(`final reads got no response from ${silent.join(', ')}`);
   if (outcome?.endedEarly) lines.push(describeEarlyStop(outcome.endedEarly));

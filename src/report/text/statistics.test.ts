@@ -21,9 +21,9 @@ function sampleStatistics(hasFault: boolean): RunStatisticsSnapshot {
   };
   ok('read', 10, 20);
   ok('write', 10, 30);
-  if (hasFault) phases.began(2, 'kill:leader', 100 * MS);
+  if (hasFault) phases.recordFaultStart(2, 'kill:leader', 100 * MS);
   ok('write', 50, 1_700);
-  if (hasFault) phases.healed(2, 1_800 * MS);
+  if (hasFault) phases.recordFaultHeal(2, 1_800 * MS);
   ok('read', 2_000, 2_004);
   return statistics.snapshot(4_000 * MS);
 }
@@ -46,8 +46,8 @@ test('the statistics of a run with faults show latencies by phase and the fault 
 test('the statistics show staleness as a table with one row per node', () => {
   const watch = new StalenessTracker();
   watch.recordWrite('k', 1, 1e9);
-  watch.read({ key: 'k', version: 0, node: 'n2', invokedNs: 3e9 });
-  watch.read({ key: 'k', version: 1, node: 'n1', invokedNs: 3e9 });
+  watch.recordRead({ key: 'k', version: 0, node: 'n2', invokedNs: 3e9 });
+  watch.recordRead({ key: 'k', version: 1, node: 'n1', invokedNs: 3e9 });
   const lines = (mode: string) =>
     describeStatistics({ ...sampleStatistics(false), staleness: watch.rows(mode) }).slice(-4);
   expect(lines('serializable')[0]).toBe(

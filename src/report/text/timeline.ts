@@ -38,7 +38,7 @@ function drawWithNumberedBars(timeline: Timeline): readonly string[] {
 }
 
 /** Draws a counterexample for a terminal, unless it has too few or too many operations. */
-export function drawFailure(
+export function drawCounterexample(
   { counterexample, couldNotPlace }: ReportedFailure,
   widthMax: number,
 ): readonly string[] {

@@ -43,7 +43,7 @@ export interface ExplainOptions {
 }
 
 /** Formats a verdict as about one screen of plain text that ends with a newline. */
-export function explain(verdict: JudgeVerdict, options: ExplainOptions = {}): string {
+export function explainVerdict(verdict: JudgeVerdict, options: ExplainOptions = {}): string {
   if (verdict.transactions !== undefined) return isolationText(verdict.transactions, verdict);
   const { draw, notes = [], elements } = options;
   const lines = [verdictHeadline(verdict), formatCheckSummary(verdict)];

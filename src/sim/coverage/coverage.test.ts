@@ -16,7 +16,7 @@ import type { Command } from '../../raft/kv/commands.ts';
 import type { ApplyOutcome } from '../../raft/kv/state-machine.ts';
 import { encodeStamped } from '../../raft/kv/stamped-command.ts';
 import type { StoreResponse } from '../../raft/driver/requests.ts';
-import { makeCoverageObserver, findUncovered, zeroCounts } from './coverage.ts';
+import { makeCoverageObserver, findUnreachedCounters, zeroCounts } from './coverage.ts';
 import { COVERAGE_NAMES, type CoverageName } from './names.ts';
 import {
   commandEntry,
@@ -484,7 +484,7 @@ test('coverage counts environment events by kind, and crashes also by port call'
 
 test('the list of uncovered counters omits those that need a larger cluster', () => {
   const counts = zeroCounts();
-  expect(findUncovered(counts)).toContain('split-vote');
-  expect(findUncovered(counts, 2)).not.toContain('split-vote');
-  expect(findUncovered({ ...counts, restarted: 1 })).not.toContain('restarted');
+  expect(findUnreachedCounters(counts)).toContain('split-vote');
+  expect(findUnreachedCounters(counts, 2)).not.toContain('split-vote');
+  expect(findUnreachedCounters({ ...counts, restarted: 1 })).not.toContain('restarted');
 });

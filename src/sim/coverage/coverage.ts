@@ -36,7 +36,7 @@ export function addCounts(sum: CoverageCounts, counts: CoverageCounts): void {
  *
  * @param nodes - the fixed cluster size, if any; counters that need more nodes are omitted
  */
-export function findUncovered(
+export function findUnreachedCounters(
   counts: CoverageCounts,
   nodes: number = Infinity,
 ): readonly CoverageName[] {

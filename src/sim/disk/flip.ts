@@ -2,7 +2,7 @@ import type { Random } from '../../lib/prng.ts';
 import {
   batchAt,
   parseSegmentName,
-  readLog,
+  parseWalSegments,
   type SegmentFile,
   WalDamage,
 } from '../../raft/driver/wal-segments.ts';
@@ -58,7 +58,7 @@ function findDamageableBatches(
   files: readonly SegmentFile[],
 ): { file: SegmentFile; at: number; end: number }[] {
   try {
-    const { batches } = readLog(files);
+    const { batches } = parseWalSegments(files);
     return batches.slice(0, -1).filter(({ number, at }, i) => {
       const before = batches[i - 1];
       if (at > 0 || before === undefined) return true;

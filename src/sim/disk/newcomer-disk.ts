@@ -1,4 +1,4 @@
-import { readLog, WalDamage } from '../../raft/driver/wal-segments.ts';
+import { parseWalSegments, WalDamage } from '../../raft/driver/wal-segments.ts';
 import { startsWithSegmentHead, WalContents } from '../../raft/driver/wal-records.ts';
 import type { SimDisk } from './disk.ts';
 import { isWalSegment } from './flip.ts';
@@ -10,7 +10,7 @@ import { isWalSegment } from './flip.ts';
 export function canVoteFromDisk(disk: SimDisk): boolean {
   if (disk.isCopy) return false;
   try {
-    const { batches } = readLog(disk.durableFiles(isWalSegment) ?? []);
+    const { batches } = parseWalSegments(disk.durableFiles(isWalSegment) ?? []);
     const contents = new WalContents();
     const head = batches.findIndex(({ payload }) => startsWithSegmentHead(payload));
     for (const { payload } of batches.slice(Math.max(0, head))) contents.replay(payload);

@@ -44,7 +44,7 @@ export async function injectNetworkFault(
     case 'cut':
       return cluster.links.cut(links);
     case 'slow':
-      return cluster.links.slow(links, trouble);
+      return cluster.links.delayTraffic(links, trouble);
     case 'reset':
       return cluster.links.resetEvery(links, trouble.everyNs);
     case 'messages': {

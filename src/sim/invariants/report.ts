@@ -153,7 +153,7 @@ export interface InvariantDependencies {
   /** Returns the simulated time in nanoseconds. */
   now(): number;
   /** Ends the run after the current event. */
-  fail(error: Error): void;
+  abortRun(error: Error): void;
 }
 
 /** Creates a reporter that ends the run at the first violation and ignores its consequences. */
@@ -163,6 +163,6 @@ export function makeViolationReporter(sim: InvariantDependencies): ReportViolati
     if (hasBroken) return;
     hasBroken = true;
     const { section } = INVARIANTS[invariant];
-    sim.fail(new ViolationError({ invariant, section, sentence, atNs: sim.now(), nodes }));
+    sim.abortRun(new ViolationError({ invariant, section, sentence, atNs: sim.now(), nodes }));
   };
 }

@@ -49,7 +49,7 @@ test('a leader that ignores late rejections never sends a snapshot and violates 
 });
 
 test('a read that waits for an entire snapshot violates liveness-refusal (RATIS-2511)', async () => {
-  await expect(runCheck({ mayAwaitState: () => true })).rejects.toMatchObject({
+  await expect(runCheck({ mayReadWaitForApply: () => true })).rejects.toMatchObject({
     violation: { invariant: 'liveness-refusal' },
   });
 });

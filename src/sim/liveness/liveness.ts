@@ -175,7 +175,7 @@ export function findQuorumLeader(cluster: SimCluster): NodeId | undefined {
 }
 
 export function failWithViolation(sim: Simulation, violation: Violation): undefined {
-  sim.fail(new ViolationError(violation));
+  sim.abortRun(new ViolationError(violation));
 }
 
 /** Describes each node's role, term and commit index. */

@@ -220,8 +220,8 @@ test('a slow link applies its longest delay and counts the delayed bytes', async
   const lone = await connected();
   const { control } = lone.network;
   const delay = { delayNs: 300 * MILLISECOND, jitterNs: 100 * MILLISECOND };
-  const slow = await control.slow([link(1, 2)], delay);
-  const short = await control.slow([link(1, 2)], { delayNs: MILLISECOND, jitterNs: 0 });
+  const slow = await control.delayTraffic([link(1, 2)], delay);
+  const short = await control.delayTraffic([link(1, 2)], { delayNs: MILLISECOND, jitterNs: 0 });
   const sentAtNs = lone.sim.now();
   for (const number of range(1, 20)) lone.send('n1', 'n2', number);
   lone.send('n2', 'n1', 99);
@@ -242,7 +242,7 @@ test('a slow link applies its longest delay and counts the delayed bytes', async
 test('ending a delay releases waiting messages in order without counting them as delayed', async () => {
   const lone = await connected();
   const { control } = lone.network;
-  const slow = await control.slow([link(1, 2)], { delayNs: 10 * SECOND, jitterNs: 0 });
+  const slow = await control.delayTraffic([link(1, 2)], { delayNs: 10 * SECOND, jitterNs: 0 });
   for (const number of range(1, 3)) lone.send('n1', 'n2', number);
   await lone.advanceTime(SECOND);
   await slow[Symbol.asyncDispose]();
@@ -255,7 +255,7 @@ test('ending a delay releases waiting messages in order without counting them as
 test('a cut holds messages whose delay on a slow link has passed', async () => {
   const lone = await connected();
   const { control } = lone.network;
-  await control.slow([link(1, 2)], { delayNs: 100 * MILLISECOND, jitterNs: 0 });
+  await control.delayTraffic([link(1, 2)], { delayNs: 100 * MILLISECOND, jitterNs: 0 });
   const cut = await control.cut([link(1, 2)]);
   lone.send('n1', 'n2', 1);
   await lone.advanceTime(SECOND);
@@ -303,7 +303,7 @@ test('periodic resets repeat until healAll, which also ends cuts and delays', as
   const { control } = lone.network;
   await control.resetEvery([link(1, 2)], 300 * MILLISECOND);
   await control.cut([link(2, 1)]);
-  await control.slow([link(2, 1)], { delayNs: SECOND, jitterNs: 0 });
+  await control.delayTraffic([link(2, 1)], { delayNs: SECOND, jitterNs: 0 });
   await lone.advanceTime(SECOND);
   const { resets } = await control.traffic(link(1, 2));
   expect(resets).toBeGreaterThanOrEqual(3);
@@ -376,7 +376,7 @@ test('messages arrive in order and at most once under any cuts, delays and reset
       const jitterNs = random.integer(0, 20) * MILLISECOND;
       if (what === 0) faults.push(await control.cut([link(1, 2)]));
       if (what === 1)
-        faults.push(await control.slow([link(1, 2)], { delayNs: jitterNs, jitterNs }));
+        faults.push(await control.delayTraffic([link(1, 2)], { delayNs: jitterNs, jitterNs }));
       if (what === 2) await control.reset([link(1, 2)]);
       if (what >= 28) await faults.splice(random.integer(0, 3), 1)[0]?.[Symbol.asyncDispose]();
       await lone.advanceTime(random.integer(0, 10) * MILLISECOND);

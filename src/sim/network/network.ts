@@ -115,7 +115,7 @@ function makeLinkControl(sim: Simulation, link: (from: string, to: string) => Li
       for (const one of some) one.gate.addCut();
       return registerHeal(() => some.forEach((one) => one.removeCut()));
     },
-    async slow(names, delay) {
+    async delayTraffic(names, delay) {
       const some = named(names);
       // Delays are identified by object identity, so each fault needs its own copy.
       const own = { ...delay };

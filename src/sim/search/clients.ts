@@ -3,8 +3,8 @@ import type { Client, Invocation } from '../../contracts/client.ts';
 import type { NodeId } from '../../contracts/names.ts';
 import type { Workload } from '../../contracts/workload.ts';
 import { interpret } from '../../harness/interpreter/interpreter.ts';
-import { closedLoop, openLoop, type Pace } from '../../harness/interpreter/pace.ts';
-import type { ClientPorts } from '../../harness/interpreter/ports.ts';
+import { closedLoop, openLoop, type OperationPacer } from '../../harness/interpreter/pace.ts';
+import type { ClientDependencies } from '../../harness/interpreter/ports.ts';
 import { defined } from '../../lib/assert.ts';
 import type { ClientRequestOptions } from '../client.ts';
 import type { SimCluster } from '../cluster.ts';
@@ -31,7 +31,7 @@ function requireWorkload({ workload }: ScenarioLoad): Workload {
 interface ClientsOptions {
   readonly sim: Simulation;
   readonly cluster: SimCluster;
-  readonly ports: ClientPorts;
+  readonly ports: ClientDependencies;
   /** No operation starts after this signal. Pending ones are awaited. */
   readonly ended: AbortSignal;
 }
@@ -71,13 +71,16 @@ export function startClients(load: ScenarioLoad, options: ClientsOptions): Runni
   return { working, finalReads: () => generator.finalReads() };
 }
 
-function makeRequestPacer(sim: Simulation, { ratePerSecond, thinkNs = 0 }: ScenarioLoad): Pace {
+function makeRequestPacer(
+  sim: Simulation,
+  { ratePerSecond, thinkNs = 0 }: ScenarioLoad,
+): OperationPacer {
   if (ratePerSecond !== null) return openLoop(sim, ratePerSecond);
   if (thinkNs === 0) return closedLoop();
   const random = sim.forkRandom('thinking');
   return {
     ...closedLoop(),
-    async turn(signal) {
+    async waitForNextStart(signal) {
       await sim.sleep(random.integer(0, 2 * thinkNs), signal);
       return undefined;
     },

@@ -5,7 +5,7 @@ import { SECOND } from '../../lib/duration.ts';
 import { nodeId } from '../../raft/core/types.ts';
 import { Trace } from '../trace/trace.ts';
 import { digestRun, drawScenario, runSeed } from './index.ts';
-import { nodesOf } from './scenario.ts';
+import { scenarioNodeNames } from './scenario.ts';
 import { traceOnThread } from './testing/traced-on-thread.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
@@ -114,7 +114,7 @@ test('a seed produces the same events and trace regardless of the order in which
     const { history, events, simulatedNs, violation, coverage } = await runSeed(seed, constraints, {
       observe: (sim) => [
         new Trace({
-          nodes: nodesOf(drawScenario(seed, constraints)).map(nodeId),
+          nodes: scenarioNodeNames(drawScenario(seed, constraints)).map(nodeId),
           level: 'full',
           now: () => sim.now(),
           sink: (line) => void trace.push(line),
@@ -137,13 +137,13 @@ async function traceOf(yieldToEventLoop?: () => Promise<void>): Promise<string> 
   const { violation } = await runSeed(TRACED.seed, TRACED.constraints, {
     yieldToEventLoop,
     observe: (sim) => {
-      const nodes = nodesOf(drawScenario(TRACED.seed, TRACED.constraints)).map(nodeId);
+      const nodes = scenarioNodeNames(drawScenario(TRACED.seed, TRACED.constraints)).map(nodeId);
       const sink = (line: string): void => void lines.push(line);
       traces.push(new Trace({ nodes, level: 'full', now: () => sim.now(), sink }));
       return traces;
     },
   });
-  for (const trace of traces) trace.ended(violation);
+  for (const trace of traces) trace.writeFinalLine(violation);
   return lines.map((line) => `${line}\n`).join('');
 }
 

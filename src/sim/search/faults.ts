@@ -157,7 +157,7 @@ export function namesOnlyExistingNodes(
   resolved: ResolvedFault,
 ): boolean {
   try {
-    const named = nemeses.get(kind)?.named?.(resolved) ?? [];
+    const named = nemeses.get(kind)?.referencedNodes?.(resolved) ?? [];
     return named.every((node) => nodes.includes(node));
   } catch (error) {
     if (error instanceof UserError) return false;

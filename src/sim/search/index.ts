@@ -2,7 +2,7 @@ export { readCorpus, runCorpus } from './corpus.ts';
 export { plantDefect, constrainForDefect } from './planted.ts';
 export { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 export { digestRun, runSeed } from './run-seed.ts';
-export { nodesOf, type Scenario } from './scenario.ts';
+export { scenarioNodeNames, type Scenario } from './scenario.ts';
 export { readScenarioFile, scenarioJson, validateScenario } from './scenario-file.ts';
 export {
   type DefectSearchResult,
@@ -14,5 +14,5 @@ export {
 } from './search.ts';
 export { shrink, SHRINK_BUDGET } from './shrink/shrink.ts';
 export type { ScheduleSize, ShrinkOptions, ShrinkResult } from './shrink/shrink.ts';
-export { type Constraints, drawScenario } from './swarm/swarm.ts';
+export { type ScenarioConstraints, drawScenario } from './swarm/swarm.ts';
 export { SIMULATED_WORKLOADS } from './workloads.ts';

@@ -11,7 +11,7 @@ import { replaceBlock, formatMarkdownTable } from '../../dev/testing/markdown.ts
 import { readCorpus } from './corpus.ts';
 import { plantDefect } from './planted.ts';
 import { runScenario, type ScenarioResult } from './run-scenario.ts';
-import { nodesOf, type Scenario } from './scenario.ts';
+import { scenarioNodeNames, type Scenario } from './scenario.ts';
 import { readScenarioFile } from './scenario-file.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
@@ -25,7 +25,7 @@ async function traced(
   scenario: Scenario,
   defect: string,
 ): Promise<{ readonly lines: readonly string[]; readonly run: ScenarioResult }> {
-  const nodes = nodesOf(scenario).map(nodeId);
+  const nodes = scenarioNodeNames(scenario).map(nodeId);
   const lines: string[] = [];
   const sink = (line: string): void => void lines.push(line);
   const traces: Trace[] = [];
@@ -36,7 +36,7 @@ async function traced(
       return traces;
     },
   });
-  for (const trace of traces) trace.ended(run.violation);
+  for (const trace of traces) trace.writeFinalLine(run.violation);
   return { lines, run };
 }
 

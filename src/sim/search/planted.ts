@@ -2,7 +2,7 @@ import { defined } from '../../lib/assert.ts';
 import { type Defect, rulesWithDefect } from '../../raft/defects/defect.ts';
 import { DEFECTS } from '../../raft/defects/index.ts';
 import type { ScenarioOptions } from './run-scenario.ts';
-import type { Constraints } from './swarm/swarm.ts';
+import type { ScenarioConstraints } from './swarm/swarm.ts';
 
 /**
  * Returns the scenario options that plant the named bug, or none without a name.
@@ -24,12 +24,12 @@ export function plantDefect(name: string | undefined): Pick<ScenarioOptions, 'ru
  */
 export function constrainForDefect(
   name: string | undefined,
-  constraints: Constraints = {},
-): Constraints {
+  constraints: ScenarioConstraints = {},
+): ScenarioConstraints {
   if (name === undefined) return constraints;
   const { sought = {} } = requireDefect(name);
   const isLeft = Object.keys(sought).every(
-    (key) => constraints[key as keyof Constraints] === undefined,
+    (key) => constraints[key as keyof ScenarioConstraints] === undefined,
   );
   return isLeft ? { ...constraints, ...sought } : constraints;
 }

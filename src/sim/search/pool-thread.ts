@@ -15,7 +15,7 @@ host.serve(async ({ seed, constraints, defect }) => {
     const nowMs = performance.now();
     if (nowMs - reportedMs < PROGRESS_INTERVAL_MS) return;
     reportedMs = nowMs;
-    host.report(simulatedNs);
+    host.reportProgress(simulatedNs);
   };
   const run = await runSeed(seed, constraints, { ...plantDefect(defect), onProgress });
   return summarizeRun(seed, run, threadCpuTimeNs() - before);

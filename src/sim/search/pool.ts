@@ -3,13 +3,13 @@ import { SECOND } from '../../lib/duration.ts';
 import { UserError } from '../../lib/user-error.ts';
 import { Thread, ThreadLostError, type ThreadProtocol } from '../../lib/threads/thread.ts';
 import type { SeedOutcome } from './run-seed.ts';
-import type { Constraints } from './swarm/swarm.ts';
+import type { ScenarioConstraints } from './swarm/swarm.ts';
 
 /** The protocol of a worker thread that runs a seed and returns its outcome. */
 export interface SeedWorkerProtocol extends ThreadProtocol {
   readonly question: {
     readonly seed: string;
-    readonly constraints: Constraints;
+    readonly constraints: ScenarioConstraints;
     /** The name of the planted bug, if any. */
     readonly defect: string | undefined;
   };
@@ -25,7 +25,7 @@ const HEAP_MEBIBYTES_MAX = 1024;
 const WORKER_SILENCE_TIMEOUT_NS = 120 * SECOND;
 
 export interface SeedWorkerOptions {
-  readonly constraints?: Constraints | undefined;
+  readonly constraints?: ScenarioConstraints | undefined;
   /** The name of the planted bug to search for, if any. */
   readonly defect?: string | undefined;
   /** Replaces the worker program in tests. */

@@ -24,7 +24,7 @@ import { checkLivenessBetweenFaults } from './between-faults.ts';
 import { startClients, clientOptionsFor } from './clients.ts';
 import { healAllFaults, injectAndHealFault } from './faults.ts';
 import { MemoryHistory } from './memory-history.ts';
-import { nodesOf, type Scenario, type ScheduledFault } from './scenario.ts';
+import { scenarioNodeNames, type Scenario, type ScheduledFault } from './scenario.ts';
 import { decideHistory, type HistoryVerdict } from './verdict.ts';
 
 /** The invariant id reported for a non-linearizable client history. */
@@ -87,7 +87,7 @@ export async function runScenario(
   options: ScenarioOptions = {},
 ): Promise<ScenarioResult> {
   const sim = new Simulation(scenario.seed);
-  const nodes = nodesOf(scenario).map(nodeId);
+  const nodes = scenarioNodeNames(scenario).map(nodeId);
   const initial = makeConfiguration(nodes.slice(0, scenario.nodes));
   const coverage = makeCoverageObserver({ nodes });
   const liveness = makeLivenessObserver({

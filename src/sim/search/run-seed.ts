@@ -6,7 +6,7 @@ import type { Violation } from '../violation.ts';
 import { countInvocations } from './memory-history.ts';
 import { runScenario, type ScenarioOptions, type ScenarioResult } from './run-scenario.ts';
 import type { Scenario } from './scenario.ts';
-import { type Constraints, drawScenario } from './swarm/swarm.ts';
+import { type ScenarioConstraints, drawScenario } from './swarm/swarm.ts';
 
 /** The full result of one seed, including the scenario that reproduces it. */
 export interface SeedRun extends ScenarioResult {
@@ -16,7 +16,7 @@ export interface SeedRun extends ScenarioResult {
 /** Draws the scenario of a seed and runs it in this thread. */
 export async function runSeed(
   seed: string,
-  constraints: Constraints = {},
+  constraints: ScenarioConstraints = {},
   options: ScenarioOptions = {},
 ): Promise<SeedRun> {
   const scenario = drawScenario(seed, constraints);

@@ -6,7 +6,7 @@ import { UserError } from '../../lib/user-error.ts';
 import type { SimFault } from '../faults/faults.ts';
 import { PORT_CALLS } from '../node-ports.ts';
 import { namesOnlyExistingNodes, resolvePinnedFault } from './faults.ts';
-import { type NemesisOrSimFault, nodesOf, type Scenario } from './scenario.ts';
+import { type NemesisOrSimFault, scenarioNodeNames, type Scenario } from './scenario.ts';
 import { SIMULATED_WORKLOADS } from './workloads.ts';
 
 /** The version of the scenario file format. */
@@ -230,7 +230,7 @@ function findFaultProblem(scenario: Scenario, what: NemesisOrSimFault): Validati
   if (nemesis === undefined || shape === undefined) {
     return [`expected one of ${nemesis?.shapes.map((one) => one.shape).join(', ')}`, 'shape'];
   }
-  const nodes = nodesOf(scenario);
+  const nodes = scenarioNodeNames(scenario);
   const { nodesMin, sparesMin = 0 } = shape;
   const name = `${kind}:${what.shape}`;
   if (nodes.length < nodesMin)
@@ -241,7 +241,7 @@ function findFaultProblem(scenario: Scenario, what: NemesisOrSimFault): Validati
   const resolved = resolvePinnedFault(pinned);
   try {
     nemesis.links?.(resolved);
-    nemesis.check?.(resolved);
+    nemesis.validateFault?.(resolved);
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     return [error.why, 'pinned', 'value'];
@@ -256,7 +256,7 @@ function findUnknownNode(
   names: readonly string[],
   ...path: string[]
 ): ValidationProblem {
-  const unknown = names.find((name) => !nodesOf(scenario).includes(name));
+  const unknown = names.find((name) => !scenarioNodeNames(scenario).includes(name));
   return unknown === undefined ? undefined : [`there is no node ${unknown}`, ...path];
 }
 

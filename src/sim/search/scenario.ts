@@ -81,7 +81,7 @@ export interface Scenario {
 }
 
 /** Returns the node names: the initial members, then the spares. */
-export function nodesOf({
+export function scenarioNodeNames({
   nodes,
   spares = 0,
 }: Pick<Scenario, 'nodes' | 'spares'>): readonly string[] {

@@ -1,4 +1,4 @@
-import { toPublishedVerdict } from '../../results/nothing-proved.ts';
+import { markVacuousVerdictUnknown } from '../../results/nothing-proved.ts';
 import type {
   DefectSearchResult,
   SearchResult,
@@ -310,7 +310,7 @@ export function runJson(
     simulatedNs: run.simulatedNs,
     events: run.events,
     operations: countInvocations(run.history),
-    valid: toPublishedVerdict({ valid: run.verdict?.valid ?? null, completed }).valid,
+    valid: markVacuousVerdictUnknown({ valid: run.verdict?.valid ?? null, completed }).valid,
     coverage: run.coverage,
     interrupted: false,
     failure: failureJson(report, seed),

@@ -56,7 +56,7 @@ async function runTraced(
     await client.invoke({ f: 'read', key: 'k', value: null }, SECOND);
   };
   await sim.runUntilSettled(play());
-  for (const trace of traces) trace.ended(undefined);
+  for (const trace of traces) trace.writeFinalLine(undefined);
   return { lines, events: sim.eventCount, endNs: sim.now() };
 }
 
@@ -96,7 +96,7 @@ test('a trace ends with the violated invariant and its source', () => {
     now: () => 1_500_000_000,
     sink: (line) => lines.push(line),
   });
-  trace.ended({
+  trace.writeFinalLine({
     invariant: 'election-safety',
     section: 'Raft §5.2, Figure 3',
     sentence: 'n1 and n2 both lead term 4',

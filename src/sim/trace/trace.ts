@@ -237,7 +237,7 @@ export class Trace implements SimObserver {
   }
 
   /** Writes the last line of the trace. */
-  ended(violation: Violation | undefined): void {
+  writeFinalLine(violation: Violation | undefined): void {
     if (violation === undefined) return this.#writeLine(undefined, ['END']);
     const { invariant, section, sentence } = violation;
     this.#writeLine(undefined, [`VIOLATION of ${invariant} (${section}):`, sentence]);

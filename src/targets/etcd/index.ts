@@ -92,7 +92,7 @@ export function makeEtcdTarget(): EtcdTarget {
           ? toHttpRequest(invocation, options)
           : undefined,
     },
-    logSyncs: (url, timeoutNs) => readMetric(url, FSYNC_COUNT_METRIC, timeoutNs),
+    readLogSyncCount: (url, timeoutNs) => readMetric(url, FSYNC_COUNT_METRIC, timeoutNs),
   };
 }
 

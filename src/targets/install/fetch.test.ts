@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { debianMirror } from '../../clusters/docker/images/debian-packages.ts';
-import type { Program } from './catalog.ts';
+import type { ServerProgram } from './catalog.ts';
 import { fetchProgram } from './fetch.ts';
 import { unpackDirectory, findProgram, requireProgram } from './find.ts';
 
-const STORE: Program = {
+const STORE: ServerProgram = {
   target: 'store',
   version: '1.0',
   command: 'gong-test-store',

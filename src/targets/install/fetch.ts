@@ -16,7 +16,7 @@ import { aptOptions, debianMirror } from '../../clusters/docker/images/debian-pa
 import { defined } from '../../lib/assert.ts';
 import { errorMessage } from '../../lib/text.ts';
 import { UserError } from '../../lib/user-error.ts';
-import type { Program } from './catalog.ts';
+import type { ServerProgram } from './catalog.ts';
 import {
   unpackDirectory,
   findExecutableIn,
@@ -39,7 +39,10 @@ const DEBIAN_ARCHIVE_URL = 'http://archive.debian.org/debian';
  *
  * @throws UserError (`infrastructure`, GONG-E400) when a package cannot be downloaded
  */
-export async function fetchProgram(program: Program, options: FetchOptions = {}): Promise<string> {
+export async function fetchProgram(
+  program: ServerProgram,
+  options: FetchOptions = {},
+): Promise<string> {
   if (program.runtime !== undefined) await fetchProgram(program.runtime, options);
   const found = findProgram(program);
   if (found !== undefined) return found.file;
@@ -71,7 +74,7 @@ export async function fetchProgram(program: Program, options: FetchOptions = {})
 
 /** Tries the machine's own mirror, then Debian's archive. */
 async function downloadPackages(
-  program: Program,
+  program: ServerProgram,
   scratch: string,
   { signal, onProgress }: FetchOptions,
 ): Promise<void> {
@@ -112,7 +115,7 @@ async function downloadPackages(
 
 /** Lists the dependencies to fetch. This includes the C library if the machine's is older. */
 async function listDependencies(
-  { packages, dependencies }: Program,
+  { packages, dependencies }: ServerProgram,
   flags: readonly string[],
   signal: AbortSignal | undefined,
 ): Promise<readonly string[]> {
@@ -126,7 +129,7 @@ async function listDependencies(
     .filter((name) => dependencies.test(name));
 }
 
-function fetchError({ target, packages, suite }: Program, cause: unknown): UserError {
+function fetchError({ target, packages, suite }: ServerProgram, cause: unknown): UserError {
   const hasApt = existsSync('/usr/bin/apt-get');
   const message = errorMessage(cause);
   const line =

@@ -93,7 +93,8 @@ export function makeRaftTarget(
         return call && toHttpRequest(call, { readMode, stamp: undefined });
       },
     },
-    logSyncs: (url, timeoutNs) => readMetric(url, 'gong_raft_fsync_seconds_count', timeoutNs),
+    readLogSyncCount: (url, timeoutNs) =>
+      readMetric(url, 'gong_raft_fsync_seconds_count', timeoutNs),
   };
 }
 

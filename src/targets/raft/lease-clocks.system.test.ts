@@ -71,7 +71,7 @@ test.runIf(hasEngine)(
       links,
     );
     const clocks = defined(cluster.clocks, 'the cluster was launched with clock faults');
-    await using _back = await clocks.jump([old], -3600 * SECOND);
+    await using _back = await clocks.shiftClocks([old], -3600 * SECOND);
     await write(await waitForLeader(others), 2);
 
     // The old leader still holds the old value, and would return it if its lease were valid.

@@ -44,7 +44,7 @@ export function makeRedisTarget(
     onlyFollowersDial: true,
     fatalPatterns: FATAL_LOG_PATTERNS,
     needsLeader: (f, readMode) => f !== 'read' || readMode === 'primary',
-    configured: (settings) => makeRedisTarget(flavor, settings),
+    withSettings: (settings) => makeRedisTarget(flavor, settings),
     nodesDefault(settings) {
       const { sentinels } = redisSettings(flavor).parse(settings);
       return flavor === 'redis' && sentinels === 0 ? 5 : 3 + sentinels;

@@ -89,7 +89,7 @@ const txn = (...value: readonly Json[]): Invocation => ({ f: 'txn', value });
 function readSettings(fixture: ClusterFixture, target: Target, explicitSettings = {}) {
   const endpoints = [fixture.cluster().url(n1)];
   const request = { endpoints, explicitSettings, readMode: '', timeoutNs: GENEROUS_TIMEOUT_NS };
-  return target.configured?.(explicitSettings, endpoints).readServerSettings?.(request);
+  return target.withSettings?.(explicitSettings, endpoints).readServerSettings?.(request);
 }
 
 function testOperations(fixture: ClusterFixture): void {
@@ -148,7 +148,9 @@ function testOperations(fixture: ClusterFixture): void {
     'a login as user %s is rejected with a usage error',
     async (user) => {
       const url = fixture.cluster().url(n1);
-      const target = fixture.target.configured?.({ [`${fixture.target.name}.user`]: user }, [url]);
+      const target = fixture.target.withSettings?.({ [`${fixture.target.name}.user`]: user }, [
+        url,
+      ]);
       await expect(target?.probe(url, GENEROUS_TIMEOUT_NS)).rejects.toMatchObject({
         code: 'GONG-E467',
       });

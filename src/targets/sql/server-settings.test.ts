@@ -18,7 +18,7 @@ async function readPromise(target: Target, explicitSettings: Strings, nodes = 1)
   const readMode = target.readModes[0] ?? '';
   const resolved = target.resolveSettings(explicitSettings);
   const serverSettings = await target
-    .configured?.(resolved, endpoints)
+    .withSettings?.(resolved, endpoints)
     .readServerSettings?.({ endpoints, explicitSettings, readMode, timeoutNs });
   const settings = Object.fromEntries(
     Object.entries(resolved).map(([name, value]) => [name, serverSettings?.[name] ?? value]),

@@ -101,14 +101,14 @@ test('a missing password is a usage error as soon as the server requests one', a
   onTestFinished(() => void vi.unstubAllEnvs());
   // AuthenticationCleartextPassword.
   await using server = await startScriptedRawServer(['R\0\0\0\x08\0\0\0\x03']);
-  const probed = TARGETS.postgres.configured?.({}, [server.url]).probe(server.url, 60 * SECOND);
+  const probed = TARGETS.postgres.withSettings?.({}, [server.url]).probe(server.url, 60 * SECOND);
   await expect(probed).rejects.toMatchObject({ code: 'GONG-E467' });
 });
 
 test.each(['/app', '?password=secret'])(
   'an endpoint that ends with %s is rejected without repeating that part in the error',
   (end) => {
-    expect(() => TARGETS.postgres.configured?.({}, [`postgres://127.0.0.1:5432${end}`])).toThrow(
+    expect(() => TARGETS.postgres.withSettings?.({}, [`postgres://127.0.0.1:5432${end}`])).toThrow(
       /^the endpoint 127.0.0.1:5432 has a path or a query$/,
     );
   },

@@ -150,7 +150,7 @@ export function sqlTarget(
     ...(launchInContainer && {
       container: { image: name, switchesUser: true, launch: withParsedSettings(launchInContainer) },
     }),
-    configured: (...run) => sqlTarget(system, ...run),
+    withSettings: (...run) => sqlTarget(system, ...run),
     resolveSettings: parser.resolve,
     async probe(url, timeoutNs): Promise<NodeStatus | ProbeFailure> {
       try {

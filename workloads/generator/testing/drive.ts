@@ -1,5 +1,9 @@
 import type { Completion, Invocation } from '../../../src/contracts/client.ts';
-import type { DrawRequest, Draw, OperationSource } from '../../../src/contracts/workload.ts';
+import type {
+  NextOperationRequest,
+  Draw,
+  OperationSource,
+} from '../../../src/contracts/workload.ts';
 import { assert, assertNever } from '../../../src/lib/assert.ts';
 import { makeRandom, type Random } from '../../../src/lib/prng.ts';
 
@@ -96,7 +100,7 @@ class SourceDriver {
 
   #clientStateAfterDraw(
     draw: Exclude<Draw, { type: 'done' }>,
-    { process, client, nowNs }: DrawRequest,
+    { process, client, nowNs }: NextOperationRequest,
   ): ClientState {
     if (draw.type === 'wait') {
       assert(draw.untilNs > nowNs, 'a wait ends in the future');
@@ -119,7 +123,7 @@ class SourceDriver {
       const { process, invocation, type } = state.operation;
       const completion: Completion =
         type === 'ok' ? { type, value: invocation.value } : { type, error: 'planted' };
-      this.#source.completed?.(process, invocation, completion);
+      this.#source.onCompletion?.(process, invocation, completion);
       if (type === 'info') this.#processes[client] = process + this.#options.clients;
       this.#states[client] = IDLE_CLIENT_STATE;
       hasCompleted = true;

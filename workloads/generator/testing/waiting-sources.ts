@@ -1,10 +1,12 @@
 // Sources for testing the interpreter and the combinators, especially how they handle waits.
 import type { Invocation } from '../../../src/contracts/client.ts';
-import type { DrawRequest, OperationSource } from '../../../src/contracts/workload.ts';
+import type { NextOperationRequest, OperationSource } from '../../../src/contracts/workload.ts';
 import type { Random } from '../../../src/lib/prng.ts';
 import { DONE, invokeInstruction, WAIT_FOR_COMPLETION } from '../base.ts';
 
-export function endlessSource(draw: (request: DrawRequest) => Invocation): OperationSource {
+export function endlessSource(
+  draw: (request: NextOperationRequest) => Invocation,
+): OperationSource {
   return { next: (request) => invokeInstruction(draw(request)) };
 }
 
@@ -37,9 +39,9 @@ export function runSourcesInSequence(...sources: OperationSource[]): OperationSo
       }
       return DONE;
     },
-    completed(...args) {
+    onCompletion(...args) {
       pending--;
-      sources[0]?.completed?.(...args);
+      sources[0]?.onCompletion?.(...args);
     },
   };
 }
@@ -49,6 +51,6 @@ export function repeatUntilOk(source: OperationSource): OperationSource {
   let isOk = false;
   return {
     next: (request) => (isOk ? DONE : source.next(request)),
-    completed: (_process, _invocation, { type }) => void (isOk ||= type === 'ok'),
+    onCompletion: (_process, _invocation, { type }) => void (isOk ||= type === 'ok'),
   };
 }

@@ -97,7 +97,7 @@ export async function simulateRun(options: {
   });
   const { generator } = new FinishedKeyTracker(
     workload.generator({ keyOps: 20, concurrency: 4, values: undefined }, random.fork('load')),
-    (key) => losses.finish(key),
+    (key) => losses.finishKey(key),
   );
   let finalReadsNs = Infinity;
   let plannedReads = 0;

@@ -10,7 +10,7 @@ import { BalanceCheck } from './balances.ts';
 
 function checkBalances(events: readonly HistoryEvent[], level: IsolationLevel): IsolationResult {
   const check = new BalanceCheck();
-  for (const event of events) check.add(event);
+  for (const event of events) check.addEvent(event);
   return check.finish(level);
 }
 

@@ -52,7 +52,7 @@ export class BalanceCheck {
   readonly #openers = new Map<string, HistoryEvent[]>();
   readonly #found = new Map<string, FoundAnomalies['anomalies'][number]>();
 
-  add(event: HistoryEvent): void {
+  addEvent(event: HistoryEvent): void {
     if (event.process === 'nemesis') return;
     if (event.type === 'invoke') return this.#recordInvocation(event);
     const invoke = this.#pending.get(event.process);

@@ -26,7 +26,7 @@ async function judgeBalances(task: IsolationRequest): Promise<JudgeVerdict> {
   const check = new BalanceCheck();
   const allowance = new AnalysisBudget({ ...task, isMemoryShared: true });
   for await (const events of streamHistoryEvents(task.path)) {
-    for (const event of events) check.add(event);
+    for (const event of events) check.addEvent(event);
     const reason = allowance.findStopReason();
     if (reason === undefined) continue;
     return partialVerdict(task, check.finish(task.isolation), { elapsedNs: now() - begin, reason });
@@ -54,7 +54,7 @@ async function judgeDependencies(task: IsolationRequest): Promise<JudgeVerdict> 
   const outcomes = [0, 0, 0];
   for (const outcome of history.outcome) outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   const [completed = 0, crashed = 0, failed = 0] = outcomes;
-  host.report({ completed, crashed, failed });
+  host.reportProgress({ completed, crashed, failed });
   const { result } = await checkIsolationLevels(task.path, history, task.isolation, allowance);
   const times = { readNs: read - begin, elapsedNs: now() - read };
   return isWhole

@@ -11,7 +11,8 @@ const { path, model } = host.data;
 const judge = new LiveJudge({
   model: findModel(model),
   now,
-  onViolation: (violation, failure) => host.report({ type: 'violation', violation, failure }),
+  onViolation: (violation, failure) =>
+    host.reportProgress({ type: 'violation', violation, failure }),
 });
 
 host.serve(

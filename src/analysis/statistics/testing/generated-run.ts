@@ -86,8 +86,8 @@ export function recordRun(
     if (event.type === 'operation') {
       statistics.record(event.measurement);
     } else if (event.type === 'began') {
-      phases.began(event.fault, formatFaultName(event.fault), event.timeNs);
-    } else phases.healed(event.fault, event.timeNs);
+      phases.recordFaultStart(event.fault, formatFaultName(event.fault), event.timeNs);
+    } else phases.recordFaultHeal(event.fault, event.timeNs);
   }
   return statistics;
 }

@@ -2,7 +2,7 @@ import { cpSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { NODEJS_RUNTIME_FLAGS } from '../../../raft/node/config.ts';
-import { listFieldTypes, type OutputContract } from '../documents.ts';
+import { listFieldTypes, type StableOutputFields } from '../documents.ts';
 import { startProcess, createTempDirectory } from '../gong.ts';
 import { waitUntil } from '../processes.ts';
 import { must } from '../scenario.ts';
@@ -77,7 +77,7 @@ export async function verifyReleasedNodeData({
   kit,
   root,
   id,
-}: ReleaseKitTestContext): Promise<Readonly<Record<string, OutputContract>>> {
+}: ReleaseKitTestContext): Promise<Readonly<Record<string, StableOutputFields>>> {
   await using data = await createTempDirectory();
   cpSync(path.join(kit, 'node-data'), data.path, { recursive: true });
   const [clientPort, peerPort] = [await freePort(), await freePort()];
@@ -169,19 +169,22 @@ async function verifyLock(
   expectResponse('the next token', taken, typeof taken.value === 'number' && taken.value > token);
 }
 
-async function callRoutes(send: RequestSender): Promise<Readonly<Record<string, OutputContract>>> {
-  const outputs: Record<string, OutputContract> = {};
+async function callRoutes(
+  send: RequestSender,
+): Promise<Readonly<Record<string, StableOutputFields>>> {
+  const outputs: Record<string, StableOutputFields> = {};
   for (const [route, body] of Object.entries(REQUEST_BODY_BY_ROUTE)) {
     const response = await send(route, body && { body: JSON.stringify(body) });
     const text = await response.text();
-    const fields = route === 'GET /metrics' ? metricTypes(text) : listFieldTypes(JSON.parse(text));
+    const fields =
+      route === 'GET /metrics' ? parseMetricTypes(text) : listFieldTypes(JSON.parse(text));
     outputs[route] = { fields, values: { status: response.status } };
   }
   return outputs;
 }
 
 /** Parses the type of each of Gong's own metrics. */
-function metricTypes(text: string): OutputContract['fields'] {
+function parseMetricTypes(text: string): StableOutputFields['fields'] {
   const declarations = text.matchAll(/^# TYPE (gong_\w+) (\w+)$/gm);
   return Object.fromEntries(Array.from(declarations, ([, name = '', type = '']) => [name, type]));
 }

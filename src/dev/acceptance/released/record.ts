@@ -1,7 +1,7 @@
 // Records the expected outputs of a kit from the released code: npm run record-kit -- CHECKOUT KIT
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { OutputContract } from '../documents.ts';
+import type { StableOutputFields } from '../documents.ts';
 import { must } from '../scenario.ts';
 import { readPublicSurface } from '../surface.ts';
 import { readCommandLines } from './command-lines.ts';
@@ -14,7 +14,7 @@ must(root !== undefined && kit !== undefined, 'usage: npm run record-kit -- CHEC
 const trial = { root, kit, id: `record-${process.pid}` };
 
 const lines = readCommandLines(kit);
-const outputs: Record<string, OutputContract> = {};
+const outputs: Record<string, StableOutputFields> = {};
 for (const line of lines) outputs[line.text] = await runCommandLine(line, lines, trial);
 
 const recorded = {

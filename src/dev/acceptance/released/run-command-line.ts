@@ -3,9 +3,9 @@ import path from 'node:path';
 import { describeHardware } from '../../../results/machine.ts';
 import {
   listFieldTypes,
-  type OutputContract,
+  type StableOutputFields,
   type JsonValuesByPath,
-  collectValues,
+  collectValuesAtPaths,
 } from '../documents.ts';
 import { type ProcessResult, startProcess, createTempDirectory } from '../gong.ts';
 import { type CommandLine, findPrerequisites } from './command-lines.ts';
@@ -29,12 +29,12 @@ export async function runCommandLine(
   line: CommandLine,
   all: readonly CommandLine[],
   { kit, root, id }: ReleaseKitTestContext,
-): Promise<OutputContract> {
+): Promise<StableOutputFields> {
   await using directory = await createTempDirectory();
   const [copy, out] = [path.join(directory.path, 'kit'), path.join(directory.path, 'out')];
   cpSync(kit, copy, { recursive: true });
   mkdirSync(out);
-  adoptBaseline(path.join(copy, 'results/baseline.json'));
+  assignBaselineToMachine(path.join(copy, 'results/baseline.json'));
   const expand = (arg: string): readonly string[] =>
     /^DIR\b.*\*/.test(arg)
       ? globSync(arg.slice('DIR/'.length), { cwd: copy }).map((name) => path.join(copy, name))
@@ -51,7 +51,7 @@ export async function runCommandLine(
   return {
     fields: listFieldTypes(document),
     values: {
-      ...collectValues(
+      ...collectValuesAtPaths(
         document,
         line.type === 'stored' ? DERIVED_FIELDS_PATTERN : STABLE_FIELDS_PATTERN,
       ),
@@ -65,7 +65,7 @@ export async function runCommandLine(
  * Assigns the stored baseline to this machine type, because Gong ignores baselines of other
  * machines.
  */
-function adoptBaseline(file: string): void {
+function assignBaselineToMachine(file: string): void {
   if (!existsSync(file)) return;
   const baseline = JSON.parse(readFileSync(file, 'utf8'));
   const [stored] = Object.values<{ manifest: object }>(baseline.machines);

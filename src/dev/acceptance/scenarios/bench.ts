@@ -10,7 +10,7 @@ import { type ProcessResult, gong, ROOT, startProcess, createTempDirectory } fro
 import { assertNoProcessLeft, waitUntil } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
-import { Nodes } from '../../nodes.ts';
+import { DevCluster } from '../../nodes.ts';
 
 const BENCH_SECONDS_MAX = 60;
 const THROUGHPUT_DEVIATION_MAX = 0.05;
@@ -110,7 +110,7 @@ async function compareWithAutocannon(
   runBench: RunBench,
   directory: string,
 ): Promise<void> {
-  await using nodes = await Nodes.start({ target: makeRaftTarget(), directory });
+  await using nodes = await DevCluster.start({ target: makeRaftTarget(), directory });
   const leader = await nodes.leaderUrl();
   const endpoints = nodes.cluster.nodes.map((node) => nodes.cluster.url(node)).join(',');
   for (const operation of ['write', 'read'] as const) {

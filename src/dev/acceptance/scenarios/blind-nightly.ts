@@ -27,12 +27,12 @@ export const blindNightly: Scenario = {
       'the nightly run planted no bug, or reported a finding',
     );
     log(`found ${controls.found} of ${controls.planted} planted bugs: ${blind}`);
-    if (!isShort) await runSoundSuites(context);
+    if (!isShort) await runBugFreeSuites(context);
   },
 };
 
 /** Runs short nightly suites on the reference node, each continuing the log of the previous one. */
-async function runSoundSuites({ id, log }: ScenarioContext): Promise<void> {
+async function runBugFreeSuites({ id, log }: ScenarioContext): Promise<void> {
   await using results = await createTempDirectory();
   for (let night = 1; night <= BUG_FREE_SUITE_COUNT; night++) {
     const args = ['nightly', '--budget', '50s', '--results-dir', results.path];

@@ -37,7 +37,7 @@ const storeWith = (planted: PlantedFaults): string =>
   );
 
 /** Returns a target whose probe reports every node as ready. */
-function targetWithBlindProbe(): string {
+function targetWithAlwaysReadyProbe(): string {
   return `${readExampleTarget()}\ntarget.probe = async () => ({});\n`;
 }
 
@@ -88,14 +88,14 @@ const BROKEN_TARGET_CASES: readonly BrokenTargetCase[] = [
   {
     name: 'a store that returns garbage while its probe always succeeds',
     isLong: true,
-    source: targetWithBlindProbe(),
+    source: targetWithAlwaysReadyProbe(),
     exits: [5],
     expected: /enough-read/,
     store: { garbage: '<html>' },
   },
   {
     name: 'a store that hangs while its probe always succeeds',
-    source: targetWithBlindProbe(),
+    source: targetWithAlwaysReadyProbe(),
     exits: [5],
     expected: /enough-read/,
     store: { hang: true },

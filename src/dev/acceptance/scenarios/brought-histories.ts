@@ -7,9 +7,9 @@ import {
   type SampleHistory,
 } from '../../testing/brought.ts';
 import { BalanceCheck } from '../../../analysis/judge/isolation/balances.ts';
-import { USER_HISTORIES_DIR, isPresent } from '../../testing/needs.ts';
+import { USER_HISTORIES_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { gong, createTempDirectory } from '../gong.ts';
-import { largeCases } from '../large-cases.ts';
+import { buildLargeHistories } from '../large-cases.ts';
 import { RECORDED_CASES } from '../recorded-cases.ts';
 import { hasExpectedResult, prepareCaseRuns } from '../run-case.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -146,8 +146,8 @@ export const broughtHistories: Scenario = {
 /** Runs each case on the project's own input and on that of the shared collection. */
 async function checkRecordedCases({ id, log }: ScenarioContext): Promise<void> {
   await using directory = await createTempDirectory();
-  const cases = [...RECORDED_CASES, ...largeCases()];
-  const runs = prepareCaseRuns(cases, directory.path, await isPresent('cases', log));
+  const cases = [...RECORDED_CASES, ...buildLargeHistories()];
+  const runs = prepareCaseRuns(cases, directory.path, await isDependencyPresent('cases', log));
   const wrong: string[] = [];
   await runConcurrently(runs, availableParallelism(), async (run) => {
     const { code, stdout, stderr } = await gong(run.args, { id, cwd: directory.path });
@@ -166,7 +166,7 @@ function checkBankOpenedTwice({ log }: ScenarioContext): void {
   ];
   const check = new BalanceCheck();
   for (const [index, type] of (['invoke', 'ok', 'invoke', 'ok'] as const).entries()) {
-    check.add({ index, time: index, type, process: 0, f: 'txn', key: 'bank', value });
+    check.addEvent({ index, time: index, type, process: 0, f: 'txn', key: 'bank', value });
   }
   const names = check.finish('serializable').anomalies.map(({ name }) => name);
   must(names.includes('lost-update'), `a bank that was opened twice shows ${names.join()}`);
@@ -174,7 +174,7 @@ function checkBankOpenedTwice({ log }: ScenarioContext): void {
 }
 
 async function listSharedCases({ log }: ScenarioContext): Promise<readonly UserHistoryCase[]> {
-  if (!(await isPresent('cases', log))) return [];
+  if (!(await isDependencyPresent('cases', log))) return [];
   const flagged = Object.values(EXPECTED_RESULTS).map(({ flags }) => flags?.mapping);
   const files = readdirSync(USER_HISTORIES_DIR).filter(
     (file) => file !== 'README.md' && !flagged.includes(file),

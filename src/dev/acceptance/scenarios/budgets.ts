@@ -4,9 +4,9 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout } from 'node:timers/promises';
 import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
-import { USER_HISTORIES_DIR, isPresent } from '../../testing/needs.ts';
+import { USER_HISTORIES_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
-import { largeCases } from '../large-cases.ts';
+import { buildLargeHistories } from '../large-cases.ts';
 import { prepareCaseRuns } from '../run-case.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -46,8 +46,8 @@ export const budgets: Scenario = {
   async run(context) {
     const { id, isShort, log } = context;
     await using directory = await createTempDirectory();
-    const hasShared = await isPresent('cases', log);
-    const commands = prepareCaseRuns(largeCases(), directory.path, hasShared).map(
+    const hasShared = await isDependencyPresent('cases', log);
+    const commands = prepareCaseRuns(buildLargeHistories(), directory.path, hasShared).map(
       ({ args }) => args,
     );
     if (hasShared) {

@@ -23,7 +23,7 @@ export const checkerAlone: Scenario = {
     await run('tsc', ['--noEmit', '--project', '.']);
     log('type-checks');
 
-    const example = await readmeExample(path.join(home, 'README.md'));
+    const example = await readReadmeExample(path.join(home, 'README.md'));
     must(example.split('\n').length <= 20, 'the example has at most 20 lines');
     await writeFile(path.join(home, 'example.ts'), example);
     await run('tsc', ['--noEmit', '--project', '.']);
@@ -46,7 +46,7 @@ const ANSI_COLOUR_REGEX = /\u001b\[[\d;]*m/g;
 /**
  * Returns the first TypeScript block of the README, with its import adapted to the copied folder.
  */
-async function readmeExample(file: string): Promise<string> {
+async function readReadmeExample(file: string): Promise<string> {
   const text = await readFile(file, 'utf8');
   const block = /```ts[^\n]*\n([\s\S]*?)\n```/.exec(text)?.[1];
   must(block !== undefined, 'the README has an example');

@@ -1,5 +1,5 @@
 import { type RowMeasurement, measureRow } from '../../benchmarks/checker/measure-row.ts';
-import { buildMatrix } from '../../benchmarks/checker/rows.ts';
+import { buildBenchmarkRows } from '../../benchmarks/checker/rows.ts';
 import { GONG_PROGRAM, createTempDirectory } from '../gong.ts';
 import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
@@ -21,7 +21,7 @@ export const checkerMatrix: Scenario = {
     'and memory limits',
   async run({ id, isShort, log }) {
     await using directory = await createTempDirectory();
-    const all = buildMatrix(1);
+    const all = buildBenchmarkRows(1);
     const small = all.filter(({ options, isOpen }) => options.operations <= 10_000 && !isOpen);
     // This selection alternates between valid and invalid histories.
     const rows = isShort ? small.filter((_, i) => i % 3 === 0) : all;

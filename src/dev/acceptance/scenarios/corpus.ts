@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { measureProcess } from '../../benchmarks/checker/measure.ts';
-import { CORPUS, isPresent } from '../../testing/needs.ts';
+import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong } from '../gong.ts';
 import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
@@ -22,13 +22,13 @@ export const corpus: Scenario = {
   promise: 'every JSONL history of the corpus gets its known verdict, with verified evidence',
   nightlyOnly: 'the corpus tests check the same verdicts and counterexamples',
   async run({ id, log }) {
-    if (!(await isPresent('corpus', log))) return;
+    if (!(await isDependencyPresent('corpus', log))) return;
     const index: readonly CorpusEntry[] = JSON.parse(
-      readFileSync(path.join(CORPUS, 'index.json'), 'utf8'),
+      readFileSync(path.join(HISTORY_CORPUS_DIR, 'index.json'), 'utf8'),
     );
     const histories = index
       .filter(({ format }) => format === 'jsonl')
-      .map((one) => ({ ...one, file: path.join(CORPUS, one.file) }));
+      .map((one) => ({ ...one, file: path.join(HISTORY_CORPUS_DIR, one.file) }));
     await checkWithInferredModels(histories, id, log);
     const byModel = Map.groupBy(histories, ({ model, valid }) => `${model} ${String(valid)}`);
     for (const some of byModel.values()) await checkWithModel(some, id, log);

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { MODELS, pair, type HistoryEvent, type Json } from '../../../../checker/index.ts';
 import { generateHistory, type HistoryOptions } from '../../benchmarks/checker/history.ts';
-import { CORPUS, isPresent } from '../../testing/needs.ts';
+import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { gong, createTempDirectory, readJsonLines } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -60,7 +60,7 @@ export const counterexamples: Scenario = {
     'every counterexample is not linearizable, and becomes linearizable if any one operation is weakened',
   async run({ id, isShort, log }) {
     await using directory = await createTempDirectory();
-    const known = (await isPresent('corpus', log)) ? corpusCases() : [];
+    const known = (await isDependencyPresent('corpus', log)) ? listInvalidCorpusCases() : [];
     const cases = [
       ...known,
       ...(await generateCases(directory.path, isShort ? GENERATED_HISTORY_SPECS.length : 500)),
@@ -95,7 +95,7 @@ export const counterexamples: Scenario = {
       }
       // The counterexample for a lost queue element has all earlier dequeues: too many for the WGL
       // search.
-      for (const [engine, few] of Map.groupBy(derived, engineFor)) {
+      for (const [engine, few] of Map.groupBy(derived, chooseEngine)) {
         const files = few.map(({ file }) => file);
         const results = await checkHistoryFiles(files, ['--model', model, '--engine', engine], id);
         for (const [at, { file, valid }] of results.entries()) {
@@ -112,7 +112,7 @@ export const counterexamples: Scenario = {
   },
 };
 
-function engineFor({ events }: DerivedHistory): 'wgl' | 'auto' {
+function chooseEngine({ events }: DerivedHistory): 'wgl' | 'auto' {
   return events <= WGL_ENGINE_EVENTS_MAX ? 'wgl' : 'auto';
 }
 
@@ -228,12 +228,16 @@ function syntheticInitialEvents(
     : [invoke, { ...common, index: returnIndex, type: 'ok', value: output }];
 }
 
-function corpusCases(): readonly InvalidHistoryCase[] {
+function listInvalidCorpusCases(): readonly InvalidHistoryCase[] {
   const index: readonly { file: string; format: string; model: string; valid: boolean }[] =
-    JSON.parse(readFileSync(path.join(CORPUS, 'index.json'), 'utf8'));
+    JSON.parse(readFileSync(path.join(HISTORY_CORPUS_DIR, 'index.json'), 'utf8'));
   return index
     .filter(({ format, valid }) => format === 'jsonl' && !valid)
-    .map(({ file, model }) => ({ file: path.join(CORPUS, file), model, operationsMax: Infinity }));
+    .map(({ file, model }) => ({
+      file: path.join(HISTORY_CORPUS_DIR, file),
+      model,
+      operationsMax: Infinity,
+    }));
 }
 
 const GENERATED_HISTORY_SPECS: readonly {

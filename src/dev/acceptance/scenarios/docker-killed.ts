@@ -3,7 +3,7 @@ import path from 'node:path';
 import { connectEngine, type Engine } from '../../../clusters/docker/engine.ts';
 import { createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
@@ -20,7 +20,7 @@ export const dockerKilled: Scenario = {
     'kill -9 of gong leaves no container, network or volume after 30 s and disturbs no other ' +
     'run; Ctrl-C leaves none on exit',
   async run({ isShort, id, log }) {
-    if (!(await isPresent('docker', log))) return;
+    if (!(await isDependencyPresent('docker', log))) return;
     const engine = await connectEngine();
     await using results = await createTempDirectory();
     const [killed, other] = await Promise.all([

@@ -4,7 +4,7 @@ import { listRunResources } from '../../../clusters/docker/testing/run-resources
 import { formatDuration, SECOND } from '../../../lib/duration.ts';
 import { parseClusterLog } from '../../../results/cluster-log.ts';
 import { runPaths } from '../../../results/paths.ts';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, startProcess, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
@@ -19,7 +19,7 @@ export const docker: Scenario = {
     'Docker resource is left; at best the nodes start in 10 s and a partition in 100 ms',
   isQuiet: true,
   async run({ isShort, id, log }) {
-    if (!(await isPresent('docker', log))) return;
+    if (!(await isDependencyPresent('docker', log))) return;
     const engine = await connectEngine();
     await using results = await createTempDirectory();
     const [ups, cuts]: [number[], number[]] = [[], []];

@@ -7,7 +7,7 @@ import { makeRaftTarget, type RaftTarget } from '../../../targets/raft/index.ts'
 import { createTempDirectory } from '../gong.ts';
 import { waitUntil } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
-import { Nodes } from '../../nodes.ts';
+import { DevCluster } from '../../nodes.ts';
 
 const NON_DURABLE_NODE_PATH = fileURLToPath(
   new URL('../../../raft/defects/process/volatile-main.ts', import.meta.url),
@@ -67,18 +67,18 @@ async function runKillRounds(options: {
   const target = makeRaftTarget(options.entry);
   const settings = { ...FAST_ELECTION_SETTINGS, 'raft.fsync': options.fsync ?? 'always' };
   const directory = place.path;
-  await using nodes = await Nodes.start({ target, count: options.nodes, directory, settings });
+  await using nodes = await DevCluster.start({ target, count: options.nodes, directory, settings });
   const { cluster } = nodes;
   const acknowledged = new Map<string, number>();
   const lost: string[] = [];
   for (let round = 1; round <= options.rounds; round++) {
-    await nodes.leader();
+    await nodes.waitForLeader();
     const fresh = [...acknowledged.keys()].slice(-WRITES_PER_ROUND);
     lost.push(...(await findLostKeys(cluster, target, fresh, acknowledged)));
     await writeAndKill(cluster, target, round, acknowledged);
     for (const node of cluster.nodes) await cluster.processes.start(node);
   }
-  await nodes.leader();
+  await nodes.waitForLeader();
   lost.push(...(await findLostKeys(cluster, target, [...acknowledged.keys()], acknowledged)));
   return { acknowledged: acknowledged.size, lost: [...new Set(lost)] };
 }

@@ -8,7 +8,7 @@ import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { toStoreCall } from '../../../raft/client/calls.ts';
 import { toGatewayRequest } from '../../../targets/etcd/requests.ts';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import type { HttpRequest } from '../../../contracts/target.ts';
@@ -29,7 +29,7 @@ export const etcdRate: Scenario = {
     'with the same connections and bodies',
   nightlyOnly: 'it measures speed, which a shared machine cannot check',
   async run({ isShort, id, log }) {
-    if (!(await isPresent('etcd', log))) return;
+    if (!(await isDependencyPresent('etcd', log))) return;
     await using results = await createTempDirectory();
     const directory = path.join(results.path, 'etcd');
     await using etcd = await startEtcdSystem(directory, 1);

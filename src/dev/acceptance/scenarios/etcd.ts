@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { type ProcessResult, gong, createTempDirectory } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario } from '../scenario.ts';
@@ -18,7 +18,7 @@ export const etcd: Scenario = {
   // The load lasts only seconds, so a gate may fail on a busy machine.
   isQuiet: true,
   async run({ isShort, id, log }) {
-    if (!(await isPresent('docker', log))) return;
+    if (!(await isDependencyPresent('docker', log))) return;
     await using results = await createTempDirectory();
     const run = async (exit: number, ...args: readonly string[]): Promise<ProcessResult> => {
       const common = ['--target', 'etcd', '--cluster', 'docker', '--results-dir', results.path];

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { measureProcess, median, writeHistory } from '../../benchmarks/checker/measure.ts';
 import { readCheckLine } from '../../testing/check-line-schema.ts';
-import { CORPUS, isPresent } from '../../testing/needs.ts';
+import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong, startProcess, createTempDirectory } from '../gong.ts';
 import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -47,13 +47,15 @@ export const histories: Scenario = {
 };
 
 async function listHistories({ isShort, log }: ScenarioContext): Promise<readonly CorpusHistory[]> {
-  if (!(await isPresent('corpus', log))) return [];
-  const all: readonly CorpusEntry[] = JSON.parse(readFileSync(`${CORPUS}index.json`, 'utf8'));
+  if (!(await isDependencyPresent('corpus', log))) return [];
+  const all: readonly CorpusEntry[] = JSON.parse(
+    readFileSync(`${HISTORY_CORPUS_DIR}index.json`, 'utf8'),
+  );
   return all
     .filter((_, i) => !isShort || i % SHORT_FORM_SAMPLE_STRIDE === 0)
     .map(({ file, format, model, valid, initial = null, nil }) => ({
       source: file,
-      file: path.join(CORPUS, file),
+      file: path.join(HISTORY_CORPUS_DIR, file),
       format,
       model,
       valid,
@@ -64,7 +66,7 @@ async function listHistories({ isShort, log }: ScenarioContext): Promise<readonl
     }));
 }
 
-async function mustKeepVerdicts(
+async function checkVerdictsUnchanged(
   all: readonly CorpusHistory[],
   { id }: ScenarioContext,
 ): Promise<void> {
@@ -88,7 +90,7 @@ async function mustKeepVerdicts(
 
 async function checkOriginalHistories(context: ScenarioContext): Promise<void> {
   const all = await listHistories(context);
-  await mustKeepVerdicts(all, context);
+  await checkVerdictsUnchanged(all, context);
   const formats = [...new Set(all.map(({ format }) => format))].join(', ');
   context.log(`${all.length} histories get their verdicts (${formats})`);
 }
@@ -106,8 +108,9 @@ async function checkRoundTrips(context: ScenarioContext): Promise<void> {
     }),
   );
   let same = 0;
-  for (const { format, written } of ways) if (format !== 'txt') same += mustKeepBytes(written);
-  await mustKeepVerdicts(
+  for (const { format, written } of ways)
+    if (format !== 'txt') same += checkBytesUnchanged(written);
+  await checkVerdictsUnchanged(
     ways.flatMap(({ written }) => written),
     context,
   );
@@ -120,12 +123,12 @@ async function checkRoundTrips(context: ScenarioContext): Promise<void> {
 /**
  * Checks that JSON Lines survive a round trip byte for byte, and returns the number of such files.
  */
-function mustKeepBytes(written: readonly CorpusHistory[]): number {
+function checkBytesUnchanged(written: readonly CorpusHistory[]): number {
   const own = written.filter(
     ({ source, format }) => format === 'jsonl' && source.endsWith('.jsonl'),
   );
   for (const { source, file } of own) {
-    const isSame = readFileSync(file).equals(readFileSync(path.join(CORPUS, source)));
+    const isSame = readFileSync(file).equals(readFileSync(path.join(HISTORY_CORPUS_DIR, source)));
     must(isSame, `${source} differs after the round trip: ${file}`);
   }
   return own.length;

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { IsolationLevel, IsolationResult } from '../../../../checker/index.ts';
 import { awaitAllSettled } from '../../../lib/await-all-settled.ts';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { formatGateFailures, gong, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { assertNoProcessLeft } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -69,7 +69,7 @@ export const isolation: Scenario = {
     const { isShort, id, log } = context;
     await awaitAllSettled(
       (['postgres', 'mariadb'] as const).map(async (target) => {
-        if (!(await isPresent(target, log))) return;
+        if (!(await isDependencyPresent(target, log))) return;
         const cases = CASES_BY_DATABASE[target].filter(
           ({ isOnlyLong = false }) => !(isShort && isOnlyLong),
         );
@@ -77,7 +77,7 @@ export const isolation: Scenario = {
       }),
     );
     if (!isShort) {
-      const targets = (await isPresent('etcd', log)) ? ['raft', 'etcd'] : ['raft'];
+      const targets = (await isDependencyPresent('etcd', log)) ? ['raft', 'etcd'] : ['raft'];
       await awaitAllSettled(targets.map((target) => checkStrictSerializable(target, context)));
     }
     await assertNoProcessLeft(id);

@@ -28,7 +28,7 @@ export const nightlyShards: Scenario = {
 
     if (!isShort) {
       const listing = [[], ...shardArgs].map((args) => runNightly('listed', '--dry-run', ...args));
-      const [whole = [], ...parts] = (await Promise.all(listing)).map(linesOf);
+      const [whole = [], ...parts] = (await Promise.all(listing)).map(splitLines);
       const listed = parts.flat();
       must(listed.toSorted().join() === whole.toSorted().join(), 'shards have other combinations');
     }
@@ -68,6 +68,6 @@ export const nightlyShards: Scenario = {
   },
 };
 
-function linesOf(text: string): readonly string[] {
+function splitLines(text: string): readonly string[] {
   return text.trim().split('\n');
 }

@@ -74,7 +74,7 @@ async function compareOpenAndClosedLoop(
 ): Promise<void> {
   const load = ['--rate', `${rate}/s`, '--concurrency', `${concurrency}`];
   const open = await measureLatencyWithStalls(context, load);
-  const implied = impliedP99Seconds(rate, drainRate);
+  const implied = computeExpectedP99Seconds(rate, drainRate);
   const { lateNs, neverStarted } = open.stats.load;
   const deviation = Math.abs(open.p99Seconds / implied - 1);
   context.log(
@@ -96,7 +96,7 @@ async function compareOpenAndClosedLoop(
  * earlier operations. Those that are due in the first (1 - s / stall) of the stall and its drain
  * time wait longer than `s` seconds.
  */
-function impliedP99Seconds(rate: number, drainRate: number): number {
+function computeExpectedP99Seconds(rate: number, drainRate: number): number {
   const backlogSeconds = (STALL_SECONDS * rate) / (drainRate - rate);
   const waitingShare = (STALL_SECONDS + backlogSeconds) / STALL_PERIOD_SECONDS;
   return STALL_SECONDS * (1 - 0.01 / waitingShare);

@@ -8,7 +8,7 @@ import { connectEngine, type Engine } from '../../../clusters/docker/engine.ts';
 import { ensureImage } from '../../../clusters/docker/images/index.ts';
 import { LABEL, createRunLabels, createRunId } from '../../../clusters/docker/labels.ts';
 import { listRunResources } from '../../../clusters/docker/testing/run-resources.ts';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import {
   GONG_PROGRAM,
   formatGateFailures,
@@ -30,7 +30,7 @@ export const outside: Scenario = {
     'a run in containers opens ports only on loopback, for every form of DOCKER_HOST; from ' +
     'inside a container, Gong reaches its nodes over a shared network',
   async run({ isShort, id, log }) {
-    if (!(await isPresent('docker', log))) return;
+    if (!(await isDependencyPresent('docker', log))) return;
     const engine = await connectEngine();
     await using directory = await createTempDirectory();
     await using stack = new AsyncDisposableStack();

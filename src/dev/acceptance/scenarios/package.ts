@@ -1,7 +1,7 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { findOldNode, ROOT, runShellScript as shell, createTempDirectory } from '../gong.ts';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { packTarball } from '../tarball.ts';
 
@@ -36,7 +36,7 @@ export const installedPackage: Scenario = {
     await checkCommands(home, context);
     await checkLibrary(home, context);
     await checkReadOnlyInstall(home, context);
-    if (await isPresent('docker', log)) {
+    if (await isDependencyPresent('docker', log)) {
       await shell('npx gong run --cluster docker --nodes 3 --duration 5s', home, id);
       log('nodes in containers: the same');
     }

@@ -50,7 +50,7 @@ async function runPlantedStore(
   if (anomaly === undefined) return seconds;
   const found = verdict?.transactions?.anomalies.find((its) => its.name === anomaly);
   must(found?.isAllowed === false, `${name}: ${anomaly} is no violation\n${again.stdout}`);
-  mustNameTransactions(directory, found);
+  checkTransactionsCited(directory, found);
   return seconds;
 }
 
@@ -58,7 +58,7 @@ async function runPlantedStore(
  * Checks that each transaction of the evidence is in the explanation and at its line of the
  * history.
  */
-function mustNameTransactions(directory: string, { name, transactions }: ReportedAnomaly): void {
+function checkTransactionsCited(directory: string, { name, transactions }: ReportedAnomaly): void {
   const { history, failureDir } = runPaths(directory);
   const lines = readFileSync(history, 'utf8').split('\n');
   const explained = readFileSync(path.join(failureDir, 'explain.md'), 'utf8');

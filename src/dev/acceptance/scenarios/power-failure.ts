@@ -1,4 +1,4 @@
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { type Scenario } from '../scenario.ts';
 
@@ -16,7 +16,7 @@ export const powerFailure: Scenario = {
     'power failures of all nodes lose no acknowledged write; without fsync they lose writes, ' +
     'and Gong detects the loss',
   async run({ isShort, id, log }) {
-    if (!(await isPresent('docker', log))) return;
+    if (!(await isDependencyPresent('docker', log))) return;
     await using results = await createTempDirectory();
     const run = async (fsync: string, duration: string) => {
       const options = ['--duration', duration, '--set', `raft.fsync=${fsync}`];

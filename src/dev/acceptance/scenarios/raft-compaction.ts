@@ -1,7 +1,7 @@
 import { createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
-import { Nodes } from '../../nodes.ts';
+import { DevCluster } from '../../nodes.ts';
 import {
   readHistogramBuckets,
   readPeakMemory,
@@ -30,8 +30,11 @@ const SHORT_FORM_SETTINGS = {
   ...LONG_TIMEOUTS,
 };
 
-function startNodes(directory: string, settings: Readonly<Record<string, string>>): Promise<Nodes> {
-  return Nodes.start({ target: makeRaftTarget(), directory, settings });
+function startNodes(
+  directory: string,
+  settings: Readonly<Record<string, string>>,
+): Promise<DevCluster> {
+  return DevCluster.start({ target: makeRaftTarget(), directory, settings });
 }
 
 /** Tests log compaction (Raft §7). */
@@ -63,7 +66,7 @@ async function checkCatchUp({ isShort, log }: ScenarioContext): Promise<void> {
   const settings = isShort ? SHORT_FORM_SETTINGS : {};
   await using directory = await createTempDirectory();
   await using nodes = await startNodes(directory.path, settings);
-  const leader = await nodes.leader();
+  const leader = await nodes.waitForLeader();
   const follower = nodes.cluster.nodes.find((one) => one !== leader) ?? leader;
   await nodes.cluster.processes.kill(follower);
   const value = 'v'.repeat(200);
@@ -106,7 +109,7 @@ async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void>
   const settings = isShort ? SHORT_FORM_SETTINGS : {};
   await using directory = await createTempDirectory();
   await using nodes = await startNodes(directory.path, settings);
-  const leader = await nodes.leader();
+  const leader = await nodes.waitForLeader();
   const value = 'v'.repeat(1000);
   let walBytesMax = 0;
   const watch = setInterval(() => {
@@ -137,7 +140,7 @@ async function checkBoundedLog({ isShort, log }: ScenarioContext): Promise<void>
   must(entries < entriesMax, `${entries} entries were kept`);
 }
 
-async function countLogEntries(nodes: Nodes, id: NodeId): Promise<number> {
+async function countLogEntries(nodes: DevCluster, id: NodeId): Promise<number> {
   const { log } = await readStatus(nodes, id);
   return log.lastIndex - log.firstIndex + 1;
 }
@@ -146,11 +149,11 @@ async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<v
   const keys = isShort ? 100_000 : 1_000_000;
   const settings = { ...LONG_TIMEOUTS, 'raft.snapshotTrailing': '100' };
   await using directory = await createTempDirectory();
-  const start = (threshold: string): Promise<Nodes> =>
+  const start = (threshold: string): Promise<DevCluster> =>
     startNodes(directory.path, { ...settings, 'raft.snapshotThreshold': threshold });
   await using first = await start('1000000000');
   await populateKeys(first, keys);
-  const filled = (await readStatus(first, await first.leader())).lastApplied;
+  const filled = (await readStatus(first, await first.waitForLeader())).lastApplied;
   await waitForApplied(first, filled);
   const without = await measureGapP99(first, isShort);
   await first[Symbol.asyncDispose]();
@@ -180,13 +183,13 @@ async function checkSnapshotSlices({ isShort, log }: ScenarioContext): Promise<v
 }
 
 /** Waits until every node has applied the entry at `index`. */
-async function waitForApplied(nodes: Nodes, index: number): Promise<void> {
+async function waitForApplied(nodes: DevCluster, index: number): Promise<void> {
   await Promise.all(nodes.cluster.nodes.map((node) => readStatus(nodes, node, index)));
 }
 
 const KEYS_PER_TRANSACTION = 100;
 
-async function populateKeys(nodes: Nodes, keys: number): Promise<void> {
+async function populateKeys(nodes: DevCluster, keys: number): Promise<void> {
   let next = 0;
   const transaction = (): HttpWriteRequest | undefined => {
     if (next >= keys) return undefined;
@@ -197,7 +200,7 @@ async function populateKeys(nodes: Nodes, keys: number): Promise<void> {
     return { method: 'POST', path: '/txn', body: JSON.stringify({ success }) };
   };
   const { failed } = await sendWritesInLoop(
-    nodes.cluster.url(await nodes.leader()),
+    nodes.cluster.url(await nodes.waitForLeader()),
     8,
     transaction,
   );
@@ -209,8 +212,8 @@ async function populateKeys(nodes: Nodes, keys: number): Promise<void> {
  * cluster is idle except for bursts that each trigger a snapshot, so the gaps are those between
  * heartbeats during a snapshot.
  */
-async function measureGapP99(nodes: Nodes, isShort: boolean): Promise<number> {
-  const leader = await nodes.leader();
+async function measureGapP99(nodes: DevCluster, isShort: boolean): Promise<number> {
+  const leader = await nodes.waitForLeader();
   const followers = nodes.cluster.nodes.filter((one) => one !== leader);
   const read = (): Promise<readonly ReadonlyMap<number, number>[]> =>
     Promise.all(
@@ -228,7 +231,7 @@ async function measureGapP99(nodes: Nodes, isShort: boolean): Promise<number> {
     must(failed === 0, `${failed} writes of a burst failed`);
     await new Promise((resolve) => setTimeout(resolve, 2000));
   }
-  must((await nodes.leader()) === leader, 'the leader changed');
+  must((await nodes.waitForLeader()) === leader, 'the leader changed');
   const after = await read();
   const counts = new Map<number, number>();
   for (const [at, buckets] of after.entries()) {

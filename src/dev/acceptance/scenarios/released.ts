@@ -1,6 +1,6 @@
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { findIncompatibilities, type OutputContract } from '../documents.ts';
+import { findIncompatibilities, type StableOutputFields } from '../documents.ts';
 import { createTempDirectory, ROOT, runShellScript } from '../gong.ts';
 import { type CommandLine, readCommandLines } from '../released/command-lines.ts';
 import { listKitDirectories, type ReleaseKitTestContext, readKitJson } from '../released/kit.ts';
@@ -19,7 +19,7 @@ const LINES_AT_ONCE = 2;
 const CLUSTER_CHECK_ATTEMPTS = 4;
 
 type LogFunction = ScenarioContext['log'];
-type OutputsByName = Readonly<Record<string, OutputContract>>;
+type OutputsByName = Readonly<Record<string, StableOutputFields>>;
 
 export const released: Scenario = {
   name: 'released',

@@ -23,14 +23,14 @@ export const results: Scenario = {
     'report regenerates all reports',
   async run(context) {
     await using directory = await createTempDirectory();
-    const run = new GitHubRuns(context, directory.path);
-    const passed = await run.gong('passing', 0, ['--duration', '8s']);
+    const run = new GitHubJobRunner(context, directory.path);
+    const passed = await run.runGong('passing', 0, ['--duration', '8s']);
     const output = `${passed.stdout}${passed.stderr}`;
     must(!/^::/m.test(output), `a passing run has annotations:\n${output}`);
     await run.checkFiles('a passing run');
 
     const stale = ['--read-mode', 'stale', '--nemesis', 'partition:leader-minority'];
-    const failed = await run.gong('failing', 1, [...stale, '--duration', '15s']);
+    const failed = await run.runGong('failing', 1, [...stale, '--duration', '15s']);
     const annotation = failed.stdout.split('\n').find((line) => line.startsWith('::error')) ?? '';
     for (const pattern of [
       /title=Not linearizable%3A key k\d+::/,
@@ -43,14 +43,14 @@ export const results: Scenario = {
     }
     context.log(annotation.slice(0, 120));
     await run.checkFiles('a failing run');
-    must(/<failure /.test(run.read('junit.xml')), 'junit.xml has no failure');
-    await run.checkKnown(failed);
-    await run.checkList();
+    must(/<failure /.test(run.readRunFile('junit.xml')), 'junit.xml has no failure');
+    await run.checkKnownFailures(failed);
+    await run.checkRunListing();
   },
 };
 
 /** Performs runs into one results directory, in the environment of a GitHub job. */
-class GitHubRuns {
+class GitHubJobRunner {
   readonly #context: ScenarioContext;
   readonly #directory: string;
   readonly #results: string;
@@ -61,7 +61,7 @@ class GitHubRuns {
     this.#results = path.join(directory, 'results');
   }
 
-  async gong(name: string, exit: number, args: readonly string[]): Promise<ProcessResult> {
+  async runGong(name: string, exit: number, args: readonly string[]): Promise<ProcessResult> {
     const summary = path.join(this.#directory, `${name}-summary.md`);
     const ended = await gong(['run', ...args, ...LOW_RATE_FLAGS, '--results-dir', this.#results], {
       id: this.#context.id,
@@ -69,18 +69,18 @@ class GitHubRuns {
       env: { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary },
     });
     const jobSummary = readFileSync(summary, 'utf8');
-    must(jobSummary === this.read('summary.md'), 'the job summary is not summary.md');
+    must(jobSummary === this.readRunFile('summary.md'), 'the job summary is not summary.md');
     must(jobSummary.length < GITHUB_SUMMARY_BYTES_MAX, 'the job summary is too large');
     must(!ended.stdout.includes('\u001B'), 'escape sequences where there is no terminal');
     return ended;
   }
 
-  get latest(): string {
+  get latestRunDir(): string {
     return path.join(this.#results, 'latest');
   }
 
-  read(name: string): string {
-    return readFileSync(path.join(this.latest, name), 'utf8');
+  readRunFile(name: string): string {
+    return readFileSync(path.join(this.latestRunDir, name), 'utf8');
   }
 
   /**
@@ -89,13 +89,13 @@ class GitHubRuns {
    */
   async checkFiles(name: string): Promise<void> {
     await this.#checkSchema();
-    const operations = this.read('history.jsonl').match(/"type":"invoke"/g)?.length ?? 0;
-    const rows = this.read('ops.csv').trimEnd().split('\n').length - 1;
+    const operations = this.readRunFile('history.jsonl').match(/"type":"invoke"/g)?.length ?? 0;
+    const rows = this.readRunFile('ops.csv').trimEnd().split('\n').length - 1;
     must(rows === operations, `${rows} rows in ops.csv for ${operations} operations`);
-    const first = this.#readDerivedFiles(this.latest);
+    const first = this.#readDerivedFiles(this.latestRunDir);
     const moved = path.join(this.#directory, 'moved');
-    await cp(this.latest, moved, { recursive: true, dereference: true });
-    for (const directory of [this.latest, moved]) {
+    await cp(this.latestRunDir, moved, { recursive: true, dereference: true });
+    for (const directory of [this.latestRunDir, moved]) {
       for (const file of DERIVED_REPORT_FILES) await rm(path.join(directory, file));
       await rm(path.join(directory, 'failure'), { recursive: true, force: true });
       await gong(['report', directory], { id: this.#context.id, exit: 0 });
@@ -110,7 +110,7 @@ class GitHubRuns {
   }
 
   async #checkSchema(): Promise<void> {
-    const contents = this.read('junit.xml');
+    const contents = this.readRunFile('junit.xml');
     for (const name of JUNIT_SCHEMA_FILES) {
       const schema = readFileSync(path.join(ROOT, 'src/report/testdata', name), 'utf8');
       const { valid, rawOutput } = await validateXML({
@@ -132,7 +132,7 @@ class GitHubRuns {
   /**
    * Checks the failing run against a known failure that is valid, expired, or for another workload.
    */
-  async checkKnown(failed: ProcessResult): Promise<void> {
+  async checkKnownFailures(failed: ProcessResult): Promise<void> {
     const entry = {
       target: 'raft',
       workload: 'register',
@@ -146,14 +146,14 @@ class GitHubRuns {
       ['2999-12-31', 'other', 1, /other targets or workloads/],
     ] as const) {
       await writeFile(file, JSON.stringify([{ ...entry, expires, workload }]));
-      const args = ['check', this.latest, '--expect', file];
+      const args = ['check', this.latestRunDir, '--expect', file];
       const ended = await gong(args, { id: this.#context.id, exit: code });
       must(pattern.test(ended.stdout), `the output does not match ${pattern}\n${ended.stdout}`);
       must(ended.stdout.includes('NOT LINEARIZABLE'), 'the verdict was hidden');
     }
     must(failed.stdout.includes('NOT LINEARIZABLE'), 'the run itself did not say so');
     await writeFile(file, JSON.stringify([{ ...entry, expires: '2999-12-31' }]));
-    const gone = await this.gong('gone', 0, ['--duration', '5s', '--expect', file]);
+    const gone = await this.runGong('gone', 0, ['--duration', '5s', '--expect', file]);
     must(
       /known\.json/.test(gone.stdout),
       `the output does not name the unused entry:\n${gone.stdout}`,
@@ -164,7 +164,7 @@ class GitHubRuns {
     );
   }
 
-  async checkList(): Promise<void> {
+  async checkRunListing(): Promise<void> {
     const args = ['ls', '--results-dir', this.#results];
     const text = (await gong(args, { id: this.#context.id })).stdout;
     const list = JSON.parse((await gong([...args, '--json'], { id: this.#context.id })).stdout);

@@ -44,7 +44,7 @@ export const simulatorDefects: Scenario = {
     if (isShort)
       for (const defect of SHORT_FORM_DEFECTS)
         await assertDefectFound(defect, '1..500', where, context);
-    else await mustFindAll(where, context);
+    else await checkAllDefectsFound(where, context);
     const duration = isShort ? '5s' : '600s';
     const clean = await gong(['sim', '--duration', duration, '--json', ...where], { id, exit: 0 });
     const { seeds, simulatedNs } = JSON.parse(clean.stdout);
@@ -52,7 +52,10 @@ export const simulatorDefects: Scenario = {
   },
 };
 
-async function mustFindAll(where: readonly string[], context: ScenarioContext): Promise<void> {
+async function checkAllDefectsFound(
+  where: readonly string[],
+  context: ScenarioContext,
+): Promise<void> {
   const { id, log } = context;
   const all = await gong(['sim', '--defects', '--json', ...where], { id, exit: 0 });
   const rows: readonly DefectResultRow[] = all.stdout
@@ -64,7 +67,7 @@ async function mustFindAll(where: readonly string[], context: ScenarioContext): 
     must(invariant !== null, `${defect} was not found`);
     must(wallNs < WALL_SECONDS_MAX * 1e9, `${defect} took ${wallNs / 1e9} s`);
     // A liveness violation must wait for its time bound, so its schedule cannot become small.
-    if (!invariant.startsWith('liveness')) mustBeSmall(defect, before, after);
+    if (!invariant.startsWith('liveness')) checkScheduleShrunk(defect, before, after);
     log(
       `${defect}: ${invariant}, seed ${seed}, ${(wallNs / 1e9).toFixed(1)} s; ${formatSizes(before, after)}`,
     );
@@ -93,7 +96,7 @@ async function assertDefectFound(
   const { invariant } = failure.violation;
   const { before, after, file }: { before: ScheduleSize; after: ScheduleSize; file: string } =
     failure.shrunk;
-  if (run.code === 1) mustBeSmall(defect, before, after);
+  if (run.code === 1) checkScheduleShrunk(defect, before, after);
   const again = ['sim', '--schedule', file, '--defect', defect, '--no-shrink', '--json', ...where];
   const replay = await gong(again, { id, exit: run.code });
   const replayed = JSON.parse(replay.stdout).failure.violation.invariant;
@@ -106,7 +109,7 @@ async function assertDefectFound(
   log(`${defect}: ${invariant} again, in a schedule of ${formatSizes(before, after)}`);
 }
 
-function mustBeSmall(defect: string, before: ScheduleSize, after: ScheduleSize): void {
+function checkScheduleShrunk(defect: string, before: ScheduleSize, after: ScheduleSize): void {
   const share = (of: (size: ScheduleSize) => number): number => of(after) / Math.max(1, of(before));
   const schedule = share((size) => size.faults + size.operations);
   if (

@@ -1,4 +1,4 @@
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 import { TRACK_RECORD_CASES } from '../track-record/cases.ts';
@@ -15,7 +15,8 @@ export const systems: Scenario = {
     'guarantees hold for ten seeds',
   isQuiet: true,
   async run({ isShort, id, log }) {
-    for (const need of isShort ? SHORT_FORM_SYSTEMS : []) if (!(await isPresent(need, log))) return;
+    for (const need of isShort ? SHORT_FORM_SYSTEMS : [])
+      if (!(await isDependencyPresent(need, log))) return;
     const cases = TRACK_RECORD_CASES.filter(
       ({ target, finding }) =>
         !isShort || (finding !== undefined && SHORT_FORM_SYSTEMS.some((one) => one === target)),
@@ -44,7 +45,7 @@ export const systemsDocker: Scenario = {
     'etcd, Consul, Redis and PostgreSQL run in containers, with the same verdicts as outside',
   isQuiet: true,
   async run({ isShort, id, log }) {
-    if (!(await isPresent('docker', log))) return;
+    if (!(await isDependencyPresent('docker', log))) return;
     await using results = await createTempDirectory();
     for (const [flags, exit] of isShort ? DOCKER_RUN_CASES.slice(0, 1) : DOCKER_RUN_CASES) {
       const flagArgs = `run --cluster docker ${flags} --seed 1 --json --no-html`.split(' ');

@@ -5,7 +5,7 @@ import {
   checkSimulatedDatabase,
   compareWithBruteForce,
 } from '../../../../checker/transactions/testing/cross-check.ts';
-import { drawAtomicRun } from '../../../../checker/transactions/testing/draw-history.ts';
+import { generateSerialHistory } from '../../../../checker/transactions/testing/draw-history.ts';
 import { ELLE_CASES, checkElleCase } from '../../../../checker/transactions/testing/elle-cases.ts';
 import {
   toJsonLines,
@@ -14,8 +14,8 @@ import {
   parseTransactions,
 } from '../../../../checker/transactions/testing/small-history.ts';
 import { measureRow } from '../../benchmarks/checker/measure-row.ts';
-import { buildMatrix } from '../../benchmarks/checker/rows.ts';
-import { CORPUS, isPresent } from '../../testing/needs.ts';
+import { buildBenchmarkRows } from '../../benchmarks/checker/rows.ts';
+import { HISTORY_CORPUS_DIR, isDependencyPresent } from '../../testing/needs.ts';
 import { GONG_PROGRAM, gong, createTempDirectory } from '../gong.ts';
 import { createTaggedEnv } from '../processes.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
@@ -27,7 +27,7 @@ export const transactions: Scenario = {
   async run(context) {
     await using directory = await createTempDirectory();
     await checkElleCases(context);
-    crossCheck(context);
+    crossCheckWithBruteForce(context);
     await checkUnusualHistories(context, directory.path);
     await checkLargeHistories(context, directory.path);
   },
@@ -47,9 +47,11 @@ async function checkElleCases({ id, log }: ScenarioContext): Promise<void> {
   log(
     `${ELLE_CASES.length} histories of Elle's tests, ${others} with another name or verdict: brute force confirms all`,
   );
-  if (!(await isPresent('corpus', log))) return;
+  if (!(await isDependencyPresent('corpus', log))) return;
   for (const [file, level, anomaly] of ELLE_FILES) {
-    const { code, stdout } = await gong(['check', path.join(CORPUS, 'elle', file)], { id });
+    const { code, stdout } = await gong(['check', path.join(HISTORY_CORPUS_DIR, 'elle', file)], {
+      id,
+    });
     must(
       code === 1 && stdout.includes(`satisfied: ${level}\n`) && stdout.includes(`\n${anomaly} `),
       stdout,
@@ -58,7 +60,7 @@ async function checkElleCases({ id, log }: ScenarioContext): Promise<void> {
   }
 }
 
-function crossCheck({ isShort, log }: ScenarioContext): void {
+function crossCheckWithBruteForce({ isShort, log }: ScenarioContext): void {
   const [small, simulated] = isShort ? [300, 5] : [20_000, 2000];
   for (const objects of KEY_TYPES) {
     compareWithBruteForce(objects, small);
@@ -109,7 +111,7 @@ async function checkUnusualHistories(
     );
   }
   const load = { transactions: isShort ? 5000 : 100_000, processes: 30, keys: 5 };
-  const run = toJsonLines(drawAtomicRun(1, load), 'registers');
+  const run = toJsonLines(generateSerialHistory(1, load), 'registers');
   await check(`${load.transactions} transactions with blind writes and crashes`, run, 0, 'KEPT');
 }
 
@@ -132,7 +134,7 @@ async function checkLargeHistories(
     budget: '60s,2GiB',
     env: createTaggedEnv(id),
   } as const;
-  for (const row of buildMatrix(1)) {
+  for (const row of buildBenchmarkRows(1)) {
     if (row.options.object !== 'transactions' || (isShort && row.options.operations > 10_000))
       continue;
     const { verdict, seconds, mebibytes } = await measureRow(row, how);

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { formatDuration } from '../../../lib/duration.ts';
 import type { RunJson } from '../../../report/json.ts';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { gong, ROOT, createTempDirectory, LOW_RATE_FLAGS } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 
@@ -19,7 +19,7 @@ export const upgrade: Scenario = {
     const faults = isShort
       ? `--nemesis rolling:upgrade --nodes 3 --duration 8s --nemesis-interval 3s ${LOW_RATE_FLAGS.join(' ')}`
       : '--nemesis rolling:upgrade,partition --duration 60s';
-    if (await isPresent('etcd', log)) {
+    if (await isDependencyPresent('etcd', log)) {
       for (let seed = 1; seed <= (isShort ? 1 : 5); seed++) {
         await checkUpgrade(`--target etcd --from 3.4 --to 3.5 ${faults} --seed ${seed}`, context);
       }

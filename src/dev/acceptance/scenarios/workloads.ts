@@ -1,6 +1,6 @@
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { formatGateFailures, gong, ROOT, createTempDirectory } from '../gong.ts';
 import { must, type Scenario, type ScenarioContext } from '../scenario.ts';
 import { runConcurrently } from '../concurrency.ts';
@@ -33,7 +33,7 @@ export const workloads: Scenario = {
     const { workloads: all }: { workloads: readonly WorkloadJson[] } = JSON.parse(listed.stdout);
     const names = all.filter(({ targets }) => targets.includes('raft')).map(({ name }) => name);
     must(names.length > 0, 'no workload is for the reference store');
-    const hasDocker = await isPresent('docker', log);
+    const hasDocker = await isDependencyPresent('docker', log);
     const clusters = hasDocker ? TESTED_CLUSTER_KINDS : ['local'];
     const chosen = isShort ? sampleCombinations(names, clusters) : allCombinations(names, clusters);
     await using results = await createTempDirectory();

@@ -72,7 +72,7 @@ async function runTrial(of: TrackRecordCase, seed: number, options: TrialOptions
   const where = ['--results-dir', resultsDir, '--suite', 'track-record'];
   const args = [...buildRunArgs(of), '--seed', String(seed), ...where, '--json', '--no-html'];
   const { code, stdout, stderr, seconds } = await gong(args, { id, env: { TMPDIR: scratch } });
-  const left = await listLeftovers(scratch);
+  const left = await listLeftoverResources(scratch);
   await rm(scratch, { recursive: true, force: true });
   const run: RunJson | undefined = stdout === '' ? undefined : JSON.parse(stdout);
   const { finding } = of;
@@ -92,7 +92,7 @@ async function runTrial(of: TrackRecordCase, seed: number, options: TrialOptions
 }
 
 /** Lists the files and processes that a run has left in its temporary folder. */
-async function listLeftovers(scratch: string): Promise<readonly string[]> {
+async function listLeftoverResources(scratch: string): Promise<readonly string[]> {
   await waitUntil('nodes to end', 10_000, () => listProcessesInFolder(scratch).length === 0).catch(
     () => {},
   );

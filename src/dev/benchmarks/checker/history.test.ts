@@ -13,7 +13,7 @@ import {
 } from '../../../../checker/index.ts';
 import { defined } from '../../../lib/assert.ts';
 import { generateHistory, type HistoryOptions } from './history.ts';
-import { buildMatrix, buildLayoutRows } from './rows.ts';
+import { buildBenchmarkRows, buildLayoutRows } from './rows.ts';
 
 const UNLIMITED = { now: () => 0, deadlineNs: Infinity, memoryBytesMax: Infinity };
 const SEEDS = Array.from({ length: 10 }, (_, seed) => seed);
@@ -129,7 +129,7 @@ test('generated transactions are strictly serializable, unless a violation is pl
 });
 
 test('the rows of the checker benchmark have unique names', () => {
-  const names = [...buildMatrix(1), ...buildLayoutRows(1)].map(({ name }) => name);
+  const names = [...buildBenchmarkRows(1), ...buildLayoutRows(1)].map(({ name }) => name);
   expect(new Set(names).size).toBe(names.length);
 });
 

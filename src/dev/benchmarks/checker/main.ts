@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { type RowMeasurement, measureRow } from './measure-row.ts';
-import { buildMatrix, buildLayoutRows, type BenchmarkRow } from './rows.ts';
+import { buildBenchmarkRows, buildLayoutRows, type BenchmarkRow } from './rows.ts';
 
 const HELP = `npm run bench:checker -- [options]
 
@@ -115,7 +115,9 @@ if (values.help || !Number.isInteger(rounds) || rounds < 1 || !Number.isSafeInte
 }
 // The layout rows are slow and measure only reading, so they run only on request.
 const all =
-  values.rows === '' ? buildMatrix(seed) : [...buildMatrix(seed), ...buildLayoutRows(seed)];
+  values.rows === ''
+    ? buildBenchmarkRows(seed)
+    : [...buildBenchmarkRows(seed), ...buildLayoutRows(seed)];
 const rows = all.filter(({ name }) => name.includes(values.rows));
 if (rows.length === 0) {
   print(`no row has "${values.rows}" in its name; --list prints them`);

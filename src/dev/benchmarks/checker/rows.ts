@@ -140,7 +140,7 @@ const BENCHMARK_ROW_TEMPLATES: readonly RowTemplate[] = [
 ];
 
 /** Builds all rows of the benchmark, with histories from this seed. */
-export function buildMatrix(seed: number): readonly BenchmarkRow[] {
+export function buildBenchmarkRows(seed: number): readonly BenchmarkRow[] {
   return BENCHMARK_ROW_TEMPLATES.flatMap(
     ({ name, options, limit, porcupine, isOpen = false, violations }) =>
       (violations ?? [undefined, 0.5]).map((violationAt, i): BenchmarkRow => {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { isPresent } from '../../testing/needs.ts';
+import { isDependencyPresent } from '../../testing/needs.ts';
 import { type ClusterSystem, startEtcdSystem, startRaftSystem } from './system.ts';
 
 export const RESULTS_DIR: string = path.resolve(import.meta.dirname, '../../../../results');
@@ -47,7 +47,7 @@ export async function startBenchClusters(options: {
   await using stack = new AsyncDisposableStack();
   const directory = stack.use(createDataDirectory('bench-raft-')).path;
   const gong = stack.use(await startRaftSystem({ directory: `${directory}/gong`, execArgv }));
-  const etcd = (await isPresent('etcd', log))
+  const etcd = (await isDependencyPresent('etcd', log))
     ? stack.use(await startEtcdSystem(`${directory}/etcd`))
     : undefined;
   const other =

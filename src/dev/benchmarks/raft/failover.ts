@@ -28,7 +28,7 @@ export async function measureLeaderKill(system: ClusterSystem): Promise<number> 
   const killedMs = performance.now();
   const { acknowledgedMs } = await withTimeout(writer.awaitAcknowledgement(killedMs));
   await nodes.cluster.processes.start(leader);
-  await nodes.leader();
+  await nodes.waitForLeader();
   return acknowledgedMs - killedMs;
 }
 
@@ -65,7 +65,7 @@ async function findLeaderAndFollowers({ nodes }: ClusterSystem): Promise<{
   readonly followers: readonly NodeId[];
   readonly urls: readonly string[];
 }> {
-  const leader = await nodes.leader();
+  const leader = await nodes.waitForLeader();
   const followers = nodes.cluster.nodes.filter((node) => node !== leader);
   return { leader, followers, urls: [leader, ...followers].map((node) => nodes.cluster.url(node)) };
 }

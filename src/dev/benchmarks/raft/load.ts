@@ -1,5 +1,5 @@
 import { readCpuSeconds, cpuSecondsOfMachine } from '../../../lib/processes/usage.ts';
-import { loadByHttp } from '../../../experiments/bench/load/http-load.ts';
+import { generateHttpLoad } from '../../../experiments/bench/load/http-load.ts';
 import type { Operation, BenchmarkedStore } from './system.ts';
 
 export interface LoadOptions {
@@ -45,7 +45,7 @@ export async function measureLoad(
   let before = readCpuAndWallTimes(system);
   let after = before;
   let syncedMs = 0;
-  const { latency, seconds, completed, counts, leadIn } = await loadByHttp({
+  const { latency, seconds, completed, counts, leadIn } = await generateHttpLoad({
     url: await system.leaderUrl(),
     connections,
     requestsOf: (connection) =>

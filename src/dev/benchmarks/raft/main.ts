@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { startCeiling } from '../../../experiments/bench/load/ceiling.ts';
+import { startBareServer } from '../../../experiments/bench/load/ceiling.ts';
 import { startBenchClusters, exitOnSignals, etcdVersion, RESULTS_DIR } from './bring-up.ts';
 import {
   type LoadCombination,
@@ -122,7 +122,7 @@ async function runBenchmark(): Promise<readonly AggregatedMeasurements[]> {
   const { gong, etcd, other } = clusters;
   await using claimed = await claimPorts(1);
   // A bare server that returns a node's responses is the upper bound for this machine.
-  await using server = await startCeiling({
+  await using server = await startBareServer({
     directory: clusters.directory,
     port: defined(claimed.ports[0], 'no port was claimed'),
     answers: await populateKeys(gong),

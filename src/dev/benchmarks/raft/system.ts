@@ -4,7 +4,7 @@ import { defined } from '../../../lib/assert.ts';
 import { SECOND } from '../../../lib/duration.ts';
 import { makeEtcdTarget } from '../../../targets/etcd/index.ts';
 import { makeRaftTarget } from '../../../targets/raft/index.ts';
-import { Nodes, type DevClusterOptions } from '../../nodes.ts';
+import { DevCluster, type DevClusterOptions } from '../../nodes.ts';
 
 /** A stale read, which etcd calls serializable, is served by the node that receives it. */
 export const BENCH_OPERATION_KINDS = ['write', 'linearizable read', 'stale read'] as const;
@@ -23,7 +23,7 @@ export interface BenchmarkedStore {
 }
 
 export interface ClusterSystem extends BenchmarkedStore, AsyncDisposable {
-  readonly nodes: Nodes;
+  readonly nodes: DevCluster;
 }
 
 /** All systems use the same keys and value. */
@@ -68,7 +68,7 @@ async function startSystem(
   staleReadMode: string,
   options: DevClusterOptions,
 ): Promise<ClusterSystem> {
-  const nodes = await Nodes.start(options);
+  const nodes = await DevCluster.start(options);
   const { target, cluster } = nodes;
   return {
     name,
@@ -91,7 +91,7 @@ async function startSystem(
         return defined(request, `${name} has no prepared requests`);
       });
     },
-    readFsyncCount: async () => target.logSyncs?.(await nodes.leaderUrl(), 2 * SECOND),
+    readFsyncCount: async () => target.readLogSyncCount?.(await nodes.leaderUrl(), 2 * SECOND),
     async [Symbol.asyncDispose]() {
       await using _nodes = nodes;
       // A node writes its CPU profile only when it exits normally.

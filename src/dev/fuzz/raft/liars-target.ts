@@ -71,10 +71,10 @@ async function sendForgedMessages(
     );
     const received = damage === null ? bytes : mutate(bytes, damage).bytes;
     tally.add(tryReceiveMessage(() => drivers.driver(target).receive(liar, received)));
-    await drivers.advance(waitMs * MILLISECOND);
+    await drivers.advanceClock(waitMs * MILLISECOND);
     stillUp();
   }
-  await drivers.advance(100 * MILLISECOND);
+  await drivers.advanceClock(100 * MILLISECOND);
   stillUp();
   for (const id of NODE_IDS) await restartNode(drivers, id);
 }
@@ -82,16 +82,16 @@ async function sendForgedMessages(
 async function startTestCluster(writes: number, tally: OutcomeTally): Promise<TestDrivers> {
   const drivers = new TestDrivers(3, 'always', {
     snapshots: { threshold: 4, trailing: 2, sliceBytes: 64, chunkBytes: 64, windowBytes: 128 },
-    observer: () => ({ snapshot: ({ type }) => tally.add(`snapshots ${type}`) }),
+    observer: () => ({ onSnapshotEvent: ({ type }) => tally.add(`snapshots ${type}`) }),
     driver: {
       onRejected: ({ reason }) => tally.add(`rejected: ${reason.replaceAll(/\d+/g, 'N')}`),
     },
   });
   // Nodes that accepted a forged message may send messages that others reject.
   drivers.route = (_from, _to, _bytes, arrive) =>
-    drivers.after(0, () => tally.add(`between nodes: ${tryReceiveMessage(arrive)}`));
+    drivers.scheduleAfter(0, () => tally.add(`between nodes: ${tryReceiveMessage(arrive)}`));
   await drivers.startAll();
-  const leader = await drivers.elect();
+  const leader = await drivers.runUntilElected();
   for (let i = 0; i < writes; i++) {
     await drivers.request(leader, {
       type: 'command',

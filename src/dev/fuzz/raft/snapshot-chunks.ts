@@ -35,8 +35,8 @@ export function encodeSnapshotRecords(chunks: readonly SnapshotRecord[]): Uint8A
   for (const { kind, number, payload } of chunks) {
     const header = new ByteWriter();
     header.u32(SNAPSHOT_MAGIC_NUMBER).u8(kind).u32(number).u32(payload.length).u32(crc32c(payload));
-    chain = crc32c(new ByteWriter().u32(chain).raw(header.finish()).finish());
-    file.raw(header.finish()).u32(chain).raw(payload);
+    chain = crc32c(new ByteWriter().u32(chain).raw(header.viewWrittenBytes()).viewWrittenBytes());
+    file.raw(header.viewWrittenBytes()).u32(chain).raw(payload);
   }
-  return file.finish();
+  return file.viewWrittenBytes();
 }

@@ -76,7 +76,7 @@ function createTestDrivers(trailing: number, damages: string[] = []): TestDriver
     snapshots: { threshold: 20, trailing, sliceBytes: 64 },
     segmentBytesMax: 600,
     observer: () => ({
-      snapshot(event) {
+      onSnapshotEvent(event) {
         if (event.type === 'restored') damages.push(...event.damages);
       },
     }),
@@ -86,7 +86,7 @@ function createTestDrivers(trailing: number, damages: string[] = []): TestDriver
 async function populateDataDirectory(writes: number, trailing: number): Promise<DataDirectory> {
   const nodes = createTestDrivers(trailing);
   await nodes.startAll();
-  await nodes.elect();
+  await nodes.runUntilElected();
   const values = new Map<string, string>();
   for (let i = 0; i < writes; i++) {
     const key = `k${i % KEY_COUNT}`;
@@ -206,7 +206,7 @@ async function restartAndVerifyNode(
     assert.match(error.message, /snapshot|entry \d+|the term \d+/);
     return 'refused to start and named the damage';
   }
-  await nodes.elect();
+  await nodes.runUntilElected();
   assert.deepEqual(nodes.fatal, [], 'the node stopped after it had started');
   if (harmed.isForged) return 'accepted a forged file with valid checksums';
   for (const [key, value] of values) {

@@ -8,7 +8,7 @@ import { MemoryDisk } from '../../../raft/driver/testing/memory-disk.ts';
 import { Wal, WalDamage, type WalRecords } from '../../../raft/driver/wal.ts';
 import {
   encodeBatch,
-  readLog,
+  parseWalSegments,
   segmentName,
   type StoredBatch,
 } from '../../../raft/driver/wal-segments.ts';
@@ -130,7 +130,7 @@ interface DamagedDisk {
 
 function applyDamage(original: MemoryDisk, list: readonly WalDamageSpec[]): DamagedDisk {
   const files = new Map([...original.files].map(([name, { bytes }]) => [name, bytes]));
-  const batches = readLog([...files].map(([name, bytes]) => ({ name, bytes }))).batches;
+  const batches = parseWalSegments([...files].map(([name, bytes]) => ({ name, bytes }))).batches;
   const touched = new Set<number>();
   let isForged = false;
   for (const one of list) {
@@ -210,7 +210,7 @@ async function restartAndVerifyNode(
 ): Promise<string> {
   const restoredStates: RestoredState[] = [];
   const drivers = new TestDrivers(1, 'always', {
-    observer: () => ({ restored: (restored) => void restoredStates.push(restored) }),
+    observer: () => ({ onRestored: (restored) => void restoredStates.push(restored) }),
   });
   drivers.disks.set(FUZZED_NODE_ID, disk);
   try {
@@ -225,7 +225,7 @@ async function restartAndVerifyNode(
   }
   const restored = defined(restoredStates[0], 'the state is restored before the first step');
   // As the leader of a one-node cluster, the node commits and applies its whole log.
-  await drivers.elect();
+  await drivers.runUntilElected();
   assert.deepEqual(drivers.fatal, [], 'the node stopped after it had started');
   if (isForged) return 'accepted a forged batch with valid checksums';
   return checkNothingLost(states, restored, touched);

@@ -19,7 +19,7 @@ export interface BareServer extends AsyncDisposable {
 }
 
 /** @throws Error if the server does not respond in time */
-export async function startCeiling(options: {
+export async function startBareServer(options: {
   /** The directory for the server's log. It is created if necessary. */
   readonly directory: string;
   readonly port: number;

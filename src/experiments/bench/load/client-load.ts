@@ -4,7 +4,7 @@ import type { Clock } from '../../../contracts/clock.ts';
 import { nodeId } from '../../../contracts/names.ts';
 import type { OperationSource } from '../../../contracts/workload.ts';
 import { interpret } from '../../../harness/interpreter/interpreter.ts';
-import { closedLoop, openLoop, type Pace } from '../../../harness/interpreter/pace.ts';
+import { closedLoop, openLoop, type OperationPacer } from '../../../harness/interpreter/pace.ts';
 import type { OperationRecorder, StartedOperation } from '../../../harness/interpreter/ports.ts';
 import { MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import { type LoadTiming, runMeasuredInterval } from './load-timing.ts';
@@ -110,7 +110,7 @@ async function runClientPool(
   { clock, connect, connections }: ClientPool,
   what: {
     readonly source: OperationSource;
-    readonly pace: Pace;
+    readonly pace: OperationPacer;
     readonly pauseAfterFailNs: number;
     readonly timeoutNs: number;
     readonly signal: AbortSignal;
@@ -144,7 +144,7 @@ async function runClientPool(
 
 /** An open loop with an end. Operations that were due before the end still start after it. */
 class OpenLoopSchedule {
-  readonly pace: Pace;
+  readonly pace: OperationPacer;
   readonly #clock: Clock;
   readonly #ratePerSecond: number;
   readonly #beganNs: number;
@@ -162,10 +162,10 @@ class OpenLoopSchedule {
     let idleClients = 0;
     this.pace = {
       ...endless,
-      turn: async (stop) => {
+      waitForNextStart: async (stop) => {
         if (!isWatching) stop.addEventListener('abort', () => this.#wake.abort());
         isWatching = true;
-        const dueNs = await endless.turn(this.#wake.signal);
+        const dueNs = await endless.waitForNextStart(this.#wake.signal);
         if ((dueNs ?? 0) < this.#endNs || stop.aborted) return dueNs;
         if (++idleClients === connections) this.#drained.abort();
         await once(stop, 'abort');
@@ -191,7 +191,7 @@ class OpenLoopSchedule {
    * @param sent - how many were sent; operations are sent in the order of their due times
    */
   findUnsentBacklog(sent: number): { count: number; firstDueNs: number } | undefined {
-    const count = (this.pace.dueBy(this.#endNs) ?? 0) - sent;
+    const count = (this.pace.countDueBy(this.#endNs) ?? 0) - sent;
     if (count <= 0 || this.drainedSignal.aborted) return undefined;
     return { count, firstDueNs: this.#beganNs + (sent * SECOND) / this.#ratePerSecond };
   }

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { sumCounts } from '../../../analysis/statistics/operation-counts.ts';
-import { loadByHttp } from './http-load.ts';
+import { generateHttpLoad } from './http-load.ts';
 
 async function serve(respond: http.RequestListener): Promise<string> {
   const server = http.createServer(respond).listen(0, '127.0.0.1');
@@ -21,7 +21,7 @@ test('each HTTP connection cycles through its own requests', async () => {
     received.add(`${request.method} ${request.url}`);
     request.resume().on('end', () => response.end('{}'));
   });
-  const seen = await loadByHttp({
+  const seen = await generateHttpLoad({
     ...TIME,
     url,
     connections: 2,
@@ -48,7 +48,7 @@ async function loadFor(
     if (++received === count) stop.abort();
     respond(response, received);
   });
-  const seen = await loadByHttp({
+  const seen = await generateHttpLoad({
     leadInMs: 0,
     measuredMs: 3_600_000,
     signal: stop.signal,
@@ -113,7 +113,7 @@ test('requests in flight at the end of a load are awaited and counted', async ()
   const ended = Promise.withResolvers<void>();
   const url = await serve((_, response) => void ended.promise.then(() => response.end()));
   const end = (): void => ended.resolve();
-  const seen = await loadByHttp({ ...TIME, end, url, connections: 3, requestsOf });
+  const seen = await generateHttpLoad({ ...TIME, end, url, connections: 3, requestsOf });
   expect(seen).toMatchObject({ completed: 0, counts: { started: 3, succeeded: 3 } });
   expect(seen.latency.summary().minNs).toBeGreaterThan(0.9 * TIME.measuredMs * 1e6);
 });
@@ -121,7 +121,7 @@ test('requests in flight at the end of a load are awaited and counted', async ()
 test('requests that time out after the measured interval count as unanswered', async () => {
   const url = await serve(() => {});
   const time = { leadInMs: 0, measuredMs: 1, timeoutNs: 1.2e9 };
-  const { counts, slowErrorTimeShare } = await loadByHttp({
+  const { counts, slowErrorTimeShare } = await generateHttpLoad({
     ...time,
     url,
     connections: 3,
@@ -135,7 +135,7 @@ test('requests that time out after the measured interval count as unanswered', a
 test('aborting an HTTP load ends it immediately and keeps its results', async () => {
   const interrupted = new AbortController();
   const url = await serve((_, response) => response.end());
-  const seen = await loadByHttp({
+  const seen = await generateHttpLoad({
     leadInMs: 0,
     measuredMs: 3_600_000,
     begin: () => void setTimeout(() => interrupted.abort(), 100),

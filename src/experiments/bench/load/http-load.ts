@@ -30,7 +30,7 @@ const AUTOCANNON_DURATION_MARGIN_S = 24 * 3600;
  * Generates closed-loop load with autocannon: each connection sends its next request after the
  * previous response. Requests in flight at the end are awaited, up to their timeout.
  */
-export async function loadByHttp(options: HttpLoadOptions): Promise<LoadResult> {
+export async function generateHttpLoad(options: HttpLoadOptions): Promise<LoadResult> {
   const { url, connections, requestsOf, leadInMs, measuredMs } = options;
   const { timeoutNs = OPERATION_TIMEOUT_NS } = options;
   const ledger = new OperationLedger(timeoutNs);

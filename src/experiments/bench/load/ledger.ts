@@ -91,7 +91,7 @@ export class OperationLedger {
 
   /** Counts operations of an open loop that were due and that no client became free to send. */
   recordUnsent(count: number, maxNs: number): void {
-    this.#measured.recordErrors({
+    this.#measured.addErrorKind({
       outcome: 'unanswered',
       kind: NEVER_SENT_ERROR_KIND,
       count,

@@ -1,6 +1,6 @@
 // The entry point of the child process that `LoadProcess` starts.
 import { defined } from '../../../lib/assert.ts';
-import { loadByHttp } from './http-load.ts';
+import { generateHttpLoad } from './http-load.ts';
 import type { LoadProcessMessage, LoadRequest, LoadProcessCommand } from './load-process.ts';
 
 let stopped = new AbortController();
@@ -16,7 +16,7 @@ async function notifyParentAndWait(type: 'begin' | 'end'): Promise<void> {
 
 async function runRequestedLoad({ url, requests, ...time }: LoadRequest): Promise<void> {
   stopped = new AbortController();
-  const { latency, ...seen } = await loadByHttp({
+  const { latency, ...seen } = await generateHttpLoad({
     url,
     connections: requests.length,
     requestsOf: (connection) =>

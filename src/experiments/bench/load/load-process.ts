@@ -42,7 +42,7 @@ export type LoadProcessMessage =
   | { readonly type: 'failed'; readonly error: Error };
 
 /**
- * Runs `loadByHttp` in a dedicated process, so that other work cannot delay it. The process is
+ * Runs `generateHttpLoad` in a dedicated process, so that other work cannot delay it. The process is
  * reused for all measurements, which keeps its code JIT-compiled.
  */
 export class LoadProcess implements AsyncDisposable {

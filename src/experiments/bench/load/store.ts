@@ -50,6 +50,6 @@ export class BenchCluster {
   }
 
   async readFsyncCount(node: NodeId): Promise<number | undefined> {
-    return this.target.logSyncs?.(this.url(node), PROBE_TIMEOUT_NS);
+    return this.target.readLogSyncCount?.(this.url(node), PROBE_TIMEOUT_NS);
   }
 }

@@ -19,7 +19,7 @@ let sum = 0;
 
 host.serve(
   (question) => {
-    host.report(`asked to ${question}`);
+    host.reportProgress(`asked to ${question}`);
     const held: object[] = [];
     switch (question) {
       case 'add':

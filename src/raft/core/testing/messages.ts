@@ -15,12 +15,12 @@ import {
 } from '../types.ts';
 import { ELECTION_NS } from './network.ts';
 
-export function from(sender: string, message: Message): Input {
+export function messageFrom(sender: string, message: Message): Input {
   return { type: 'message', from: nodeId(sender), message };
 }
 
 /** Returns a proposal whose data is its id. */
-export function command(id: number): Input {
+export function proposal(id: number): Input {
   return { type: 'propose', id, data: Uint8Array.of(id) };
 }
 
@@ -34,11 +34,11 @@ export function acknowledgementsFrom(
     const rounds = one.ready.messages.flatMap(({ to, message }) =>
       to === nodeId(name) && message.type === 'append-entries' ? [message.round] : [],
     );
-    return from(name, acknowledge(one.ready.term, match, Math.max(0, ...rounds)));
+    return messageFrom(name, appendAck(one.ready.term, match, Math.max(0, ...rounds)));
   });
 }
 
-export function change(id: number, ...voters: readonly string[]): Input {
+export function membershipChange(id: number, ...voters: readonly string[]): Input {
   const named = voters.map((voter) => nodeId(voter));
   return { type: 'change-configuration', id, voters: named, addresses: new Map() };
 }
@@ -57,12 +57,12 @@ export function requestVote(
   };
 }
 
-export function vote(at: number, granted: boolean, preVote = false): VoteResponse {
+export function voteResponse(at: number, granted: boolean, preVote = false): VoteResponse {
   return { type: 'vote-response', preVote, term: term(at), granted };
 }
 
 /** @param prev - index and term */
-export function append(
+export function appendEntries(
   at: number,
   prev: [number, number],
   rest: Partial<AppendEntries>,
@@ -78,7 +78,7 @@ export function append(
   };
 }
 
-export function acknowledge(at: number, matchIndex: number, round = 0): AppendResponse {
+export function appendAck(at: number, matchIndex: number, round = 0): AppendResponse {
   return {
     type: 'append-response',
     term: term(at),

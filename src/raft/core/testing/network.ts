@@ -201,13 +201,13 @@ export class TestNetwork {
     for (const flight of this.inFlight.filter(chosen)) this.deliver(flight);
   }
 
-  advance(ns: number): void {
+  advanceClock(ns: number): void {
     this.nowNs += ns;
     for (const node of this.nodes.values()) if (node.isUp) this.step(node.id, { type: 'tick' });
   }
 
   /** Delivers and syncs until nothing is in flight. Messages that `isOpen` rejects are dropped. */
-  settle(isOpen: (flight: InFlightMessage) => boolean = () => true): void {
+  deliverUntilIdle(isOpen: (flight: InFlightMessage) => boolean = () => true): void {
     for (let round = 0; round < 10_000; round++) {
       for (const node of this.nodes.values()) if (node.writes.length > 0) this.sync(node.id);
       const flight = this.inFlight[0];
@@ -221,14 +221,14 @@ export class TestNetwork {
   /** Advances time in small steps, delivering all messages in between, until `isDone` holds. */
   runUntil(isDone: () => boolean, isOpen?: (flight: InFlightMessage) => boolean): void {
     for (let round = 0; round < 1000; round++) {
-      this.settle(isOpen);
+      this.deliverUntilIdle(isOpen);
       if (isDone()) return;
-      this.advance(50 * MILLISECOND);
+      this.advanceClock(50 * MILLISECOND);
     }
     throw new Error('the condition did not hold within 50 s of simulated time');
   }
 
-  elect(): TestNode {
+  runUntilElected(): TestNode {
     this.runUntil(() => this.leaders.length === 1);
     return defined(this.leaders[0], 'a leader must have been elected');
   }

@@ -6,7 +6,7 @@ import { makeRaftCore, type RaftCore, type RestoredState } from '../core.ts';
 import { LOG_START } from '../log.ts';
 import { PAPER_RULES } from '../rules.ts';
 import { type Input, type Message, nodeId, type Ready, term } from '../types.ts';
-import { from, vote } from './messages.ts';
+import { messageFrom, voteResponse } from './messages.ts';
 import { ELECTION_NS, TEST_CORE_SETTINGS } from './network.ts';
 
 export const THREE_NODE_CONFIGURATION: Configuration = makeConfiguration(
@@ -47,7 +47,7 @@ export class SingleCore {
     return this.ready;
   }
 
-  advance(ns: number): Ready {
+  advanceClock(ns: number): Ready {
     this.nowNs += ns;
     return this.step({ type: 'tick' });
   }
@@ -59,15 +59,15 @@ export class SingleCore {
 
   /** Wins the next term with the vote of `n2` and syncs the no-op entry. */
   winElection(): Ready {
-    this.advance(ELECTION_NS.maxNs);
-    this.step(from('n2', vote(this.ready.term + 1, true, true)));
-    this.step(from('n2', vote(this.ready.term, true)));
+    this.advanceClock(ELECTION_NS.maxNs);
+    this.step(messageFrom('n2', voteResponse(this.ready.term + 1, true, true)));
+    this.step(messageFrom('n2', voteResponse(this.ready.term, true)));
     assert(this.ready.role === 'leader', 'two of three votes must elect the node');
     return this.sync();
   }
 
   /** Returns the messages that the last step sent to the node. */
-  to(name: string): Message[] {
+  messagesTo(name: string): Message[] {
     return this.ready.messages.flatMap((envelope) =>
       envelope.to === nodeId(name) ? [envelope.message] : [],
     );

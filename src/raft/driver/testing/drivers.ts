@@ -124,7 +124,7 @@ export class TestDrivers {
     return leaders.toSorted((a, b) => b.term - a.term)[0]?.id;
   }
 
-  async elect(): Promise<NodeId> {
+  async runUntilElected(): Promise<NodeId> {
     await this.runUntil(() => this.leader !== undefined);
     // Wait until every node has applied the term's first entry.
     await this.runUntil(() =>
@@ -165,13 +165,13 @@ export class TestDrivers {
   }
 
   /** Calls `run` after `ns` of simulated time. */
-  after(ns: number, run: () => void): void {
+  scheduleAfter(ns: number, run: () => void): void {
     this.#events.add({ atNs: this.nowNs + ns, run });
   }
 
-  async advance(ns: number): Promise<void> {
+  async advanceClock(ns: number): Promise<void> {
     let isOver = false;
-    this.after(ns, () => {
+    this.scheduleAfter(ns, () => {
       isOver = true;
     });
     await this.runUntil(() => isOver);

@@ -95,7 +95,7 @@ export class MemoryDisk implements Disk {
     return disk;
   }
 
-  damage(name: string, at: number): void {
+  flipBit(name: string, at: number): void {
     const { bytes } = this.#requireFile(name);
     bytes[at] = defined(bytes[at], `${name} must have a byte at offset ${at}`) ^ 1;
   }

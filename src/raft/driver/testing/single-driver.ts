@@ -3,7 +3,7 @@ import { makeRandom } from '../../../lib/prng.ts';
 import { type Configuration, makeConfiguration } from '../../core/configuration.ts';
 import type { CoreConfig } from '../../core/core-config.ts';
 import { PAPER_RULES } from '../../core/rules.ts';
-import { acknowledge, vote } from '../../core/testing/messages.ts';
+import { appendAck, voteResponse } from '../../core/testing/messages.ts';
 import { ELECTION_NS, HEARTBEAT_NS } from '../../core/testing/network.ts';
 import { type Message, nodeId, type NodeId } from '../../core/types.ts';
 import { Driver, type DriverOptions } from '../driver.ts';
@@ -66,7 +66,7 @@ export class SingleDriver {
         },
         flush: () => void (single.flushes += 1),
         supportsVoteRefusalField: () => single.supportsVoteRefusalField,
-        knows: (node) => ['n1', 'n2', 'n3'].includes(node),
+        knowsAddressOf: (node) => ['n1', 'n2', 'n3'].includes(node),
       },
       scheduler: {
         now: () => single.nowNs,
@@ -81,7 +81,7 @@ export class SingleDriver {
       ...options,
     });
     single.#driver = driver;
-    await single.settle();
+    await single.runUntilIdle();
     return single;
   }
 
@@ -89,7 +89,7 @@ export class SingleDriver {
     return defined(this.#driver, 'the driver must have started');
   }
 
-  async settle(): Promise<void> {
+  async runUntilIdle(): Promise<void> {
     for (let idle = 0; idle < 3; idle++) {
       const tasks = this.#tasks.splice(0);
       for (const task of tasks) task();
@@ -98,14 +98,14 @@ export class SingleDriver {
     }
   }
 
-  async advance(ns: number): Promise<void> {
+  async advanceClock(ns: number): Promise<void> {
     const until = this.nowNs + ns;
     while (this.#timer !== undefined && this.#timer.atNs <= until) {
       const { atNs, run } = this.#timer;
       this.#timer = undefined;
       this.nowNs = Math.max(this.nowNs, atNs);
       run();
-      await this.settle();
+      await this.runUntilIdle();
     }
     this.nowNs = until;
   }
@@ -114,7 +114,7 @@ export class SingleDriver {
     for (const message of messages) {
       this.driver.receive(nodeId(from), encodePeerMessage(message));
     }
-    await this.settle();
+    await this.runUntilIdle();
   }
 
   async receiveRaft(from: string, ...messages: readonly Message[]): Promise<void> {
@@ -131,10 +131,10 @@ export class SingleDriver {
 
   /** Wins term 1 and commits the no-op entry with the acknowledgement of n2. */
   async winElection(): Promise<void> {
-    await this.advance(ELECTION_NS.maxNs);
-    await this.receiveRaft('n2', vote(1, true, true));
-    await this.receiveRaft('n2', vote(1, true));
-    await this.receiveRaft('n2', acknowledge(1, 1));
+    await this.advanceClock(ELECTION_NS.maxNs);
+    await this.receiveRaft('n2', voteResponse(1, true, true));
+    await this.receiveRaft('n2', voteResponse(1, true));
+    await this.receiveRaft('n2', appendAck(1, 1));
     this.sent.length = 0;
   }
 

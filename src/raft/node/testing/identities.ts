@@ -8,7 +8,7 @@ export function certificateFile(name: string): string {
 }
 
 /** Returns the TLS identity with the named certificate that trusts the given CA. */
-export function identity(name: string, authority = 'ca'): TlsIdentity {
+export function testTlsIdentity(name: string, authority = 'ca'): TlsIdentity {
   return defined(
     readTlsIdentity({
       cert: certificateFile(`${name}.pem`),

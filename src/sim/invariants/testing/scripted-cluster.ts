@@ -102,7 +102,7 @@ export class ScriptedCluster {
     this.#initial = makeConfiguration(nodes);
     const sim: InvariantOptions['sim'] = {
       now: () => 7,
-      fail: (error: Error) => {
+      abortRun: (error: Error) => {
         if (!(error instanceof ViolationError)) throw error;
         this.violations.push(error.violation);
       },

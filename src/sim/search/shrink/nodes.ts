@@ -1,13 +1,13 @@
 import type { Json } from '../../../../checker/index.ts';
-import { nodesOf, type Scenario, type ScheduledFault } from '../scenario.ts';
+import { scenarioNodeNames, type Scenario, type ScheduledFault } from '../scenario.ts';
 
 /**
  * Returns variants with `count` initial members: one keeps the first nodes, and one keeps those
  * that faults name most often. Spares are kept. Operations on a removed node move to another node.
  */
 export function variantsWithFewerNodes(scenario: Scenario, count: number): readonly Scenario[] {
-  const all = nodesOf({ nodes: scenario.nodes });
-  const spares = nodesOf(scenario).slice(scenario.nodes);
+  const all = scenarioNodeNames({ nodes: scenario.nodes });
+  const spares = scenarioNodeNames(scenario).slice(scenario.nodes);
   const mentions = new Map(all.map((name) => [name, 0]));
   for (const { what } of scenario.faults) {
     visitJsonStrings(what as unknown as Json, (text) => {
@@ -25,12 +25,15 @@ export function variantsWithFewerNodes(scenario: Scenario, count: number): reado
 
 export function withoutLastSpareNode(scenario: Scenario): Scenario {
   const { spares = 0 } = scenario;
-  return { ...keepOnlyNodes(scenario, nodesOf(scenario).slice(0, -1)), spares: spares - 1 };
+  return {
+    ...keepOnlyNodes(scenario, scenarioNodeNames(scenario).slice(0, -1)),
+    spares: spares - 1,
+  };
 }
 
 /** @param kept - the remaining nodes, which are renamed to `n1`, `n2`, … in this order */
 function keepOnlyNodes(scenario: Scenario, kept: readonly string[]): Scenario {
-  const all = nodesOf(scenario);
+  const all = scenarioNodeNames(scenario);
   const renamed = new Map<string, string | undefined>(all.map((name) => [name, undefined]));
   for (const [i, name] of kept.entries()) renamed.set(name, `n${i + 1}`);
   const { load } = scenario;

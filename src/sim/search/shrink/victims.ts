@@ -1,5 +1,5 @@
 import type { Json } from '../../../../checker/index.ts';
-import { nodesOf, type ScheduledFault } from '../scenario.ts';
+import { scenarioNodeNames, type ScheduledFault } from '../scenario.ts';
 import type { ShrinkCandidates, FailingRun } from './candidate.ts';
 
 /** The fields of a simulator fault that select victims. */
@@ -9,7 +9,7 @@ const VICTIM_SELECTOR_FIELDS: ReadonlySet<string> = new Set(['victims', 'of']);
 export function* pinVictimsToOneNode(best: () => FailingRun): ShrinkCandidates {
   yield* pinNemesisFaults(best);
   for (let at = 0; at < best().scenario.faults.length; at++) {
-    for (const node of nodesOf(best().scenario)) {
+    for (const node of scenarioNodeNames(best().scenario)) {
       const { scenario } = best();
       const fault = scenario.faults[at];
       if (fault === undefined || fault.what.type === 'nemesis') break;

@@ -4,7 +4,7 @@ import type { SimProfile } from '../../profile.ts';
 import { drawChance, logUniform } from '../draws.ts';
 import type { ScenarioLoad } from '../scenario.ts';
 import type { FaultContext } from './faults.ts';
-import type { Constraints } from './swarm.ts';
+import type { ScenarioConstraints } from './swarm.ts';
 
 /** The lease settings of a seed: its lease reads, and its real and assumed clock drift. */
 export interface LeaseSettings {
@@ -26,7 +26,10 @@ const NO_LEASE_READS: LeaseSettings = {
 /** Enables lease reads in some seeds. Drift stays within the bound unless constrained not to. */
 export function drawLeaseSettings(
   random: Random,
-  { readsByLease, driftsBeyondBound }: Pick<Constraints, 'readsByLease' | 'driftsBeyondBound'>,
+  {
+    readsByLease,
+    driftsBeyondBound,
+  }: Pick<ScenarioConstraints, 'readsByLease' | 'driftsBeyondBound'>,
 ): LeaseSettings {
   if (driftsBeyondBound === true) return drawLeasesBeyondDriftBound(random);
   if (readsByLease === true) return drawLeasesAtDriftBound(random);

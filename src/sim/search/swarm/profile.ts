@@ -2,12 +2,12 @@ import { MICROSECOND, MILLISECOND, SECOND } from '../../../lib/duration.ts';
 import type { Random } from '../../../lib/prng.ts';
 import type { NodeProfile, RangeNs, SimProfile } from '../../profile.ts';
 import { drawChance, logUniform, drawRangeNs, pickWeighted } from '../draws.ts';
-import type { Constraints } from './swarm.ts';
+import type { ScenarioConstraints } from './swarm.ts';
 
 const KIBIBYTE = 1024;
 const MEBIBYTE = 1024 * KIBIBYTE;
 
-type ProfileConstraints = Constraints & { readonly driftPpmMax?: number };
+type ProfileConstraints = ScenarioConstraints & { readonly driftPpmMax?: number };
 
 /**
  * Draws the machines, network and node settings of a seed. The timing always meets Raft's
@@ -68,7 +68,7 @@ function drawNodeSettings(
   random: Random,
   broadcastNs: number,
   driftPpmMax: number,
-  { changesTimeout }: Constraints,
+  { changesTimeout }: ScenarioConstraints,
 ): Omit<NodeProfile, 'segmentBytesMax'> {
   const heartbeatIntervalNs = logUniform(random, 30 * MILLISECOND, 200 * MILLISECOND);
   // The fastest clock must tolerate a slightly late heartbeat from the slowest clock.

@@ -10,7 +10,7 @@ import { drawSpareNodeCount } from './membership.ts';
 import { drawProfile } from './profile.ts';
 
 /** The parts of a scenario that the caller fixes instead of drawing them. */
-export interface Constraints {
+export interface ScenarioConstraints {
   /** The simulated time for which clients and faults run. Defaults to 60 s. */
   readonly simTimeNs?: number | undefined;
   /** The cluster size, from 1 to 7. */
@@ -47,7 +47,7 @@ const ESTIMATED_LOG_ENTRIES_PER_SECOND = 50;
  * faults, so that rare combinations occur (swarm testing, Groce et al. 2012). The same seed and
  * constraints always give the same scenario.
  */
-export function drawScenario(seed: string, constraints: Constraints = {}): Scenario {
+export function drawScenario(seed: string, constraints: ScenarioConstraints = {}): Scenario {
   const random = makeRandom(seed).fork('swarm');
   const durationNs = constraints.simTimeNs ?? DEFAULT_SIM_DURATION_NS;
   const drawn = pickWeighted(random.fork('nodes'), [

@@ -4,17 +4,17 @@ import { Trace } from '../../trace/trace.ts';
 import { Host } from '../../../lib/threads/host.ts';
 import type { ThreadProtocol } from '../../../lib/threads/thread.ts';
 import { runSeed } from '../run-seed.ts';
-import { nodesOf } from '../scenario.ts';
-import { type Constraints, drawScenario } from '../swarm/swarm.ts';
+import { scenarioNodeNames } from '../scenario.ts';
+import { type ScenarioConstraints, drawScenario } from '../swarm/swarm.ts';
 
 export interface TraceWorkerProtocol extends ThreadProtocol {
-  readonly question: { readonly seed: string; readonly constraints: Constraints };
+  readonly question: { readonly seed: string; readonly constraints: ScenarioConstraints };
   readonly answer: string;
 }
 
 new Host<TraceWorkerProtocol>().serve(async ({ seed, constraints }) => {
   const lines: string[] = [];
-  const nodes = nodesOf(drawScenario(seed, constraints)).map(nodeId);
+  const nodes = scenarioNodeNames(drawScenario(seed, constraints)).map(nodeId);
   const traces: Trace[] = [];
   const { violation } = await runSeed(seed, constraints, {
     observe: (sim) => {
@@ -23,6 +23,6 @@ new Host<TraceWorkerProtocol>().serve(async ({ seed, constraints }) => {
       return traces;
     },
   });
-  for (const trace of traces) trace.ended(violation);
+  for (const trace of traces) trace.writeFinalLine(violation);
   return lines.map((line) => `${line}\n`).join('');
 });

@@ -26,7 +26,7 @@ export function makeRedlockTarget(endpoints: readonly string[] = []): Target & L
     readModes: ['default'],
     functions: ['acquire', 'renew', 'release'],
     fatalPatterns: FATAL_LOG_PATTERNS,
-    configured: (_, urls) => makeRedlockTarget(urls),
+    withSettings: (_, urls) => makeRedlockTarget(urls),
     nodesDefault: () => 3,
     promises: promisedConsistency,
     readServerSettings: (request) => readServerSettings('redlock', request),

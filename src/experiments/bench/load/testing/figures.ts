@@ -14,7 +14,7 @@ export const EMPTY_COUNTS: OperationCounts = new OperationCounter(OPERATION_TIME
 export function withErrors(count: number, error: Partial<ErrorKind> = {}): Partial<Measurement> {
   const tally = new OperationCounter(OPERATION_TIMEOUT_NS);
   tally.add({ ...EMPTY_COUNTS, succeeded: 1000 - count });
-  tally.recordErrors({ outcome: 'failed', kind: 'HTTP 503', count, maxNs: 1e6, ...error });
+  tally.addErrorKind({ outcome: 'failed', kind: 'HTTP 503', count, maxNs: 1e6, ...error });
   const counts = tally.counts();
   return { ...counts, errors: count, errorRate: errorRateOf(counts) };
 }
