@@ -69,7 +69,14 @@ export function* unlikeOperations(columns: Columns): Generator<Operation> {
 export function partition(
   operations: readonly Operation[],
 ): ReadonlyMap<string | undefined, readonly Operation[]> {
-  return Map.groupBy(operations, ({ key }) => key);
+  // Programs call `checkHistory` on Node 20 too, which lacks `Map.groupBy`.
+  const byKey = new Map<string | undefined, Operation[]>();
+  for (const operation of operations) {
+    const part = byKey.get(operation.key);
+    if (part === undefined) byKey.set(operation.key, [operation]);
+    else part.push(operation);
+  }
+  return byKey;
 }
 
 /** Options for checking one key. */

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { claimPorts } from '../clusters/local/ports.ts';
+import { bundlePackage } from '../dev/build/bundle-package.ts';
 import {
   type CodeBlock,
   readCodeBlocks,
@@ -29,6 +30,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
  *
  * - `gong run`, `nightly`, `compare`, `sweep`, `bench`, `target fetch` and `stale --read-modes` get
  *   `--dry-run`, so they are parsed and planned but start nothing. `gong init` skips its first run.
+ * - `gong sim --seeds` skips the corpus.
  * - `gong image` finds no Docker engine and must exit with 75 after parsing its flags.
  * - `npm` and other `npx` tools do not run, but the script or tool must exist.
  * - Node ports are replaced by free ports, and `/tmp` by the test's directory.
@@ -43,6 +45,7 @@ gong() {
     init) "$NODE" "$GONG" "$@" --no-check ;;
     stale) "$NODE" "$GONG" "$@" $(case "$*" in *--read-modes*) echo --dry-run ;; esac) ;;
     target) "$NODE" "$GONG" "$@" $([ "$2" = fetch ] && echo --dry-run) ;;
+    sim) "$NODE" "$GONG" "$@" $(case "$*" in *--seeds*) echo --no-corpus ;; esac) ;;
     image) "$NODE" "$GONG" "$@"; [ $? = 75 ] ;;
     *) "$NODE" "$GONG" "$@" ;;
   esac
@@ -81,7 +84,7 @@ interface ShellResult {
 }
 
 function shell(script: string): Promise<ShellResult> {
-  const entryPoint = path.join(ROOT, 'src/cli/gong.mjs');
+  const entryPoint = path.join(directory, 'dist/main.js');
   const noEngine = `unix://${directory}/no-engine.sock`;
   const env = { ...process.env, NODE: process.execPath, GONG: entryPoint, DOCKER_HOST: noEngine };
   return new Promise((resolve) => {
@@ -131,6 +134,13 @@ beforeAll(async () => {
   for (const name of ['node_modules', 'package.json', 'src']) {
     symlinkSync(path.join(ROOT, name), path.join(directory, name));
   }
+  // The bundle starts twice as fast as the sources, and the manual has hundreds of commands.
+  await bundlePackage({
+    root: ROOT,
+    outdir: path.join(directory, 'dist'),
+    revision: null,
+    builtIn: [],
+  });
   const brought = Object.entries(INPUT_FILES).map(([file, text]) => ({ file, text }));
   for (const { file: name, text } of [...brought, ...shown]) {
     writeFileSync(path.join(directory, name), text);

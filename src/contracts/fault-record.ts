@@ -19,7 +19,7 @@ export interface VictimOperationCounts {
   readonly info: number;
   /** The ok operations that a non-victim served, before or after the heal. */
   readonly servedElsewhere: number;
-  /** The operations that a non-victim served before the heal, which a working cut prevents. */
+  /** The operations that a victim forwarded across the cut. A working cut prevents them. */
   readonly leaked?: number;
   /**
    * The ok operations that the fault held up: they completed only after the heal, or were in flight

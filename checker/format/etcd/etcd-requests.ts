@@ -15,7 +15,7 @@ export interface EtcdRequest {
 /** Values of at least this many bytes are stored as a hash. */
 const HASHED_VALUE_BYTES_MIN = 20;
 /** Matches the operation types within a transaction, in all file layouts. */
-const TXN_OPERATION_TYPE = /^(?:get|(?:range|put|delete)(?:-operation)?)$/;
+const TXN_OPERATION_TYPE_PATTERN = /^(?:get|(?:range|put|delete)(?:-operation)?)$/;
 
 /**
  * Parses a request in any layout that etcd's robustness tests have used:
@@ -40,7 +40,7 @@ export function parseRequest(input: Fields): EtcdRequest | string | undefined {
       const done = listOf(requested['OperationsOnSuccess'] ?? requested['Ops']);
       const otherwise = listOf(requested['OperationsOnFailure']);
       const unknown = [...done, ...otherwise].find(
-        (each) => !TXN_OPERATION_TYPE.test(operationTypeOf(each)),
+        (each) => !TXN_OPERATION_TYPE_PATTERN.test(operationTypeOf(each)),
       );
       if (unknown !== undefined) {
         return `a transaction has ${formatValue(unknown)}, expected operations of Type range, put or delete`;

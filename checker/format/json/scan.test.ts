@@ -1,27 +1,20 @@
-import { afterAll, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { generateHistory } from '../../testing/generate.ts';
-import { LINE_BYTES_MAX, parseLine, writeJsonlLine } from './jsonl.ts';
+import { LINE_BYTES_MAX, writeJsonlLine } from './jsonl.ts';
 import { HistoryScanner } from './scan.ts';
-
-// Test files share a module cache, so the mock is confined to this file.
-vi.hoisted(() => vi.resetModules());
-afterAll(() => void vi.resetModules());
-vi.mock(import('./jsonl.ts'), async (original) => {
-  const jsonl = await original();
-  return { ...jsonl, parseLine: vi.fn<typeof parseLine>(jsonl.parseLine) };
-});
 
 function bytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-/** Returns the number of lines that needed the general parser. */
+/** Returns the number of lines that needed the general parser, which calls `JSON.parse`. */
 function countSlowLines(lines: readonly string[]): number {
-  vi.mocked(parseLine).mockClear();
+  using parse = vi.spyOn(JSON, 'parse');
   const scanner = new HistoryScanner();
   expect(scanner.push(bytes(lines.join('')))).toBeUndefined();
   expect(scanner.finish()).toMatchObject({ ok: true, history: { events: lines.length } });
-  return vi.mocked(parseLine).mock.calls.length;
+  return lines.filter((line) => parse.mock.calls.some(([text]) => text.trim() === line.trim()))
+    .length;
 }
 
 const INVOKE = '{"index":0,"time":1,"type":"invoke","process":0,"f":"read","value":null}\n';

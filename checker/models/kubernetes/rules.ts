@@ -184,13 +184,13 @@ function isSameVersion(a: VersionSpan, b: VersionSpan): boolean {
 }
 
 /** A write is the cause of its own result. */
-function isWrittenByOperation({ write }: CallFacts, { previous }: VersionSpan): boolean {
+function isResultOfOwnWrite({ write }: CallFacts, { previous }: VersionSpan): boolean {
   return write !== undefined && previous !== undefined;
 }
 
 function checkVersionCause(one: CallFacts, causes: ChangeCauseIndex): RuleViolation | undefined {
   const span = one.spans.find(
-    (each) => each.mod > 0 && !isWrittenByOperation(one, each) && !causes.explainsVersion(each),
+    (each) => each.mod > 0 && !isResultOfOwnWrite(one, each) && !causes.explainsVersion(each),
   );
   if (span === undefined) return undefined;
   const because = 'no write invoked by then could have created that version';
@@ -204,7 +204,7 @@ function checkRemovalCause(
   causes: ChangeCauseIndex,
 ): RuleViolation | undefined {
   for (const gone of spansWithAbsentObjects(other, one.spans)) {
-    if (gone.mod > 0 || isWrittenByOperation(other, gone)) continue;
+    if (gone.mod > 0 || isResultOfOwnWrite(other, gone)) continue;
     for (const present of one.spans) {
       if (present.mod === 0 || present.to >= gone.from || present.name !== gone.name) continue;
       if (causes.explainsRemoval(present, gone.from)) continue;

@@ -3,25 +3,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { writeJsonlLine, type HistoryEvent } from '../../../checker/index.ts';
+import { Table } from '../../../checker/history/table.ts';
 import { InvariantError } from '../../lib/assert.ts';
 import { explainVerdict } from '../../report/text/verdict.ts';
 import { judgeFile } from './judge.ts';
 
-// Test files share a module cache. Reset it so that the mock does not leak into other files.
-vi.hoisted(() => vi.resetModules());
-afterAll(() => void vi.resetModules());
-
-/** Rejects every witness for the key "bad", as if the search had a bug. */
-vi.mock(import('../../../checker/linearizability.ts'), async (original) => {
-  const checker = await original();
-  return {
-    ...checker,
-    *verifyInSlices(table, model, witness) {
-      if (table.key === 'bad') return 'the order is wrong';
-      return yield* checker.verifyInSlices(table, model, witness);
-    },
-  };
+// The replay of every witness for the key "bad" fails, as if the search had a bug.
+const { rowOf } = Table.prototype as {
+  rowOf: (this: Table, id: number, near?: number) => number | undefined;
+};
+const spy = vi.spyOn(Table.prototype, 'rowOf').mockImplementation(function (this: Table, ...args) {
+  return this.key === 'bad' ? undefined : rowOf.apply(this, args);
 });
+afterAll(() => spy.mockRestore());
 
 let path = '';
 beforeAll(async () => {
@@ -49,7 +43,7 @@ async function history(reads: Readonly<Record<string, number>>): Promise<string>
 test('a witness that fails to replay raises an internal error instead of a verdict', async () => {
   const judged = judgeFile(await history({ bad: 1, good: 1 }));
   await expect(judged).rejects.toThrow(InvariantError);
-  await expect(judged).rejects.toThrow('key bad does not replay: the order is wrong');
+  await expect(judged).rejects.toThrow('key bad does not replay: operation 0 is unknown');
 });
 
 test('a witness that fails to replay does not hide a violation on another key', async () => {

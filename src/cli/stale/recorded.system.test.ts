@@ -89,7 +89,7 @@ test.each([
   ['a crashed compare-and-set from a value that never existed', 6],
   ['a read of a value that nobody wrote', 99],
 ])(
-  'a history with %s is neither Δ-atomic nor k-atomic, and satisfies no session guarantee',
+  'a history with %s is neither Δ-atomic nor k-atomic, and no session guarantee is reported as satisfied',
   (_, value) => {
     const history = events(
       ['invoke', 4, 'cas', [5, 6]],

@@ -87,7 +87,7 @@ export function formatResult({ code, stderr, stdout }: ProcessResult): string {
 }
 
 /** Parses a JSON Lines file without Gong's own reader. */
-export function readJsonLines<T>(file: string): readonly T[] {
+export function readJsonLines(file: string): readonly unknown[] {
   const lines = readFileSync(file, 'utf8').split('\n');
   return lines.filter((line) => line !== '').map((line) => JSON.parse(line));
 }

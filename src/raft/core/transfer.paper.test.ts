@@ -178,7 +178,7 @@ test('a transfer to the leader itself succeeds; one to a non-voter, on a followe
   network.step(leader.id, transfer(nodeId('n9')));
   network.step(target, transfer(other));
   expect(ends.slice(1)).toEqual([
-    { id: 1, type: 'refused', why: 'n9 is no voter' },
+    { id: 1, type: 'refused', why: 'n9 is not a voter' },
     { id: 1, type: 'refused', why: 'this node is not the leader' },
   ]);
   expect(leader.ready.transferee).toBeUndefined();
@@ -241,6 +241,6 @@ test('a transfer fails if its target is removed from the cluster (§6)', () => {
   core.sync();
   core.step(messageFrom('n2', appendAck(1, 2)));
   expect(core.ready.transfers).toEqual([
-    { id: 1, type: 'refused', why: 'n3 is no voter any more' },
+    { id: 1, type: 'refused', why: 'n3 is no longer a voter' },
   ]);
 });

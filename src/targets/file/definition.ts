@@ -20,9 +20,10 @@ function invalidPropertyError(file: string, member: string, why: string): UserEr
 function rejectUnknownProperty(file: string, prefix: string, of: object, known: string[]): void {
   const name = Object.keys(of).find((each) => !known.includes(each));
   if (name === undefined) return;
+  const member = prefix + name;
   throw usageError({
     code: 'GONG-E143',
-    what: `${file}: target.${prefix}${name} is not a known member`,
+    what: `${file}: target.${member} is not a known member`,
     why: `the known members are ${known.join(', ')}; a misspelled one would be ignored silently`,
     fix: `correct the name, or declare it outside the target object; ${SEE_DOCS_HINT}`,
   });

@@ -66,8 +66,14 @@ export async function loadTargetFile(specifier: string): Promise<LoadedTarget> {
 }
 
 function loadError(specifier: string, why: string, fix: string, cause?: unknown): UserError {
-  const what = `cannot load the target ${specifier}`;
-  return new UserError({ kind: 'usage', code: 'GONG-E141', what, why, fix, cause });
+  return new UserError({
+    kind: 'usage',
+    code: 'GONG-E141',
+    what: `cannot load the target ${specifier}`,
+    why,
+    fix,
+    cause,
+  });
 }
 
 /** Formats an error with its line number in the file, if the stack trace has one. */

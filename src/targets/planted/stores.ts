@@ -47,7 +47,7 @@ const PLANTED_STORE_LIST: readonly PlantedStore[] = [
     promises: 'read-committed',
     workload: 'list-append',
     clientSees: 'a read returns an intermediate state of another transaction',
-    source: 'a store that caches only the first write of a transaction to a key',
+    source: 'a store whose read cache exposes the intermediate write of a transaction',
     rules: { ...STRICT_SERIALIZABLE_RULES, replica: 'first-writes' },
   },
   {

@@ -10,6 +10,7 @@ export const badInputs: Scenario = {
   promise:
     '100,000 bad inputs each to the peer protocol, HTTP API, WAL and snapshots cause no ' +
     'crash, hang or loss of acknowledged data, and all damage is reported',
+  nightlyOnly: 'the fuzzer tests run the same fuzzers',
   async run({ isShort, id, log }) {
     // Unit tests cover thousands of inputs; the short form only tests the command.
     const inputs = isShort ? 200 : 100_000;

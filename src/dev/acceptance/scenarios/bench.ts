@@ -53,7 +53,7 @@ async function checkBenchResultTable(
   must(ended.code === 0, `ended with ${ended.code}\n${ended.stdout}${ended.stderr}`);
   for (const line of ended.stdout.trimEnd().split('\n')) log(line);
   must(/^operation .*ceiling\/s/.test(ended.stdout), 'the table has no ceiling');
-  must(/^answers +linearizable/m.test(ended.stdout), 'the output does not report the verdict');
+  must(/^verdict +linearizable/m.test(ended.stdout), 'the output does not report the verdict');
   const directory = ended.stderr.trimEnd().split(/\s+/).at(-1) ?? '';
   const { figures } = JSON.parse(await readFile(path.join(directory, 'bench.json'), 'utf8'));
   const csv = await readFile(path.join(directory, 'bench.csv'), 'utf8');

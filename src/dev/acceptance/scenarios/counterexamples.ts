@@ -58,6 +58,7 @@ export const counterexamples: Scenario = {
   name: 'counterexamples',
   promise:
     'every counterexample is not linearizable, and becomes linearizable if any one operation is weakened',
+  nightlyOnly: 'the counterexample tests check the same corpus and random histories',
   async run({ id, isShort, log }) {
     await using directory = await createTempDirectory();
     const known = (await isDependencyPresent('corpus', log)) ? listInvalidCorpusCases() : [];
@@ -77,7 +78,7 @@ export const counterexamples: Scenario = {
       const derived: DerivedHistory[] = [];
       for (const [i, verdict] of verdicts.entries()) {
         must(verdict.valid === false, `${verdict.file}: ${verdict.valid}`);
-        const events = readJsonLines<HistoryEvent>(verdict.file);
+        const events = readJsonLines(verdict.file) as readonly HistoryEvent[];
         for (const { key, counterexample } of verdict.failures) {
           const name = `${verdict.file}, key ${key}`;
           must(counterexample !== null, `${name}: no counterexample`);

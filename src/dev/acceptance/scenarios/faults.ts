@@ -69,7 +69,7 @@ export const faults: Scenario = {
 };
 
 function readInjectedFaults(directory: string): InjectedFaults {
-  const lines = readJsonLines<ClusterLogLine>(path.join(directory, 'cluster.jsonl'));
+  const lines = readJsonLines(path.join(directory, 'cluster.jsonl')) as readonly ClusterLogLine[];
   const faultLines = lines.filter(
     ({ type, outcome }) => type === 'fault' && outcome === 'injected',
   );

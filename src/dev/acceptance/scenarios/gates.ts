@@ -131,13 +131,14 @@ export const gates: Scenario = {
   async run({ isShort, id, log }) {
     await using directory = await createTempDirectory();
     const results = ['--results-dir', path.join(directory.path, 'results')];
-    const calm = await gong(
-      [...BASE_RUN_COMMAND.split(' '), ...RAFT_CLUSTER_FLAGS.split(' '), ...results],
-      { id, exit: 0 },
-    );
-    const { faults } = JSON.parse(calm.stdout);
-    must(faults.length === 0, 'a run without --nemesis has faults');
-    log('without faults: exit 0, no election required');
+    // Other short forms have runs without faults.
+    if (!isShort) {
+      const args = `${BASE_RUN_COMMAND} ${RAFT_CLUSTER_FLAGS}`.split(' ');
+      const { stdout } = await gong([...args, ...results], { id, exit: 0 });
+      must(JSON.parse(stdout).faults.length === 0, 'a run without --nemesis has faults');
+      log('without faults: exit 0, no election required');
+    }
+
     const broken: string[] = [];
     for (const one of GATE_CASES) {
       if (isShort && one.isShort !== true) continue;

@@ -39,7 +39,8 @@ export const histories: Scenario = {
     'ones are rejected with a reason; EDN is read at a third of the speed of JSON Lines, and ' +
     '1 GB of JSON Lines needs under 4 GiB',
   async run(context) {
-    await checkOriginalHistories(context);
+    // The corpus test checks the same verdicts.
+    if (!context.isShort) await checkOriginalHistories(context);
     await checkRoundTrips(context);
     await checkDamagedInputs(context);
     await checkLargeInputs(context);
@@ -171,7 +172,7 @@ function parseReadingFlags(stderr: string): ReadonlyMap<string, readonly string[
 }
 
 async function checkDamagedInputs({ isShort, id, log }: ScenarioContext): Promise<void> {
-  const inputs = isShort ? 1000 : 200_000;
+  const inputs = isShort ? 400 : 200_000;
   const args = ['src/dev/fuzz/histories/main.ts', '--inputs', String(inputs), '--seed', '7'];
   const run = await startProcess(args, { id, exit: 0 }).ended;
   for (const line of run.stdout.trimEnd().split('\n')) log(line);

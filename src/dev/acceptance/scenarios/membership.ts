@@ -73,12 +73,12 @@ export const membership: Scenario = {
  * a client.
  */
 function summarizeRun({ directory, statistics, verdict, faults }: RunResultJson): string {
-  const cluster = readJsonLines<RunLogLine>(path.join(directory, 'cluster.jsonl'));
+  const cluster = readJsonLines(path.join(directory, 'cluster.jsonl')) as readonly RunLogLine[];
   const voters = cluster.flatMap((line) => (line.type === 'members' ? (line.voters ?? []) : []));
   const led = new Set(cluster.flatMap(({ node, role }) => (role === 'leader' ? [node] : [])));
   must(voters.length > 0, 'the members never changed');
   must(led.size > 1, 'the leader never changed');
-  const history = readJsonLines<RunLogLine>(path.join(directory, 'history.jsonl'));
+  const history = readJsonLines(path.join(directory, 'history.jsonl')) as readonly RunLogLine[];
   const serving = new Set(
     history.flatMap(({ type, node }) => (type === 'ok' && node ? [node] : [])),
   );

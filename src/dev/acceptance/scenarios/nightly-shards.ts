@@ -4,7 +4,6 @@ import type { NightlyResult } from '../../../experiments/nightly/result.ts';
 import { gong, createTempDirectory } from '../gong.ts';
 import { must, type Scenario } from '../scenario.ts';
 
-const SHARD_NUMBERS = [1, 2, 3, 4];
 const WORKLOADS = ['register', 'set', 'kv', 'queue'];
 
 export const nightlyShards: Scenario = {
@@ -15,16 +14,18 @@ export const nightlyShards: Scenario = {
   async run({ isShort, id, log }) {
     await using folder = await createTempDirectory();
     const at = (name: string): string => path.join(folder.path, name);
+    const workloads = isShort ? WORKLOADS.slice(0, 2) : WORKLOADS;
+    const shards = workloads.map((_, i) => i + 1);
     // The short form simulates ten seconds for each workload, the long form twenty minutes.
-    const simulated = isShort ? '40s' : '80m';
-    const suite = { workloads: WORKLOADS, nemeses: ['none', 'kill'], simulated };
+    const simulated = isShort ? '20s' : '80m';
+    const suite = { workloads, nemeses: ['none', 'kill'], simulated };
     writeFileSync(at('gong.config.json'), JSON.stringify({ suites: { nightly: suite } }));
     const runNightly = async (results: string, ...more: readonly string[]): Promise<string> => {
       const args = ['nightly', '--config', at('gong.config.json'), '--seed', 'same', ...more];
       const { stdout } = await gong([...args, '--results-dir', at(results)], { id, exit: 0 });
       return stdout;
     };
-    const shardArgs = SHARD_NUMBERS.map((index) => ['--shard', `${index}/4`]);
+    const shardArgs = shards.map((index) => ['--shard', `${index}/${shards.length}`]);
 
     if (!isShort) {
       const listing = [[], ...shardArgs].map((args) => runNightly('listed', '--dry-run', ...args));
@@ -40,7 +41,7 @@ export const nightlyShards: Scenario = {
       ...shardArgs.map((args, i) => runNightly(`machine-${i + 1}`, ...only, ...args)),
     ]);
     const one = JSON.parse(oneText) as NightlyResult;
-    const machines = SHARD_NUMBERS.map((index) => at(`machine-${index}`));
+    const machines = shards.map((index) => at(`machine-${index}`));
     const merge = ['merge', '--json', '--results-dir', at('merged')];
     const { stdout } = await gong([...merge, ...machines], { id, exit: 0 });
     const merged = JSON.parse(stdout) as NightlyResult;

@@ -22,9 +22,10 @@ export const ownTarget: Scenario = {
     "the manual's example target works and finds a lost write; fault scripts take effect and " +
     'are always healed',
   async run(context) {
-    await checkManualExample(context);
+    // The tests of custom targets cover these two.
+    if (!context.isShort) await checkManualExample(context);
+    if (!context.isShort) await checkScriptFault(context);
     await checkLostWrite(context);
-    await checkScriptFault(context);
     await checkFailingScripts(context);
     await checkInterruption(context);
     await checkHealAfterKill(context);
@@ -53,14 +54,12 @@ function runGongInProject(
   return gong(args, { ...expected, cwd });
 }
 
-async function checkManualExample({ id, isShort, log }: ScenarioContext): Promise<void> {
+async function checkManualExample({ id, log }: ScenarioContext): Promise<void> {
   await using project = await createTempDirectory();
   await using store = await startStore(id);
-  const clone = isShort ? ROOT : path.join(project.path, 'gong');
-  if (!isShort) {
-    await runShellScript(`git clone -q ${ROOT} ${clone}`, project.path, id);
-    await runShellScript('npm ci --ignore-scripts', clone, id);
-  }
+  const clone = path.join(project.path, 'gong');
+  await runShellScript(`git clone -q ${ROOT} ${clone}`, project.path, id);
+  await runShellScript('npm ci --ignore-scripts', clone, id);
   // The target file is outside the clone, because it must work from any directory.
   const target = path.join(project.path, 'my-target.ts');
   await writeFile(target, readExampleTarget(clone));
@@ -95,16 +94,16 @@ async function checkScriptFault({ id, log }: ScenarioContext): Promise<void> {
     const script = await writeScript(project.path, 'cut.sh', buildStopAndContinueScript(store.pid));
     const options = '--duration 8s --nemesis exec:./cut.sh --nemesis-interval 3s --seed 3';
     await runGongInProject(project, store.url, options, { id, exit: 0 });
-    const history = readJsonLines<Record<string, unknown>>(
+    const history = readJsonLines(
       path.join(project.path, 'results/latest/history.jsonl'),
-    );
+    ) as readonly Record<string, unknown>[];
     const events = history.filter(({ process }) => process === 'nemesis');
     must(events.length >= 2 && events[0]?.['f'] === 'exec', JSON.stringify(events));
     const info = history.filter(({ type, process }) => type === 'info' && process !== 'nemesis');
     must(info.length > 0, 'no operation timed out while the store was stopped');
-    const cluster = readJsonLines<Record<string, unknown>>(
+    const cluster = readJsonLines(
       path.join(project.path, 'results/latest/cluster.jsonl'),
-    );
+    ) as readonly Record<string, unknown>[];
     const fault = JSON.stringify(cluster.find(({ type }) => type === 'fault'));
     must(fault.includes('stopping\\n'), `the script's output is not recorded: ${fault}`);
     const calls = readScriptCalls(script);

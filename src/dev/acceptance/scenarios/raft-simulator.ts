@@ -17,7 +17,8 @@ export const raftSimulator: Scenario = {
     'counter; leases fail if clocks drift beyond their bound',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const where = ['--json', '--results-dir', results.path];
+    // A test replays the corpus.
+    const where = ['--no-corpus', '--json', '--results-dir', results.path];
     const [count, simTime] = isShort ? [8, '30s'] : [1000, '120s'];
     const range = ['sim', '--seeds', `1..${count}`, '--sim-time', simTime];
     const run = await gong([...range, ...where], { id, exit: 0 });

@@ -53,7 +53,7 @@ function countReads(directory: string): {
   readonly received: ReadonlyMap<string, number>;
   readonly served: ReadonlyMap<string, number>;
 } {
-  const history = readJsonLines<HistoryLine>(path.join(directory, 'history.jsonl'));
+  const history = readJsonLines(path.join(directory, 'history.jsonl')) as readonly HistoryLine[];
   const [received, served] = [new Map<string, number>(), new Map<string, number>()];
   for (const { type, f, node, servedBy } of history) {
     if (type !== 'ok' || f !== 'read') continue;

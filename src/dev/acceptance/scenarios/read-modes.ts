@@ -12,9 +12,10 @@ export const readModes: Scenario = {
     'reads at the leader are faster',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
-    const args = 'stale --read-modes all --nodes 5 --nemesis partition:leader-minority --json';
+    const args = 'stale --read-modes all --nemesis partition:leader-minority --json';
+    const size = isShort ? '--nodes 3 --duration 12s' : '--nodes 5 --duration 20s';
     const { stdout } = await gong(
-      [...args.split(' '), '--duration', isShort ? '12s' : '20s', '--results-dir', results.path],
+      [...`${args} ${size}`.split(' '), '--results-dir', results.path],
       { id, exit: 0 },
     );
     const document = JSON.parse(stdout) as { readonly readModes: readonly ReadModeResult[] };

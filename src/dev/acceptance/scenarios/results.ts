@@ -24,7 +24,7 @@ export const results: Scenario = {
   async run(context) {
     await using directory = await createTempDirectory();
     const run = new GitHubJobRunner(context, directory.path);
-    const passed = await run.runGong('passing', 0, ['--duration', '8s']);
+    const passed = await run.runGong('passing', 0, ['--nodes', '3', '--duration', '6s']);
     const output = `${passed.stdout}${passed.stderr}`;
     must(!/^::/m.test(output), `a passing run has annotations:\n${output}`);
     await run.checkFiles('a passing run');
@@ -153,7 +153,14 @@ class GitHubJobRunner {
     }
     must(failed.stdout.includes('NOT LINEARIZABLE'), 'the run itself did not say so');
     await writeFile(file, JSON.stringify([{ ...entry, expires: '2999-12-31' }]));
-    const gone = await this.runGong('gone', 0, ['--duration', '5s', '--expect', file]);
+    const gone = await this.runGong('gone', 0, [
+      '--nodes',
+      '3',
+      '--duration',
+      '5s',
+      '--expect',
+      file,
+    ]);
     must(
       /known\.json/.test(gone.stdout),
       `the output does not name the unused entry:\n${gone.stdout}`,

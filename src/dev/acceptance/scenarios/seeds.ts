@@ -7,6 +7,7 @@ import { must, type Scenario } from '../scenario.ts';
 export const seeds: Scenario = {
   name: 'seeds',
   promise: 'ten seeds of partitions and kills pass, each with an election that a fault caused',
+  nightlyOnly: 'main-job performs the same run',
   async run({ isShort, id, log }) {
     await using results = await createTempDirectory();
     for (let seed = 1; seed <= (isShort ? 1 : 10); seed++) {
