@@ -90,8 +90,14 @@ function transferOutcome(
   }
   if (state.nowNs < deadlineNs) return undefined;
   if (timeoutNowSent)
-    return { id, type: 'unknown', why: `${to} received a request to start an election, but has not become leader` };
-  const why = leads ? `${to} did not catch up with the log before the transfer timed out` : 'this node is no longer the leader';
+    return {
+      id,
+      type: 'unknown',
+      why: `${to} received a request to start an election, but has not become leader`,
+    };
+  const why = leads
+    ? `${to} did not catch up with the log before the transfer timed out`
+    : 'this node is no longer the leader';
   return { id, type: 'refused', why };
 }
 

@@ -54,8 +54,7 @@ export const CHANGE_REJECTION_MESSAGES: Readonly<Record<MembershipChangeRefusal,
   'too-early': 'this leader has committed nothing in its term yet',
   'bad-voters': 'the list of voters is empty or contains a duplicate',
   behind: 'the new members did not catch up in time; the voters are unchanged',
-  unheard:
-    'a majority of the new voters is not responding; the voters are unchanged',
+  unheard: 'a majority of the new voters is not responding; the voters are unchanged',
   'leadership-lost':
     'this node lost leadership before the membership change began; the voters are unchanged',
 };
