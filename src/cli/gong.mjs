@@ -18,7 +18,9 @@ const entryPoint = fileURLToPath(import.meta.url);
 // bundle, because Node does not load TypeScript inside node_modules.
 const isClone =
   existsSync(new URL('./main.ts', import.meta.url)) && !/[/\\]node_modules[/\\]/.test(entryPoint);
-const program = new URL(isClone ? './main.ts' : '../../dist/main.js', import.meta.url);
+// The bundle starts twice as fast, so CI requests it in a clone too.
+const runsSources = isClone && process.env['GONG_USE_DIST'] !== '1';
+const program = new URL(runsSources ? './main.ts' : '../../dist/main.js', import.meta.url);
 
 const major = Number.parseInt(process.versions.node, 10);
 const pinned = major >= PINNED_MAJOR ? undefined : findPinned();

@@ -12,7 +12,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { claimPorts } from '../clusters/local/ports.ts';
-import { bundlePackage } from '../dev/build/bundle-package.ts';
 import {
   type CodeBlock,
   readCodeBlocks,
@@ -84,7 +83,7 @@ interface ShellResult {
 }
 
 function shell(script: string): Promise<ShellResult> {
-  const entryPoint = path.join(directory, 'dist/main.js');
+  const entryPoint = path.join(ROOT, 'src/cli/gong.mjs');
   const noEngine = `unix://${directory}/no-engine.sock`;
   const env = { ...process.env, NODE: process.execPath, GONG: entryPoint, DOCKER_HOST: noEngine };
   return new Promise((resolve) => {
@@ -134,13 +133,6 @@ beforeAll(async () => {
   for (const name of ['node_modules', 'package.json', 'src']) {
     symlinkSync(path.join(ROOT, name), path.join(directory, name));
   }
-  // The bundle starts twice as fast as the sources, and the manual has hundreds of commands.
-  await bundlePackage({
-    root: ROOT,
-    outdir: path.join(directory, 'dist'),
-    revision: null,
-    builtIn: [],
-  });
   const brought = Object.entries(INPUT_FILES).map(([file, text]) => ({ file, text }));
   for (const { file: name, text } of [...brought, ...shown]) {
     writeFileSync(path.join(directory, name), text);

@@ -120,7 +120,8 @@ test('checking list transactions does not load the linearizability checker', () 
   const hook =
     'import m from "node:module"; m.registerHooks({ load: (url, its, next) => (console.error(url), next(url, its)) })';
   const args = ['--import', `data:text/javascript,${hook}`, ENTRY_POINT, 'check', '-'];
-  const { stderr } = spawnSync(process.execPath, args, { input: WRITE_SKEW, encoding: 'utf8' });
+  const options = { input: WRITE_SKEW, env: { ...process.env, GONG_USE_DIST: '0' } };
+  const { stderr } = spawnSync(process.execPath, args, { ...options, encoding: 'utf8' });
   expect(stderr).toContain('checker/transactions/index.ts');
   expect(stderr).not.toContain('checker/index.ts');
 });

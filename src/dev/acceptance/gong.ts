@@ -15,6 +15,9 @@ export const GONG_PROGRAM: string = path.join(ROOT, 'src/cli/gong.mjs');
  */
 export const LOW_RATE_FLAGS: readonly string[] = ['--rate', '100/s'];
 
+/** The environment of a scenario that needs the sources, also where `GONG_USE_DIST` is set. */
+export const SOURCES_ENV: NodeJS.ProcessEnv = { GONG_USE_DIST: '0' };
+
 const OUTPUT_CHARACTERS_MAX = 20_000;
 
 export interface ProcessResult {

@@ -7,7 +7,9 @@ let tarball: Promise<string> | undefined;
 export function packTarball(id: string): Promise<string> {
   // The directory is removed when this process exits.
   tarball ??= createTempDirectory().then(async ({ path: directory }) => {
-    const command = `npm pack --silent --pack-destination ${directory}`;
+    // A new build would remove `dist/` while other scenarios run it.
+    const skipBuild = process.env['GONG_USE_DIST'] === '1' ? '--ignore-scripts' : '';
+    const command = `npm pack ${skipBuild} --silent --pack-destination ${directory}`;
     const { stdout } = await runShellScript(command, ROOT, id);
     return path.join(directory, stdout.trim().split('\n').at(-1) ?? '');
   });

@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { HttpClient, type TargetDefinition } from '../../targets/kit.ts';
+import { HttpClient, type TargetDefinition } from 'gong/target';
 
 const STORE_PROGRAM_PATH = fileURLToPath(new URL('./flawed-store.ts', import.meta.url));
 const HTTP_METHOD_BY_OPERATION: Readonly<Record<string, 'GET' | 'PUT' | 'POST'>> = {

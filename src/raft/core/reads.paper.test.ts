@@ -320,8 +320,8 @@ test('a non-leader rejects a ReadIndex request and returns its current term (§5
   const question = (of: number): Message => {
     return { type: 'read-index', term: term(of), ask: 77, lease: false };
   };
-  for (const of of [at, at - 1]) {
-    expect(network.step(first, messageFrom(second, question(of))).messages).toEqual([
+  for (const requestTerm of [at, at - 1]) {
+    expect(network.step(first, messageFrom(second, question(requestTerm))).messages).toEqual([
       { to: second, message: readIndex(at, 77, undefined) },
     ]);
   }

@@ -156,9 +156,9 @@ test.each<[string, string, string | undefined, object]>([
 });
 
 test('GET on a set, a queue or a lock submits a read with the requested consistency', async () => {
-  for (const of of ['set', 'queue', 'lock']) {
-    await send('GET', `/${of}/a?consistency=stale`);
-    expect(submitted).toEqual([{ type: 'read', of, key: 'a', consistency: 'stale' }]);
+  for (const kind of ['set', 'queue', 'lock']) {
+    await send('GET', `/${kind}/a?consistency=stale`);
+    expect(submitted).toEqual([{ type: 'read', of: kind, key: 'a', consistency: 'stale' }]);
   }
 });
 

@@ -18,7 +18,7 @@ export const harnessKilled: Scenario = {
     if (!context.isShort) await checkCleanupAfterKill(context, 'a plain kill -9', () => undefined);
     await checkCleanupAfterKill(context, 'kill -9 with a stopped node', (id) => {
       const [node] = listTaggedProcesses(id).filter(({ command }) =>
-        command.includes('raft/node/main.ts'),
+        /raft.node.main\./.test(command),
       );
       must(node !== undefined, 'no node runs');
       process.kill(node.pid, 'SIGSTOP');

@@ -146,7 +146,7 @@ async function failing(
 }
 
 /** The planted bugs that a few seconds of simulated time expose. */
-const QUICK = ['vote-twice', 'acknowledge-before-fsync', 'truncate-on-old-append'];
+const QUICK = ['vote-twice', 'acknowledge-before-fsync'];
 
 test.each(QUICK)(
   'shrinking reduces the failing schedule of %s to at most a quarter',
