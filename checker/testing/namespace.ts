@@ -126,7 +126,7 @@ export class ReferenceNamespace {
   }
 }
 
-/** Simulates clients of one namespace, which use revisions and leases from recent responses. */
+/** Simulates clients of one Kubernetes namespace, which use revisions and leases from recent responses. */
 export function namespaceSimulation(
   isDue: (flaw: string) => boolean = () => false,
 ): ObjectSimulation {

@@ -89,7 +89,7 @@ export async function loadExpectations(flags: {
       why:
         'a run that stops at a known violation skips the sanity checks, so it would pass ' +
         'without testing anything',
-      fix: 'remove one of the two options',
+      fix: 'remove --expect or --stop-on-violation',
     });
   }
   const expected = await readExpectations(flags.expect);

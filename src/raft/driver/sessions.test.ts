@@ -147,7 +147,7 @@ test('log time advances from the latest applied timestamp at the rate of the loc
   expect(clock.readMs(5e12 + 6 * MS + 1)).toBe(1002);
 });
 
-test('log time does not go backwards after an older timestamp or a local clock jump', () => {
+test('log time never falls below the latest timestamp, even after a backward clock jump', () => {
   const clock = new EntryTimestampClock(0);
   clock.onApplied(1000, 0);
   expect(clock.readMs(500 * MS)).toBe(1500);

@@ -61,7 +61,7 @@ async function runTraced(
 }
 
 test.each(['story', 'full'] as const)(
-  'the %s trace of an election, a write, a read and a crash matches its golden file',
+  'at trace level %s, an election, a write, a read and a crash match the golden file',
   async (level) => {
     const lines = await story(level, 3);
     await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(

@@ -172,10 +172,11 @@ export class GuardedClient implements Client {
   #invalidResultError({ f, key, value }: Invocation, why: string, response: unknown): UserError {
     const of = key === undefined ? '' : ` of ${key}`;
     const invoked = value === null ? '' : ` ${JSON.stringify(value)}`;
+    const operation = f + invoked + of;
     return new UserError({
       kind: 'usage',
       code: 'GONG-E145',
-      what: `${this.#code.file}: the result of ${f}${invoked}${of} ${why}`,
+      what: `${this.#code.file}: the result of ${operation} ${why}`,
       why: `invoke returned ${firstLine(formatValue(response))}`,
       fix: 'convert the store\'s response in invoke; return { type: "info", error } for an unexpected one',
     });

@@ -105,7 +105,7 @@ const PLANTED_STORE_LIST: readonly PlantedStore[] = [
     anomaly: 'dirty-update',
     promises: 'read-committed',
     workload: 'list-append',
-    clientSees: 'a committed list contains elements that aborted transactions appended',
+    clientSees: 'a committed append builds on elements of an aborted transaction',
     source: 'a store that does not roll back',
     rules: { ...IN_PLACE_WRITE_RULES, locks: 'used', aborts: 'without-rollback' },
   },

@@ -5,11 +5,11 @@ export const target: TargetDefinition = {
   functions: ['read', 'write', 'cas'],
   promises: () => ({ consistency: 'linearizable' }),
 
-  // Checks that a node is ready. An exception means that it is not.
+  // Checks that a node is ready. Undefined or an exception means that it is not.
   async probe(url, timeoutNs) {
     await using http = new HttpClient(url);
-    const { status, body } = await http.request({ method: 'GET', path: '/health' }, timeoutNs);
-    return status === 200 && 'reads' in JSON.parse(body) ? {} : undefined;
+    const { status } = await http.request({ method: 'GET', path: '/health' }, timeoutNs);
+    return status === 200 ? {} : undefined;
   },
 
   // Each client has one connection and one pending operation, and never retries.

@@ -70,9 +70,9 @@ const BROKEN_TARGET_CASES: readonly BrokenTargetCase[] = [
     store: 'nobody',
   },
   {
-    name: 'a store that answers garbage',
+    name: 'a store that answers its probe with garbage',
     isLong: true,
-    source: readExampleTarget(),
+    source: `${readExampleTarget()}\ntarget.probe = async (url) => (await fetch(url)).json();\n`,
     exits: [75],
     expected: /GONG-E033[\s\S]*probe/,
     store: { garbage: '<html>' },
